@@ -109,7 +109,7 @@ async function startOurs(folder: string, { members }: KeelsonOptions, nodeArgs: 
 
 /**
  * `--inspect-port` alone opens no port. With an inspector flag, a member loads its modules instead of its bundle
- * (cli/bundle.ts), so the functions in a profile have file names.
+ * (master/process/bundle.ts), so the functions in a profile have file names.
  */
 function hookArgs(profileFolder: string): readonly string[] {
   mkdirSync(profileFolder, { recursive: true });

@@ -1,7 +1,7 @@
 import { Command, CommanderError, type HelpConfiguration } from 'commander';
-import { failed, reportError } from './ending.ts';
-import { EXIT } from './usage-error.ts';
-import { VERSION } from './version.ts';
+import { VERSION } from '../base/version.ts';
+import { EXIT } from '../config/usage-error.ts';
+import { failed, reportError } from '../master/process/ending.ts';
 
 /**
  * Runs the command that `args` name and returns the exit code. `addCommands` registers the commands, which report their

@@ -1,5 +1,5 @@
+import { failed } from '../master/process/ending.ts';
 import { runMemberCommand } from './commands/member.ts';
-import { failed } from './ending.ts';
 
 /**
  * Runs `keelson member` (or `etcd`) and returns the exit code. It is a separate program, because it starts faster

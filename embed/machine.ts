@@ -1,12 +1,12 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ApiServer } from '../apiserver/server.ts';
-import { APISERVER_FLAGS } from '../cli/flags/apiserver-flags.ts';
-import { apiServerSettings } from '../cli/flags/apiserver-options.ts';
-import type { Logger } from '../cli/log.ts';
-import { type ClusterKeys, runApiServer } from '../cli/run/apiserver.ts';
-import type { RunningMember } from '../cli/run/member.ts';
-import { UsageError } from '../cli/usage-error.ts';
+import { APISERVER_FLAGS } from '../config/apiserver/flags.ts';
+import { apiServerSettings } from '../config/apiserver/options.ts';
+import { UsageError } from '../config/usage-error.ts';
 import type { Network } from '../io/interfaces.ts';
+import { type ClusterKeys, runApiServer } from '../master/apiserver/run.ts';
+import type { RunningMember } from '../master/member/run.ts';
+import type { Logger } from '../master/process/log.ts';
 import { WORKLOADS } from '../workloads/names.ts';
 import { EMBED_LIMITS } from './limits.ts';
 import { type MemberPlace, startEmbeddedMember } from './member.ts';

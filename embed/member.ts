@@ -1,8 +1,8 @@
-import { guardedMemberOptions } from '../cli/flags/member-options.ts';
-import type { Logger } from '../cli/log.ts';
-import { type RunningMember, runMember } from '../cli/run/member.ts';
+import { guardedMemberOptions } from '../config/member/options.ts';
 import type { Disk, Network } from '../io/interfaces.ts';
 import { createMemoryDisk } from '../io/memory/disk.ts';
+import { type RunningMember, runMember } from '../master/member/run.ts';
+import type { Logger } from '../master/process/log.ts';
 import type { MemberIo } from '../member/member-io.ts';
 import type { BackendStore } from '../storage/backend/backend.ts';
 import { MemoryBackends } from '../storage/backend/memory.ts';

@@ -6,13 +6,13 @@ import { issueClient } from '../apiserver/pki/certificate.ts';
 import { createFrontProxy } from '../apiserver/pki/front-proxy.ts';
 import { writeKubeconfig } from '../apiserver/pki/kubeconfig.ts';
 import { createPki, type Pki } from '../apiserver/pki/store.ts';
-import type { Injector } from '../chaos/inject/injector.ts';
-import { type Balancer, startBalancer } from '../cli/balance/balancer.ts';
-import { Servers } from '../cli/balance/servers.ts';
-import type { Logger } from '../cli/log.ts';
-import { type ClusterKeys, keysIn } from '../cli/run/apiserver.ts';
+import type { Injector } from '../inject/injector.ts';
 import { createMemoryNetwork } from '../io/memory/network.ts';
 import { freePorts } from '../io/node/free-ports.ts';
+import { type ClusterKeys, keysIn } from '../master/apiserver/run.ts';
+import { type Balancer, startBalancer } from '../master/balance/balancer.ts';
+import { Servers } from '../master/balance/servers.ts';
+import type { Logger } from '../master/process/log.ts';
 import { type ApiClient, apiClient } from './api-client.ts';
 import { machinesWithFaults } from './faults/masters.ts';
 import type {
@@ -69,7 +69,7 @@ async function workDirectory(given: string | undefined): Promise<WorkDirectory> 
 /** Returns the logger. The logging library is slow to load, so it is loaded only if there is a log file. */
 async function loggerTo(file: string | undefined): Promise<Logger> {
   if (file === undefined) return NO_LOG;
-  const { createLogger } = await import('../cli/log.ts');
+  const { createLogger } = await import('../master/process/log.ts');
   return createLogger({ level: 'info', format: 'json', outputs: [{ path: resolve(file) }] }, {});
 }
 

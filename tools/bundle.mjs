@@ -1,5 +1,5 @@
 // Bundles each compiled program with its packages into one file, which starts much faster than a thousand modules
-// (docs/decisions/bundle.md). cli/bundle.ts runs the bundles; without them the modules are loaded one by one.
+// (docs/decisions/bundle.md). master/process/bundle.ts runs the bundles; without them the modules are loaded one by one.
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
@@ -12,7 +12,7 @@ const PROGRAMS = [
   { name: 'embed-program', entry: 'embed/start-cluster.js' },
   { name: 'member-program', entry: 'cli/member-program.js' },
   { name: 'apiserver-program', entry: 'cli/apiserver-program.js' },
-  { name: 'workloads-program', entry: 'cli/workloads-program.js' },
+  { name: 'workloads-program', entry: 'master/controllers/workloads-program.js' },
 ];
 
 /** Packages that are loaded from node_modules: two that few processes need, and the optional add-ons of `ws`. */
@@ -117,7 +117,7 @@ async function bundleProgram(directory, { name, entry }, unusedEdits) {
  */
 const withSharedClasses = (code) => code.replaceAll(/\{\.\.\.(?![\w$]+\}=)/g, '{...null,...');
 
-/** cli/bundle.ts reads one byte per character, and esbuild leaves non-ASCII characters in regular expressions. */
+/** master/process/bundle.ts reads one byte per character, and esbuild leaves non-ASCII characters in regular expressions. */
 const toAscii = (code) =>
   code.replace(/[\u0080-\uffff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
 
@@ -143,7 +143,7 @@ function editing(directory, unusedEdits) {
   };
 }
 
-/** Removes the code caches (cli/bundle.ts) of earlier bundles. */
+/** Removes the code caches (master/process/bundle.ts) of earlier bundles. */
 function removeOldCaches(directory, bundles) {
   if (!existsSync(directory)) return;
   for (const name of readdirSync(directory))

@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import process from 'node:process';
 
 const root = join(import.meta.dirname, '..');
-const load = (name) => import(join(root, 'dist', 'cli', 'flags', `${name}.js`));
+const load = (name) => import(join(root, 'dist', 'config', 'member', `${name}.js`));
 const [{ MEMBER_SECTIONS }, { FLAGS_WITHOUT_EFFECT, RENAMED }, { FEATURE_GATES, SERVED_GATES }] = await Promise.all([
-  load('member-flags'),
-  load('member-flags-without-effect'),
+  load('flags'),
+  load('flags-without-effect'),
   load('feature-gates'),
 ]);
 
@@ -38,7 +38,7 @@ const refused = FLAGS_WITHOUT_EFFECT.filter((flag) => flag.only);
 
 const text = `# Flags of a member
 
-Generated from the tables in \`cli/flags\` (\`npm run fix\`); every flag of etcd 3.5 and 3.6 is in one of them.
+Generated from the tables in \`config/member\` (\`npm run fix\`); every flag of etcd 3.5 and 3.6 is in one of them.
 
 Flags follow Go's flag package: one dash or two, \`--flag=value\` or \`--flag value\`; a switch without a value is true, and takes another value
 only behind \`=\`. Each flag can also be set by a variable (\`--listen-peer-urls\`: \`ETCD_LISTEN_PEER_URLS\`). A flag together with its variable is

@@ -1,5 +1,5 @@
-import { drawing, escaped } from '../timeline/drawing.ts';
-import type { Picture } from '../timeline/picture.ts';
+import { drawing, escaped } from '../../explore/drawing/drawing.ts';
+import type { Picture } from '../../explore/drawing/picture.ts';
 import { pictureOf } from './lanes.ts';
 import type { RunReport } from './run-seed.ts';
 import type { TraceLine } from './trace.ts';

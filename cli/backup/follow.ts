@@ -7,19 +7,19 @@ import { Archiver } from '../../backup/write/archiver.ts';
 import { ETCD_SERVER_VERSION } from '../../client/etcd-version.ts';
 import { connectKvClient } from '../../client/grpc-client.ts';
 import type { KvClient } from '../../client/kv-client.ts';
+import { EXIT } from '../../config/usage-error.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
+import { openArchive, withArchive } from '../../master/archive/open.ts';
+import { restoreIo } from '../../master/archive/snapshot-restore.ts';
+import { createLogger, type Logger } from '../../master/process/log.ts';
+import { checkDirectory } from '../../master/process/preflight.ts';
+import { type Ending, runUntilStopped } from '../../master/process/shutdown.ts';
 import type { MemberConfig } from '../../member/config.ts';
 import { MEMBER_LIMITS } from '../../member/limits.ts';
 import { startMember } from '../../member/member.ts';
 import { restoreEtcdFile } from '../../member/start/restore-etcd-file.ts';
-import type { FollowSettings } from '../flags/backup-command-options.ts';
-import { createLogger, type Logger } from '../log.ts';
-import { checkDirectory } from '../run/preflight.ts';
-import { type Ending, runUntilStopped } from '../run/shutdown.ts';
-import { restoreIo } from '../run/snapshot-restore.ts';
+import type { FollowSettings } from '../flags/follow-options.ts';
 import { saveSnapshot } from '../run/snapshot-save.ts';
-import { EXIT } from '../usage-error.ts';
-import { openArchive, withArchive } from './open.ts';
 
 interface Following extends FollowSettings {
   readonly source: KvClient;

@@ -2,11 +2,11 @@ import { join, relative } from 'node:path';
 import { issueClient } from '../../apiserver/pki/certificate.ts';
 import { kubeconfig } from '../../apiserver/pki/kubeconfig.ts';
 import { ADMIN } from '../../apiserver/pki/store.ts';
-import { runAudited } from '../master/audit-queue.ts';
-import { writeAdminKubeconfig } from '../master/credentials.ts';
-import { pathsOf, readRecord } from '../master/directory.ts';
+import { runAudited } from '../../master/audit/queue.ts';
+import { pathsOf, readRecord } from '../../master/directory.ts';
+import { writeAdminKubeconfig } from '../../master/pki/credentials.ts';
+import { ensureLeaves, readPair } from '../../master/pki/leaves.ts';
 import { certificateAt, openInstallation } from './installation.ts';
-import { ensureLeaves, readPair } from './leaves.ts';
 
 /** A certificate as `keelson certs list` shows it. */
 export interface ListedCertificate {

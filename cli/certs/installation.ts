@@ -1,14 +1,14 @@
 import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { readPem, readText } from '../flags/files.ts';
-import { MASTER_DIRECTORY } from '../flags/master-flags.ts';
-import { masterLeaves } from '../master/credentials.ts';
-import { pathsOf, requireRecord } from '../master/directory.ts';
+import { readPem, readText } from '../../config/files.ts';
+import { MASTER_DIRECTORY } from '../../config/master-flags.ts';
+import { UsageError } from '../../config/usage-error.ts';
+import { pathsOf, requireRecord } from '../../master/directory.ts';
+import { masterLeaves } from '../../master/pki/credentials.ts';
+import type { Leaf } from '../../master/pki/leaves.ts';
 import type { Endpoints } from '../up/endpoints.ts';
 import { localLeaves } from '../up/store-pki.ts';
-import { UsageError } from '../usage-error.ts';
-import type { Leaf } from './leaves.ts';
 
 /** The credentials in the data directory of a master or of `keelson up`. */
 export interface Installation {

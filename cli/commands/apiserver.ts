@@ -1,9 +1,9 @@
 import { Command } from 'commander';
+import { APISERVER_FLAGS, PREFIX_FLAG, STORE_FLAGS } from '../../config/apiserver/flags.ts';
+import { grouped } from '../../config/apiserver/groups.ts';
+import { ARCHIVE_READER_FLAGS } from '../../config/backup-flags.ts';
+import type { Given } from '../../config/flag.ts';
 import { addFlags } from '../flags/add-flags.ts';
-import { APISERVER_FLAGS, PREFIX_FLAG, STORE_FLAGS } from '../flags/apiserver-flags.ts';
-import { grouped } from '../flags/apiserver-groups.ts';
-import { ARCHIVE_READER_FLAGS } from '../flags/backup-flags.ts';
-import type { Given } from '../flags/flag.ts';
 
 /** `keelson apiserver`: one stateless API server. The caller provides `run`, and so decides when the server is loaded. */
 export function apiServerCommand(exit: (code: number) => void, run: (given: Given) => Promise<number>): Command {

@@ -1,16 +1,16 @@
 import { Command, Option } from 'commander';
 import type { Archive } from '../../backup/archive.ts';
-import type { Report } from '../backup/reports.ts';
-import { addFlags } from '../flags/add-flags.ts';
 import {
   ARCHIVE_FLAGS,
   BACKUP_FOLLOW_FLAGS,
   BACKUP_PRUNE_FLAGS,
   BACKUP_RESTORE_FLAGS,
   BACKUP_VERIFY_FLAGS,
-} from '../flags/backup-flags.ts';
-import { type Flag, FlagReader, type Given } from '../flags/flag.ts';
-import { EXIT } from '../usage-error.ts';
+} from '../../config/backup-flags.ts';
+import { type Flag, FlagReader, type Given } from '../../config/flag.ts';
+import { EXIT } from '../../config/usage-error.ts';
+import type { Report } from '../../master/archive/reports.ts';
+import { addFlags } from '../flags/add-flags.ts';
 
 interface Subcommand {
   readonly name: string;
@@ -21,8 +21,8 @@ interface Subcommand {
   run(archive: Archive, flags: FlagReader, given: Given): Promise<Report>;
 }
 
-const options = () => import('../flags/backup-command-options.ts');
-const reports = () => import('../backup/reports.ts');
+const options = () => import('../../config/backup-command-options.ts');
+const reports = () => import('../../master/archive/reports.ts');
 
 const SUBCOMMANDS: readonly Subcommand[] = [
   {
@@ -46,7 +46,7 @@ const SUBCOMMANDS: readonly Subcommand[] = [
     flags: BACKUP_RESTORE_FLAGS,
     async run(archive, flags, given) {
       const settings = (await options()).backupRestoreSettings(flags, given, Date.now());
-      return (await import('../backup/restore.ts')).restoreReport(archive, settings);
+      return (await import('../../master/archive/restore.ts')).restoreReport(archive, settings);
     },
   },
   {
@@ -93,7 +93,8 @@ function followCommand(exit: (code: number) => void): Command {
     '\nExample:\n  keelson backup follow --endpoints http://127.0.0.1:2379 --backup-url s3://backups/etcd',
   );
   return command.allowExcessArguments(false).action(async () => {
-    const settings = (await options()).followSettings(new FlagReader(BACKUP_FOLLOW_FLAGS, given), given);
+    const { followSettings } = await import('../flags/follow-options.ts');
+    const settings = followSettings(new FlagReader(BACKUP_FOLLOW_FLAGS, given), given);
     exit(await (await import('../backup/follow.ts')).follow(settings));
   });
 }
@@ -109,7 +110,7 @@ function commandOf(
   return command.allowExcessArguments(false).action(async ({ output }: { readonly output: string }) => {
     const reader = new FlagReader(flags, given);
     const settings = (await options()).requiredArchive(reader);
-    const { withArchive } = await import('../backup/open.ts');
+    const { withArchive } = await import('../../master/archive/open.ts');
     const { data, lines, isFailure } = await withArchive(settings, (archive) => run(archive, reader, given));
     process.stdout.write(`${output === 'json' ? JSON.stringify(data, undefined, 2) : lines.join('\n')}\n`);
     if (isFailure === true) exit(EXIT.failure);

@@ -1,12 +1,12 @@
 import { isIP } from 'node:net';
 import { Command } from 'commander';
-import type { ApiAccess } from '../balance/monitor.ts';
+import { type Flag, FlagReader } from '../../config/flag.ts';
+import { logLevelOf } from '../../config/log-level.ts';
+import { UsageError } from '../../config/usage-error.ts';
+import type { ApiAccess } from '../../master/balance/monitor.ts';
+import { assertCanListen } from '../../master/process/preflight.ts';
 import { addFlags } from '../flags/add-flags.ts';
-import { type Flag, FlagReader } from '../flags/flag.ts';
 import type { KubeContext } from '../flags/kubeconfig.ts';
-import { logLevelOf } from '../flags/log-level.ts';
-import { assertCanListen } from '../run/preflight.ts';
-import { UsageError } from '../usage-error.ts';
 
 const BALANCE_FLAGS: readonly Flag[] = [
   {
@@ -51,13 +51,13 @@ Examples:
       { readKubeconfig },
       { reread },
     ] = await Promise.all([
-      import('../balance/balancer.ts'),
-      import('../balance/monitor.ts'),
-      import('../balance/servers.ts'),
-      import('../log.ts'),
-      import('../run/shutdown.ts'),
+      import('../../master/balance/balancer.ts'),
+      import('../../master/balance/monitor.ts'),
+      import('../../master/balance/servers.ts'),
+      import('../../master/process/log.ts'),
+      import('../../master/process/shutdown.ts'),
       import('../flags/kubeconfig.ts'),
-      import('../run/reread.ts'),
+      import('../../master/process/reread.ts'),
     ]);
     const read = (): ApiAccess => (flags.has('kubeconfig') ? accessOf(readKubeconfig(flags.text('kubeconfig'))) : {});
     let access = read();

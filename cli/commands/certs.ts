@@ -1,9 +1,9 @@
 import { Command } from 'commander';
+import { type Flag, FlagReader } from '../../config/flag.ts';
+import { givenDirectory, INSTALLATION_FLAG, masterDirectory } from '../../config/master-flags.ts';
+import { UsageError } from '../../config/usage-error.ts';
 import { addFlags } from '../flags/add-flags.ts';
-import { type Flag, FlagReader } from '../flags/flag.ts';
-import { givenDirectory, INSTALLATION_FLAG, masterDirectory } from '../flags/master-flags.ts';
 import { columns } from '../run/columns.ts';
-import { UsageError } from '../usage-error.ts';
 import { addOutput, say } from './output.ts';
 
 /** `keelson certs`: the certificates of a master or of a local cluster. */
@@ -52,7 +52,7 @@ function rotateCommand(): Command {
     const flags = new FlagReader(ROTATE_FLAGS, given);
     if (flags.bool('ca')) {
       const options = { isFinal: flags.bool('finish'), timeoutMs: flags.durationMs('timeout'), say };
-      const { rotateAuthorities } = await import('../master/rotate-command.ts');
+      const { rotateAuthorities } = await import('../../master/pki/rotate-command.ts');
       return rotateAuthorities(masterDirectory(given), options);
     }
     if (flags.bool('finish')) throw new UsageError('--finish needs --ca');

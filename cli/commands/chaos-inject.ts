@@ -1,14 +1,14 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { Command } from 'commander';
-import { FAULT_KINDS, type Field, parseFault } from '../../chaos/inject/catalogue.ts';
-import type { Commands, Progress } from '../../chaos/inject/control-socket.ts';
-import type { ActiveFault, Fault, RecordedRequest } from '../../chaos/inject/types.d.ts';
+import { type Flag, FlagReader } from '../../config/flag.ts';
+import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
+import { FAULT_KINDS, type Field, parseFault } from '../../inject/catalogue.ts';
+import type { Commands, Progress } from '../../inject/control-socket.ts';
+import type { ActiveFault, Fault, RecordedRequest } from '../../inject/types.d.ts';
 import { addFlags } from '../flags/add-flags.ts';
 import { FAULT_FLAGS, faultField } from '../flags/fault-flags.ts';
-import { type Flag, FlagReader } from '../flags/flag.ts';
 import { columns } from '../run/columns.ts';
-import { EXIT, ExitError, UsageError } from '../usage-error.ts';
 import { addOutput } from './output.ts';
 
 const DATA_DIR: Flag = {
@@ -62,7 +62,7 @@ function subcommand(
   return command.allowExcessArguments(false).action(async () => {
     const flags = new FlagReader([...own, DATA_DIR], given);
     const dataDir = flags.directory('data-dir');
-    const { sendCommand, ControlError } = await import('../../chaos/inject/control-socket.ts');
+    const { sendCommand, ControlError } = await import('../../inject/control-socket.ts');
     const ask: Ask = (sent, onProgress) =>
       sendCommand(dataDir, sent, onProgress).catch((error: NodeJS.ErrnoException) => {
         if (error instanceof ControlError)

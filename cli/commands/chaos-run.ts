@@ -1,8 +1,8 @@
 import { Command } from 'commander';
-import type { Report } from '../../chaos/runner/report/files.ts';
+import { EXIT, UsageError } from '../../config/usage-error.ts';
+import { CHAOS_SEARCH_FLAGS, CHAOS_SESSION_FLAGS, CHAOS_TEST_FLAGS } from '../../explore/flags.ts';
+import type { Report } from '../../explore/report/files.ts';
 import { addFlags } from '../flags/add-flags.ts';
-import { CHAOS_SEARCH_FLAGS, CHAOS_SESSION_FLAGS, CHAOS_TEST_FLAGS } from '../flags/chaos-run-flags.ts';
-import { EXIT, UsageError } from '../usage-error.ts';
 import { addOutput } from './output.ts';
 
 type Exit = (code: number) => void;
@@ -41,7 +41,7 @@ Example:
     if (hasProgram && program.length === 0)
       throw new UsageError('name the program after --, as in: keelson chaos run --workload CMD -- ./my-operator');
     if (!hasProgram && program.length > 0) throw new UsageError('--no-program and a program exclude each other');
-    const { chaosRun } = await import('../../chaos/runner/main.ts');
+    const { chaosRun } = await import('../../explore/main.ts');
     await finish(await chaosRun({ directory: process.cwd(), program, flags: test }, flags));
   });
 }
@@ -59,7 +59,7 @@ export function chaosReplayCommand(exit: Exit): Command {
   const flags = addFlags(command, CHAOS_SESSION_FLAGS);
   const finish = addReport(command, exit);
   return command.action(async (file: string, program: readonly string[]) => {
-    const { chaosReplay } = await import('../../chaos/runner/main.ts');
+    const { chaosReplay } = await import('../../explore/main.ts');
     await finish(await chaosReplay(file, program, flags));
   });
 }

@@ -1,7 +1,7 @@
 import { Command, Option } from 'commander';
+import { EXIT } from '../../config/usage-error.ts';
 import { addFlags } from '../flags/add-flags.ts';
 import { CHECK_STORE_FLAGS } from '../flags/check-store-flags.ts';
-import { EXIT } from '../usage-error.ts';
 
 /** `keelson check-store`: lists the objects that Keelson could not read or would not write back unchanged. */
 export function checkStoreCommand(exit: (code: number) => void): Command {

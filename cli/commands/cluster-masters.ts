@@ -1,10 +1,10 @@
 import { Command } from 'commander';
+import { type Flag, FlagReader } from '../../config/flag.ts';
+import { MASTER_DIRECTORY_FLAG, masterDirectory } from '../../config/master-flags.ts';
+import { SAVE_FLAGS } from '../../config/snapshot-flags.ts';
+import { tlsOf, userOf } from '../../config/snapshot-options.ts';
+import { UsageError } from '../../config/usage-error.ts';
 import { addFlags } from '../flags/add-flags.ts';
-import { type Flag, FlagReader } from '../flags/flag.ts';
-import { MASTER_DIRECTORY_FLAG, masterDirectory } from '../flags/master-flags.ts';
-import { SAVE_FLAGS } from '../flags/snapshot-flags.ts';
-import { tlsOf, userOf } from '../flags/snapshot-options.ts';
-import { UsageError } from '../usage-error.ts';
 import { say } from './output.ts';
 
 const DRY_RUN: Flag = { name: 'dry-run', help: 'check and report, but change nothing' };
@@ -30,8 +30,8 @@ export function removeCommand(): Command {
     const [tls, user] = [tlsOf(flags), userOf(flags)];
     const [{ connectKvClient }, { removeMember }, { pathsOf, requireRecord, storeAccess }] = await Promise.all([
       import('../../client/grpc-client.ts'),
-      import('../master/remove.ts'),
-      import('../master/directory.ts'),
+      import('../../master/membership/remove.ts'),
+      import('../../master/directory.ts'),
     ]);
     const paths = pathsOf(masterDirectory(given));
     const found = flags.has('endpoints')
@@ -48,7 +48,7 @@ export function removeCommand(): Command {
       });
     // --endpoints may name a store without masters.
     if (flags.has('endpoints') || flags.bool('dry-run')) return remove();
-    const { runAudited } = await import('../master/audit-queue.ts');
+    const { runAudited } = await import('../../master/audit/queue.ts');
     await runAudited(paths.root, { verb: 'delete', path: 'masters', details: { target: which } }, remove);
   });
 }
@@ -64,8 +64,8 @@ export function recoverCommand(): Command {
   return command.allowExcessArguments(false).action(async () => {
     const isDryRun = new FlagReader([DRY_RUN], given).bool('dry-run');
     const [{ recoverMaster }, { pathsOf }] = await Promise.all([
-      import('../master/recover.ts'),
-      import('../master/directory.ts'),
+      import('../../master/recover.ts'),
+      import('../../master/directory.ts'),
     ]);
     await recoverMaster(pathsOf(masterDirectory(given)), { isDryRun, say });
   });

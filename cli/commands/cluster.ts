@@ -31,7 +31,7 @@ Example:
     const { connection, ...settings } = replaceSettings(given);
     const [{ connectKvClient }, { replaceMember }] = await Promise.all([
       import('../../client/grpc-client.ts'),
-      import('../run/cluster-replace.ts'),
+      import('../../master/membership/replace.ts'),
     ]);
     const cluster = connectKvClient(connection);
     try {
@@ -65,7 +65,7 @@ Example:
     const { connection, ...settings } = rebuildSettings(given);
     const [{ connectKvClient }, { rebuildMember }, { nodeDisk }] = await Promise.all([
       import('../../client/grpc-client.ts'),
-      import('../run/cluster-rebuild.ts'),
+      import('../../master/membership/rebuild.ts'),
       import('../../io/node/disk.ts'),
     ]);
     const cluster = connectKvClient(connection);

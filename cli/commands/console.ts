@@ -1,10 +1,10 @@
 import { Command } from 'commander';
+import { STORE_FLAGS } from '../../config/apiserver/flags.ts';
+import type { StoreSettings } from '../../config/apiserver/options.ts';
+import { type Flag, FlagReader, type Given } from '../../config/flag.ts';
+import { logLevelOf } from '../../config/log-level.ts';
+import { UsageError } from '../../config/usage-error.ts';
 import { addFlags } from '../flags/add-flags.ts';
-import { STORE_FLAGS } from '../flags/apiserver-flags.ts';
-import type { StoreSettings } from '../flags/apiserver-options.ts';
-import { type Flag, FlagReader, type Given } from '../flags/flag.ts';
-import { logLevelOf } from '../flags/log-level.ts';
-import { UsageError } from '../usage-error.ts';
 
 /** The default port of the console. */
 export const CONSOLE_PORT = '6480';
@@ -47,8 +47,8 @@ Examples:
     const context = readKubeconfig(kubeconfigPath(flags.text('kubeconfig'), process.env));
     const [{ startConsole }, { createLogger }, { runUntilStopped }] = await Promise.all([
       import('../../console/server.ts'),
-      import('../log.ts'),
-      import('../run/shutdown.ts'),
+      import('../../master/process/log.ts'),
+      import('../../master/process/shutdown.ts'),
     ]);
     // The link grants the rights of the kubeconfig's user, so it must not reach a log.
     const say = (link: string): void =>
@@ -73,6 +73,6 @@ Examples:
 }
 
 async function storeOf(given: Given): Promise<StoreSettings> {
-  const { storeSettings } = await import('../flags/apiserver-options.ts');
+  const { storeSettings } = await import('../../config/apiserver/options.ts');
   return storeSettings(new Map([...given].filter(([name]) => name.startsWith('etcd-'))));
 }

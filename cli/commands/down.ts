@@ -2,10 +2,10 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { Command } from 'commander';
+import { type Flag, FlagReader } from '../../config/flag.ts';
+import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
 import { addFlags } from '../flags/add-flags.ts';
-import { type Flag, FlagReader } from '../flags/flag.ts';
 import { UP_LIMITS } from '../up/limits.ts';
-import { EXIT, ExitError, UsageError } from '../usage-error.ts';
 
 const DOWN_FLAGS: readonly Flag[] = [
   { name: 'data-dir', value: 'DIR', help: 'the directory of `keelson up`', default: './keelson-data' },

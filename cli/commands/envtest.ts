@@ -3,7 +3,7 @@ import { mkdir, readlink, realpath, symlink } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { Command } from 'commander';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '../../config/usage-error.ts';
 
 /** `keelson envtest`: prints a folder in which `etcd` and `kube-apiserver` are links to this program. */
 export function envtestCommand(): Command {

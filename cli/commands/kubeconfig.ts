@@ -1,8 +1,8 @@
 import { Command } from 'commander';
+import { type Flag, FlagReader } from '../../config/flag.ts';
+import { givenDirectory, INSTALLATION_FLAG } from '../../config/master-flags.ts';
+import { UsageError } from '../../config/usage-error.ts';
 import { addFlags } from '../flags/add-flags.ts';
-import { type Flag, FlagReader } from '../flags/flag.ts';
-import { givenDirectory, INSTALLATION_FLAG } from '../flags/master-flags.ts';
-import { UsageError } from '../usage-error.ts';
 
 const FLAGS: readonly Flag[] = [
   INSTALLATION_FLAG,

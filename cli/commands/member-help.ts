@@ -1,5 +1,5 @@
-import type { Flag } from '../flags/flag.ts';
-import { MEMBER_SECTIONS } from '../flags/member-flags.ts';
+import type { Flag } from '../../config/flag.ts';
+import { MEMBER_SECTIONS } from '../../config/member/flags.ts';
 
 /** Returns the `--help` text. `name` is the name under which the program was invoked. */
 export function memberHelp(name: string): string {

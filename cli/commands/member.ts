@@ -1,16 +1,16 @@
+import { VERSION } from '../../base/version.ts';
 import { ETCD_SERVER_VERSION } from '../../client/etcd-version.ts';
+import { MEMBER_FLAGS } from '../../config/member/flags.ts';
+import { parseGoFlags } from '../../config/member/go-flags.ts';
+import { type MemberOptions, memberOptions } from '../../config/member/options.ts';
+import { memberSettings, type Notice, withPlaces } from '../../config/member/sources.ts';
+import { EXIT, UsageError } from '../../config/usage-error.ts';
+import { runMember } from '../../master/member/run.ts';
+import { createLogger, logNotices } from '../../master/process/log.ts';
+import { checkMember } from '../../master/process/preflight.ts';
+import { IN_NEW_CLUSTER, runUntilStopped, SUPERVISED } from '../../master/process/shutdown.ts';
 import type { MemberIo } from '../../member/member-io.ts';
-import { parseGoFlags } from '../flags/go-flags.ts';
-import { MEMBER_FLAGS } from '../flags/member-flags.ts';
-import { type MemberOptions, memberOptions } from '../flags/member-options.ts';
-import { memberSettings, type Notice, withPlaces } from '../flags/member-sources.ts';
-import { createLogger, logNotices } from '../log.ts';
-import { runMember } from '../run/member.ts';
-import { checkMember } from '../run/preflight.ts';
-import { IN_NEW_CLUSTER, runUntilStopped, SUPERVISED } from '../run/shutdown.ts';
 import { supervisedMember } from '../up/supervised-member.ts';
-import { EXIT, UsageError } from '../usage-error.ts';
-import { VERSION } from '../version.ts';
 import { memberHelp } from './member-help.ts';
 
 /**

@@ -1,6 +1,6 @@
 import { Command } from 'commander';
+import { EXIT } from '../../config/usage-error.ts';
 import type { ReadOptions, UndeleteOptions } from '../past/commands.ts';
-import { EXIT } from '../usage-error.ts';
 import { addOutput } from './output.ts';
 
 const TIME = '2026-03-01T14:30:00Z, "2026-03-01 14:30" (local time), "10m ago" or a revision';

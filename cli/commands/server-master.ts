@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { FlagReader, type Given } from '../flags/flag.ts';
-import { MASTER_FLAGS, masterDirectory } from '../flags/master-flags.ts';
-import type { MemberSettings } from '../flags/member-sources.ts';
+import { FlagReader, type Given } from '../../config/flag.ts';
+import { MASTER_FLAGS, masterDirectory } from '../../config/master-flags.ts';
+import type { MemberSettings } from '../../config/member/sources.ts';
 
 /** Reports whether `keelson server` runs as a master: by its flags, or because its directory is that of one. */
 export function isMaster(given: Given, { settings }: MemberSettings): boolean {
@@ -18,8 +18,8 @@ export async function serveAsMaster(
   { sources, apiServer }: { readonly sources: MemberSettings; readonly apiServer: Given },
 ): Promise<number> {
   const [{ runMaster }, { pathsOf }] = await Promise.all([
-    import('../master/run.ts'),
-    import('../master/directory.ts'),
+    import('../../master/run.ts'),
+    import('../../master/directory.ts'),
   ]);
   const paths = pathsOf(masterDirectory(sources.settings));
   const command = { master: given, member: sources.settings, apiServer, paths, environment: process.env };

@@ -1,15 +1,15 @@
 import { Command } from 'commander';
+import { APISERVER_FLAGS, PREFIX_FLAG } from '../../config/apiserver/flags.ts';
+import { grouped } from '../../config/apiserver/groups.ts';
+import { withCertificates } from '../../config/backup-options.ts';
+import { type Flag, type Given, isForCompatibility } from '../../config/flag.ts';
+import { MASTER_FLAGS } from '../../config/master-flags.ts';
+import { FEATURE_GATES } from '../../config/member/feature-gates.ts';
+import { MEMBER_FLAGS, MEMBER_SECTIONS } from '../../config/member/flags.ts';
+import { guardedMemberOptions } from '../../config/member/options.ts';
+import { memberSettings, withPlaces } from '../../config/member/sources.ts';
+import { checkApiServer, checkMember } from '../../master/process/preflight.ts';
 import { addFlags } from '../flags/add-flags.ts';
-import { APISERVER_FLAGS, PREFIX_FLAG } from '../flags/apiserver-flags.ts';
-import { grouped } from '../flags/apiserver-groups.ts';
-import { withCertificates } from '../flags/backup-options.ts';
-import { FEATURE_GATES } from '../flags/feature-gates.ts';
-import { type Flag, type Given, isForCompatibility } from '../flags/flag.ts';
-import { MASTER_FLAGS } from '../flags/master-flags.ts';
-import { MEMBER_FLAGS, MEMBER_SECTIONS } from '../flags/member-flags.ts';
-import { guardedMemberOptions } from '../flags/member-options.ts';
-import { memberSettings, withPlaces } from '../flags/member-sources.ts';
-import { checkApiServer, checkMember } from '../run/preflight.ts';
 import { isMaster, serveAsMaster } from './server-master.ts';
 
 const OF_API_SERVER: readonly Flag[] = grouped([...APISERVER_FLAGS, PREFIX_FLAG]);
@@ -44,13 +44,13 @@ Examples:
     if (isMaster(given, sources))
       return exit(await serveAsMaster(given, { sources, apiServer: apiServerGiven(given) }));
     const options = withPlaces(sources, () => guardedMemberOptions(sources.settings));
-    const { apiServerSettings } = await import('../flags/apiserver-options.ts');
+    const { apiServerSettings } = await import('../../config/apiserver/options.ts');
     const settings = apiServerSettings(
       new Map([['cert-dir', `${options.config.dataDir}-pki`], ...apiServerGiven(given)]),
     );
     const [{ createLogger, logNotices }, { runMember }] = await Promise.all([
-      import('../log.ts'),
-      import('../run/member.ts'),
+      import('../../master/process/log.ts'),
+      import('../../master/member/run.ts'),
     ]);
     await checkMember(options);
     await checkApiServer(settings);
@@ -63,14 +63,14 @@ Examples:
     const starting = runMember(withCertificates({ ...options, busyPollMs }, certificates), logger);
     const kv = starting.then((member) => member.kv);
     kv.catch(() => undefined); // reported by `starting`
-    const serving = import('../run/apiserver.ts').then(({ runApiServer }) =>
+    const serving = import('../../master/apiserver/run.ts').then(({ runApiServer }) =>
       runApiServer(settings, kv, logger, { archive: options.backup }),
     );
     const [member, server] = await Promise.all([starting, serving]).catch(async (error: unknown) => {
       await (await starting).close();
       throw error;
     });
-    const { runUntilStopped } = await import('../run/shutdown.ts');
+    const { runUntilStopped } = await import('../../master/process/shutdown.ts');
     const stop = async (): Promise<void> => {
       await server.close();
       await member.close();

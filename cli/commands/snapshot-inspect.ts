@@ -1,7 +1,7 @@
 import { Command, Option } from 'commander';
+import { FlagReader } from '../../config/flag.ts';
 import { addFlags } from '../flags/add-flags.ts';
 import { CHECK_STORE_FLAGS } from '../flags/check-store-flags.ts';
-import { FlagReader } from '../flags/flag.ts';
 import type { InspectOptions } from '../past/inspect.ts';
 
 const FLAGS = CHECK_STORE_FLAGS.filter(({ name }) => ['etcd-prefix', 'encryption-provider-config'].includes(name));

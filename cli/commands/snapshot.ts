@@ -1,10 +1,10 @@
 import { resolve } from 'node:path';
 import { Command, Option } from 'commander';
+import type { Flag, Given } from '../../config/flag.ts';
+import { IMPORT_FLAGS, RESTORE_FLAGS, SAVE_FLAGS } from '../../config/snapshot-flags.ts';
+import { importSettings, restoreSettings, saveSettings } from '../../config/snapshot-options.ts';
+import { UsageError } from '../../config/usage-error.ts';
 import { addFlags } from '../flags/add-flags.ts';
-import type { Flag, Given } from '../flags/flag.ts';
-import { IMPORT_FLAGS, RESTORE_FLAGS, SAVE_FLAGS } from '../flags/snapshot-flags.ts';
-import { importSettings, restoreSettings, saveSettings } from '../flags/snapshot-options.ts';
-import { UsageError } from '../usage-error.ts';
 import { inspectCommand } from './snapshot-inspect.ts';
 
 /** `keelson snapshot`: backups of Keelson or etcd, in etcd's file format. */
@@ -73,7 +73,7 @@ Examples:
   return command.allowExcessArguments(false).action(async (argument?: string) => {
     const { file, flags } = withFile(RESTORE_FLAGS, given, argument);
     const settings = restoreSettings(flags);
-    const { restoreSnapshot, restoredText } = await import('../run/snapshot-restore.ts');
+    const { restoreSnapshot, restoredText } = await import('../../master/archive/snapshot-restore.ts');
     process.stdout.write(restoredText(settings, await restoreSnapshot(resolve(file), settings)));
   });
 }
@@ -91,7 +91,7 @@ function importCommand(): Command {
   );
   return command.allowExcessArguments(false).action(async () => {
     const settings = importSettings(given);
-    const { importSnapshot, restoredText } = await import('../run/snapshot-restore.ts');
+    const { importSnapshot, restoredText } = await import('../../master/archive/snapshot-restore.ts');
     process.stdout.write(restoredText(settings, await importSnapshot(settings)));
   });
 }

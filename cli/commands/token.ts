@@ -1,9 +1,9 @@
 import { Command } from 'commander';
+import { type Flag, FlagReader } from '../../config/flag.ts';
+import { MASTER_DIRECTORY_FLAG, masterDirectory } from '../../config/master-flags.ts';
+import { UsageError } from '../../config/usage-error.ts';
 import { addFlags } from '../flags/add-flags.ts';
-import { type Flag, FlagReader } from '../flags/flag.ts';
-import { MASTER_DIRECTORY_FLAG, masterDirectory } from '../flags/master-flags.ts';
 import { columns } from '../run/columns.ts';
-import { UsageError } from '../usage-error.ts';
 import { addOutput, say } from './output.ts';
 
 /** A token is useless after its CA has expired. */
@@ -37,7 +37,7 @@ function createCommand(): Command {
     if (server?.startsWith('http:')) throw new UsageError('--server must be an https URL');
     if (ttlMs > MAX_TTL_MS) throw new UsageError('--ttl must be at most 87600h');
     if (ttlMs <= 0) throw new UsageError('--ttl must be positive: every token expires');
-    const { createFor } = await import('../master/token-commands.ts');
+    const { createFor } = await import('../../master/join/token-commands.ts');
     const created = await createFor(masterDirectory(given), { ttlMs, server, isForNode: flags.bool('node') });
     print(created, created.command);
   });
@@ -48,7 +48,7 @@ function listCommand(): Command {
   const given = addFlags(command, [MASTER_DIRECTORY_FLAG]);
   const print = addOutput(command);
   return command.allowExcessArguments(false).action(async () => {
-    const { listFor } = await import('../master/token-commands.ts');
+    const { listFor } = await import('../../master/join/token-commands.ts');
     const tokens = await listFor(masterDirectory(given));
     const rows = tokens.map(({ id, joins, expires = 'never', expired }) => [
       id,
@@ -64,7 +64,7 @@ function deleteCommand(): Command {
   const command = new Command('delete').summary('delete a token').argument('<id>', 'the token or its id');
   const given = addFlags(command, [MASTER_DIRECTORY_FLAG]);
   return command.allowExcessArguments(false).action(async (which: string) => {
-    const { deleteFor } = await import('../master/token-commands.ts');
+    const { deleteFor } = await import('../../master/join/token-commands.ts');
     say(`deleted the token ${await deleteFor(masterDirectory(given), which)}`);
   });
 }

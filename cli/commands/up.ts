@@ -4,24 +4,24 @@ import { join, resolve } from 'node:path';
 import { isatty } from 'node:tty';
 import { fileURLToPath } from 'node:url';
 import { Command } from 'commander';
+import { APISERVER_FLAGS } from '../../config/apiserver/flags.ts';
+import { grouped } from '../../config/apiserver/groups.ts';
+import { ARCHIVE_FLAGS } from '../../config/backup-flags.ts';
+import { archiveSettings } from '../../config/backup-options.ts';
+import { type Flag, FlagReader, type Given } from '../../config/flag.ts';
+import { logLevelOf } from '../../config/log-level.ts';
+import { isLoopback } from '../../config/member/exposure.ts';
+import { GRPC_TRANSPORT_FLAG, grpcTransportOf } from '../../config/member/grpc-transport.ts';
+import { UsageError } from '../../config/usage-error.ts';
+import { assertCanListen, checkDirectory } from '../../master/process/preflight.ts';
 import { WORKLOADS } from '../../workloads/names.ts';
 import { MAX_NODES } from '../../workloads/nodes/limits.ts';
 import { addFlags } from '../flags/add-flags.ts';
-import { APISERVER_FLAGS } from '../flags/apiserver-flags.ts';
-import { grouped } from '../flags/apiserver-groups.ts';
-import { ARCHIVE_FLAGS } from '../flags/backup-flags.ts';
-import { archiveSettings } from '../flags/backup-options.ts';
-import { isLoopback } from '../flags/exposure.ts';
-import { type Flag, FlagReader, type Given } from '../flags/flag.ts';
-import { GRPC_TRANSPORT_FLAG, grpcTransportOf } from '../flags/grpc-transport.ts';
-import { logLevelOf } from '../flags/log-level.ts';
-import { assertCanListen, checkDirectory } from '../run/preflight.ts';
 import type { LocalCluster } from '../up/cluster.ts';
 import { DETACHED, detach, detachedLine } from '../up/detach.ts';
 import { environmentOfChildren } from '../up/environment.ts';
 import { SERVICE_RANGE } from '../up/limits.ts';
 import { welcome } from '../up/welcome.ts';
-import { UsageError } from '../usage-error.ts';
 import { CONSOLE_PORT } from './console.ts';
 
 const UP_FLAGS: readonly Flag[] = [
@@ -151,7 +151,7 @@ async function up(given: Given): Promise<NodeJS.Signals> {
   const { plan, isNew } = await planCluster(request);
   if (isNew) await assertPortsFree(plan, isNew);
   checkDirectory('data-dir', dataDir);
-  const { lockedDirectory } = await import('../run/locked-directory.ts');
+  const { lockedDirectory } = await import('../../master/process/locked-directory.ts');
   const lock = await lockedDirectory(dataDir);
   try {
     if (!isNew) await assertPortsFree(plan, isNew);
@@ -202,7 +202,7 @@ async function up(given: Given): Promise<NodeJS.Signals> {
 async function checkPassed(given: Given): Promise<void> {
   const passed = new Map([...given].filter(([name]) => PASSED.some((flag) => flag.name === name)));
   if (passed.size === 0) return;
-  const { apiServerSettings } = await import('../flags/apiserver-options.ts');
+  const { apiServerSettings } = await import('../../config/apiserver/options.ts');
   apiServerSettings(passed);
 }
 

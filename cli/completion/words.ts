@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
-import type { Flag } from '../flags/flag.ts';
-import { MEMBER_SECTIONS } from '../flags/member-flags.ts';
+import type { Flag } from '../../config/flag.ts';
+import { MEMBER_SECTIONS } from '../../config/member/flags.ts';
 
 /** The words that may follow a command: its own commands and flags. */
 export interface CommandWords {

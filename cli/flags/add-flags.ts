@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { type Flag, type Given, isForCompatibility } from './flag.ts';
+import { type Flag, type Given, isForCompatibility } from '../../config/flag.ts';
 
 /** Adds flags to a command; given values are collected in the map that is returned. */
 export function addFlags(command: Command, flags: readonly Flag[]): Given {

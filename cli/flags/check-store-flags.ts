@@ -1,5 +1,5 @@
-import type { Flag } from './flag.ts';
-import { SAVE_FLAGS } from './snapshot-flags.ts';
+import type { Flag } from '../../config/flag.ts';
+import { SAVE_FLAGS } from '../../config/snapshot-flags.ts';
 
 /** The flags of `keelson check-store`: etcdctl's for the connection, kube-apiserver's for the data. */
 export const CHECK_STORE_FLAGS: readonly Flag[] = [

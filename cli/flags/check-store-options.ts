@@ -2,12 +2,12 @@ import { resolve } from 'node:path';
 import { unencrypted } from '../../apiserver/store/encryption/encryption.ts';
 import type { CheckOptions } from '../../apiserver/store-check/stored-resources.ts';
 import type { KvClientOptions } from '../../client/grpc-client.ts';
-import { UsageError } from '../usage-error.ts';
-import { storePrefix } from './apiserver-options.ts';
+import { encryptionSettings } from '../../config/apiserver/encryption-options.ts';
+import { storePrefix } from '../../config/apiserver/options.ts';
+import { FlagReader, type Given } from '../../config/flag.ts';
+import { SAVE_FLAGS } from '../../config/snapshot-flags.ts';
+import { UsageError } from '../../config/usage-error.ts';
 import { CHECK_STORE_FLAGS } from './check-store-flags.ts';
-import { encryptionSettings } from './encryption-options.ts';
-import { FlagReader, type Given } from './flag.ts';
-import { SAVE_FLAGS } from './snapshot-flags.ts';
 import { statusSettings } from './status-options.ts';
 
 export interface CheckStoreSettings extends CheckOptions {

@@ -1,8 +1,8 @@
 import type { KvClientOptions } from '../../client/grpc-client.ts';
-import { UsageError } from '../usage-error.ts';
-import { type Flag, FlagReader, type Given, urlFault } from './flag.ts';
-import { SAVE_FLAGS } from './snapshot-flags.ts';
-import { tlsOf, userOf } from './snapshot-options.ts';
+import { type Flag, FlagReader, type Given, urlFault } from '../../config/flag.ts';
+import { SAVE_FLAGS } from '../../config/snapshot-flags.ts';
+import { tlsOf, userOf } from '../../config/snapshot-options.ts';
+import { UsageError } from '../../config/usage-error.ts';
 
 /** The flags of `keelson cluster replace`. */
 export const REPLACE_FLAGS: readonly Flag[] = [

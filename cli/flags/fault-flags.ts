@@ -1,6 +1,6 @@
-import type { Field } from '../../chaos/inject/catalogue.ts';
-import { UsageError } from '../usage-error.ts';
-import type { Flag, FlagReader } from './flag.ts';
+import type { Flag, FlagReader } from '../../config/flag.ts';
+import { UsageError } from '../../config/usage-error.ts';
+import type { Field } from '../../inject/catalogue.ts';
 
 /** The flag of `keelson chaos inject` for each field of a fault. */
 export const FAULT_FLAGS: Readonly<Record<Field, Flag>> = {

@@ -3,9 +3,9 @@ import { delimiter, dirname, resolve } from 'node:path';
 import { parse } from 'yaml';
 import { certificatesOf, checkKeyPair, privateKeyOf } from '../../apiserver/pki/pem.ts';
 import { pemText } from '../../base/user-text.ts';
+import { asUsageErrors, readBytes, readPem, readText } from '../../config/files.ts';
+import { UsageError } from '../../config/usage-error.ts';
 import type { ApiServers, Identity } from '../../console/cluster/api-client.ts';
-import { UsageError } from '../usage-error.ts';
-import { asUsageErrors, readBytes, readPem, readText } from './files.ts';
 
 /** The server and the credentials of a kubeconfig's current context. */
 export interface KubeContext {

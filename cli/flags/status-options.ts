@@ -1,14 +1,14 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import type { KvClientOptions } from '../../client/grpc-client.ts';
-import { pathsOf, readRecord, storeAccess } from '../master/directory.ts';
-import type { AskTls } from '../up/ready.ts';
-import { UsageError } from '../usage-error.ts';
-import { readText } from './files.ts';
-import { type Flag, FlagReader, type Given } from './flag.ts';
-import { MASTER_DIRECTORY } from './master-flags.ts';
-import { SAVE_FLAGS } from './snapshot-flags.ts';
-import { tlsOf, userOf } from './snapshot-options.ts';
+import { readText } from '../../config/files.ts';
+import { type Flag, FlagReader, type Given } from '../../config/flag.ts';
+import { MASTER_DIRECTORY } from '../../config/master-flags.ts';
+import { SAVE_FLAGS } from '../../config/snapshot-flags.ts';
+import { tlsOf, userOf } from '../../config/snapshot-options.ts';
+import { UsageError } from '../../config/usage-error.ts';
+import type { AskTls } from '../../kube/ready.ts';
+import { pathsOf, readRecord, storeAccess } from '../../master/directory.ts';
 
 const DEFAULT_ENDPOINT = 'http://127.0.0.1:2379';
 

@@ -1,5 +1,6 @@
 import type { DeletedReport, HistoryReport } from '../../apiserver/past/reports.ts';
 import { parseDuration, parseTime } from '../../backup/parse-time.ts';
+import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
 import { ApiClient } from '../../console/cluster/api-client.ts';
 import { readKinds } from '../../console/cluster/kinds.ts';
 import { askPast } from '../../console/cluster/past.ts';
@@ -7,7 +8,6 @@ import { isRecord } from '../../console/cluster/writers.ts';
 import { ConsoleError } from '../../console/errors.ts';
 import { kubeconfigPath, readKubeconfig } from '../flags/kubeconfig.ts';
 import { printable } from '../run/check-store.ts';
-import { EXIT, ExitError, UsageError } from '../usage-error.ts';
 import { findKind, type KindNames, parseKind, splitName } from './names.ts';
 
 /** The options that `history`, `diff` and `undelete` share. */

@@ -1,7 +1,7 @@
 import { PAST_LIMITS } from '../../apiserver/past/limits.ts';
 import type { DeletedReport, DiffReport, HistoryReport, UndeleteReport } from '../../apiserver/past/reports.ts';
-import { FlagReader } from '../flags/flag.ts';
-import { UsageError } from '../usage-error.ts';
+import { FlagReader } from '../../config/flag.ts';
+import { UsageError } from '../../config/usage-error.ts';
 import { type ClusterOptions, momentParameter, withCluster } from './client.ts';
 import { deletedOutput, diffOutput, historyOutput, type Output, undeleteOutput } from './output.ts';
 

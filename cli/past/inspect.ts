@@ -17,17 +17,17 @@ import {
   storedResources,
   unreadableText,
 } from '../../apiserver/store-check/stored-resources.ts';
+import { encryptionSettings } from '../../config/apiserver/encryption-options.ts';
+import { storePrefix } from '../../config/apiserver/options.ts';
+import type { FlagReader } from '../../config/flag.ts';
+import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
 import { DiskError } from '../../io/interfaces.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import type { KeyValue } from '../../proto/gen/etcd.ts';
 import { type CurrentValues, currentValues } from '../../storage/etcd-file/current-values.ts';
 import { EtcdFileError } from '../../storage/etcd-file/etcd-file-error.ts';
-import { storePrefix } from '../flags/apiserver-options.ts';
-import { encryptionSettings } from '../flags/encryption-options.ts';
-import type { FlagReader } from '../flags/flag.ts';
 import { printable } from '../run/check-store.ts';
 import { columns } from '../run/columns.ts';
-import { EXIT, ExitError, UsageError } from '../usage-error.ts';
 import { findKind, splitName } from './names.ts';
 
 export interface InspectOptions {

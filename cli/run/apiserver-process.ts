@@ -1,16 +1,16 @@
-import { apiInterceptor } from '../../chaos/inject/api-interceptor.ts';
-import { linkToSupervisor } from '../../chaos/inject/child-channel.ts';
 import { connectKvClient } from '../../client/grpc-client.ts';
 import type { KvClient } from '../../client/kv-client.ts';
-import { apiServerSettings, storeSettings } from '../flags/apiserver-options.ts';
-import { ARCHIVE_READER_FLAGS } from '../flags/backup-flags.ts';
-import { archiveSettings } from '../flags/backup-options.ts';
-import { FlagReader, type Given } from '../flags/flag.ts';
-import { createLogger } from '../log.ts';
-import { runApiServer } from './apiserver.ts';
-import { checkApiServer } from './preflight.ts';
-import { reread } from './reread.ts';
-import { runUntilStopped, takesFaults } from './shutdown.ts';
+import { apiServerSettings, storeSettings } from '../../config/apiserver/options.ts';
+import { ARCHIVE_READER_FLAGS } from '../../config/backup-flags.ts';
+import { archiveSettings } from '../../config/backup-options.ts';
+import { FlagReader, type Given } from '../../config/flag.ts';
+import { apiInterceptor } from '../../inject/api-interceptor.ts';
+import { linkToSupervisor } from '../../inject/child-channel.ts';
+import { runApiServer } from '../../master/apiserver/run.ts';
+import { createLogger } from '../../master/process/log.ts';
+import { checkApiServer } from '../../master/process/preflight.ts';
+import { reread } from '../../master/process/reread.ts';
+import { runUntilStopped, takesFaults } from '../../master/process/shutdown.ts';
 
 /** Runs an API server on a remote store until it is asked to stop, and returns the exit code. Errors: UsageError. */
 export async function runApiServerProcess(given: Given): Promise<number> {

@@ -3,13 +3,13 @@ import { pagesUnder } from '../../apiserver/store/pages.ts';
 import { checkStore, type StoreCheck } from '../../apiserver/store-check/check-store.ts';
 import { StoreError } from '../../base/store-error.ts';
 import { connectKvClient, type KvClientOptions } from '../../client/grpc-client.ts';
+import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
 import { DiskError } from '../../io/interfaces.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import type { KeyValue } from '../../proto/gen/etcd.ts';
 import { currentValues } from '../../storage/etcd-file/current-values.ts';
 import { EtcdFileError } from '../../storage/etcd-file/etcd-file-error.ts';
 import type { CheckStoreSettings } from '../flags/check-store-options.ts';
-import { EXIT, ExitError, UsageError } from '../usage-error.ts';
 import { reasonOf } from './connection.ts';
 
 /** The output of `keelson check-store -o json`. */

@@ -2,7 +2,7 @@ import { StoreError } from '../../base/store-error.ts';
 import { Endpoints } from '../../client/endpoints.ts';
 import type { KvClientOptions } from '../../client/grpc-client.ts';
 import { statusOf } from '../../client/status.ts';
-import { type ConnectionProblem, problemIn } from '../connection-problem.ts';
+import { type ConnectionProblem, problemIn } from '../../master/process/connection-problem.ts';
 
 /** The deadline of the connection that shows why a server did not answer. */
 const CONNECT_MS = 1_000;

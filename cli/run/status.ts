@@ -1,15 +1,15 @@
 import { readReports, type UnreadableReport } from '../../apiserver/store/unreadable-report.ts';
+import { sizeText } from '../../base/size-text.ts';
 import { connectKvClient, type KvClientOptions } from '../../client/grpc-client.ts';
 import type { KvClient } from '../../client/kv-client.ts';
+import { EXIT, ExitError } from '../../config/usage-error.ts';
+import { ask } from '../../kube/ready.ts';
+import { type RecordedStore, recordedStores } from '../../master/apiserver/store-record.ts';
 import { AlarmAction, AlarmType, type Member, type StatusResponse } from '../../proto/gen/etcd.ts';
 import { type BackupStatus, backupStatusAt, backupStatusText } from '../backup/status.ts';
 import type { StatusSettings } from '../flags/status-options.ts';
-import { ask } from '../up/ready.ts';
-import { EXIT, ExitError } from '../usage-error.ts';
 import { columns } from './columns.ts';
 import { reasonOf } from './connection.ts';
-import { sizeText } from './size-text.ts';
-import { type RecordedStore, recordedStores } from './store-record.ts';
 
 /** The output of `keelson status --json`. */
 export interface ClusterStatus {

@@ -1,6 +1,6 @@
-import { startBalancer } from '../balance/balancer.ts';
-import { type ApiAccess, Monitor } from '../balance/monitor.ts';
-import { Servers } from '../balance/servers.ts';
+import { startBalancer } from '../../master/balance/balancer.ts';
+import { type ApiAccess, Monitor } from '../../master/balance/monitor.ts';
+import { Servers } from '../../master/balance/servers.ts';
 
 /** Starts the balancer of a local cluster, in the supervisor's process. Errors: listen errors. */
 export async function balanceLocally(

@@ -1,9 +1,9 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, fstatSync, openSync, readSync, renameSync, statSync } from 'node:fs';
+import { EXIT } from '../../config/usage-error.ts';
 import { givenHeapMib, heapLimitMib } from '../../io/node/memory.ts';
 import { PROCESS_SETTINGS } from '../../io/node/process-settings.ts';
-import { IN_NEW_CLUSTER, SUPERVISED, TAKES_FAULTS } from '../run/shutdown.ts';
-import { EXIT } from '../usage-error.ts';
+import { IN_NEW_CLUSTER, SUPERVISED, TAKES_FAULTS } from '../../master/process/shutdown.ts';
 import { UP_LIMITS } from './limits.ts';
 
 export interface ChildOptions {

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { writePrivate } from '../../apiserver/pki/store.ts';
-import { readPem } from '../flags/files.ts';
+import { readPem } from '../../config/files.ts';
 
 // With --client-ca-file the API servers get a bundle: the kubeconfig's certificate is signed by the cluster's own CA.
 

@@ -5,12 +5,13 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { writeKubeconfig } from '../../apiserver/pki/kubeconfig.ts';
 import { ensurePki, type Pki } from '../../apiserver/pki/store.ts';
 import type { KvClientOptions } from '../../client/grpc-client.ts';
-import type { ApiAccess } from '../balance/monitor.ts';
-import { readPair } from '../certs/leaves.ts';
-import { keepRenewed } from '../certs/renewal.ts';
-import { browserGuardFlags } from '../flags/exposure.ts';
-import { variableOf } from '../flags/member-sources.ts';
-import { EXIT, ExitError, UsageError } from '../usage-error.ts';
+import { browserGuardFlags } from '../../config/member/exposure.ts';
+import { variableOf } from '../../config/member/sources.ts';
+import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
+import { type AskOptions, type AskTls, ask, pollingAgent, untilReady } from '../../kube/ready.ts';
+import type { ApiAccess } from '../../master/balance/monitor.ts';
+import { readPair } from '../../master/pki/leaves.ts';
+import { keepRenewed } from '../../master/pki/renewal.ts';
 import { balanceLocally } from './address.ts';
 import { SupervisedChild } from './child.ts';
 import { clientCaArgs, writeClientCas } from './client-ca.ts';
@@ -18,7 +19,6 @@ import { type Endpoints, writeEndpoints } from './endpoints.ts';
 import type { LocalFaults } from './faults.ts';
 import { SERVICE_RANGE, UP_LIMITS } from './limits.ts';
 import type { ClusterPlan, PlannedMember } from './plan.ts';
-import { type AskOptions, type AskTls, ask, pollingAgent, untilReady } from './ready.ts';
 import { localLeaves, type StorePki } from './store-pki.ts';
 
 export interface LocalClusterOptions {

@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { ExitError } from '../usage-error.ts';
+import { ExitError } from '../../config/usage-error.ts';
 import { shellWord } from './welcome.ts';
 
 /** Set for the `keelson up` that `--detach` has started. */

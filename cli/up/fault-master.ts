@@ -1,14 +1,14 @@
 import type { ChildProcess } from 'node:child_process';
-import { sendState, serveChild } from '../../chaos/inject/child-channel.ts';
-import { type Master, setAside } from '../../chaos/inject/control-plane.ts';
-import type { InjectorLink } from '../../chaos/inject/link.ts';
 import { connectKvClient, type KvClientOptions } from '../../client/grpc-client.ts';
 import type { KvClient } from '../../client/kv-client.ts';
+import type { RestoreSettings } from '../../config/snapshot-options.ts';
+import { sendState, serveChild } from '../../inject/child-channel.ts';
+import { type Master, setAside } from '../../inject/control-plane.ts';
+import type { InjectorLink } from '../../inject/link.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
-import type { RestoreSettings } from '../flags/snapshot-options.ts';
+import { type AskTls, untilReady } from '../../kube/ready.ts';
 import type { SupervisedChild } from './child.ts';
 import { UP_LIMITS } from './limits.ts';
-import { type AskTls, untilReady } from './ready.ts';
 
 /** A member of a local cluster and the API server beside it. */
 export interface LocalMaster {
@@ -85,7 +85,7 @@ export class ProcessMaster implements Master {
 
   async restore(path: string, bumpRevision: number): Promise<void> {
     const { identity } = this.#local;
-    const { restoreSnapshot } = await import('../run/snapshot-restore.ts');
+    const { restoreSnapshot } = await import('../../master/archive/snapshot-restore.ts');
     await setAside(identity.dataDir);
     await restoreSnapshot(path, { ...identity, bumpRevision, dropAuth: false, skipHashCheck: false });
   }

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { assert } from '../../base/assert.ts';
 import { Prng } from '../../base/prng.ts';
-import { controlDirectory, serveControl } from '../../chaos/inject/control-socket.ts';
-import { Injector } from '../../chaos/inject/injector.ts';
-import { PeerNetwork } from '../../chaos/inject/peer-network.ts';
 import type { KvClientOptions } from '../../client/grpc-client.ts';
+import { controlDirectory, serveControl } from '../../inject/control-socket.ts';
+import { Injector } from '../../inject/injector.ts';
+import { PeerNetwork } from '../../inject/peer-network.ts';
 import type { SupervisedChild } from './child.ts';
 import type { Endpoints } from './endpoints.ts';
 import { type LocalMaster, ProcessMaster } from './fault-master.ts';

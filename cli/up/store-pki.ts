@@ -3,7 +3,7 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createCa, LEAF_VALIDITY_MS } from '../../apiserver/pki/certificate.ts';
 import { ADMIN } from '../../apiserver/pki/store.ts';
-import { ensureLeaves, type Leaf, readPair, writePair } from '../certs/leaves.ts';
+import { ensureLeaves, type Leaf, readPair, writePair } from '../../master/pki/leaves.ts';
 
 /** Certificates between API servers and the store, as files. */
 export interface StorePki {

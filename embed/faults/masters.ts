@@ -1,7 +1,7 @@
 import { join } from 'node:path';
-import { Injector } from '../../chaos/inject/injector.ts';
-import type { Servers } from '../../cli/balance/servers.ts';
+import { Injector } from '../../inject/injector.ts';
 import type { Network } from '../../io/interfaces.ts';
+import type { Servers } from '../../master/balance/servers.ts';
 import type { EmbeddedMachine, MachineOptions } from '../machine.ts';
 import { EmbeddedMaster } from './master.ts';
 import { CuttableNetwork } from './network.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { MemoryPressure } from '../../apiserver/filters/memory.ts';
-import { MemoryMonitor, sharedUsage } from '../../cli/run/memory-monitor.ts';
 import { memoryLimitBytes } from '../../io/node/memory.ts';
+import { MemoryMonitor, sharedUsage } from '../../master/process/memory-monitor.ts';
 import { startWholeServer, type WholeServer } from './kit/server.ts';
 
 const MAPS = '/api/v1/namespaces/default/configmaps';

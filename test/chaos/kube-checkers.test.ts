@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { checkElection, type ElectionRecord } from '../../chaos/checkers/elections.ts';
 import { checkInformers, type HeldObject, type InformerStep } from '../../chaos/checkers/informers.ts';
 import { checkLinearizability } from '../../chaos/checkers/linearizability.ts';
 import { checkNamespaces, DEFAULT_OBJECTS, type NamespaceLook } from '../../chaos/checkers/namespaces.ts';
@@ -11,6 +10,7 @@ import {
   type ObjectOutput,
   partitionByObject,
 } from '../../chaos/models/object.ts';
+import { checkElection, type ElectionRecord } from '../../explore/elections.ts';
 
 /** Each line has the planted fault and a word of the checker's report; without a word, the check must pass. */
 function expectAll(name: string, lines: readonly (readonly [string, readonly string[], string?])[]): void {

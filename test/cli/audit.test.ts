@@ -3,9 +3,9 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { apiServerSettings } from '../../cli/flags/apiserver-options.ts';
-import { openAudit } from '../../cli/run/audit.ts';
-import { UsageError } from '../../cli/usage-error.ts';
+import { apiServerSettings } from '../../config/apiserver/options.ts';
+import { UsageError } from '../../config/usage-error.ts';
+import { openAudit } from '../../master/apiserver/audit.ts';
 import { startWholeServer } from '../apiserver/kit/server.ts';
 import { sendJson, startWebhook } from '../apiserver/kit/webhook.ts';
 

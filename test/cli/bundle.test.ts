@@ -168,7 +168,7 @@ test('a bundle that cannot be read counts as missing', TIMEOUT, async () => {
   const dist = join(folder, 'unreadable');
   // Permissions would not stop root, but nobody can read a directory as a file.
   await mkdir(join(dist, 'bundle', 'program.cjs'), { recursive: true });
-  await cp(join(ROOT, 'dist', 'cli', 'bundle.js'), join(dist, 'cli', 'bundle.js'));
+  await cp(join(ROOT, 'dist', 'master', 'process', 'bundle.js'), join(dist, 'master', 'process', 'bundle.js'));
   const script = join(dist, 'open.mjs');
   await writeFile(
     script,

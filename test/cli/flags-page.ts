@@ -1,7 +1,7 @@
-import { APISERVER_FLAGS, PREFIX_FLAG, STORE_FLAGS } from '../../cli/flags/apiserver-flags.ts';
-import { grouped } from '../../cli/flags/apiserver-groups.ts';
-import { ARCHIVE_READER_FLAGS } from '../../cli/flags/backup-flags.ts';
-import { type Flag, isForCompatibility } from '../../cli/flags/flag.ts';
+import { APISERVER_FLAGS, PREFIX_FLAG, STORE_FLAGS } from '../../config/apiserver/flags.ts';
+import { grouped } from '../../config/apiserver/groups.ts';
+import { ARCHIVE_READER_FLAGS } from '../../config/backup-flags.ts';
+import { type Flag, isForCompatibility } from '../../config/flag.ts';
 
 /** docs/operating/apiserver-flags.md, from the tables that `keelson apiserver` reads. */
 export function apiServerFlagsPage(): string {

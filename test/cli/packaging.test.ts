@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { parseGoFlags } from '../../cli/flags/go-flags.ts';
-import { MEMBER_FLAGS } from '../../cli/flags/member-flags.ts';
-import { memberOptions } from '../../cli/flags/member-options.ts';
-import { memberSettings } from '../../cli/flags/member-sources.ts';
-import { EXIT } from '../../cli/usage-error.ts';
+import { MEMBER_FLAGS } from '../../config/member/flags.ts';
+import { parseGoFlags } from '../../config/member/go-flags.ts';
+import { memberOptions } from '../../config/member/options.ts';
+import { memberSettings } from '../../config/member/sources.ts';
+import { EXIT } from '../../config/usage-error.ts';
 import { PROCESS_SETTINGS } from '../../io/node/process-settings.ts';
 
 const read = (name: string): string => readFileSync(`packaging/${name}`, 'utf8');

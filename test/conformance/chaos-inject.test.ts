@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import type { ActiveFault, RecordedRequest } from '../../chaos/inject/types.d.ts';
 import type { Endpoints } from '../../cli/up/endpoints.ts';
+import type { ActiveFault, RecordedRequest } from '../../inject/types.d.ts';
 import { client, KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { eventually, type Running, type RunResult, run, start } from '../kit/process.ts';
 

@@ -3,7 +3,7 @@ import { cp, mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import type { Finding } from '../../chaos/runner/finding.ts';
+import type { Finding } from '../../explore/finding.ts';
 import { eventually, run, start } from '../kit/process.ts';
 import { comparable, linkPrograms, MAIN, skip, stepsOf } from './doc-steps.ts';
 

@@ -9,8 +9,8 @@ import { LeaderElectionWorkload } from '../../chaos/kubernetes/leader-election.t
 import { NamespacesWorkload } from '../../chaos/kubernetes/namespaces.ts';
 import { ObjectsWorkload } from '../../chaos/kubernetes/objects.ts';
 import type { ClusterUnderTest } from '../../chaos/kubernetes/workload.ts';
-import { untilReady } from '../../cli/up/ready.ts';
 import { connectKvClient } from '../../client/grpc-client.ts';
+import { untilReady } from '../../kube/ready.ts';
 import { Cluster, temporaryFolder, useControllerThread } from '../kit/cluster.ts';
 
 useControllerThread();

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';
-import { SUPERVISED } from '../../../cli/run/shutdown.ts';
 import { PROCESS_SETTINGS } from '../../../io/node/process-settings.ts';
+import { SUPERVISED } from '../../../master/process/shutdown.ts';
 import { CLUSTER_LIMITS } from '../limits.ts';
 
 export interface ProcessOptions {

@@ -21,7 +21,7 @@ import { ensureSystemNamespaces } from '../../../apiserver/controllers/system-na
 import { WorkQueue } from '../../../apiserver/controllers/work-queue.ts';
 import { isTrue } from '../../../apiserver/crd/conditions.ts';
 import { at, type JsonObject, type KubeObject, textAt } from '../../../apiserver/scheme/json.ts';
-import { machineClock } from '../../../cli/run/machine.ts';
+import { machineClock } from '../../../master/process/machine.ts';
 import { widgetCrd } from '../crd/crds.ts';
 import { ManualClock } from '../kit/manual-clock.ts';
 import { fakeCluster } from './fake-registry.ts';

@@ -18,8 +18,8 @@ import { applySchemaDefaults } from '../../../apiserver/scheme/decode.ts';
 import type { KubeObject } from '../../../apiserver/scheme/json.ts';
 import { encodeServed } from '../../../apiserver/store/served-bytes.ts';
 import type { Random } from '../../../base/random.ts';
-import { machineClock } from '../../../cli/run/machine.ts';
 import type { Clock } from '../../../io/interfaces.ts';
+import { machineClock } from '../../../master/process/machine.ts';
 import { seededRandom } from '../kit/seeded-random.ts';
 import { echoServices } from '../services.ts';
 

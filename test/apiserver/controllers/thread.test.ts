@@ -14,7 +14,7 @@ import type { HostBatch } from '../../../apiserver/controllers/thread/protocol.t
 import type { Thread } from '../../../apiserver/controllers/thread/session.ts';
 import { shareValues } from '../../../apiserver/controllers/thread/shared-values.ts';
 import { at, type Json } from '../../../apiserver/scheme/json.ts';
-import { machineClock } from '../../../cli/run/machine.ts';
+import { machineClock } from '../../../master/process/machine.ts';
 import {
   decodeKeyValue,
   EMPTY_DELETE_RANGE_REQUEST,

@@ -22,10 +22,10 @@ import { at } from '../../../apiserver/scheme/json.ts';
 import type { Schema } from '../../../apiserver/scheme/schema.ts';
 import type { TransformerOf } from '../../../apiserver/store/encryption/encryption.ts';
 import { ObjectStore } from '../../../apiserver/store/object-store.ts';
-import { machineClock } from '../../../cli/run/machine.ts';
 import type { KvClient } from '../../../client/kv-client.ts';
 import { nodeClock } from '../../../io/node/clock.ts';
 import { nodeRandom as random } from '../../../io/node/random.ts';
+import { machineClock } from '../../../master/process/machine.ts';
 
 /** Timers keep the test process alive. */
 const clock = { ...nodeClock, turn: machineClock.turn };

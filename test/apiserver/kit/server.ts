@@ -6,8 +6,8 @@ import type { IpRange } from '../../../apiserver/api/meta/ip.ts';
 import { signingKey, verifyingKey } from '../../../apiserver/authn/token-keys.ts';
 import { createCa, issueClient, issueServing } from '../../../apiserver/pki/certificate.ts';
 import { type ApiServer, type ApiServerOptions, startApiServer } from '../../../apiserver/server.ts';
-import { machineClock } from '../../../cli/run/machine.ts';
 import { nodeRandom } from '../../../io/node/random.ts';
+import { machineClock } from '../../../master/process/machine.ts';
 import { workloads } from '../../../workloads/workloads.ts';
 import { MemoryKv } from './memory-kv.ts';
 

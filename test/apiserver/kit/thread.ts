@@ -2,8 +2,8 @@ import { EventEmitter } from 'node:events';
 import type { Extension } from '../../../apiserver/client/api-client.ts';
 import { runGuest } from '../../../apiserver/controllers/thread/guest.ts';
 import type { Thread } from '../../../apiserver/controllers/thread/session.ts';
-import { machineClock } from '../../../cli/run/machine.ts';
 import { nodeRandom } from '../../../io/node/random.ts';
+import { machineClock } from '../../../master/process/machine.ts';
 
 /** Runs the controllers' side of the thread protocol on this thread, so that a test can look at it and crash it. */
 export function sharedThread(extension: Pick<Extension, 'controllers'>): Thread & { exit(cause?: Error): void } {

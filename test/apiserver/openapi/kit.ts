@@ -1,7 +1,7 @@
 import { builtInResources } from '../../../apiserver/api/built-ins.ts';
 import { OpenApi } from '../../../apiserver/openapi/open-api.ts';
 import { Catalog } from '../../../apiserver/registry/catalog.ts';
-import { machineClock } from '../../../cli/run/machine.ts';
+import { machineClock } from '../../../master/process/machine.ts';
 import { echoServices } from '../services.ts';
 
 export type Node = { readonly [name: string]: Node } & { readonly length?: number };

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import type { AuditEvent } from '../../../apiserver/audit/event.ts';
 import { API_CONTROLLERS } from '../../../apiserver/controllers/names.ts';
-import { createLogger } from '../../../cli/log.ts';
 import type { KvClient } from '../../../client/kv-client.ts';
 import { memoryOfMember, startEmbeddedMember } from '../../../embed/member.ts';
 import { createMemoryNetwork } from '../../../io/memory/network.ts';
+import { createLogger } from '../../../master/process/log.ts';
 import type { TxnRequest, TxnResponse } from '../../../proto/gen/etcd.ts';
 import { WORKLOAD_CONTROLLERS } from '../../../workloads/names.ts';
 import { eventually } from '../../kit/process.ts';

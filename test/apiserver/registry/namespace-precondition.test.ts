@@ -10,7 +10,7 @@ import { ApiError } from '../../../apiserver/errors.ts';
 import { namespacePrecondition } from '../../../apiserver/registry/namespace-precondition.ts';
 import { type KubeObject, textAt } from '../../../apiserver/scheme/json.ts';
 import { Prng } from '../../../base/prng.ts';
-import { machineClock } from '../../../cli/run/machine.ts';
+import { machineClock } from '../../../master/process/machine.ts';
 import { makeRegistry } from '../kit/api.ts';
 import { MemoryKv } from '../kit/memory-kv.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keepCompacting } from '../../../apiserver/store/compactor.ts';
-import { machineClock } from '../../../cli/run/machine.ts';
+import { machineClock } from '../../../master/process/machine.ts';
 import { ManualClock } from '../kit/manual-clock.ts';
 import { MemoryKv } from '../kit/memory-kv.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { APISERVER_FLAGS } from '../../../cli/flags/apiserver-flags.ts';
-import { FlagReader } from '../../../cli/flags/flag.ts';
-import { storeOverrides } from '../../../cli/flags/store-overrides.ts';
+import { APISERVER_FLAGS } from '../../../config/apiserver/flags.ts';
+import { storeOverrides } from '../../../config/apiserver/store-overrides.ts';
+import { FlagReader } from '../../../config/flag.ts';
 import { eventually } from '../../kit/process.ts';
 import { MemoryKv } from '../kit/memory-kv.ts';
 import { startWholeServer } from '../kit/server.ts';

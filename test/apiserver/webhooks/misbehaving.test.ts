@@ -29,9 +29,9 @@ import { openTunnel } from '../../../apiserver/webhooks/proxy.ts';
 import { WebhookServer } from '../../../apiserver/webhooks/webhook-server.ts';
 import { S3_LIMITS } from '../../../backup/limits.ts';
 import { S3Store } from '../../../backup/stores/s3-store.ts';
-import { machineClock } from '../../../cli/run/machine.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { nodeRandom } from '../../../io/node/random.ts';
+import { machineClock } from '../../../master/process/machine.ts';
 import {
   answering,
   type Effect,

@@ -3,7 +3,7 @@ import { connect, createServer, type Socket } from 'node:net';
 import { after, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { Prng } from '../../../base/prng.ts';
-import { PeerNetwork } from '../../../chaos/inject/peer-network.ts';
+import { PeerNetwork } from '../../../inject/peer-network.ts';
 import { freePorts } from '../../../io/node/free-ports.ts';
 import { framed } from '../../../member/peers/frames.ts';
 import { helloTo } from '../../../member/peers/hello.ts';

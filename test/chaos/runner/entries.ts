@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { type Entry, entryOf, type JsonObject } from '../../../chaos/runner/state/entry.ts';
+import { type Entry, entryOf, type JsonObject } from '../../../explore/state/entry.ts';
 import { EMPTY_KEY_VALUE } from '../../../proto/gen/etcd.ts';
 
 /** Returns a key of the store as the runner sees it. */

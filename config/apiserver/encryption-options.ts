@@ -1,0 +1,37 @@
+import { createHash } from 'node:crypto';
+import { encryptionOf, type TransformerOf } from '../../apiserver/store/encryption/encryption.ts';
+import { readConfig } from '../config-file.ts';
+import type { FlagReader } from '../flag.ts';
+import { UsageError } from '../usage-error.ts';
+
+/** How values are encrypted in the store, with the means to detect a change of the file. */
+export interface Encryption {
+  readonly digest: string;
+  readonly transformerOf: TransformerOf;
+}
+
+export interface EncryptionSettings {
+  /** Reads the file again. Errors: UsageError. */
+  readonly read: () => Encryption;
+  /** While the server runs, the file is read again when it changes. */
+  readonly isReloaded: boolean;
+}
+
+const FLAG = 'encryption-provider-config';
+
+/** Reads and validates the encryption configuration. `encryption` is absent if there is none. Errors: UsageError. */
+export function encryptionSettings(flags: FlagReader): { readonly encryption?: EncryptionSettings } {
+  const path = flags.text(FLAG);
+  const isReloaded = flags.bool(`${FLAG}-automatic-reload`);
+  if (path === '') {
+    if (isReloaded) throw new UsageError(`--${FLAG}-automatic-reload must be set with --${FLAG}`);
+    return {};
+  }
+  const read = (): Encryption =>
+    readConfig(FLAG, path, (text) => ({
+      digest: createHash('sha256').update(text).digest('hex'),
+      transformerOf: encryptionOf(text),
+    }));
+  read();
+  return { encryption: { read, isReloaded } };
+}

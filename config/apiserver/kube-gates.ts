@@ -1,0 +1,52 @@
+import { type Gate, SWITCHABLE_GATES } from '../../apiserver/api/gates/names.ts';
+import { boolOf, type FlagReader } from '../flag.ts';
+import { suggestion } from '../suggest.ts';
+import { UsageError } from '../usage-error.ts';
+import { FIXED_OFF, FIXED_ON, LOCKED_OFF, LOCKED_ON, WITHOUT_EFFECT } from './kube-gate-names.ts';
+
+const SWITCHABLE = Object.keys(SWITCHABLE_GATES) as readonly Gate[];
+
+/** The gates that accept one value only, and the reason. */
+const ONE_VALUE: readonly (readonly [names: readonly string[], value: boolean, why: string])[] = [
+  [LOCKED_ON, true, 'Kubernetes 1.36 has locked this gate to true'],
+  [LOCKED_OFF, false, 'Kubernetes 1.36 has locked this gate to false'],
+  [FIXED_ON, true, 'Keelson cannot switch this feature off'],
+  [FIXED_OFF, false, 'Keelson does not have this feature'],
+];
+
+/** Returns the gates that an API server's --feature-gates switches off. Errors: UsageError. */
+export function disabledGates(flags: FlagReader): readonly Gate[] {
+  // The last value of a gate counts.
+  const values = new Map(flags.list('feature-gates').map(readPair));
+  for (const [name, value] of values) {
+    const why = problemOf(name, value);
+    if (why !== undefined) throw invalid(`${name}=${value}`, why);
+  }
+  const disabled = SWITCHABLE.filter((gate) => values.get(gate) === false);
+  for (const gate of SWITCHABLE.filter((one) => !disabled.includes(one))) {
+    const needed = SWITCHABLE_GATES[gate].find((one) => disabled.includes(one));
+    if (needed !== undefined) throw invalid(`${needed}=false`, `${gate} depends on it; also set ${gate}=false`);
+  }
+  return disabled;
+}
+
+function readPair(pair: string): readonly [name: string, value: boolean] {
+  const [given = '', text] = pair.split(/=(.*)/s).map((part) => part.trim());
+  const name = given.replace(/^kube:/, '');
+  if (text === undefined) throw invalid(pair, `missing bool value for feature gate ${name}`);
+  const value = boolOf(text);
+  if (value === undefined) throw invalid(pair, `"${text}" is not true or false`);
+  return [name, value];
+}
+
+function problemOf(name: string, value: boolean): string | undefined {
+  if (name === 'AllBeta') return 'Keelson has only some beta features and cannot switch all; name the gates';
+  const [, accepted, why] = ONE_VALUE.find(([names]) => names.includes(name)) ?? [];
+  if (accepted !== undefined) return value === accepted ? undefined : why;
+  const free = [...SWITCHABLE, ...WITHOUT_EFFECT];
+  if (free.includes(name)) return undefined;
+  return `unrecognized feature gate: ${name}${suggestion(name, [...free, ...ONE_VALUE.flatMap(([names]) => names)])}`;
+}
+
+const invalid = (pair: string, why: string): UsageError =>
+  new UsageError(`invalid value "${pair}" for --feature-gates: ${why}`);

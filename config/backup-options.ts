@@ -1,0 +1,76 @@
+import { resolve } from 'node:path';
+import { ArchiveError } from '../backup/archive-error.ts';
+import { type ArchiveKey, parseKeyFile } from '../backup/format/keys.ts';
+import { type Environment, type S3Settings, s3Settings } from '../backup/stores/s3-settings.ts';
+import { readBytes } from './files.ts';
+import type { FlagReader } from './flag.ts';
+import { UsageError } from './usage-error.ts';
+
+/** The credentials of a control plane on disk. */
+export interface CertDirectory {
+  /** `master`: that of `keelson server --init` or `--join`. `server`: the --cert-dir of a plain `keelson server`. */
+  readonly layout: 'master' | 'server';
+  readonly path: string;
+}
+
+/** An archive as the command line names it. Its key file and credentials were read, but it was not contacted. */
+export interface ArchiveSettings {
+  readonly target: { readonly type: 'file'; readonly path: string } | { readonly type: 's3'; readonly s3: S3Settings };
+  readonly keys: readonly ArchiveKey[];
+  /** Archived along with the store if there are keys. */
+  readonly certificates?: CertDirectory;
+}
+
+/** Reads --backup-url and --backup-key-file. Returns undefined without them. Errors: UsageError. */
+export function archiveSettings(flags: FlagReader, environment: Environment): ArchiveSettings | undefined {
+  if (!flags.has('backup-url')) {
+    if (flags.has('backup-key-file')) throw new UsageError('--backup-key-file needs --backup-url');
+    return undefined;
+  }
+  return { target: targetOf(flags.text('backup-url').trim(), environment), keys: keysOf(flags) };
+}
+
+/** Returns a member's options with the directory whose certificates and keys its archive includes. */
+export function withCertificates<T extends { readonly backup: ArchiveSettings | undefined }>(
+  options: T,
+  certificates: CertDirectory,
+): T {
+  return { ...options, backup: options.backup && { ...options.backup, certificates } };
+}
+
+/** The messages never quote the URL, because a user may have put a credential in it. */
+function targetOf(text: string, environment: Environment): ArchiveSettings['target'] {
+  const invalid = (why: string): UsageError => new UsageError(`--backup-url: ${why}`);
+  const path = /^file:\/\/(?:localhost(?=\/))?(.+)$/i.exec(text)?.[1];
+  if (path !== undefined) {
+    if (!/^\.{0,2}\//.test(path)) throw invalid('expected file:///ABSOLUTE/PATH or file://./RELATIVE/PATH');
+    return { type: 'file', path: resolve(decoded(path)) };
+  }
+  if (!/^s3:\/\//i.test(text) || !URL.canParse(text)) throw invalid('expected file:///DIR or s3://BUCKET/PREFIX');
+  const url = new URL(text);
+  if (url.username !== '' || url.password !== '')
+    throw invalid('credentials belong in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, not in the URL');
+  try {
+    return { type: 's3', s3: s3Settings(url, environment) };
+  } catch (error) {
+    if (error instanceof URIError) throw invalid('the prefix has an invalid percent sign');
+    throw error instanceof ArchiveError ? invalid(error.message) : error;
+  }
+}
+
+/** Decodes percent escapes. A path that has a percent sign of its own stays as it is. */
+function decoded(path: string): string {
+  try {
+    return decodeURIComponent(path);
+  } catch {
+    return path;
+  }
+}
+
+function keysOf(flags: FlagReader): readonly ArchiveKey[] {
+  if (!flags.has('backup-key-file')) return [];
+  const path = flags.text('backup-key-file');
+  const parsed = parseKeyFile(readBytes(path, '--backup-key-file'));
+  if ('fault' in parsed) throw new UsageError(`--backup-key-file: ${path}: ${parsed.fault}`);
+  return parsed.keys;
+}

@@ -1,0 +1,58 @@
+import { readFileSync } from 'node:fs';
+import { certificatesOf, checkKeyPair, PemError, privateKeyOf } from '../apiserver/pki/pem.ts';
+import { pemText, userText } from '../base/user-text.ts';
+import type { ClientTls } from '../client/channel.ts';
+import type { FlagReader } from './flag.ts';
+import { UsageError } from './usage-error.ts';
+
+/**
+ * Reads a user-edited text file in UTF-8 or UTF-16. Errors: UsageError that names the flag, the file, the line and the
+ * cause.
+ */
+export function readText(path: string, flag: string): string {
+  const read = userText(readBytes(path, flag));
+  if ('fault' in read) throw new UsageError(`${flag}: ${path}: ${read.fault}`);
+  return read.text;
+}
+
+/** Reads a file with PEM blocks; other text between them is allowed. Errors: UsageError that names the flag. */
+export function readPem(path: string, flag: string): string {
+  return pemText(readBytes(path, flag));
+}
+
+/** Reads a binary file. Errors: UsageError that names the flag. */
+export function readBytes(path: string, flag: string): Buffer {
+  try {
+    return readFileSync(path);
+  } catch (error) {
+    // Drop the path from `ENOENT: no such file or directory, open '/path'`: the message already has it.
+    const [reason] = (error as Error).message.split(', ');
+    throw new UsageError(`${flag}: cannot read ${path}: ${reason}`);
+  }
+}
+
+/** Reads the CA, the certificate and the key that three flags name; each may be absent. Errors: UsageError. */
+export function readClientTls(
+  flags: FlagReader,
+  names: { readonly ca: string; readonly cert: string; readonly key: string },
+): Pick<ClientTls, 'ca' | 'cert' | 'key'> {
+  const read = (name: string, part: (text: string, path: string, flag: string) => string): string =>
+    part(readPem(flags.text(name), `--${name}`), flags.text(name), `--${name}`);
+  return asUsageErrors(() => {
+    const ca = flags.has(names.ca) ? { ca: Buffer.from(read(names.ca, certificatesOf)) } : {};
+    if (!flags.has(names.cert)) return ca;
+    const pair = { certificatePem: read(names.cert, certificatesOf), keyPem: read(names.key, privateKeyOf) };
+    checkKeyPair(pair, `--${names.cert} and --${names.key}`);
+    return { ...ca, cert: Buffer.from(pair.certificatePem), key: Buffer.from(pair.keyPem) };
+  });
+}
+
+/** Returns the result of `read`; its errors become usage errors. */
+export function asUsageErrors<T>(read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof PemError) throw new UsageError(error.message);
+    throw error;
+  }
+}

@@ -1,0 +1,56 @@
+import { BlockList, isIPv4, isIPv6 } from 'node:net';
+import type { FlagReader } from '../flag.ts';
+import type { Notice } from './file.ts';
+
+const LOOPBACK = new BlockList();
+LOOPBACK.addSubnet('127.0.0.0', 8);
+LOOPBACK.addAddress('::1', 'ipv6');
+
+const hostOf = (url: string): string => new URL(url).hostname.replace(/^\[|\]$/g, '');
+
+/** Reports whether only this machine can connect to an IP address or host name. */
+export function isLoopback(host: string): boolean {
+  // Node takes milliseconds to compile its pattern of IPv6 addresses.
+  if (host.includes(':')) return isIPv6(host) && LOOPBACK.check(host, 'ipv6');
+  return host === 'localhost' || (isIPv4(host) && LOOPBACK.check(host, 'ipv4'));
+}
+
+const isLocal = (url: string): boolean => url.startsWith('unix:') || isLoopback(hostOf(url));
+
+/**
+ * Returns the defaults of a member that holds an API server's objects. A web page that could call such a store would
+ * bypass RBAC, so no origin is allowed. A store that listens only on loopback also accepts only its own host names,
+ * which prevents DNS rebinding; elsewhere its names are not known here.
+ */
+export function browserGuardFlags(urls: {
+  readonly listen: readonly string[];
+  readonly advertise?: readonly string[];
+}): Readonly<Record<string, string>> {
+  const plain = urls.listen.filter((url) => !url.startsWith('https:'));
+  // Clients of a Unix socket send any host name.
+  if (!plain.every((url) => url.startsWith('http:') && isLocal(url))) return { cors: 'none' };
+  const named = [...plain, ...(urls.advertise ?? [])].filter((url) => url.startsWith('http')).map(hostOf);
+  return { cors: 'none', 'host-whitelist': [...new Set(['localhost', '127.0.0.1', '::1', ...named])].join(',') };
+}
+
+/** Returns a warning for each URL that other machines can reach without a client certificate. */
+export function exposureNotices(
+  flags: FlagReader,
+  urls: { readonly client: readonly string[]; readonly peer: readonly string[] },
+): readonly Notice[] {
+  const open = (list: readonly string[], prefix: string): readonly string[] => {
+    const asksForCertificate = flags.bool(`${prefix}client-cert-auth`) || flags.has(`${prefix}trusted-ca-file`);
+    return list.filter((url) => !isLocal(url) && !(url.startsWith('https:') && asksForCertificate));
+  };
+  return [
+    ...open(urls.client, '').map((url) => warning(OPEN_CLIENT_PORT, { 'client-url': url })),
+    ...open(urls.peer, 'peer-').map((url) => warning(OPEN_PEER_PORT, { 'peer-url': url })),
+  ];
+}
+
+const OPEN_CLIENT_PORT =
+  'the client port is reachable from other machines without a certificate: unless authentication is enabled in the store, anyone can read and write all data; use an https URL and --client-cert-auth';
+const OPEN_PEER_PORT =
+  'the peer port is reachable from other machines without a certificate: anyone can act as a member; use an https URL and --peer-client-cert-auth';
+
+const warning = (message: string, fields: Notice['fields']): Notice => ({ level: 'warn', message, fields });

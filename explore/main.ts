@@ -1,0 +1,126 @@
+import { once } from 'node:events';
+import { mkdirSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { FlagReader, type Given } from '../config/flag.ts';
+import { UsageError } from '../config/usage-error.ts';
+import { FAULT_GROUPS } from './explore.ts';
+import { CannotTest } from './finding.ts';
+import { CHAOS_SEARCH_FLAGS, CHAOS_SESSION_FLAGS } from './flags.ts';
+import { Judge } from './judge.ts';
+import { RUNNER_LIMITS } from './limits.ts';
+import { readReplay } from './replay-file.ts';
+import { type Report, writeReports } from './report/files.ts';
+import { Search, type SearchOptions } from './search.ts';
+import { positiveMs, settingsOf, type TestDefinition } from './settings.ts';
+import { counted, seconds, type Verdict } from './verdict.ts';
+
+/** Runs `keelson chaos run`. `flags` has the search's and the session's flags. Errors: UsageError. */
+export function chaosRun(test: TestDefinition, flags: Given): Promise<Report> {
+  const options = searchOptions(new FlagReader(CHAOS_SEARCH_FLAGS, flags));
+  return session({ command: 'run', test }, flags, (search) => search.explore(options));
+}
+
+/** Runs `keelson chaos replay`. A `program` that is not empty replaces the file's. Errors: UsageError. */
+export function chaosReplay(path: string, program: readonly string[], flags: Given): Promise<Report> {
+  const { test, faults } = readReplay(path);
+  if (test.directory !== process.cwd()) progress(`running in ${test.directory}`);
+  const chosen = program.length === 0 ? test : { ...test, program };
+  return session({ command: 'replay', test: chosen }, flags, (search) => search.replay(faults));
+}
+
+function searchOptions(flags: FlagReader): SearchOptions {
+  const names = flags.has('faults') ? flags.list('faults').map((name) => name.toLowerCase()) : FAULT_GROUPS;
+  const groups = FAULT_GROUPS.filter((group) => names.includes(group));
+  if (groups.length === 0 || groups.length < new Set(names).size)
+    throw new UsageError(
+      `invalid value "${flags.text('faults')}" for --faults: must be some of ${FAULT_GROUPS.join(', ')}`,
+    );
+  return {
+    runs: flags.has('runs') ? flags.integer('runs', 1) : undefined,
+    groups,
+    seed: flags.integer('seed', 0, 2 ** 32 - 1),
+    keepsGoing: flags.bool('keep-going'),
+  };
+}
+
+const progress = (line: string): void => void process.stderr.write(`${line}\n`);
+
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+const [INTERRUPTED, TIMED_OUT] = [new Error('interrupted'), new Error('timed out')];
+
+/** Runs a search until it ends, its time is up or a signal arrives, and writes the reports in each case. */
+async function session(
+  what: Pick<Verdict, 'command' | 'test'>,
+  given: Given,
+  work: (search: Search) => Promise<void>,
+): Promise<Report> {
+  const flags = new FlagReader(CHAOS_SESSION_FLAGS, given);
+  const [settings, timeoutMs] = [settingsOf(what.test), positiveMs(flags, 'timeout')];
+  createDirectory(flags.directory('report-dir'));
+  const cancel = new AbortController();
+  const interrupt = (): void => cancel.abort(INTERRUPTED);
+  for (const signal of SIGNALS) process.on(signal, interrupt);
+  const timer = setTimeout(() => cancel.abort(TIMED_OUT), timeoutMs);
+  const startMs = performance.now();
+  const judge = new Judge(settings, progress, cancel.signal);
+  const search = new Search(judge, progress);
+  const abandoned = once(cancel.signal, 'abort')
+    .then(() => sleep(RUNNER_LIMITS.stopMs))
+    .then(() => cancel.signal.throwIfAborted());
+  const error = await Promise.race([work(search), abandoned]).then(
+    () => undefined,
+    (thrown: unknown): unknown => (cancel.signal.aborted ? cancel.signal.reason : thrown),
+  );
+  clearTimeout(timer);
+  const durationMs = performance.now() - startMs;
+  const { runs, failures } = search;
+  const output = error instanceof CannotTest ? error.output : [];
+  const verdict = {
+    ...what,
+    ...conclusion(search, error, durationMs),
+    output,
+    runs,
+    failures,
+    notCompared: judge.notCompared,
+    durationMs,
+  };
+  return writeReports(verdict, flags.text('report-dir')).finally(() => {
+    for (const signal of SIGNALS) process.off(signal, interrupt);
+  });
+}
+
+function createDirectory(path: string): void {
+  try {
+    mkdirSync(path, { recursive: true });
+  } catch (error) {
+    throw new UsageError(`--report-dir: cannot create ${path}: ${(error as Error).message.split(', ')[0]}`);
+  }
+}
+
+function conclusion(
+  { runs, failures, planned }: Search,
+  error: unknown,
+  durationMs: number,
+): Pick<Verdict, 'outcome' | 'summary'> {
+  const passed = runs.filter(({ result }) => result === 'passed');
+  const unclear = runs.filter(({ result }) => result === 'inconclusive');
+  const done = `${counted(runs.length, 'run')} with ${counted(runs.flatMap(({ faults }) => faults).length, 'fault')} in ${seconds(durationMs)}`;
+  if (failures.length > 0)
+    return { outcome: 'failed', summary: `${counted(failures.length, 'failure')} after ${done}` };
+  if (error === INTERRUPTED) return { outcome: 'interrupted', summary: `no failure in ${done}` };
+  if (error !== undefined && error !== TIMED_OUT)
+    return { outcome: 'error', summary: error instanceof Error ? error.message : String(error) };
+  if (passed.length === 0 && (error === TIMED_OUT || runs.length > 0))
+    return {
+      outcome: 'error',
+      summary:
+        unclear[0] === undefined
+          ? '--timeout passed before the first run with faults was complete'
+          : `every run was inconclusive: ${unclear[0].text}`,
+    };
+  const remarks = [
+    ...(unclear.length > 0 ? [`${unclear.length} inconclusive`] : []),
+    ...(error === TIMED_OUT ? [`--timeout left ${counted(planned - runs.length, 'run')} untried`] : []),
+  ];
+  return { outcome: 'passed', summary: [`no failure in ${done}`, ...remarks].join('; ') };
+}

@@ -1,0 +1,114 @@
+import { accessSync, constants, existsSync, statSync } from 'node:fs';
+import { delimiter, resolve } from 'node:path';
+import { APISERVER_FLAGS } from '../config/apiserver/flags.ts';
+import { FlagReader, type Given } from '../config/flag.ts';
+import { UsageError } from '../config/usage-error.ts';
+import { MAX_NODES } from '../workloads/nodes/limits.ts';
+import { CHAOS_TEST_FLAGS, COMMAND_SEPARATOR } from './flags.ts';
+import { RUNNER_LIMITS } from './limits.ts';
+import { type IgnoreRule, parseIgnoreRule } from './state/ignore.ts';
+
+/** A test as the user wrote it, and as a replay file stores it. */
+export interface TestDefinition {
+  /** The directory in which the program and all commands run. */
+  readonly directory: string;
+  /** The program and its arguments; empty with `--no-program`. */
+  readonly program: readonly string[];
+  /** The given flags of `CHAOS_TEST_FLAGS`. */
+  readonly flags: Given;
+}
+
+/** A checked test. */
+export interface Settings {
+  readonly directory: string;
+  readonly program: readonly string[];
+  readonly replicas: number;
+  readonly manifests: readonly string[];
+  readonly setup: readonly string[];
+  readonly workload: readonly string[];
+  readonly check: readonly string[];
+  readonly ignore: readonly IgnoreRule[];
+  readonly nodes: number;
+  readonly apiServerFlags: Readonly<Record<string, string>>;
+  readonly settleMs: number;
+  readonly recoveryMs: number;
+  readonly stepTimeoutMs: number;
+}
+
+/** Checks a test. Errors: UsageError. */
+export function settingsOf({ directory, program, flags }: TestDefinition): Settings {
+  if (process.platform === 'win32') throw new UsageError('chaos tests need process groups: on Windows, use WSL');
+  const reader = new FlagReader(CHAOS_TEST_FLAGS, flags);
+  const each = (name: string): readonly string[] => {
+    const values = flags.get(name)?.split(COMMAND_SEPARATOR) ?? [];
+    if (values.some((value) => value.trim() === '')) throw new UsageError(`--${name} must not be empty`);
+    return values;
+  };
+  const settings: Settings = {
+    directory,
+    program,
+    replicas: program.length === 0 ? 0 : reader.integer('replicas', 1, RUNNER_LIMITS.replicas),
+    manifests: each('manifests').map((path) => resolve(directory, path)),
+    setup: each('setup'),
+    workload: each('workload'),
+    check: each('check'),
+    ignore: each('ignore').map(ignoreRule),
+    nodes: reader.integer('nodes', 0, MAX_NODES),
+    apiServerFlags: Object.fromEntries(each('apiserver-flag').map(apiServerFlag)),
+    settleMs: positiveMs(reader, 'settle-time'),
+    recoveryMs: positiveMs(reader, 'recovery-time'),
+    stepTimeoutMs: positiveMs(reader, 'step-timeout'),
+  };
+  if (settings.workload.length === 0)
+    throw new UsageError("--workload is required, such as --workload 'kubectl apply -f sample.yaml'");
+  if (settings.stepTimeoutMs <= Math.max(settings.recoveryMs, settings.settleMs))
+    throw new UsageError('--step-timeout must be longer than --recovery-time and --settle-time');
+  const absent = settings.manifests.find((path) => !existsSync(path));
+  if (absent !== undefined) throw new UsageError(`--manifests: ${absent} does not exist`);
+  // A setup command may build the program.
+  if (program[0] !== undefined && settings.setup.length === 0) checkExecutable(program[0], directory);
+  return settings;
+}
+
+/** Timers cannot wait for longer. */
+const MAX_MS = 2 ** 31 - 1;
+
+/** Reads a duration that a timer can wait for. Errors: UsageError. */
+export function positiveMs(reader: FlagReader, name: string): number {
+  const ms = reader.durationMs(name);
+  if (ms < 1 || ms > MAX_MS)
+    throw new UsageError(`invalid value "${reader.text(name)}" for --${name}: must be from 1ms to 596h`);
+  return ms;
+}
+
+function ignoreRule(text: string): IgnoreRule {
+  const rule = parseIgnoreRule(text);
+  if (rule !== undefined) return rule;
+  throw new UsageError(
+    `invalid value "${text}" for --ignore: must be KIND[/NAME][:FIELD], such as Database:status.lastSync`,
+  );
+}
+
+function apiServerFlag(text: string): readonly [string, string] {
+  const [, name = '', value = 'true'] = /^(?:--)?([^=]*)(?:=(.*))?$/s.exec(text) ?? [];
+  if (!APISERVER_FLAGS.some((flag) => flag.name === name))
+    throw new UsageError(`invalid value "${text}" for --apiserver-flag: keelson apiserver has no flag --${name}`);
+  return [name, value];
+}
+
+function checkExecutable(command: string, directory: string): void {
+  const folders = command.includes('/') ? [''] : (process.env['PATH'] ?? '').split(delimiter);
+  const files = folders.map((folder) => resolve(directory, folder, command)).filter((path) => existsSync(path));
+  if (files.some(isExecutable)) return;
+  const advice = /\s/.test(command) ? '; pass the program and its arguments as separate words' : '';
+  throw new UsageError(`the program ${command} ${files.length === 0 ? 'was not found' : 'is not executable'}${advice}`);
+}
+
+function isExecutable(path: string): boolean {
+  try {
+    accessSync(path, constants.X_OK);
+    return statSync(path).isFile();
+  } catch {
+    return false;
+  }
+}

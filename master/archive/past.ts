@@ -1,0 +1,152 @@
+import type { ArchivedSpan, Change, KeyRange, PastArchive, Span } from '../../apiserver/past/span.ts';
+import { valueBuffer } from '../../apiserver/store/object-store.ts';
+import { RevisionTimes } from '../../apiserver/store/revision-times.ts';
+import type { Archive, Listing } from '../../backup/archive.ts';
+import { ArchiveError } from '../../backup/archive-error.ts';
+import { byFirst, chainsOf } from '../../backup/chains.ts';
+import type { Base, Point, Segment } from '../../backup/format/names.ts';
+import { Replay } from '../../backup/read/replay.ts';
+import { memoryBackend } from '../../backup/read/restore.ts';
+import { EMPTY_BYTES, keyBehind } from '../../base/bytes.ts';
+import type { ArchiveSettings } from '../../config/backup-options.ts';
+import { nodeClock } from '../../io/node/clock.ts';
+import { decodeKeyValue } from '../../proto/gen/etcd.ts';
+import type { Backend } from '../../storage/backend/backend.ts';
+import { decodeRevisionKey } from '../../storage/mvcc/revision-key.ts';
+import { openArchive } from './open.ts';
+
+/** A base and the log after it are held in memory. A larger span is rejected. */
+const MAX_SPAN_BYTES = 1024 * 1024 * 1024;
+/** The amount of work between two turns of other tasks. */
+const STEP = { limit: 2_000, maxBytes: 2 * 1024 * 1024 } as const;
+
+/** Opens an archive for an API server, without contacting it. */
+export function openPastArchive(settings: ArchiveSettings): PastArchive & { close(): void } {
+  const archive = openArchive(settings);
+  return { ...pastArchive(archive), close: () => archive.store.close() };
+}
+
+/** Presents the newest timeline of a cluster to the API server, as one span from each base to the next. */
+export function pastArchive(archive: Archive): PastArchive {
+  return {
+    async spans(clusterId) {
+      const timelines = await archive.timelines();
+      const own = timelines.findLast(({ cluster }) => cluster.startsWith(`${clusterId.toString(16)}-`));
+      if (own === undefined && timelines.length > 0) throw new ArchiveError('FOREIGN', 'it belongs to another cluster');
+      if (own === undefined) return [];
+      const listing = await archive.list(own);
+      return chainsOf(listing).flatMap(({ bases, end }) =>
+        bases.map((base, i): ArchivedSpan => {
+          const last = bases[i + 1] ?? end;
+          const bounds = { from: base.revision, to: last.revision, fromMs: base.timeMs, toMs: last.timeMs };
+          return { ...bounds, open: (signal) => load(archive, { listing, base, last }, signal) };
+        }),
+      );
+    },
+  };
+}
+
+async function load(
+  archive: Archive,
+  { listing, base, last }: { readonly listing: Listing; readonly base: Base; readonly last: Point },
+  signal: AbortSignal,
+): Promise<Span> {
+  const segments = listing.segments.filter(({ index, first }) => index > base.index && first <= last.index);
+  if (segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, base.sizeBytes) > MAX_SPAN_BYTES)
+    throw new Error('this part exceeds 1 GiB; restore it with --snapshot-file and use keelson snapshot inspect');
+  const backend = await memoryBackend();
+  const times = new RevisionTimes(Number.POSITIVE_INFINITY);
+  times.add(base.revision, base.timeMs);
+  const replay = await Replay.from(base, { archive, timeline: listing.timeline, backend });
+  const isBeyond = (_: Point, next: Point): boolean => {
+    if (next.index <= last.index) times.add(next.revision, next.timeMs);
+    return next.index > last.index;
+  };
+  for (const batch of batchesOf(byFirst(segments))) {
+    await replay.run(batch, { isBeyond });
+    await giveWay(signal);
+  }
+  if (replay.mark.index < last.index)
+    throw replay.damage[0] ?? new ArchiveError('MISSING', `entry ${replay.mark.index + 1} is missing`);
+  return spanOf(await changesByKey(backend, signal), times, { from: base.revision, to: last.revision });
+}
+
+/** The replay shares its thread with the API server, and in `keelson server` with the member. */
+async function giveWay(signal: AbortSignal): Promise<void> {
+  await nodeClock.turn();
+  signal.throwIfAborted();
+}
+
+function* batchesOf(segments: readonly Segment[]): Generator<readonly Segment[]> {
+  let batch: Segment[] = [];
+  let sizeBytes = 0;
+  for (const segment of segments) {
+    batch.push(segment);
+    sizeBytes += segment.sizeBytes;
+    if (sizeBytes < STEP.maxBytes && batch.length < STEP.limit) continue;
+    yield batch;
+    [batch, sizeBytes] = [[], 0];
+  }
+  yield batch;
+}
+
+/** Returns the changes of each key, oldest first. A replay deletes no rows, so compacted ones are there too. */
+async function changesByKey(backend: Backend, signal: AbortSignal): Promise<ReadonlyMap<string, readonly Change[]>> {
+  const byKey = new Map<string, Change[]>();
+  const view = backend.view();
+  for (let from: Uint8Array = EMPTY_BYTES; ; await giveWay(signal)) {
+    const rows = await view.scan('revision', { from, ...STEP });
+    for (const row of rows) {
+      const at = decodeRevisionKey(row.key);
+      if (at === undefined || row.value.length === 0) continue;
+      const { key, value } = decodeKeyValue(row.value);
+      const changes = byKey.get(key) ?? [];
+      changes.push({ key, revision: at.main, value: at.tombstone ? undefined : valueBuffer({ value }) });
+      byKey.set(key, changes);
+    }
+    const last = rows.at(-1);
+    if (last === undefined) break;
+    from = keyBehind(last.key);
+  }
+  await view.close();
+  return byKey;
+}
+
+function spanOf(
+  byKey: ReadonlyMap<string, readonly Change[]>,
+  times: RevisionTimes,
+  { from, to }: Pick<Span, 'from' | 'to'>,
+): Span {
+  const sorted = [...byKey.keys()].sort();
+  const keysIn = ({ key, rangeEnd }: KeyRange): readonly string[] =>
+    rangeEnd === '' ? [key] : sorted.slice(countBelow(sorted, key), countBelow(sorted, rangeEnd));
+  return {
+    source: 'archive',
+    from,
+    to,
+    timeOf: (revision) => times.timeOf(revision),
+    revisionAt: (timeMs) => times.revisionAt(timeMs),
+    async *read(range, revision) {
+      for (const key of keysIn(range)) {
+        const found = byKey.get(key)?.findLast((change) => change.revision <= revision);
+        if (found?.value !== undefined) yield { key, revision: found.revision, value: found.value };
+      }
+    },
+    async *changes(range, options) {
+      const isWanted = ({ revision, value }: Change): boolean =>
+        revision > from && (options?.deletionsOnly !== true || value === undefined);
+      const changes = keysIn(range).flatMap((key) => byKey.get(key)?.filter(isWanted) ?? []);
+      yield* changes.sort((a, b) => a.revision - b.revision);
+    },
+  };
+}
+
+function countBelow(sorted: readonly string[], key: string): number {
+  let [low, high] = [0, sorted.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((sorted[middle] ?? '') < key) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}

@@ -1,0 +1,137 @@
+import type { AuditLog } from '../../apiserver/audit/audit-log.ts';
+import type { ApiRequest } from '../../apiserver/handlers/api-request.ts';
+import { bytesReply, type Reply, textReply } from '../../apiserver/handlers/reply.ts';
+import { pemBlocks } from '../../base/pem.ts';
+import type { KvClient } from '../../client/kv-client.ts';
+import { urlFault } from '../../config/flag.ts';
+import { isLoopback } from '../../config/member/exposure.ts';
+import { type Operation, recordOperation, redact, stamp } from '../audit/events.ts';
+import { MASTER_LIMITS } from '../limits.ts';
+import type { Authorities } from '../pki/authorities.ts';
+import type { Logger } from '../process/log.ts';
+import { conflictOf, GREETING_PATH, type Greeting, JOIN_PATH, type JoinGrant, type JoinRequest } from './protocol.ts';
+import { caHashOf, findToken, parseToken } from './token.ts';
+
+/** The master that serves joins. */
+export interface JoinHost {
+  readonly kv: KvClient;
+  readonly authorities: Authorities;
+  readonly peerUrl: string;
+  readonly shared: JoinRequest['shared'];
+  readonly encrypts: boolean;
+  readonly wallMs: () => number;
+  readonly logger: Pick<Logger, 'info' | 'warn'>;
+}
+
+/** One request to join. `operation` gains the user and the details as they become known. */
+interface Attempt {
+  readonly request: ApiRequest;
+  readonly audit: AuditLog | undefined;
+  operation: Operation;
+}
+
+type Outcome = { readonly code: 200; readonly grant: JoinGrant } | { readonly code: number; readonly message: string };
+
+/** Returns the handler of the two paths through which masters join. It returns undefined for all other requests. */
+export function joinRoutes(host: JoinHost): (request: ApiRequest, audit?: AuditLog) => Promise<Reply> | undefined {
+  let underWay = 0;
+  const bounded = async (attempt: Attempt): Promise<Outcome> => {
+    if (underWay >= MASTER_LIMITS.joinRequests) return { code: 429, message: 'too many masters are joining at once' };
+    underWay++;
+    try {
+      return await join(host, attempt);
+    } catch (error) {
+      host.logger.warn({ err: error }, 'cannot serve a joining master');
+      return { code: 503, message: 'this master cannot read the store; the cluster may have no quorum' };
+    } finally {
+      underWay--;
+    }
+  };
+  const serve = async (request: ApiRequest, audit: AuditLog | undefined): Promise<Reply> => {
+    const attempt = { request, audit, operation: operationOf(request) };
+    const outcome = await bounded(attempt);
+    const result = { code: outcome.code, ...('message' in outcome && { message: redact(outcome.message) }) };
+    if (audit !== undefined) await recordOperation(audit, { ...attempt.operation, result });
+    return 'grant' in outcome ? json(outcome.grant) : textReply(outcome.code, outcome.message);
+  };
+  return (request, audit) => {
+    if (request.url === JOIN_PATH && request.method === 'POST') return serve(request, audit);
+    if (request.url !== GREETING_PATH || request.method !== 'GET') return undefined;
+    return Promise.resolve(json({ caPem: host.authorities['ca.crt'], nowMs: host.wallMs() }));
+  };
+}
+
+const operationOf = ({ clientAddress, headers }: ApiRequest): Operation => ({
+  ...stamp(),
+  verb: 'post',
+  requestUri: JOIN_PATH,
+  user: undefined,
+  sourceIps: clientAddress === '' ? [] : [clientAddress.replace(/^::ffff:(?=\d+\.)/, '')],
+  userAgent: redact(headers['user-agent'] ?? ''),
+  details: {},
+});
+
+async function join(host: JoinHost, attempt: Attempt): Promise<Outcome> {
+  const { request, audit } = attempt;
+  const { kv, logger } = host;
+  const reject = (code: number, reason: string): Outcome => {
+    logger.warn({ from: request.clientAddress, reason }, 'rejected a joining master');
+    return { code, message: reason };
+  };
+  const token = parseToken(/^Bearer (.*)$/.exec(request.headers.authorization ?? '')?.[1] ?? '');
+  if (token === undefined) return { code: 401, message: 'a join token is required' };
+  attempt.operation = { ...attempt.operation, details: { 'token-id': token.id } };
+  const stored = await findToken(kv, token);
+  if (stored === undefined) return reject(401, `the token is wrong or was deleted; ${NEW_TOKEN}`);
+  if (stored.expiresMs <= host.wallMs())
+    return reject(401, `the token expired at ${new Date(stored.expiresMs).toISOString()}; ${NEW_TOKEN}`);
+  // A restore to an earlier time brings deleted tokens back, next to the newest keys.
+  const trusted = pemBlocks(host.authorities['ca.crt']).map(({ pem }) => caHashOf(pem));
+  if (stored.caHash !== undefined && !trusted.includes(stored.caHash))
+    return reject(401, `the token is older than the cluster's CA; ${NEW_TOKEN}`);
+  const joiner = await readJoinRequest(request);
+  const described = joiner && { names: redact(joiner.names.join()), 'peer-url': redact(joiner.peerUrl) };
+  const user = { name: `keelson:token:${token.id}`, uid: '', groups: ['system:authenticated'], extra: {} };
+  attempt.operation = { ...attempt.operation, user, details: { 'token-id': token.id, ...described } };
+  if (audit !== undefined && !(await recordOperation(audit, attempt.operation))) {
+    audit.metrics.rejected();
+    return reject(500, 'failed to store audit event');
+  }
+  if (joiner === undefined) return reject(400, 'the request is malformed');
+  const { members } = await kv.memberList({ linearizable: true }, { timeoutMs: MASTER_LIMITS.callMs });
+  const conflict = mismatchOf(host, joiner) ?? conflictOf(members, joiner);
+  if (conflict !== undefined) return reject(409, conflict);
+  logger.info({ from: request.clientAddress, peerUrl: joiner.peerUrl, tokenId: token.id }, 'admitted a joining master');
+  const endpoints = members.filter(({ isLearner }) => !isLearner).flatMap(({ clientURLs }) => clientURLs);
+  return { code: 200, grant: { authorities: host.authorities, endpoints, shared: host.shared } };
+}
+
+const NEW_TOKEN = 'run keelson token create on a master to get a new one';
+
+const json = (body: Greeting | JoinGrant): Reply =>
+  bytesReply(200, 'application/json', JSON.stringify(body), { 'cache-control': 'no-store' });
+
+async function readJoinRequest(request: ApiRequest): Promise<JoinRequest | undefined> {
+  try {
+    const body = JSON.parse((await request.body()).toString()) as JoinRequest;
+    const texts = [body.peerUrl, ...body.names, ...Object.values(body.shared)];
+    const isTyped = Array.isArray(body.names) && texts.every((text) => typeof text === 'string');
+    return isTyped && urlFault(body.peerUrl) === undefined ? body : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Returns the first setting in which the joining master contradicts the cluster. */
+function mismatchOf(host: JoinHost, joiner: JoinRequest): string | undefined {
+  for (const [name, value] of Object.entries(host.shared)) {
+    const given = joiner.shared[name];
+    if (given !== undefined && given !== value)
+      return `--${name} is ${given}, but ${value} in the cluster; omit the flag to use the cluster's value`;
+  }
+  if (joiner.encrypts !== host.encrypts)
+    return `the cluster runs ${host.encrypts ? 'with' : 'without'} --encryption-provider-config, and all masters must agree`;
+  const isLocal = (url: string): boolean => isLoopback(new URL(url).hostname.replace(/^\[|\]$/g, ''));
+  if (isLocal(joiner.peerUrl) === isLocal(host.peerUrl)) return undefined;
+  return `${joiner.peerUrl} and the cluster's ${host.peerUrl} cannot reach each other, because only one is a loopback address; set --advertise-address`;
+}

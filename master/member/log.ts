@@ -1,0 +1,96 @@
+import type { MemberOptions } from '../../config/member/options.ts';
+import type { MemberFact } from '../../member/observer.ts';
+import type { EtcdServer } from '../../rpc/server.ts';
+import type { Logger } from '../process/log.ts';
+import { Refusals } from './refusals.ts';
+
+const WARNINGS: ReadonlySet<string> = new Set([
+  'authFailed',
+  'failed',
+  'forgotten',
+  'waitingForFounders',
+  'fenced',
+  'hashesDiffer',
+  'rebuilt',
+  'snapshotRefused',
+  'steppedDown',
+  'diskFull',
+  'removed',
+  'snapshotFailed',
+  'repaired',
+  'alarm',
+]);
+
+/** Returns a function that logs a member's events. */
+export function factLog(logger: Logger, nowMs = Date.now): (fact: MemberFact) => void {
+  const refusals = new Refusals(logger, nowMs);
+  return (fact) => {
+    if (fact.type === 'refused') refusals.log(fact.remote, fact.reason);
+    else logFact(logger, fact);
+  };
+}
+
+/** Logs one event. The 64-bit IDs are printed in hexadecimal, as in etcdctl. */
+function logFact(logger: Logger, fact: MemberFact): void {
+  const { type, ...facts } = fact;
+  if (type === 'published' || type === 'stopped') return; // logReady and the exit log these in more detail
+  const fields = Object.fromEntries(
+    Object.entries(facts).map(([key, value]) => [key, typeof value === 'bigint' ? value.toString(16) : value]),
+  );
+  const isLost = fact.type === 'disconnected' && fact.wasConnected;
+  if (isLost || WARNINGS.has(type)) logger.warn(fields, type);
+  else logger.info(fields, type);
+}
+
+/** Logs the lines that etcd logs before it starts. */
+export function logStart(logger: Logger, { config }: MemberOptions): void {
+  const { name, dataDir, serverVersion, initialCluster, initialClusterState, initialClusterToken } = config;
+  logger.info(
+    {
+      'etcd-version': serverVersion,
+      name,
+      'data-dir': dataDir,
+      'initial-cluster': initialCluster.flatMap((each) => each.peerUrls.map((url) => `${each.name}=${url}`)).join(','),
+      'initial-cluster-state': initialClusterState,
+      'initial-cluster-token': initialClusterToken,
+    },
+    'starting an etcd server',
+  );
+}
+
+/**
+ * Logs the lines that etcd logs once a member has joined its cluster and serves clients. Scripts, tests and unit files
+ * wait for these exact messages.
+ */
+export function logReady(logger: Logger, options: MemberOptions, server: EtcdServer): void {
+  const { config } = options;
+  logger.info(
+    {
+      'initial-advertise-peer-urls': config.advertisePeerUrls,
+      'listen-peer-urls': config.listenPeerAddresses,
+      'advertise-client-urls': config.advertiseClientUrls,
+      'listen-client-urls': server.urls,
+      'listen-metrics-urls': server.metricsUrls,
+    },
+    'now serving peer/client/metrics',
+  );
+  logger.info(
+    { 'local-member-attributes': `{Name:${config.name} ClientURLs:[${config.advertiseClientUrls.join(' ')}]}` },
+    'published local member to cluster through raft',
+  );
+  logger.info({}, 'ready to serve client requests');
+  const isSplit = server.httpUrls.length > 0;
+  for (const [urls, traffic] of [
+    [server.urls, isSplit ? 'grpc' : 'grpc+http'],
+    [server.httpUrls, 'http'],
+  ] as const)
+    for (const url of urls) logTraffic(logger, url, traffic);
+  for (const url of server.metricsUrls) logger.info({ address: url }, 'serving metrics');
+}
+
+function logTraffic(logger: Logger, url: string, traffic: string): void {
+  const message = url.startsWith('https:')
+    ? 'serving client traffic securely'
+    : 'serving client traffic insecurely; this is strongly discouraged!';
+  logger.info({ traffic, address: url.replace(/^\w+:\/\//, '') }, message);
+}

@@ -1,0 +1,95 @@
+import { utf8Text } from '../../base/bytes.ts';
+import type { KvClient } from '../../client/kv-client.ts';
+import {
+  decodeKeyValue,
+  EMPTY_DELETE_RANGE_REQUEST,
+  EMPTY_RANGE_REQUEST,
+  type KeyValue,
+  type RequestOp,
+} from '../../proto/gen/etcd.ts';
+import { MASTER_LIMITS } from '../limits.ts';
+import { put, unchangedSince } from '../requests.ts';
+import { refused } from './steps.ts';
+
+/**
+ * The key that holds the peer URL of the master that is joining or changing its keys. It expires with that master's
+ * lease.
+ */
+const LOCK = '/keelson/masters/join/lock';
+/**
+ * The key that holds the peer URL of the learner that a join adds. It outlives the lock, so that an abandoned join can
+ * be undone.
+ */
+const LEARNER = '/keelson/masters/join/learner';
+const CALL = { timeoutMs: MASTER_LIMITS.callMs };
+
+/** The right to add one master. Methods fail with StoreError, or with ExitError once the lock has expired. */
+export interface JoinLock {
+  /** Records that a learner with this peer URL is about to be added. */
+  announce(peerUrl: string): Promise<void>;
+  /** Removes the announced member unless it has become a voter, and clears the announcement. */
+  settle(): Promise<void>;
+  /** Never fails: a lock that cannot be released expires. */
+  release(): Promise<void>;
+}
+
+/**
+ * Takes the lock for the master at `peerUrl`, or returns the peer URL of its holder. A lock that an earlier process at
+ * the same address left behind is taken over. Errors: StoreError.
+ */
+export async function tryJoinLock(kv: KvClient, peerUrl: string): Promise<JoinLock | { readonly holder: string }> {
+  const found = await read(kv, LOCK);
+  const holder = found === undefined ? peerUrl : utf8Text(found.value);
+  if (holder !== peerUrl) return { holder };
+  const { ID: lease } = await kv.leaseGrant({ ID: 0n, TTL: MASTER_LIMITS.lockSeconds }, CALL);
+  const revoke = (): Promise<unknown> => kv.leaseRevoke({ ID: lease }, CALL).catch(() => undefined);
+  const take = {
+    compare: [unchangedSince(LOCK, found?.modRevision ?? 0)],
+    success: [put(LOCK, peerUrl, lease)],
+    failure: [],
+  };
+  const { succeeded, header } = await kv.txn(take, CALL);
+  if (!succeeded) {
+    await revoke();
+    return { holder: 'another master' };
+  }
+  const renew = (): void => void kv.leaseKeepAlive(lease, CALL).catch(() => undefined);
+  const timer = setInterval(renew, (MASTER_LIMITS.lockSeconds * 1000) / 5).unref();
+  const whileHeld = async (success: readonly RequestOp[]): Promise<void> => {
+    const done = await kv.txn({ compare: [unchangedSince(LOCK, header?.revision ?? 0)], success, failure: [] }, CALL);
+    if (!done.succeeded) throw refused('cannot join: this master was out of contact for too long; start it again');
+  };
+  return {
+    announce: (url) => whileHeld([put(LEARNER, url)]),
+    settle: async () => {
+      const announced = await read(kv, LEARNER);
+      if (announced === undefined) return;
+      const { members } = await kv.memberList({ linearizable: true }, CALL);
+      const url = utf8Text(announced.value);
+      const learner = members.find(({ isLearner, peerURLs }) => isLearner && peerURLs.includes(url));
+      if (learner !== undefined) {
+        await whileHeld([]);
+        await kv.memberRemove({ ID: learner.ID }, CALL);
+      }
+      const requestDeleteRange = { ...EMPTY_DELETE_RANGE_REQUEST, key: LEARNER };
+      await whileHeld([{ request: { case: 'requestDeleteRange', requestDeleteRange } }]);
+    },
+    release: async () => {
+      clearInterval(timer);
+      await revoke();
+    },
+  };
+}
+
+/** Undoes a join whose master has stopped, if there is one. Returns that master's peer URL. Errors: as for JoinLock. */
+export async function settleAbandonedJoin(kv: KvClient, ownPeerUrl: string): Promise<string | undefined> {
+  const announced = await read(kv, LEARNER);
+  if (announced === undefined) return undefined;
+  const lock = await tryJoinLock(kv, ownPeerUrl);
+  if ('holder' in lock) return undefined;
+  await lock.settle().finally(lock.release);
+  return utf8Text(announced.value);
+}
+
+const read = async (kv: KvClient, key: string): Promise<KeyValue | undefined> =>
+  (await kv.range({ ...EMPTY_RANGE_REQUEST, key }, CALL)).kvs.map(decodeKeyValue)[0];

@@ -1,0 +1,75 @@
+import { StoreError } from '../../base/store-error.ts';
+import type { KvClient } from '../../client/kv-client.ts';
+import type { Member } from '../../proto/gen/etcd.ts';
+import { hostOf } from '../derived-settings.ts';
+import { using } from '../store-client.ts';
+import { whileUnhealthy } from './join-store.ts';
+import { CALL, inWords, leaderAsSeenBy, refused, shown } from './steps.ts';
+
+export interface RemoveOptions {
+  readonly endpoints: readonly string[];
+  readonly connect: (...urls: readonly string[]) => KvClient;
+  /** The member's name, hexadecimal id or address. */
+  readonly which: string;
+  readonly isDryRun: boolean;
+  readonly say: (line: string) => void;
+}
+
+const RECOVERY = 'If a majority is lost for good, stop one survivor and run keelson cluster recover on it';
+
+/**
+ * Removes a member, dead or alive, unless the remaining ones would have no quorum. A leader hands over first.
+ * Errors: ExitError.
+ */
+export async function removeMember(options: RemoveOptions): Promise<void> {
+  const { connect, which, say } = options;
+  // One member's list is enough to explain a lost quorum; the store checks the change again.
+  const { members } = await using(connect(...options.endpoints), (cluster) =>
+    inWords(
+      cluster.memberList({ linearizable: true }, CALL).catch(() => cluster.memberList({ linearizable: false }, CALL)),
+      'cannot list the members',
+    ),
+  );
+  const leaving = findMember(members, which);
+  const leaders = new Map(
+    await Promise.all(members.map(async (each) => [each, await leaderAsSeenBy(options, each)] as const)),
+  );
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  const staying = voters.filter((member) => member !== leaving);
+  const alive = staying.filter((member) => leaders.get(member) !== undefined);
+  const silent = voters.filter((member) => leaders.get(member) === undefined);
+  const down = `no response from ${silent.map(shown).join(', ')}`;
+  if (staying.length === 0) throw refused(`${shown(leaving)} is the only voter and cannot be removed`);
+  if (2 * silent.length >= voters.length) throw refused(`the cluster has no quorum: ${down}. ${RECOVERY}`);
+  if (2 * alive.length <= staying.length)
+    throw refused(`without ${shown(leaving)} the cluster would have no quorum: ${down}. Nothing was done`);
+  const rest = staying.map(({ name }) => name).join(', ');
+  if (options.isDryRun) return say(`would remove ${shown(leaving)}; the voters would be ${rest}`);
+  if (leaders.get(leaving) === leaving.ID) {
+    const handOver = (leader: KvClient): Promise<unknown> => leader.moveLeader({ targetID: alive[0]?.ID ?? 0n }, CALL);
+    await using(connect(...leaving.clientURLs), handOver).catch(() =>
+      say('the leader did not hand over; the others will elect one'),
+    );
+  }
+  await using(connect(...alive.flatMap(({ clientURLs }) => clientURLs)), (cluster) =>
+    inWords(
+      whileUnhealthy(() => cluster.memberRemove({ ID: leaving.ID }, CALL)).catch(unlessGone),
+      `cannot remove ${shown(leaving)}`,
+    ),
+  );
+  say(`removed ${shown(leaving)}; the voters are ${rest}`);
+}
+
+function findMember(members: readonly Member[], which: string): Member {
+  const named = members.filter(({ ID, name }) => name === which || ID.toString(16) === which.toLowerCase());
+  const [found, second] =
+    named.length > 0 ? named : members.filter(({ peerURLs }) => peerURLs.map(hostOf).includes(which));
+  const all = members.map(shown).join(', ');
+  if (found === undefined) throw refused(`there is no member ${which}; there are ${all}`);
+  if (second !== undefined) throw refused(`several members match ${which}; give the id of one of ${all}`);
+  return found;
+}
+
+function unlessGone(error: unknown): void {
+  if (!(error instanceof StoreError && error.code === 'MEMBER_NOT_FOUND')) throw error;
+}

@@ -1,0 +1,179 @@
+import { setTimeout as pause } from 'node:timers/promises';
+import { StoreError } from '../../base/store-error.ts';
+import type { KvClient } from '../../client/kv-client.ts';
+import { statusOf } from '../../client/status.ts';
+import { EXIT, ExitError } from '../../config/usage-error.ts';
+import { DiskError } from '../../io/interfaces.ts';
+import type { Member } from '../../proto/gen/etcd.ts';
+import { problemIn } from '../process/connection-problem.ts';
+
+/** The options of the steps that change a cluster's members. */
+export interface StepOptions {
+  /** A client that uses any member of the cluster. */
+  readonly cluster: KvClient;
+  /** Connects to a single member by one of its client URLs. */
+  readonly connect: (url: string) => KvClient;
+  /** The name of the new member. */
+  readonly name: string;
+  readonly peerUrl: string;
+  /** How long the new member may take to start and catch up. */
+  readonly timeoutMs: number;
+  readonly say: (line: string) => void;
+}
+
+/** Options of a call that changes or lists members. */
+export const CALL = { timeoutMs: 10_000 };
+const STATUS = { timeoutMs: 3_000 };
+const ASK_MS = 500;
+
+/**
+ * Checks that the other members are healthy, which every step relies on. Errors: ExitError if one is unreachable or has
+ * no leader.
+ */
+export async function assertWell(options: StepOptions, others: readonly Member[]): Promise<void> {
+  const views = await Promise.all(others.map((member) => leaderAsSeenBy(options, member)));
+  const silent = others.filter((_, i) => views[i] === undefined);
+  if (silent.length > 0) {
+    const urls = silent.flatMap(({ clientURLs }) => clientURLs).join(', ') || 'it has no client URL';
+    throw refused(
+      `${silent.map(shown).join(' and ')} must be healthy, but is unreachable at its client URLs (${urls}). Nothing was done`,
+    );
+  }
+  const without = others.filter((_, i) => views[i] === 0n);
+  if (without.length > 0) throw refused(`${without.map(shown).join(' and ')} has no leader. Nothing was done`);
+}
+
+/** Returns the leader that a member reports (0 for none), or undefined if the member is unreachable. */
+export async function leaderAsSeenBy(
+  { connect }: Pick<StepOptions, 'connect'>,
+  member: Member,
+): Promise<bigint | undefined> {
+  for (const url of member.clientURLs) {
+    const client = connect(url);
+    try {
+      const { header, leader } = await client.status(STATUS);
+      if (header?.memberId === member.ID) return leader;
+    } catch {
+      // try the next URL
+    } finally {
+      await client.close();
+    }
+  }
+  return undefined;
+}
+
+/** Removes a member. Errors: ExitError. */
+export async function remove({ cluster, say }: StepOptions, old: Member): Promise<void> {
+  say(`removing ${shown(old)} ...`);
+  await retried('UNHEALTHY', () => cluster.memberRemove({ ID: old.ID }, CALL), `cannot remove ${shown(old)}`);
+}
+
+/** Adds a member as a learner, with its new id. Errors: ExitError. */
+export async function add({ cluster, name, peerUrl, say }: StepOptions): Promise<Member> {
+  say(`adding ${name} as a learner ...`);
+  const request = { peerURLs: [peerUrl], isLearner: true };
+  // Members must have been connected for some time before the membership can change.
+  const added = await retried('UNHEALTHY', () => cluster.memberAdd(request, CALL), `cannot add ${name}`);
+  if (added.member === undefined) throw refused(`the cluster did not return an id for ${name}`);
+  return added.member;
+}
+
+/** Waits until the member is running. If it is not yet, prints `how` once. Errors: ExitError. */
+export async function started(
+  { cluster, name, say, timeoutMs }: StepOptions,
+  { ID }: Member,
+  how: (members: readonly Member[]) => string,
+): Promise<void> {
+  let isAnnounced = false;
+  for (const untilMs = Date.now() + timeoutMs; ; await pause(ASK_MS)) {
+    const { members } = await inWords(cluster.memberList({ linearizable: true }, CALL), 'cannot list the members');
+    const own = members.find((member) => member.ID === ID);
+    if (own === undefined) throw refused(`${ID.toString(16)} was removed in the meantime`);
+    if (own.name !== '') {
+      if (isAnnounced) say(`${shown(own)} has started`);
+      return;
+    }
+    if (!isAnnounced) {
+      say(how(members));
+      isAnnounced = true;
+    }
+    if (Date.now() > untilMs) throw refused(`${name} did not start in time; start it and run this command again`);
+  }
+}
+
+/** Waits until the learner has caught up, and promotes it. Errors: ExitError. */
+export async function promoted({ cluster, name, say, timeoutMs }: StepOptions, ID: bigint): Promise<void> {
+  say(`waiting until ${name} has caught up ...`);
+  for (const untilMs = Date.now() + timeoutMs; ; await pause(ASK_MS)) {
+    try {
+      await cluster.memberPromote({ ID }, CALL);
+      say(`${name} votes`);
+      return;
+    } catch (error) {
+      if (!(error instanceof StoreError)) throw error;
+      if (error.code === 'NOT_LEARNER') return; // promoted by an earlier run, or the response was lost
+      const isLate = Date.now() > untilMs;
+      if (error.code !== 'LEARNER_NOT_READY' && !error.code.startsWith('TIMEOUT'))
+        throw refused(`cannot promote ${name}: ${statusOf(error).text}`);
+      if (isLate) throw refused(`${name} did not catch up in time; it remains a learner: run this command again`);
+    }
+  }
+}
+
+/** Retries the call for up to twenty seconds while it fails with the transient error `code`. */
+async function retried<T>(code: StoreError['code'], call: () => Promise<T>, what: string): Promise<T> {
+  for (const untilMs = Date.now() + 20_000; ; await pause(ASK_MS)) {
+    try {
+      return await call();
+    } catch (error) {
+      if (error instanceof StoreError && error.code === code && Date.now() < untilMs) continue;
+      throw wrapped(error, what);
+    }
+  }
+}
+
+/** Awaits `work`, and converts a store error to a readable message. */
+export async function inWords<T>(work: Promise<T>, what: string): Promise<T> {
+  return work.catch((error: unknown) => {
+    throw wrapped(error, what);
+  });
+}
+
+function wrapped(error: unknown, what: string): unknown {
+  if (error instanceof DiskError) return refused(`${what}: ${error.message}`);
+  return error instanceof StoreError ? refused(`${what}: ${reasonOf(error)}`) : error;
+}
+
+const WITHOUT_QUORUM: ReadonlySet<StoreError['code']> = new Set([
+  'NO_LEADER',
+  'TIMEOUT',
+  'TIMEOUT_LEADER_FAILURE',
+  'TIMEOUT_CONNECTION_LOST',
+  'DEADLINE_EXCEEDED',
+]);
+
+/** Explains a failed call: no quorum, a rejection, or a connection failure with its likely cause. */
+function reasonOf(error: StoreError): string {
+  const { text } = statusOf(error);
+  const problem = problemIn(error.message);
+  if (problem !== undefined)
+    return `no connection to --endpoints (${problem.cause}): ${problem.advice ?? 'check the URLs and that the members are running'}`;
+  return WITHOUT_QUORUM.has(error.code) ? `${text}. Without a quorum nothing can be changed` : text;
+}
+
+/** Returns the --initial-cluster value for a newly added member, which must list exactly the cluster's members. */
+export function initialCluster(members: readonly Member[], ID: bigint, name: string): string {
+  return members
+    .flatMap((member) => member.peerURLs.map((url) => `${member.ID === ID ? name : member.name}=${url}`))
+    .join();
+}
+
+/** Returns an error that ends the command with this message. */
+export function refused(text: string): ExitError {
+  return new ExitError(EXIT.failure, text);
+}
+
+/** Formats a member for messages. */
+export function shown({ ID, name }: Member): string {
+  return name === '' ? ID.toString(16) : `${name} (${ID.toString(16)})`;
+}

@@ -1,0 +1,49 @@
+import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
+import { diskFull } from '../../member/failure.ts';
+import { problemIn } from './connection-problem.ts';
+
+/** Prints the error as one line on standard error and returns the exit code. */
+export function failed(error: unknown): number {
+  const { message, code } = endingOf(error);
+  return reportError(message, code);
+}
+
+/** Returns the cause with a remedy, and the exit code: 2 for a usage error, 4 for a full disk, 1 for other failures. */
+export function endingOf(error: unknown): { readonly message: string; readonly code: number } {
+  const { message, code } = causeOf(error);
+  const remedy = REMEDIES.find(({ cause }) => cause.test(message));
+  return remedy === undefined
+    ? { message, code }
+    : { message: `${message}: ${remedy.text}`, code: remedy.code ?? code };
+}
+
+function causeOf(error: unknown): { readonly message: string; readonly code: number } {
+  if (error instanceof UsageError) return { message: error.message, code: EXIT.usage };
+  if (error instanceof ExitError) return { message: error.message, code: error.code };
+  const message = error instanceof Error ? error.message : String(error);
+  if (isDiskFull(error)) return { message: `the disk is full: ${message}`, code: EXIT.diskFull };
+  const problem = problemIn(message);
+  if (problem === undefined) return { message, code: EXIT.failure };
+  return { message: ['no connection', problem.cause, problem.advice ?? []].flat().join(': '), code: EXIT.failure };
+}
+
+/** Remedies for system and store errors whose messages offer none. */
+const REMEDIES: readonly { readonly cause: RegExp; readonly text: string; readonly code?: number }[] = [
+  // The files often belong to root after an earlier start as root.
+  {
+    cause: /\b(?:EACCES|EPERM): /,
+    text: 'run this as the user that owns it, or change its owner (chown -R)',
+    code: EXIT.usage,
+  },
+  { cause: /etcdserver: user name is empty/, text: 'authentication is enabled: set --user NAME:PASSWORD' },
+];
+
+/** Reports whether the disk is full, including for files that are not written through the member's `Disk`. */
+function isDiskFull(error: unknown): boolean {
+  return diskFull(error) !== undefined || (error as NodeJS.ErrnoException | undefined)?.code === 'ENOSPC';
+}
+
+export function reportError(message: string, code: number): number {
+  process.stderr.write(`keelson: ${message.replaceAll(/\s*\n\s*/g, ' ')}\n`);
+  return code;
+}

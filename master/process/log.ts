@@ -1,0 +1,52 @@
+import { destination, multistream, type Logger as Pino, pino } from 'pino';
+import type { LogOptions } from '../../config/member/log-options.ts';
+import type { Notice } from '../../config/member/sources.ts';
+import { UsageError } from '../../config/usage-error.ts';
+
+export type Logger = Pick<Pino, 'debug' | 'info' | 'warn' | 'error' | 'fatal'>;
+
+/** Fields that are redacted wherever they appear in a log record. */
+const SECRET = ['token', 'password', 'authorization', 'cookie', 'keyPem', 'key', 'secret'];
+
+/**
+ * Creates a logger whose lines have the shape of etcd's (zap): `level` as a word, `ts`, `msg`. Errors: UsageError when
+ * a file cannot be written.
+ */
+export function createLogger({ level, format, outputs }: LogOptions, base: Readonly<Record<string, string>>): Logger {
+  const paths = SECRET.flatMap((name) => [name, `*.${name}`, `*.*.${name}`]);
+  const streams = outputs.map((output) => {
+    const stream = streamOf(output);
+    return { level, stream: format === 'json' ? stream : { write: (line: string) => stream.write(consoleLine(line)) } };
+  });
+  return pino(
+    {
+      level,
+      base,
+      timestamp: () => `,"ts":"${new Date().toISOString()}"`,
+      formatters: { level: (label) => ({ level: label }) },
+      redact: { paths, censor: '[redacted]' },
+    },
+    multistream(streams),
+  );
+}
+
+/** Logs the notices about the settings. */
+export function logNotices(logger: Logger, notices: readonly Notice[]): void {
+  for (const { level, message, fields } of notices) logger[level](fields, message);
+}
+
+function streamOf(output: LogOptions['outputs'][number]): { write(text: string): unknown } {
+  if (output === 'stderr' || output === 'stdout') return destination({ fd: output === 'stderr' ? 2 : 1, sync: true });
+  try {
+    return destination({ dest: output.path, append: true, sync: true });
+  } catch (error) {
+    const code = (error as NodeJS.ErrnoException).code ?? 'unknown error';
+    throw new UsageError(`--log-outputs: cannot write ${output.path}: ${code}`);
+  }
+}
+
+/** Formats a line with the time, level and message in columns and the remaining fields as JSON. */
+function consoleLine(line: string): string {
+  const { ts, level, msg, ...rest } = JSON.parse(line) as Record<string, unknown>;
+  return `${ts}\t${level}\t${msg}\t${JSON.stringify(rest)}\n`;
+}

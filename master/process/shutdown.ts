@@ -1,0 +1,66 @@
+import type { Logger } from './log.ts';
+import { serviceManager } from './systemd.ts';
+
+/** How long a process may take to stop before it exits anyway. */
+const STOP_MS = 20_000;
+
+/** Why a process exits, and its exit code. */
+export interface Ending {
+  readonly code: number;
+  readonly reason: string;
+}
+
+/**
+ * Runs until SIGTERM, SIGINT or `ended` reports that the work cannot continue, then stops. Returns the exit code, which
+ * is 0 for a requested stop. A process supervised by `keelson up` also stops when its standard input closes, which
+ * means that the supervisor is gone. Under systemd, the process reports when it is `ready` (immediately by default) and
+ * when it stops, and SIGHUP does not terminate it.
+ */
+export async function runUntilStopped(
+  stop: () => Promise<void>,
+  options: {
+    readonly logger: Logger;
+    readonly ended?: Promise<Ending>;
+    readonly ready?: Promise<void>;
+    /** The part of `stop` that is a deliberate wait. */
+    readonly delayMs?: number | undefined;
+  },
+): Promise<number> {
+  const { logger } = options;
+  const systemd = serviceManager(process.env[SUPERVISED] === undefined ? process.env : {}, logger);
+  void (options.ready ?? Promise.resolve()).then(() => systemd.ready());
+  if (process.env['NOTIFY_SOCKET'] !== undefined) process.on('SIGHUP', () => systemd.reloaded());
+  const why = await Promise.race([asked(), options.ended ?? new Promise<never>(() => {})]);
+  const log = why.code === 0 ? logger.info.bind(logger) : logger.error.bind(logger);
+  log({ reason: why.reason }, 'stopping');
+  systemd.stopping();
+  const afterMs = STOP_MS + (options.delayMs ?? 0);
+  const timer = setTimeout(() => {
+    logger.error({ afterMs }, 'could not stop in time');
+    process.exit(1);
+  }, afterMs);
+  await stop();
+  clearTimeout(timer);
+  log(why.code === 0 ? {} : { reason: why.reason }, 'stopped'); // the last line is what an operator sees first
+  return why.code;
+}
+
+export const SUPERVISED = 'KEELSON_SUPERVISED';
+/** The variable's value on the first start of a member of a newly planned cluster. */
+export const IN_NEW_CLUSTER = 'in-new-cluster';
+/** Set for the processes of `keelson up --allow-faults`. It has no effect without their IPC channel. */
+export const TAKES_FAULTS = 'KEELSON_TAKES_FAULTS';
+
+/** Reports whether this process has a supervisor that may inject faults. */
+export const takesFaults = (): boolean => process.env[TAKES_FAULTS] === '1' && process.send !== undefined;
+
+function asked(): Promise<Ending> {
+  return new Promise((resolve) => {
+    for (const signal of ['SIGTERM', 'SIGINT'] as const)
+      process.once(signal, () => resolve({ code: 0, reason: signal }));
+    if (process.env[SUPERVISED] === undefined) return;
+    process.stdin.on('end', () => resolve({ code: 0, reason: 'the supervisor is gone' }));
+    process.stdin.on('error', () => resolve({ code: 0, reason: 'the supervisor is gone' }));
+    process.stdin.resume();
+  });
+}

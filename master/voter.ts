@@ -1,0 +1,83 @@
+import { randomBytes } from 'node:crypto';
+import { rm } from 'node:fs/promises';
+import { connectKvClient } from '../client/grpc-client.ts';
+import { withCertificates } from '../config/backup-options.ts';
+import type { Given } from '../config/flag.ts';
+import { memberOptions } from '../config/member/options.ts';
+import { EXIT, ExitError } from '../config/usage-error.ts';
+import { memberGiven } from './derived-settings.ts';
+import { type MasterPaths, type MasterRecord, storeAccess, writeRecord } from './directory.ts';
+import { type RunningMember, runMember } from './member/run.ts';
+import { joinStore } from './membership/join-store.ts';
+import { type Logger, logNotices } from './process/log.ts';
+
+/** A master whose directory is locked. */
+export interface Master {
+  readonly paths: MasterPaths;
+  /** The contents of the record file. Change it with `updateRecord`. */
+  record: MasterRecord;
+  /** The member's flags that the user gave. */
+  readonly given: Given;
+  readonly logger: Logger;
+}
+
+/** Changes the master's record durably. */
+export async function updateRecord(master: Master, change: Partial<MasterRecord>): Promise<void> {
+  const record = { ...master.record, ...change };
+  if (JSON.stringify(record) !== JSON.stringify(master.record)) master.record = await writeRecord(master.paths, record);
+}
+
+/** Starts the master's member, and resolves once it is a voter. Errors: ExitError. */
+export async function startVoter(master: Master, names: readonly string[]): Promise<RunningMember> {
+  const { paths, record, logger } = master;
+  if (record.state === 'member') return startMember(master).catch((error: unknown) => explain(master, error));
+  if (record.state === 'founding') {
+    // The member and cluster IDs derive from this token, so a later cluster at this address gets different IDs.
+    return startMember(master, { 'initial-cluster-token': randomBytes(16).toString('hex') });
+  }
+  const access = { ...storeAccess(paths, record), endpoints: record.others };
+  const cluster = connectKvClient(access);
+  try {
+    return await joinStore({
+      cluster,
+      connect: (url) => connectKvClient({ ...access, endpoints: [url] }),
+      names,
+      peerUrl: record.peerUrl,
+      mayVote: record.state === 'promoting',
+      record: (change) => updateRecord(master, change),
+      start: async (initialCluster) => {
+        if (initialCluster === undefined) return startMember(master);
+        await rm(paths.store, { recursive: true, force: true });
+        return startMember(master, { 'initial-cluster': initialCluster });
+      },
+      say: (line) => logger.info({}, line),
+    });
+  } finally {
+    await cluster.close();
+  }
+}
+
+/** Starts the master's member with some additional flags. */
+export function startMember(master: Master, flags: Readonly<Record<string, string>> = {}): Promise<RunningMember> {
+  // The member shares its thread with the API server, so it polls only when a flag asks for it.
+  const options = memberOptions(
+    new Map([['busy-poll', '0'], ...memberGiven(master.given, master), ...Object.entries(flags)]),
+  );
+  logNotices(master.logger, options.notices);
+  return runMember(withCertificates(options, { layout: 'master', path: master.paths.pki }), master.logger);
+}
+
+/** Replaces an error's advice for a standalone member with advice for a master. */
+function explain({ paths, record }: Master, error: unknown): never {
+  const again = `move ${paths.root} away and start this machine with --join and a valid token`;
+  if (error instanceof ExitError && error.code === EXIT.removed)
+    throw new ExitError(EXIT.removed, `this master was removed from its cluster; to add it again, ${again}`);
+  if (error instanceof ExitError && error.code === EXIT.corrupt) {
+    const [cause] = error.message.split(' On this machine:');
+    throw new ExitError(
+      EXIT.corrupt,
+      `${cause} Run keelson cluster remove ${record.name} on another master, then ${again}`,
+    );
+  }
+  throw error;
+}
