@@ -3,7 +3,7 @@ import type { ConfigMap } from '../apiserver/api/core/config-map.ts';
 import { readPem } from '../config/files.ts';
 import { type MasterPaths, requireRecord } from './directory.ts';
 import { exchange } from './https.ts';
-import { refused } from './membership/steps.ts';
+import { createFailure } from './membership/steps.ts';
 
 export const [NOT_FOUND, CONFLICT] = [404, 409];
 /** Maximum number of attempts to write a ConfigMap that other programs change concurrently. */
@@ -28,11 +28,11 @@ export function apiOf(paths: MasterPaths): Api {
       { ...tls, method, headers },
       body && JSON.stringify(body),
     ).catch((error: Error) => {
-      throw refused(`cannot reach the API server at ${apiUrl}: ${error.message}`);
+      throw createFailure(`cannot reach the API server at ${apiUrl}: ${error.message}`);
     });
     if (status === tolerated) return undefined;
     if (status >= 300)
-      throw refused(`${method} ${path} failed with status ${status}: ${messageIn(text).slice(0, 500)}`);
+      throw createFailure(`${method} ${path} failed with status ${status}: ${messageIn(text).slice(0, 500)}`);
     return JSON.parse(text);
   };
 }
@@ -57,5 +57,5 @@ export async function editConfigMap(api: Api, key: string, edit: (data: Data) =>
     const body = { ...current, data: await edit(current.data ?? {}) };
     if ((await api('PUT', path, { body, tolerated: CONFLICT })) !== undefined) return;
   }
-  throw refused(`cannot update ${key}, because another program keeps changing it`);
+  throw createFailure(`cannot update ${key}, because another program keeps changing it`);
 }

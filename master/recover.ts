@@ -3,7 +3,7 @@ import { UsageError } from '../config/usage-error.ts';
 import { runAudited } from './audit/queue.ts';
 import { hostOf } from './derived-settings.ts';
 import { hasStore, type MasterPaths, type MasterRecord, requireRecord, storeAccess } from './directory.ts';
-import { refused } from './membership/steps.ts';
+import { createFailure } from './membership/steps.ts';
 import { finishReplacing } from './pki/authorities.ts';
 import { masterLeaves } from './pki/credentials.ts';
 import { ensureLeaves } from './pki/leaves.ts';
@@ -71,7 +71,7 @@ async function assertAlone(paths: MasterPaths, record: MasterRecord): Promise<vo
   const responses = await Promise.all(record.others.map(responds));
   const running = record.others.filter((_, i) => responses[i]);
   if (running.length > 0)
-    throw refused(
+    throw createFailure(
       `the master at ${running.join(' and ')} is running. If a majority is left, start this master and use keelson cluster remove; otherwise stop all masters first. Nothing was done`,
     );
 }

@@ -1,7 +1,7 @@
 import { connectKvClient } from '../client/grpc-client.ts';
 import type { KvClient } from '../client/kv-client.ts';
 import { pathsOf, requireRecord, storeAccess } from './directory.ts';
-import { inWords } from './membership/steps.ts';
+import { explainErrors } from './membership/steps.ts';
 
 /** Runs `work` and closes the client. */
 export const using = <T>(client: KvClient, work: (client: KvClient) => Promise<T>): Promise<T> =>
@@ -10,5 +10,5 @@ export const using = <T>(client: KvClient, work: (client: KvClient) => Promise<T
 /** Runs `work` on the store of the master in `root`. Errors: UsageError; ExitError that begins with `what`. */
 export async function onStore<T>(root: string, what: string, work: (kv: KvClient) => Promise<T>): Promise<T> {
   const paths = pathsOf(root);
-  return inWords(using(connectKvClient(storeAccess(paths, requireRecord(paths))), work), what);
+  return explainErrors(using(connectKvClient(storeAccess(paths, requireRecord(paths))), work), what);
 }

@@ -1,5 +1,6 @@
 import { StoreError } from '../base/store-error.ts';
 import type { KvClient } from '../client/kv-client.ts';
+import { nodeClock } from '../io/node/clock.ts';
 import type { MasterApiServer } from './api-server.ts';
 import { auditOwn, recordQueued } from './audit/queue.ts';
 import { MASTER_LIMITS } from './limits.ts';
@@ -70,7 +71,7 @@ async function followMembers(master: Master, kv: KvClient): Promise<void> {
     peers,
   });
   if (!members.some(({ isLearner }) => isLearner)) return;
-  const abandoned = await settleAbandonedJoin(kv, peerUrl);
+  const abandoned = await settleAbandonedJoin(kv, peerUrl, nodeClock);
   if (abandoned !== undefined) master.logger.warn({ peerUrl: abandoned }, 'undid the join of a master that stopped');
 }
 
@@ -84,7 +85,7 @@ async function followRotation(master: Master, { kv, server }: Parts, recipient: 
     // A master that cannot open the stage fails here, and does not take the lock in every round.
     currentStage(seen, readAuthorities(paths), recipient);
     // The lock keeps all other API servers up while this one restarts.
-    const lock = await tryJoinLock(kv, record.peerUrl);
+    const lock = await tryJoinLock(kv, record.peerUrl, nodeClock);
     if ('holder' in lock) return;
     try {
       const { rotation } = await readRotation(kv);

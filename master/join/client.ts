@@ -3,7 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { pemBlocks } from '../../base/pem.ts';
 import { exchange, type Response } from '../https.ts';
 import { MASTER_LIMITS } from '../limits.ts';
-import { refused } from '../membership/steps.ts';
+import { createFailure } from '../membership/steps.ts';
 import { API_SERVER_NAME } from '../pki/credentials.ts';
 import { GREETING_PATH, type Greeting, JOIN_PATH, type JoinGrant, type JoinRequest } from './protocol.ts';
 import { caHashOf, type JoinToken, tokenText } from './token.ts';
@@ -35,17 +35,17 @@ export async function findCluster(target: JoinTarget): Promise<FoundCluster> {
   );
   const greeting = status === 200 ? readGreeting(text) : undefined;
   if (greeting === undefined)
-    throw refused(`cannot join: ${url} is not a master that was started with --init or --join (HTTP ${status})`);
+    throw createFailure(`cannot join: ${url} is not a master that was started with --init or --join (HTTP ${status})`);
   // Only the pinned certificate is trusted: an impostor could send its own CA along with it.
   const caPem = greeting.cas.find((ca) => ca.hash === token.caHash)?.pem;
   if (caPem === undefined)
-    throw refused(
+    throw createFailure(
       `cannot join: the CA of ${url} does not match the token, which was not sent; it is of another cluster, mistyped, or older than the cluster's CA`,
     );
   const skewMs = Date.now() - greeting.nowMs;
   if (Math.abs(skewMs) > MASTER_LIMITS.maxSkewMs) {
     const skew = `${Math.round(Math.abs(skewMs) / 1000)} s ${skewMs > 0 ? 'ahead of' : 'behind'}`;
-    throw refused(`cannot join: the clock of this machine is ${skew} that of ${url}; synchronize the clocks`);
+    throw createFailure(`cannot join: the clock of this machine is ${skew} that of ${url}; synchronize the clocks`);
   }
   return { caPem, localAddress };
 }
@@ -68,7 +68,7 @@ export async function requestGrant(
   const { status, text } = await patiently(target, () =>
     exchange(target.url + JOIN_PATH, options, JSON.stringify(joiner)),
   );
-  if (status !== 200) throw refused(`cannot join: ${text}`);
+  if (status !== 200) throw createFailure(`cannot join: ${text}`);
   return JSON.parse(text) as JoinGrant;
 }
 
@@ -99,9 +99,9 @@ async function patiently(target: JoinTarget, send: () => Promise<Response>): Pro
     } catch (error) {
       const { code = '', message } = error as NodeJS.ErrnoException;
       reason = code === 'ABORT_ERR' ? 'no response' : message || code;
-      if (!TRANSIENT.test(code)) throw refused(`cannot join ${url}: ${reason}`);
+      if (!TRANSIENT.test(code)) throw createFailure(`cannot join ${url}: ${reason}`);
     }
-    if (performance.now() >= untilMs) throw refused(`cannot join ${url}: ${reason}`);
+    if (performance.now() >= untilMs) throw createFailure(`cannot join ${url}: ${reason}`);
     if (attempt === 1) onWaiting(reason);
     await pause(MASTER_LIMITS.retryMs);
   }

@@ -1,7 +1,7 @@
 import { UsageError } from '../../config/usage-error.ts';
 import { runAudited } from '../audit/queue.ts';
 import { pathsOf, requireRecord } from '../directory.ts';
-import { refused } from '../membership/steps.ts';
+import { createFailure } from '../membership/steps.ts';
 import { readAuthorities } from '../pki/authorities.ts';
 import { onStore } from '../store-client.ts';
 import { createNodeToken, deleteNodeToken, listNodeTokens } from './node-token.ts';
@@ -72,6 +72,6 @@ export async function deleteFor(root: string, which: string): Promise<string> {
         ? await onStore(root, 'cannot delete the token', (kv) => deleteToken(kv, id))
         : await deleteNodeToken(pathsOf(root), id);
     if (existed) return id;
-    throw refused(`there is no token ${id}`);
+    throw createFailure(`there is no token ${id}`);
   });
 }

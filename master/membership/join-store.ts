@@ -2,13 +2,14 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { StoreError } from '../../base/store-error.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { EXIT, ExitError } from '../../config/usage-error.ts';
+import { nodeClock } from '../../io/node/clock.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
 import type { MasterRecord } from '../directory.ts';
 import { conflictOf, freeName, type JoinRequest } from '../join/protocol.ts';
 import { MASTER_LIMITS } from '../limits.ts';
 import type { RunningMember } from '../member/run.ts';
 import { type JoinLock, tryJoinLock } from './lock.ts';
-import { CALL, initialCluster, inWords, leaderAsSeenBy, refused } from './steps.ts';
+import { CALL, createFailure, explainErrors, initialCluster, leaderAsSeenBy } from './steps.ts';
 
 /** A master that has credentials and is not known to be a voter. */
 export interface Joiner extends Pick<JoinRequest, 'names' | 'peerUrl'> {
@@ -71,9 +72,9 @@ function unlessRemoved(error: unknown): undefined {
 async function waitForLock({ cluster, peerUrl, say }: Joiner): Promise<JoinLock> {
   let awaited = '';
   for (const untilMs = performance.now() + MASTER_LIMITS.joinMs; ; await pause(MASTER_LIMITS.retryMs)) {
-    const lock = await retried("cannot reach the masters' store", () => tryJoinLock(cluster, peerUrl));
+    const lock = await retried("cannot reach the masters' store", () => tryJoinLock(cluster, peerUrl, nodeClock));
     if (!('holder' in lock)) return lock;
-    if (performance.now() > untilMs) throw refused(`cannot join: ${lock.holder} is still busy; try again later`);
+    if (performance.now() > untilMs) throw createFailure(`cannot join: ${lock.holder} is still busy; try again later`);
     if (lock.holder !== awaited) say(`waiting for ${lock.holder}, which is joining or changing its keys`);
     awaited = lock.holder;
   }
@@ -83,7 +84,7 @@ async function addLearner(joiner: Joiner, lock: JoinLock): Promise<{ readonly ID
   const { cluster, peerUrl } = joiner;
   const before = await membersOf(joiner);
   const conflict = conflictOf(before, joiner);
-  if (conflict !== undefined) throw refused(`cannot join: ${conflict}`);
+  if (conflict !== undefined) throw createFailure(`cannot join: ${conflict}`);
   const name = freeName(before, joiner) ?? '';
   await joiner.record({ name });
   await assertVotersRespond(joiner, before);
@@ -106,7 +107,7 @@ async function assertVotersRespond(joiner: Joiner, members: readonly Member[]): 
     const silent = voters.find((_, i) => leaders[i] === undefined);
     if (silent === undefined) return;
     if (performance.now() > untilMs)
-      throw refused(
+      throw createFailure(
         `cannot join: the master ${silent.name} does not respond at ${silent.clientURLs.join(', ')}; start it, or run on another master: keelson cluster remove ${silent.name}`,
       );
   }
@@ -125,9 +126,9 @@ async function caughtUp({ peerUrl, say }: Joiner, member: RunningMember): Promis
       const list = await member.kv.memberList({ linearizable: false }).catch(() => undefined);
       if (list?.members.some(({ name, peerURLs }) => name !== '' && peerURLs.includes(peerUrl))) return;
       const reason = await Promise.race([ended, pause(MASTER_LIMITS.retryMs)]);
-      if (reason !== undefined) throw refused(`cannot join: ${reason}`);
+      if (reason !== undefined) throw createFailure(`cannot join: ${reason}`);
     }
-    throw refused(`cannot join: this master did not catch up in time; ${advice}`);
+    throw createFailure(`cannot join: this master did not catch up in time; ${advice}`);
   } finally {
     clearInterval(hint);
   }
@@ -147,7 +148,7 @@ const membersOf = async ({ cluster }: Joiner): Promise<readonly Member[]> =>
 
 /** Retries a step for a bounded time while it fails with a store error. Errors: ExitError that begins with `what`. */
 const retried = <T>(what: string, step: () => Promise<T>): Promise<T> =>
-  inWords(
+  explainErrors(
     repeat(step, () => true),
     what,
   );

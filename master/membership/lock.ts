@@ -1,5 +1,7 @@
 import { utf8Text } from '../../base/bytes.ts';
 import type { KvClient } from '../../client/kv-client.ts';
+import type { Clock } from '../../io/interfaces.ts';
+import { every } from '../../io/timers.ts';
 import {
   decodeKeyValue,
   EMPTY_DELETE_RANGE_REQUEST,
@@ -9,7 +11,7 @@ import {
 } from '../../proto/gen/etcd.ts';
 import { MASTER_LIMITS } from '../limits.ts';
 import { put, unchangedSince } from '../requests.ts';
-import { refused } from './steps.ts';
+import { createFailure } from './steps.ts';
 
 /**
  * The key that holds the peer URL of the master that is joining or changing its keys. It expires with that master's
@@ -37,7 +39,11 @@ export interface JoinLock {
  * Takes the lock for the master at `peerUrl`, or returns the peer URL of its holder. A lock that an earlier process at
  * the same address left behind is taken over. Errors: StoreError.
  */
-export async function tryJoinLock(kv: KvClient, peerUrl: string): Promise<JoinLock | { readonly holder: string }> {
+export async function tryJoinLock(
+  kv: KvClient,
+  peerUrl: string,
+  clock: Clock,
+): Promise<JoinLock | { readonly holder: string }> {
   const found = await read(kv, LOCK);
   const holder = found === undefined ? peerUrl : utf8Text(found.value);
   if (holder !== peerUrl) return { holder };
@@ -54,10 +60,11 @@ export async function tryJoinLock(kv: KvClient, peerUrl: string): Promise<JoinLo
     return { holder: 'another master' };
   }
   const renew = (): void => void kv.leaseKeepAlive(lease, CALL).catch(() => undefined);
-  const timer = setInterval(renew, (MASTER_LIMITS.lockSeconds * 1000) / 5).unref();
+  const stopRenewing = every(clock, (MASTER_LIMITS.lockSeconds * 1000) / 5, renew);
   const whileHeld = async (success: readonly RequestOp[]): Promise<void> => {
     const done = await kv.txn({ compare: [unchangedSince(LOCK, header?.revision ?? 0)], success, failure: [] }, CALL);
-    if (!done.succeeded) throw refused('cannot join: this master was out of contact for too long; start it again');
+    if (!done.succeeded)
+      throw createFailure('cannot join: this master was out of contact for too long; start it again');
   };
   return {
     announce: (url) => whileHeld([put(LEARNER, url)]),
@@ -75,17 +82,17 @@ export async function tryJoinLock(kv: KvClient, peerUrl: string): Promise<JoinLo
       await whileHeld([{ request: { case: 'requestDeleteRange', requestDeleteRange } }]);
     },
     release: async () => {
-      clearInterval(timer);
+      stopRenewing();
       await revoke();
     },
   };
 }
 
 /** Undoes a join whose master has stopped, if there is one. Returns that master's peer URL. Errors: as for JoinLock. */
-export async function settleAbandonedJoin(kv: KvClient, ownPeerUrl: string): Promise<string | undefined> {
+export async function settleAbandonedJoin(kv: KvClient, ownPeerUrl: string, clock: Clock): Promise<string | undefined> {
   const announced = await read(kv, LEARNER);
   if (announced === undefined) return undefined;
-  const lock = await tryJoinLock(kv, ownPeerUrl);
+  const lock = await tryJoinLock(kv, ownPeerUrl, clock);
   if ('holder' in lock) return undefined;
   await lock.settle().finally(lock.release);
   return utf8Text(announced.value);

@@ -6,14 +6,14 @@ import {
   add,
   assertWell,
   CALL,
+  createFailure,
+  explainErrors,
+  formatMember,
   initialCluster,
-  inWords,
-  promoted,
-  refused,
+  promoteLearner,
   remove,
   type StepOptions,
-  shown,
-  started,
+  waitUntilStarted,
 } from './steps.ts';
 
 export interface RebuildOptions extends StepOptions {
@@ -43,19 +43,19 @@ export async function rebuildMember(options: RebuildOptions): Promise<void> {
   } finally {
     await lock?.release();
   }
-  await started(
+  await waitUntilStarted(
     options,
     successor,
     (members) =>
-      `start ${name} now with its usual flags: it joins under its new id ${shown(successor)}. If the membership has changed since its first start, update its --initial-cluster: ${initialCluster(members, successor.ID, name)}`,
+      `start ${name} now with its usual flags: it joins under its new id ${formatMember(successor)}. If the membership has changed since its first start, update its --initial-cluster: ${initialCluster(members, successor.ID, name)}`,
   );
-  await promoted(options, successor.ID);
-  const { members } = await inWords(cluster.memberList({ linearizable: true }, CALL), 'cannot list the members');
-  say(`done: ${members.map(shown).join(', ')}`);
+  await promoteLearner(options, successor.ID);
+  const { members } = await explainErrors(cluster.memberList({ linearizable: true }, CALL), 'cannot list the members');
+  say(`done: ${members.map(formatMember).join(', ')}`);
 }
 
 async function moveOldDataAside({ disk, dataDir, walDir, say }: RebuildOptions, id: bigint): Promise<void> {
-  const aside = await inWords(
+  const aside = await explainErrors(
     setDirectoryAside(disk, { dataDir, walDir }, id),
     `cannot move the data in ${dataDir} aside`,
   );
@@ -64,13 +64,13 @@ async function moveOldDataAside({ disk, dataDir, walDir, say }: RebuildOptions, 
 
 /** Returns the member with this peer URL: the damaged one, or the replacement that an earlier run added. */
 async function present({ cluster, peerUrl, name }: RebuildOptions): Promise<Member | undefined> {
-  const { members } = await inWords(
+  const { members } = await explainErrors(
     cluster.memberList({ linearizable: true }, CALL),
     'cannot query the cluster, nothing was done',
   );
   const found = members.find(({ peerURLs }) => peerURLs.includes(peerUrl));
   if (found !== undefined && found.name !== '' && found.name !== name)
-    throw refused(`${shown(found)} has the peer URL ${peerUrl}, not ${name}. Nothing was done`);
+    throw createFailure(`${formatMember(found)} has the peer URL ${peerUrl}, not ${name}. Nothing was done`);
   return found;
 }
 
@@ -83,7 +83,7 @@ function isReplacement({ name }: Member, isRunning: boolean): boolean {
 }
 
 async function others({ cluster }: RebuildOptions, found: Member | undefined): Promise<readonly Member[]> {
-  const { members } = await inWords(cluster.memberList({ linearizable: true }, CALL), 'cannot list the members');
+  const { members } = await explainErrors(cluster.memberList({ linearizable: true }, CALL), 'cannot list the members');
   return members.filter(({ ID }) => ID !== found?.ID);
 }
 
@@ -95,17 +95,17 @@ async function others({ cluster }: RebuildOptions, found: Member | undefined): P
 async function stopped({ disk, dataDir, walDir }: RebuildOptions): Promise<{ release(): Promise<void> } | undefined> {
   try {
     if (!(await disk.exists(dataDir)))
-      throw refused(
+      throw createFailure(
         `${dataDir} does not exist. If the disk of this member was replaced, create the directory. Nothing was done`,
       );
     const kind = await kindOfDirectory(disk, dataDir);
     if (kind === 'etcd' || kind === 'strange')
-      throw refused(`${dataDir} contains files that do not belong to a Keelson member. Nothing was done`);
+      throw createFailure(`${dataDir} contains files that do not belong to a Keelson member. Nothing was done`);
     return await lockDirectories(disk, walDir === undefined ? { dataDir } : { dataDir, walDir });
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
-    if (error.code !== 'LOCKED') throw refused(`${error.message}. Nothing was done`);
+    if (error.code !== 'LOCKED') throw createFailure(`${error.message}. Nothing was done`);
     if ((await rejoinId(disk, dataDir).catch(() => undefined)) !== undefined) return undefined;
-    throw refused(`the member is still running: ${error.message}. Nothing was done`);
+    throw createFailure(`the member is still running: ${error.message}. Nothing was done`);
   }
 }

@@ -4,7 +4,7 @@ import type { Member } from '../../proto/gen/etcd.ts';
 import { hostOf } from '../derived-settings.ts';
 import { using } from '../store-client.ts';
 import { whileUnhealthy } from './join-store.ts';
-import { CALL, inWords, leaderAsSeenBy, refused, shown } from './steps.ts';
+import { CALL, createFailure, explainErrors, formatMember, leaderAsSeenBy } from './steps.ts';
 
 export interface RemoveOptions {
   readonly endpoints: readonly string[];
@@ -25,7 +25,7 @@ export async function removeMember(options: RemoveOptions): Promise<void> {
   const { connect, which, say } = options;
   // One member's list is enough to explain a lost quorum; the store checks the change again.
   const { members } = await using(connect(...options.endpoints), (cluster) =>
-    inWords(
+    explainErrors(
       cluster.memberList({ linearizable: true }, CALL).catch(() => cluster.memberList({ linearizable: false }, CALL)),
       'cannot list the members',
     ),
@@ -38,13 +38,13 @@ export async function removeMember(options: RemoveOptions): Promise<void> {
   const staying = voters.filter((member) => member !== leaving);
   const alive = staying.filter((member) => leaders.get(member) !== undefined);
   const silent = voters.filter((member) => leaders.get(member) === undefined);
-  const down = `no response from ${silent.map(shown).join(', ')}`;
-  if (staying.length === 0) throw refused(`${shown(leaving)} is the only voter and cannot be removed`);
-  if (2 * silent.length >= voters.length) throw refused(`the cluster has no quorum: ${down}. ${RECOVERY}`);
+  const down = `no response from ${silent.map(formatMember).join(', ')}`;
+  if (staying.length === 0) throw createFailure(`${formatMember(leaving)} is the only voter and cannot be removed`);
+  if (2 * silent.length >= voters.length) throw createFailure(`the cluster has no quorum: ${down}. ${RECOVERY}`);
   if (2 * alive.length <= staying.length)
-    throw refused(`without ${shown(leaving)} the cluster would have no quorum: ${down}. Nothing was done`);
+    throw createFailure(`without ${formatMember(leaving)} the cluster would have no quorum: ${down}. Nothing was done`);
   const rest = staying.map(({ name }) => name).join(', ');
-  if (options.isDryRun) return say(`would remove ${shown(leaving)}; the voters would be ${rest}`);
+  if (options.isDryRun) return say(`would remove ${formatMember(leaving)}; the voters would be ${rest}`);
   if (leaders.get(leaving) === leaving.ID) {
     const handOver = (leader: KvClient): Promise<unknown> => leader.moveLeader({ targetID: alive[0]?.ID ?? 0n }, CALL);
     await using(connect(...leaving.clientURLs), handOver).catch(() =>
@@ -52,21 +52,21 @@ export async function removeMember(options: RemoveOptions): Promise<void> {
     );
   }
   await using(connect(...alive.flatMap(({ clientURLs }) => clientURLs)), (cluster) =>
-    inWords(
+    explainErrors(
       whileUnhealthy(() => cluster.memberRemove({ ID: leaving.ID }, CALL)).catch(unlessGone),
-      `cannot remove ${shown(leaving)}`,
+      `cannot remove ${formatMember(leaving)}`,
     ),
   );
-  say(`removed ${shown(leaving)}; the voters are ${rest}`);
+  say(`removed ${formatMember(leaving)}; the voters are ${rest}`);
 }
 
 function findMember(members: readonly Member[], which: string): Member {
   const named = members.filter(({ ID, name }) => name === which || ID.toString(16) === which.toLowerCase());
   const [found, second] =
     named.length > 0 ? named : members.filter(({ peerURLs }) => peerURLs.map(hostOf).includes(which));
-  const all = members.map(shown).join(', ');
-  if (found === undefined) throw refused(`there is no member ${which}; there are ${all}`);
-  if (second !== undefined) throw refused(`several members match ${which}; give the id of one of ${all}`);
+  const all = members.map(formatMember).join(', ');
+  if (found === undefined) throw createFailure(`there is no member ${which}; there are ${all}`);
+  if (second !== undefined) throw createFailure(`several members match ${which}; give the id of one of ${all}`);
   return found;
 }
 

@@ -5,15 +5,15 @@ import {
   add,
   assertWell,
   CALL,
+  createFailure,
+  explainErrors,
+  formatMember,
   initialCluster,
-  inWords,
   leaderAsSeenBy,
-  promoted,
-  refused,
+  promoteLearner,
   remove,
   type StepOptions,
-  shown,
-  started,
+  waitUntilStarted,
 } from './steps.ts';
 
 export interface ReplaceOptions extends StepOptions {
@@ -39,33 +39,34 @@ export async function replaceMember(options: ReplaceOptions): Promise<void> {
   const plan = await checked(options);
   if (plan.old !== undefined && !plan.isOldAlive) await remove(options, plan.old);
   const successor = plan.successor ?? (await add(options));
-  await started(options, successor, (members) => howToStart(options, members, successor));
-  await promoted(options, successor.ID);
+  await waitUntilStarted(options, successor, (members) => howToStart(options, members, successor));
+  await promoteLearner(options, successor.ID);
   if (plan.old !== undefined && plan.isOldAlive) {
     await leaveLeadership(options, plan.old, successor.ID);
     await remove(options, plan.old);
   }
-  const { members } = await inWords(cluster.memberList({ linearizable: true }, CALL), 'cannot list the members');
-  say(`done: ${members.map(shown).join(', ')}`);
+  const { members } = await explainErrors(cluster.memberList({ linearizable: true }, CALL), 'cannot list the members');
+  say(`done: ${members.map(formatMember).join(', ')}`);
 }
 
 async function checked(options: ReplaceOptions): Promise<Plan> {
   const { cluster, dead, name, peerUrl, say } = options;
   say('checking the cluster ...');
-  const { members } = await inWords(
+  const { members } = await explainErrors(
     cluster.memberList({ linearizable: true }, CALL),
     'cannot query the cluster, nothing was done',
   );
   const old = oldOf(members, dead);
   const successor = members.find((member) => member.peerURLs.includes(peerUrl) && member.ID !== old?.ID);
   if (old === undefined && successor === undefined)
-    throw refused(`there is no member ${dead}; the members are ${members.map(shown).join(', ')}`);
+    throw createFailure(`there is no member ${dead}; the members are ${members.map(formatMember).join(', ')}`);
   if (old?.peerURLs.includes(peerUrl))
-    throw refused(`${shown(old)} has the peer URL ${peerUrl} itself: give the new member one of its own`);
+    throw createFailure(`${formatMember(old)} has the peer URL ${peerUrl} itself: give the new member one of its own`);
   if (successor !== undefined && successor.name !== '' && successor.name !== name)
-    throw refused(`${shown(successor)} has the peer URL ${peerUrl} already`);
+    throw createFailure(`${formatMember(successor)} has the peer URL ${peerUrl} already`);
   const learner = members.find((member) => member.isLearner && member.ID !== successor?.ID && member.ID !== old?.ID);
-  if (learner !== undefined) throw refused(`${shown(learner)} is already a learner: promote or remove it first`);
+  if (learner !== undefined)
+    throw createFailure(`${formatMember(learner)} is already a learner: promote or remove it first`);
   await assertWell(
     options,
     members.filter(({ ID }) => ID !== old?.ID && ID !== successor?.ID),
@@ -73,13 +74,16 @@ async function checked(options: ReplaceOptions): Promise<Plan> {
   const isOldAlive = old !== undefined && (await leaderAsSeenBy(options, old)) !== undefined;
   if (old === undefined)
     say(`${dead} has already been removed; continuing with ${successor?.isLearner ? 'its successor' : name}`);
-  else say(`${shown(old)} ${isOldAlive ? 'is running: it stays until its successor is a voter' : 'is unreachable'}`);
+  else
+    say(
+      `${formatMember(old)} ${isOldAlive ? 'is running: it stays until its successor is a voter' : 'is unreachable'}`,
+    );
   return { old, isOldAlive, successor };
 }
 
 function oldOf(members: readonly Member[], dead: string): Member | undefined {
   const found = members.filter(({ ID, name }) => name === dead || ID.toString(16) === dead.toLowerCase());
-  if (found.length > 1) throw refused(`${found.length} members are named ${dead}: specify one by its id`);
+  if (found.length > 1) throw createFailure(`${found.length} members are named ${dead}: specify one by its id`);
   return found[0];
 }
 
@@ -107,7 +111,7 @@ async function leaveLeadership(options: ReplaceOptions, old: Member, to: bigint)
   if ((await leaderAsSeenBy(options, old)) !== old.ID) return;
   const [url = ''] = old.clientURLs;
   const client = options.connect(url);
-  options.say(`${shown(old)} is the leader: transferring leadership to ${options.name} ...`);
+  options.say(`${formatMember(old)} is the leader: transferring leadership to ${options.name} ...`);
   try {
     await client.moveLeader({ targetID: to }, CALL);
   } catch (error) {

@@ -35,12 +35,13 @@ export async function assertWell(options: StepOptions, others: readonly Member[]
   const silent = others.filter((_, i) => views[i] === undefined);
   if (silent.length > 0) {
     const urls = silent.flatMap(({ clientURLs }) => clientURLs).join(', ') || 'it has no client URL';
-    throw refused(
-      `${silent.map(shown).join(' and ')} must be healthy, but is unreachable at its client URLs (${urls}). Nothing was done`,
+    throw createFailure(
+      `${silent.map(formatMember).join(' and ')} must be healthy, but is unreachable at its client URLs (${urls}). Nothing was done`,
     );
   }
   const without = others.filter((_, i) => views[i] === 0n);
-  if (without.length > 0) throw refused(`${without.map(shown).join(' and ')} has no leader. Nothing was done`);
+  if (without.length > 0)
+    throw createFailure(`${without.map(formatMember).join(' and ')} has no leader. Nothing was done`);
 }
 
 /** Returns the leader that a member reports (0 for none), or undefined if the member is unreachable. */
@@ -64,8 +65,8 @@ export async function leaderAsSeenBy(
 
 /** Removes a member. Errors: ExitError. */
 export async function remove({ cluster, say }: StepOptions, old: Member): Promise<void> {
-  say(`removing ${shown(old)} ...`);
-  await retried('UNHEALTHY', () => cluster.memberRemove({ ID: old.ID }, CALL), `cannot remove ${shown(old)}`);
+  say(`removing ${formatMember(old)} ...`);
+  await retried('UNHEALTHY', () => cluster.memberRemove({ ID: old.ID }, CALL), `cannot remove ${formatMember(old)}`);
 }
 
 /** Adds a member as a learner, with its new id. Errors: ExitError. */
@@ -74,35 +75,38 @@ export async function add({ cluster, name, peerUrl, say }: StepOptions): Promise
   const request = { peerURLs: [peerUrl], isLearner: true };
   // Members must have been connected for some time before the membership can change.
   const added = await retried('UNHEALTHY', () => cluster.memberAdd(request, CALL), `cannot add ${name}`);
-  if (added.member === undefined) throw refused(`the cluster did not return an id for ${name}`);
+  if (added.member === undefined) throw createFailure(`the cluster did not return an id for ${name}`);
   return added.member;
 }
 
 /** Waits until the member is running. If it is not yet, prints `how` once. Errors: ExitError. */
-export async function started(
+export async function waitUntilStarted(
   { cluster, name, say, timeoutMs }: StepOptions,
   { ID }: Member,
   how: (members: readonly Member[]) => string,
 ): Promise<void> {
   let isAnnounced = false;
   for (const untilMs = Date.now() + timeoutMs; ; await pause(ASK_MS)) {
-    const { members } = await inWords(cluster.memberList({ linearizable: true }, CALL), 'cannot list the members');
+    const { members } = await explainErrors(
+      cluster.memberList({ linearizable: true }, CALL),
+      'cannot list the members',
+    );
     const own = members.find((member) => member.ID === ID);
-    if (own === undefined) throw refused(`${ID.toString(16)} was removed in the meantime`);
+    if (own === undefined) throw createFailure(`${ID.toString(16)} was removed in the meantime`);
     if (own.name !== '') {
-      if (isAnnounced) say(`${shown(own)} has started`);
+      if (isAnnounced) say(`${formatMember(own)} has started`);
       return;
     }
     if (!isAnnounced) {
       say(how(members));
       isAnnounced = true;
     }
-    if (Date.now() > untilMs) throw refused(`${name} did not start in time; start it and run this command again`);
+    if (Date.now() > untilMs) throw createFailure(`${name} did not start in time; start it and run this command again`);
   }
 }
 
 /** Waits until the learner has caught up, and promotes it. Errors: ExitError. */
-export async function promoted({ cluster, name, say, timeoutMs }: StepOptions, ID: bigint): Promise<void> {
+export async function promoteLearner({ cluster, name, say, timeoutMs }: StepOptions, ID: bigint): Promise<void> {
   say(`waiting until ${name} has caught up ...`);
   for (const untilMs = Date.now() + timeoutMs; ; await pause(ASK_MS)) {
     try {
@@ -114,8 +118,8 @@ export async function promoted({ cluster, name, say, timeoutMs }: StepOptions, I
       if (error.code === 'NOT_LEARNER') return; // promoted by an earlier run, or the response was lost
       const isLate = Date.now() > untilMs;
       if (error.code !== 'LEARNER_NOT_READY' && !error.code.startsWith('TIMEOUT'))
-        throw refused(`cannot promote ${name}: ${statusOf(error).text}`);
-      if (isLate) throw refused(`${name} did not catch up in time; it remains a learner: run this command again`);
+        throw createFailure(`cannot promote ${name}: ${statusOf(error).text}`);
+      if (isLate) throw createFailure(`${name} did not catch up in time; it remains a learner: run this command again`);
     }
   }
 }
@@ -133,15 +137,15 @@ async function retried<T>(code: StoreError['code'], call: () => Promise<T>, what
 }
 
 /** Awaits `work`, and converts a store error to a readable message. */
-export async function inWords<T>(work: Promise<T>, what: string): Promise<T> {
+export async function explainErrors<T>(work: Promise<T>, what: string): Promise<T> {
   return work.catch((error: unknown) => {
     throw wrapped(error, what);
   });
 }
 
 function wrapped(error: unknown, what: string): unknown {
-  if (error instanceof DiskError) return refused(`${what}: ${error.message}`);
-  return error instanceof StoreError ? refused(`${what}: ${reasonOf(error)}`) : error;
+  if (error instanceof DiskError) return createFailure(`${what}: ${error.message}`);
+  return error instanceof StoreError ? createFailure(`${what}: ${reasonOf(error)}`) : error;
 }
 
 const WITHOUT_QUORUM: ReadonlySet<StoreError['code']> = new Set([
@@ -169,11 +173,11 @@ export function initialCluster(members: readonly Member[], ID: bigint, name: str
 }
 
 /** Returns an error that ends the command with this message. */
-export function refused(text: string): ExitError {
+export function createFailure(text: string): ExitError {
   return new ExitError(EXIT.failure, text);
 }
 
 /** Formats a member for messages. */
-export function shown({ ID, name }: Member): string {
+export function formatMember({ ID, name }: Member): string {
   return name === '' ? ID.toString(16) : `${name} (${ID.toString(16)})`;
 }

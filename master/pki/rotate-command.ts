@@ -7,7 +7,7 @@ import { pathsOf } from '../directory.ts';
 import { deleteNodeTokens } from '../join/node-token.ts';
 import { deleteToken, listTokens } from '../join/token.ts';
 import { MASTER_LIMITS } from '../limits.ts';
-import { CALL, refused, shown } from '../membership/steps.ts';
+import { CALL, createFailure, formatMember } from '../membership/steps.ts';
 import { onStore } from '../store-client.ts';
 import { digestOf, readAuthorities } from './authorities.ts';
 import { publishCas } from './published-cas.ts';
@@ -46,7 +46,7 @@ async function rotate(root: string, options: RotateOptions): Promise<void> {
   const stage = rotation?.stage;
   if (isFinal) {
     if (stage === undefined || stage === TRUSTED)
-      throw refused('there is nothing to finish; first run keelson certs rotate --ca');
+      throw createFailure('there is nothing to finish; first run keelson certs rotate --ca');
     if (stage === SIGNING) await deleteMasterTokens(root);
     return finish(root, options);
   }
@@ -63,7 +63,7 @@ async function begin(root: string, options: RotateOptions): Promise<void> {
   if (rotation !== undefined && rotation.stage !== FINISHED) return; // Another run has just begun.
   const own = readAuthorities(pathsOf(root));
   if (rotation !== undefined && digestOf(own) !== rotation.digests[FINISHED])
-    throw refused(`${WHAT}: ${root} does not have the cluster's current keys; run this on another master`);
+    throw createFailure(`${WHAT}: ${root} does not have the cluster's current keys; run this on another master`);
   // Otherwise an earlier join token, such as the one in the first master's directory, would obtain the new keys.
   await deleteMasterTokens(root);
   await startStage(root, newRotation(own, recipientsOf(state), Date.now()), revision);
@@ -79,7 +79,9 @@ async function startStage(root: string, rotation: Rotation, revision: number): P
 const failWith =
   (state: string) =>
   (error: Error): never => {
-    throw refused(`the masters use the new CAs, but ${state}: ${error.message}. Fix that, and run this command again`);
+    throw createFailure(
+      `the masters use the new CAs, but ${state}: ${error.message}. Fix that, and run this command again`,
+    );
   };
 
 const publish = (root: string): Promise<void> => publishCas(pathsOf(root)).catch(failWith('they are not published'));
@@ -88,7 +90,7 @@ async function advance(root: string, to: number, options: RotateOptions): Promis
   const { rotation, revision } = await untilInUse(root, options);
   if (rotation?.stage === to - 1) await startStage(root, { ...rotation, stage: to }, revision);
   const state = await untilInUse(root, options);
-  if (state.rotation?.stage !== to) throw refused(`${WHAT}: another command has changed the rotation; try again`);
+  if (state.rotation?.stage !== to) throw createFailure(`${WHAT}: another command has changed the rotation; try again`);
   return state;
 }
 
@@ -145,8 +147,8 @@ async function untilInUse(
       if (unknown.length === 0 && state.behind.length === 0) return state;
       problem =
         unknown.length === 0
-          ? `waiting for ${state.behind.map(shown).join(', ')}`
-          : `waiting for ${unknown.map(shown).join(', ')} to start with this version of keelson`;
+          ? `waiting for ${state.behind.map(formatMember).join(', ')}`
+          : `waiting for ${unknown.map(formatMember).join(', ')} to start with this version of keelson`;
       if (problem !== awaited) say(`step ${needsRecipients ? 1 : (state.rotation?.stage ?? 0) + 1} of 3: ${problem}`);
       awaited = problem;
       await resendKey(root, state);
@@ -154,7 +156,7 @@ async function untilInUse(
       problem = error instanceof Error ? error.message : String(error);
     }
   }
-  throw refused(
+  throw createFailure(
     `the rotation is paused: ${problem}. Start or remove masters that are down, upgrade older ones, and run this command again`,
   );
 }

@@ -256,7 +256,7 @@ describe('adding the member', () => {
     await assert.rejects(joinSecond('memberAdd'), /crashed/);
     assert.deepEqual(await members(), ['first', 'learner']);
     for (const { lease } of await joinKeys()) if (lease !== 0n) await kv.leaseRevoke({ ID: lease });
-    assert.equal(await settleAbandonedJoin(kv, firstPeer), secondPeer);
+    assert.equal(await settleAbandonedJoin(kv, firstPeer, nodeClock), secondPeer);
     assert.deepEqual(await members(), ['first']);
     assert.deepEqual(await joinKeys(), []);
   });
