@@ -34,7 +34,7 @@ export function parseManifests(text: string, from = 'the manifest'): readonly ob
 
 function documentsOf(text: string, from: string): readonly Json[] {
   try {
-    return parseYamlDocuments(text.replace(/^\uFEFF/, ''));
+    return [...parseYamlDocuments(text.replace(/^\uFEFF/, ''))];
   } catch (error) {
     throw error instanceof TextError ? new TypeError(`${from}: ${error.message}`) : error;
   }

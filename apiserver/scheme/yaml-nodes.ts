@@ -3,40 +3,85 @@ import { type Json, type JsonObject, setOwn } from './json.ts';
 import { TextError } from './json-text.ts';
 import { SCHEME_LIMITS } from './limits.ts';
 import { yaml } from './yaml-library.ts';
-import { plainScalar, taggedScalar } from './yaml-scalars.ts';
+import { plainScalar, taggedScalar, type YamlScalar } from './yaml-scalars.ts';
 
-/** Nodes to JSON. Source: yaml.v2 decode.go, for the order in which merged keys count and for the bound on aliases. */
-export class NodeReader {
+/** A key of a map and its value. */
+export interface YamlEntry<T> {
+  /** The key as Kubernetes reads it: `on` is "true". */
+  readonly name: string;
+  /** The key as it was written. */
+  readonly source: string;
+  readonly value: T;
+  readonly line: number;
+  /** Whether the entry comes from `<<`. */
+  readonly isMerged: boolean;
+}
+
+/** Creates the values of a document. Aliases and merges are resolved; repeated keys are all passed, in order. */
+export interface YamlBuilder<T> {
+  scalar(value: YamlScalar, source: string, line: number): T;
+  list(items: T[], line: number): T;
+  map(entries: readonly YamlEntry<T>[], line: number): T;
+}
+
+/** Builds JSON, in which the last of repeated keys counts. */
+export const AS_JSON: YamlBuilder<Json> = {
+  scalar: finite,
+  list: (items) => items,
+  map(entries) {
+    const object: JsonObject = {};
+    for (const { name, value } of entries) setOwn(object, name, value);
+    return object;
+  },
+};
+
+interface OpenMap<T> {
+  readonly node: YAMLMap;
+  readonly names: Set<string>;
+  readonly entries: YamlEntry<T>[];
+}
+
+/** Reads one document. Source: yaml.v2 decode.go, for the order in which merged keys count and the bound on aliases. */
+export class NodeReader<T> {
+  /** The line of the node that was visited last. */
+  line = 1;
   /** `line 3: key "a" already set in map` */
   readonly repeated: string[] = [];
   readonly #targets: ReadonlyMap<Alias, Node>;
   readonly #lineOf: (node: Node) => number;
+  readonly #build: YamlBuilder<T>;
   readonly #open = new Set<Node>();
   #nodes = 0;
   #aliased = 0;
   #aliasedCharacters = 0;
 
-  constructor(root: Node | null, lineOf: (node: Node) => number) {
+  constructor(root: Node | null, lineOf: (node: Node) => number, build: YamlBuilder<T>) {
+    this.#build = build;
     this.#targets = aliasTargets(root);
     this.#lineOf = lineOf;
   }
 
-  read(node: Node | null, depth: number): Json {
+  read(node: Node | null, depth: number): T {
     this.#count(node, depth);
     const { isAlias, isMap, isScalar, isSeq } = yaml();
-    if (node === null) return null;
+    const { line } = this;
     if (isAlias(node)) return this.#follow(node, (target) => this.read(target, depth + 1));
     if (isMap(node)) {
-      const object: JsonObject = {};
-      this.#fill(object, node, depth);
-      return object;
+      const map: OpenMap<T> = { node, names: new Set(), entries: [] };
+      this.#fill(map, node, depth);
+      return this.#build.map(map.entries, line);
     }
-    if (isSeq(node)) return node.items.map((item) => this.read(item as Node | null, depth + 1));
-    return isScalar(node) ? finite(scalarOf(node)) : null;
+    if (isSeq(node)) {
+      const items = node.items.map((item) => this.read(item as Node | null, depth + 1));
+      return this.#build.list(items, line);
+    }
+    if (!isScalar(node)) return this.#build.scalar(null, '', line);
+    return this.#build.scalar(scalarOf(node), String(node.value ?? ''), line);
   }
 
   /** Called for every node that is visited, so that aliases cannot multiply the work or the size of the result. */
   #count(node: Node | null, depth: number): void {
+    if (node !== null) this.line = this.#lineOf(node);
     if (depth > SCHEME_LIMITS.maxDepth) throw new TextError('yaml: exceeded max depth');
     this.#nodes++;
     if (this.#open.size === 0) return;
@@ -47,7 +92,7 @@ export class NodeReader {
       throw new TextError('yaml: document contains excessive aliasing');
   }
 
-  #follow<T>(alias: Alias, use: (target: Node) => T): T {
+  #follow<R>(alias: Alias, use: (target: Node) => R): R {
     const target = this.#targets.get(alias);
     if (target === undefined) throw new TextError(`yaml: unknown anchor '${alias.source}' referenced`);
     if (this.#open.has(target)) throw new TextError(`yaml: anchor '${alias.source}' value contains itself`);
@@ -57,28 +102,31 @@ export class NodeReader {
     return result;
   }
 
-  #fill(object: JsonObject, map: YAMLMap, depth: number): void {
+  #fill(into: OpenMap<T>, map: YAMLMap, depth: number): void {
     for (const pair of map.items as Pair<Node, Node | null>[]) {
-      if (isMerge(pair.key)) this.#merge(object, pair.value, depth);
+      if (isMerge(pair.key)) this.#merge(into, pair.value, depth);
       else {
         const name = this.#nameOf(pair.key);
-        if (Object.hasOwn(object, name) && this.repeated.length < SCHEME_LIMITS.maxReportedFaults)
+        if (into.names.has(name) && this.repeated.length < SCHEME_LIMITS.maxReportedFaults)
           this.repeated.push(
             `line ${this.#lineOf(pair.value ?? pair.key)}: key ${this.#printed(pair.key, name)} already set in map`,
           );
-        setOwn(object, name, this.read(pair.value, depth + 1));
+        into.names.add(name);
+        const source = yaml().isScalar(pair.key) ? String(pair.key.value) : name;
+        const line = this.#lineOf(pair.key);
+        into.entries.push({ name, source, line, isMerged: map !== into.node, value: this.read(pair.value, depth + 1) });
       }
     }
   }
 
   /** `<<`: the keys of another map, or of several, of which the earlier ones count. */
-  #merge(object: JsonObject, from: Node | null, depth: number): void {
+  #merge(into: OpenMap<T>, from: Node | null, depth: number): void {
     this.#count(from, depth);
     const { isAlias, isMap, isSeq } = yaml();
-    if (isAlias(from)) this.#follow(from, (target) => this.#merge(object, isMap(target) ? target : null, depth + 1));
-    else if (isMap(from)) this.#fill(object, from, depth + 1);
+    if (isAlias(from)) this.#follow(from, (target) => this.#merge(into, isMap(target) ? target : null, depth + 1));
+    else if (isMap(from)) this.#fill(into, from, depth + 1);
     else if (isSeq(from))
-      for (const item of [...from.items].reverse()) this.#merge(object, isSeq(item) ? null : (item as Node), depth + 1);
+      for (const item of [...from.items].reverse()) this.#merge(into, isSeq(item) ? null : (item as Node), depth + 1);
     else throw new TextError('yaml: map merge requires map or sequence of maps as the value');
   }
 
@@ -122,7 +170,7 @@ function aliasTargets(root: Node | null): ReadonlyMap<Alias, Node> {
 const isMerge = (key: Node): boolean =>
   yaml().isScalar(key) && key.value === '<<' && (key.type === 'PLAIN' || key.tag === 'tag:yaml.org,2002:merge');
 
-function scalarOf(scalar: Scalar): ReturnType<typeof plainScalar> {
+function scalarOf(scalar: Scalar): YamlScalar {
   const text = String(scalar.value ?? '');
   if (/\p{Surrogate}/u.test(text)) throw new TextError('yaml: found invalid Unicode character escape code');
   if (scalar.tag !== undefined) return taggedScalar(text, scalar.tag);

@@ -3,7 +3,7 @@ import type { Json } from './json.ts';
 import { type ParsedText, parseJson, TextError } from './json-text.ts';
 import { SCHEME_LIMITS } from './limits.ts';
 import { yaml } from './yaml-library.ts';
-import { NodeReader } from './yaml-nodes.ts';
+import { AS_JSON, NodeReader, type YamlBuilder } from './yaml-nodes.ts';
 
 /**
  * Parses the first YAML document of a text as JSON, as kube-apiserver does (sigs.k8s.io/yaml over yaml.v2). Duplicate
@@ -29,17 +29,48 @@ function parseAsJson(text: string): ParsedText | undefined {
   }
 }
 
-/**
- * Parses all documents of a text, as kubectl reads a manifest. If a key is repeated, the last value wins.
- * Errors: as `parseYaml`.
- */
-export function parseYamlDocuments(text: string): readonly Json[] {
-  const counter = new (yaml().LineCounter)();
-  return Array.from(documentsOf(text, counter, 'all'), (document) => {
-    // Text after a JSON document may be another object, which must not be dropped silently.
-    return readDocument(document, counter, document.errors[0]).value;
-  });
+/** Thrown for a file that is not YAML. The message is `yaml: line 3: REASON`. */
+export class YamlError extends TextError {
+  readonly line: number;
+  readonly reason: string;
+  constructor(line: number, reason: string) {
+    super(`yaml: line ${line}: ${reason}`);
+    this.line = line;
+    this.reason = reason;
+  }
 }
+
+/**
+ * Parses the documents of a file on demand, as kubectl reads them. If a key is repeated, the last value wins. An empty
+ * file has no documents. Errors: YamlError.
+ */
+export const parseYamlDocuments = (text: string): Iterable<Json> => buildYamlDocuments(text, AS_JSON);
+
+/** Like `parseYamlDocuments`, for callers that need lines, or scalars as they were written. Errors: YamlError. */
+export function* buildYamlDocuments<T>(text: string, build: YamlBuilder<T>): Generator<T, void> {
+  const counter = new (yaml().LineCounter)();
+  let reader: NodeReader<T> | undefined;
+  try {
+    for (const document of documentsOf(text, counter, 'all')) {
+      const [error] = document.errors;
+      // The library's message may end with source text, which can be a credential.
+      if (error !== undefined)
+        throw new YamlError(counter.linePos(error.pos[0]).line, error.message.replace(/(\b: |\n).*/s, ''));
+      if (document.contents === null) continue;
+      reader = readerOf(document, counter, build);
+      yield reader.read(document.contents, 0);
+      reader = undefined;
+    }
+  } catch (error) {
+    if (!(error instanceof TextError) || error instanceof YamlError) throw error;
+    const control = text.search(CONTROL);
+    const line = control < 0 ? (reader?.line ?? counter.lineStarts.length) : text.slice(0, control).split('\n').length;
+    throw new YamlError(line, error.message.replace(/^(yaml|json): /, ''));
+  }
+}
+
+const readerOf = <T>(document: Document.Parsed, counter: LineCounter, build: YamlBuilder<T>): NodeReader<T> =>
+  new NodeReader(document.contents, (node) => counter.linePos(node.range?.[0] ?? 0).line, build);
 
 /** Reports whether a text has `\/` or an escaped surrogate, which JSON has and yaml.v2 rejects. */
 const hasJsonEscape = (text: string): boolean =>
@@ -50,16 +81,12 @@ function parseDocument(text: string): ParsedText {
   const [document] = documentsOf(text, counter, 'first');
   if (document === undefined) throw new TextError('yaml: there is no document');
   const error = document.errors.find((one) => !followsJson(one, document));
-  return readDocument(document, counter, error);
-}
-
-function readDocument(document: Document.Parsed, counter: LineCounter, error: YAMLParseError | undefined): ParsedText {
   if (document.directives.yaml.explicit && document.directives.yaml.version !== '1.1')
     throw new TextError('yaml: found incompatible YAML document');
   if (error !== undefined)
     throw new TextError(`yaml: line ${counter.linePos(error.pos[0]).line}: ${error.message.split('\n', 1)[0]}`);
-  const reader = new NodeReader(document.contents, (node) => counter.linePos(node.range?.[0] ?? 0).line);
-  const value = document.contents === null ? null : reader.read(document.contents, 0);
+  const reader = readerOf(document, counter, AS_JSON);
+  const value = reader.read(document.contents, 0);
   const { repeated } = reader;
   return { value, faults: repeated.length === 0 ? [] : [`yaml: unmarshal errors:\n  ${repeated.join('\n  ')}`] };
 }
