@@ -1,9 +1,10 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { writePrivate } from '../apiserver/pki/store.ts';
+import { utf8Bytes } from '../base/bytes.ts';
 import type { KvClientOptions } from '../client/grpc-client.ts';
 import { readBytes, readText } from '../config/files.ts';
 import { UsageError } from '../config/usage-error.ts';
+import { nodeDisk } from '../io/node/disk.ts';
 
 /** The state that a master persists in DIR/master.json. */
 export interface MasterRecord {
@@ -72,8 +73,8 @@ export function requireRecord(paths: MasterPaths): MasterRecord {
 }
 
 /** Replaces the record durably, and returns it. */
-export async function writeRecord(paths: MasterPaths, record: MasterRecord): Promise<MasterRecord> {
-  await writePrivate(paths.record, `${JSON.stringify(record, undefined, 2)}\n`);
+export async function writeRecord(paths: MasterPaths, record: MasterRecord, disk = nodeDisk): Promise<MasterRecord> {
+  await disk.writeFileAtomically(paths.record, utf8Bytes(`${JSON.stringify(record, undefined, 2)}\n`));
   return record;
 }
 

@@ -5,9 +5,11 @@ import { type ApiServerSettings, apiServerSettings } from '../config/apiserver/o
 import { memberOptions } from '../config/member/options.ts';
 import type { Notice } from '../config/member/sources.ts';
 import { UsageError } from '../config/usage-error.ts';
+import { nodeClock } from '../io/node/clock.ts';
+import { nodeDisk } from '../io/node/disk.ts';
 import { MasterApiServer } from './api-server.ts';
 import { servingHosts } from './apiserver/run.ts';
-import { auditOwn } from './audit/queue.ts';
+import { auditOwn, recordQueued } from './audit/queue.ts';
 import { writeClusterSettings } from './cluster-settings.ts';
 import { apiServerGiven, checkManaged, hostOf } from './derived-settings.ts';
 import { assertNotForeign, readRecord, writeRecord } from './directory.ts';
@@ -24,7 +26,7 @@ import { lockedDirectory } from './process/locked-directory.ts';
 import { createLogger, logNotices } from './process/log.ts';
 import { checkDirectory } from './process/preflight.ts';
 import { runUntilStopped } from './process/shutdown.ts';
-import { startUpkeep } from './upkeep.ts';
+import { repeatTasks, startUpkeep } from './upkeep.ts';
 import { type Master, startVoter, updateRecord } from './voter.ts';
 
 /** Stops one part of a master. */
@@ -74,7 +76,7 @@ export async function runMaster(command: MasterCommand, notices: readonly Notice
     stops.push(startRenewal(master, leaves));
     const ready = server.ready().then(async () => {
       await announce(master, member.kv);
-      stops.push(startUpkeep(master, { kv: member.kv, server }));
+      stops.push(...startTasks(master, { kv: member.kv, server, leaves }));
     });
     const failed = ready.then(
       () => member.ended,
@@ -90,6 +92,38 @@ export async function runMaster(command: MasterCommand, notices: readonly Notice
   } finally {
     await stop();
   }
+}
+
+function startTasks(
+  master: Master,
+  { kv, server, leaves }: { readonly kv: KvClient; readonly server: MasterApiServer; readonly leaves: readonly Leaf[] },
+): readonly Stop[] {
+  const { paths, logger } = master;
+  const io = { clock: nodeClock, disk: nodeDisk, logger };
+  return [
+    startUpkeep({
+      ...io,
+      paths,
+      leaves,
+      kv,
+      server: {
+        get digest() {
+          return server.digest;
+        },
+        restart: () => server.restartWith(readAuthorities(paths)),
+      },
+      record: () => master.record,
+      updateRecord: (change) => updateRecord(master, change),
+      audit: (action) => auditOwn(master, action),
+    }),
+    // Separate, so that a slow audit webhook does not delay a rotation.
+    repeatTasks(io, [
+      {
+        failure: 'cannot record the audit events of commands',
+        run: () => recordQueued(master, kv, () => server.audit),
+      },
+    ]),
+  ];
 }
 
 function leavesOf({ paths, record, given }: Master, settings: ApiServerSettings): readonly Leaf[] {

@@ -1,103 +1,82 @@
 import { StoreError } from '../base/store-error.ts';
-import type { KvClient } from '../client/kv-client.ts';
-import { nodeClock } from '../io/node/clock.ts';
-import type { MasterApiServer } from './api-server.ts';
-import { auditOwn, recordQueued } from './audit/queue.ts';
+import type { Clock, Logger } from '../io/interfaces.ts';
+import { every } from '../io/timers.ts';
+import type { MasterRecord } from './directory.ts';
 import { MASTER_LIMITS } from './limits.ts';
-import { settleAbandonedJoin, tryJoinLock } from './membership/lock.ts';
+import { settleAbandonedJoin } from './membership/lock.ts';
 import { initialCluster } from './membership/steps.ts';
-import { readAuthorities } from './pki/authorities.ts';
-import { currentStage, readRotation, reportInUse, reportRecipient } from './pki/rotation.ts';
-import { createRecipient, type Recipient } from './pki/sealing.ts';
-import { type Master, updateRecord } from './voter.ts';
+import { followRotation, type RotatingMaster } from './pki/follower.ts';
+import { createRecipient } from './pki/sealing.ts';
 
-interface Parts {
-  readonly kv: KvClient;
-  readonly server: MasterApiServer;
+/** Work that a master repeats. `failure` is logged when it fails. */
+export interface Task {
+  readonly failure: string;
+  run(): Promise<void>;
+}
+
+interface TaskIo {
+  readonly clock: Clock;
+  readonly logger: Logger & { readonly debug: Logger['info'] };
+}
+
+/** A running master, as its upkeep sees it. */
+export interface Upkeep extends Omit<RotatingMaster, keyof TaskIo>, TaskIo {
+  updateRecord(change: Partial<MasterRecord>): Promise<void>;
+  /** Further tasks. All run in sequence, so each may take the join lock. */
+  readonly tasks?: readonly Task[];
 }
 
 /**
- * Periodically records the other masters' URLs, undoes an abandoned join, follows a rotation of the shared keys and
- * records queued audit events. An idle round reads only the member's memory and the directory's listing. The returned
- * function stops it; a round in progress ends when the member stops.
+ * Periodically records the other masters' URLs, undoes an abandoned join and follows a rotation of the shared keys. An
+ * idle round reads only the member's memory. Returns a function that stops it.
  */
-export function startUpkeep(master: Master, parts: Parts): () => void {
+export function startUpkeep(master: Upkeep): () => void {
   const recipient = createRecipient();
-  const stopFollowing = repeat(master, 'cannot follow the members or the keys of the cluster', async () => {
-    await followMembers(master, parts.kv);
-    await followRotation(master, parts, recipient);
-  });
-  // Separate, so that a slow audit webhook does not delay a rotation.
-  const stopRecording = repeat(master, 'cannot record the audit events of commands', () =>
-    recordQueued(master, parts.kv, () => parts.server.audit),
-  );
-  return () => {
-    stopFollowing();
-    stopRecording();
-  };
+  return repeatTasks(master, [
+    { failure: 'cannot follow the members of the cluster', run: () => followMembers(master) },
+    { failure: 'cannot follow the keys of the cluster', run: () => followRotation(master, recipient) },
+    ...(master.tasks ?? []),
+  ]);
 }
 
-function repeat(master: Master, failure: string, work: () => Promise<void>): () => void {
+/** Runs the tasks in sequence, now and periodically. After the returned function is called, no further task begins. */
+export function repeatTasks({ clock, logger }: TaskIo, tasks: readonly Task[]): () => void {
   let isBusy = false;
-  let reported = '';
-  const round = async (): Promise<void> => {
-    isBusy = true;
-    try {
-      await work();
-    } catch (error) {
-      // The member reports the store's problems itself.
-      const level = error instanceof StoreError || String(error) === reported ? 'debug' : 'warn';
-      master.logger[level]({ err: error }, failure);
-      reported = String(error);
-    } finally {
-      isBusy = false;
-    }
+  let isStopped = false;
+  const reported = new Map<Task, string>();
+  const report = (task: Task, error: unknown): void => {
+    // The member reports the store's problems itself.
+    const level = error instanceof StoreError || String(error) === reported.get(task) ? 'debug' : 'warn';
+    logger[level]({ err: error }, task.failure);
+    reported.set(task, String(error));
   };
-  const timer = setInterval(() => isBusy || round(), MASTER_LIMITS.upkeepMs).unref();
-  void round();
-  return () => clearInterval(timer);
+  const runRound = async (): Promise<void> => {
+    isBusy = true;
+    for (const task of tasks) if (!isStopped) await task.run().catch((error: unknown) => report(task, error));
+    isBusy = false;
+  };
+  const cancel = every(clock, MASTER_LIMITS.upkeepMs, () => isBusy || runRound());
+  void runRound();
+  return () => {
+    isStopped = true;
+    cancel();
+  };
 }
 
-async function followMembers(master: Master, kv: KvClient): Promise<void> {
-  const { peerUrl, peers: before } = master.record;
+async function followMembers(master: Upkeep): Promise<void> {
+  const { kv, clock, logger } = master;
+  const { peerUrl, peers: before } = master.record();
   const { members } = await kv.memberList({ linearizable: false });
   const voters = members.filter(({ name, isLearner }) => !isLearner && name !== '');
   const peers = initialCluster(voters, 0n, '');
   // This also covers changes that other tools, such as etcdctl, make in the store.
   if (before !== undefined && before !== peers)
-    await auditOwn(master, { verb: 'put', path: 'masters', details: { before, after: peers } });
-  await updateRecord(master, {
+    await master.audit({ verb: 'put', path: 'masters', details: { before, after: peers } });
+  await master.updateRecord({
     others: voters.filter(({ peerURLs }) => !peerURLs.includes(peerUrl)).flatMap(({ clientURLs }) => clientURLs),
     peers,
   });
   if (!members.some(({ isLearner }) => isLearner)) return;
-  const abandoned = await settleAbandonedJoin(kv, peerUrl, nodeClock);
-  if (abandoned !== undefined) master.logger.warn({ peerUrl: abandoned }, 'undid the join of a master that stopped');
-}
-
-async function followRotation(master: Master, { kv, server }: Parts, recipient: Recipient): Promise<void> {
-  const { paths, record, logger } = master;
-  const { rotation: seen, inUse, recipients } = await readRotation(kv, { serializable: true });
-  if (recipients.get(record.peerUrl) !== recipient.publicKey)
-    await reportRecipient(kv, record.peerUrl, recipient.publicKey);
-  if (seen === undefined) return;
-  if (seen.digests[seen.stage] !== server.digest) {
-    // A master that cannot open the stage fails here, and does not take the lock in every round.
-    currentStage(seen, readAuthorities(paths), recipient);
-    // The lock keeps all other API servers up while this one restarts.
-    const lock = await tryJoinLock(kv, record.peerUrl, nodeClock);
-    if ('holder' in lock) return;
-    try {
-      const { rotation } = await readRotation(kv);
-      if (rotation === undefined || rotation.digests[rotation.stage] === server.digest) return;
-      const authorities = currentStage(rotation, readAuthorities(paths), recipient);
-      logger.info({ step: rotation.stage + 1 }, 'restarting the API server with rotated keys');
-      await server.restartWith(authorities);
-      if (server.digest === rotation.digests[rotation.stage])
-        await auditOwn(master, { verb: 'put', path: 'authorities', details: { step: String(rotation.stage + 1) } });
-    } finally {
-      await lock.release();
-    }
-  }
-  if (inUse.get(record.peerUrl) !== server.digest) await reportInUse(kv, record.peerUrl, server.digest);
+  const abandoned = await settleAbandonedJoin(kv, peerUrl, clock);
+  if (abandoned !== undefined) logger.warn({ peerUrl: abandoned }, 'undid the join of a master that stopped');
 }

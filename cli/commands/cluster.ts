@@ -1,4 +1,5 @@
 import { Command } from 'commander';
+import { nodeClock } from '../../io/node/clock.ts';
 import { addFlags } from '../flags/add-flags.ts';
 import { REBUILD_FLAGS, REPLACE_FLAGS, rebuildSettings, replaceSettings } from '../flags/cluster-flags.ts';
 import { recoverCommand, removeCommand } from './cluster-masters.ts';
@@ -38,7 +39,8 @@ Example:
       await replaceMember({
         ...settings,
         cluster,
-        connect: (url) => connectKvClient({ ...connection, endpoints: [url] }),
+        clock: nodeClock,
+        connect: (...endpoints) => connectKvClient({ ...connection, endpoints }),
         say: (line) => void process.stdout.write(`${line}\n`),
       });
     } finally {
@@ -74,7 +76,8 @@ Example:
         ...settings,
         cluster,
         disk: nodeDisk,
-        connect: (url) => connectKvClient({ ...connection, endpoints: [url] }),
+        clock: nodeClock,
+        connect: (...endpoints) => connectKvClient({ ...connection, endpoints }),
         say: (line) => void process.stdout.write(`${line}\n`),
       });
     } finally {

@@ -10,7 +10,7 @@ import {
   explainErrors,
   formatMember,
   initialCluster,
-  promoteLearner,
+  promote,
   remove,
   type StepOptions,
   waitUntilStarted,
@@ -30,13 +30,13 @@ export interface RebuildOptions extends StepOptions {
  */
 export async function rebuildMember(options: RebuildOptions): Promise<void> {
   const { cluster, name, say } = options;
-  const lock = await stopped(options);
+  const lock = await lockStoppedMember(options);
   let successor: Member;
   try {
     say('checking the cluster ...');
-    const found = await present(options);
+    const found = await findByPeerUrl(options);
     const isBegun = found !== undefined && isReplacement(found, lock === undefined);
-    await assertWell(options, await others(options, found));
+    await assertWell(options, await listOthers(options, found));
     if (found !== undefined && !isBegun) await remove(options, found);
     successor = found !== undefined && isBegun ? found : await add(options);
     if (lock !== undefined) await moveOldDataAside(options, successor.ID);
@@ -49,7 +49,7 @@ export async function rebuildMember(options: RebuildOptions): Promise<void> {
     (members) =>
       `start ${name} now with its usual flags: it joins under its new id ${formatMember(successor)}. If the membership has changed since its first start, update its --initial-cluster: ${initialCluster(members, successor.ID, name)}`,
   );
-  await promoteLearner(options, successor.ID);
+  await promote(options, successor.ID);
   const { members } = await explainErrors(cluster.memberList({ linearizable: true }, CALL), 'cannot list the members');
   say(`done: ${members.map(formatMember).join(', ')}`);
 }
@@ -63,7 +63,7 @@ async function moveOldDataAside({ disk, dataDir, walDir, say }: RebuildOptions, 
 }
 
 /** Returns the member with this peer URL: the damaged one, or the replacement that an earlier run added. */
-async function present({ cluster, peerUrl, name }: RebuildOptions): Promise<Member | undefined> {
+async function findByPeerUrl({ cluster, peerUrl, name }: RebuildOptions): Promise<Member | undefined> {
   const { members } = await explainErrors(
     cluster.memberList({ linearizable: true }, CALL),
     'cannot query the cluster, nothing was done',
@@ -82,7 +82,7 @@ function isReplacement({ name }: Member, isRunning: boolean): boolean {
   return name === '' || isRunning;
 }
 
-async function others({ cluster }: RebuildOptions, found: Member | undefined): Promise<readonly Member[]> {
+async function listOthers({ cluster }: RebuildOptions, found: Member | undefined): Promise<readonly Member[]> {
   const { members } = await explainErrors(cluster.memberList({ linearizable: true }, CALL), 'cannot list the members');
   return members.filter(({ ID }) => ID !== found?.ID);
 }
@@ -92,7 +92,11 @@ async function others({ cluster }: RebuildOptions, found: Member | undefined): P
  * writable. Returns undefined if they are ready for the new member, which may already be running. Errors: ExitError,
  * before any change.
  */
-async function stopped({ disk, dataDir, walDir }: RebuildOptions): Promise<{ release(): Promise<void> } | undefined> {
+async function lockStoppedMember({
+  disk,
+  dataDir,
+  walDir,
+}: RebuildOptions): Promise<{ release(): Promise<void> } | undefined> {
   try {
     if (!(await disk.exists(dataDir)))
       throw createFailure(

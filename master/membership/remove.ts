@@ -1,12 +1,14 @@
-import { StoreError } from '../../base/store-error.ts';
 import type { KvClient } from '../../client/kv-client.ts';
+import type { Clock } from '../../io/interfaces.ts';
+import { nodeClock } from '../../io/node/clock.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
 import { hostOf } from '../derived-settings.ts';
 import { using } from '../store-client.ts';
-import { whileUnhealthy } from './join-store.ts';
-import { CALL, createFailure, explainErrors, formatMember, leaderAsSeenBy } from './steps.ts';
+import { removeById } from './changes.ts';
+import { CALL, createFailure, explainErrors, formatMember, leaderAsSeenBy, transferLeadership } from './steps.ts';
 
 export interface RemoveOptions {
+  readonly clock?: Clock;
   readonly endpoints: readonly string[];
   readonly connect: (...urls: readonly string[]) => KvClient;
   /** The member's name, hexadecimal id or address. */
@@ -22,7 +24,7 @@ const RECOVERY = 'If a majority is lost for good, stop one survivor and run keel
  * Errors: ExitError.
  */
 export async function removeMember(options: RemoveOptions): Promise<void> {
-  const { connect, which, say } = options;
+  const { connect, clock = nodeClock, which, say } = options;
   // One member's list is enough to explain a lost quorum; the store checks the change again.
   const { members } = await using(connect(...options.endpoints), (cluster) =>
     explainErrors(
@@ -45,17 +47,9 @@ export async function removeMember(options: RemoveOptions): Promise<void> {
     throw createFailure(`without ${formatMember(leaving)} the cluster would have no quorum: ${down}. Nothing was done`);
   const rest = staying.map(({ name }) => name).join(', ');
   if (options.isDryRun) return say(`would remove ${formatMember(leaving)}; the voters would be ${rest}`);
-  if (leaders.get(leaving) === leaving.ID) {
-    const handOver = (leader: KvClient): Promise<unknown> => leader.moveLeader({ targetID: alive[0]?.ID ?? 0n }, CALL);
-    await using(connect(...leaving.clientURLs), handOver).catch(() =>
-      say('the leader did not hand over; the others will elect one'),
-    );
-  }
+  if (leaders.get(leaving) === leaving.ID) await transferLeadership(options, leaving, alive[0]?.ID ?? 0n);
   await using(connect(...alive.flatMap(({ clientURLs }) => clientURLs)), (cluster) =>
-    explainErrors(
-      whileUnhealthy(() => cluster.memberRemove({ ID: leaving.ID }, CALL)).catch(unlessGone),
-      `cannot remove ${formatMember(leaving)}`,
-    ),
+    explainErrors(removeById({ cluster, clock }, leaving.ID), `cannot remove ${formatMember(leaving)}`),
   );
   say(`removed ${formatMember(leaving)}; the voters are ${rest}`);
 }
@@ -68,8 +62,4 @@ function findMember(members: readonly Member[], which: string): Member {
   if (found === undefined) throw createFailure(`there is no member ${which}; there are ${all}`);
   if (second !== undefined) throw createFailure(`several members match ${which}; give the id of one of ${all}`);
   return found;
-}
-
-function unlessGone(error: unknown): void {
-  if (!(error instanceof StoreError && error.code === 'MEMBER_NOT_FOUND')) throw error;
 }

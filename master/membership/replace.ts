@@ -1,5 +1,3 @@
-import { StoreError } from '../../base/store-error.ts';
-import { statusOf } from '../../client/status.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
 import {
   add,
@@ -10,9 +8,10 @@ import {
   formatMember,
   initialCluster,
   leaderAsSeenBy,
-  promoteLearner,
+  promote,
   remove,
   type StepOptions,
+  transferLeadership,
   waitUntilStarted,
 } from './steps.ts';
 
@@ -36,20 +35,23 @@ interface Plan {
  */
 export async function replaceMember(options: ReplaceOptions): Promise<void> {
   const { cluster, say } = options;
-  const plan = await checked(options);
+  const plan = await planReplacement(options);
   if (plan.old !== undefined && !plan.isOldAlive) await remove(options, plan.old);
   const successor = plan.successor ?? (await add(options));
   await waitUntilStarted(options, successor, (members) => howToStart(options, members, successor));
-  await promoteLearner(options, successor.ID);
+  await promote(options, successor.ID);
   if (plan.old !== undefined && plan.isOldAlive) {
-    await leaveLeadership(options, plan.old, successor.ID);
+    if ((await leaderAsSeenBy(options, plan.old)) === plan.old.ID) {
+      say(`${formatMember(plan.old)} is the leader: transferring leadership to ${options.name} ...`);
+      await transferLeadership(options, plan.old, successor.ID);
+    }
     await remove(options, plan.old);
   }
   const { members } = await explainErrors(cluster.memberList({ linearizable: true }, CALL), 'cannot list the members');
   say(`done: ${members.map(formatMember).join(', ')}`);
 }
 
-async function checked(options: ReplaceOptions): Promise<Plan> {
+async function planReplacement(options: ReplaceOptions): Promise<Plan> {
   const { cluster, dead, name, peerUrl, say } = options;
   say('checking the cluster ...');
   const { members } = await explainErrors(
@@ -104,20 +106,4 @@ function howToStart({ name, peerUrl }: ReplaceOptions, members: readonly Member[
     ...(areClientsSecure ? [tls('')] : []),
   ];
   return `start it now, on an empty data directory, replacing the placeholders in capital letters:\n  keelson member ${flags.join(' ')}`;
-}
-
-/** Transfers leadership away from the old member, so that clients do not wait for an election. */
-async function leaveLeadership(options: ReplaceOptions, old: Member, to: bigint): Promise<void> {
-  if ((await leaderAsSeenBy(options, old)) !== old.ID) return;
-  const [url = ''] = old.clientURLs;
-  const client = options.connect(url);
-  options.say(`${formatMember(old)} is the leader: transferring leadership to ${options.name} ...`);
-  try {
-    await client.moveLeader({ targetID: to }, CALL);
-  } catch (error) {
-    if (!(error instanceof StoreError)) throw error;
-    options.say(`the transfer failed: ${statusOf(error).text}; the others will elect a leader`);
-  } finally {
-    await client.close();
-  }
 }

@@ -1,18 +1,18 @@
-import { setTimeout as pause } from 'node:timers/promises';
 import { StoreError } from '../../base/store-error.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { statusOf } from '../../client/status.ts';
 import { EXIT, ExitError } from '../../config/usage-error.ts';
 import { DiskError } from '../../io/interfaces.ts';
+import { sleep } from '../../io/timers.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
+import { MASTER_LIMITS } from '../limits.ts';
 import { problemIn } from '../process/connection-problem.ts';
+import { addLearner, type ClusterAccess, promoteLearner, removeById } from './changes.ts';
 
 /** The options of the steps that change a cluster's members. */
-export interface StepOptions {
-  /** A client that uses any member of the cluster. */
-  readonly cluster: KvClient;
-  /** Connects to a single member by one of its client URLs. */
-  readonly connect: (url: string) => KvClient;
+export interface StepOptions extends ClusterAccess {
+  /** Connects to a single member by its client URLs. */
+  readonly connect: (...urls: readonly string[]) => KvClient;
   /** The name of the new member. */
   readonly name: string;
   readonly peerUrl: string;
@@ -22,9 +22,8 @@ export interface StepOptions {
 }
 
 /** Options of a call that changes or lists members. */
-export const CALL = { timeoutMs: 10_000 };
+export const CALL = { timeoutMs: MASTER_LIMITS.callMs };
 const STATUS = { timeoutMs: 3_000 };
-const ASK_MS = 500;
 
 /**
  * Checks that the other members are healthy, which every step relies on. Errors: ExitError if one is unreachable or has
@@ -63,30 +62,46 @@ export async function leaderAsSeenBy(
   return undefined;
 }
 
+/** Transfers leadership away from `leader`, so that clients do not wait for an election when it is removed. */
+export async function transferLeadership(
+  { connect, say }: Pick<StepOptions, 'connect' | 'say'>,
+  leader: Member,
+  targetID: bigint,
+): Promise<void> {
+  const client = connect(...leader.clientURLs);
+  try {
+    await client.moveLeader({ targetID }, CALL);
+  } catch (error) {
+    if (!(error instanceof StoreError)) throw error;
+    say(`the leader did not hand over: ${statusOf(error).text}; the others will elect one`);
+  } finally {
+    await client.close();
+  }
+}
+
 /** Removes a member. Errors: ExitError. */
-export async function remove({ cluster, say }: StepOptions, old: Member): Promise<void> {
-  say(`removing ${formatMember(old)} ...`);
-  await retried('UNHEALTHY', () => cluster.memberRemove({ ID: old.ID }, CALL), `cannot remove ${formatMember(old)}`);
+export async function remove(options: StepOptions, old: Member): Promise<void> {
+  options.say(`removing ${formatMember(old)} ...`);
+  await explainErrors(removeById(options, old.ID), `cannot remove ${formatMember(old)}`);
 }
 
 /** Adds a member as a learner, with its new id. Errors: ExitError. */
-export async function add({ cluster, name, peerUrl, say }: StepOptions): Promise<Member> {
+export async function add(options: StepOptions): Promise<Member> {
+  const { name, peerUrl, say } = options;
   say(`adding ${name} as a learner ...`);
-  const request = { peerURLs: [peerUrl], isLearner: true };
-  // Members must have been connected for some time before the membership can change.
-  const added = await retried('UNHEALTHY', () => cluster.memberAdd(request, CALL), `cannot add ${name}`);
-  if (added.member === undefined) throw createFailure(`the cluster did not return an id for ${name}`);
-  return added.member;
+  const { member } = await explainErrors(addLearner(options, peerUrl), `cannot add ${name}`);
+  if (member === undefined) throw createFailure(`the cluster did not return an id for ${name}`);
+  return member;
 }
 
 /** Waits until the member is running. If it is not yet, prints `how` once. Errors: ExitError. */
 export async function waitUntilStarted(
-  { cluster, name, say, timeoutMs }: StepOptions,
+  { cluster, clock, name, say, timeoutMs }: StepOptions,
   { ID }: Member,
   how: (members: readonly Member[]) => string,
 ): Promise<void> {
   let isAnnounced = false;
-  for (const untilMs = Date.now() + timeoutMs; ; await pause(ASK_MS)) {
+  for (const untilMs = clock.nowMs() + timeoutMs; ; await sleep(clock, MASTER_LIMITS.retryMs)) {
     const { members } = await explainErrors(
       cluster.memberList({ linearizable: true }, CALL),
       'cannot list the members',
@@ -101,49 +116,31 @@ export async function waitUntilStarted(
       say(how(members));
       isAnnounced = true;
     }
-    if (Date.now() > untilMs) throw createFailure(`${name} did not start in time; start it and run this command again`);
+    if (clock.nowMs() > untilMs)
+      throw createFailure(`${name} did not start in time; start it and run this command again`);
   }
 }
 
 /** Waits until the learner has caught up, and promotes it. Errors: ExitError. */
-export async function promoteLearner({ cluster, name, say, timeoutMs }: StepOptions, ID: bigint): Promise<void> {
+export async function promote(options: StepOptions, ID: bigint): Promise<void> {
+  const { name, say } = options;
   say(`waiting until ${name} has caught up ...`);
-  for (const untilMs = Date.now() + timeoutMs; ; await pause(ASK_MS)) {
-    try {
-      await cluster.memberPromote({ ID }, CALL);
-      say(`${name} votes`);
-      return;
-    } catch (error) {
-      if (!(error instanceof StoreError)) throw error;
-      if (error.code === 'NOT_LEARNER') return; // promoted by an earlier run, or the response was lost
-      const isLate = Date.now() > untilMs;
-      if (error.code !== 'LEARNER_NOT_READY' && !error.code.startsWith('TIMEOUT'))
-        throw createFailure(`cannot promote ${name}: ${statusOf(error).text}`);
-      if (isLate) throw createFailure(`${name} did not catch up in time; it remains a learner: run this command again`);
-    }
-  }
-}
-
-/** Retries the call for up to twenty seconds while it fails with the transient error `code`. */
-async function retried<T>(code: StoreError['code'], call: () => Promise<T>, what: string): Promise<T> {
-  for (const untilMs = Date.now() + 20_000; ; await pause(ASK_MS)) {
-    try {
-      return await call();
-    } catch (error) {
-      if (error instanceof StoreError && error.code === code && Date.now() < untilMs) continue;
-      throw wrapped(error, what);
-    }
-  }
+  await promoteLearner(options, ID).catch((error: unknown) => {
+    if (error instanceof StoreError && error.code === 'LEARNER_NOT_READY')
+      throw createFailure(`${name} did not catch up in time; it remains a learner: run this command again`);
+    throw explainError(error, `cannot promote ${name}`);
+  });
+  say(`${name} votes`);
 }
 
 /** Awaits `work`, and converts a store error to a readable message. */
 export async function explainErrors<T>(work: Promise<T>, what: string): Promise<T> {
   return work.catch((error: unknown) => {
-    throw wrapped(error, what);
+    throw explainError(error, what);
   });
 }
 
-function wrapped(error: unknown, what: string): unknown {
+function explainError(error: unknown, what: string): unknown {
   if (error instanceof DiskError) return createFailure(`${what}: ${error.message}`);
   return error instanceof StoreError ? createFailure(`${what}: ${reasonOf(error)}`) : error;
 }

@@ -1,10 +1,11 @@
 import { hash } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createCa, crossSign, type KeyPair } from '../../apiserver/pki/certificate.ts';
-import { createPki, placeDirectory, writePrivate } from '../../apiserver/pki/store.ts';
+import { createPki, placeDirectory } from '../../apiserver/pki/store.ts';
+import { utf8Bytes, utf8Text } from '../../base/bytes.ts';
 import { readBytes } from '../../config/files.ts';
+import type { Disk } from '../../io/interfaces.ts';
+import { nodeDisk } from '../../io/node/disk.ts';
 import type { MasterPaths } from '../directory.ts';
 import { createSealKey } from './sealing.ts';
 
@@ -90,18 +91,24 @@ export function readAuthorities({ pki }: MasterPaths): Authorities {
   return Object.fromEntries(files) as Authorities;
 }
 
+/** Reads the shared files from `disk`. Errors: DiskError. */
+export async function loadAuthorities({ pki }: MasterPaths, disk: Disk): Promise<Authorities> {
+  const files = SHARED_FILES.map(async (name) => [name, utf8Text(await disk.readFile(join(pki, name)))]);
+  return Object.fromEntries(await Promise.all(files)) as Authorities;
+}
+
 /** Replaces the shared files. If this is interrupted, `finishReplacing` completes it. */
-export async function replaceAuthorities(paths: MasterPaths, authorities: Authorities): Promise<void> {
-  await writePrivate(pendingFile(paths), JSON.stringify(authorities));
-  await finishReplacing(paths);
+export async function replaceAuthorities(paths: MasterPaths, authorities: Authorities, disk = nodeDisk): Promise<void> {
+  await disk.writeFileAtomically(pendingFile(paths), utf8Bytes(JSON.stringify(authorities)));
+  await finishReplacing(paths, disk);
 }
 
 /** Completes a replacement of the shared files, if one has begun. */
-export async function finishReplacing(paths: MasterPaths): Promise<void> {
-  if (!existsSync(pendingFile(paths))) return;
-  const authorities = JSON.parse(await readFile(pendingFile(paths), 'utf8')) as Authorities;
-  for (const name of SHARED_FILES) await writePrivate(join(paths.pki, name), authorities[name]);
-  await rm(pendingFile(paths));
+export async function finishReplacing(paths: MasterPaths, disk = nodeDisk): Promise<void> {
+  if (!(await disk.exists(pendingFile(paths)))) return;
+  const authorities = JSON.parse(utf8Text(await disk.readFile(pendingFile(paths)))) as Authorities;
+  for (const name of SHARED_FILES) await disk.writeFileAtomically(join(paths.pki, name), utf8Bytes(authorities[name]));
+  await disk.remove(pendingFile(paths));
 }
 
 const pendingFile = ({ pki }: MasterPaths): string => join(pki, 'pending.json');

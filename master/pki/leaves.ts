@@ -1,9 +1,10 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { readFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { issueClient, issueServing, type KeyPair, LEAF_VALIDITY_MS } from '../../apiserver/pki/certificate.ts';
-import { writePrivate } from '../../apiserver/pki/store.ts';
 import type { Subject } from '../../apiserver/pki/subject.ts';
+import { utf8Bytes, utf8Text } from '../../base/bytes.ts';
+import type { Disk } from '../../io/interfaces.ts';
+import { nodeDisk } from '../../io/node/disk.ts';
 
 /** A certificate that Keelson issues and renews. Paths omit the extensions `.crt` and `.key`. */
 export interface Leaf {
@@ -27,22 +28,22 @@ export interface Ensured {
 
 /**
  * Issues each certificate that is missing, unusable, or in the last tenth of its lifetime; with `isForced`, all of
- * them. Errors: file system errors.
+ * them. Errors: DiskError.
  */
 export async function ensureLeaves(
   leaves: readonly Leaf[],
-  { nowMs = Date.now(), isForced = false } = {},
+  { nowMs = Date.now(), isForced = false, disk = nodeDisk } = {},
 ): Promise<Ensured> {
   const results = await Promise.all(
     leaves.map(async (leaf) => {
-      const ca = await readPair(leaf.caPath);
-      const found = isForced ? undefined : await usable(leaf, ca);
+      const ca = await readPair(leaf.caPath, disk);
+      const found = isForced ? undefined : await readUsable(leaf, ca, disk);
       const kept = found !== undefined && periodOf(found, ca);
       if (kept !== false && kept.fromMs <= nowMs && nowMs < kept.dueMs) return { ...kept, issued: [] };
       const { subject, hosts } = leaf;
       const pair = hosts === undefined ? issueClient(ca, subject, nowMs) : issueServing(ca, subject, hosts, nowMs);
-      const chain = leaf.chainFile === undefined ? '' : await readFile(leaf.chainFile, 'utf8');
-      await writePair(leaf.path, { ...pair, certificatePem: pair.certificatePem + chain });
+      const chain = leaf.chainFile === undefined ? '' : utf8Text(await disk.readFile(leaf.chainFile));
+      await writePair(leaf.path, { ...pair, certificatePem: pair.certificatePem + chain }, disk);
       return { ...periodOf(new X509Certificate(pair.certificatePem), ca), issued: [leaf] };
     }),
   );
@@ -53,25 +54,25 @@ export async function ensureLeaves(
   };
 }
 
-/** Reads `path.crt` and `path.key`. Errors: file system errors. */
-export async function readPair(path: string): Promise<KeyPair> {
+/** Reads `path.crt` and `path.key`. Errors: DiskError. */
+export async function readPair(path: string, disk = nodeDisk): Promise<KeyPair> {
   const [certificatePem, keyPem] = await Promise.all([
-    readFile(`${path}.crt`, 'utf8'),
-    readFile(`${path}.key`, 'utf8'),
+    disk.readFile(`${path}.crt`).then(utf8Text),
+    disk.readFile(`${path}.key`).then(utf8Text),
   ]);
   return { certificatePem, keyPem };
 }
 
 /** Writes both files. Between the two writes they do not match, and servers keep using the previous pair. */
-export async function writePair(path: string, { certificatePem, keyPem }: KeyPair): Promise<void> {
-  await writePrivate(`${path}.key`, keyPem);
-  await writePrivate(`${path}.crt`, certificatePem);
+export async function writePair(path: string, { certificatePem, keyPem }: KeyPair, disk = nodeDisk): Promise<void> {
+  await disk.writeFileAtomically(`${path}.key`, utf8Bytes(keyPem));
+  await disk.writeFileAtomically(`${path}.crt`, utf8Bytes(certificatePem));
 }
 
 /** Returns the certificate on disk if it matches its key, its CA and all hosts. */
-async function usable({ path, hosts = [] }: Leaf, ca: KeyPair): Promise<X509Certificate | undefined> {
+async function readUsable({ path, hosts = [] }: Leaf, ca: KeyPair, disk: Disk): Promise<X509Certificate | undefined> {
   try {
-    const { certificatePem, keyPem } = await readPair(path);
+    const { certificatePem, keyPem } = await readPair(path, disk);
     const certificate = new X509Certificate(certificatePem);
     const covers = (host: string): boolean =>
       (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined;

@@ -225,6 +225,7 @@ describe('adding the member', () => {
     const ports = { 'listen-client-urls': secondClient, 'listen-peer-urls': secondPeer };
     return joinStore({
       cluster,
+      clock: nodeClock,
       connect,
       names: ['first', 'second'],
       peerUrl: secondPeer,
@@ -270,7 +271,7 @@ describe('adding the member', () => {
       assert.deepEqual(await members(), ['first', 'second']);
       assert.deepEqual(await joinKeys(), []);
       const remove = (which: string, isDryRun = false): Promise<void> =>
-        removeMember({ endpoints: [firstClient], connect, which, isDryRun, say: () => undefined });
+        removeMember({ endpoints: [firstClient], clock: nodeClock, connect, which, isDryRun, say: () => undefined });
       await assert.rejects(remove('third'), /there is no member third/);
       await remove('second', true);
       assert.deepEqual(await members(), ['first', 'second']);
