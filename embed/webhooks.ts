@@ -1,6 +1,6 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { LOCAL_PORT } from '../apiserver/admission/extensions/simulated-service.ts';
+import { LOCAL_PORT } from '../apiserver/api/simulation.ts';
 import { issueServing, type KeyPair } from '../apiserver/pki/certificate.ts';
 import { at, type Json, textAt } from '../apiserver/scheme/json.ts';
 import { freePorts } from '../io/node/free-ports.ts';

@@ -1,3 +1,6 @@
+import { podLog } from './nodes/logs.ts';
+import { isSimulatedService } from './nodes/services.ts';
+import { API_SERVER_ADDRESS } from './nodes/addresses.ts';
 import { node } from '../apiserver/api/core/node.ts';
 import { pod } from '../apiserver/api/core/pod.ts';
 import type { ApiClient, Extension, ExtensionController } from '../apiserver/client/api-client.ts';
@@ -24,7 +27,8 @@ export interface WorkloadSettings {
 export function workloads(settings: WorkloadSettings): Extension {
   const simulates = settings.simulatedNodes > 0;
   return {
-    simulatesNodes: simulates,
+    simulation: simulates ? { apiServerAddress: API_SERVER_ADDRESS, isSimulatedService } : undefined,
+podLog,
     controllers: (client) => [
       ...workloadControllers(client, settings.controllers),
       ...(simulates ? simulation(settings, client) : []),

@@ -1,3 +1,5 @@
+import type { Simulation } from '../api/simulation.ts';
+import type { BuiltInKind, ClusterObjects } from '../api/cluster-objects.ts';
 import type { Random } from '../../base/random.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
@@ -8,13 +10,6 @@ import type { PluginConfigurations } from './configuration/settings.ts';
 import type { Namespaces } from './plugins/namespace-lifecycle.ts';
 import type { AdmissionTimers } from './timers.ts';
 
-/** Built-in objects as plugins see them: frozen, of the type that the caller names. */
-export interface ClusterObjects {
-  /** Finds an object in the watch cache, falling back to the store. */
-  find<T>(kind: BuiltInKind, namespace: string, name: string): Promise<T | undefined>;
-  /** Lists the objects of one namespace or of all, from the watch cache once it is filled. */
-  list<T>(kind: BuiltInKind, namespace?: string): Promise<readonly T[]>;
-}
 
 /** Returns an object that must exist. Errors: ApiError 404. */
 export async function requireObject<T>(
@@ -31,8 +26,6 @@ export async function requireObject<T>(
   throw notFound({ group: group.join('.'), resource: plural.slice(0, -1) }, name);
 }
 
-/** `pods`, `storageclasses.storage.k8s.io`: the plural and the group of a kind that is served as v1. */
-export type BuiltInKind = string;
 
 /** Settings of plug-ins that come from flags. */
 export interface AdmissionSettings {
@@ -59,8 +52,7 @@ export interface AdmissionServices {
   /** The registry for the server's own writes. */
   readonly registry: Registry;
   readonly settings: AdmissionSettings;
-  /** Whether this server runs simulated nodes. */
-  readonly simulatesNodes?: boolean;
+  readonly simulation?: Simulation | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly timers?: AdmissionTimers;

@@ -1,3 +1,5 @@
+import type { PodLog, Written } from '../registry/subresource.ts';
+import type { Simulation } from '../api/simulation.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import type { Scale } from '../api/autoscaling/scale.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
@@ -8,13 +10,18 @@ import type { ControllerRecord } from './record.ts';
 
 /** Controllers and kinds that the caller of an API server adds to it. */
 export interface Extension {
-  /** Whether it runs simulated nodes, whose Pods cannot serve webhooks or aggregated APIs. */
-  readonly simulatesNodes?: boolean;
+  /** Set if it runs simulated nodes, whose Pods cannot serve webhooks or aggregated APIs. */
+readonly simulation?: Simulation | undefined;
+/** Serves the logs of Pods that have no kubelet. */
+readonly podLog?: PodLog;
   /** Called once for each time that the server leads. A standby may call it long before. */
   controllers(client: ApiClient): readonly ExtensionController[];
   /** Called once, before the server serves any kind. */
   kinds(client: ApiClient): readonly ComputedKind[];
 }
+
+/** A container's log, as `podLog` returns it. */
+export type ContainerLog = Written;
 
 export interface ExtensionController {
   readonly record: ControllerRecord;

@@ -1,6 +1,5 @@
 import type { Registry as MetricsRegistry } from 'prom-client';
 import type { ServiceNetwork } from '../allocation/service-network.ts';
-import { SIMULATED_API_SERVER } from '../api/core/simulated-node.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { bootstrap } from '../controllers/bootstrap.ts';
 import { crdServing } from '../controllers/crd-serving.ts';
@@ -171,7 +170,7 @@ function kubernetesService({ settings, storage, services, network }: BackgroundP
     clock: settings.storeClock ?? settings.clock,
     network,
     // Simulated Pods send no traffic, so a machine with only loopback still lists the server.
-    address: endpoint?.address ?? (settings.extension?.simulatesNodes ? SIMULATED_API_SERVER : undefined),
+    address: endpoint?.address ?? settings.extension?.simulation?.apiServerAddress,
     port,
     keepsEndpoints: endpoint?.isKept === true,
   });

@@ -47,7 +47,7 @@ export function controllersOf(
   const always = [
     controllerOf(crdLifecycle(services), services),
     controllerOf(apiServiceRegistration(services.catalog), services),
-    controllerOf(apiAvailability({ ...aggregation, simulatesNodes: extension?.simulatesNodes === true }), services),
+    controllerOf(apiAvailability({ ...aggregation, simulation: extension?.simulation }), services),
     controllerOf(flowControl, services),
     controllerOf(serviceRepair(repair, services), services),
   ];

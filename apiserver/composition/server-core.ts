@@ -242,7 +242,7 @@ function admissionPlugins(
     registry,
     timers,
     settings: flags.settings ?? DEFAULT_ADMISSION_SETTINGS,
-    simulatesNodes: extension?.simulatesNodes === true,
+    simulation: extension?.simulation,
     clock,
     random,
   });

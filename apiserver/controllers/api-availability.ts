@@ -1,10 +1,10 @@
+import type { ClusterObjects } from '../api/cluster-objects.ts';
 import {
   hasOnlySimulatedNodes,
-  isSimulatedService,
+  type Simulation,
   LOCAL_PORT,
   simulatedServiceText,
-} from '../admission/extensions/simulated-service.ts';
-import type { ClusterObjects } from '../admission/services.ts';
+} from '../api/simulation.ts';
 import { AGGREGATION_LIMITS } from '../aggregation/limits.ts';
 import { isRemote, SIMULATED_REASON } from '../aggregation/remote-apis.ts';
 import type { RemoteClient } from '../aggregation/remote-client.ts';
@@ -26,9 +26,9 @@ const SERVICE_LABEL = 'kubernetes.io/service-name';
 export const apiAvailability = ({
   client,
   objects,
-  simulatesNodes,
+  simulation,
 }: {
-  readonly simulatesNodes: boolean;
+  readonly simulation: Simulation | undefined;
   readonly client: RemoteClient;
   readonly objects: ClusterObjects;
 }): ControllerRecord =>
@@ -48,7 +48,7 @@ export const apiAvailability = ({
       if (api === undefined || !isRemote(api)) return;
       const { service = {} } = api.spec;
       const found: Found =
-        simulatesNodes && (await isSimulatedService(service, objects))
+        (await simulation?.isSimulatedService(service, objects))
           ? { status: 'True', reason: SIMULATED_REASON, message: simulatedServiceText(service) }
           : await availabilityOf(api, client, objects);
       const change = ({ status }: APIService): void => {

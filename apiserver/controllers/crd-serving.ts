@@ -1,4 +1,4 @@
-import type { ClusterObjects } from '../admission/services.ts';
+import type { ClusterObjects } from '../api/cluster-objects.ts';
 import type { CustomResourceDefinition } from '../api/apiextensions/crd-schema.ts';
 import type { CachedObject, CacheEvent } from '../cache/types.ts';
 import { isTrue } from '../crd/conditions.ts';

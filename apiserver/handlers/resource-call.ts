@@ -6,7 +6,7 @@ import type { Gate } from '../api/gates/names.ts';
 import type { Catalog } from '../registry/catalog.ts';
 import type { Component, ResourceDefinition } from '../registry/definition.ts';
 import type { StoreRegistry } from '../registry/store-registry.ts';
-import type { Subresource } from '../registry/subresource.ts';
+import type { PodLog, Subresource } from '../registry/subresource.ts';
 import type { RequestContext } from '../request.ts';
 import type { Schema } from '../scheme/schema.ts';
 import type { Layout } from './encode.ts';
@@ -41,6 +41,7 @@ export interface HandlerDeps {
   readonly components?: () => Promise<readonly Component[]>;
   /** The settings for connections to kubelets. */
   readonly kubelets?: KubeletAccess;
+readonly podLog?: PodLog | undefined;
   /** Counts events sent to watchers; the resource is the plural name. */
   readonly countWatchEvents: (definition: ResourceDefinition, events: number) => void;
 }

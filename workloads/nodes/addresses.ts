@@ -3,7 +3,7 @@ import { NODE_LIMITS } from './limits.ts';
 
 /**
  * Nodes, counted from 1, come in groups of 250. Group g has the node addresses 198.19.g.1 to 198.19.g.250; the Pods of
- * its node n have the range 254.g.n.0/24, and in group 0 the range 198.18.n.0/24. `../api/core/simulated-node.ts`
+ * its node n have the range 254.g.n.0/24, and in group 0 the range 198.18.n.0/24. `isSimulatedAddress`
  * recognizes all of them.
  */
 const GROUP = 250;
@@ -68,3 +68,6 @@ export class Addresses {
     return 0;
   }
 }
+
+/** The address of API servers in a simulated cluster whose machine has none but loopback. */
+export const API_SERVER_ADDRESS = '198.19.127.2';

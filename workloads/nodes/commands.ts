@@ -1,9 +1,9 @@
 import type { Pod } from '../../apiserver/api/core/pod.ts';
 import type { Container } from '../../apiserver/api/core/pod-spec/containers.ts';
-import { commandOutcome } from '../../apiserver/api/core/simulated-command.ts';
+import { commandOutcome } from './container-command.ts';
 import { groupBy } from '../../apiserver/scheme/lists.ts';
-import type { Outcome } from '../../base/shell/outcome.ts';
-import type { Files } from '../../base/shell/programs.ts';
+import type { Outcome } from './shell/outcome.ts';
+import type { Files } from './shell/programs.ts';
 import { findNamed, memoize } from '../lookups.ts';
 
 /** Returns the outcome of one run of a container. `restarts` identifies the run. */

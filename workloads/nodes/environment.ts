@@ -1,6 +1,6 @@
 import type { Pod } from '../../apiserver/api/core/pod.ts';
 import type { Container } from '../../apiserver/api/core/pod-spec/containers.ts';
-import { environmentOf, expander } from '../../apiserver/api/core/simulated-command.ts';
+import { environmentOf, expander } from './container-command.ts';
 
 /** Returns the reason why a `subPathExpr` of a container is unusable. Source: pkg/kubelet/kubelet_pods.go makeMounts. */
 export function subPathFailure(pod: Pod, container: Container): string | undefined {

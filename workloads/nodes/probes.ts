@@ -1,6 +1,6 @@
 import type { Container } from '../../apiserver/api/core/pod-spec/containers.ts';
 import type { Probe } from '../../apiserver/api/core/pod-spec/probes.ts';
-import { outcomeOf } from '../../base/shell/outcome.ts';
+import { outcomeOf } from './shell/outcome.ts';
 import type { Overrides } from './simulation.ts';
 
 /** The effects of a container's probes, in milliseconds from its start (Infinity: never). */

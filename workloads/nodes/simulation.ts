@@ -1,5 +1,5 @@
 import type { Pod } from '../../apiserver/api/core/pod.ts';
-import { commandOutcome } from '../../apiserver/api/core/simulated-command.ts';
+import { commandOutcome } from './container-command.ts';
 import { parseQuantity } from '../../apiserver/scheme/quantity.ts';
 import { findNamed } from '../lookups.ts';
 

@@ -1,3 +1,4 @@
+import type { ClusterObjects } from '../../api/cluster-objects.ts';
 import type { RuleWithOperations } from '../../api/admissionregistration/match-resources.ts';
 import { selects } from '../../api/meta/label-selector.ts';
 import type { Catalog } from '../../registry/catalog.ts';
@@ -9,7 +10,7 @@ import type { KubeObject } from '../../scheme/json.ts';
 import type { LabelSelector } from '../../scheme/meta-v1.ts';
 import { withConversions } from '../../scheme/remote-conversion.ts';
 import type { AdmissionRequest } from '../plugin.ts';
-import { type ClusterObjects, requireObject } from '../services.ts';
+import { requireObject } from '../services.ts';
 
 /**
  * Matches requests against webhooks and policies. Source: apiserver

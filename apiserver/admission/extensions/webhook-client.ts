@@ -1,3 +1,4 @@
+import type { ClusterObjects } from '../../api/cluster-objects.ts';
 import type { WebhookClientConfig } from '../../api/admissionregistration/webhook-client-config.ts';
 import { writeJson } from '../../scheme/exact-json.ts';
 import type { JsonObject } from '../../scheme/json.ts';
@@ -7,9 +8,8 @@ import { CallFailure } from '../../webhooks/outbound.ts';
 import { describePost, type PostTarget, postJson } from '../../webhooks/post.ts';
 import { webhookUrl, withoutCredentials } from '../../webhooks/webhook-url.ts';
 import type { WebhookCredentials } from '../configuration/settings.ts';
-import type { ClusterObjects } from '../services.ts';
 import { endpointOf, UnknownEndpoint } from './service-endpoint.ts';
-import { isSimulatedHost } from './simulated-service.ts';
+import { isSimulatedHost } from '../../api/simulation.ts';
 import { credentialsFor } from './webhook-credentials.ts';
 
 /** Thrown when a webhook returns no usable response. */

@@ -1,3 +1,4 @@
+import type { ClusterObjects } from '../../api/cluster-objects.ts';
 import type { TokenRequest } from '../../api/authentication/token-request.ts';
 import type { PersistentVolume } from '../../api/core/persistent-volume.ts';
 import type { PersistentVolumeClaim } from '../../api/core/persistent-volume-claim.ts';
@@ -7,7 +8,7 @@ import type { CSIDriver } from '../../api/storage/csi-driver.ts';
 import { claimNameOf } from '../../authz/node/references.ts';
 import { ApiError } from '../../errors.ts';
 import { joined } from '../object-of.ts';
-import { type ClusterObjects, requireObject } from '../services.ts';
+import { requireObject } from '../services.ts';
 import type { NodeWrite } from './node-write.ts';
 
 /** Restricts a kubelet to tokens that are bound to a Pod on its node, for an audience that the Pod needs. */

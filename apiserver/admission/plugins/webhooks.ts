@@ -14,7 +14,7 @@ import { isExemptFromWebhooks, isSelected, matchedVersion, seenAs } from '../ext
 import { takeMutation } from '../extensions/mutated-object.ts';
 import { requestFields } from '../extensions/review.ts';
 import { denialOf, patchOf, readResponse } from '../extensions/review-answer.ts';
-import { isSimulatedService, simulatedServiceText } from '../extensions/simulated-service.ts';
+import { simulatedServiceText } from '../../api/simulation.ts';
 import { callWebhook, WebhookFailure } from '../extensions/webhook-client.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../plugin.ts';
 import { Reinvocation } from '../reinvocation.ts';
@@ -76,7 +76,7 @@ async function invoke(webhook: Webhook, request: AdmissionRequest, invocation: I
   if (request.dryRun && !['None', 'NoneOnDryRun'].includes(sideEffects ?? ''))
     throw badRequest(`admission webhook ${JSON.stringify(name)} does not support dry run`);
   const { service } = clientConfig;
-  if (services.simulatesNodes && service !== undefined && (await isSimulatedService(service, services.objects))) {
+  if (service !== undefined && (await services.simulation?.isSimulatedService(service, services.objects))) {
     request.context.warn(`admission webhook ${JSON.stringify(name)} was skipped: ${simulatedServiceText(service)}`);
     noteFailedOpen(request, webhook, invocation);
     return [];

@@ -1,10 +1,10 @@
+import type { ClusterObjects } from '../../api/cluster-objects.ts';
 import type { Pod } from '../../api/core/pod.ts';
 import { same } from '../../api/meta/rules.ts';
 import { invalid } from '../../errors.ts';
 import { groupBy, repeats } from '../../scheme/lists.ts';
 import type { PodSecurityConfiguration } from '../configuration/shapes.ts';
 import type { AdmissionRequest } from '../plugin.ts';
-import type { ClusterObjects } from '../services.ts';
 import { type Policy, PREFIX, policyOf, strictnessOf } from './policy.ts';
 import { type Standard, standardText, violationsOf } from './standards.ts';
 

@@ -4,8 +4,6 @@ import { type OptionsKindName, optionsKind } from './connect-options.ts';
 import { kubeletOf } from './node-address.ts';
 import type { Pod } from './pod.ts';
 import { isTrue, logQuery } from './pod-log-query.ts';
-import { simulatedLog } from './simulated-log.ts';
-import { isSimulatedAddress } from './simulated-node.ts';
 import { addressOf, proxiedPath, splitPortName } from './workload-address.ts';
 
 /**
@@ -94,7 +92,8 @@ async function locateLog(request: ConnectRequest): Promise<Destination | Written
   const container = containerOf(pod, query.get('container') ?? '');
   // A Pod without a node has no log.
   if (!pod.spec.nodeName) return undefined;
-  if (isSimulatedAddress(pod.status.hostIP ?? '')) return simulatedLog(pod, container, passed);
+  const log = request.podLog?.(pod, container, passed);
+if (log !== undefined) return log;
   const kubelet = await kubeletOf(pod.spec.nodeName, request);
   const isInsecure = isTrue(query, 'insecureSkipTLSVerifyBackend');
   return { ...kubelet, isInsecure, path: `/containerLogs/${namespace}/${name}/${container}?${passed}` };

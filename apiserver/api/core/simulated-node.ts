@@ -9,8 +9,6 @@ export const SIMULATED = 'simulation.keelson/node';
  */
 const RANGES = /^(198\.(18|19)|254\.([0-9]|[12][0-9]|3[0-9]))\./;
 
-/** The address of API servers in a simulated cluster whose machine has none but loopback. */
-export const SIMULATED_API_SERVER = '198.19.127.2';
 
 /** Reports whether an address is simulated, so that no kubelet or Pod listens on it. */
 export const isSimulatedAddress = (ip: string): boolean => RANGES.test(ip);

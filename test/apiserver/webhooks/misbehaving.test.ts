@@ -1,3 +1,4 @@
+import type { ClusterObjects } from '../../../apiserver/api/cluster-objects.ts';
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:http2';
@@ -5,7 +6,6 @@ import { Agent, request } from 'node:https';
 import type { Readable } from 'node:stream';
 import { after, before, describe, it } from 'node:test';
 import { callWebhook } from '../../../apiserver/admission/extensions/webhook-client.ts';
-import type { ClusterObjects } from '../../../apiserver/admission/services.ts';
 import type { RemoteApis } from '../../../apiserver/aggregation/remote-apis.ts';
 import { RemoteClient } from '../../../apiserver/aggregation/remote-client.ts';
 import { RemoteContent } from '../../../apiserver/aggregation/remote-content.ts';

@@ -7,7 +7,7 @@ import { formatQuantity, parseQuantity } from '../../../apiserver/scheme/quantit
 import { matchesFields, parseFieldSelector } from '../../../apiserver/selectors/field-selector.ts';
 import { parseLabelSelector } from '../../../apiserver/selectors/label-selector.ts';
 import { parseGoDuration } from '../../../base/go-duration.ts';
-import { outcomeOf } from '../../../base/shell/outcome.ts';
+import { outcomeOf } from '../../../workloads/nodes/shell/outcome.ts';
 import { repeat, type Target } from '../harness.ts';
 
 const { maxBodyBytes, maxHeaderBytes } = HTTP_LIMITS;

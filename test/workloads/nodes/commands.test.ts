@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
 import type { Container } from '../../../apiserver/api/core/pod-spec/containers.ts';
-import { commandOutcome } from '../../../apiserver/api/core/simulated-command.ts';
+import { commandOutcome } from '../../../workloads/nodes/container-command.ts';
 import { Commands } from '../../../workloads/nodes/commands.ts';
 import { behaviourOf } from '../../../workloads/nodes/simulation.ts';
 

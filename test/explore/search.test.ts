@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { describeDisturbance, parseDisturbance, type Trigger } from '../../../explore/disturbance.ts';
-import { FAULT_GROUPS, randomRuns, systematicRuns, type Trace } from '../../../explore/explore.ts';
-import { Leadership } from '../../../explore/leadership.ts';
-import { reduce } from '../../../explore/reduce.ts';
-import type { RecordedRequest } from '../../../inject/types.d.ts';
+import { describeDisturbance, parseDisturbance, type Trigger } from '../../explore/disturbance.ts';
+import { FAULT_GROUPS, randomRuns, systematicRuns, type Trace } from '../../explore/explore.ts';
+import { Leadership } from '../../explore/leadership.ts';
+import { reduce } from '../../explore/reduce.ts';
+import type { RecordedRequest } from '../../inject/types.d.ts';
 import { key } from './entries.ts';
 
 const write = (step: number, by: Trigger['by'], verb: string, resource: string): Trigger => ({

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Redactor } from '../../../explore/redact.ts';
-import { Baseline } from '../../../explore/state/baseline.ts';
-import type { Entry, JsonObject, Snapshot } from '../../../explore/state/entry.ts';
-import { parseIgnoreRule } from '../../../explore/state/ignore.ts';
+import { Redactor } from '../../explore/redact.ts';
+import { Baseline } from '../../explore/state/baseline.ts';
+import type { Entry, JsonObject, Snapshot } from '../../explore/state/entry.ts';
+import { parseIgnoreRule } from '../../explore/state/ignore.ts';
 import { key, object } from './entries.ts';
 
 const map = (name: string, data: JsonObject = {}, metadata: JsonObject = {}): Entry =>

@@ -1,17 +1,8 @@
-import type { Node } from '../../api/core/node.ts';
-import type { Pod } from '../../api/core/pod.ts';
-import type { Service } from '../../api/core/service.ts';
-import { isSimulatedAddress, SIMULATED } from '../../api/core/simulated-node.ts';
-import type { EndpointSlice } from '../../api/discovery/endpoint-slice.ts';
-import type { ClusterObjects } from '../services.ts';
-
-interface ServiceName {
-  readonly namespace?: string | undefined;
-  readonly name?: string | undefined;
-}
-
-/** On a Service: the port on 127.0.0.1 that serves all of its ports, or pairs such as `443=9443,80=8080`. */
-export const LOCAL_PORT = 'simulation.keelson/local-port';
+import { type ClusterObjects, type ServiceName, slicesOf } from '../../apiserver/api/cluster-objects.ts';
+import type { Pod } from '../../apiserver/api/core/pod.ts';
+import type { Service } from '../../apiserver/api/core/service.ts';
+import { isSimulatedAddress } from '../../apiserver/api/core/simulated-node.ts';
+import { hasOnlySimulatedNodes, LOCAL_PORT } from '../../apiserver/api/simulation.ts';
 
 /**
  * Reports whether only simulated Pods can be behind a Service: it selects at least one Pod or workload, it has no real
@@ -54,28 +45,3 @@ async function hasPods(
   return false;
 }
 
-/** Reports whether the cluster has nodes and all of them are simulated. */
-export async function hasOnlySimulatedNodes(objects: ClusterObjects): Promise<boolean> {
-  const nodes = await objects.list<Node>('nodes');
-  return nodes.length > 0 && nodes.every(isSimulatedNode);
-}
-
-/** Reports whether a host is a simulated address. A cluster without simulated nodes may use these ranges for real. */
-export async function isSimulatedHost(host: string, objects: ClusterObjects): Promise<boolean> {
-  return isSimulatedAddress(host) && (await objects.list<Node>('nodes')).some(isSimulatedNode);
-}
-
-/** Returns the EndpointSlices of a Service. */
-export async function slicesOf(
-  { namespace = '', name }: ServiceName,
-  objects: ClusterObjects,
-): Promise<readonly EndpointSlice[]> {
-  const all = await objects.list<EndpointSlice>('endpointslices.discovery.k8s.io', namespace);
-  return all.filter(({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === name);
-}
-
-/** Returns the reason why a Service is not called. */
-export const simulatedServiceText = ({ namespace, name }: ServiceName): string =>
-  `the Pods of service ${namespace}/${name} are simulated, so no server runs there`;
-
-const isSimulatedNode = ({ metadata }: Node): boolean => metadata.labels?.[SIMULATED] !== undefined;

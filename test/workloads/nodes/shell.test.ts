@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Prng } from '../../base/prng.ts';
-import { type Outcome, outcomeOf } from '../../base/shell/outcome.ts';
+import { Prng } from '../../../base/prng.ts';
+import { type Outcome, outcomeOf } from '../../../workloads/nodes/shell/outcome.ts';
 
 const FOREVER = Number.POSITIVE_INFINITY;
 const variables = new Map([

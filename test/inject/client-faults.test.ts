@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { after, before, type TestContext, test } from 'node:test';
-import { utf8Bytes } from '../../../base/bytes.ts';
-import { connectKvClient } from '../../../client/grpc-client.ts';
-import type { ClientFault, Cluster, FaultHook } from '../../../embed/keelson.d.ts';
-import { startCluster } from '../../../embed/start-cluster.ts';
-import { describeFault, parseFault } from '../../../inject/catalogue.ts';
-import { EMPTY_PUT_REQUEST, EMPTY_WATCH_CREATE_REQUEST } from '../../../proto/gen/etcd.ts';
-import { ask } from '../../embed/ask.ts';
+import { utf8Bytes } from '../../base/bytes.ts';
+import { connectKvClient } from '../../client/grpc-client.ts';
+import type { ClientFault, Cluster, FaultHook } from '../../embed/keelson.d.ts';
+import { startCluster } from '../../embed/start-cluster.ts';
+import { describeFault, parseFault } from '../../inject/catalogue.ts';
+import { EMPTY_PUT_REQUEST, EMPTY_WATCH_CREATE_REQUEST } from '../../proto/gen/etcd.ts';
+import { ask } from '../embed/ask.ts';
 import { User, until } from './user.ts';
 
 let cluster: Cluster;

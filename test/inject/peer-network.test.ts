@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { connect, createServer, type Socket } from 'node:net';
 import { after, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
-import { Prng } from '../../../base/prng.ts';
-import { PeerNetwork } from '../../../inject/peer-network.ts';
-import { freePorts } from '../../../io/node/free-ports.ts';
-import { framed } from '../../../member/peers/frames.ts';
-import { helloTo } from '../../../member/peers/hello.ts';
-import { encodePeerFrame } from '../../../proto/gen/peer.ts';
-import { eventually } from '../../kit/process.ts';
+import { Prng } from '../../base/prng.ts';
+import { PeerNetwork } from '../../inject/peer-network.ts';
+import { freePorts } from '../../io/node/free-ports.ts';
+import { framed } from '../../member/peers/frames.ts';
+import { helloTo } from '../../member/peers/hello.ts';
+import { encodePeerFrame } from '../../proto/gen/peer.ts';
+import { eventually } from '../kit/process.ts';
 
 /** A listener in place of a member: it records the data that it receives, and sends data on request. */
 class Listener {

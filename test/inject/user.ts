@@ -1,6 +1,6 @@
 import { type ClientHttp2Session, connect } from 'node:http2';
-import { readKubeconfig } from '../../../cli/flags/kubeconfig.ts';
-import { eventually } from '../../kit/process.ts';
+import { readKubeconfig } from '../../cli/flags/kubeconfig.ts';
+import { eventually } from '../kit/process.ts';
 
 export interface Answer {
   /** 0 if the stream ended without a response. */

@@ -3,12 +3,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { readReplay, replayText } from '../../../explore/replay-file.ts';
-import { reportHtml } from '../../../explore/report/html.ts';
-import { reportJunit } from '../../../explore/report/junit.ts';
-import { settingsOf } from '../../../explore/settings.ts';
-import { Timeline } from '../../../explore/timeline.ts';
-import type { Failure, Verdict } from '../../../explore/verdict.ts';
+import { readReplay, replayText } from '../../explore/replay-file.ts';
+import { reportHtml } from '../../explore/report/html.ts';
+import { reportJunit } from '../../explore/report/junit.ts';
+import { settingsOf } from '../../explore/settings.ts';
+import { Timeline } from '../../explore/timeline.ts';
+import type { Failure, Verdict } from '../../explore/verdict.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'keelson-replay-'));
 after(() => rmSync(directory, { recursive: true }));

@@ -1,17 +1,24 @@
-import { badRequest } from '../../errors.ts';
-import type { Written } from '../../registry/subresource.ts';
-import type { ContainerStatus, Pod } from './pod.ts';
-import { commandOutcome } from './simulated-command.ts';
+import { isSimulatedAddress } from '../../apiserver/api/core/simulated-node.ts';
+import { badRequest } from '../../apiserver/errors.ts';
+import type { ContainerLog, Extension } from '../../apiserver/client/api-client.ts';
+import type { ContainerStatus, Pod } from '../../apiserver/api/core/pod.ts';
+import { commandOutcome } from './container-command.ts';
 
 /** The Pod annotation that holds the log of its containers. With `.NAME` after it, it holds that of one container. */
 const LOGS = 'simulation.keelson/logs';
+
+/** Serves the logs of Pods on simulated nodes, whichever API server runs those nodes. */
+export const podLog: NonNullable<Extension['podLog']> = (object, container, query) => {
+const pod = object as Pod;
+return isSimulatedAddress(pod.status.hostIP ?? '') ? simulatedLog(pod, container, query) : undefined;
+};
 
 /**
  * Returns the log of a container on a simulated node: the Pod's annotation, the output of its script, or a line stating
  * that nothing runs there. A followed log gets the lines that are added to the annotation, and ends with the container.
  * `query` is the query for a kubelet. Errors: ApiError 400 with a kubelet's message before the container has started.
  */
-export function simulatedLog(pod: Pod, container: string, query: URLSearchParams): Written {
+export function simulatedLog(pod: Pod, container: string, query: URLSearchParams): ContainerLog {
   const { name = '', uid, resourceVersion } = pod.metadata;
   const status = statusOf(pod, container);
   const isPrevious = query.has('previous');
@@ -35,7 +42,7 @@ export function simulatedLog(pod: Pod, container: string, query: URLSearchParams
   let lines = linesOf(pod, container);
   const text = textOf(lines.slice(Math.max(0, lines.length - Number(query.get('tailLines') ?? lines.length))));
   if (!query.has('follow') || isPrevious || status?.state?.running === undefined) return { text };
-  const next: NonNullable<Written['sequel']>['next'] = (object) => {
+  const next: NonNullable<ContainerLog['sequel']>['next'] = (object) => {
     const now = object as Pod | undefined;
     if (now === undefined || now.metadata.uid !== uid) return { text: '', isLast: true };
     const before = lines;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { type Entry, entryOf, type JsonObject } from '../../../explore/state/entry.ts';
-import { EMPTY_KEY_VALUE } from '../../../proto/gen/etcd.ts';
+import { type Entry, entryOf, type JsonObject } from '../../explore/state/entry.ts';
+import { EMPTY_KEY_VALUE } from '../../proto/gen/etcd.ts';
 
 /** Returns a key of the store as the runner sees it. */
 export function key(name: string, value: string, lease = 0n, revision = 1): Entry {
