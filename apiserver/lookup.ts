@@ -1,5 +1,5 @@
-import type { ClusterObjects } from './api/cluster-objects.ts';
 import type { Namespaces } from './admission/plugins/namespace-lifecycle.ts';
+import type { ClusterObjects } from './api/cluster-objects.ts';
 import type { Secret } from './api/core/secret.ts';
 import type { LabelWriter } from './authn/legacy-token-use.ts';
 import type { ObjectLookup } from './authn/service-account.ts';

@@ -1,14 +1,14 @@
-import { podLog } from './nodes/logs.ts';
-import { isSimulatedService } from './nodes/services.ts';
-import { API_SERVER_ADDRESS } from './nodes/addresses.ts';
 import { node } from '../apiserver/api/core/node.ts';
 import { pod } from '../apiserver/api/core/pod.ts';
 import type { ApiClient, Extension, ExtensionController } from '../apiserver/client/api-client.ts';
+import { API_SERVER_ADDRESS } from './nodes/addresses.ts';
 import { ingressAddresses, serviceAddresses } from './nodes/load-balancers.ts';
+import { podLog } from './nodes/logs.ts';
 import { type Measured, simulatedMetrics } from './nodes/metrics.ts';
 import { nodeHeartbeat } from './nodes/node-heartbeat.ts';
 import { simulatedNodes } from './nodes/node-objects.ts';
 import { podRunner } from './nodes/pod-runner.ts';
+import { isSimulatedService } from './nodes/services.ts';
 import { volumeProvisioner } from './nodes/volumes.ts';
 import { workloadControllers } from './records.ts';
 
@@ -28,7 +28,7 @@ export function workloads(settings: WorkloadSettings): Extension {
   const simulates = settings.simulatedNodes > 0;
   return {
     simulation: simulates ? { apiServerAddress: API_SERVER_ADDRESS, isSimulatedService } : undefined,
-podLog,
+    podLog,
     controllers: (client) => [
       ...workloadControllers(client, settings.controllers),
       ...(simulates ? simulation(settings, client) : []),

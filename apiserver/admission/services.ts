@@ -1,7 +1,7 @@
-import type { Simulation } from '../api/simulation.ts';
-import type { BuiltInKind, ClusterObjects } from '../api/cluster-objects.ts';
 import type { Random } from '../../base/random.ts';
 import type { Clock } from '../../io/interfaces.ts';
+import type { BuiltInKind, ClusterObjects } from '../api/cluster-objects.ts';
+import type { Simulation } from '../api/simulation.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
 import { notFound } from '../errors.ts';
 import type { Catalog } from '../registry/catalog.ts';
@@ -9,7 +9,6 @@ import type { Registry } from '../registry/registry.ts';
 import type { PluginConfigurations } from './configuration/settings.ts';
 import type { Namespaces } from './plugins/namespace-lifecycle.ts';
 import type { AdmissionTimers } from './timers.ts';
-
 
 /** Returns an object that must exist. Errors: ApiError 404. */
 export async function requireObject<T>(
@@ -25,7 +24,6 @@ export async function requireObject<T>(
   const [plural = '', ...group] = kind.split('.');
   throw notFound({ group: group.join('.'), resource: plural.slice(0, -1) }, name);
 }
-
 
 /** Settings of plug-ins that come from flags. */
 export interface AdmissionSettings {

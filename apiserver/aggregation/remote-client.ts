@@ -1,9 +1,9 @@
-import type { ClusterObjects } from '../api/cluster-objects.ts';
 import type { OutgoingHttpHeaders } from 'node:http';
 import type { CancelSignal } from '../../base/cancel.ts';
 import type { Received } from '../../client/http-response.ts';
 import { authorityOf, endpointOf } from '../admission/extensions/service-endpoint.ts';
 import type { APIService } from '../api/apiregistration/api-service.ts';
+import type { ClusterObjects } from '../api/cluster-objects.ts';
 import type { UserInfo } from '../request.ts';
 import { networkErrorText } from '../webhooks/network-error.ts';
 import { call, type Peer, sendRequest } from '../webhooks/outbound.ts';

@@ -24,4 +24,3 @@ export async function slicesOf(
   const all = await objects.list<EndpointSlice>('endpointslices.discovery.k8s.io', namespace);
   return all.filter(({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === name);
 }
-

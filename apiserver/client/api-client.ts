@@ -1,19 +1,19 @@
-import type { PodLog, Written } from '../registry/subresource.ts';
-import type { Simulation } from '../api/simulation.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import type { Scale } from '../api/autoscaling/scale.ts';
+import type { Simulation } from '../api/simulation.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
 import type { KeyPair } from '../pki/certificate.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
+import type { PodLog, Written } from '../registry/subresource.ts';
 import type { EncodedObjects, Informers } from './informer.ts';
 import type { ControllerRecord } from './record.ts';
 
 /** Controllers and kinds that the caller of an API server adds to it. */
 export interface Extension {
   /** Set if it runs simulated nodes, whose Pods cannot serve webhooks or aggregated APIs. */
-readonly simulation?: Simulation | undefined;
-/** Serves the logs of Pods that have no kubelet. */
-readonly podLog?: PodLog;
+  readonly simulation?: Simulation | undefined;
+  /** Serves the logs of Pods that have no kubelet. */
+  readonly podLog?: PodLog;
   /** Called once for each time that the server leads. A standby may call it long before. */
   controllers(client: ApiClient): readonly ExtensionController[];
   /** Called once, before the server serves any kind. */

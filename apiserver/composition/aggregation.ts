@@ -1,8 +1,8 @@
-import type { ClusterObjects } from '../api/cluster-objects.ts';
 import { Counter, Gauge, type Registry as MetricsRegistry } from 'prom-client';
 import type { Clock } from '../../io/interfaces.ts';
 import { isAvailable, RemoteApis } from '../aggregation/remote-apis.ts';
 import { type ProxyIdentity, RemoteClient } from '../aggregation/remote-client.ts';
+import type { ClusterObjects } from '../api/cluster-objects.ts';
 import { clusterObjects } from '../lookup.ts';
 import type { Storage } from './storage.ts';
 

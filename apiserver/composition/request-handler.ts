@@ -76,7 +76,7 @@ export function buildRequestHandler(
     random,
     components: () => componentsOf(settings),
     ...(kubelets === undefined ? {} : { kubelets }),
-podLog: settings.extension?.podLog,
+    podLog: settings.extension?.podLog,
     stopping: endOfWatches,
     countWatchEvents: (definition, events) => metrics.watchEvents(definition, events),
     ...(audit === undefined ? {} : { audit }),

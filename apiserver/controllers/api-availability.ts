@@ -1,16 +1,11 @@
-import type { ClusterObjects } from '../api/cluster-objects.ts';
-import {
-  hasOnlySimulatedNodes,
-  type Simulation,
-  LOCAL_PORT,
-  simulatedServiceText,
-} from '../api/simulation.ts';
 import { AGGREGATION_LIMITS } from '../aggregation/limits.ts';
 import { isRemote, SIMULATED_REASON } from '../aggregation/remote-apis.ts';
 import type { RemoteClient } from '../aggregation/remote-client.ts';
 import { type APIService, type APIServiceCondition, apiService } from '../api/apiregistration/api-service.ts';
+import type { ClusterObjects } from '../api/cluster-objects.ts';
 import { type Service, service as serviceShape } from '../api/core/service.ts';
 import { type EndpointSlice, endpointSlice } from '../api/discovery/endpoint-slice.ts';
+import { hasOnlySimulatedNodes, LOCAL_PORT, type Simulation, simulatedServiceText } from '../api/simulation.ts';
 import { isConflict, isNotFound, unless } from '../client/calls.ts';
 import type { Informers } from '../client/informer.ts';
 import { type ControllerRecord, defineController } from '../client/record.ts';
@@ -47,10 +42,9 @@ export const apiAvailability = ({
       const api = tools.get(apiService, '', name);
       if (api === undefined || !isRemote(api)) return;
       const { service = {} } = api.spec;
-      const found: Found =
-        (await simulation?.isSimulatedService(service, objects))
-          ? { status: 'True', reason: SIMULATED_REASON, message: simulatedServiceText(service) }
-          : await availabilityOf(api, client, objects);
+      const found: Found = (await simulation?.isSimulatedService(service, objects))
+        ? { status: 'True', reason: SIMULATED_REASON, message: simulatedServiceText(service) }
+        : await availabilityOf(api, client, objects);
       const change = ({ status }: APIService): void => {
         status.conditions = withCondition(status.conditions ?? [], found, tools.clock.wallMs());
       };

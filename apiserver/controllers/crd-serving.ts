@@ -1,5 +1,5 @@
-import type { ClusterObjects } from '../api/cluster-objects.ts';
 import type { CustomResourceDefinition } from '../api/apiextensions/crd-schema.ts';
+import type { ClusterObjects } from '../api/cluster-objects.ts';
 import type { CachedObject, CacheEvent } from '../cache/types.ts';
 import { isTrue } from '../crd/conditions.ts';
 import { webhookConverter } from '../crd/conversion/webhook-converter.ts';

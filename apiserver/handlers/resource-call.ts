@@ -41,7 +41,7 @@ export interface HandlerDeps {
   readonly components?: () => Promise<readonly Component[]>;
   /** The settings for connections to kubelets. */
   readonly kubelets?: KubeletAccess;
-readonly podLog?: PodLog | undefined;
+  readonly podLog?: PodLog | undefined;
   /** Counts events sent to watchers; the resource is the plural name. */
   readonly countWatchEvents: (definition: ResourceDefinition, events: number) => void;
 }

@@ -130,7 +130,7 @@ export interface ConnectRequest {
   readonly random: Random;
   /** The address types to reach kubelets by, in order of preference. Default: kube-apiserver's. */
   readonly kubeletAddressTypes?: readonly string[] | undefined;
-readonly podLog?: PodLog | undefined;
+  readonly podLog?: PodLog | undefined;
 }
 
 /** Returns a container's log, or undefined if its kubelet has it. `query` is a kubelet's. Errors: ApiError. */

@@ -235,7 +235,7 @@ test('a mistake in the file is reported', async (t) => {
     ['- { cpu.main: 1 }', /rule 1: cpu cannot name a container/],
     ['- { exit-cod: 3 }', /rule 1: unknown setting "exit-cod"; valid settings are start-seconds, /],
     ['- [x]', /rule 1 is not a map/],
-    ['- { image: 3 }', /rule 1: image is not a string/],
+    ['- { image: [a] }', /line 1: rule 1: image is neither a string nor a number/],
     ['- {', /--simulation-file: .*simulation\.yaml: /],
   ] as const) {
     await writeFile(path, text);

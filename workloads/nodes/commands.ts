@@ -1,10 +1,10 @@
 import type { Pod } from '../../apiserver/api/core/pod.ts';
 import type { Container } from '../../apiserver/api/core/pod-spec/containers.ts';
-import { commandOutcome } from './container-command.ts';
 import { groupBy } from '../../apiserver/scheme/lists.ts';
+import { findNamed, memoize } from '../lookups.ts';
+import { commandOutcome } from './container-command.ts';
 import type { Outcome } from './shell/outcome.ts';
 import type { Files } from './shell/programs.ts';
-import { findNamed, memoize } from '../lookups.ts';
 
 /** Returns the outcome of one run of a container. `restarts` identifies the run. */
 export type OutcomeOf = (pod: Pod, container: Container, restarts: number) => Outcome;

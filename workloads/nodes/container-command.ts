@@ -1,8 +1,8 @@
-import { type Outcome, outcomeOf } from './shell/outcome.ts';
-import type { Files } from './shell/programs.ts';
-import { ownOf } from '../../apiserver/scheme/json.ts';
 import type { Pod } from '../../apiserver/api/core/pod.ts';
 import type { Container } from '../../apiserver/api/core/pod-spec/containers.ts';
+import { ownOf } from '../../apiserver/scheme/json.ts';
+import { type Outcome, outcomeOf } from './shell/outcome.ts';
+import type { Files } from './shell/programs.ts';
 
 type Command = Pick<Container, 'command' | 'args' | 'env'>;
 

@@ -1,7 +1,7 @@
-import { isSimulatedAddress } from '../../apiserver/api/core/simulated-node.ts';
-import { badRequest } from '../../apiserver/errors.ts';
-import type { ContainerLog, Extension } from '../../apiserver/client/api-client.ts';
 import type { ContainerStatus, Pod } from '../../apiserver/api/core/pod.ts';
+import { isSimulatedAddress } from '../../apiserver/api/core/simulated-node.ts';
+import type { ContainerLog, Extension } from '../../apiserver/client/api-client.ts';
+import { badRequest } from '../../apiserver/errors.ts';
 import { commandOutcome } from './container-command.ts';
 
 /** The Pod annotation that holds the log of its containers. With `.NAME` after it, it holds that of one container. */
@@ -9,8 +9,8 @@ const LOGS = 'simulation.keelson/logs';
 
 /** Serves the logs of Pods on simulated nodes, whichever API server runs those nodes. */
 export const podLog: NonNullable<Extension['podLog']> = (object, container, query) => {
-const pod = object as Pod;
-return isSimulatedAddress(pod.status.hostIP ?? '') ? simulatedLog(pod, container, query) : undefined;
+  const pod = object as Pod;
+  return isSimulatedAddress(pod.status.hostIP ?? '') ? simulatedLog(pod, container, query) : undefined;
 };
 
 /**

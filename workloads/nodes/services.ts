@@ -44,4 +44,3 @@ async function hasPods(
   }
   return false;
 }
-

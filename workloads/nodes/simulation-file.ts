@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs';
-import type { Json } from '../../apiserver/scheme/json.ts';
-import { yaml } from '../../apiserver/scheme/yaml-library.ts';
+import { isYamlNull, parseYamlTrees } from '../../apiserver/scheme/yaml-tree.ts';
 import { userText } from '../../base/user-text.ts';
 import { NODE_LIMITS } from './limits.ts';
 import { readRules, type SimulationRule } from './simulation-rules.ts';
@@ -10,7 +9,9 @@ export function readSimulationFile(bytes: Uint8Array): readonly SimulationRule[]
   const read = userText(bytes);
   if ('fault' in read) return read.fault;
   try {
-    return readRules((yaml().parse(read.text) as Json) ?? []);
+    const [list, second] = [...parseYamlTrees(read.text)].filter((tree) => !isYamlNull(tree));
+    if (second !== undefined) return `line ${second.line}: the file has more than one document`;
+    return list === undefined ? [] : readRules(list);
   } catch (error) {
     return messageOf(error);
   }

@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib';
 import type { Pod } from '../../apiserver/api/core/pod.ts';
-import { isObject, type Json, type JsonObject } from '../../apiserver/scheme/json.ts';
-import { isPerAttempt, PREFIX, settingProblem } from './simulation.ts';
+import { isYamlNull, type YamlTree } from '../../apiserver/scheme/yaml-tree.ts';
+import { isPerAttempt, isText, PREFIX, settingProblem } from './simulation.ts';
 
 /** The simulation settings for a group of Pods. A Pod's own annotations take precedence. */
 export interface SimulationRule {
@@ -17,40 +17,67 @@ export interface SimulationRule {
  * Reads a list of rules. `image`, `namespace` and `labels` select the Pods; all other keys are settings. Returns the
  * rules or an error message.
  */
-export function readRules(list: Json | undefined): readonly SimulationRule[] | string {
-  if (!Array.isArray(list)) return 'is not a list of rules';
+export function readRules(list: YamlTree): readonly SimulationRule[] | string {
+  if (list.type !== 'list') return 'is not a list of rules';
   const rules: SimulationRule[] = [];
-  for (const [i, item] of list.entries()) {
-    if (!isObject(item)) return `rule ${i + 1} is not a map`;
-    const { image, namespace, labels = {}, ...rest } = item;
-    for (const [name, value] of Object.entries({ image, namespace }))
-      if (value !== undefined && typeof value !== 'string') return `rule ${i + 1}: ${name} is not a string`;
-    if (!isObject(labels)) return `rule ${i + 1}: labels is not a map`;
-    const values = Object.fromEntries(Object.entries(rest).map(([name, value]) => [name, joined(name, value)]));
-    const odd = Object.entries({ ...labels, ...values }).find(([, value]) => typeof value === 'object');
-    if (odd !== undefined) return `rule ${i + 1}: ${odd[0]} is neither a string nor a number`;
-    for (const [name, text] of Object.entries(texts(values))) {
-      const problem = settingProblem(name, text);
-      if (problem !== undefined) return `rule ${i + 1}: ${problem}`;
-    }
-    rules.push({
-      image: image as string | undefined,
-      namespace: namespace as string | undefined,
-      labels: texts(labels),
-      settings: texts(values),
-    });
+  for (const [i, item] of list.items.entries()) {
+    const place = `line ${item.line}: rule ${i + 1}`;
+    if (item.type !== 'map') return `${place} is not a map`;
+    const rule = readRule(item.entries);
+    if (typeof rule === 'string') return `${place}: ${rule}`;
+    rules.push(rule);
   }
   return rules;
 }
 
-const texts = (values: JsonObject): Readonly<Record<string, string>> =>
-  Object.fromEntries(Object.entries(values).map(([name, value]) => [name, String(value)]));
+type Entries = Extract<YamlTree, { type: 'map' }>['entries'];
 
-/** Converts a list with one value per attempt to the form of an annotation. */
-const joined = (name: string, value: Json | undefined): Json =>
-  Array.isArray(value) && isPerAttempt(name) && value.every((one) => typeof one !== 'object')
-    ? value.join(',')
-    : (value ?? null);
+function readRule(entries: Entries): SimulationRule | string {
+  const fields = readFields(entries);
+  if (typeof fields === 'string') return fields;
+  const { labels: labelTree, ...rest } = fields;
+  if (labelTree !== undefined && labelTree.type !== 'map') return 'labels is not a map';
+  const labelFields = readFields(labelTree?.entries ?? []);
+  const labels = typeof labelFields === 'string' ? labelFields : readTexts(labelFields, sourceOf);
+  if (typeof labels === 'string') return labels;
+  const texts = readTexts(rest, annotationOf);
+  if (typeof texts === 'string') return texts;
+  const { image, namespace, ...settings } = texts;
+  const [problem] = Object.entries(settings).flatMap(([name, text]) => settingProblem(name, text) ?? []);
+  return problem ?? { image, namespace, labels, settings };
+}
+
+/** Returns the values of a map by key, or an error message. Its own keys take precedence over those of `<<`. */
+function readFields(entries: Entries): Record<string, YamlTree> | string {
+  const own = entries.filter(({ isMerged }) => !isMerged);
+  const repeated = own.find((entry) => entry !== own.find(({ source }) => source === entry.source));
+  if (repeated !== undefined) return `${repeated.source} is repeated`;
+  return Object.fromEntries([...entries, ...own].map(({ source, value }) => [source, value]));
+}
+
+function readTexts(fields: Record<string, YamlTree>, read: typeof annotationOf): Record<string, string> | string {
+  const texts = new Map<string, string>();
+  for (const [name, tree] of Object.entries(fields)) {
+    const text = read(tree, name);
+    if (text === undefined) return `${name} is neither a string nor a number`;
+    texts.set(name, text);
+  }
+  return Object.fromEntries(texts);
+}
+
+const sourceOf = (tree: YamlTree): string | undefined =>
+  tree.type === 'scalar' && !isYamlNull(tree) ? tree.source : undefined;
+
+/** Returns a value in the form of an annotation. Text stays as it was written, even if it looks like a number. */
+function annotationOf(tree: YamlTree, name: string): string | undefined {
+  if (name === 'image' || name === 'namespace' || isText(name)) return sourceOf(tree);
+  const texts = (tree.type === 'list' && isPerAttempt(name) ? tree.items : [tree]).map((item) => {
+    if (item.type !== 'scalar' || item.value === null) return undefined;
+    // As in an annotation, a leading zero does not make a number octal.
+    return String(/^[-+]?0\d+$/.test(item.source) ? Number(item.source) : item.value);
+  });
+  return texts.includes(undefined) ? undefined : texts.join(',');
+}
 
 /**
  * Records which annotations of a Pod came from the rules, as a query string of settings and checksums of their values.

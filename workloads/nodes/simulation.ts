@@ -1,7 +1,7 @@
 import type { Pod } from '../../apiserver/api/core/pod.ts';
-import { commandOutcome } from './container-command.ts';
 import { parseQuantity } from '../../apiserver/scheme/quantity.ts';
 import { findNamed } from '../lookups.ts';
+import { commandOutcome } from './container-command.ts';
 
 /** The prefix of the annotations by which a Pod controls its simulation. */
 export const PREFIX = 'simulation.keelson';
@@ -76,6 +76,9 @@ const settingOf = (name: string): string => name.split('.', 1)[0] ?? '';
 
 /** Reports whether a setting takes one value per attempt. */
 export const isPerAttempt = (name: string): boolean => PER_ATTEMPT.includes(settingOf(name));
+
+/** Reports whether a setting takes any text. */
+export const isText = (name: string): boolean => TYPES.get(settingOf(name)) === TEXT;
 
 /** Returns the reason why a setting is invalid, or undefined if it is valid. */
 export function settingProblem(name: string, text: string): string | undefined {

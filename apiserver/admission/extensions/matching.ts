@@ -1,5 +1,5 @@
-import type { ClusterObjects } from '../../api/cluster-objects.ts';
 import type { RuleWithOperations } from '../../api/admissionregistration/match-resources.ts';
+import type { ClusterObjects } from '../../api/cluster-objects.ts';
 import { selects } from '../../api/meta/label-selector.ts';
 import type { Catalog } from '../../registry/catalog.ts';
 import type { ResourceDefinition } from '../../registry/definition.ts';

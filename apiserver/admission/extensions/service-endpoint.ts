@@ -1,12 +1,7 @@
 import { type ClusterObjects, slicesOf } from '../../api/cluster-objects.ts';
 import type { Service } from '../../api/core/service.ts';
 import type { EndpointSlice } from '../../api/discovery/endpoint-slice.ts';
-import {
-  hasOnlySimulatedNodes,
-  isSimulatedHost,
-  LOCAL_PORT,
-  simulatedServiceText,
-} from '../../api/simulation.ts';
+import { hasOnlySimulatedNodes, isSimulatedHost, LOCAL_PORT, simulatedServiceText } from '../../api/simulation.ts';
 
 /** Thrown when a Service cannot be resolved to a server. */
 export class UnknownEndpoint extends Error {

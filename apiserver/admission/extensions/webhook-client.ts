@@ -1,5 +1,6 @@
-import type { ClusterObjects } from '../../api/cluster-objects.ts';
 import type { WebhookClientConfig } from '../../api/admissionregistration/webhook-client-config.ts';
+import type { ClusterObjects } from '../../api/cluster-objects.ts';
+import { isSimulatedHost } from '../../api/simulation.ts';
 import { writeJson } from '../../scheme/exact-json.ts';
 import type { JsonObject } from '../../scheme/json.ts';
 import { failureMessage, isSuccess, isTemporary } from '../../webhooks/answer-status.ts';
@@ -9,7 +10,6 @@ import { describePost, type PostTarget, postJson } from '../../webhooks/post.ts'
 import { webhookUrl, withoutCredentials } from '../../webhooks/webhook-url.ts';
 import type { WebhookCredentials } from '../configuration/settings.ts';
 import { endpointOf, UnknownEndpoint } from './service-endpoint.ts';
-import { isSimulatedHost } from '../../api/simulation.ts';
 import { credentialsFor } from './webhook-credentials.ts';
 
 /** Thrown when a webhook returns no usable response. */

@@ -1,5 +1,5 @@
-import type { ClusterObjects } from '../../api/cluster-objects.ts';
 import type { TokenRequest } from '../../api/authentication/token-request.ts';
+import type { ClusterObjects } from '../../api/cluster-objects.ts';
 import type { PersistentVolume } from '../../api/core/persistent-volume.ts';
 import type { PersistentVolumeClaim } from '../../api/core/persistent-volume-claim.ts';
 import type { Pod } from '../../api/core/pod.ts';

@@ -1,5 +1,6 @@
 import type { MutatingWebhook } from '../../api/admissionregistration/mutating-webhook-configuration.ts';
 import type { ValidatingWebhook } from '../../api/admissionregistration/validating-webhook-configuration.ts';
+import { simulatedServiceText } from '../../api/simulation.ts';
 import { EvaluationError } from '../../cel/errors.ts';
 import { badRequest, forbidden, internalError } from '../../errors.ts';
 import { applyJsonPatch, sameJson } from '../../patch/json-patch.ts';
@@ -14,7 +15,6 @@ import { isExemptFromWebhooks, isSelected, matchedVersion, seenAs } from '../ext
 import { takeMutation } from '../extensions/mutated-object.ts';
 import { requestFields } from '../extensions/review.ts';
 import { denialOf, patchOf, readResponse } from '../extensions/review-answer.ts';
-import { simulatedServiceText } from '../../api/simulation.ts';
 import { callWebhook, WebhookFailure } from '../extensions/webhook-client.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../plugin.ts';
 import { Reinvocation } from '../reinvocation.ts';

@@ -93,7 +93,7 @@ async function locateLog(request: ConnectRequest): Promise<Destination | Written
   // A Pod without a node has no log.
   if (!pod.spec.nodeName) return undefined;
   const log = request.podLog?.(pod, container, passed);
-if (log !== undefined) return log;
+  if (log !== undefined) return log;
   const kubelet = await kubeletOf(pod.spec.nodeName, request);
   const isInsecure = isTrue(query, 'insecureSkipTLSVerifyBackend');
   return { ...kubelet, isInsecure, path: `/containerLogs/${namespace}/${name}/${container}?${passed}` };

@@ -9,7 +9,6 @@ export const SIMULATED = 'simulation.keelson/node';
  */
 const RANGES = /^(198\.(18|19)|254\.([0-9]|[12][0-9]|3[0-9]))\./;
 
-
 /** Reports whether an address is simulated, so that no kubelet or Pod listens on it. */
 export const isSimulatedAddress = (ip: string): boolean => RANGES.test(ip);
 

@@ -1,6 +1,6 @@
-import type { ClusterObjects } from '../../api/cluster-objects.ts';
 import { callWebhook, WebhookFailure } from '../../admission/extensions/webhook-client.ts';
 import type { CustomResourceDefinition } from '../../api/apiextensions/crd-schema.ts';
+import type { ClusterObjects } from '../../api/cluster-objects.ts';
 import type { RemoteConverter } from '../../scheme/remote-conversion.ts';
 import { CONVERSION_TIMEOUT_MS } from '../limits.ts';
 import { conversionError, conversionReview, convertedObjects, webhookOf } from './review.ts';

@@ -1,4 +1,3 @@
-import type { ClusterObjects } from '../../../apiserver/api/cluster-objects.ts';
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:http2';
@@ -12,6 +11,7 @@ import { RemoteContent } from '../../../apiserver/aggregation/remote-content.ts'
 import { readDocuments } from '../../../apiserver/aggregation/remote-documents.ts';
 import type { APIService } from '../../../apiserver/api/apiregistration/api-service.ts';
 import { tokenReviewStatus } from '../../../apiserver/api/authentication/token-review.ts';
+import type { ClusterObjects } from '../../../apiserver/api/cluster-objects.ts';
 import { webhookSink } from '../../../apiserver/audit/webhook-sink.ts';
 import { IssuerKeys } from '../../../apiserver/authn/oidc/issuer-keys.ts';
 import { aggregatedApis } from '../../../apiserver/endpoints/aggregated-apis.ts';

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
 import type { Container } from '../../../apiserver/api/core/pod-spec/containers.ts';
-import { commandOutcome } from '../../../workloads/nodes/container-command.ts';
 import { Commands } from '../../../workloads/nodes/commands.ts';
+import { commandOutcome } from '../../../workloads/nodes/container-command.ts';
 import { behaviourOf } from '../../../workloads/nodes/simulation.ts';
 
 const FAIL_ONCE = 'if [ -f /data/done ]; then exit 0; fi; touch /data/done; exit 1';

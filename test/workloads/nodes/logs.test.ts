@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
-import { simulatedLog } from '../../../workloads/nodes/logs.ts';
 import type { Written } from '../../../apiserver/registry/subresource.ts';
 import type { KubeObject } from '../../../apiserver/scheme/json.ts';
+import { simulatedLog } from '../../../workloads/nodes/logs.ts';
 
 const RUNNING = { running: { startedAt: '2026-01-01T00:00:00Z' } };
 
