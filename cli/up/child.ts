@@ -4,15 +4,17 @@ import { EXIT } from '../../config/usage-error.ts';
 import { givenHeapMib, heapLimitMib } from '../../io/node/memory.ts';
 import { PROCESS_SETTINGS } from '../../io/node/process-settings.ts';
 import { IN_NEW_CLUSTER, SUPERVISED, TAKES_FAULTS } from '../../master/process/shutdown.ts';
+import { SupervisedChild } from '../../master/process/supervisor.ts';
 import { UP_LIMITS } from './limits.ts';
 
 export interface ChildOptions {
-  readonly name: string;
   readonly script: string;
   readonly args: readonly string[];
   readonly environment: NodeJS.ProcessEnv;
   /** Whether the first start bootstraps a new cluster. */
   readonly isNew: boolean;
+  /** Whether the process gets an IPC channel for faults. */
+  readonly takesFaults?: boolean;
   /** The file that receives the process's standard error, as JSON lines. */
   readonly logPath: string;
   /** Called whenever the process starts, with a new process ID. */
@@ -26,104 +28,44 @@ export interface ChildOptions {
 }
 
 /**
- * A process that is restarted when it exits. It has its own process group, so Ctrl-C reaches it only through the
+ * Returns a supervised process of a local cluster. It has its own process group, so Ctrl-C reaches it only through the
  * supervisor. It exits when the supervisor dies, because its standard input is a pipe that then closes.
  */
-export class SupervisedChild {
-  readonly #options: ChildOptions;
-  #child: ChildProcess | undefined;
-  #startedMs = 0;
-  #restarts = 0;
-  #isFirst = true;
-  #timer: NodeJS.Timeout | undefined;
-  #stopping = false;
-  #onChannel: ((child: ChildProcess) => void) | undefined;
+export function createChild(options: ChildOptions): SupervisedChild {
+  const { logPath, onDied, onRefused } = options;
+  let starts = 0;
+  const child = new SupervisedChild({
+    spawn: () => spawnLogged({ ...options, isNew: options.isNew && starts++ === 0 }),
+    onExit: ({ code, how, againMs }) => {
+      if (code === EXIT.removed) {
+        void child.stop();
+        return onDied('it was removed from the cluster', undefined, code);
+      }
+      if (code === EXIT.usage) onRefused(lastWords(logPath));
+      return onDied(code === null ? how : `${how}: ${lastWords(logPath)}`, againMs, code);
+    },
+  });
+  child.onSpawn(options.onStarted);
+  return child;
+}
 
-  constructor(options: ChildOptions) {
-    this.#options = options;
-  }
-
-  get name(): string {
-    return this.#options.name;
-  }
-
-  get logPath(): string {
-    return this.#options.logPath;
-  }
-
-  /** The process ID, or 0 while the process is not running. */
-  get pid(): number {
-    return this.#child?.pid ?? 0;
-  }
-
-  /** Gives every later run of the process an IPC channel for faults. `onChannel` is called at each start. */
-  openChannel(onChannel: (child: ChildProcess) => void): void {
-    this.#onChannel = onChannel;
-  }
-
-  /** Starts the process unless it is running. */
-  start(): void {
-    if (this.#child !== undefined) return;
-    this.#stopping = false;
-    clearTimeout(this.#timer);
-    const hasChannel = this.#onChannel !== undefined;
-    const { script, args, environment, logPath, isNew } = this.#options;
-    const log = openLog(logPath);
-    const supervised = isNew && this.#isFirst ? IN_NEW_CLUSTER : '1';
-    this.#isFirst = false;
+function spawnLogged({ script, args, environment, logPath, isNew, takesFaults }: ChildOptions): ChildProcess {
+  const log = openLog(logPath);
+  try {
     const child = spawn(process.execPath, [...heapFlags(environment), script, ...args], {
-      stdio: ['pipe', 'ignore', log, ...(hasChannel ? ['ipc' as const] : [])],
+      stdio: ['pipe', 'ignore', log, ...(takesFaults ? ['ipc' as const] : [])],
       detached: true,
       env: {
         ...PROCESS_SETTINGS,
         ...environment,
-        [SUPERVISED]: supervised,
-        ...(hasChannel && { [TAKES_FAULTS]: '1' }),
+        [SUPERVISED]: isNew ? IN_NEW_CLUSTER : '1',
+        ...(takesFaults && { [TAKES_FAULTS]: '1' }),
       },
     });
-    closeSync(log);
     child.stdin?.on('error', () => {});
-    this.#child = child;
-    this.#startedMs = Date.now();
-    child.once('error', (error) => this.#ended(child, error.message, null));
-    child.once('exit', (code, signal) =>
-      this.#ended(child, signal ?? `exit code ${code}: ${lastWords(logPath)}`, code),
-    );
-    this.#onChannel?.(child);
-    this.#options.onStarted();
-  }
-
-  /** Sends a signal. If the process dies of it, it is restarted. Reports whether it was running. */
-  kill(signal: NodeJS.Signals = 'SIGKILL'): boolean {
-    return this.#child?.kill(signal) ?? false;
-  }
-
-  /** Sends `signal`, then SIGKILL if necessary. Resolves when the process has exited. It stays down until `start`. */
-  async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
-    this.#stopping = true;
-    clearTimeout(this.#timer);
-    const child = this.#child;
-    if (child === undefined) return;
-    const gone = new Promise<void>((resolve) => void child.once('exit', () => resolve()));
-    child.kill(signal);
-    const timer = setTimeout(() => child.kill('SIGKILL'), UP_LIMITS.stopMs);
-    await gone;
-    clearTimeout(timer);
-  }
-
-  #ended(child: ChildProcess, how: string, code: number | null): void {
-    if (this.#child !== child) return;
-    this.#child = undefined;
-    if (this.#stopping) return;
-    if (code === EXIT.removed) {
-      this.#options.onDied('it was removed from the cluster', undefined, code);
-      return;
-    }
-    if (code === EXIT.usage) this.#options.onRefused(lastWords(this.#options.logPath));
-    if (Date.now() - this.#startedMs > UP_LIMITS.calmMs) this.#restarts = 0;
-    const againMs = Math.min(UP_LIMITS.firstRestartMs * 2 ** this.#restarts++, UP_LIMITS.longestRestartMs);
-    this.#options.onDied(how, againMs, code);
-    this.#timer = setTimeout(() => this.start(), againMs);
+    return child;
+  } finally {
+    closeSync(log);
   }
 }
 

@@ -12,8 +12,9 @@ import { type AskOptions, type AskTls, ask, pollingAgent, untilReady } from '../
 import type { ApiAccess } from '../../master/balance/monitor.ts';
 import { readPair } from '../../master/pki/leaves.ts';
 import { keepRenewed } from '../../master/pki/renewal.ts';
+import type { SupervisedChild } from '../../master/process/supervisor.ts';
 import { balanceLocally } from './address.ts';
-import { SupervisedChild } from './child.ts';
+import { createChild } from './child.ts';
 import { clientCaArgs, writeClientCas } from './client-ca.ts';
 import { type Endpoints, writeEndpoints } from './endpoints.ts';
 import type { LocalFaults } from './faults.ts';
@@ -205,8 +206,8 @@ export class LocalCluster {
     const { dataDir, script, environment, isNew, say } = this.#options;
     const logPath = join(dataDir, 'logs', `${name}.log`);
     let last = '';
-    return new SupervisedChild({
-      name,
+    return createChild({
+      takesFaults: this.#options.innerPeerPorts !== undefined,
       script,
       args,
       environment,

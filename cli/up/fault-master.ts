@@ -7,7 +7,7 @@ import { type Master, setAside } from '../../inject/control-plane.ts';
 import type { InjectorLink } from '../../inject/link.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { type AskTls, untilReady } from '../../kube/ready.ts';
-import type { SupervisedChild } from './child.ts';
+import type { SupervisedChild } from '../../master/process/supervisor.ts';
 import { UP_LIMITS } from './limits.ts';
 
 /** A member of a local cluster and the API server beside it. */
@@ -38,8 +38,8 @@ export class ProcessMaster implements Master {
   constructor(local: LocalMaster, link: InjectorLink) {
     this.name = local.identity.name;
     this.#local = local;
-    local.apiServer.openChannel((child) => serveChild(child, link));
-    local.member.openChannel((child) => {
+    local.apiServer.onSpawn((child) => serveChild(child, link));
+    local.member.onSpawn((child) => {
       this.#process = child;
       serveChild(child, link);
       this.#sendState();

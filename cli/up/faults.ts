@@ -5,7 +5,7 @@ import type { KvClientOptions } from '../../client/grpc-client.ts';
 import { controlDirectory, serveControl } from '../../inject/control-socket.ts';
 import { Injector } from '../../inject/injector.ts';
 import { PeerNetwork } from '../../inject/peer-network.ts';
-import type { SupervisedChild } from './child.ts';
+import type { SupervisedChild } from '../../master/process/supervisor.ts';
 import type { Endpoints } from './endpoints.ts';
 import { type LocalMaster, ProcessMaster } from './fault-master.ts';
 import type { ClusterPlan } from './plan.ts';

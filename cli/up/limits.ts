@@ -7,14 +7,8 @@ export const UP_LIMITS = {
   /** How long the start waits for the first simulated nodes, and for how many. A large cluster gets the others later. */
   nodesMs: 20_000,
   awaitedNodes: 25,
-  /** The delay before a restart. It doubles up to the maximum, and resets once a process has run for `calmMs`. */
-  firstRestartMs: 200,
-  longestRestartMs: 5_000,
-  calmMs: 10_000,
   /** How long to wait for an existing cluster's ports, which the children of a killed supervisor may still hold. */
   portsMs: 15_000,
-  /** How long a process may take to stop before it is killed. */
-  stopMs: 25_000,
   /** How long `keelson down` waits: API servers and members stop one after the other. */
   downMs: 60_000,
   /** With less free space, a process that exits during the start has found the disk full. */

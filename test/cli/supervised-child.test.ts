@@ -3,7 +3,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { SupervisedChild } from '../../cli/up/child.ts';
+import { createChild } from '../../cli/up/child.ts';
 import { PROCESS_SETTINGS } from '../../io/node/process-settings.ts';
 import { eventually } from '../kit/process.ts';
 
@@ -13,8 +13,8 @@ test('only the first start is that of a new cluster: a disk that is emptied late
   const script = join(folder, 'says.mjs');
   await writeFile(script, 'console.error(process.env.KEELSON_SUPERVISED);');
   const logPath = join(folder, 'log');
-  const child = new SupervisedChild({
-    ...{ name: 'm1', script, args: [], environment: process.env, logPath, isNew: true },
+  const child = createChild({
+    ...{ script, args: [], environment: process.env, logPath, isNew: true },
     ...{ onStarted: () => {}, onDied: () => {}, onRefused: () => {} },
   });
   child.start();
@@ -39,8 +39,8 @@ test('a process has the settings that only its environment can give, unless the 
     'const { MALLOC_ARENA_MAX, MALLOC_MMAP_THRESHOLD_ } = process.env; console.error(MALLOC_ARENA_MAX, MALLOC_MMAP_THRESHOLD_);',
   );
   const logPath = join(folder, 'log');
-  const child = new SupervisedChild({
-    ...{ name: 'm1', script, args: [], environment: { MALLOC_ARENA_MAX: '5' }, logPath, isNew: true },
+  const child = createChild({
+    ...{ script, args: [], environment: { MALLOC_ARENA_MAX: '5' }, logPath, isNew: true },
     ...{ onStarted: () => {}, onDied: () => {}, onRefused: () => {} },
   });
   child.start();
@@ -70,8 +70,8 @@ test('the exit reason of a process is taken from the last line of its log', asyn
       `console.error('an earlier line'); console.error(${JSON.stringify(line)}); process.exitCode = 4;`,
     );
     const heard: string[] = [];
-    const child = new SupervisedChild({
-      ...{ name: 'm1', script, args: [], environment: process.env, logPath: join(folder, 'log'), isNew: true },
+    const child = createChild({
+      ...{ script, args: [], environment: process.env, logPath: join(folder, 'log'), isNew: true },
       ...{ onStarted: () => {}, onDied: (why) => void heard.push(why), onRefused: () => {} },
     });
     child.start();

@@ -1,0 +1,15 @@
+/** The limits of supervised processes. */
+export const PROCESS_LIMITS = {
+  /** The delay before a restart. It doubles up to the maximum, and resets once a process has run for `calmMs`. */
+  firstRestartMs: 200,
+  longestRestartMs: 5_000,
+  calmMs: 10_000,
+  /** How long a process may take to stop before it is killed. */
+  stopMs: 25_000,
+  /** A part reports at this interval that its event loop runs, and is killed after so many intervals of silence. */
+  heartbeatMs: 2_000,
+  silentHeartbeats: 30,
+  /** What a part adds to its parent's `oom_score_adj`, in thousandths of the machine's memory. */
+  oomScoreStep: 500,
+  maxOomScore: 1_000,
+} as const;

@@ -1,0 +1,79 @@
+import { type ChildProcess, type SerializationType, spawn, spawnSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { heapLimitMib, ownHeapMib } from '../../io/node/memory.ts';
+import { PROCESS_LIMITS } from './limits.ts';
+
+/** The descriptor of a part's first socket to its parent, after the standard streams and the IPC channel. */
+export const FIRST_PIPE = 4;
+/** The IPC message of `sendHeartbeats`. */
+export const HEARTBEAT = 'alive';
+
+/**
+ * Starts a part of a master as a child process, whose script calls `attachToParent`. It has an IPC channel and `pipes`
+ * further sockets, and shares this process's output, process group and Node options.
+ */
+export function spawnPart(
+  script: URL,
+  { pipes = 0, serialization = 'json' }: { readonly pipes?: number; readonly serialization?: SerializationType } = {},
+): ChildProcess {
+  const inherited = process.execArgv.filter((flag) => !flag.startsWith('--inspect'));
+  const heap = ownHeapMib() === undefined ? [`--max-old-space-size=${heapLimitMib()}`] : [];
+  const [command = '', ...args] = [...findLauncher(), process.execPath, ...inherited, ...heap, fileURLToPath(script)];
+  const sockets = Array.from({ length: pipes }, () => 'pipe' as const);
+  return spawn(command, args, { stdio: ['ignore', 'inherit', 'inherit', 'ipc', ...sockets], serialization });
+}
+
+let launcher: readonly string[] | undefined;
+
+/**
+ * Returns the command that has the kernel kill a child with its parent, if this system has it. A hung child would not
+ * notice that its channel has closed, and would keep its port.
+ */
+function findLauncher(): readonly string[] {
+  const flag = '--pdeathsig=KILL';
+  launcher ??= spawnSync('setpriv', [flag, 'true'], { stdio: 'ignore' }).status === 0 ? ['setpriv', flag] : [];
+  return launcher;
+}
+
+/**
+ * Makes this process a part of its parent: it has a name in the process list, ends with the parent, and is the first
+ * choice of the OOM killer. Signals to the whole process group do not end it, so that the parts can stop in order.
+ */
+export function attachToParent(name: string): void {
+  process.title = `keelson: ${name}`;
+  // A normal exit would wait for threads, and a restarted master needs the ports.
+  const end = (): void => void process.kill(process.pid, 'SIGKILL');
+  process.once('disconnect', end);
+  if (!process.connected) end();
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => undefined);
+  try {
+    const path = '/proc/self/oom_score_adj';
+    const score = Number(readFileSync(path, 'latin1')) + PROCESS_LIMITS.oomScoreStep;
+    writeFileSync(path, String(Math.min(score, PROCESS_LIMITS.maxOomScore)));
+  } catch {
+    // Only Linux has the file, and a sandbox may protect it.
+  }
+}
+
+/** Reports to the parent's `killIfHung`, for as long as this process's event loop runs. */
+export function sendHeartbeats(): void {
+  setInterval(() => process.send?.(HEARTBEAT, () => undefined), PROCESS_LIMITS.heartbeatMs).unref();
+}
+
+/**
+ * Kills a child that has stopped sending messages. It counts its own timer's ticks instead of reading a clock, so a
+ * pause of the whole machine counts as one interval.
+ */
+export function killIfHung(child: ChildProcess, onHung: () => void): void {
+  let silent = 0;
+  child.on('message', () => {
+    silent = 0;
+  });
+  const timer = setInterval(() => {
+    if (++silent !== PROCESS_LIMITS.silentHeartbeats) return;
+    onHung();
+    child.kill('SIGKILL');
+  }, PROCESS_LIMITS.heartbeatMs).unref();
+  child.once('exit', () => clearInterval(timer));
+}
