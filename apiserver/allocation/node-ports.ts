@@ -4,6 +4,7 @@ import { serviceUnavailable } from '../errors.ts';
 import { bytesForStore, objectFromStore } from '../registry/stored-form.ts';
 import { objectMeta } from '../scheme/meta-v1.ts';
 import { bytes, type Infer, kind, message, text } from '../scheme/shapes.ts';
+import type { LeaderFence } from '../store/leader-fence.ts';
 import type { ObjectStore, StoreCall, StoredValue } from '../store/object-store.ts';
 import {
   freePort,
@@ -93,12 +94,15 @@ export class NodePorts {
   }
 
   /** Takes ports that Services hold without a record, and frees those that nothing holds. */
-  async repair(held: readonly number[], leaked: readonly number[]): Promise<void> {
+  async repair(held: readonly number[], leaked: readonly number[], leader?: LeaderFence): Promise<void> {
     if (held.length === 0 && leaked.length === 0) return;
-    await this.#change((used) => {
-      for (const port of held) if (isWithin(this.range, port)) used.add(port);
-      for (const port of leaked) used.delete(port);
-    });
+    await this.#change(
+      (used) => {
+        for (const port of held) if (isWithin(this.range, port)) used.add(port);
+        for (const port of leaked) used.delete(port);
+      },
+      { ...CALL, leader },
+    );
   }
 
   /** Returns the ports that are allocated at the moment. */
@@ -106,13 +110,13 @@ export class NodePorts {
     return this.#portsOf((await this.#store.get(this.#key, CALL)).value);
   }
 
-  #change<T>(change: (used: Set<number>) => T): Promise<T> {
-    const result = this.#last.then(() => this.#write(change));
+  #change<T>(change: (used: Set<number>) => T, call = CALL): Promise<T> {
+    const result = this.#last.then(() => this.#write(change, call));
     this.#last = result.catch(() => undefined);
     return result;
   }
 
-  async #write<T>(change: (used: Set<number>) => T): Promise<T> {
+  async #write<T>(change: (used: Set<number>) => T, call: StoreCall): Promise<T> {
     let { value: stored } = await this.#store.get(this.#key, CALL);
     for (let attempt = 1; ; attempt++) {
       const used = this.#portsOf(stored);
@@ -130,8 +134,8 @@ export class NodePorts {
       const value = bytesForStore(rangeAllocations, object);
       const written =
         stored === undefined
-          ? await this.#store.create(this.#key, value, 0, CALL)
-          : await this.#store.update(this.#key, value, stored.revision, 0, CALL);
+          ? await this.#store.create(this.#key, value, 0, call)
+          : await this.#store.update(this.#key, value, stored.revision, 0, call);
       if (written.done) return answer;
       if (attempt === ATTEMPTS) throw serviceUnavailable('node port allocations are changing too often');
       stored = written.current;

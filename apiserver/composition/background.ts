@@ -5,7 +5,8 @@ import { bootstrap } from '../controllers/bootstrap.ts';
 import { crdServing } from '../controllers/crd-serving.ts';
 import { BOOTSTRAP } from '../controllers/identities.ts';
 import { KubernetesService } from '../controllers/kubernetes-service.ts';
-import { Leadership, type Presence } from '../controllers/leadership.ts';
+import { Leadership, leaderKey, type Presence } from '../controllers/leadership.ts';
+import { fenceAccess } from '../controllers/local-client.ts';
 import { startControllers, untilDone } from '../controllers/run.ts';
 import { type RecordServices, servicesOf } from '../controllers/runner.ts';
 import { ControllerThread } from '../controllers/thread/host.ts';
@@ -15,6 +16,7 @@ import { copyEarlierCrds } from '../crd/earlier-place.ts';
 import type { Fairness } from '../filters/fairness/fairness.ts';
 import { followFlowControl } from '../filters/fairness/follow.ts';
 import { keepCompacting } from '../store/compactor.ts';
+import type { LeaderFence } from '../store/leader-fence.ts';
 import { STORE_LIMITS } from '../store/limits.ts';
 import { isStoreFull } from '../store/store-failure.ts';
 import { keepReporting } from '../store/unreadable-report.ts';
@@ -58,7 +60,7 @@ export function startBackground(
   const leadership = new Leadership({
     kv: settings.kv,
     clock: settings.storeClock ?? settings.clock,
-    key: `/keelson${settings.storePrefix}/controllers`,
+    key: leaderKey(settings.storePrefix),
     identity: `${settings.identity}-${port}`,
     presence,
     onError: services.onError,
@@ -96,13 +98,14 @@ export function startBackground(
   const service = once(() => defaults().then(() => (signal.aborted || hasLeft ? undefined : ownService.start())));
   const roles = once(() => persist('reading the roles', async () => authorization.policies?.start()));
   // Create the default objects first, so that controllers process them together rather than one by one.
-  const lead = async (): Promise<() => Promise<void>> => {
+  const lead = async (fence: LeaderFence): Promise<() => Promise<void>> => {
     await Promise.all([defaults(), roles()]);
     await persist('reading the roles of the controllers', async () => authorization.policies?.waitFresh());
     if (signal.aborted) return async () => undefined;
     void service();
+    const access = fenceAccess(parts, fence);
     return startControllers(
-      controllersOf(settings, services, { ...pools, aggregation, client: parts.client, placement }),
+      controllersOf(settings, access.services, { ...pools, aggregation, client: access.client, placement }),
     );
   };
   // Start as much as possible concurrently.

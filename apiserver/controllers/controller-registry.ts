@@ -12,6 +12,7 @@ import type { Change } from '../registry/update.ts';
 import type { RequestContext, RequestInfo, Verb } from '../request.ts';
 import { writeJson } from '../scheme/exact-json.ts';
 import type { JsonObject, KubeObject } from '../scheme/json.ts';
+import type { LeaderFence } from '../store/leader-fence.ts';
 import type { ControllerServices } from './controller.ts';
 import { type Identity, identityOf } from './identities.ts';
 
@@ -29,22 +30,27 @@ interface Target {
 }
 
 /** Returns the registry that a component writes through. */
-export type RegistryOf = (component: string) => ControllerRegistry;
+export type RegistryOf = (component: string, leader?: LeaderFence) => ControllerRegistry;
 
 /** Returns the registries of all components. */
 export const controllerRegistries =
   (parts: RequestParts): RegistryOf =>
-  (component) =>
-    new ControllerRegistry(parts, identityOf(component));
+  (component, leader) =>
+    new ControllerRegistry(parts, identityOf(component), leader);
 
-/** The registry as one controller uses it: each write is audited, authorized and admitted like a client's request. */
+/**
+ * The registry as one controller uses it: each write is audited, authorized and admitted like a client's request, and
+ * fenced by the controller's leadership.
+ */
 export class ControllerRegistry implements Registry {
   readonly #parts: RequestParts;
   readonly #identity: Identity;
+  readonly #leader: LeaderFence | undefined;
 
-  constructor(parts: RequestParts, identity: Identity) {
+  constructor(parts: RequestParts, identity: Identity, leader: LeaderFence | undefined) {
     this.#parts = parts;
     this.#identity = identity;
+    this.#leader = leader;
   }
 
   get(...call: Parameters<Registry['get']>): ReturnType<Registry['get']> {
@@ -106,14 +112,15 @@ export class ControllerRegistry implements Registry {
     if (action?.type !== 'action') throw noSuchPath();
     await this.#send('create', target, async (context) => {
       context.audit?.requestObject(body);
-      const options = { context, cluster: clusterOf(this.#parts) };
+      const options = { context, leader: this.#leader, cluster: clusterOf(this.#parts) };
       return { object: await this.#parts.registry.createSubresource(target, action, body, options) };
     });
   }
 
   /** The registry admits the writes that have a context. */
   #options(options: WriteOptions | undefined, context: RequestContext): WriteOptions {
-    return this.#identity.skips.includes('admission') ? { ...options } : { ...options, context };
+    const leader = this.#leader;
+    return this.#identity.skips.includes('admission') ? { ...options, leader } : { ...options, leader, context };
   }
 
   async #send<T extends { readonly object: KubeObject }>(

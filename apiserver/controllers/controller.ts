@@ -4,6 +4,7 @@ import type { Catalog } from '../registry/catalog.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import type { Registry } from '../registry/registry.ts';
 import type { KubeObject } from '../scheme/json.ts';
+import type { LeaderFence } from '../store/leader-fence.ts';
 import type { QueueMetrics } from './queue-metrics.ts';
 
 /**
@@ -24,6 +25,8 @@ export interface ControllerServices {
   readonly random: Random;
   /** Called for failures. The work is retried automatically. */
   readonly onError: (what: string, error: unknown) => void;
+  /** The leadership for the few writes that do not pass a `ControllerRegistry`, which adds it itself. */
+  readonly leader?: LeaderFence;
   /** Work queue metrics; absent in tests. */
   readonly queues?: QueueMetrics;
 }

@@ -29,7 +29,8 @@ export function crdLifecycle({
   registry,
   catalog,
   caches,
-}: Pick<RecordServices, 'registry' | 'catalog' | 'caches'>): ControllerRecord {
+  leader,
+}: Pick<RecordServices, 'registry' | 'catalog' | 'caches' | 'leader'>): ControllerRecord {
   /** The last queued task of each group. */
   const turns = new Map<string, Promise<void>>();
   return defineController({
@@ -108,7 +109,7 @@ export function crdLifecycle({
     let left = 0;
     await forEachBounded(cache.list(), CLEANUP_CONCURRENCY, async ({ namespace, name }) => {
       const deleted = await unless(
-        registry.delete(definition, namespace, name),
+        registry.delete(definition, namespace, name, { leader }),
         (error) => isNotFound(error) || isConflict(error),
       );
       if (deleted !== undefined && !deleted.gone) left++;

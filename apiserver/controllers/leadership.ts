@@ -10,6 +10,7 @@ import {
   type KeyValue,
   type TxnRequest,
 } from '../../proto/gen/etcd.ts';
+import type { LeaderFence } from '../store/leader-fence.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
 
 /** How API servers notice each other's exit. */
@@ -20,10 +21,28 @@ export interface Presence {
   readonly waitForExit: (address: string, signal: AbortSignal) => Promise<boolean>;
 }
 
+/** Starts the leader's work, and returns a function that stops it. */
+type Lead = (fence: LeaderFence) => Promise<() => Promise<void>>;
+
+/** Returns the key that the leader holds. */
+export const leaderKey = (storePrefix: string): string => `/keelson${storePrefix}/controllers`;
+
+/** An API server that takes part in the election. */
+export interface Candidate {
+  readonly identity: string;
+  /** See `Presence`. */
+  readonly address?: string | undefined;
+}
+
+/** Parses the value of the leader's key. */
+export function parseLeader(value: Uint8Array): Candidate {
+  const [, identity = utf8Text(value), address] = /^(\S+) (\S+)$/.exec(utf8Text(value)) ?? [];
+  return { identity, address };
+}
+
 /**
- * Elects the API server that runs the controllers: the one whose lease holds the key. Every controller write is
- * conditional, so leadership only saves work and needs no fence. For the same reason a standby may revoke the lease as
- * soon as it sees the leader's process exit, without waiting for the lease to expire.
+ * Elects the API server that runs the controllers: the one whose lease holds the key. The key's revision fences the
+ * leader's writes, so a standby may revoke the lease as soon as the leader's process seems to have exited.
  */
 export class Leadership {
   readonly #kv: KvClient;
@@ -31,7 +50,10 @@ export class Leadership {
   readonly #key: string;
   readonly #identity: string;
   readonly #onError: (what: string, error: unknown) => void;
-  #lead: (() => Promise<() => Promise<void>>) | undefined;
+  readonly #isFit: () => boolean;
+  /** Number of consecutive campaigns that found no leader. */
+  #vacancies = 0;
+  #lead: Lead | undefined;
   /** Settles once the work has started, with the function that stops it. */
   #leading: Promise<(() => Promise<void>) | undefined> = Promise.resolve(undefined);
   #lease = 0n;
@@ -51,6 +73,8 @@ export class Leadership {
     readonly key: string;
     readonly identity: string;
     readonly presence?: Presence | undefined;
+    /** Reports whether all controllers can run here. If not, the server leads only when no other does. */
+    readonly isFit?: () => boolean;
     readonly onError: (what: string, error: unknown) => void;
   }) {
     this.#kv = options.kv;
@@ -58,6 +82,7 @@ export class Leadership {
     this.#key = options.key;
     this.#identity = options.identity;
     this.#presence = options.presence;
+    this.#isFit = options.isFit ?? (() => true);
     this.#onError = options.onError;
   }
 
@@ -69,7 +94,7 @@ export class Leadership {
    * Campaigns once. `lead` runs when leadership is acquired, and the function that it returns is called when leadership
    * is lost. Resolves when another server leads, or when `lead` has resolved; the lease is renewed in the meantime.
    */
-  async start(lead: () => Promise<() => Promise<void>>): Promise<void> {
+  async start(lead: Lead): Promise<void> {
     this.#lead = lead;
     this.#turn = this.#take();
     await this.#turn;
@@ -82,7 +107,17 @@ export class Leadership {
     this.#cancel?.();
     await this.#turn;
     this.#watched?.stop.abort();
+    await this.#release(this.#lease);
+  }
+
+  /** Ends the present leadership, if any. The server keeps campaigning. */
+  stepDown(): void {
     const lease = this.#lease;
+    this.#enqueue(() => this.#release(lease));
+  }
+
+  async #release(lease: bigint): Promise<void> {
+    if (lease !== this.#lease) return;
     await this.#resign();
     if (lease !== 0n) await this.#kv.leaseRevoke({ ID: lease }, CALL).catch(() => undefined);
   }
@@ -100,7 +135,7 @@ export class Leadership {
 
   /** Watches the process of the server that holds the key, if that server has published its address. */
   #watch({ lease, value }: KeyValue): void {
-    const [, address] = /^\S+ (\S+)$/.exec(utf8Text(value)) ?? [];
+    const { address } = parseLeader(value);
     if (this.#presence === undefined || address === undefined || this.#watched?.lease === lease) return;
     this.#watched?.stop.abort();
     const watched = { lease, stop: new AbortController() };
@@ -123,7 +158,10 @@ export class Leadership {
       const lookup = await this.#kv.range({ ...EMPTY_RANGE_REQUEST, key: this.#key }, CALL);
       this.#reported = '';
       const [holder] = lookup.kvs;
+      this.#vacancies = holder === undefined ? this.#vacancies + 1 : 0;
       if (holder !== undefined) return this.#watch(decodeKeyValue(holder));
+      if (!this.#isFit() && this.#vacancies < CONTROLLER_LIMITS.unfitVacancies) return;
+      this.#vacancies = 0;
       granted = (await this.#kv.leaseGrant({ ID: 0n, TTL: CONTROLLER_LIMITS.leadershipTtlSeconds }, CALL)).ID;
       const value = [this.#identity, this.#presence?.address].filter((part) => part !== undefined).join(' ');
       const taken = await this.#kv.txn(takeIfAbsent(this.#key, value, granted), CALL);
@@ -133,15 +171,18 @@ export class Leadership {
       }
       this.#lease = granted;
       this.#renewedMs = this.#clock.nowMs();
-      this.#leading = this.#begin(granted);
+      this.#leading = this.#begin(granted, taken.header?.revision ?? 0);
     } catch (error) {
       await this.#failed(granted, error);
     }
   }
 
-  async #begin(lease: bigint): Promise<(() => Promise<void>) | undefined> {
+  async #begin(lease: bigint, revision: number): Promise<(() => Promise<void>) | undefined> {
     try {
-      return await this.#lead?.();
+      const onLost = (): void => {
+        if (this.#lease === lease) this.stepDown();
+      };
+      return await this.#lead?.({ kv: this.#kv, key: this.#key, revision, onLost });
     } catch (error) {
       await this.#failed(lease, error);
       return undefined;

@@ -37,6 +37,8 @@ export const CONTROLLER_LIMITS = {
   leadershipTtlSeconds: 6,
   leadershipRenewMs: 2_000,
   leadershipAskMs: 1_000,
+  /** A server whose controllers keep failing leads only after this many campaigns have found no leader. */
+  unfitVacancies: 3,
   /** The repair ignores younger addresses, because their Service may be about to be written. */
   claimGraceMs: 60_000,
   /** A node port without a Service is freed after this many consecutive repair runs have found it. */

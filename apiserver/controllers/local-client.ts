@@ -1,6 +1,10 @@
 import { issueLegacyToken } from '../authn/service-account-token.ts';
 import type { VerifyingKey } from '../authn/token-keys.ts';
 import type { ApiClient, Credentials } from '../client/api-client.ts';
+import type { LeaderFence } from '../store/leader-fence.ts';
+import type { RegistryOf } from './controller-registry.ts';
+import { EventRecorder } from './events.ts';
+import { localCalls } from './object-calls.ts';
 import type { RecordServices } from './runner.ts';
 import { localScales } from './scale.ts';
 
@@ -10,7 +14,7 @@ interface Identity
   readonly tokenKey: VerifyingKey;
 }
 
-/** Returns the `ApiClient` for extensions that run on the API server's own thread. */
+/** Returns the `ApiClient` for extensions that run in the API server's process. */
 export function localClient(services: RecordServices, identity: Identity): ApiClient {
   const { catalog, registry, caches, clock } = services;
   const { authorizer, signingCa, rootCaPem, isRootCaFallback, tokenKey } = identity;
@@ -31,4 +35,18 @@ export function localClient(services: RecordServices, identity: Identity): ApiCl
     },
     clock,
   };
+}
+
+/** Everything through which controllers reach the API. */
+export interface Access {
+  readonly services: RecordServices;
+  readonly client: ApiClient;
+}
+
+/** Returns the access for one period of leadership. Its writes fail from then on, even if the server leads again. */
+export function fenceAccess({ services: shared, client }: Access, leader: LeaderFence): Access {
+  const registryOf: RegistryOf = (component) => shared.registryOf(component, leader);
+  const events = new EventRecorder(registryOf, shared.catalog, shared.clock);
+  const services = { ...shared, leader, registryOf, events, calls: localCalls({ ...shared, registryOf }) };
+  return { services, client: { ...client, scales: localScales(services) } };
 }

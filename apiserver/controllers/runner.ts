@@ -1,14 +1,16 @@
 import { Pacer } from '../../io/pacer.ts';
 import { isConflict, isLeavingNamespace } from '../client/calls.ts';
+import type { Informers, Stored } from '../client/informer.ts';
 import type { ControllerRecord } from '../client/record.ts';
 import { type Key, keyText, type Source, textKey } from '../client/watches.ts';
 import type { Controller, ControllerServices } from './controller.ts';
 import type { RegistryOf } from './controller-registry.ts';
 import type { LocalCalls } from './object-calls.ts';
+import type { SharedCache } from './shared-cache.ts';
 import { WorkQueue } from './work-queue.ts';
 import { type RunnerServices, Workbench } from './workbench.ts';
 
-/** The services of controllers on the serving thread. */
+/** The services of controllers in the API server's process. */
 export interface RecordServices extends ControllerServices, RunnerServices {
   readonly calls: LocalCalls;
   readonly registryOf: RegistryOf;
@@ -20,8 +22,15 @@ export const servicesOf = (component: string, services: RecordServices): RecordS
   registry: services.registryOf(component),
 });
 
-/** Turns a record into a runnable controller. It stays idle if a kind that it watches is not served. */
-export function controllerOf(record: ControllerRecord, services: RunnerServices): Controller {
+/**
+ * Turns a record into a runnable controller. It stays idle if a kind that it watches is not served. With `startsFresh`,
+ * it starts only when it sees all writes of its predecessor, as one that creates objects with generated names must.
+ */
+export function controllerOf(
+  record: ControllerRecord,
+  services: RunnerServices,
+  { startsFresh = false } = {},
+): Controller {
   let standby: Promise<Prepared | undefined> | undefined;
   const takeStandby = (): typeof standby => {
     const taken = standby;
@@ -38,7 +47,11 @@ export function controllerOf(record: ControllerRecord, services: RunnerServices)
     async start() {
       const prepared = (await takeStandby()) ?? (await prepare(record, services));
       if (prepared === undefined) return async () => {};
-      prepared.end();
+      try {
+        if (startsFresh) await Promise.all(prepared.watched.map(({ cache }) => cache.waitFresh()));
+      } finally {
+        prepared.end();
+      }
       return run(record, prepared.sources, services);
     },
   };
@@ -47,19 +60,28 @@ export function controllerOf(record: ControllerRecord, services: RunnerServices)
 /** Sources whose state follows the caches until `end` is called. */
 interface Prepared {
   readonly sources: readonly Source[];
+  /** The kinds that the sources watch, in their order. */
+  readonly watched: readonly SharedCache<Stored>[];
   end(): void;
 }
 
 /** Returns undefined if a watched kind is not served. */
 async function prepare(record: ControllerRecord, { caches }: RunnerServices): Promise<Prepared | undefined> {
-  const sources = record.watches.map((watch) => watch(caches)).filter((source) => source !== undefined);
+  const opened = new Set<SharedCache<Stored> | undefined>();
+  const informers: Informers = {
+    of(shape) {
+      opened.add(caches.of<Stored>(shape));
+      return caches.of(shape);
+    },
+  };
+  const sources = record.watches.map((watch) => watch(informers)).filter((source) => source !== undefined);
   if (sources.length < record.watches.length) return undefined;
   await Promise.all(sources.map((source) => source.ready()));
   const stops = sources.map((source) => source.prepare?.());
   const end = (): void => {
     for (const stop of stops) stop?.();
   };
-  return { sources, end };
+  return { sources, watched: [...opened].filter((cache) => cache !== undefined), end };
 }
 
 /** Starts the sources and their queue. Returns a function that stops them. */

@@ -22,7 +22,7 @@ import { CONTROLLER_LIMITS } from './limits.ts';
  * Kubernetes registry/core/service ipallocator/controller and portallocator/controller.
  */
 export class ServiceRepair {
-  readonly #services: Pick<ControllerServices, 'registry' | 'onError'>;
+  readonly #services: Pick<ControllerServices, 'registry' | 'onError' | 'leader'>;
   readonly #ips: ClusterIps;
   readonly #ports: NodePorts;
   readonly #clock: Clock;
@@ -30,7 +30,7 @@ export class ServiceRepair {
   readonly #leaks = new Map<number, number>();
 
   constructor(
-    services: Pick<ControllerServices, 'registry' | 'onError'>,
+    services: Pick<ControllerServices, 'registry' | 'onError' | 'leader'>,
     pools: { readonly ips: ClusterIps; readonly ports: NodePorts; readonly clock: Clock },
   ) {
     this.#services = services;
@@ -96,6 +96,7 @@ export class ServiceRepair {
     await this.#ports.repair(
       [...held].filter((port) => !used.has(port)),
       leaked,
+      this.#services.leader,
     );
     for (const port of leaked) this.#leaks.delete(port);
   }

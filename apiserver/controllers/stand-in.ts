@@ -44,7 +44,7 @@ export function standIn(
 
 /** Turns a controller of an extension into a runnable one. */
 export function extensionController({ record, yieldsTo }: ExtensionController, services: RunnerServices): Controller {
-  const controller = controllerOf(record, services);
+  const controller = controllerOf(record, services, { startsFresh: true });
   return yieldsTo === undefined ? controller : standIn(services, controller, yieldsTo);
 }
 
@@ -57,6 +57,7 @@ class Runner {
   #renewal = '';
   #expiry: (() => void) | undefined;
   #retry: (() => void) | undefined;
+  #retryMs: number = CONTROLLER_LIMITS.firstRetryMs;
   #turn: Promise<void> = Promise.resolve();
 
   constructor(services: StandInServices, controller: Controller) {
@@ -103,7 +104,8 @@ class Runner {
     } catch (error) {
       this.#services.onError(`the controller ${this.#controller.name}`, error);
       if (!this.#wanted) return;
-      this.#retry = this.#services.clock.after(CONTROLLER_LIMITS.longestRetryMs, () => this.#want(true));
+      this.#retry = this.#services.clock.after(this.#retryMs, () => this.#want(true));
+      this.#retryMs = Math.min(2 * this.#retryMs, CONTROLLER_LIMITS.longestRetryMs);
     }
   }
 }

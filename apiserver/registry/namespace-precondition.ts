@@ -97,7 +97,7 @@ async function createApart(
     // A controller may have changed the object already.
     let revision: number | undefined = result.revision;
     for (let attempt = 0; revision !== undefined && attempt < REGISTRY_LIMITS.updateAttempts; attempt++) {
-      const removal: WriteResult = await store.delete(key, revision, call);
+      const removal: WriteResult = await store.delete(key, revision, { resource: call.resource });
       revision = removal.done ? undefined : removal.current?.revision;
     }
     throw error;

@@ -2,6 +2,7 @@ import type { ManagedKind } from '../apply/managed-kind.ts';
 import type { ResourceCache } from '../cache/types.ts';
 import type { RequestContext } from '../request.ts';
 import type { JsonObject, KubeObject } from '../scheme/json.ts';
+import type { LeaderFence } from '../store/leader-fence.ts';
 import type { ResourceDefinition } from './definition.ts';
 import type { Subresource } from './subresource.ts';
 
@@ -19,6 +20,8 @@ export interface WriteOptions {
   readonly leavesSpec?: boolean;
   /** The update has no precondition and means the same when it is repeated. See `StoreCall`. */
   readonly isIdempotent?: boolean;
+  /** The write fails with 409 once this leadership has ended. */
+  readonly leader?: LeaderFence | undefined;
 }
 
 export interface DeleteOptions extends WriteOptions {

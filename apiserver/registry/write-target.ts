@@ -54,6 +54,7 @@ export const storeCallOf = ({ definition, options }: WriteTarget): StoreCall => 
   resource: groupResource(definition),
   signal: options.context?.signal,
   isIdempotent: options.isIdempotent === true,
+  leader: options.leader,
 });
 
 /** Returns the field management rules of a resource. */

@@ -15,6 +15,7 @@ import {
 import { type GroupResource, internalError } from '../errors.ts';
 import { type TransformerOf, unencrypted } from './encryption/encryption.ts';
 import { TransformError } from './encryption/transformer.ts';
+import { checkLeader, type LeaderFence } from './leader-fence.ts';
 import { LeasePool } from './lease-pool.ts';
 import { STORE_LIMITS } from './limits.ts';
 import { rangeOf } from './range-request.ts';
@@ -59,6 +60,8 @@ export interface StoreCall {
   readonly signal?: CancelSignal | undefined;
   /** The request has no precondition and means the same when it is repeated, as a merge patch does. */
   readonly isIdempotent?: boolean;
+  /** The leadership that a write depends on. */
+  readonly leader?: LeaderFence | undefined;
 }
 
 /** Called for each request to the store. */
@@ -160,7 +163,7 @@ export class ObjectStore {
       success: [{ request: { case: 'requestDeleteRange', requestDeleteRange: { key, rangeEnd: '', prevKv: false } } }],
       failure: [{ request: { case: 'requestRange', requestRange: rangeOf({ key }) } }],
     };
-    const send = (timeoutMs: number) => this.kv.txn(request, { timeoutMs });
+    const send = (timeoutMs: number) => this.kv.txn(this.#whileLeading(request, call), { timeoutMs });
     return this.#write(
       'delete',
       // A deletion in the history may be another client's, and only one of the two may succeed.
@@ -237,7 +240,9 @@ export class ObjectStore {
       };
     };
     const send = (timeoutMs: number, fencedAt: number) =>
-      this.#leases.under(ttlSeconds, (lease) => this.kv.txn(txnWith(lease, fencedAt), { timeoutMs }));
+      this.#leases.under(ttlSeconds, (lease) =>
+        this.kv.txn(this.#whileLeading(txnWith(lease, fencedAt), call), { timeoutMs }),
+      );
     const fence = fenceKey === undefined ? undefined : (timeoutMs: number) => this.#fence(fenceKey, timeoutMs);
     // A new object has its own UID. But two clients that increment one counter send the same bytes, and only one of
     // them may succeed.
@@ -254,12 +259,26 @@ export class ObjectStore {
     return (await this.#leases.under(STORE_LIMITS.fenceSeconds, put)).header?.revision ?? 0;
   }
 
+  /** Adds the leadership to a transaction's conditions, and reads its key if they fail. */
+  #whileLeading(request: TxnRequest, { leader }: StoreCall): TxnRequest {
+    if (leader?.kv !== this.kv) return request;
+    const requestRange = rangeOf({ key: leader.key });
+    return {
+      compare: [...request.compare, isAt(leader.key, leader.revision)],
+      success: request.success,
+      failure: [...request.failure, { request: { case: 'requestRange', requestRange } }],
+    };
+  }
+
   async #write(verb: string, write: ConditionalWrite, call: StoreCall): Promise<WriteResult> {
+    const { leader, resource } = call;
+    if (leader !== undefined && leader.kv !== this.kv) await confirmLeader(leader, { verb, resource, write: false });
     const store = { kv: this.kv, clock: this.#clock };
     const response = await this.#guard(verb, true, call, () => writeThroughFailover(store, write));
     if (typeof response === 'number') return { done: true, revision: response };
     if (response.succeeded) return { done: true, revision: revisionOf(response) };
-    const first = response.responses[0]?.response;
+    const [first, second] = response.responses.map((one) => one.response);
+    if (leader !== undefined && second?.case === 'responseRange') checkLeader(leader, second.responseRange.kvs);
     const kvs = first?.case === 'responseRange' ? first.responseRange.kvs : [];
     return { done: false, current: this.#storedValue(kvs, call) };
   }
@@ -297,6 +316,16 @@ export class ObjectStore {
     } finally {
       this.#answered?.(verb, call.resource, (this.#clock.nowMs() - beganMs) / 1_000, hasFailed);
     }
+  }
+}
+
+/** No transaction spans two stores, so a write to another store reads the leadership directly before it is sent. */
+async function confirmLeader(leader: LeaderFence, attempt: Attempt): Promise<void> {
+  try {
+    const options = { timeoutMs: STORE_LIMITS.callTimeoutMs, ...ONE_KEY };
+    checkLeader(leader, (await leader.kv.range(rangeOf({ key: leader.key }), options)).kvs);
+  } catch (error) {
+    throw storeFailure(error, attempt);
   }
 }
 
