@@ -135,6 +135,7 @@ export function makePeers(context: MemberContext): Peers {
       clusterFormat: () => member.machine.clusterFormat,
       founding: () => context.founding.record,
     },
+    movedPeerHosts: member.config.movedPeerHosts,
     isRemoved: (id) => member.machine.isMemberRemoved(id as MemberId),
     onMessage: (message) => events.onMessage(message),
     onUnreachable: (id) => context.raft.reportUnreachable(id),

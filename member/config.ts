@@ -27,6 +27,11 @@ export interface MemberConfig {
    * entries. Unsafe while other members are running.
    */
   readonly forceNewCluster?: boolean;
+  /**
+   * If set, peers may have moved without a quorum to record it. Each is reached at the addresses that it announces;
+   * until it has announced any, it is also sought on these hosts, at its recorded ports.
+   */
+  readonly movedPeerHosts?: readonly string[];
   /** The version that is reported to clients. */
   readonly serverVersion: string;
   readonly tickMs?: number;

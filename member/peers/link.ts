@@ -98,6 +98,11 @@ export class PeerLink {
     this.#dial();
   }
 
+  /** Replaces the current connection, if there is one. */
+  reconnect(reason: string): void {
+    if (this.#connection !== undefined) this.#abandon(this.#connection, reason);
+  }
+
   close(): void {
     this.#closed = true;
     this.#cancelTimer();

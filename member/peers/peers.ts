@@ -46,6 +46,8 @@ export interface PeersOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly self: PeerIdentity;
+  /** See `MemberConfig`. IPv6 addresses are in brackets. */
+  readonly movedPeerHosts?: readonly string[] | undefined;
   readonly isRemoved: (member: bigint) => boolean;
   readonly onMessage: (message: Message) => void;
   readonly onUnreachable: (member: MemberId) => void;
@@ -71,6 +73,8 @@ interface Peer {
 /** A peer's addresses. Connection attempts use them in turn. */
 interface Route {
   addresses: readonly string[];
+  /** Where a peer that may have moved says it is. They replace `addresses` until those change. */
+  announced: readonly string[] | undefined;
   attempt: number;
 }
 
@@ -145,7 +149,8 @@ export class Peers {
       this.#strangers.delete(id);
       const peer = this.#peers.get(id);
       if (peer === undefined) this.#peers.set(id, this.#makePeer(id, addresses));
-      else peer.route.addresses = addresses;
+      else if (peer.route.addresses.join() !== addresses.join())
+ Object.assign(peer.route, { addresses, announced: undefined });
     }
   }
 
@@ -157,12 +162,13 @@ export class Peers {
   #meet(id: MemberId, addresses: readonly string[]): void {
     if (this.#closed) return;
     const peer = this.#peers.get(id);
+    const some = addresses.slice(0, PEER_LIMITS.maxStrangerAddresses).filter((address) => address.length < MAX_ADDRESS);
     if (peer !== undefined) {
+      if (this.#options.movedPeerHosts !== undefined && some.length > 0) this.#follow(id, peer, some);
       peer.control.hurry();
       peer.bulk.hurry();
       return;
     }
-    const some = addresses.slice(0, PEER_LIMITS.maxStrangerAddresses).filter((address) => address.length < MAX_ADDRESS);
     if (some.length === 0) return;
     const [oldest] = this.#strangers;
     const known = oldest === undefined ? undefined : this.#peers.get(oldest);
@@ -170,6 +176,14 @@ export class Peers {
       this.#drop(oldest, known);
     this.#strangers.add(id);
     this.#peers.set(id, this.#makePeer(id, some));
+  }
+
+  /** Uses the addresses that a peer announces. A connection to an address that is gone could stay open for minutes. */
+  #follow(id: MemberId, { route, control, bulk }: Peer, announced: readonly string[]): void {
+    const hasMoved = (route.announced ?? route.addresses).join() !== announced.join();
+    route.announced = announced;
+    if (!hasMoved) return;
+    for (const link of [control, bulk]) link.reconnect(`member ${hex(id)} has moved to ${announced.join()}`);
   }
 
   /** Sends each message, or drops it and calls `onUnreachable`. */
@@ -228,7 +242,7 @@ export class Peers {
   }
 
   #makePeer(id: MemberId, addresses: readonly string[]): Peer {
-    const route = { addresses, attempt: 0 };
+    const route = { addresses, announced: undefined, attempt: 0 };
     const calls = new PeerCalls(this.#options.clock);
     const control = this.#makeLink(id, route, {
       onAnswer: (frame) => {
@@ -263,7 +277,7 @@ export class Peers {
       clock,
       random,
       address: () => {
-        address = nextAddress(route);
+        address = nextAddress(route, this.#options.movedPeerHosts);
         return address;
       },
       hello: () => helloTo(self, id),
@@ -308,8 +322,11 @@ export class Peers {
   }
 }
 
-function nextAddress(route: Route): string | undefined {
-  return route.addresses[route.attempt++ % route.addresses.length];
+function nextAddress(route: Route, otherHosts: readonly string[] = []): string | undefined {
+  const { announced, addresses } = route;
+  const guesses = otherHosts.flatMap((host) => addresses.map((each) => host + each.slice(each.lastIndexOf(':'))));
+  const candidates = announced ?? [...guesses, ...addresses];
+  return candidates[route.attempt++ % candidates.length];
 }
 
 /** Narrows a response to the expected type. Errors: INTERNAL for any other type. */
