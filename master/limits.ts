@@ -18,6 +18,14 @@ export const MASTER_LIMITS = {
   reachMs: 30_000,
   /** How long a joining master waits for other joins, and how long it may take to catch up. */
   joinMs: 10 * 60_000,
+  /** How often a blank machine asks the others for their state. */
+  discoveryMs: 500,
+  /** How long a master tries to read the token for such a request. It is less than `callMs`, so the cause arrives. */
+  discoveryReadMs: 3_000,
+  /** How long a blank machine waits for the others. */
+  formationMs: 24 * 3_600_000,
+  /** Maximum number of connections to a blank machine. Further ones are closed. */
+  blankConnections: 256,
   /** How long the join lock outlives a master that died while it joined. */
   lockSeconds: 15,
   /** How often a master looks for an abandoned join and for changed members. */

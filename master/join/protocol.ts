@@ -28,6 +28,8 @@ export interface JoinGrant {
   readonly authorities: Authorities;
   /** The client URLs of the voters. */
   readonly endpoints: readonly string[];
+  /** The hexadecimal id of the stopped member at the joining master's address, which that master removes first. */
+  readonly predecessor?: string;
   readonly shared: Readonly<Record<string, string>>;
 }
 

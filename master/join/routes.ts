@@ -5,12 +5,17 @@ import { pemBlocks } from '../../base/pem.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { urlFault } from '../../config/flag.ts';
 import { isLoopback } from '../../config/member/exposure.ts';
+import { nodeClock } from '../../io/node/clock.ts';
+import { nodeNetwork } from '../../io/node/network.ts';
 import { type Operation, recordOperation, redact, stamp } from '../audit/events.ts';
 import { MASTER_LIMITS } from '../limits.ts';
 import type { Authorities } from '../pki/authorities.ts';
 import type { Logger } from '../process/log.ts';
+import { answerChallenge, DISCOVERY_PATH, tokenIdOf } from './discovery.ts';
+import { findPredecessor } from './predecessor.ts';
+import { openProofKey } from './preshared-token.ts';
 import { conflictOf, GREETING_PATH, type Greeting, JOIN_PATH, type JoinGrant, type JoinRequest } from './protocol.ts';
-import { caHashOf, findToken, parseToken } from './token.ts';
+import { caHashOf, findToken, parseToken, readToken } from './token.ts';
 
 /** The master that serves joins. */
 export interface JoinHost {
@@ -30,16 +35,21 @@ interface Attempt {
   operation: Operation;
 }
 
-type Outcome = { readonly code: 200; readonly grant: JoinGrant } | { readonly code: number; readonly message: string };
+interface Message {
+  readonly code: number;
+  readonly message: string;
+}
 
-/** Returns the handler of the two paths through which masters join. It returns undefined for all other requests. */
+type Outcome = { readonly code: 200; readonly grant: JoinGrant } | Message;
+
+/** Returns the handler of the paths through which masters join. It returns undefined for all other requests. */
 export function joinRoutes(host: JoinHost): (request: ApiRequest, audit?: AuditLog) => Promise<Reply> | undefined {
   let underWay = 0;
-  const bounded = async (attempt: Attempt): Promise<Outcome> => {
+  const bounded = async <T>(work: () => Promise<T>): Promise<T | Message> => {
     if (underWay >= MASTER_LIMITS.joinRequests) return { code: 429, message: 'too many masters are joining at once' };
     underWay++;
     try {
-      return await join(host, attempt);
+      return await work();
     } catch (error) {
       host.logger.warn({ err: error }, 'cannot serve a joining master');
       return { code: 503, message: 'this master cannot read the store; the cluster may have no quorum' };
@@ -49,16 +59,28 @@ export function joinRoutes(host: JoinHost): (request: ApiRequest, audit?: AuditL
   };
   const serve = async (request: ApiRequest, audit: AuditLog | undefined): Promise<Reply> => {
     const attempt = { request, audit, operation: operationOf(request) };
-    const outcome = await bounded(attempt);
+    const outcome = await bounded(() => join(host, attempt));
     const result = { code: outcome.code, ...('message' in outcome && { message: redact(outcome.message) }) };
     if (audit !== undefined) await recordOperation(audit, { ...attempt.operation, result });
     return 'grant' in outcome ? json(outcome.grant) : textReply(outcome.code, outcome.message);
   };
   return (request, audit) => {
     if (request.url === JOIN_PATH && request.method === 'POST') return serve(request, audit);
+    if (request.url === DISCOVERY_PATH && request.method === 'GET')
+      return bounded(() => discover(host, request)).then(({ code, message }) => textReply(code, message));
     if (request.url !== GREETING_PATH || request.method !== 'GET') return undefined;
     return Promise.resolve(json({ caPem: host.authorities['ca.crt'], nowMs: host.wallMs() }));
   };
+}
+
+async function discover({ kv, authorities }: JoinHost, { headers }: ApiRequest): Promise<Message> {
+  const challenge = headers.authorization ?? '';
+  const id = tokenIdOf(challenge);
+  const stored = id === undefined ? undefined : await readToken(kv, id, { timeoutMs: MASTER_LIMITS.discoveryReadMs });
+  const proofKey = openProofKey(stored, authorities['seal.key']);
+  const answer =
+    proofKey && answerChallenge(challenge, proofKey, { type: 'master', caHash: caHashOf(authorities['ca.crt']) });
+  return answer ? { code: 200, message: answer } : { code: 401, message: 'the token is wrong or was deleted' };
 }
 
 const operationOf = ({ clientAddress, headers }: ApiRequest): Operation => ({
@@ -87,8 +109,11 @@ async function join(host: JoinHost, attempt: Attempt): Promise<Outcome> {
     return reject(401, `the token expired at ${new Date(stored.expiresMs).toISOString()}; ${NEW_TOKEN}`);
   // A restore to an earlier time brings deleted tokens back, next to the newest keys.
   const trusted = pemBlocks(host.authorities['ca.crt']).map(({ pem }) => caHashOf(pem));
-  if (stored.caHash !== undefined && !trusted.includes(stored.caHash))
-    return reject(401, `the token is older than the cluster's CA; ${NEW_TOKEN}`);
+  const isPreshared = stored.sealedProofKey !== undefined;
+  const isOutdated = isPreshared
+    ? openProofKey(stored, host.authorities['seal.key']) === undefined
+    : stored.caHash !== undefined && !trusted.includes(stored.caHash);
+  if (isOutdated) return reject(401, `the token is older than the cluster's CA; ${NEW_TOKEN}`);
   const joiner = await readJoinRequest(request);
   const described = joiner && { names: redact(joiner.names.join()), 'peer-url': redact(joiner.peerUrl) };
   const user = { name: `keelson:token:${token.id}`, uid: '', groups: ['system:authenticated'], extra: {} };
@@ -98,12 +123,23 @@ async function join(host: JoinHost, attempt: Attempt): Promise<Outcome> {
     return reject(500, 'failed to store audit event');
   }
   if (joiner === undefined) return reject(400, 'the request is malformed');
-  const { members } = await kv.memberList({ linearizable: true }, { timeoutMs: MASTER_LIMITS.callMs });
+  const { members: all } = await kv.memberList({ linearizable: true }, { timeoutMs: MASTER_LIMITS.callMs });
+  const probe = { peerUrl: joiner.peerUrl, network: nodeNetwork, clock: nodeClock };
+  const old = isPreshared ? await findPredecessor(all, probe) : undefined;
+  const members = all.filter((member) => member !== old);
   const conflict = mismatchOf(host, joiner) ?? conflictOf(members, joiner);
   if (conflict !== undefined) return reject(409, conflict);
   logger.info({ from: request.clientAddress, peerUrl: joiner.peerUrl, tokenId: token.id }, 'admitted a joining master');
   const endpoints = members.filter(({ isLearner }) => !isLearner).flatMap(({ clientURLs }) => clientURLs);
-  return { code: 200, grant: { authorities: host.authorities, endpoints, shared: host.shared } };
+  return {
+    code: 200,
+    grant: {
+      authorities: host.authorities,
+      endpoints,
+      ...(old && { predecessor: old.ID.toString(16) }),
+      shared: host.shared,
+    },
+  };
 }
 
 const NEW_TOKEN = 'run keelson token create on a master to get a new one';

@@ -5,13 +5,14 @@ import { createFailure } from '../membership/steps.ts';
 import { readAuthorities } from '../pki/authorities.ts';
 import { onStore } from '../store-client.ts';
 import { createNodeToken, deleteNodeToken, listNodeTokens } from './node-token.ts';
-import { createToken, deleteToken, joinCommand, listTokens, parseToken, tokenText } from './token.ts';
+import { parsePresharedToken } from './preshared-token.ts';
+import { createToken, deleteToken, joinCommand, listTokens, NEVER_MS, parseToken, tokenText } from './token.ts';
 
 /** A token as `keelson token list` shows it. */
 export interface ListedToken {
   readonly id: string;
   readonly joins: 'master' | 'node';
-  /** Undefined for a node's token that was created by hand without an expiry. */
+  /** Undefined for a pre-shared token, and for a node's token that was created by hand without an expiry. */
   readonly expires: string | undefined;
   readonly expired: boolean;
 }
@@ -50,7 +51,7 @@ export async function listFor(root: string): Promise<readonly ListedToken[]> {
   const listed = (joins: ListedToken['joins'], id: string, expiresMs: number): ListedToken => ({
     id,
     joins,
-    expires: Number.isFinite(expiresMs) ? new Date(expiresMs).toISOString() : undefined,
+    expires: expiresMs < NEVER_MS ? new Date(expiresMs).toISOString() : undefined,
     expired: expiresMs <= Date.now(),
   });
   return [
@@ -62,7 +63,7 @@ export async function listFor(root: string): Promise<readonly ListedToken[]> {
 /** Deletes the token with this id or text, and returns its id. Errors: UsageError, ExitError. */
 export async function deleteFor(root: string, which: string): Promise<string> {
   const [, nodeId] = /^([a-z0-9]{6})(?:\.[a-z0-9]{16})?$/.exec(which) ?? [];
-  const id = nodeId ?? parseToken(which)?.id ?? which;
+  const id = nodeId ?? (parseToken(which) ?? parsePresharedToken(which, 'the token'))?.id ?? which;
   if (nodeId === undefined && !/^[0-9a-f]{8}$/.test(id))
     throw new UsageError('name a token, or its id as keelson token list shows it');
   const details = { joins: nodeId === undefined ? 'master' : 'node', 'token-id': id };

@@ -23,15 +23,23 @@ export interface StoredToken {
   readonly id: string;
   readonly secretHash: string;
   readonly expiresMs: number;
-  /** The CA that it was created for. Absent in the tokens of older versions. */
+  /** The CA that it was created for. Absent in the tokens of older versions, and in pre-shared ones. */
   readonly caHash?: string;
+  /** Only in pre-shared tokens. It is sealed, so that a snapshot of the store does not suffice to pose as a master. */
+  readonly sealedProofKey?: string;
 }
+
+/** The expiry of a token that does not expire. Older versions need a valid date. */
+export const NEVER_MS = Date.UTC(9999, 0);
 
 /** Outside the API servers' prefix, so that no permission in Kubernetes can read or create a master's token. */
 const PREFIX = '/keelson/masters/tokens/';
 const FORMAT = /^keelson1\.([0-9a-f]{64})\.([0-9a-f]{8})\.([0-9a-f]{32})$/;
 const NODE_TOKEN = /^[a-z0-9]{6}\.[a-z0-9]{16}$/;
 const CALL = { timeoutMs: MASTER_LIMITS.callMs };
+
+/** Returns the key of a token in the store. */
+export const tokenKey = (id: string): string => PREFIX + id;
 
 /** Returns the token in the text form that users copy. */
 export const tokenText = ({ caHash, id, secret }: JoinToken): string => `keelson1.${caHash}.${id}.${secret}`;
@@ -47,7 +55,9 @@ export function requireToken(text: string, source: string): JoinToken {
   const token = parseToken(text);
   if (token !== undefined) return token;
   const what = NODE_TOKEN.test(text.trim()) ? "is a node's bootstrap token" : 'is incomplete or not a join token';
-  throw new UsageError(`${source} ${what}; run keelson token create on a master to get one`);
+  throw new UsageError(
+    `${source} ${what}; run keelson token create on a master to get one, or keelson token generate before the cluster exists`,
+  );
 }
 
 /** Returns the hash by which a token pins a CA. It equals kubeadm's --discovery-token-ca-cert-hash. */
@@ -64,7 +74,7 @@ export async function createToken(
   const [id, secret] = [randomBytes(4).toString('hex'), randomBytes(16).toString('hex')];
   const caHash = caHashOf(caPem);
   const stored: StoredToken = { id, secretHash: hash('sha256', secret), expiresMs: nowMs + ttlMs, caHash };
-  await kv.put({ ...EMPTY_PUT_REQUEST, key: PREFIX + id, value: utf8Bytes(JSON.stringify(stored)) }, CALL);
+  await kv.put({ ...EMPTY_PUT_REQUEST, key: tokenKey(id), value: utf8Bytes(JSON.stringify(stored)) }, CALL);
   return { caHash, id, secret };
 }
 
@@ -76,15 +86,24 @@ export async function listTokens(kv: KvClient): Promise<readonly StoredToken[]> 
 
 /** Deletes a token and reports whether it existed. Errors: StoreError. */
 export async function deleteToken(kv: KvClient, id: string): Promise<boolean> {
-  return (await kv.deleteRange({ ...EMPTY_DELETE_RANGE_REQUEST, key: PREFIX + id }, CALL)).deleted > 0;
+  return (await kv.deleteRange({ ...EMPTY_DELETE_RANGE_REQUEST, key: tokenKey(id) }, CALL)).deleted > 0;
 }
 
 /** Returns the stored token with this id and secret, even if it has expired. Errors: StoreError. */
 export async function findToken(kv: KvClient, { id, secret }: JoinToken): Promise<StoredToken | undefined> {
-  const [found] = (await kv.range({ ...EMPTY_RANGE_REQUEST, key: PREFIX + id }, CALL)).kvs;
-  if (found === undefined) return undefined;
-  const stored = decodeToken(found);
+  const stored = await readToken(kv, id);
+  if (stored === undefined) return undefined;
   return timingSafeEqual(Buffer.from(stored.secretHash, 'hex'), hash('sha256', secret, 'buffer')) ? stored : undefined;
+}
+
+/** Returns the stored token with this id. Errors: StoreError. */
+export async function readToken(
+  kv: KvClient,
+  id: string,
+  call: { readonly timeoutMs: number } = CALL,
+): Promise<(StoredToken & { readonly modRevision: number }) | undefined> {
+  const [found] = (await kv.range({ ...EMPTY_RANGE_REQUEST, key: tokenKey(id) }, call)).kvs;
+  return found && { ...decodeToken(found), modRevision: decodeKeyValue(found).modRevision };
 }
 
 const decodeToken = (row: Uint8Array): StoredToken => JSON.parse(utf8Text(decodeKeyValue(row).value)) as StoredToken;

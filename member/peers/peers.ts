@@ -150,7 +150,7 @@ export class Peers {
       const peer = this.#peers.get(id);
       if (peer === undefined) this.#peers.set(id, this.#makePeer(id, addresses));
       else if (peer.route.addresses.join() !== addresses.join())
- Object.assign(peer.route, { addresses, announced: undefined });
+        Object.assign(peer.route, { addresses, announced: undefined });
     }
   }
 
