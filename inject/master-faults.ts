@@ -2,6 +2,7 @@ import { rename, writeFile } from 'node:fs/promises';
 import { setTimeout as pause } from 'node:timers/promises';
 import { StoreError } from '../base/store-error.ts';
 import type { KvClient } from '../client/kv-client.ts';
+import { findShortage } from '../client/shortage.ts';
 import { AlarmAction, AlarmType, EMPTY_RANGE_REQUEST } from '../proto/gen/etcd.ts';
 import type { ControlPlane, Master } from './control-plane.ts';
 import { INJECT_LIMITS } from './limits.ts';
@@ -74,6 +75,12 @@ export class MasterFaults {
         const victims = [...running.filter((i) => i !== leader), leader];
         return victims.slice(0, running.length - Math.floor(this.#all.length / 2));
       }
+      case 'fill-disk': {
+        // The fault promises rejected writes, which needs so many full disks that the others are no majority.
+        const targets = await this.#resolve(fault.target);
+        const others = this.#all.filter((i) => !targets.includes(i));
+        return [...targets, ...others.slice(Math.floor(this.#all.length / 2))];
+      }
       case 'partition': {
         const group = await this.#resolve(fault.target);
         if (this.#all.length === 1) throw new RangeError('a partition needs more than one member');
@@ -120,6 +127,10 @@ export class MasterFaults {
       });
     }
     if (!this.#wasFull || this.#all.some((i) => this.#is('full', i))) return;
+    await this.#until('a disk is still full', INJECT_LIMITS.servingMs, async () => {
+      const statuses = await Promise.all(this.#all.map((i) => this.#storeOf(i)?.status(CALL)));
+      return statuses.some((status) => status && findShortage(status)) ? undefined : true;
+    });
     await this.#untilAlarm(false);
     this.#wasFull = false;
   }

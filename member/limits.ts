@@ -159,10 +159,7 @@ export const MEMBER_LIMITS = {
   stateHashMs: 10_000,
   /** The interval between checks of the quota and free disk space. */
   spaceCheckMs: 1000,
-  /**
-   * With less free space, the NOSPACE alarm is raised while the log can still be written. Clearing it needs twice as
-   * much.
-   */
+  /** With less free space, a member reports a shortage while its log can still be written. It ends at twice as much. */
   minFreeDiskBytes: 32 * 1024 * 1024,
   /**
    * An automatic NOSPACE alarm is cleared once live data has stayed below this fraction of the quota for

@@ -10,6 +10,7 @@ import type { Deadline } from './clients/deadline.ts';
 import type { MemberConfig, MemberLimits, MemberTimes } from './config.ts';
 import type { SnapshotPart, SnapshotRead } from './log/snapshot-transfer.ts';
 import type { MemberIo } from './member-io.ts';
+import type { Shortage } from './observer.ts';
 import type { PeerQuestion, PeerResult } from './peers/calls.ts';
 import type { ClusterView } from './reconfiguration.ts';
 import type { LeaseKeeper } from './upkeep/lease-keeper.ts';
@@ -34,6 +35,7 @@ export interface LocalMember {
   readonly isRunning: boolean;
   readonly isStopping: boolean;
   readonly fenced: string | undefined;
+  readonly shortage: Shortage | undefined;
   assertServing(): void;
   raftStatus(): RaftStatus;
   clusterView(): ClusterView;

@@ -27,7 +27,7 @@ import { DiskWatch } from './log/disk-watch.ts';
 import type { SnapshotPart, SnapshotRead } from './log/snapshot-transfer.ts';
 import type { MemberIo } from './member-io.ts';
 import { MemberMetrics } from './metrics.ts';
-import type { MemberFact, MetricSample } from './observer.ts';
+import type { MemberFact, MetricSample, Shortage } from './observer.ts';
 import type { MemberFoundation } from './parts.ts';
 import type { PeerQuestion, PeerResult } from './peers/calls.ts';
 import type { ClusterView } from './reconfiguration.ts';
@@ -170,6 +170,11 @@ export class Member implements LocalMember {
    */
   get fenced(): string | undefined {
     return this.#context.events.fenced;
+  }
+
+  /** The resource that this member is running out of, if any. It still votes and serves clients, but avoids leading. */
+  get shortage(): Shortage | undefined {
+    return this.#context.upkeep.shortage;
   }
 
   /** Whether the cluster is founded. Until then, the member takes no part in consensus and has nothing to serve. */
@@ -366,6 +371,7 @@ export class Member implements LocalMember {
       serverVersion: config.serverVersion,
       isLearner,
       isFenced: this.fenced !== undefined,
+      hasShortage: this.shortage !== undefined,
       diskWaitedMs: this.#context.disk.waitedMs,
       isDiskSlow: this.#context.slowDisk.isSlow,
       id,

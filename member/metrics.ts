@@ -29,6 +29,7 @@ export interface MetricSources {
   /** The elapsed time of the log write in progress. */
   readonly diskWaitedMs: number;
   readonly isDiskSlow: boolean;
+  readonly hasShortage: boolean;
 }
 
 /**
@@ -152,7 +153,7 @@ export class MemberMetrics {
   }
 
   /** Returns the samples about corruption, step-downs and disk health. */
-  #healthSamples({ isFenced, diskWaitedMs, isDiskSlow }: MetricSources): MetricSample[] {
+  #healthSamples({ isFenced, diskWaitedMs, isDiskSlow, hasShortage }: MetricSources): MetricSample[] {
     return [
       gauge(
         'keelson_fenced',
@@ -172,6 +173,7 @@ export class MemberMetrics {
       ...Object.entries(this.#stepDowns).map(([reason, count]) =>
         counter('keelson_leader_gave_up_total', 'Times that this member stepped down voluntarily.', count, { reason }),
       ),
+      gauge('keelson_space_shortage', 'Whether this member is running out of space.', hasShortage ? 1 : 0),
       gauge('keelson_disk_slow', 'Whether the log is too slow for a leader.', isDiskSlow ? 1 : 0),
       gauge('keelson_disk_write_waiting_seconds', 'Elapsed time of the WAL write in progress.', diskWaitedMs / 1000),
     ];

@@ -49,11 +49,16 @@ export type MemberFact =
   | { readonly type: 'waitingForFounders'; readonly missing: string; readonly reason: string }
   /** The cluster knows this member, but its data directory is new. It must not rejoin under its old id. */
   | { readonly type: 'forgotten'; readonly reason: string }
+  /** The member is running out of a resource, or has enough of it again. */
+  | { readonly type: 'shortage' | 'shortageOver'; readonly resource: Shortage; readonly freeBytes: number }
   | { readonly type: 'removed' }
   | { readonly type: 'failed'; readonly reason: string }
   /** The log or the backend could not be written because the disk is full. The member has stopped. */
   | { readonly type: 'diskFull'; readonly reason: string }
   | { readonly type: 'stopped' };
+
+/** The resource that a member is running out of. */
+export type Shortage = 'disk space';
 
 /** The reason why a leader stepped down. */
 export type StepDownReason = 'corrupt' | 'slow-disk';

@@ -123,5 +123,6 @@ function statusOf(member: LocalMember): Extract<PeerResult, { case: 'memberStatu
     serverVersion: member.config.serverVersion,
     isLearner: member.isLearner,
     commandFormat: member.format,
+    hasShortage: member.shortage !== undefined,
   };
 }

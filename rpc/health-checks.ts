@@ -1,5 +1,6 @@
 import { StoreError } from '../base/store-error.ts';
 import type { KvClient } from '../client/kv-client.ts';
+import { findShortage } from '../client/shortage.ts';
 import { statusOf } from '../client/status.ts';
 import { EMPTY_RANGE_REQUEST } from '../proto/gen/etcd.ts';
 import { alarmsOf } from './alarms.ts';
@@ -49,6 +50,8 @@ export function healthReason(
     const status = await kv.status(TIMEOUT);
     const alarm = alarmsOf(status).find(({ name }) => !options.excludedAlarms.has(name));
     if (alarm !== undefined) return `ALARM ${alarm.name}`;
+    const shortage = findShortage(status);
+    if (shortage !== undefined && !options.excludedAlarms.has('NOSPACE')) return shortage;
     if (!options.serializable && status.leader === 0n) return 'RAFT NO LEADER';
     const failure = await read(kv, options.serializable);
     return failure === undefined ? undefined : `RANGE ERROR:${failure}`;

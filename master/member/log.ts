@@ -15,6 +15,7 @@ const WARNINGS: ReadonlySet<string> = new Set([
   'snapshotRefused',
   'steppedDown',
   'diskFull',
+  'shortage',
   'removed',
   'snapshotFailed',
   'repaired',

@@ -1,6 +1,7 @@
 import { StoreError } from '../../base/store-error.ts';
 import type { ClusterClient } from '../../client/cluster-client.ts';
 import type { CallCredentials, CallOptions, KvClient, WatchStream } from '../../client/kv-client.ts';
+import { formatShortage } from '../../client/shortage.ts';
 import type { CommandBody } from '../../proto/command.ts';
 import type { Identity } from '../../proto/gen/command.ts';
 import {
@@ -242,6 +243,7 @@ class LocalClient implements KvClient {
       errors: [
         ...(leader === 0n ? ['etcdserver: no leader'] : []),
         ...member.machine.alarms(AlarmType.NONE).filter(isOurs).map(alarmText),
+        ...(member.shortage === undefined ? [] : [formatShortage(member.shortage)]),
       ],
       isLearner: member.isLearner,
       downgradeInfo: { enabled: false, targetVersion: '' },

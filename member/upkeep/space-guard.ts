@@ -2,26 +2,34 @@ import type { MemberId } from '../../base/brand.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import type { AlarmChange } from '../../proto/gen/command.ts';
 import { AlarmType } from '../../proto/gen/etcd.ts';
+import type { PeerMemberStatus } from '../../proto/gen/peer.ts';
 import type { Machine } from '../../storage/machine/machine.ts';
 import type { MemberLimits } from '../config.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
+import type { ShortageWatch } from './shortage-watch.ts';
+
+/** A member's response to the leader's survey. */
+export type SpaceReport = Pick<PeerMemberStatus, 'memberId' | 'hasShortage' | 'appliedIndex'>;
 
 export interface SpaceGuardOptions {
   readonly clock: Clock;
   readonly self: MemberId;
   /** The limit on live data; 0 means unlimited. */
   readonly quotaBytes: number;
-  readonly limits: Pick<MemberLimits, 'spaceCheckMs' | 'clearAlarmMs' | 'minFreeDiskBytes'>;
+  readonly limits: Pick<MemberLimits, 'spaceCheckMs' | 'clearAlarmMs'>;
   readonly machine: () => Machine;
   readonly isLeader: () => boolean;
   readonly raise: (change: AlarmChange) => Promise<unknown>;
-  /** Returns the free disk space, or undefined if the system does not report it. */
-  readonly freeBytes: (() => Promise<number | undefined>) | undefined;
+  readonly watch: ShortageWatch;
+  /** Returns the reports of the other members that respond. */
+  readonly survey: () => Promise<readonly SpaceReport[]>;
+  readonly moveLeader: (to: MemberId) => Promise<void>;
 }
 
 /**
- * Raises this member's NOSPACE alarm when it reaches its quota or its disk is nearly full. All members then reject
- * commands that add data, but still accept deletes. Clears its own alarms once space has been available for a while.
+ * Raises and clears NOSPACE alarms, under which all members reject commands that add data. A member raises its own at
+ * its quota, and clears it once space has been available for a while. A member's shortage becomes an alarm only if the
+ * leader finds no quorum without one, so that the space that is left serves to read and delete.
  */
 export class SpaceGuard {
   readonly #options: SpaceGuardOptions;
@@ -30,7 +38,6 @@ export class SpaceGuard {
   /** Only one check runs at a time. A duplicate clear in flight could remove an alarm raised after the first. */
   #isChecking = false;
   #hasSpaceSinceMs: number | undefined;
-  #freeBytes: number | undefined;
 
   constructor(options: SpaceGuardOptions) {
     this.#options = options;
@@ -38,11 +45,8 @@ export class SpaceGuard {
 
   /** Raises the alarm unless it is active. Resolves when it is applied or the attempt has failed. */
   async exceeded(): Promise<void> {
-    const { self, machine } = this.#options;
-    const isKnown = machine()
-      .alarms(AlarmType.NOSPACE)
-      .some(({ memberID }) => memberID === self);
-    if (isKnown) return;
+    const { self } = this.#options;
+    if (this.#hasAlarm(self, AlarmType.NOSPACE)) return;
     this.#raising ??= this.#change(self, { active: true }).finally(() => {
       this.#raising = undefined;
     });
@@ -60,19 +64,57 @@ export class SpaceGuard {
   }
 
   async #check(): Promise<void> {
-    const { freeBytes, limits } = this.#options;
-    this.#freeBytes = await freeBytes?.().catch(() => undefined);
-    if (this.#freeBytes !== undefined && this.#freeBytes < limits.minFreeDiskBytes) await this.exceeded();
+    const { watch, isLeader } = this.#options;
+    await watch.measure();
     await this.#clearOwn();
     await this.#clearOfStrangers();
+    if (isLeader()) await this.#checkCluster();
+  }
+
+  async #checkCluster(): Promise<void> {
+    const { self, watch, survey, machine, isLeader } = this.#options;
+    const others = await survey();
+    const own = { memberId: self, hasShortage: watch.shortage !== undefined, appliedIndex: machine().applied };
+    const reports = [own, ...others];
+    const { voters } = machine().conf();
+    const voting = reports.filter(({ memberId }) => voters.includes(memberId as MemberId));
+    // A leader that is cut off knows nothing about the majority.
+    if (!isLeader() || voting.length <= voters.length / 2) return;
+    const healthy = voting.filter(({ hasShortage }) => !hasShortage);
+    if (healthy.length <= voters.length / 2) return this.#raiseForShortages(voting);
+    await this.#clearOfUnneeded(reports);
+    if (own.hasShortage) await this.#handOver(healthy);
+  }
+
+  async #raiseForShortages(reports: readonly SpaceReport[]): Promise<void> {
+    for (const { memberId, hasShortage } of reports)
+      if (hasShortage && !this.#hasAlarm(memberId, AlarmType.NOSPACE))
+        await this.#change(memberId as MemberId, { active: true });
+  }
+
+  /** Clears the automatic alarms of members that are down or have a shortage, unless the quota may be their cause. */
+  async #clearOfUnneeded(reports: readonly SpaceReport[]): Promise<void> {
+    for (const { memberID, automatic } of this.#options.machine().alarms(AlarmType.NOSPACE)) {
+      const clearsItself = reports.some(({ memberId, hasShortage }) => memberId === memberID && !hasShortage);
+      if (automatic && !clearsItself && this.#isBelowQuota())
+        await this.#change(memberID as MemberId, { active: false });
+    }
+  }
+
+  async #handOver(healthy: readonly SpaceReport[]): Promise<void> {
+    const [successor] = healthy
+      .filter(({ memberId }) => !this.#hasAlarm(memberId, AlarmType.CORRUPT))
+      .sort((a, b) => b.appliedIndex - a.appliedIndex);
+    if (successor === undefined) return;
+    await this.#options.moveLeader(successor.memberId as MemberId).catch(() => undefined); // retried on the next check
   }
 
   async #clearOwn(): Promise<void> {
-    const { clock, self, machine, limits } = this.#options;
+    const { clock, self, machine, limits, watch } = this.#options;
     const own = machine()
       .alarms(AlarmType.NOSPACE)
       .find(({ memberID, automatic }) => memberID === self && automatic);
-    if (own === undefined || !this.#hasRoom()) {
+    if (own === undefined || !this.#isBelowQuota() || watch.shortage !== undefined) {
       this.#hasSpaceSinceMs = undefined;
       return;
     }
@@ -95,10 +137,14 @@ export class SpaceGuard {
     for (const { memberID } of orphans) await this.#change(memberID as MemberId, { active: false });
   }
 
-  #hasRoom(): boolean {
-    const { quotaBytes, machine, limits } = this.#options;
-    const isBelow = quotaBytes === 0 || machine().size().usedBytes < MEMBER_LIMITS.clearAlarmShare * quotaBytes;
-    return isBelow && (this.#freeBytes ?? Number.POSITIVE_INFINITY) >= 2 * limits.minFreeDiskBytes;
+  #isBelowQuota(): boolean {
+    const { quotaBytes, machine } = this.#options;
+    return quotaBytes === 0 || machine().size().usedBytes < MEMBER_LIMITS.clearAlarmShare * quotaBytes;
+  }
+
+  #hasAlarm(member: bigint, type: number): boolean {
+    const alarms = this.#options.machine().alarms(type);
+    return alarms.some(({ memberID }) => memberID === member);
   }
 
   async #change(memberID: MemberId, { active }: { readonly active: boolean }): Promise<void> {

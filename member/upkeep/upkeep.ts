@@ -1,6 +1,7 @@
 import type { MemberId } from '../../base/brand.ts';
 import type { CommandBody } from '../../proto/command.ts';
 import { AlarmType } from '../../proto/gen/etcd.ts';
+import type { PeerMemberStatus } from '../../proto/gen/peer.ts';
 import { ALL_MEMBERS } from '../../storage/machine/commands/state-hash.ts';
 import type { ActiveAlarm } from '../../storage/machine/machine.ts';
 import type { MemberConfig } from '../config.ts';
@@ -8,12 +9,13 @@ import { MEMBER_LIMITS } from '../limits.ts';
 import type { LocalMember } from '../local-member.ts';
 import type { MemberIo } from '../member-io.ts';
 import type { MemberMetrics } from '../metrics.ts';
-import type { MemberFact } from '../observer.ts';
+import type { MemberFact, Shortage } from '../observer.ts';
 import { resultOf } from '../peers/peers.ts';
 import { walPath } from '../start/wal-place.ts';
 import { type AutoCompactor, autoCompactorOf } from './auto-compactor.ts';
 import { ClusterFormat } from './cluster-format.ts';
 import { CorruptCheck } from './corrupt-check.ts';
+import { ShortageWatch } from './shortage-watch.ts';
 import { SpaceGuard } from './space-guard.ts';
 import { StateCheck } from './state-check.ts';
 
@@ -29,6 +31,7 @@ export interface UpkeepOptions {
  */
 export class Upkeep {
   readonly #member: LocalMember;
+  readonly #watch: ShortageWatch;
   readonly #space: SpaceGuard;
   readonly #autoCompactor: AutoCompactor | undefined;
   readonly #format: ClusterFormat;
@@ -44,6 +47,11 @@ export class Upkeep {
     this.#member = member;
     this.#metrics = metrics;
     this.#autoCompactor = autoCompactorOf(config.autoCompaction);
+    this.#watch = new ShortageWatch({
+      minFreeDiskBytes: limits.minFreeDiskBytes,
+      freeDiskBytes: async () => freeDiskBytes && leastFreeBytes(config, freeDiskBytes),
+      onFact: (fact) => context.events.fact(fact),
+    });
     this.#space = new SpaceGuard({
       clock: io.clock,
       self: id,
@@ -52,7 +60,9 @@ export class Upkeep {
       machine: () => member.machine,
       isLeader: () => member.isLeader,
       raise: (alarm) => member.propose({ case: 'alarm', alarm }, member.deadline()),
-      freeBytes: freeDiskBytes === undefined ? undefined : () => leastFreeBytes(config, freeDiskBytes),
+      watch: this.#watch,
+      survey: () => this.#survey(),
+      moveLeader: (to) => member.moveLeader(to, member.deadline()),
     });
     const common = {
       machine: () => member.machine,
@@ -68,6 +78,10 @@ export class Upkeep {
       intervalMs: limits.stateHashMs,
     });
     this.#corruptCheck = corruptCheckOf(context);
+  }
+
+  get shortage(): Shortage | undefined {
+    return this.#watch.shortage;
   }
 
   tick(): void {
@@ -104,14 +118,23 @@ export class Upkeep {
     if (startMs < this.#nextProbeMs) return;
     this.#nextProbeMs = startMs + MEMBER_LIMITS.probeMs;
     for (const { ID } of this.#member.otherMembers()) {
-      this.#member
-        .ask(ID, { case: 'memberStatus', memberStatus: {} }, MEMBER_LIMITS.probeMs)
-        .then((answer) => {
+      this.#askStatus(ID)
+        .then((status) => {
           this.#metrics.roundTrip(ID, clock.nowMs() - startMs);
-          this.#format.heard(ID, resultOf(answer, 'memberStatus').memberStatus);
+          this.#format.heard(ID, status);
         })
         .catch(() => this.#format.lost(ID));
     }
+  }
+
+  async #survey(): Promise<readonly PeerMemberStatus[]> {
+    const answers = await Promise.allSettled(this.#member.otherMembers().map(({ ID }) => this.#askStatus(ID)));
+    return answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
+  }
+
+  async #askStatus(to: MemberId): Promise<PeerMemberStatus> {
+    const answer = await this.#member.ask(to, { case: 'memberStatus', memberStatus: {} }, MEMBER_LIMITS.probeMs);
+    return resultOf(answer, 'memberStatus').memberStatus;
   }
 }
 

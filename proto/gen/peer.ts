@@ -2095,8 +2095,9 @@ export interface PeerMemberStatus {
   readonly serverVersion: string;
   readonly isLearner: boolean;
   readonly commandFormat: number;
+  readonly hasShortage: boolean;
 }
-export const EMPTY_PEER_MEMBER_STATUS: PeerMemberStatus = { memberId: 0n, leader: 0n, term: 0, commitIndex: 0, appliedIndex: 0, revision: 0, compactRevision: 0, serverVersion: '', isLearner: false, commandFormat: 0 };
+export const EMPTY_PEER_MEMBER_STATUS: PeerMemberStatus = { memberId: 0n, leader: 0n, term: 0, commitIndex: 0, appliedIndex: 0, revision: 0, compactRevision: 0, serverVersion: '', isLearner: false, commandFormat: 0, hasShortage: false };
 export function encodePeerMemberStatus(message: PeerMemberStatus): Uint8Array {
   return encode(message, writePeerMemberStatus);
 }
@@ -2114,8 +2115,9 @@ export function writePeerMemberStatus(w: Writer, m: PeerMemberStatus): void {
   if (m.serverVersion !== '') w.text(66, m.serverVersion);
   if (m.isLearner) w.bool(72, m.isLearner);
   if (m.commandFormat !== 0) w.uint32(80, m.commandFormat);
+  if (m.hasShortage) w.bool(88, m.hasShortage);
 }
-const KNOWN_PEER_MEMBER_STATUS: ReadonlySet<number> = new Set([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
+const KNOWN_PEER_MEMBER_STATUS: ReadonlySet<number> = new Set([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11]);
 export function readPeerMemberStatus(r: Reader): PeerMemberStatus {
   let memberId = 0n;
   let leader = 0n;
@@ -2127,6 +2129,7 @@ export function readPeerMemberStatus(r: Reader): PeerMemberStatus {
   let serverVersion = '';
   let isLearner = false;
   let commandFormat = 0;
+  let hasShortage = false;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 8:
@@ -2159,9 +2162,12 @@ export function readPeerMemberStatus(r: Reader): PeerMemberStatus {
       case 80:
         commandFormat = r.uint32();
         break;
+      case 88:
+        hasShortage = r.bool();
+        break;
       default:
         r.skip(tag, 'PeerMemberStatus', KNOWN_PEER_MEMBER_STATUS);
     }
   }
-  return { memberId, leader, term, commitIndex, appliedIndex, revision, compactRevision, serverVersion, isLearner, commandFormat };
+  return { memberId, leader, term, commitIndex, appliedIndex, revision, compactRevision, serverVersion, isLearner, commandFormat, hasShortage };
 }

@@ -15,6 +15,7 @@ import {
   EMPTY_RANGE_REQUEST,
   EMPTY_WATCH_CREATE_REQUEST,
 } from '../../proto/gen/etcd.ts';
+import { healthReason } from '../../rpc/health-checks.ts';
 import { freePort, RealCluster, realIo, runningCluster, until } from './kit.ts';
 
 const TIMEOUT = { timeout: 40_000 };
@@ -200,6 +201,24 @@ test('a nearly full disk that holds only the log also raises an alarm', TIMEOUT,
   const member = await startMember({ ...config, walDir }, { ...realIo(), freeDiskBytes });
   cluster.members.set('m1', member);
   await until(() => member.machine.alarms(AlarmType.NOSPACE).some(({ memberID }) => memberID === member.id));
+});
+
+test('a leader with a nearly full disk hands over, is unhealthy alone, and recovers', TIMEOUT, async () => {
+  const cluster = await RealCluster.create(3, { limits: { spaceCheckMs: 20 } });
+  const full = new Set<string>();
+  for (const name of cluster.names) {
+    const freeDiskBytes = async (): Promise<number> => (full.has(name) ? 1000 : 1e12);
+    cluster.members.set(name, await startMember(cluster.config(name), { ...realIo(), freeDiskBytes }));
+  }
+  const health = (name: string) =>
+    healthReason(cluster.client(name), { serializable: true, excludedAlarms: new Set() });
+  const first = await cluster.leader();
+  full.add(first);
+  await until(async () => (await health(first)) === 'NOSPACE: this member is running out of disk space');
+  await until(async () => (await health(await cluster.leader())) === undefined);
+  await cluster.client(first).put({ ...EMPTY_PUT_REQUEST, key: 'a' });
+  full.clear();
+  await until(async () => (await health(first)) === undefined);
 });
 
 test('an alarm that a client raised stays until a client clears it, also through a restart', TIMEOUT, async () => {

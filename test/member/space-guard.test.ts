@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { MemberId } from '../../base/brand.ts';
-import { SpaceGuard } from '../../member/upkeep/space-guard.ts';
+import { ShortageWatch } from '../../member/upkeep/shortage-watch.ts';
+import { SpaceGuard, type SpaceReport } from '../../member/upkeep/space-guard.ts';
 import type { AlarmChange } from '../../proto/gen/command.ts';
 import { AlarmType } from '../../proto/gen/etcd.ts';
 import type { ActiveAlarm, Machine } from '../../storage/machine/machine.ts';
@@ -12,6 +13,8 @@ class Fake {
   usedBytes = 0;
   freeBytes = 1_000_000;
   isLeader = true;
+  voters = [1n];
+  others: readonly SpaceReport[] = [{ memberId: 2n, hasShortage: false, appliedIndex: 0 }];
   /** How long the log takes, in real time rather than on the test's clock. */
   logMs = 0;
   alarms: readonly ActiveAlarm[] = [];
@@ -20,10 +23,11 @@ class Fake {
     clock: { nowMs: () => this.nowMs, turn: async () => {}, wallMs: () => 0, after: () => () => undefined },
     self: 1n as MemberId,
     quotaBytes: 1000,
-    limits: { spaceCheckMs: 100, clearAlarmMs: 1000, minFreeDiskBytes: 500 },
+    limits: { spaceCheckMs: 100, clearAlarmMs: 1000 },
     machine: () =>
       ({
-        alarms: () => this.alarms,
+        alarms: (type: number) => this.alarms.filter(({ alarm }) => alarm === type),
+        conf: () => ({ voters: this.voters }),
         size: () => ({ keys: 0, liveBytes: 0, usedBytes: this.usedBytes }),
         members: () => [{ ID: 1n }, { ID: 2n }],
       }) as unknown as Machine,
@@ -32,7 +36,13 @@ class Fake {
       if (this.logMs > 0) await new Promise((resolve) => setTimeout(resolve, this.logMs));
       this.#apply(change);
     },
-    freeBytes: async () => this.freeBytes,
+    watch: new ShortageWatch({
+      minFreeDiskBytes: 500,
+      freeDiskBytes: async () => this.freeBytes,
+      onFact: () => undefined,
+    }),
+    survey: async () => this.others,
+    moveLeader: async (to) => void this.changes.push(`move ${to}`),
   });
 
   async pass(ms: number): Promise<void> {
@@ -111,3 +121,30 @@ test('the leader clears the alarms of removed members only', async () => {
   await fake.pass(3000);
   assert.deepEqual(fake.changes, ['clear 3 at 3100']);
 });
+
+for (const [members, alarm, usedBytes, expected] of [
+  ['ok full ok', undefined, 0, []],
+  ['full ok ok', undefined, 0, ['move 3']],
+  ['full ok ok ok full', undefined, 0, ['move 4']],
+  ['full full ok', undefined, 0, ['raise 1 at 100', 'raise 2 at 100']],
+  ['ok full down', undefined, 0, ['raise 2 at 100']],
+  ['full down down', undefined, 0, []],
+  ['ok full down', 2n, 0, []],
+  ['ok full ok', 2n, 0, ['clear 2 at 100']],
+  ['ok down ok', 2n, 0, ['clear 2 at 100']],
+  ['ok down ok', 2n, 990, []],
+  ['ok ok ok', 2n, 0, []],
+] as const)
+  test(`the leader of "${members}" with ${usedBytes} bytes and ${alarm ? 'an' : 'no'} alarm`, async () => {
+    const fake = new Fake();
+    const states = members.split(' ');
+    fake.usedBytes = usedBytes;
+    fake.voters = states.map((_, i) => BigInt(i + 1));
+    if (states[0] === 'full') fake.freeBytes = 0;
+    fake.others = states.flatMap((state, i) =>
+      i === 0 || state === 'down' ? [] : [{ memberId: BigInt(i + 1), hasShortage: state === 'full', appliedIndex: i }],
+    );
+    if (alarm) fake.alarms = [{ memberID: alarm, alarm: AlarmType.NOSPACE, automatic: true }];
+    await fake.pass(100);
+    assert.deepEqual(fake.changes, expected);
+  });

@@ -1,9 +1,6 @@
 import { type ClusterFault, described, victim } from './fault.ts';
 
-/**
- * At 32 MiB a member raises an alarm and the cluster rejects requests that add data. The space below that is for the
- * log.
- */
+/** At 32 MiB a member reports a shortage. The space below that is for the log. */
 const LEFT_BYTES = [0, 0, 1_000_000, 24_000_000] as const;
 
 /**
