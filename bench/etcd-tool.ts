@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { start } from '../test/kit/process.ts';
-import type { MeteredResult, Size } from './load.ts';
+import type { LoadResult, Size } from './load.ts';
 import { TICKS_PER_SECOND } from './usage.ts';
 
 /** Names etcd's own load program, `tools/benchmark` in etcd's source. */
@@ -18,7 +18,7 @@ export async function runEtcdTool(
   urls: readonly string[],
   command: readonly string[],
   { connections, clients, operations }: Size & { readonly operations: number },
-): Promise<MeteredResult> {
+): Promise<LoadResult> {
   const program = process.env[TOOL_VARIABLE] ?? '';
   const cpuBefore = endedChildrenCpuSeconds();
   const endpoints = urls.map((url) => new URL(url).host).join(',');
@@ -38,7 +38,7 @@ export async function runEtcdTool(
 }
 
 /** Parses the figures from the report of etcd's `benchmark`. */
-export function reportIn(output: string): Omit<MeteredResult, 'generatorCpuSeconds'> {
+export function reportIn(output: string): Omit<LoadResult, 'generatorCpuSeconds'> {
   const numberAt = (pattern: RegExp): number => Number(pattern.exec(output)?.[1] ?? Number.NaN);
   const seconds = numberAt(/^ {2}Total:\s+(\S+) secs/m);
   const perSecond = numberAt(/^ {2}Requests\/sec:\s+(\S+)$/m);
@@ -52,8 +52,6 @@ export function reportIn(output: string): Omit<MeteredResult, 'generatorCpuSecon
     p50Ms: 1000 * numberAt(/^ {2}50% in (\S+) secs/m),
     p99Ms: 1000 * numberAt(/^ {2}99% in (\S+) secs/m),
     seconds,
-    sentBytes: 0,
-    receivedBytes: 0,
   };
 }
 

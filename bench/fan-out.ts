@@ -5,7 +5,7 @@ import {
   encodeWatchRequest,
 } from '../proto/gen/etcd.ts';
 import type { CallEvents, GrpcConnection } from './grpc-connection.ts';
-import { Meter, type MeteredResult, openAll } from './load.ts';
+import { type LoadResult, Meter, openAll } from './load.ts';
 
 /** Watchers, `streams` x `watchersPerStream`, each of which is to see every put. */
 export interface FanOut {
@@ -29,7 +29,7 @@ const LIMIT_MS = 60_000;
  * Puts one key repeatedly and counts the events that the watchers receive. An operation is one event delivered to one
  * watcher. Time is measured from the first put to the last event; latencies are those of the puts.
  */
-export async function runFanOut(load: FanOut): Promise<MeteredResult> {
+export async function runFanOut(load: FanOut): Promise<LoadResult> {
   const [writer, ...watching] = await openAll(load.urls, 1 + load.streams);
   if (writer === undefined) throw new RangeError('a fan-out needs at least one URL');
   const wanted = load.puts * load.streams * load.watchersPerStream;
@@ -47,7 +47,7 @@ export async function runFanOut(load: FanOut): Promise<MeteredResult> {
     if (progress.events >= wanted) progress.isDone();
   };
   await Promise.all(watching.map((connection) => watch(connection, load, onResponse)));
-  const meter = new Meter([writer, ...watching]);
+  const meter = new Meter();
   await putAll(writer, load, meter);
   await done;
   const result = meter.result(wanted);

@@ -61,14 +61,6 @@ export abstract class FrameConnection implements FrameSink {
   /** The connection is gone. */
   protected abstract onClosed(): void;
 
-  get sentBytes(): number {
-    return this.#socket.bytesWritten;
-  }
-
-  get receivedBytes(): number {
-    return this.#socket.bytesRead;
-  }
-
   /** Processes data from the socket without retaining it. */
   received(chunk: Buffer): void {
     this.#reader.push(chunk);

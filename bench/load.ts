@@ -1,4 +1,3 @@
-import type { FrameConnection } from './frame-connection.ts';
 import { GrpcConnection } from './grpc-connection.ts';
 import { LatencyHistogram } from './histogram.ts';
 
@@ -15,12 +14,6 @@ export interface LoadResult {
    * does not measure the server.
    */
   readonly generatorCpuSeconds: number;
-}
-
-/** A result with the traffic on the generator's sockets, including framing. */
-export interface MeteredResult extends LoadResult {
-  readonly sentBytes: number;
-  readonly receivedBytes: number;
 }
 
 /** How many connections, and how many closed loops on them. */
@@ -43,10 +36,10 @@ export interface Load {
 }
 
 /** Drives one unary gRPC method with `clients` closed loops. Rejects when a server does not take connections. */
-export async function runLoad(load: Load): Promise<MeteredResult> {
+export async function runLoad(load: Load): Promise<LoadResult> {
   const { path, message, signal } = load;
   const connections = await openAll(load.urls, load.connections);
-  const meter = new Meter(connections);
+  const meter = new Meter();
   const endMs = performance.now() + load.seconds * 1000;
   let n = 0;
   const client = (connection: GrpcConnection): Promise<void> =>
@@ -80,19 +73,10 @@ export async function runLoad(load: Load): Promise<MeteredResult> {
 export class Meter {
   readonly latencies = new LatencyHistogram();
   errors = 0;
-  readonly #connections: readonly FrameConnection[];
-  readonly #sentBytes: number;
-  readonly #receivedBytes: number;
   readonly #cpuBefore = process.cpuUsage();
   readonly #startedMs = performance.now();
 
-  constructor(connections: readonly FrameConnection[]) {
-    this.#connections = connections;
-    this.#sentBytes = total(connections, 'sentBytes');
-    this.#receivedBytes = total(connections, 'receivedBytes');
-  }
-
-  result(operations: number): MeteredResult {
+  result(operations: number): LoadResult {
     const seconds = (performance.now() - this.#startedMs) / 1000;
     return {
       operations,
@@ -102,14 +86,8 @@ export class Meter {
       p99Ms: this.latencies.quantile(0.99),
       seconds,
       generatorCpuSeconds: cpuSecondsSince(this.#cpuBefore),
-      sentBytes: total(this.#connections, 'sentBytes') - this.#sentBytes,
-      receivedBytes: total(this.#connections, 'receivedBytes') - this.#receivedBytes,
     };
   }
-}
-
-function total(connections: readonly FrameConnection[], what: 'sentBytes' | 'receivedBytes'): number {
-  return connections.reduce((sum, connection) => sum + connection[what], 0);
 }
 
 export function openAll(urls: readonly string[], count: number): Promise<readonly GrpcConnection[]> {

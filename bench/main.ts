@@ -1,23 +1,24 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { benchBackup } from './backup/main.ts';
-import { benchBaseline } from './baseline/main.ts';
-import { benchCluster } from './cluster/main.ts';
+import { BACKUP_HELP, benchBackup } from './backup/main.ts';
+import { BASELINE_HELP, benchBaseline } from './baseline/main.ts';
+import { benchCluster, CLUSTER_HELP } from './cluster/main.ts';
 import { benchEnvelope } from './envelope/main.ts';
+import { ENVELOPE_HELP } from './envelope/options.ts';
 import { TOOL_VARIABLE } from './etcd-tool.ts';
-import { benchFailover } from './failover/main.ts';
+import { benchFailover, FAILOVER_HELP } from './failover/main.ts';
+import { UsageError } from './flags.ts';
 import { GROWTH_PARTS, measureGrowth } from './growth/growth.ts';
-import { benchKube } from './kube/main.ts';
-import { checkGenerator } from './limits/generator.ts';
+import { benchKube, KUBE_HELP } from './kube/main.ts';
 import { measureLoads } from './loads.ts';
-import { help, type Options, optionsOf, UsageError } from './options.ts';
+import { help, type Options, optionsOf } from './options.ts';
 import { explanations } from './report/explain.ts';
 import { machineText, stampOf, thisMachine } from './report/machine.ts';
-import { generatorText, growthTable } from './report/page.ts';
+import { growthTable } from './report/page.ts';
 import { jsonOf, type Results } from './report/results.ts';
 import { save } from './report/save.ts';
 import { table } from './report.ts';
-import { benchRequestCost } from './request-cost/main.ts';
+import { benchRequestCost, REQUEST_COST_HELP } from './request-cost/main.ts';
 import { sidesAgainst, withSides } from './servers.ts';
 import { WORKLOADS, type Workload } from './workloads.ts';
 
@@ -26,7 +27,6 @@ const NAMES = {
   growth: GROWTH_PARTS,
 };
 const MEMBERS = 3;
-const GENERATOR_SECONDS = 2;
 
 const log = (line: string): void => {
   process.stderr.write(`${line}\n`);
@@ -41,9 +41,6 @@ async function measure(options: Options, keep: (found: Partial<Results>) => void
   const stamp = stampOf(process.argv.slice(2));
   const workloads = withoutTool(WORKLOADS.filter(({ name }) => names.includes(name)));
   if (workloads.length > 0) {
-    const generator = await checkGenerator(GENERATOR_SECONDS);
-    log(generatorText(generator));
-    keep({ generator });
     const onComparison = (load: Results['loads'][number]) => keep({ loads: [load] });
     await measureLoads(workloads, MEMBERS, { ...options, log, onComparison: (c) => onComparison({ ...c, ...stamp }) });
   }
@@ -65,48 +62,47 @@ function withoutTool(chosen: readonly Workload[]): readonly Workload[] {
   return left;
 }
 
-async function main(args: readonly string[]): Promise<void> {
+async function benchStore(args: readonly string[]): Promise<number> {
   const options = optionsOf(args, NAMES);
-  if (options === undefined) {
-    process.stdout.write(help(NAMES));
-    return;
-  }
-  let results: Results = { machine: thisMachine(), generator: [], loads: [], growth: [] };
-  await measure(options, ({ generator = [], loads = [], growth = [] }) => {
+  let results: Results = { machine: thisMachine(), loads: [], growth: [] };
+  await measure(options, ({ loads = [], growth = [] }) => {
     results = {
       machine: results.machine,
-      generator: [...results.generator, ...generator],
       loads: [...results.loads, ...loads],
       growth: [...results.growth, ...growth],
     };
     if (options.saveFolder !== undefined) save(options.saveFolder, results);
   });
   process.stdout.write(reportOf(results));
-  if (options.jsonFile === undefined) return;
+  if (options.jsonFile === undefined) return 0;
   mkdirSync(dirname(options.jsonFile), { recursive: true });
   writeFileSync(options.jsonFile, jsonOf(results));
+  return 0;
 }
 
-function reportOf({ machine, generator, loads, growth }: Results): string {
+function reportOf({ machine, loads, growth }: Results): string {
   const { date, commit, command } = stampOf(process.argv.slice(2));
   const parts = [`${machineText(machine)}\n${date}, commit ${commit}: ${command}`];
-  if (loads.length > 0)
-    parts.push(table(loads), generatorText(generator), explanations(loads, { members: MEMBERS, cores: machine.cores }));
+  if (loads.length > 0) parts.push(table(loads), explanations(loads, { members: MEMBERS, cores: machine.cores }));
   if (growth.length > 0) parts.push(growthTable(growth));
   return `${parts.join('\n\n')}\n`;
 }
 
-const arguments_ = process.argv.slice(2);
+const COMMANDS = new Map([
+  ['backup', { help: BACKUP_HELP, run: benchBackup }],
+  ['baseline', { help: BASELINE_HELP, run: benchBaseline }],
+  ['cluster', { help: CLUSTER_HELP, run: benchCluster }],
+  ['envelope', { help: ENVELOPE_HELP, run: benchEnvelope }],
+  ['failover', { help: FAILOVER_HELP, run: benchFailover }],
+  ['kube', { help: KUBE_HELP, run: benchKube }],
+  ['request-cost', { help: REQUEST_COST_HELP, run: benchRequestCost }],
+]);
+
+const args = process.argv.slice(2);
+const command = COMMANDS.get(args[0]?.replace(/^kube-.*/, 'kube') ?? '') ?? { help: help(NAMES), run: benchStore };
 try {
-  // The API servers and whole clusters have command lines of their own.
-  if (arguments_[0]?.startsWith('kube')) process.exitCode = await benchKube(arguments_);
-  else if (arguments_[0] === 'backup') process.exitCode = await benchBackup(arguments_);
-  else if (arguments_[0] === 'baseline') process.exitCode = await benchBaseline(arguments_);
-  else if (arguments_[0] === 'cluster') process.exitCode = await benchCluster(arguments_);
-  else if (arguments_[0] === 'envelope') process.exitCode = await benchEnvelope(arguments_);
-  else if (arguments_[0] === 'failover') process.exitCode = await benchFailover(arguments_);
-  else if (arguments_[0] === 'request-cost') process.exitCode = await benchRequestCost(arguments_);
-  else await main(arguments_);
+  if (args.includes('--help')) process.stdout.write(command.help);
+  else process.exitCode = await command.run(args);
 } catch (error) {
   if (!(error instanceof UsageError)) throw error;
   process.stderr.write(`keelson bench: ${error.message}\n`);

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { parseArgs } from 'node:util';
+import { anyText, notNegative, oneOf, parseFlags, positive, positives, saveFolder } from './flags.ts';
 
 const HELP = `keelson bench: the same loads against Keelson and Debian's etcd, three members each, in turn on this machine
 
@@ -14,14 +14,14 @@ const HELP = `keelson bench: the same loads against Keelson and Debian's etcd, t
   npm run bench -- kube                                the API servers: see npm run bench -- kube --help
   npm run bench -- envelope                            a master at full size: see npm run bench -- envelope --help
   npm run bench -- baseline CHECKOUT                   this build beside another: see npm run bench -- baseline --help
-  npm run bench -- put --profile profiles              write a profile and a flame graph of each member to that folder
+  npm run bench -- put --profile profiles              write a CPU profile of each member to that folder
 
   --rounds N      number of rounds (5)             --seconds S   duration of each run (4)
   --extra-rounds N  maximum number of extra rounds that replace disturbed ones (5)
   --warm-up S     maximum warm-up of each side before its first measured run of a load (60)
   --connections C, --clients C                     --against etcd or none (etcd)
   --save FOLDER   folder for results.json, results.md and results.svg (docs/benchmarks); none writes nothing
-  --json FILE     write only these runs as JSON    --profile FOLDER   folder for profiles and flame graphs
+  --json FILE     write only these runs as JSON    --profile FOLDER   folder for CPU profiles; implies --save none
   --keys N        maximum number of keys for growth (1000000)
 
 `;
@@ -53,35 +53,32 @@ export interface Options {
   readonly keys: number;
 }
 
-/** A mistake in the command line, with a message for the user. */
-export class UsageError extends Error {
-  override readonly name = 'UsageError';
-}
+const FLAGS = {
+  ...positives({ rounds: 5, seconds: 4, keys: 1_000_000 }),
+  connections: positive(undefined),
+  clients: positive(undefined),
+  'extra-rounds': notNegative(5),
+  'warm-up': notNegative(60),
+  against: oneOf('etcd', 'none'),
+  save: saveFolder,
+  json: anyText,
+  profile: anyText,
+};
 
-/** Parses the command line. Returns undefined if help was requested. Throws UsageError. */
-export function optionsOf(args: readonly string[], known: Names): Options | undefined {
-  const { values, positionals } = parsed(args);
-  if (values.help) return undefined;
+/** Parses the command line. Errors: UsageError. */
+export function optionsOf(args: readonly string[], known: Names): Options {
   const all = [...known.loads, ...known.growth];
   const groups = GROUPS.filter((group) => all.some((name) => isOf(group, name)));
-  const unknown = positionals.find((name) => !groups.includes(name) && !all.includes(name));
-  if (unknown !== undefined)
-    throw new UsageError(`unknown load "${unknown}" (available: ${[...all, ...groups].join(', ')})`);
-  if (values.against !== 'etcd' && values.against !== 'none') throw new UsageError('--against must be etcd or none');
+  const { values, positionals } = parseFlags(args, FLAGS, [...all, ...groups]);
   return {
+    ...values,
     names: namesOf(positionals, known),
-    connections: values.connections === undefined ? undefined : positive('connections', values.connections),
-    clients: values.clients === undefined ? undefined : positive('clients', values.clients),
-    rounds: positive('rounds', values.rounds),
-    extraRounds: notNegative('extra-rounds', values['extra-rounds']),
-    seconds: positive('seconds', values.seconds),
-    warmUpSeconds: notNegative('warm-up', values['warm-up']),
-    against: values.against,
-    // Results without the other side cannot be merged with the existing ones.
-    saveFolder: values.save === 'none' || values.against === 'none' ? undefined : values.save,
+    extraRounds: values['extra-rounds'],
+    warmUpSeconds: values['warm-up'],
+    // Results without the other side, or of profiled members, cannot be merged with the existing ones.
+    saveFolder: values.against === 'none' || values.profile !== undefined ? undefined : values.save,
     jsonFile: values.json,
     profileFolder: values.profile === undefined ? undefined : resolve(values.profile),
-    keys: positive('keys', values.keys),
   };
 }
 
@@ -94,44 +91,6 @@ function namesOf(named: readonly string[], { loads, growth }: Names): readonly s
 
 function isOf(group: string, name: string): boolean {
   return name.startsWith(`${group}-`);
-}
-
-function parsed(args: readonly string[]) {
-  try {
-    return parseArgs({
-      args: [...args],
-      allowPositionals: true,
-      options: {
-        connections: { type: 'string' },
-        clients: { type: 'string' },
-        rounds: { type: 'string', default: '5' },
-        'extra-rounds': { type: 'string', default: '5' },
-        seconds: { type: 'string', default: '4' },
-        'warm-up': { type: 'string', default: '60' },
-        against: { type: 'string', default: 'etcd' },
-        save: { type: 'string', default: 'docs/benchmarks' },
-        json: { type: 'string' },
-        profile: { type: 'string' },
-        keys: { type: 'string', default: '1000000' },
-        help: { type: 'boolean', default: false },
-      },
-    });
-  } catch (error) {
-    throw new UsageError(error instanceof Error ? error.message : String(error));
-  }
-}
-
-/** Returns the value of a flag. Errors: UsageError. */
-export function positive(name: string, text: string): number {
-  const value = Number(text);
-  if (!(value > 0)) throw new UsageError(`--${name} must be a number above 0, not "${text}"`);
-  return value;
-}
-
-function notNegative(name: string, text: string): number {
-  const value = Number(text);
-  if (!(value >= 0)) throw new UsageError(`--${name} must be a number of at least 0, not "${text}"`);
-  return value;
 }
 
 export function help({ loads, growth }: Names): string {

@@ -1,13 +1,12 @@
-import type { MeteredResult } from './load.ts';
+import type { LoadResult } from './load.ts';
 import type { DiskUse } from './metrics.ts';
-import type { CpuShares } from './profile/shares.ts';
 import { areDisturbed, marked } from './rounds.ts';
 
 /**
  * One run and its total cost to the servers: CPU in seconds, memory in bytes at its end, and the disk I/O of their
  * logs.
  */
-export interface MeasuredRun extends MeteredResult {
+export interface MeasuredRun extends LoadResult {
   readonly serverCpuSeconds: number;
   /** CPU time that neither the servers nor the generator used: other processes, and other virtual machines. */
   readonly otherCpuSeconds: number;
@@ -27,18 +26,6 @@ export interface Comparison {
    * compilation.
    */
   readonly warmUps?: { readonly keelson: readonly number[]; readonly etcd: readonly number[] };
-  /** The CPU breakdown of Keelson's members, measured in a separate run. */
-  readonly cpu?: CpuShares;
-  /** The throughput of members without a store under the same load. */
-  readonly bare?: Bound;
-}
-
-/** The rate of members without a store. */
-export interface Bound {
-  readonly perSecond: number;
-  /** The rate as a multiple of etcd's, computed for each pair of runs. */
-  readonly toEtcd?: Spread;
-  readonly isDisturbed?: boolean;
 }
 
 /** Returns the median; for an even count, the lower of the two middle values. */
@@ -140,10 +127,6 @@ function errorsOf(runs: readonly MeasuredRun[]): number {
 export function spreadText(spread: Spread | undefined): string {
   if (spread === undefined) return '';
   return `${spread.median.toFixed(2)} (${spread.min.toFixed(2)}–${spread.max.toFixed(2)})`;
-}
-
-export function boundText(bound: Bound | undefined): string {
-  return bound?.toEtcd === undefined ? '' : marked(spreadText(bound.toEtcd), bound.isDisturbed === true);
 }
 
 /** Formats a warm-up's cost, from its first second to its cheapest. */

@@ -1,7 +1,4 @@
-import { mkdirSync } from 'node:fs';
-import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { PROCESS_SETTINGS } from '../io/node/process-settings.ts';
 import { temporaryFolder } from '../test/kit/cluster.ts';
 import { leaderOf, type Store, startKeelson, startRealEtcd } from '../test/kit/etcd.ts';
@@ -32,17 +29,8 @@ export interface KeelsonOptions {
   readonly members: number;
   /** The command line of another build of Keelson, which takes etcd's place. */
   readonly baseline?: string;
-}
-
-/** The environment in which the sides run. */
-export interface Stage {
-  /** A directory on the disk that the members use. */
-  readonly folder: string;
-  /**
-   * Starts Keelson members that write CPU profiles to `profileFolder` on request (`profile/hook.ts`), calls `use` and
-   * stops them. They are slightly slower than normally started members, so their timings are not reported.
-   */
-  withProfiled<T>(profileFolder: string, use: (side: Side) => Promise<T>): Promise<T>;
+  /** The directory in which Keelson's members leave CPU profiles when they stop. */
+  readonly profileFolder?: string | undefined;
 }
 
 /**
@@ -51,7 +39,7 @@ export interface Stage {
  */
 export async function withSides<T>(
   options: KeelsonOptions & { readonly sides: readonly Side['name'][] },
-  use: (sides: readonly Side[], stage: Stage) => Promise<T>,
+  use: (sides: readonly Side[]) => Promise<T>,
 ): Promise<T> {
   const folder = await temporaryFolder();
   /** Includes servers that are still starting: an interrupted run waits for them, too. */
@@ -75,17 +63,6 @@ export async function withSides<T>(
     running.add(starting);
     return starting;
   };
-  const withProfiled: Stage['withProfiled'] = async (profileFolder, useProfiled) => {
-    const data = await mkdtemp(join(folder.path, 'profiled-'));
-    const starting = started(() => startOurs(data, options, hookArgs(profileFolder)));
-    try {
-      return await useProfiled(await starting);
-    } finally {
-      await stopOne(starting);
-      running.delete(starting);
-      await rm(data, { recursive: true, force: true });
-    }
-  };
   for (const signal of SIGNALS) process.once(signal, interrupted);
   try {
     const sides: Side[] = [];
@@ -93,7 +70,7 @@ export async function withSides<T>(
       const start = name === 'keelson' ? startOurs : startTheirs;
       sides.push(await started(() => start(join(folder.path, name), options)));
     }
-    return await use(sides, { folder: folder.path, withProfiled });
+    return await use(sides);
   } finally {
     for (const signal of SIGNALS) process.off(signal, interrupted);
     await end();
@@ -102,21 +79,14 @@ export async function withSides<T>(
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 
-/** Members of Keelson, as processes of their own; without `nodeArgs` as a user starts them. */
-async function startOurs(folder: string, { members }: KeelsonOptions, nodeArgs: readonly string[] = []): Promise<Side> {
+async function startOurs(folder: string, { members, profileFolder }: KeelsonOptions): Promise<Side> {
+  const nodeArgs = profileArgs(profileFolder);
   return sideOf('keelson', await startKeelson(folder, members, QUOTA, { nodeArgs, env: PROCESS_SETTINGS }));
 }
 
-/**
- * `--inspect-port` alone opens no port. With an inspector flag, a member loads its modules instead of its bundle
- * (master/process/bundle.ts), so the functions in a profile have file names.
- */
-function hookArgs(profileFolder: string): readonly string[] {
-  mkdirSync(profileFolder, { recursive: true });
-  const hook = pathToFileURL(join(import.meta.dirname, 'profile', 'hook.js'));
-  hook.searchParams.set('folder', profileFolder);
-  return ['--inspect-port=0', '--import', hook.href];
-}
+/** Returns the flags with which Node writes a CPU profile to `folder` on exit. */
+export const profileArgs = (folder: string | undefined): readonly string[] =>
+  folder === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${folder}`];
 
 /** Starts the same number of members of the other side, with the same flags. */
 async function startTheirs(folder: string, { members, baseline }: KeelsonOptions): Promise<Side> {

@@ -11,8 +11,7 @@ import {
 } from '../proto/gen/etcd.ts';
 import { runEtcdTool } from './etcd-tool.ts';
 import { runFanOut } from './fan-out.ts';
-import type { WaitsFor } from './limits/bare-members.ts';
-import { type MeteredResult, openAll, runLoad, type Size } from './load.ts';
+import { type LoadResult, openAll, runLoad, type Size } from './load.ts';
 
 /** One line of the table. A new workload is one more entry of `WORKLOADS`. */
 export interface Workload {
@@ -22,9 +21,7 @@ export interface Workload {
   readonly isFresh?: boolean;
   /** Whether it needs etcd's benchmark tool, which is not installed everywhere. */
   readonly needsTool?: boolean;
-  /** The event that an operation must wait for in any store; undefined if bare members cannot serve it. */
-  readonly waitsFor?: WaitsFor;
-  run(urls: readonly string[], size: Size, seconds: number): Promise<MeteredResult>;
+  run(urls: readonly string[], size: Size, seconds: number): Promise<LoadResult>;
 }
 
 const KEYS = 10_000;
@@ -48,7 +45,6 @@ function unary(
   of: {
     readonly sizes: readonly Size[];
     readonly messages: () => (n: number) => Uint8Array;
-    readonly waitsFor: WaitsFor;
   },
 ): Workload {
   const { messages, ...rest } = of;
@@ -82,7 +78,6 @@ const txnMessages = (): ((n: number) => Uint8Array) => {
 const keepAlive: Workload = {
   name: 'lease-keep-alive',
   sizes: [MANY],
-  waitsFor: 'leader',
   run: async (urls, size, seconds) => {
     const message = encodeLeaseKeepAliveRequest({ ID: await grantLease(urls) });
     return runLoad({ urls, path: '/etcdserverpb.Lease/LeaseKeepAlive', message: () => message, ...size, seconds });
@@ -140,7 +135,7 @@ const TOOL_RATES: ReadonlyMap<number, number> = new Map([
 function tool(
   name: string,
   command: readonly string[],
-  { factor = 1, ...of }: Pick<Workload, 'sizes' | 'waitsFor'> & { readonly factor?: number },
+  { factor = 1, ...of }: Pick<Workload, 'sizes'> & { readonly factor?: number },
 ): Workload {
   return {
     ...of,
@@ -156,28 +151,16 @@ const TOOL_PUT = ['--sequential-keys', `--key-space-size=${KEYS}`, '--key-size=8
 
 /** The workloads that run on warmed-up members. */
 const WARM: readonly Workload[] = [
-  unary('put', '/etcdserverpb.KV/Put', {
-    sizes: [ONE, MANY, CROWD],
-    messages: putMessages,
-    waitsFor: 'disks',
-  }),
-  unary('range', '/etcdserverpb.KV/Range', {
-    sizes: [ONE, MANY, CROWD],
-    messages: rangeMessages(false),
-    waitsFor: 'majority',
-  }),
-  unary('range-serializable', '/etcdserverpb.KV/Range', {
-    sizes: [MANY, CROWD],
-    messages: rangeMessages(true),
-    waitsFor: 'nobody',
-  }),
-  unary('txn-put', '/etcdserverpb.KV/Txn', { sizes: [MANY], messages: txnMessages, waitsFor: 'disks' }),
+  unary('put', '/etcdserverpb.KV/Put', { sizes: [ONE, MANY, CROWD], messages: putMessages }),
+  unary('range', '/etcdserverpb.KV/Range', { sizes: [ONE, MANY, CROWD], messages: rangeMessages(false) }),
+  unary('range-serializable', '/etcdserverpb.KV/Range', { sizes: [MANY, CROWD], messages: rangeMessages(true) }),
+  unary('txn-put', '/etcdserverpb.KV/Txn', { sizes: [MANY], messages: txnMessages }),
   keepAlive,
   watchFanOut,
-  tool('put', ['put', ...TOOL_PUT], { sizes: [ONE, MANY, CROWD], waitsFor: 'disks' }),
-  tool('range', ['range', '00000000'], { sizes: [MANY], waitsFor: 'majority', factor: 2 }),
-  tool('txn-put', ['txn-put', ...TOOL_PUT.slice(1)], { sizes: [MANY], waitsFor: 'disks' }),
-  tool('lease-keep-alive', ['lease-keepalive'], { sizes: [MANY], waitsFor: 'leader', factor: 2 }),
+  tool('put', ['put', ...TOOL_PUT], { sizes: [ONE, MANY, CROWD] }),
+  tool('range', ['range', '00000000'], { sizes: [MANY], factor: 2 }),
+  tool('txn-put', ['txn-put', ...TOOL_PUT.slice(1)], { sizes: [MANY] }),
+  tool('lease-keep-alive', ['lease-keepalive'], { sizes: [MANY], factor: 2 }),
 ];
 
 /** Loads that are measured on a store that has just been started, too. */

@@ -1,14 +1,14 @@
 import { randomBytes } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { parseArgs } from 'node:util';
 import { temporaryFolder } from '../../test/kit/cluster.ts';
+import { parseFlags, positives } from '../flags.ts';
 import { machineText, thisMachine } from '../report/machine.ts';
 import { measureRestore, RESTORE_VALUE_BYTES } from './restore.ts';
 import { DEFAULTS } from './setup.ts';
 import { measureWrites } from './writes.ts';
 
-const HELP = `keelson bench backup: what continuous backup costs writes, and a restore beside etcdutl
+export const BACKUP_HELP = `keelson bench backup: what continuous backup costs writes, and a restore beside etcdutl
 
   npm run bench -- backup [writes] [--clusters 2] [--turns 10] [--seconds 2]
   npm run bench -- backup [restore] [--rounds 3] [--keys 1000000] [--changes 1000000]
@@ -22,20 +22,14 @@ const PARTS = { writes: measureWrites, restore: measureRestore };
 
 /** Runs the backup benchmark and returns the exit code. `args` is the command line from `backup` on. */
 export async function benchBackup(args: readonly string[]): Promise<number> {
-  const options = Object.fromEntries(Object.keys(DEFAULTS).map((name) => [name, { type: 'string' } as const]));
-  const { values, positionals } = parseArgs({ args: args.slice(1), options, strict: false });
-  const given = Object.entries(values).map(([name, value]) => [name, Number(value)] as const);
-  if (given.some(([name, value]) => !(name in DEFAULTS && value > 0)) || positionals.some((name) => !(name in PARTS))) {
-    process.stdout.write(HELP);
-    return values['help'] === true ? 0 : 2;
-  }
+  const { values, positionals } = parseFlags(args.slice(1), positives(DEFAULTS), Object.keys(PARTS));
   process.stdout.write(`${machineText(thisMachine())}\n`);
   for (const [name, measure] of Object.entries(PARTS)) {
     if (positionals.length > 0 && !positionals.includes(name)) continue;
     const folder = await temporaryFolder();
     try {
       await writeFile(join(folder.path, 'key'), randomBytes(32).toString('hex'));
-      const lines = await measure(folder.path, { ...DEFAULTS, ...Object.fromEntries(given) });
+      const lines = await measure(folder.path, values);
       process.stdout.write(`\n${lines.join('\n')}\n`);
     } finally {
       await folder.remove();

@@ -6,13 +6,11 @@ import { GROUPS } from './groups.ts';
 import { help, optionsOf } from './options.ts';
 import { Pairs } from './pairs.ts';
 
+export const BASELINE_HELP = help(GROUPS);
+
 /** Compares this build with another, and returns the exit code. `args` starts at `baseline`. Errors: UsageError. */
 export async function benchBaseline(args: readonly string[]): Promise<number> {
   const options = optionsOf(args.slice(1), GROUPS);
-  if (options === undefined) {
-    process.stdout.write(help(GROUPS));
-    return 0;
-  }
   const { date, commit, command } = stampOf(args);
   const commits = `commit ${commit} beside ${commitIn(options.checkout)}`;
   process.stdout.write(`${machineText(thisMachine())}\n${date}, ${commits}: ${command}\n\n`);

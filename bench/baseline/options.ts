@@ -1,7 +1,6 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { parseArgs } from 'node:util';
-import { positive, UsageError } from '../options.ts';
+import { checkNames, parseFlags, positives, UsageError } from '../flags.ts';
 
 export interface Options {
   /** The folder of the other build, and its command line. */
@@ -35,40 +34,17 @@ ${Object.entries(groups)
   .map(([group, { names }]) => `${group}: ${names.join(', ')}\n`)
   .join('')}`;
 
-const FLAGS = {
-  passes: { type: 'string', default: '3' },
-  rounds: { type: 'string', default: '3' },
-  seconds: { type: 'string', default: '1' },
-  'warm-up': { type: 'string', default: '4' },
-  keys: { type: 'string', default: '1000000' },
-} as const;
+const FLAGS = positives({ passes: 3, rounds: 3, seconds: 1, 'warm-up': 4, keys: 1_000_000 });
 
-/** Returns undefined for --help. Errors: UsageError. */
-export function optionsOf(args: readonly string[], groups: Groups): Options | undefined {
-  if (args.includes('--help')) return undefined;
-  const { values, positionals } = parse(args);
+/** Parses the command line. Errors: UsageError. */
+export function optionsOf(args: readonly string[], groups: Groups): Options {
+  const { values, positionals } = parseFlags(args, FLAGS, 'any');
   const [checkout, ...named] = positionals;
   if (checkout === undefined) throw new UsageError('name the checkout to compare with');
   const baseline = resolve(checkout, 'dist', 'cli', 'main.js');
   if (!existsSync(baseline)) throw new UsageError(`${checkout} has no build: run "npm run build" there`);
   const all = Object.values(groups).flatMap(({ names }) => names);
   const names = named.length === 0 ? all : named.flatMap((name) => groups[name]?.names ?? name);
-  const unknown = names.find((name) => !all.includes(name));
-  if (unknown !== undefined) throw new UsageError(`unknown load "${unknown}"; --help lists them`);
-  return {
-    ...{ checkout, baseline, names },
-    passes: Math.ceil(positive('passes', values.passes)),
-    rounds: Math.ceil(positive('rounds', values.rounds)),
-    seconds: positive('seconds', values.seconds),
-    warmUpSeconds: positive('warm-up', values['warm-up']),
-    keys: positive('keys', values.keys),
-  };
-}
-
-function parse(args: readonly string[]) {
-  try {
-    return parseArgs({ args: [...args], allowPositionals: true, options: FLAGS });
-  } catch (error) {
-    throw new UsageError(error instanceof Error ? error.message : String(error));
-  }
+  checkNames(names, all);
+  return { ...values, checkout, baseline, names, rounds: Math.ceil(values.rounds), warmUpSeconds: values['warm-up'] };
 }

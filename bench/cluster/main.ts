@@ -1,5 +1,5 @@
-import { parseArgs } from 'node:util';
 import { installClients } from '../clients.ts';
+import { notNegative, oneOf, parseFlags, positive, saveFolder } from '../flags.ts';
 import { machineText, stampOf, thisMachine } from '../report/machine.ts';
 import { DEFAULT_SCALE, measure, type Scale, schedule } from './measure.ts';
 import {
@@ -13,7 +13,7 @@ import {
 import { SCHEDULING, type SchedulingRun } from './scheduling.ts';
 import { clustersOf, ENVTEST } from './sides.ts';
 
-const HELP = `keelson bench cluster: how soon a new cluster is ready and runs three Pods, what it uses, and how many Pods a second it gives to nodes
+export const CLUSTER_HELP = `keelson bench cluster: how soon a new cluster is ready and runs three Pods, what it uses, and how many Pods a second it gives to nodes
 
   npm run bench -- cluster                  each kind of cluster of Keelson, and etcd with kube-apiserver as in envtest
   npm run bench -- cluster --against none   Keelson alone
@@ -22,26 +22,21 @@ const HELP = `keelson bench cluster: how soon a new cluster is ready and runs th
   --rounds N (5)    --save FOLDER    cluster.json and cluster.md there (docs/benchmarks); none: nowhere
 `;
 
-const OPTIONS = {
-  rounds: { type: 'string', default: '5' },
-  nodes: { type: 'string', default: String(DEFAULT_SCALE.nodes) },
-  pods: { type: 'string', default: String(DEFAULT_SCALE.pods) },
-  against: { type: 'string', default: 'envtest' },
-  save: { type: 'string', default: 'docs/benchmarks' },
-  help: { type: 'boolean', default: false },
-} as const;
+const FLAGS = {
+  rounds: positive(5),
+  nodes: positive(DEFAULT_SCALE.nodes),
+  pods: notNegative(DEFAULT_SCALE.pods),
+  against: oneOf('envtest', 'none'),
+  save: saveFolder,
+};
 
 /** Runs the cluster benchmark and returns the exit code. `args` starts at `cluster`. */
 export async function benchCluster(args: readonly string[]): Promise<number> {
-  const { values, positionals } = parseArgs({ args: [...args], allowPositionals: true, options: OPTIONS });
-  if (values.help || positionals.length > 1) {
-    process.stdout.write(HELP);
-    return values.help ? 0 : 2;
-  }
+  const { values } = parseFlags(args.slice(1), FLAGS);
   installClients();
   const sides = values.against === 'none' ? clustersOf() : [...clustersOf(), ENVTEST];
   const runs = new Map(sides.map((side) => [side, [] as ClusterRun[]]));
-  for (let round = 1; round <= Number(values.rounds); round++) {
+  for (let round = 1; round <= values.rounds; round++) {
     for (const [side, list] of runs) {
       const run = await measure(side);
       list.push(run);
@@ -53,11 +48,11 @@ export async function benchCluster(args: readonly string[]): Promise<number> {
     }
   }
   const rows: readonly ClusterRow[] = [...runs].map(([{ name, text }, list]) => ({ name, text, runs: list }));
-  const scale = { nodes: Number(values.nodes), pods: Number(values.pods) };
-  const scheduling = scale.pods === 0 ? [] : await measureScheduling(Number(values.rounds), scale);
+  const scale = { nodes: values.nodes, pods: values.pods };
+  const scheduling = scale.pods === 0 ? [] : await measureScheduling(values.rounds, scale);
   const machine = thisMachine();
   process.stdout.write(`${machineText(machine)}\n\n${clusterTable(rows)}\n\n${schedulingTable(scheduling)}\n`);
-  if (values.save !== 'none') saveClusters(values.save, machine, { rows, scheduling, scale, stamp: stampOf(args) });
+  if (values.save !== undefined) saveClusters(values.save, machine, { rows, scheduling, scale, stamp: stampOf(args) });
   return 0;
 }
 

@@ -1,7 +1,7 @@
 import { installClients } from '../clients.ts';
 import { machineText, stampOf, thisMachine } from '../report/machine.ts';
 import { markdown } from '../report.ts';
-import { HELP, type Options, optionsOf, SIDES, type Side } from './options.ts';
+import { type Options, optionsOf, SIDES, type Side } from './options.ts';
 import { withControlPlane } from './plane.ts';
 import { soak } from './soak.ts';
 import { measureColumn } from './table.ts';
@@ -12,10 +12,6 @@ const log = (text: string): void => void process.stderr.write(`${text}\n`);
 /** Runs the benchmark and returns the exit code. `args` is the command line from `envelope` on. Errors: UsageError. */
 export async function benchEnvelope(args: readonly string[]): Promise<number> {
   const options = optionsOf(args.slice(1));
-  if (options === undefined) {
-    process.stdout.write(HELP);
-    return 0;
-  }
   if (options.sides.includes('kubernetes')) installClients();
   const { date, commit, command } = stampOf(args);
   print(`${machineText(thisMachine())}\n${date}, commit ${commit}: ${command}\n`);

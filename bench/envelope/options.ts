@@ -1,5 +1,4 @@
-import { parseArgs } from 'node:util';
-import { UsageError } from '../options.ts';
+import { anyText, isGiven, parseFlags, positive, positives, UsageError } from '../flags.ts';
 
 /** The control planes that can be measured, with their headings. */
 export const SIDES = {
@@ -28,7 +27,7 @@ export interface Options {
 /** The time that a control plane gets to recover from a kill, or to finish a rollout or a deletion. */
 export const PATIENCE_MS = 120_000;
 
-export const HELP = `keelson bench envelope: one master at Kubernetes' full size, beside etcd and Kubernetes' own programs
+export const ENVELOPE_HELP = `keelson bench envelope: one master at Kubernetes' full size, beside etcd and Kubernetes' own programs
 
   npm run bench -- envelope [FLAGS]
 
@@ -43,50 +42,30 @@ export const HELP = `keelson bench envelope: one master at Kubernetes' full size
   --profile DIR         only fill, and write CPU profiles of Keelson's API server and its threads to DIR
 `;
 
-const TEXT = { type: 'string' } as const;
 const FLAGS = {
-  nodes: TEXT,
-  pods: TEXT,
-  sides: TEXT,
-  limit: TEXT,
-  'kubelet-limit': TEXT,
-  soak: TEXT,
-  'kill-every': TEXT,
-  profile: TEXT,
+  ...positives({ nodes: 5_000, pods: 150_000, limit: 900, soak: 0, 'kill-every': 3 }),
+  'kubelet-limit': positive(undefined),
+  sides: anyText,
+  profile: anyText,
+  spread: isGiven,
 };
-const SWITCHES = { spread: { type: 'boolean' } } as const;
 
-/** Returns undefined for --help. Errors: UsageError. */
-export function optionsOf(args: readonly string[]): Options | undefined {
-  if (args.includes('--help')) return undefined;
-  const values = parse(args);
-  const positive = (name: keyof typeof FLAGS, fallback: number): number => {
-    const value = values[name] === undefined ? undefined : Number(values[name]);
-    if (value !== undefined && !(value > 0 && Number.isFinite(value)))
-      throw new UsageError(`--${name} must be a positive number`);
-    return value ?? fallback;
-  };
-  const soakMs = positive('soak', 0) * 60_000;
+/** Parses the command line. Errors: UsageError. */
+export function optionsOf(args: readonly string[]): Options {
+  const { values } = parseFlags(args, FLAGS);
+  const soakMs = values.soak * 60_000;
   const names = values.sides?.split(',') ?? (soakMs > 0 ? ['simulated'] : Object.keys(SIDES));
   const sides = names.filter((name): name is Side => Object.hasOwn(SIDES, name));
   if (sides.length < names.length) throw new UsageError(`--sides takes ${Object.keys(SIDES).join(', ')}`);
   return {
     sides,
-    nodes: Math.ceil(positive('nodes', 5_000)),
-    pods: Math.ceil(positive('pods', 150_000)),
-    limitMs: positive('limit', 900) * 1000,
-    kubeletLimitMs: positive('kubelet-limit', positive('limit', 900)) * 1000,
-    isSpread: values.spread === true,
+    nodes: Math.ceil(values.nodes),
+    pods: Math.ceil(values.pods),
+    limitMs: values.limit * 1000,
+    kubeletLimitMs: (values['kubelet-limit'] ?? values.limit) * 1000,
+    isSpread: values.spread,
     soakMs,
-    killEveryMs: positive('kill-every', 3) * 60_000,
+    killEveryMs: values['kill-every'] * 60_000,
     profileFolder: values.profile,
   };
-}
-
-function parse(args: readonly string[]) {
-  try {
-    return parseArgs({ args: [...args], options: { ...FLAGS, ...SWITCHES } }).values;
-  } catch (error) {
-    throw new UsageError(error instanceof Error ? error.message : String(error));
-  }
 }

@@ -1,15 +1,15 @@
 import { join } from 'node:path';
-import { parseArgs } from 'node:util';
 import { temporaryFolder } from '../../test/kit/cluster.ts';
 import { type Store, startKeelson, startRealEtcd } from '../../test/kit/etcd.ts';
 import { installClients } from '../clients.ts';
+import { oneOf, parseFlags, positive } from '../flags.ts';
 import { machineText, thisMachine } from '../report/machine.ts';
 import { median } from '../report.ts';
 import { ControlPlane } from './control-plane.ts';
 import { type Loss, measureLoss, measureRestart, prepare, type Restart, WATCHERS } from './masters.ts';
 import { measureOutage, type Outage } from './writes.ts';
 
-const HELP = `keelson bench failover: what clients see when one of three fails or restarts
+export const FAILOVER_HELP = `keelson bench failover: what clients see when one of three fails or restarts
 
   npm run bench -- failover [--rounds N (1)] [--only stores|masters]
 
@@ -28,18 +28,8 @@ const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
 /** Runs the failover benchmark and returns the exit code. `args` is the command line from `failover` on. */
 export async function benchFailover(args: readonly string[]): Promise<number> {
-  const { values, positionals } = parseArgs({
-    args: args.slice(1),
-    options: { rounds: { type: 'string' }, only: { type: 'string' } },
-    strict: false,
-  });
-  const { rounds: given = '1', only, ...others } = values;
-  const rounds = Number(given);
-  const isKnown = Object.keys(others).length === 0 && [undefined, 'stores', 'masters'].some((part) => part === only);
-  if (!isKnown || positionals.length > 0 || !Number.isInteger(rounds) || rounds < 1) {
-    process.stdout.write(HELP);
-    return values['help'] === true ? 0 : 2;
-  }
+  const flags = { rounds: positive(1), only: oneOf('both', 'stores', 'masters') };
+  const { rounds, only } = parseFlags(args.slice(1), flags).values;
   installClients();
   const folder = await temporaryFolder();
   try {

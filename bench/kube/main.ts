@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { parseArgs } from 'node:util';
 import { temporaryFolder } from '../../test/kit/cluster.ts';
+import { anyText, notNegative, oneOf, parseFlags, positives, saveFolder } from '../flags.ts';
 import { machineText, stampOf, thisMachine } from '../report/machine.ts';
 import { disturbanceText, inRounds, type Plan } from '../rounds.ts';
 import { ApiConnection } from './api-connection.ts';
@@ -11,7 +11,7 @@ import { saveKube } from './save.ts';
 import { Side, type SideName } from './servers.ts';
 import { API_WORKLOADS, type ApiWorkload, type Scale } from './workloads.ts';
 
-const HELP = `keelson bench kube: the same loads against Keelson's API server on Keelson and a real kube-apiserver on etcd, in turn on this machine
+export const KUBE_HELP = `keelson bench kube: the same loads against Keelson's API server on Keelson and a real kube-apiserver on etcd, in turn on this machine
 
   npm run bench -- kube                                    every workload
   npm run bench -- kube-list --objects 50000               one of: ${API_WORKLOADS.map(({ name }) => name).join(', ')}, kube-start
@@ -31,57 +31,30 @@ const HELP = `keelson bench kube: the same loads against Keelson's API server on
 Both sides: TLS, HTTP/2, a static token of system:masters, --authorization-mode=RBAC, everything else at its defaults.
 `;
 
-const OPTIONS = {
-  rounds: { type: 'string', default: '5' },
-  'extra-rounds': { type: 'string', default: '5' },
-  seconds: { type: 'string', default: String(DEFAULT_SCALE.seconds) },
-  'warm-up': { type: 'string', default: '6' },
-  members: { type: 'string', default: '1' },
-  against: { type: 'string', default: 'kubernetes' },
-  connections: { type: 'string', default: String(DEFAULT_SCALE.connections) },
-  clients: { type: 'string', default: String(DEFAULT_SCALE.clients) },
-  objects: { type: 'string', default: String(DEFAULT_SCALE.objects) },
-  nodes: { type: 'string', default: String(DEFAULT_SCALE.nodes) },
-  crds: { type: 'string', default: String(DEFAULT_SCALE.crds) },
-  watchers: { type: 'string', default: String(DEFAULT_SCALE.watchers) },
-  updates: { type: 'string', default: String(DEFAULT_SCALE.updates) },
-  save: { type: 'string', default: 'docs/benchmarks' },
-  json: { type: 'string' },
-  profile: { type: 'string' },
-  help: { type: 'boolean', default: false },
-} as const;
+const FLAGS = {
+  ...positives({ ...DEFAULT_SCALE, rounds: 5, members: 1 }),
+  'extra-rounds': notNegative(5),
+  'warm-up': notNegative(6),
+  against: oneOf('kubernetes', 'none'),
+  save: saveFolder,
+  json: anyText,
+  profile: anyText,
+};
 
 const START = 'kube-start';
 
 /** Runs the API server benchmark and returns the exit code. `args` starts at the workload. */
 export async function benchKube(args: readonly string[]): Promise<number> {
-  const { values, positionals } = parseArgs({ args: [...args], allowPositionals: true, options: OPTIONS });
   const known = [...API_WORKLOADS.map(({ name }) => name), START, 'kube'];
-  const unknown = positionals.find((name) => !known.includes(name));
-  if (values.help || unknown !== undefined) {
-    process.stdout.write(HELP);
-    return unknown === undefined ? 0 : 2;
-  }
+  const { values, positionals } = parseFlags(args, FLAGS, known);
   const isChosen = (name: string): boolean => positionals.includes(name) || positionals.includes('kube');
-  const scale: Scale = {
-    objects: Number(values.objects),
-    connections: Number(values.connections),
-    clients: Number(values.clients),
-    nodes: Number(values.nodes),
-    crds: Number(values.crds),
-    watchers: Number(values.watchers),
-    updates: Number(values.updates),
-    seconds: Number(values.seconds),
-  };
-  const plan = {
-    rounds: Number(values.rounds),
-    extraRounds: Number(values['extra-rounds']),
-    warmUpSeconds: Number(values['warm-up']),
-  };
+  const { objects, connections, clients, nodes, crds, watchers, updates, seconds } = values;
+  const scale: Scale = { objects, connections, clients, nodes, crds, watchers, updates, seconds };
+  const plan = { rounds: values.rounds, extraRounds: values['extra-rounds'], warmUpSeconds: values['warm-up'] };
   const folder = await temporaryFolder();
   const sides: Side[] = [];
   try {
-    const options = { members: Number(values.members), profileFolder: values.profile };
+    const options = { members: values.members, profileFolder: values.profile };
     const names: readonly SideName[] = values.against === 'kubernetes' ? ['keelson', 'kubernetes'] : ['keelson'];
     for (const name of names) sides.push(await Side.start(name, join(folder.path, name), options));
     // The first start also creates the certificates and default objects, so it is not measured.
@@ -103,7 +76,7 @@ export async function benchKube(args: readonly string[]): Promise<number> {
     process.stdout.write(`${machineText(machine)}; ${JSON.stringify({ ...scale, members: options.members })}\n\n`);
     if (starts !== undefined) process.stdout.write(`${startTable(starts)}\n\n`);
     if (comparisons.length > 0) process.stdout.write(`${loadTable(comparisons)}\n`);
-    if (values.save !== 'none' && values.against === 'kubernetes') {
+    if (values.save !== undefined && values.against === 'kubernetes') {
       const stamp = { ...stampOf(args), kubernetes };
       const loads = comparisons.map((comparison) => ({ ...comparison, ...stamp }));
       saveKube(values.save, { machine, loads, starts: starts && { runs: starts, ...stamp } });

@@ -1,4 +1,4 @@
-import { Meter, type MeteredResult } from '../load.ts';
+import { type LoadResult, Meter } from '../load.ts';
 import { ApiConnection, type ApiTarget, type Method } from './api-connection.ts';
 
 /** One request, and the parts of its response that the load needs. */
@@ -20,9 +20,9 @@ export interface RequestLoad {
 }
 
 /** Drives an API server with closed loops; responses are drained and counted. */
-export async function runRequests(load: RequestLoad): Promise<MeteredResult> {
+export async function runRequests(load: RequestLoad): Promise<LoadResult> {
   const connections = await ApiConnection.openAll(load.target, load.connections);
-  const meter = new Meter(connections);
+  const meter = new Meter();
   let n = 0;
   const endMs = performance.now() + load.seconds * 1000;
   const client = (connection: ApiConnection): Promise<void> =>
@@ -57,9 +57,9 @@ export async function runPagedLists(load: {
   readonly path: string;
   readonly pageObjects: number;
   readonly seconds: number;
-}): Promise<MeteredResult> {
+}): Promise<LoadResult> {
   const connection = await ApiConnection.open(load.target);
-  const meter = new Meter([connection]);
+  const meter = new Meter();
   const endMs = performance.now() + load.seconds * 1000;
   while (performance.now() < endMs) {
     const sentMs = performance.now();

@@ -1,4 +1,4 @@
-import { Meter, type MeteredResult } from '../load.ts';
+import { type LoadResult, Meter } from '../load.ts';
 import { ApiConnection, type ApiTarget } from './api-connection.ts';
 
 const WATCH_LIST = 'watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true';
@@ -11,9 +11,9 @@ export async function runWatchLists(load: {
   readonly target: ApiTarget;
   readonly path: string;
   readonly seconds: number;
-}): Promise<MeteredResult> {
+}): Promise<LoadResult> {
   const connection = await ApiConnection.open(load.target);
-  const meter = new Meter([connection]);
+  const meter = new Meter();
   const endMs = performance.now() + load.seconds * 1000;
   while (performance.now() < endMs && !connection.isClosed) {
     const sentMs = performance.now();

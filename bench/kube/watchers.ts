@@ -1,4 +1,4 @@
-import { Meter, type MeteredResult } from '../load.ts';
+import { type LoadResult, Meter } from '../load.ts';
 import { ApiConnection, type ApiTarget } from './api-connection.ts';
 import { nameOf } from './objects.ts';
 import type { PlannedRequest } from './requests.ts';
@@ -32,7 +32,7 @@ let round = 0;
  * Updates objects of a collection that every watcher watches. An operation is one event delivered to one watcher. Time
  * is measured from the first update to the last event; latencies are those of the updates.
  */
-export async function runWatchFanOut(load: WatchFanOut): Promise<MeteredResult> {
+export async function runWatchFanOut(load: WatchFanOut): Promise<LoadResult> {
   const { target, path, updates, contentType = 'application/json', isProtobuf = false } = load;
   const writer = await ApiConnection.open({ ...target, contentType });
   const watching = await ApiConnection.openAll(isProtobuf ? { ...target, accept: PROTOBUF } : target, load.connections);
@@ -72,7 +72,7 @@ export async function runWatchFanOut(load: WatchFanOut): Promise<MeteredResult> 
     () => fail(new Error(`${events} of ${wanted} events came, ${broken} watches broke`)),
     LIMIT_MS,
   );
-  const meter = new Meter([writer, ...watching]);
+  const meter = new Meter();
   await updateAll(writer, load, meter);
   await done;
   clearTimeout(timer);

@@ -1,4 +1,4 @@
-import type { MeteredResult } from '../load.ts';
+import type { LoadResult } from '../load.ts';
 import { AGGREGATED, populateCrds } from './crds.ts';
 import { heartbeat, populateNodes } from './nodes.ts';
 import { collectionPath, configMap, makeNamespace, nameOf, populate } from './objects.ts';
@@ -20,7 +20,7 @@ export interface Scale {
   readonly seconds: number;
 }
 
-export type ApiLoadResult = MeteredResult;
+export type ApiLoadResult = LoadResult;
 
 /** One load on a running API server. `prepare` runs once on each side before the rounds. */
 export interface ApiWorkload {

@@ -1,15 +1,4 @@
-import { PARTS } from '../profile/parts.ts';
-import {
-  boundText,
-  type Comparison,
-  isPut,
-  type MeasuredRun,
-  markdown,
-  median,
-  nameOf,
-  percent,
-  warmUpText,
-} from '../report.ts';
+import { type Comparison, isPut, type MeasuredRun, markdown, median, nameOf, percent, warmUpText } from '../report.ts';
 
 /** The setting of the runs: the number of members on each side, and the cores that all processes shared. */
 export interface Setting {
@@ -17,36 +6,24 @@ export interface Setting {
   readonly cores: number;
 }
 
-/**
- * Returns a Markdown table of where Keelson's members spent their time, and of the throughput of members without a
- * store under the same load.
- */
+/** Returns a Markdown table of the use of the cores and the disk under each load. */
 export function explanations(comparisons: readonly Comparison[], setting: Setting): string {
   const head = [
-    ...[
-      'load',
-      ...PARTS.map((part) => (part === 'collection' ? 'GC and compilers' : part)),
-      'busiest thread',
-      'machine',
-    ],
+    'load',
+    'machine',
     'first second → warm, CPU each, ours / etcd',
-    ...['log on the disk, ours / etcd', 'puts per durable write', 'bare members', 'to etcd'],
+    'log on the disk, ours / etcd',
+    'puts per durable write',
   ];
   return markdown(
     head,
-    comparisons
-      .filter(({ cpu }) => cpu !== undefined)
-      .map((c) => [
-        nameOf(c),
-        ...PARTS.map((part) => (c.cpu === undefined ? '' : percent(c.cpu.parts[part]))),
-        c.cpu === undefined ? '' : percent(c.cpu.busiestThread),
-        percent(median(c.keelson.map((run) => machineShare(run, setting)))),
-        c.warmUps === undefined ? '' : [c.warmUps.keelson, c.warmUps.etcd].map(warmUpText).join(' / '),
-        isPut(c) ? [c.keelson, c.etcd].map((runs) => logShare(runs, setting)).join(' / ') : '',
-        isPut(c) ? batchOf(c.keelson, setting).toFixed(1) : '',
-        c.bare === undefined ? '' : `${Math.round(c.bare.perSecond)}/s`,
-        boundText(c.bare),
-      ]),
+    comparisons.map((c) => [
+      nameOf(c),
+      percent(median(c.keelson.map((run) => machineShare(run, setting)))),
+      c.warmUps === undefined ? '' : [c.warmUps.keelson, c.warmUps.etcd].map(warmUpText).join(' / '),
+      isPut(c) ? [c.keelson, c.etcd].map((runs) => logShare(runs, setting)).join(' / ') : '',
+      isPut(c) ? batchOf(c.keelson, setting).toFixed(1) : '',
+    ]),
   );
 }
 

@@ -1,5 +1,4 @@
 import type { GrowthRow } from '../growth/row.ts';
-import type { GeneratorCheck } from '../limits/generator.ts';
 import {
   type Comparison,
   GENERATOR_BOUND,
@@ -9,7 +8,6 @@ import {
   markdown,
   median,
   pairRatios,
-  percent,
   ratios,
   spreadText,
 } from '../report.ts';
@@ -102,16 +100,6 @@ function scaleTable(growth: readonly GrowthRow[]): string {
       valueText(row, row.etcd),
     ]),
   );
-}
-
-/** Returns the text about the generator's own limits; empty when they were not measured. */
-export function generatorText(checks: readonly GeneratorCheck[]): string {
-  if (checks.length === 0) return '';
-  const each = checks.map(
-    ({ connections, clients, perSecond, coreShare }) =>
-      `${Math.round(perSecond)}/s at ${connections}x${clients} (${percent(coreShare)} of a core)`,
-  );
-  return `Against a process that answers with canned frames the generator alone can send ${each.join(', ')}.`;
 }
 
 export function growthTable(rows: readonly GrowthRow[]): string {

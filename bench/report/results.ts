@@ -1,12 +1,10 @@
 import type { GrowthRow } from '../growth/row.ts';
-import type { GeneratorCheck } from '../limits/generator.ts';
 import { type Comparison, isDisturbed, nameOf } from '../report.ts';
 import type { Machine, Stamp } from './machine.ts';
 
 /** All measurements of one machine, as stored in docs/benchmarks/results.json. */
 export interface Results {
   readonly machine: Machine;
-  readonly generator: readonly GeneratorCheck[];
   readonly loads: readonly (Comparison & Stamp)[];
   readonly growth: readonly (GrowthRow & Stamp)[];
 }
@@ -14,11 +12,8 @@ export interface Results {
 /** Replaces the rows of `older` with those of the same names in `newer`. Rows from another machine are dropped. */
 export function merged(older: Results | undefined, newer: Results): Results {
   if (older === undefined || JSON.stringify(older.machine) !== JSON.stringify(newer.machine)) return newer;
-  // The generator's line belongs to the loads beside it, and is kept with them.
-  const hasLoads = !newer.loads.every(isDisturbed) || older.generator.length === 0;
   return {
     machine: newer.machine,
-    generator: newer.generator.length > 0 && hasLoads ? newer.generator : older.generator,
     loads: replaced(older.loads, newer.loads, { keyOf: nameOf, isDisturbed }),
     growth: replaced(older.growth, newer.growth, {
       keyOf: (row) => `${row.name} ${row.keys}`,

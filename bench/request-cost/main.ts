@@ -1,7 +1,7 @@
 import { Agent, request } from 'node:https';
-import { parseArgs } from 'node:util';
 import { temporaryFolder } from '../../test/kit/cluster.ts';
 import { eventually } from '../../test/kit/process.ts';
+import { parseFlags } from '../flags.ts';
 import { Side } from '../kube/servers.ts';
 import { machineText, thisMachine } from '../report/machine.ts';
 import { DIMENSIONS, SAMPLES, SETUP } from './dimensions.ts';
@@ -14,7 +14,7 @@ const MAX_RATIO = 30;
 const MIN_CPU_SECONDS = 0.3;
 const REQUEST_TIMEOUT_MS = 120_000;
 
-const HELP = `keelson bench request-cost: the API server's CPU for one request, and for one that is ${GROWTH} times as large
+export const REQUEST_COST_HELP = `keelson bench request-cost: the API server's CPU for one request, and for one that is ${GROWTH} times as large
 
   npm run bench -- request-cost [DIMENSION...]
 
@@ -23,12 +23,9 @@ ${DIMENSIONS.map(({ name }) => `  ${name}\n`).join('')}`;
 
 /** Runs the request cost benchmark and returns the exit code. `args` is the command line from `request-cost` on. */
 export async function benchRequestCost(args: readonly string[]): Promise<number> {
-  const { values, positionals } = parseArgs({ args: args.slice(1), strict: false });
+  const names = DIMENSIONS.map(({ name }) => name);
+  const { positionals } = parseFlags(args.slice(1), {}, names);
   const chosen = DIMENSIONS.filter(({ name }) => positionals.length === 0 || positionals.includes(name));
-  if (Object.keys(values).length > 0 || chosen.length < positionals.length) {
-    process.stdout.write(HELP);
-    return values['help'] === true ? 0 : 2;
-  }
   const folder = await temporaryFolder();
   const side = await Side.start('keelson', folder.path, { members: 1 });
   try {

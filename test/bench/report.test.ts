@@ -45,19 +45,13 @@ test('every member writes every operation', () => {
   assert.equal(batchOf([run({ disk: { syncs: 300, seconds: 1 } })], { members: 3 }), 10);
 });
 
-test('the time breakdown, and the results of bare members compared with etcd', () => {
-  const bare = { perSecond: 5000, toEtcd: { min: 8, median: 9, max: 11 } };
-  const parts = { serving: 0.5, network: 0.2, consensus: 0.1, apply: 0.1, disk: 0.05, collection: 0.05, other: 0 };
-  const cpu = { parts, busiestThread: 0.9 };
+test('the use of the cores and the disk', () => {
   const keelson = [run({ disk: { syncs: 300, seconds: 3 } })];
   const warmUps = { keelson: [500, 100.04, 120], etcd: [250, 200, 190] };
-  const line = explanations([{ ...puts([1, 1], [500, 500]), keelson, bare, cpu, warmUps }], { members: 3, cores: 2 })
+  const line = explanations([{ ...puts([1, 1], [500, 500]), keelson, warmUps }], { members: 3, cores: 2 })
     .split('\n')
     .at(-1);
-  assert.equal(
-    line,
-    '| put 10x100 | 50 % | 20 % | 10 % | 10 % | 5 % | 5 % | 0 % | 90 % | 15 % | 500.0 → 100.0 us / 250.0 → 190.0 us | 50 % / 0 % | 10.0 | 5000/s | 9.00 (8.00–11.00) |',
-  );
+  assert.equal(line, '| put 10x100 | 15 % | 500.0 → 100.0 us / 250.0 → 190.0 us | 50 % / 0 % | 10.0 |');
 });
 
 test('growth is reported relative to the fewest keys', () => {

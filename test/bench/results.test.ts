@@ -13,7 +13,7 @@ import { puts, run } from './runs.ts';
 const MACHINE = { cpu: 'a <CPU>', cores: 2, memoryBytes: 2 ** 34, kernel: '6', node: 'v20' };
 
 function results(made: Partial<Results>): Results {
-  return { machine: MACHINE, generator: [], loads: [], growth: [], ...made };
+  return { machine: MACHINE, loads: [], growth: [], ...made };
 }
 
 const stamp = (commit: string) => ({ date: '2026-01-01', commit, command: 'npm run bench' });
@@ -34,11 +34,10 @@ test('a disturbed load replaces only one that was disturbed too', () => {
   assert.deepEqual(kept(results({}), of('new', 1)), ['new']);
 });
 
-test('a disturbed run keeps the rows of growth and the line of the generator that were undisturbed', () => {
+test('a disturbed run keeps the rows of growth that were undisturbed', () => {
   const of = (commit: string, isDisturbed: boolean): Results => {
     const runs = [run({ otherCpuSeconds: isDisturbed ? 1 : 0 })];
     return results({
-      generator: [{ connections: 1, clients: 1, perSecond: isDisturbed ? 1 : 9, coreShare: 1 }],
       loads: [{ ...puts([1, 1], [1, 1]), keelson: runs, etcd: runs, ...stamp(commit) }],
       growth: [{ ...growthRow(commit, 10), isDisturbed }],
     });
@@ -50,7 +49,6 @@ test('a disturbed run keeps the rows of growth and the line of the generator tha
 test('a run of one load replaces that load alone, in its place', () => {
   const range = { ...puts([1, 1], [1, 1]), workload: 'range' };
   const older = results({
-    generator: [{ connections: 1, clients: 1, perSecond: 9, coreShare: 1 }],
     loads: [
       { ...puts([1, 1], [1, 1]), ...stamp('old') },
       { ...range, ...stamp('old') },
@@ -64,7 +62,7 @@ test('a run of one load replaces that load alone, in its place', () => {
     ],
     growth: [growthRow('new', 100)],
   });
-  const { loads, growth, generator } = merged(older, newer);
+  const { loads, growth } = merged(older, newer);
   assert.deepEqual(
     loads.map(({ workload, clients, commit }) => `${workload} ${clients} ${commit}`),
     ['put 100 new', 'range 100 old', 'put 1 new'],
@@ -73,7 +71,6 @@ test('a run of one load replaces that load alone, in its place', () => {
     growth.map(({ keys, commit }) => `${keys} ${commit}`),
     ['10 old', '100 new'],
   );
-  assert.deepEqual(generator, older.generator);
 });
 
 test('figures of two machines are not mixed', () => {

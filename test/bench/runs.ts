@@ -4,8 +4,6 @@ export function run(made: Partial<MeasuredRun>): MeasuredRun {
   return {
     ...{ operations: 1000, errors: 0, perSecond: 500, p50Ms: 1, p99Ms: 4, seconds: 2, generatorCpuSeconds: 0.5 },
     ...{
-      sentBytes: 0,
-      receivedBytes: 0,
       serverCpuSeconds: 0.1,
       otherCpuSeconds: 0,
       serverBytes: 0,
