@@ -60,7 +60,7 @@ const MAY_IMPORT = {
   embed: [...CORE, 'kube', 'config', 'master', 'inject'],
   explore: [...CORE, 'kube', 'console', 'config', 'master', 'inject', 'embed'],
   cli: [...CORE, 'kube', 'console', 'config', 'master', 'inject', 'explore'],
-  chaos: [...CORE, 'kube', 'config', 'master', 'inject', 'explore', 'chaos'],
+  chaos: [...CORE, 'kube', 'config', 'master', 'inject', 'explore', 'chaos', 'test/kit'],
   // An entry point: the `member` command with a faulty disk.
   'chaos/cluster/test-build': [...CORE, 'config', 'master', 'cli', 'chaos'],
   // Checkers take plain data, so that any history can be checked.

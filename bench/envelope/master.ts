@@ -1,9 +1,10 @@
-import { generateKeyPairSync } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PROCESS_SETTINGS } from '../../io/node/process-settings.ts';
-import { clientAt, KEELSON } from '../../test/kit/cluster.ts';
+import { KEELSON } from '../../test/kit/cluster.ts';
+import { spawnKubeApiserver, spawnKubeProgram, writeKubeconfig } from '../../test/kit/kubernetes.ts';
 import { type Running, start } from '../../test/kit/process.ts';
+import { profileArgs } from '../servers.ts';
 import { ADMIN_TOKEN, Client, nodeName, tokenOf, until } from './client.ts';
 import type { Options, Side } from './options.ts';
 
@@ -49,7 +50,7 @@ export class Master {
     await client.close();
     if (readyMs === undefined || this.#programs[0]?.child.exitCode !== null)
       throw new Error(`an API server did not become ready\n${this.#programs[0]?.errors().slice(-3000)}`);
-    if (side === 'kubernetes') for (const program of await kubeComponents(this.#options)) this.#supervise(program);
+    if (side === 'kubernetes') for (const program of kubeComponents(this.#options)) this.#supervise(program);
   }
 
   /** Kills the API server, which is then restarted. */
@@ -72,13 +73,11 @@ export class Master {
   }
 }
 
-/** Writes the tokens of the administrator and of each node, and the key of the service accounts. */
+/** Writes the tokens of the administrator and of each node. */
 export async function writeCredentials(folder: string, nodes: number): Promise<void> {
   const names = Array.from({ length: nodes }, (_, i) => nodeName(i));
   const lines = names.map((name) => `${tokenOf(name)},system:node:${name},${name},system:nodes\n`);
   await writeFile(join(folder, 'tokens'), `${ADMIN_TOKEN},admin,admin,system:masters\n${lines.join('')}`);
-  const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
-  await writeFile(join(folder, 'sa.key'), privateKey.export({ type: 'pkcs1', format: 'pem' }));
 }
 
 const apiServerFlags = ({ storeUrls, folder, port, soakMs }: MasterOptions): readonly string[] => [
@@ -92,7 +91,7 @@ const apiServerFlags = ({ storeUrls, folder, port, soakMs }: MasterOptions): rea
 function keelson(options: MasterOptions): () => Running {
   const { side, nodes, profileFolder } = options;
   const args = [
-    ...(profileFolder === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${profileFolder}`]),
+    ...profileArgs(profileFolder),
     ...[KEELSON, 'apiserver', ...apiServerFlags(options), '--controllers=*,workloads'],
     `--simulated-nodes=${side === 'simulated' ? nodes : 0}`,
   ];
@@ -100,33 +99,16 @@ function keelson(options: MasterOptions): () => Running {
 }
 
 function kubeApiserver(options: MasterOptions): () => Running {
-  const key = join(options.folder, 'sa.key');
-  const args = [
-    ...apiServerFlags(options),
-    ...['--advertise-address=192.0.2.10', '--service-cluster-ip-range=10.0.0.0/24'],
-    ...['--service-account-issuer=https://kubernetes.default.svc', `--service-account-signing-key-file=${key}`],
-    `--service-account-key-file=${key}`,
-  ];
-  return () => start(programPath('kube-apiserver'), args);
+  return () => spawnKubeApiserver(options.folder, apiServerFlags(options));
 }
 
-async function kubeComponents({ folder, port }: MasterOptions): Promise<readonly (() => Running)[]> {
-  const path = join(folder, `kubeconfig-${port}`);
-  const kubeconfig = {
-    clusters: [{ name: 'own', cluster: { server: `https://127.0.0.1:${port}`, 'insecure-skip-tls-verify': true } }],
-    users: [{ name: 'own', user: { token: ADMIN_TOKEN } }],
-    contexts: [{ name: 'own', context: { cluster: 'own', user: 'own' } }],
-    'current-context': 'own',
-  };
-  await writeFile(path, JSON.stringify({ apiVersion: 'v1', kind: 'Config', ...kubeconfig }));
+function kubeComponents({ folder, port }: MasterOptions): readonly (() => Running)[] {
+  const server = `https://127.0.0.1:${port}`;
+  const path = writeKubeconfig(join(folder, `kubeconfig-${port}`), { server, token: ADMIN_TOKEN });
   const common = [`--kubeconfig=${path}`, '--secure-port=0', '--kube-api-qps=5000', '--kube-api-burst=5000'];
   const workers = ['--concurrent-deployment-syncs=20', '--concurrent-replicaset-syncs=20'];
   return [
-    () => start(programPath('kube-controller-manager'), [...common, ...workers]),
-    () => start(programPath('kube-scheduler'), common),
+    () => spawnKubeProgram('kube-controller-manager', [...common, ...workers]),
+    () => spawnKubeProgram('kube-scheduler', common),
   ];
 }
-
-/** Returns the path of a program that the acceptance tests use. */
-const programPath = (name: string): string =>
-  process.env[`KEELSON_TEST_${name.toUpperCase().replaceAll('-', '_')}`] ?? clientAt(`conda/bin/${name}`);

@@ -1,18 +1,14 @@
-import { generateKeyPairSync } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { freePorts } from '../../io/node/free-ports.ts';
-import { client, clientAt, KEELSON } from '../../test/kit/cluster.ts';
+import { client, KEELSON } from '../../test/kit/cluster.ts';
+import { spawnKubeApiserver, spawnKubeProgram, writeKubeconfig } from '../../test/kit/kubernetes.ts';
 import { eventually, type Running, start } from '../../test/kit/process.ts';
 import type { SideName } from '../kube/servers.ts';
 import { ApiClient, TOKEN } from './api-client.ts';
 
 export const MASTERS = [0, 1, 2] as const;
 const WAIT = { timeoutMs: 180_000, everyMs: 100 };
-
-/** Returns the path of a Kubernetes program, which `KEELSON_TEST_KUBE_APISERVER` and the like may override. */
-const kubeProgram = (name: string): string =>
-  process.env[`KEELSON_TEST_${name.toUpperCase().replaceAll('-', '_')}`] ?? clientAt(`conda/bin/${name}`);
 
 /**
  * Three masters behind `keelson balance`. A master is one `keelson server`, or etcd, kube-apiserver,
@@ -36,8 +32,6 @@ export class ControlPlane {
   /** Starts a control plane, calls `use` and stops it. */
   static async use<T>(name: SideName, folder: string, use: (plane: ControlPlane) => Promise<T>): Promise<T> {
     await mkdir(folder, { recursive: true });
-    const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
-    await writeFile(join(folder, 'sa.key'), privateKey.export({ type: 'pkcs1', format: 'pem' }), { mode: 0o600 });
     await writeFile(join(folder, 'tokens'), `${TOKEN},admin,admin,system:masters\n`, { mode: 0o600 });
     const plane = new ControlPlane(name, { folder, ports: await freePorts(10) });
     try {
@@ -75,14 +69,15 @@ export class ControlPlane {
       const isHealthy = async (): Promise<true | undefined> =>
         (await fetch(`${this.#storeUrl(i)}/health`)).ok || undefined;
       await eventually(`etcd ${i} is healthy`, isHealthy, { ...WAIT, about });
-      processes.push(start(kubeProgram('kube-apiserver'), [...this.#apiFlags(i), ...this.#kubeApiserverFlags(i)]));
+      processes.push(spawnKubeApiserver(this.#folder, [...this.#apiFlags(i), ...this.#kubeApiserverFlags(i)]));
     }
     const isReady = async (): Promise<true | undefined> =>
       (await this.api.send('GET', `${this.apiUrl(i)}/readyz`)).status === 200 || undefined;
     await eventually(`master ${i} is ready`, isReady, { ...WAIT, about });
     if (this.#name === 'keelson') return;
-    const flags = [`--kubeconfig=${await this.#kubeconfig(i)}`, '--secure-port=0'];
-    processes.push(start(kubeProgram('kube-controller-manager'), flags), start(kubeProgram('kube-scheduler'), flags));
+    const kubeconfig = writeKubeconfig(join(this.#folder, `kubeconfig${i}`), { server: this.apiUrl(i), token: TOKEN });
+    const flags = [`--kubeconfig=${kubeconfig}`, '--secure-port=0'];
+    processes.push(spawnKubeProgram('kube-controller-manager', flags), spawnKubeProgram('kube-scheduler', flags));
   }
 
   /** Kills all processes of a master at once, or stops them in the reverse order of their start. */
@@ -145,29 +140,11 @@ export class ControlPlane {
   }
 
   #kubeApiserverFlags(i: number): readonly string[] {
-    const key = join(this.#folder, 'sa.key');
     return [
       ...[`--etcd-servers=${this.#storeUrl(i)}`, `--cert-dir=${join(this.#folder, `certs${i}`)}`],
-      ...[
-        '--advertise-address=192.0.2.10',
-        '--endpoint-reconciler-type=none',
-        '--service-cluster-ip-range=10.0.0.0/24',
-      ],
-      ...['--service-account-issuer=https://kubernetes.default.svc', `--service-account-signing-key-file=${key}`],
+      '--endpoint-reconciler-type=none',
       // Without a grace period, it waits a minute for open watches before it exits.
-      ...[`--service-account-key-file=${key}`, '--shutdown-watch-termination-grace-period=1s'],
+      '--shutdown-watch-termination-grace-period=1s',
     ];
-  }
-
-  async #kubeconfig(i: number): Promise<string> {
-    const path = join(this.#folder, `kubeconfig${i}`);
-    const config = {
-      ...{ apiVersion: 'v1', kind: 'Config', 'current-context': 'bench' },
-      contexts: [{ name: 'bench', context: { cluster: 'bench', user: 'bench' } }],
-      clusters: [{ name: 'bench', cluster: { server: this.apiUrl(i), 'insecure-skip-tls-verify': true } }],
-      users: [{ name: 'bench', user: { token: TOKEN } }],
-    };
-    await writeFile(path, JSON.stringify(config), { mode: 0o600 });
-    return path;
   }
 }

@@ -1,12 +1,12 @@
-import { generateKeyPairSync } from 'node:crypto';
-import { existsSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { KEELSON } from '../../test/kit/cluster.ts';
 import { type Store, startKeelson, startRealEtcd } from '../../test/kit/etcd.ts';
+import { spawnKubeApiserver } from '../../test/kit/kubernetes.ts';
 import { type Running, start } from '../../test/kit/process.ts';
 import { installClients } from '../clients.ts';
+import { profileArgs } from '../servers.ts';
 import { type Usage, usageOf } from '../usage.ts';
 import { ApiConnection, type ApiTarget } from './api-connection.ts';
 
@@ -63,7 +63,7 @@ export class Side {
       '--authorization-mode=RBAC',
     ];
     const startedMs = performance.now();
-    this.#api = this.name === 'keelson' ? this.#startOurs(common) : await this.#startTheirs(common);
+    this.#api = this.name === 'keelson' ? this.#startOurs(common) : spawnKubeApiserver(this.#folder, common);
     await untilReady(target, this.#api);
     this.#target = target;
     return performance.now() - startedMs;
@@ -94,22 +94,7 @@ export class Side {
 
   #startOurs(common: readonly string[]): Running {
     const { profileFolder, program = KEELSON } = this.#options;
-    const nodeArgs = profileFolder === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${profileFolder}`];
-    return start(process.execPath, [...nodeArgs, program, 'apiserver', ...common]);
-  }
-
-  async #startTheirs(common: readonly string[]): Promise<Running> {
-    const keyFile = join(this.#folder, 'sa.key');
-    if (!existsSync(keyFile)) {
-      const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
-      await writeFile(keyFile, privateKey.export({ type: 'pkcs1', format: 'pem' }), { mode: 0o600 });
-    }
-    return start(kubeApiserver(), [
-      ...common,
-      ...['--advertise-address=192.0.2.10', '--service-cluster-ip-range=10.0.0.0/24'],
-      ...['--service-account-issuer=https://kubernetes.default.svc', `--service-account-signing-key-file=${keyFile}`],
-      `--service-account-key-file=${keyFile}`,
-    ]);
+    return start(process.execPath, [...profileArgs(profileFolder), program, 'apiserver', ...common]);
   }
 }
 
@@ -131,12 +116,4 @@ async function untilReady(target: ApiTarget, process: Running): Promise<void> {
     await new Promise((resolve) => setTimeout(resolve, 20));
   }
   throw new Error(`an API server did not become ready\n${process.errors().slice(-3000)}`);
-}
-
-/** Returns the path of the kube-apiserver that the acceptance tests use. */
-function kubeApiserver(): string {
-  const path =
-    process.env['KEELSON_TEST_KUBE_APISERVER'] ?? join('.cache', 'clients', 'conda', 'bin', 'kube-apiserver');
-  if (!existsSync(path)) throw new Error(`no kube-apiserver at ${path}: test/conformance/clients.sh fetches one`);
-  return path;
 }

@@ -1,5 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { closeSync, openSync, readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 
 export interface RunResult {
@@ -9,7 +10,7 @@ export interface RunResult {
 }
 
 export interface RunOptions {
-  readonly env?: Readonly<Record<string, string>>;
+  readonly env?: Readonly<NodeJS.ProcessEnv>;
   readonly input?: string;
   /** Default 60 s. On timeout the process is killed, and `stderr` in the result reports it. */
   readonly timeoutMs?: number;
@@ -18,35 +19,52 @@ export interface RunOptions {
   readonly as?: { readonly uid: number; readonly gid: number };
   /** The encoding of the program's output; `latin1` keeps bytes as they are. Default UTF-8. */
   readonly encoding?: 'utf8' | 'latin1';
+  /** Appends all output to this file instead of keeping it in memory. */
+  readonly logPath?: string;
+  /** Gives the program an IPC channel and its own process group, so that Ctrl-C reaches only the caller. */
+  readonly isSupervised?: boolean;
 }
 
 /** Runs a program to completion. */
 export async function run(command: string, args: readonly string[], options: RunOptions = {}): Promise<RunResult> {
-  const child = spawn(command, args, {
-    env: { ...process.env, ...options.env },
-    stdio: ['pipe', 'pipe', 'pipe'],
-    ...(options.cwd === undefined ? {} : { cwd: options.cwd }),
-  });
-  let stdout = '';
-  let stderr = '';
-  child.stdout.setEncoding(options.encoding ?? 'utf8').on('data', (text: string) => {
-    stdout += text;
-  });
-  child.stderr.setEncoding('utf8').on('data', (text: string) => {
-    stderr += text;
-  });
-  child.stdin.on('error', () => {}); // a program that does not read its input may close it
-  child.stdin.end(options.input ?? '');
+  const { input = '', timeoutMs = 60_000 } = options;
+  const { child, output, errors } = spawnRecorded(command, args, options);
+  child.stdin?.end(input);
+  let note = '';
   const timer = setTimeout(() => {
-    stderr += `\n(killed after ${options.timeoutMs ?? 60_000} ms)`;
+    note = `\n(killed after ${timeoutMs} ms)`;
     child.kill('SIGKILL');
-  }, options.timeoutMs ?? 60_000);
+  }, timeoutMs);
   try {
     const [code] = (await once(child, 'close')) as [number | null];
-    return { code, stdout, stderr };
+    return { code, stdout: output(), stderr: errors() + note };
   } finally {
     clearTimeout(timer);
   }
+}
+
+function spawnRecorded(
+  command: string,
+  args: readonly string[],
+  options: RunOptions,
+): Pick<Running, 'child' | 'output' | 'errors'> {
+  const { logPath, isSupervised = false } = options;
+  const log = logPath === undefined ? 'pipe' : openSync(logPath, 'a', 0o600);
+  const child = spawn(command, args, {
+    env: { ...process.env, ...options.env },
+    stdio: isSupervised ? ['pipe', log, log, 'ipc'] : ['pipe', log, log],
+    detached: isSupervised,
+    cwd: options.cwd,
+    ...options.as,
+  });
+  if (log !== 'pipe') closeSync(log);
+  let [stdout, stderr] = ['', ''];
+  child.stdout?.setEncoding(options.encoding ?? 'utf8').on('data', (text: string) => (stdout += text));
+  child.stderr?.setEncoding('utf8').on('data', (text: string) => (stderr += text));
+  child.on('error', (error) => (stderr += String(error)));
+  child.stdin?.on('error', () => {}); // a program that does not read its input may close it
+  const errors = (): string => (logPath === undefined ? '' : readFileSync(logPath, 'utf8')) + stderr;
+  return { child, output: () => stdout, errors };
 }
 
 /** A running program: its output so far, and a way to wait for more. */
@@ -57,62 +75,48 @@ export interface Running {
   errors(): string;
   /** Resolves when standard output or standard error matches. */
   waitFor(pattern: RegExp, timeoutMs: number): Promise<void>;
-  /** SIGTERM, then SIGKILL after 15 s; resolves with the exit code. */
-  stop(signal?: NodeJS.Signals): Promise<number | null>;
+  /** Resolves with the exit code when the program has exited or could not start. */
+  readonly exited: Promise<number | null>;
+  /** Sends `signal` (SIGTERM), then SIGKILL after `graceMs` (15 s); resolves with the exit code. */
+  stop(signal?: NodeJS.Signals, graceMs?: number): Promise<number | null>;
 }
 
 /** Starts a long-running program. The caller must stop it. */
 export function start(command: string, args: readonly string[], options: RunOptions = {}): Running {
-  const child = spawn(command, args, {
-    env: { ...process.env, ...options.env },
-    stdio: ['pipe', 'pipe', 'pipe'],
-    ...(options.cwd === undefined ? {} : { cwd: options.cwd }),
-    ...options.as,
-  });
-  let stdout = '';
-  let stderr = '';
+  const recorded = spawnRecorded(command, args, options);
+  const { child, output, errors } = recorded;
   let ended = false;
-  child.stdout.setEncoding(options.encoding ?? 'utf8').on('data', (text: string) => {
-    stdout += text;
-  });
-  child.stderr.setEncoding('utf8').on('data', (text: string) => {
-    stderr += text;
-  });
-  child.stdin.on('error', () => {});
-  const exit = new Promise<number | null>((resolve) => {
-    // Not 'close': the program's own children may keep the pipes open.
-    child.on('exit', (code) => {
+  const exited = new Promise<number | null>((resolve) => {
+    child.on('close', (code) => {
       ended = true;
-      setTimeout(() => {
-        child.stdout.destroy();
-        child.stderr.destroy();
-        resolve(code);
-      }, 50);
+      resolve(code);
     });
-    child.on('error', (error) => {
-      stderr += String(error);
-    });
+  });
+  // The program's own children may keep the pipes open.
+  child.on('exit', async () => {
+    await delay(50);
+    child.stdout?.destroy();
+    child.stderr?.destroy();
   });
   return {
-    child,
+    ...recorded,
+    exited,
     pid: child.pid ?? -1,
-    output: () => stdout,
-    errors: () => stderr,
     waitFor: async (pattern, timeoutMs) => {
       const deadline = Date.now() + timeoutMs;
-      while (!pattern.test(stdout) && !pattern.test(stderr)) {
+      while (!pattern.test(output()) && !pattern.test(errors())) {
         if (ended || Date.now() > deadline) {
           throw new Error(
-            `${command} did not print ${pattern}${ended ? ' before it ended' : ''}\n${stdout}\n${stderr}`,
+            `${command} did not print ${pattern}${ended ? ' before it ended' : ''}\n${output()}\n${errors()}`,
           );
         }
         await delay(20);
       }
     },
-    stop: async (signal = 'SIGTERM') => {
+    stop: async (signal = 'SIGTERM', graceMs = 15_000) => {
       if (!ended) child.kill(signal);
-      const timer = setTimeout(() => child.kill('SIGKILL'), 15_000);
-      const code = await exit;
+      const timer = setTimeout(() => child.kill('SIGKILL'), graceMs);
+      const code = await exited;
       clearTimeout(timer);
       return code;
     },

@@ -1,7 +1,6 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { closeSync, openSync, readFileSync } from 'node:fs';
 import { PROCESS_SETTINGS } from '../../../io/node/process-settings.ts';
 import { SUPERVISED } from '../../../master/process/shutdown.ts';
+import { type Running, start } from '../../../test/kit/process.ts';
 import { CLUSTER_LIMITS } from '../limits.ts';
 
 export interface ProcessOptions {
@@ -18,8 +17,9 @@ export interface ProcessOptions {
 /** One process of the cluster under test: started, killed, paused and started again. It ends with this process. */
 export class ChaosProcess {
   readonly #options: ProcessOptions;
-  #child: ChildProcess | undefined;
-  #gone: Promise<void> = Promise.resolve();
+  /** The latest process, which may have exited. */
+  #running: Running | undefined;
+  #isDown = true;
   #isPaused = false;
   #starts = 0;
 
@@ -37,11 +37,11 @@ export class ChaosProcess {
 
   /** The process ID, or 0 while the process is down. */
   get pid(): number {
-    return this.#child?.pid ?? 0;
+    return this.#isDown ? 0 : (this.#running?.pid ?? 0);
   }
 
   get isDown(): boolean {
-    return this.#child === undefined;
+    return this.#isDown;
   }
 
   get isPaused(): boolean {
@@ -54,73 +54,55 @@ export class ChaosProcess {
   }
 
   start(): void {
-    if (this.#child !== undefined) return;
-    const { script, args, logPath } = this.#options;
-    const log = openSync(logPath, 'a', 0o600);
-    const child = spawn(process.execPath, [script, ...args()], {
-      stdio: ['pipe', 'ignore', log, 'ipc'],
-      detached: true, // Ctrl-C is for the harness, which then stops it
-      env: { ...PROCESS_SETTINGS, ...process.env, [SUPERVISED]: '1' },
-    });
-    closeSync(log);
-    child.stdin?.on('error', () => {});
-    this.#child = child;
+    if (!this.#isDown) return;
+    const { script, args, logPath, onDied } = this.#options;
+    const env = { ...PROCESS_SETTINGS, ...process.env, [SUPERVISED]: '1' };
+    const running = start(process.execPath, [script, ...args()], { env, logPath, isSupervised: true });
+    this.#running = running;
+    this.#isDown = false;
     this.#starts++;
-    this.#gone = new Promise((resolve) => {
-      const ended = (how: string): void => {
-        if (this.#child === child) {
-          this.#forget();
-          this.#options.onDied(how);
-        }
-        resolve();
-      };
-      child.once('error', (error) => ended(error.message));
-      child.once('exit', (code, signal) => ended(signal ?? `exit code ${code}`));
+    void running.exited.then((code) => {
+      if (this.#running !== running || this.#isDown) return;
+      this.#forget();
+      onDied(running.child.signalCode ?? `exit code ${code}`);
     });
   }
 
   /** Sends SIGKILL, and resolves when the process has exited. */
   async kill(): Promise<void> {
-    const child = this.#child;
     this.#forget();
-    child?.kill('SIGKILL');
-    await this.#gone;
+    await this.#running?.stop('SIGKILL');
   }
 
   /** Sends SIGSTOP. The process keeps its memory, connections and lock. */
   pause(): void {
-    this.#isPaused = this.#child?.kill('SIGSTOP') === true;
+    this.#isPaused = !this.#isDown && this.#running?.child.kill('SIGSTOP') === true;
   }
 
   resume(): void {
     this.#isPaused = false;
-    this.#child?.kill('SIGCONT');
+    this.#running?.child.kill('SIGCONT');
   }
 
   /** Sends SIGTERM, then SIGKILL if necessary. Resolves when the process has exited. */
   async stop(): Promise<void> {
-    const child = this.#child;
-    if (child === undefined) return;
     this.resume();
     this.#forget();
-    child.kill('SIGTERM');
-    const timer = setTimeout(() => child.kill('SIGKILL'), CLUSTER_LIMITS.stopMs);
-    await this.#gone;
-    clearTimeout(timer);
+    await this.#running?.stop('SIGTERM', CLUSTER_LIMITS.stopMs);
   }
 
   /** Sends a message to the process; only test builds listen. */
   send(message: Readonly<Record<string, unknown>>): void {
-    if (this.#child?.connected === true) this.#child.send(message, () => undefined); // a dying process does not receive it
+    this.#running?.child.send(message, () => undefined); // a dying process does not receive it
   }
 
   /** Returns the last lines of its log. */
   logTail(): string {
-    return readFileSync(this.logPath, 'utf8').trimEnd().split('\n').slice(-CLUSTER_LIMITS.logTailLines).join('\n');
+    return (this.#running?.errors() ?? '').trimEnd().split('\n').slice(-CLUSTER_LIMITS.logTailLines).join('\n');
   }
 
   #forget(): void {
-    this.#child = undefined;
+    this.#isDown = true;
     this.#isPaused = false;
   }
 }

@@ -1,11 +1,11 @@
-import { generateKeyPairSync } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { Agent, request } from 'node:https';
 import { join } from 'node:path';
 import { freePorts } from '../../../io/node/free-ports.ts';
 import { client, Kubectl } from '../../kit/cluster.ts';
-import { eventually, type Running, start } from '../../kit/process.ts';
+import { spawnKubeApiserver, writeKubeconfig } from '../../kit/kubernetes.ts';
+import { eventually, type Running } from '../../kit/process.ts';
 
 export const TOKEN = 'a-token-of-the-test';
 
@@ -28,17 +28,13 @@ export async function startKubeApiserver(
 ): Promise<KubeApiserver> {
   await mkdir(folder, { recursive: true });
   const [port = 0] = await freePorts(1);
-  const [keyFile, tokenFile, kubeconfig] = [join(folder, 'sa.key'), join(folder, 'tokens'), join(folder, 'kubeconfig')];
-  const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
-  await writeFile(keyFile, privateKey.export({ type: 'pkcs1', format: 'pem' }));
+  const tokenFile = join(folder, 'tokens');
   await writeFile(tokenFile, `${TOKEN},admin,admin,system:masters\n`);
-  await writeFile(kubeconfig, kubeconfigOf(`https://127.0.0.1:${port}`));
-  const process = start(KUBE_APISERVER ?? '', [
+  const kubeconfig = writeKubeconfig(join(folder, 'kubeconfig'), { server: `https://127.0.0.1:${port}`, token: TOKEN });
+  const process = spawnKubeApiserver(folder, [
     `--etcd-servers=${etcdServers.join(',')}`,
     ...['--bind-address=127.0.0.1', `--secure-port=${port}`, `--cert-dir=${join(folder, 'certs')}`],
-    ...['--advertise-address=192.0.2.10', '--service-cluster-ip-range=10.0.0.0/24', `--token-auth-file=${tokenFile}`],
-    ...['--service-account-issuer=https://kubernetes.default.svc', `--service-account-signing-key-file=${keyFile}`],
-    ...[`--service-account-key-file=${keyFile}`, '--authorization-mode=RBAC', '--event-ttl=15s'],
+    ...[`--token-auth-file=${tokenFile}`, '--authorization-mode=RBAC', '--event-ttl=15s'],
     // No controller creates service accounts here, but pods must still be admitted.
     ...['--disable-admission-plugins=ServiceAccount', '--etcd-compaction-interval=20s'],
     ...flags,
@@ -139,15 +135,4 @@ export class KubeApi {
       call.end(body === undefined ? undefined : JSON.stringify(body));
     });
   }
-}
-
-function kubeconfigOf(server: string): string {
-  return JSON.stringify({
-    apiVersion: 'v1',
-    kind: 'Config',
-    clusters: [{ name: 'c', cluster: { server, 'insecure-skip-tls-verify': true } }],
-    users: [{ name: 'u', user: { token: TOKEN } }],
-    contexts: [{ name: 'x', context: { cluster: 'c', user: 'u' } }],
-    'current-context': 'x',
-  });
 }
