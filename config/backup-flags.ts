@@ -7,12 +7,6 @@ export const ARCHIVE_FLAGS: readonly Flag[] = [
   { name: 'backup-key-file', value: 'FILE', help: 'keys that encrypt the archive (openssl rand -base64 32)' },
 ];
 
-/** The same flags on an API server, which only reads the archive. */
-export const ARCHIVE_READER_FLAGS: readonly Flag[] = ARCHIVE_FLAGS.map((flag) => ({
-  ...flag,
-  group: 'Archive for history, diff and undelete',
-}));
-
 const TIMELINE: Flag = { name: 'timeline', value: 'N', help: 'use only this timeline' };
 
 export const BACKUP_VERIFY_FLAGS: readonly Flag[] = [...ARCHIVE_FLAGS, TIMELINE];

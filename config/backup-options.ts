@@ -3,8 +3,9 @@ import { ArchiveError } from '../backup/archive-error.ts';
 import { type ArchiveKey, parseKeyFile } from '../backup/format/keys.ts';
 import { type Environment, type S3Settings, s3Settings } from '../backup/stores/s3-settings.ts';
 import { readBytes } from './files.ts';
-import type { FlagReader } from './flag.ts';
+import type { ARCHIVE_SETTINGS } from './table/backup.ts';
 import { UsageError } from './usage-error.ts';
+import type { Flags } from './values.ts';
 
 /** The credentials of a control plane on disk. */
 export interface CertDirectory {
@@ -22,12 +23,16 @@ export interface ArchiveSettings {
 }
 
 /** Reads --backup-url and --backup-key-file. Returns undefined without them. Errors: UsageError. */
-export function archiveSettings(flags: FlagReader, environment: Environment): ArchiveSettings | undefined {
-  if (!flags.has('backup-url')) {
-    if (flags.has('backup-key-file')) throw new UsageError('--backup-key-file needs --backup-url');
+export function archiveSettings(
+  settings: Flags<typeof ARCHIVE_SETTINGS>,
+  environment: Environment,
+): ArchiveSettings | undefined {
+  if (!settings.has('backup-url')) {
+    if (settings.has('backup-key-file'))
+      throw new UsageError('--backup-key-file needs --backup-url', 'backup-key-file');
     return undefined;
   }
-  return { target: targetOf(flags.text('backup-url').trim(), environment), keys: keysOf(flags) };
+  return { target: targetOf(settings.get('backup-url').trim(), environment), keys: keysOf(settings) };
 }
 
 /** Returns a member's options with the directory whose certificates and keys its archive includes. */
@@ -40,7 +45,7 @@ export function withCertificates<T extends { readonly backup: ArchiveSettings | 
 
 /** The messages never quote the URL, because a user may have put a credential in it. */
 function targetOf(text: string, environment: Environment): ArchiveSettings['target'] {
-  const invalid = (why: string): UsageError => new UsageError(`--backup-url: ${why}`);
+  const invalid = (why: string): UsageError => new UsageError(`--backup-url: ${why}`, 'backup-url');
   const path = /^file:\/\/(?:localhost(?=\/))?(.+)$/i.exec(text)?.[1];
   if (path !== undefined) {
     if (!/^\.{0,2}\//.test(path)) throw invalid('expected file:///ABSOLUTE/PATH or file://./RELATIVE/PATH');
@@ -67,10 +72,10 @@ function decoded(path: string): string {
   }
 }
 
-function keysOf(flags: FlagReader): readonly ArchiveKey[] {
-  if (!flags.has('backup-key-file')) return [];
-  const path = flags.text('backup-key-file');
+function keysOf(settings: Flags<typeof ARCHIVE_SETTINGS>): readonly ArchiveKey[] {
+  if (!settings.has('backup-key-file')) return [];
+  const path = settings.get('backup-key-file');
   const parsed = parseKeyFile(readBytes(path, '--backup-key-file'));
-  if ('fault' in parsed) throw new UsageError(`--backup-key-file: ${path}: ${parsed.fault}`);
+  if ('fault' in parsed) throw new UsageError(`--backup-key-file: ${path}: ${parsed.fault}`, 'backup-key-file');
   return parsed.keys;
 }

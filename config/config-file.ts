@@ -1,7 +1,7 @@
 import { ConfigFileError } from '../apiserver/scheme/config-file.ts';
 import { readKubeconfig, type WebhookTarget } from '../apiserver/webhooks/kubeconfig-file.ts';
 import { readText } from './files.ts';
-import type { FlagReader } from './flag.ts';
+import type { SettingName, Settings } from './settings.ts';
 import { UsageError } from './usage-error.ts';
 
 /** Reads the file of a flag with `read`. Errors: UsageError that names the flag, the file and the cause. */
@@ -14,13 +14,14 @@ export function readConfig<T>(flag: string, path: string, read: (text: string) =
     if (error instanceof ConfigFileError)
       throw new UsageError(
         `--${flag}: ${path}: ${error.message.replace(/\n \|[^\n]*/g, '').replace(/\s*\n\s*/g, ' ')}`,
+        flag,
       );
     throw error;
   }
 }
 
 /** Reads a webhook from the kubeconfig that a flag names. Errors: UsageError. */
-export function readWebhook(flags: FlagReader, flag: string): WebhookTarget {
-  const path = flags.text(flag);
+export function readWebhook(settings: Settings, flag: SettingName<string>): WebhookTarget {
+  const path = settings.get(flag);
   return readConfig(flag, path, (text) => readKubeconfig(text, path));
 }

@@ -2,7 +2,6 @@ import { readFileSync } from 'node:fs';
 import { certificatesOf, checkKeyPair, PemError, privateKeyOf } from '../apiserver/pki/pem.ts';
 import { pemText, userText } from '../base/user-text.ts';
 import type { ClientTls } from '../client/channel.ts';
-import type { FlagReader } from './flag.ts';
 import { UsageError } from './usage-error.ts';
 
 /**
@@ -11,7 +10,7 @@ import { UsageError } from './usage-error.ts';
  */
 export function readText(path: string, flag: string): string {
   const read = userText(readBytes(path, flag));
-  if ('fault' in read) throw new UsageError(`${flag}: ${path}: ${read.fault}`);
+  if ('fault' in read) throw new UsageError(`${flag}: ${path}: ${read.fault}`, flag.slice(2));
   return read.text;
 }
 
@@ -27,17 +26,17 @@ export function readBytes(path: string, flag: string): Buffer {
   } catch (error) {
     // Drop the path from `ENOENT: no such file or directory, open '/path'`: the message already has it.
     const [reason] = (error as Error).message.split(', ');
-    throw new UsageError(`${flag}: cannot read ${path}: ${reason}`);
+    throw new UsageError(`${flag}: cannot read ${path}: ${reason}`, flag.slice(2));
   }
 }
 
 /** Reads the CA, the certificate and the key that three flags name; each may be absent. Errors: UsageError. */
-export function readClientTls(
-  flags: FlagReader,
-  names: { readonly ca: string; readonly cert: string; readonly key: string },
+export function readClientTls<Name extends string>(
+  flags: { get(name: NoInfer<Name>): string; has(name: NoInfer<Name>): boolean },
+  names: { readonly ca: Name; readonly cert: Name; readonly key: Name },
 ): Pick<ClientTls, 'ca' | 'cert' | 'key'> {
-  const read = (name: string, part: (text: string, path: string, flag: string) => string): string =>
-    part(readPem(flags.text(name), `--${name}`), flags.text(name), `--${name}`);
+  const read = (name: Name, part: (text: string, path: string, flag: string) => string): string =>
+    part(readPem(flags.get(name), `--${name}`), flags.get(name), `--${name}`);
   return asUsageErrors(() => {
     const ca = flags.has(names.ca) ? { ca: Buffer.from(read(names.ca, certificatesOf)) } : {};
     if (!flags.has(names.cert)) return ca;

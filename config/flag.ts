@@ -60,6 +60,10 @@ export class FlagReader {
     return this.#given.has(name);
   }
 
+  get(name: string): string {
+    return this.text(name);
+  }
+
   /** Returns the flags that were given but have no effect. */
   idle(): readonly string[] {
     return [...this.#given.keys()].filter((name) => this.#flags.get(name)?.idle === true);

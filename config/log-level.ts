@@ -1,4 +1,4 @@
-import { UsageError } from './usage-error.ts';
+import { invalidValue } from './usage-error.ts';
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'fatal';
 
@@ -15,6 +15,6 @@ export function logLevelOf(text: string): LogLevel {
     case 'dpanic':
       return 'fatal';
     default:
-      throw new UsageError(`invalid value "${text}" for --log-level: must be debug, info, warn, error, panic or fatal`);
+      throw invalidValue('log-level', text, 'must be debug, info, warn, error, panic or fatal');
   }
 }

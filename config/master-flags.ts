@@ -1,27 +1,5 @@
 import { type Flag, FlagReader, type Given } from './flag.ts';
-
-/** The default of --data-dir for a master and for the commands that manage one. */
-export const MASTER_DIRECTORY = './keelson-server';
-
-const group = 'Creating and joining a cluster';
-
-/** The flags with which `keelson server` runs as a master that manages its own membership and certificates. */
-export const MASTER_FLAGS: readonly Flag[] = [
-  {
-    name: 'init',
-    group,
-    help: 'create a cluster with its CAs at the first start, and print the command that joins it',
-  },
-  {
-    name: 'restore',
-    group,
-    value: 'POINT',
-    help: 'like --init, but with the data, CAs and keys in --backup-url as of: latest, a time or a revision',
-  },
-  { name: 'join', group, value: 'URL', help: 'join the cluster of the master at this URL at the first start' },
-  { name: 'token', group, value: 'TOKEN', help: 'the token for --join (default: KEELSON_TOKEN)' },
-  { name: 'token-file', group, value: 'FILE', help: 'a file with that token' },
-];
+import { MASTER_DIRECTORY } from './table/modes.ts';
 
 /** The flag by which the commands that manage a master find it. */
 export const MASTER_DIRECTORY_FLAG: Flag = {

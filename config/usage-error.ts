@@ -4,6 +4,17 @@
  */
 export class UsageError extends Error {
   override readonly name = 'UsageError';
+  /** The setting at fault, by which `Values.check` finds the file and line or the variable. */
+  readonly setting: string | undefined;
+  constructor(message: string, setting?: string) {
+    super(message);
+    this.setting = setting;
+  }
+}
+
+/** Returns the error for a bad value of a setting. */
+export function invalidValue(setting: string, text: string, why: string): UsageError {
+  return new UsageError(`invalid value "${text}" for --${setting}: ${why}`, setting);
 }
 
 /** Exit codes of the binary. */

@@ -1,13 +1,11 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ApiServer } from '../apiserver/server.ts';
-import { APISERVER_FLAGS } from '../config/apiserver/flags.ts';
 import { apiServerSettings } from '../config/apiserver/options.ts';
-import { UsageError } from '../config/usage-error.ts';
+import { Settings } from '../config/settings.ts';
 import type { Network } from '../io/interfaces.ts';
 import { type ClusterKeys, runApiServer } from '../master/apiserver/run.ts';
 import type { RunningMember } from '../master/member/run.ts';
 import type { Logger } from '../master/process/log.ts';
-import { WORKLOADS } from '../workloads/names.ts';
 import { EMBED_LIMITS } from './limits.ts';
 import { type MemberPlace, startEmbeddedMember } from './member.ts';
 import type { World } from './world.ts';
@@ -139,19 +137,13 @@ export class EmbeddedMachine {
 
   #settings(): ReturnType<typeof apiServerSettings> {
     const { port, certDir, nodes, flags } = this.#options.apiServer;
-    const unknown = Object.keys(flags).find((name) => !APISERVER_FLAGS.some((flag) => flag.name === name));
-    if (unknown !== undefined) throw new UsageError(`unknown flag of an API server: ${unknown}`);
-    const own = {
-      'bind-address': '127.0.0.1',
-      'secure-port': port,
-      'cert-dir': certDir,
-      'admin-kubeconfig': 'none',
-      'service-cluster-ip-range': '10.96.0.0/16',
-      'simulated-nodes': nodes,
-      controllers: `*,${WORKLOADS}`,
-      ...flags,
-    };
-    return apiServerSettings(new Map(Object.entries(own).map(([name, value]) => [name, String(value)])));
+    const settings = Settings.of(
+      'embedded',
+      new Map(Object.entries(flags).map(([name, value]) => [name, String(value)])),
+    );
+    return apiServerSettings(
+      settings.withDefaults({ 'secure-port': port, 'cert-dir': certDir, 'simulated-nodes': nodes }),
+    );
   }
 }
 

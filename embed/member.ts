@@ -1,4 +1,5 @@
-import { guardedMemberOptions } from '../config/member/options.ts';
+import { memberOptions } from '../config/member/options.ts';
+import { Settings } from '../config/settings.ts';
 import type { Disk, Network } from '../io/interfaces.ts';
 import { createMemoryDisk } from '../io/memory/disk.ts';
 import { type RunningMember, runMember } from '../master/member/run.ts';
@@ -43,14 +44,12 @@ export async function startEmbeddedMember(
   const flags = {
     name: place.name,
     'data-dir': place.dataDir,
-    'listen-client-urls': place.clientUrl,
+    'listen-client-urls': [place.clientUrl],
     'initial-cluster-token': 'embedded',
-    // The thread belongs to the program that embeds the cluster.
-    'busy-poll': '0',
     // Half of etcd's defaults, because the members have no network latency. A single member needs no heartbeats.
-    ...(names.length > 1 && { 'heartbeat-interval': '50', 'election-timeout': '500' }),
+    ...(names.length > 1 && { 'heartbeat-interval': 50, 'election-timeout': 500 }),
   };
-  const { config, ...options } = guardedMemberOptions(new Map(Object.entries(flags)));
+  const { config, ...options } = memberOptions(Settings.of('embedded').with(flags));
   const io: Partial<MemberIo> = { network, ...place.memory, ...given };
   const initialCluster = names.map((name) => ({ name, peerUrls: [peerUrl(name)] }));
   const addresses = {

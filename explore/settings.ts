@@ -1,7 +1,8 @@
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { delimiter, resolve } from 'node:path';
-import { APISERVER_FLAGS } from '../config/apiserver/flags.ts';
 import { FlagReader, type Given } from '../config/flag.ts';
+import { rowOf } from '../config/setting.ts';
+import { tableOf } from '../config/settings.ts';
 import { UsageError } from '../config/usage-error.ts';
 import { MAX_NODES } from '../workloads/nodes/limits.ts';
 import { CHAOS_TEST_FLAGS, COMMAND_SEPARATOR } from './flags.ts';
@@ -91,7 +92,7 @@ function ignoreRule(text: string): IgnoreRule {
 
 function apiServerFlag(text: string): readonly [string, string] {
   const [, name = '', value = 'true'] = /^(?:--)?([^=]*)(?:=(.*))?$/s.exec(text) ?? [];
-  if (!APISERVER_FLAGS.some((flag) => flag.name === name))
+  if (rowOf(tableOf('embedded'), name) === undefined)
     throw new UsageError(`invalid value "${text}" for --apiserver-flag: keelson apiserver has no flag --${name}`);
   return [name, value];
 }

@@ -4,10 +4,8 @@ import type { ApiServer } from '../apiserver/server.ts';
 import { pemBlocks } from '../base/pem.ts';
 import type { KvClient } from '../client/kv-client.ts';
 import type { ApiServerSettings } from '../config/apiserver/options.ts';
-import { ARCHIVE_FLAGS } from '../config/backup-flags.ts';
 import { archiveSettings } from '../config/backup-options.ts';
 import { readPem } from '../config/files.ts';
-import { FlagReader } from '../config/flag.ts';
 import { EXIT } from '../config/usage-error.ts';
 import { formatAddress } from '../io/node/address.ts';
 import { runApiServer } from './apiserver/run.ts';
@@ -69,7 +67,7 @@ export class MasterApiServer {
     const trusted = pemBlocks(authorities['sa.pub']).map(({ pem }) => pem);
     const serviceAccountKeys = [...trusted, ...(settings.serviceAccountKeys ?? [])];
     const { kubelets, stop } = this.#kubeletAccess();
-    const archive = archiveSettings(new FlagReader(ARCHIVE_FLAGS, this.#master.given), process.env);
+    const archive = archiveSettings(this.#master.settings, process.env);
     const options = { keys: await clusterKeys(paths), ownRoutes, archive, wrapAudit: withoutNodeTokens };
     const server = await runApiServer(
       { ...settings, port: this.#port, serviceAccountKeys, kubelets },

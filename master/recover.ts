@@ -1,4 +1,5 @@
 import { connectKvClient } from '../client/grpc-client.ts';
+import { Settings } from '../config/settings.ts';
 import { UsageError } from '../config/usage-error.ts';
 import { runAudited } from './audit/queue.ts';
 import { hostOf } from './derived-settings.ts';
@@ -38,12 +39,12 @@ export async function recoverMaster(
     await assertAlone(paths, record);
     if (isDryRun) return say(`would make ${record.name} the only master; the others could not return with their data`);
     const logger = createLogger({ level: 'error', format: 'json', outputs: ['stderr'] }, { server: record.address });
-    const master: Master = { paths, record, given: LOOPBACK_ONLY, logger };
+    const master: Master = { paths, record, settings: LOOPBACK_ONLY, logger };
     await runAudited(
       paths.root,
       { verb: 'post', path: 'masters/recover', details: { before: record.peers ?? '' } },
       async () => {
-        const member = await startMember(master, { 'force-new-cluster': 'true' });
+        const member = await startMember(master, { 'force-new-cluster': true });
         await member.close();
       },
     );
@@ -55,10 +56,10 @@ export async function recoverMaster(
 }
 
 /** The member runs only to rewrite its log, so no client or peer needs to reach it. */
-const LOOPBACK_ONLY = new Map([
-  ['listen-client-urls', 'https://127.0.0.1:0'],
-  ['listen-peer-urls', 'https://127.0.0.1:0'],
-]);
+const LOOPBACK_ONLY = Settings.of('master').with({
+  'listen-client-urls': ['https://127.0.0.1:0'],
+  'listen-peer-urls': ['https://127.0.0.1:0'],
+});
 
 /** Two masters that both continue would diverge. */
 async function assertAlone(paths: MasterPaths, record: MasterRecord): Promise<void> {

@@ -1,7 +1,5 @@
 import { restorePoint } from '../config/backup-command-options.ts';
-import { ARCHIVE_FLAGS } from '../config/backup-flags.ts';
 import { archiveSettings } from '../config/backup-options.ts';
-import { FlagReader } from '../config/flag.ts';
 import { restoreSettings } from '../config/snapshot-options.ts';
 import { UsageError } from '../config/usage-error.ts';
 import { withArchive } from './archive/open.ts';
@@ -14,9 +12,9 @@ import { type MasterCommand, planMaster } from './plan.ts';
  * Errors: UsageError, ArchiveError, DiskError.
  */
 export async function restoreMaster(command: MasterCommand, say: (line: string) => void): Promise<void> {
-  const { paths, master, member, environment } = command;
-  const target = restorePoint(master.get('restore') ?? '', Date.now());
-  const source = archiveSettings(new FlagReader(ARCHIVE_FLAGS, member), environment);
+  const { paths, environment } = command;
+  const target = restorePoint(command.settings.get('restore'), Date.now());
+  const source = archiveSettings(command.settings, environment);
   if (source === undefined) throw new UsageError('--restore needs --backup-url and --backup-key-file');
   if (hasStore(paths)) {
     process.stderr.write(`keelson: warning: ${paths.root} has data already, so --restore restores nothing\n`);

@@ -11,7 +11,7 @@ import { MasterApiServer } from './api-server.ts';
 import { servingHosts } from './apiserver/run.ts';
 import { auditOwn, recordQueued } from './audit/queue.ts';
 import { writeClusterSettings } from './cluster-settings.ts';
-import { apiServerGiven, checkManaged, hostOf } from './derived-settings.ts';
+import { checkManaged, deriveApiServerSettings, hostOf, URL_SETTINGS } from './derived-settings.ts';
 import { assertNotForeign, readRecord, writeRecord } from './directory.ts';
 import { prepareForNodes } from './join/node-token.ts';
 import { createToken, joinCommand, tokenText } from './join/token.ts';
@@ -38,16 +38,14 @@ type Stop = () => unknown;
  */
 export async function runMaster(command: MasterCommand, notices: readonly Notice[]): Promise<number> {
   const { paths } = command;
-  checkManaged(command);
+  checkManaged(command.settings);
   // The flags for URLs need certificates, which do not exist yet; `checkManaged` has checked them.
-  const { log } = memberOptions(
-    new Map([...command.member].filter(([name]) => !/(?:client|peer)(?:-http)?-urls$/.test(name))),
-  );
+  const { log } = memberOptions(command.settings.without(URL_SETTINGS));
   assertNotForeign(paths);
   checkDirectory('data-dir', paths.root);
   const known = readRecord(paths);
   const say = (line: string): void => createLogger(log, {}).info({}, line);
-  if (command.master.has('restore')) await (await import('./restore.ts')).restoreMaster(command, say);
+  if (command.settings.has('restore')) await (await import('./restore.ts')).restoreMaster(command, say);
   const plan = await planMaster(command, say);
   const logger = createLogger(log, { server: plan.record.address });
   logNotices(logger, notices);
@@ -62,13 +60,13 @@ export async function runMaster(command: MasterCommand, notices: readonly Notice
     if (plan.authorities !== undefined) await placeAuthorities(paths, plan.authorities);
     await finishReplacing(paths);
     readAuthorities(paths);
-    const master: Master = { paths, record: await writeRecord(paths, plan.record), given: command.member, logger };
+    const master: Master = { paths, record: await writeRecord(paths, plan.record), settings: command.settings, logger };
     await writeClusterSettings(command, master.record);
-    const settings = apiServerSettings(apiServerGiven(command.apiServer, master));
+    const settings = apiServerSettings(deriveApiServerSettings(command.settings, master));
     const leaves = leavesOf(master, settings);
     const { issued } = await ensureLeaves(leaves);
     if (known !== undefined && issued.length > 0) await auditOwn(master, { verb: 'post', path: 'certificates/rotate' });
-    const member = await startVoter(master, namesOf(command, master.record));
+    const member = await startVoter(master, namesOf(command.settings, master.record));
     stops.push(() => member.close());
     const server = new MasterApiServer(master, { settings, leaves, kv: member.kv });
     stops.push(() => server.close());
@@ -126,8 +124,8 @@ function startTasks(
   ];
 }
 
-function leavesOf({ paths, record, given }: Master, settings: ApiServerSettings): readonly Leaf[] {
-  const urls = [record.clientUrl, record.peerUrl, ...(given.get('advertise-client-urls')?.split(',') ?? [])];
+function leavesOf({ paths, record, settings: given }: Master, settings: ApiServerSettings): readonly Leaf[] {
+  const urls = [record.clientUrl, record.peerUrl, ...given.get('advertise-client-urls')];
   const ownName = /^[a-z0-9-]+(?:\.[a-z0-9-]+)*$/i.test(hostname()) ? [hostname()] : [];
   return masterLeaves(paths, {
     apiHosts: [...servingHosts(settings), ...ownName],

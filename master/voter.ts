@@ -2,10 +2,10 @@ import { randomBytes } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { connectKvClient } from '../client/grpc-client.ts';
 import { withCertificates } from '../config/backup-options.ts';
-import type { Given } from '../config/flag.ts';
 import { memberOptions } from '../config/member/options.ts';
+import type { Settings, SettingValues } from '../config/settings.ts';
 import { EXIT, ExitError } from '../config/usage-error.ts';
-import { memberGiven } from './derived-settings.ts';
+import { deriveMemberSettings } from './derived-settings.ts';
 import { type MasterPaths, type MasterRecord, storeAccess, writeRecord } from './directory.ts';
 import { type RunningMember, runMember } from './member/run.ts';
 import { joinStore } from './membership/join-store.ts';
@@ -16,8 +16,8 @@ export interface Master {
   readonly paths: MasterPaths;
   /** The contents of the record file. Change it with `updateRecord`. */
   record: MasterRecord;
-  /** The member's flags that the user gave. */
-  readonly given: Given;
+  /** The settings that the user gave. */
+  readonly settings: Settings;
   readonly logger: Logger;
 }
 
@@ -58,11 +58,8 @@ export async function startVoter(master: Master, names: readonly string[]): Prom
 }
 
 /** Starts the master's member with some additional flags. */
-export function startMember(master: Master, flags: Readonly<Record<string, string>> = {}): Promise<RunningMember> {
-  // The member shares its thread with the API server, so it polls only when a flag asks for it.
-  const options = memberOptions(
-    new Map([['busy-poll', '0'], ...memberGiven(master.given, master), ...Object.entries(flags)]),
-  );
+export function startMember(master: Master, more: Partial<SettingValues> = {}): Promise<RunningMember> {
+  const options = memberOptions(deriveMemberSettings(master.settings, master).with(more));
   logNotices(master.logger, options.notices);
   return runMember(withCertificates(options, { layout: 'master', path: master.paths.pki }), master.logger);
 }

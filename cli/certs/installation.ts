@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { readPem, readText } from '../../config/files.ts';
-import { MASTER_DIRECTORY } from '../../config/master-flags.ts';
+import { MASTER_DIRECTORY } from '../../config/table/modes.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { pathsOf, requireRecord } from '../../master/directory.ts';
 import { masterLeaves } from '../../master/pki/credentials.ts';

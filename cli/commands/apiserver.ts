@@ -1,21 +1,15 @@
 import { Command } from 'commander';
-import { APISERVER_FLAGS, PREFIX_FLAG, STORE_FLAGS } from '../../config/apiserver/flags.ts';
-import { grouped } from '../../config/apiserver/groups.ts';
-import { ARCHIVE_READER_FLAGS } from '../../config/backup-flags.ts';
-import type { Given } from '../../config/flag.ts';
-import { addFlags } from '../flags/add-flags.ts';
+import { Settings, tableOf } from '../../config/settings.ts';
+import { addSettings } from '../flags/add-flags.ts';
 
 /** `keelson apiserver`: one stateless API server. The caller provides `run`, and so decides when the server is loaded. */
-export function apiServerCommand(exit: (code: number) => void, run: (given: Given) => Promise<number>): Command {
+export function apiServerCommand(exit: (code: number) => void, run: (settings: Settings) => Promise<number>): Command {
   const command = new Command('apiserver')
     .summary("run an API server (takes kube-apiserver's flags)")
     .description(
       "Runs one API server. It is stateless: any number can share one store, either a Keelson or an etcd cluster.\nIt takes kube-apiserver's flags.",
     );
-  const given = addFlags(command, [
-    ...grouped([...STORE_FLAGS, PREFIX_FLAG, ...APISERVER_FLAGS]),
-    ...ARCHIVE_READER_FLAGS,
-  ]);
+  const given = addSettings(command, tableOf('apiserver'), 'apiserver');
   command.addHelpText(
     'after',
     `
@@ -25,5 +19,5 @@ Examples:
     --secure-port 6443 --client-ca-file ca.crt --tls-cert-file apiserver.crt --tls-private-key-file apiserver.key
   kubectl --kubeconfig keelson-pki/admin.kubeconfig get namespaces`,
   );
-  return command.allowExcessArguments(false).action(async () => exit(await run(given)));
+  return command.allowExcessArguments(false).action(async () => exit(await run(Settings.of('apiserver', given))));
 }

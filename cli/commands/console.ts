@@ -1,27 +1,22 @@
 import { Command } from 'commander';
-import { STORE_FLAGS } from '../../config/apiserver/flags.ts';
 import type { StoreSettings } from '../../config/apiserver/options.ts';
-import { type Flag, FlagReader, type Given } from '../../config/flag.ts';
 import { logLevelOf } from '../../config/log-level.ts';
+import { PORT } from '../../config/setting.ts';
+import { STORE_CONNECTION } from '../../config/table/apiserver.ts';
+import { CONSOLE_PORT } from '../../config/table/up.ts';
 import { UsageError } from '../../config/usage-error.ts';
-import { addFlags } from '../flags/add-flags.ts';
+import { type Flags, parseFlags } from '../../config/values.ts';
+import { addSettings } from '../flags/add-flags.ts';
 
-/** The default port of the console. */
-export const CONSOLE_PORT = '6480';
-
-const CONSOLE_FLAGS: readonly Flag[] = [
-  {
-    name: 'kubeconfig',
-    value: 'FILE',
+const CONSOLE_FLAGS = {
+  kubeconfig: {
+    type: 'file',
     help: 'kubeconfig with the cluster and the user that the printed link signs in as (default: KUBECONFIG, then ~/.kube/config)',
   },
-  { name: 'port', value: 'PORT', help: 'port on 127.0.0.1; 0 picks a free one', default: CONSOLE_PORT },
-  { name: 'log-level', value: 'LEVEL', help: 'minimum level of the log on standard error', default: 'info' },
-  ...STORE_FLAGS.map((flag) => ({
-    ...flag,
-    group: 'Store connection (to show its members)',
-  })),
-];
+  port: { ...PORT, help: 'port on 127.0.0.1; 0 picks a free one', default: CONSOLE_PORT },
+  'log-level': { type: 'text', value: 'LEVEL', help: 'minimum level of the log on standard error', default: 'info' },
+  ...STORE_CONNECTION,
+} as const;
 
 /** `keelson console`: the web console for a cluster that was not started by `keelson up`. */
 export function consoleCommand(exit: (code: number) => void): Command {
@@ -30,7 +25,7 @@ export function consoleCommand(exit: (code: number) => void): Command {
     .description(
       'Serves a web page on 127.0.0.1 that shows the objects of a cluster, their events and their history, and the members of its store if --etcd-servers is set.\nOn a terminal it prints a link that signs one browser in.',
     );
-  const given = addFlags(command, CONSOLE_FLAGS);
+  const given = addSettings(command, CONSOLE_FLAGS);
   command.addHelpText(
     'after',
     `
@@ -39,12 +34,12 @@ Examples:
   keelson console --kubeconfig admin.kubeconfig --etcd-servers https://10.0.0.1:2379 --etcd-cafile ca.crt --etcd-certfile client.crt --etcd-keyfile client.key`,
   );
   return command.allowExcessArguments(false).action(async () => {
-    const flags = new FlagReader(CONSOLE_FLAGS, given);
-    const level = logLevelOf(flags.text('log-level'));
-    const port = flags.port('port');
-    const store = flags.has('etcd-servers') ? await storeOf(given) : undefined;
+    const flags = parseFlags(CONSOLE_FLAGS, given);
+    const level = logLevelOf(flags.get('log-level'));
+    const port = flags.get('port');
+    const store = flags.has('etcd-servers') ? await storeOf(flags) : undefined;
     const { kubeconfigPath, readKubeconfig } = await import('../flags/kubeconfig.ts');
-    const context = readKubeconfig(kubeconfigPath(flags.text('kubeconfig'), process.env));
+    const context = readKubeconfig(kubeconfigPath(flags.get('kubeconfig'), process.env));
     const [{ startConsole }, { createLogger }, { runUntilStopped }] = await Promise.all([
       import('../../console/server.ts'),
       import('../../master/process/log.ts'),
@@ -72,7 +67,7 @@ Examples:
   });
 }
 
-async function storeOf(given: Given): Promise<StoreSettings> {
+async function storeOf(flags: Flags<typeof STORE_CONNECTION>): Promise<StoreSettings> {
   const { storeSettings } = await import('../../config/apiserver/options.ts');
-  return storeSettings(new Map([...given].filter(([name]) => name.startsWith('etcd-'))));
+  return storeSettings(flags);
 }

@@ -1,9 +1,11 @@
-import type { Flag } from '../../config/flag.ts';
-import { MEMBER_SECTIONS } from '../../config/member/flags.ts';
+import { describeSetting, groupsOf, type NamedSetting, usageOf } from '../../config/describe.ts';
+import { MEMBER_SETTINGS } from '../../config/table/member.ts';
 
 /** Returns the `--help` text. `name` is the name under which the program was invoked. */
 export function memberHelp(name: string): string {
-  const sections = MEMBER_SECTIONS.map(({ title, flags }) => `${title}:\n${flags.map(helpOf).join('')}\n`).join('');
+  const sections = groupsOf(MEMBER_SETTINGS)
+    .map(([title, flags]) => `${title}:\n${flags.map(helpOf).join('')}\n`)
+    .join('');
   return `Usage: ${name} [flags]
 
 Runs one member of the store. It speaks the etcd v3 API: any etcd client works, etcdctl and kube-apiserver included.
@@ -18,7 +20,4 @@ ${sections}Examples:
 `;
 }
 
-function helpOf(flag: Flag): string {
-  const usual = flag.default === undefined ? '' : ` (default: ${flag.default})`;
-  return `  --${flag.name}${flag.value === undefined ? '' : ` ${flag.value}`}\n      ${flag.help}${usual}\n`;
-}
+const helpOf = (row: NamedSetting): string => `  ${usageOf(row)}\n      ${describeSetting(row, 'member')}\n`;

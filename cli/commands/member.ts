@@ -1,9 +1,9 @@
 import { VERSION } from '../../base/version.ts';
 import { ETCD_SERVER_VERSION } from '../../client/etcd-version.ts';
-import { MEMBER_FLAGS } from '../../config/member/flags.ts';
 import { parseGoFlags } from '../../config/member/go-flags.ts';
 import { type MemberOptions, memberOptions } from '../../config/member/options.ts';
-import { memberSettings, type Notice, withPlaces } from '../../config/member/sources.ts';
+import { loadMemberSettings, type Notice } from '../../config/member/sources.ts';
+import { MEMBER_SETTINGS } from '../../config/table/member.ts';
 import { EXIT, UsageError } from '../../config/usage-error.ts';
 import { runMember } from '../../master/member/run.ts';
 import { createLogger, logNotices } from '../../master/process/log.ts';
@@ -25,13 +25,13 @@ export async function runMemberCommand(
 ): Promise<number> {
   if (args[0] === 'gateway' || args[0] === 'grpc-proxy')
     throw new UsageError(`'${args[0]}' is not supported: connect clients to the members directly`);
-  const { given, wantsHelp, wantsVersion } = parseGoFlags(MEMBER_FLAGS, args);
+  const { given, wantsHelp, wantsVersion } = parseGoFlags(MEMBER_SETTINGS, args);
   if (wantsHelp || wantsVersion) {
     process.stdout.write(wantsHelp ? memberHelp(name) : versionText());
     return EXIT.ok;
   }
-  const sources = memberSettings(MEMBER_FLAGS, given, process.env);
-  const options = withPlaces(sources, () => memberOptions(sources.settings));
+  const sources = loadMemberSettings(given, process.env);
+  const options = memberOptions(sources.settings);
   await checkMember(options);
   const logger = createLogger(options.log, { member: options.config.name });
   // `keelson up` serves its members' clients with and without TLS on purpose.

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
-import type { Flag } from '../../config/flag.ts';
-import { MEMBER_SECTIONS } from '../../config/member/flags.ts';
+import { groupsOf, type NamedSetting } from '../../config/describe.ts';
+import { MEMBER_SETTINGS } from '../../config/table/member.ts';
+import { placeholderOf } from '../../config/value-types.ts';
 
 /** The words that may follow a command: its own commands and flags. */
 export interface CommandWords {
@@ -31,7 +32,9 @@ function visit(command: Command, path: string): readonly CommandWords[] {
     path,
     commands: command.commands.map((each) => ({ name: each.name(), help: each.summary() })),
     flags: [
-      ...(isMember ? MEMBER_SECTIONS.flatMap(({ flags }) => flags.map(ofFlag)) : command.options.flatMap(ofOption)),
+      ...(isMember
+        ? groupsOf(MEMBER_SETTINGS).flatMap(([, rows]) => rows.map(ofSetting))
+        : command.options.flatMap(ofOption)),
       { name: '--help', help: 'show help for a command', value: 'none' },
     ],
     choices: command.registeredArguments.flatMap((argument) => argument.argChoices ?? []),
@@ -39,8 +42,8 @@ function visit(command: Command, path: string): readonly CommandWords[] {
   return [words, ...command.commands.flatMap((each) => visit(each, `${path} ${each.name()}`.trim()))];
 }
 
-function ofFlag({ name, value, help }: Flag): FlagWords {
-  return { name: `--${name}`, help, value: kindOf(value) };
+function ofSetting(row: NamedSetting): FlagWords {
+  return { name: `--${row.name}`, help: row.help ?? '', value: kindOf(placeholderOf(row) || undefined) };
 }
 
 function ofOption({ long, hidden, flags, description }: Command['options'][number]): readonly FlagWords[] {

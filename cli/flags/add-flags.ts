@@ -1,5 +1,22 @@
 import { type Command, Option } from 'commander';
+import { describeSetting, namedRows } from '../../config/describe.ts';
 import { type Flag, type Given, isForCompatibility } from '../../config/flag.ts';
+import type { Mode, Table } from '../../config/setting.ts';
+import { isList, placeholderOf } from '../../config/value-types.ts';
+
+/** Adds a table's flags to a command. Returns the map in which their texts are collected, for `parseFlags`. */
+export function addSettings(command: Command, table: Table, mode?: Mode): Given {
+  return addFlags(
+    command,
+    namedRows(table).map(({ default: _, ...row }) => ({
+      ...row,
+      ...(row.type !== 'switch' && { value: placeholderOf(row) }),
+      help: describeSetting(table[row.name] ?? row, mode),
+      repeatable: isList(row) && !row.lastWins,
+      idle: row.ignored === true,
+    })),
+  );
+}
 
 /** Adds flags to a command; given values are collected in the map that is returned. */
 export function addFlags(command: Command, flags: readonly Flag[]): Given {

@@ -1,8 +1,7 @@
 import { resolve } from 'node:path';
-import { unencrypted } from '../../apiserver/store/encryption/encryption.ts';
 import type { CheckOptions } from '../../apiserver/store-check/stored-resources.ts';
 import type { KvClientOptions } from '../../client/grpc-client.ts';
-import { encryptionSettings } from '../../config/apiserver/encryption-options.ts';
+import { readTransformers } from '../../config/apiserver/encryption-options.ts';
 import { storePrefix } from '../../config/apiserver/options.ts';
 import { FlagReader, type Given } from '../../config/flag.ts';
 import { SAVE_FLAGS } from '../../config/snapshot-flags.ts';
@@ -32,8 +31,8 @@ export function checkStoreSettings(
     source: flags.has('snapshot')
       ? { snapshot: resolve(flags.text('snapshot')) }
       : { connection: statusSettings(connectionFlags, environment).connection },
-    prefix: storePrefix(flags),
-    transformerOf: encryptionSettings(flags).encryption?.read().transformerOf ?? unencrypted,
+    prefix: storePrefix(flags.text('etcd-prefix')),
+    transformerOf: readTransformers(flags.text('encryption-provider-config')),
     timeoutMs: flags.durationMs('timeout'),
   };
 }

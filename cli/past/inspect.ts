@@ -7,7 +7,6 @@ import { decodeUnconverted } from '../../apiserver/registry/stored-form.ts';
 import { writeJson } from '../../apiserver/scheme/exact-json.ts';
 import type { KubeObject } from '../../apiserver/scheme/json.ts';
 import { yaml } from '../../apiserver/scheme/yaml-library.ts';
-import { unencrypted } from '../../apiserver/store/encryption/encryption.ts';
 import { TransformError } from '../../apiserver/store/encryption/transformer.ts';
 import { parseObjectPath, resourcePrefix } from '../../apiserver/store/keys.ts';
 import {
@@ -17,7 +16,7 @@ import {
   storedResources,
   unreadableText,
 } from '../../apiserver/store-check/stored-resources.ts';
-import { encryptionSettings } from '../../config/apiserver/encryption-options.ts';
+import { readTransformers } from '../../config/apiserver/encryption-options.ts';
 import { storePrefix } from '../../config/apiserver/options.ts';
 import type { FlagReader } from '../../config/flag.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
@@ -52,8 +51,8 @@ export async function inspectSnapshot(
   const selection: Selection = {
     ...options,
     ...(words.length > 0 && splitName(words)),
-    prefix: storePrefix(flags),
-    transformerOf: encryptionSettings(flags).encryption?.read().transformerOf ?? unencrypted,
+    prefix: storePrefix(flags.text('etcd-prefix')),
+    transformerOf: readTransformers(flags.text('encryption-provider-config')),
   };
   const problems = new Map<string, number>();
   const report = (problem: string): void => void problems.set(problem, (problems.get(problem) ?? 0) + 1);

@@ -1,9 +1,8 @@
 import { connectKvClient } from '../../client/grpc-client.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { apiServerSettings, storeSettings } from '../../config/apiserver/options.ts';
-import { ARCHIVE_READER_FLAGS } from '../../config/backup-flags.ts';
 import { archiveSettings } from '../../config/backup-options.ts';
-import { FlagReader, type Given } from '../../config/flag.ts';
+import type { Settings } from '../../config/settings.ts';
 import { apiInterceptor } from '../../inject/api-interceptor.ts';
 import { linkToSupervisor } from '../../inject/child-channel.ts';
 import { runApiServer } from '../../master/apiserver/run.ts';
@@ -13,10 +12,10 @@ import { reread } from '../../master/process/reread.ts';
 import { runUntilStopped, takesFaults } from '../../master/process/shutdown.ts';
 
 /** Runs an API server on a remote store until it is asked to stop, and returns the exit code. Errors: UsageError. */
-export async function runApiServerProcess(given: Given): Promise<number> {
+export async function runApiServerProcess(given: Settings): Promise<number> {
   const settings = apiServerSettings(given);
   const store = storeSettings(given);
-  const archive = archiveSettings(new FlagReader(ARCHIVE_READER_FLAGS, given), process.env);
+  const archive = archiveSettings(given, process.env);
   await checkApiServer(settings);
   const logger = createLogger(
     { level: settings.logLevel, format: 'json', outputs: ['stderr'] },

@@ -7,6 +7,8 @@ import { ensurePki, type Pki } from '../../apiserver/pki/store.ts';
 import type { KvClientOptions } from '../../client/grpc-client.ts';
 import { browserGuardFlags } from '../../config/member/exposure.ts';
 import { variableOf } from '../../config/member/sources.ts';
+import { type Settings, settingNames } from '../../config/settings.ts';
+import { APISERVER_SETTINGS } from '../../config/table/apiserver.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
 import { type AskOptions, type AskTls, ask, pollingAgent, untilReady } from '../../kube/ready.ts';
 import type { ApiAccess } from '../../master/balance/monitor.ts';
@@ -15,10 +17,10 @@ import { keepRenewed } from '../../master/pki/renewal.ts';
 import type { SupervisedChild } from '../../master/process/supervisor.ts';
 import { balanceLocally } from './address.ts';
 import { createChild } from './child.ts';
-import { clientCaArgs, writeClientCas } from './client-ca.ts';
+import { clientCaBundle, writeClientCas } from './client-ca.ts';
 import { type Endpoints, writeEndpoints } from './endpoints.ts';
 import type { LocalFaults } from './faults.ts';
-import { SERVICE_RANGE, UP_LIMITS } from './limits.ts';
+import { UP_LIMITS } from './limits.ts';
 import type { ClusterPlan, PlannedMember } from './plan.ts';
 import { localLeaves, type StorePki } from './store-pki.ts';
 
@@ -28,14 +30,8 @@ export interface LocalClusterOptions {
   readonly storePki: StorePki;
   /** The compiled main.js. */
   readonly script: string;
-  /** The number of simulated nodes. */
-  readonly nodes: number;
-  /** Additional flags of every API server. */
-  readonly apiServerArgs: readonly string[];
-  /** Additional flags of every member. */
-  readonly memberArgs: readonly string[];
+  readonly settings: Settings;
   readonly environment: NodeJS.ProcessEnv;
-  readonly logLevel: string;
   /** Whether the cluster is newly planned: its token is new, and none of its members has ever run. */
   readonly isNew: boolean;
   /** With --allow-faults: the port on which each member listens for peers, behind the proxy that takes its own. */
@@ -130,10 +126,13 @@ export class LocalCluster {
 
   /** The workloads start after their API server is ready. A cluster is usable without nodes, so this never fails. */
   async #untilNodesExist(options: AskOptions): Promise<void> {
-    const { plan, nodes } = this.#options;
+    const { plan, settings } = this.#options;
     const signal = AbortSignal.timeout(UP_LIMITS.nodesMs);
     const [url] = plan.members.map(this.#apiUrl);
-    for (let i = Math.min(nodes, UP_LIMITS.awaitedNodes); i > 0 && !signal.aborted && !this.#isStopping; ) {
+    for (
+      let i = Math.min(settings.get('nodes'), UP_LIMITS.awaitedNodes);
+      i > 0 && !signal.aborted && !this.#isStopping;
+    ) {
       const isMissing = /^404 .*"kind":"nodes"/.test(await ask(`${url}/api/v1/nodes/node-${i}`, options));
       if (isMissing) await pause(UP_LIMITS.askMs);
       else i--;
@@ -236,9 +235,10 @@ export class LocalCluster {
   }
 
   #memberArgs(member: PlannedMember): readonly string[] {
-    const { dataDir, plan, logLevel, storePki, environment } = this.#options;
+    const { dataDir, plan, settings, storePki, environment } = this.#options;
     const client = this.#clientUrl(member);
     const guards = Object.entries(browserGuardFlags({ listen: [client] }));
+    const passed = (['grpc-transport', 'backup-url', 'backup-key-file'] as const).filter((name) => settings.has(name));
     const peer = this.#peerUrl(member);
     const innerPort = this.#options.innerPeerPorts?.[plan.members.indexOf(member)];
     const cluster = plan.members.map((each) => `${each.name}=${this.#peerUrl(each)}`).join(',');
@@ -253,33 +253,30 @@ export class LocalCluster {
         '--initial-advertise-peer-urls',
         peer,
       ],
-      ...['--initial-cluster', cluster, '--initial-cluster-token', plan.token, '--log-level', logLevel],
-      ...this.#options.memberArgs,
+      ...['--initial-cluster', cluster, '--initial-cluster-token', plan.token],
+      ...settings.toArguments(['log-level', ...passed]),
       ...guards.filter(([name]) => !environment[variableOf(name)]).map(([name, value]) => `--${name}=${value}`),
     ];
   }
 
   /** Returns an API server's arguments. Its own member is the first store endpoint; the others are fallbacks. */
   #apiServerArgs(member: PlannedMember): readonly string[] {
-    const { dataDir, plan, logLevel, apiServerArgs, storePki } = this.#options;
+    const { dataDir, plan, settings, storePki } = this.#options;
     const others = plan.members.filter((other) => other !== member);
-    return [
-      ...['apiserver', '--etcd-servers', [member, ...others].map((each) => this.#secureUrl(each)).join(',')],
-      '--etcd-prefer-first',
-      ...['--etcd-cafile', storePki.ca, '--etcd-certfile', storePki.root.cert, '--etcd-keyfile', storePki.root.key],
-      ...[
-        '--bind-address',
-        plan.host,
-        '--secure-port',
-        String(member.apiPort),
-        '--cert-dir',
-        dataDir,
-        '--admin-kubeconfig',
-        'none',
-      ],
-      ...['--service-cluster-ip-range', SERVICE_RANGE, '--log-level', logLevel, ...apiServerArgs],
-      ...clientCaArgs(this.#options),
-    ];
+    const own = settings.with({
+      'etcd-servers': [member, ...others].map(this.#secureUrl),
+      'etcd-prefer-first': true,
+      'etcd-cafile': storePki.ca,
+      'etcd-certfile': storePki.root.cert,
+      'etcd-keyfile': storePki.root.key,
+      'bind-address': plan.host,
+      'secure-port': member.apiPort,
+      'cert-dir': dataDir,
+      'simulated-nodes': settings.get('nodes'),
+      'client-ca-file': clientCaBundle(this.#options),
+    });
+    const names = new Set([...own.names(), ...settingNames(({ defaults }) => defaults?.up !== undefined)]);
+    return ['apiserver', ...own.toArguments([...names].filter((name) => name in APISERVER_SETTINGS))];
   }
 
   /**

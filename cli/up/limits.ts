@@ -16,6 +16,3 @@ export const UP_LIMITS = {
   /** A larger log file is rotated when its process starts. One old file is kept. */
   maxLogBytes: 16 * 1024 * 1024,
 } as const;
-
-/** The default of --service-cluster-ip-range in a local cluster. */
-export const SERVICE_RANGE = '10.96.0.0/16';

@@ -4,7 +4,7 @@ import { type AuditRules, auditRules } from '../../apiserver/audit/rules.ts';
 import type { TruncationSettings } from '../../apiserver/audit/truncation.ts';
 import type { WebhookTarget } from '../../apiserver/webhooks/kubeconfig-file.ts';
 import { readConfig, readWebhook } from '../config-file.ts';
-import type { FlagReader } from '../flag.ts';
+import type { Settings } from '../settings.ts';
 import { UsageError } from '../usage-error.ts';
 
 /** How events are delivered to a sink. */
@@ -27,10 +27,10 @@ export interface AuditOptions {
  * Reads and validates the audit flags and their files. `audit` is absent if auditing is disabled. Errors: UsageError.
  * Source: apiserver server/options/audit.go.
  */
-export function auditOptions(flags: FlagReader): { readonly audit?: AuditOptions } {
-  const log = flags.text('audit-log-path') === '' ? {} : { log: logOptions(flags) };
-  const webhook = flags.text('audit-webhook-config-file') === '' ? {} : { webhook: webhookOptions(flags) };
-  const path = flags.text('audit-policy-file');
+export function auditOptions(settings: Settings): { readonly audit?: AuditOptions } {
+  const log = settings.get('audit-log-path') === '' ? {} : { log: logOptions(settings) };
+  const webhook = settings.get('audit-webhook-config-file') === '' ? {} : { webhook: webhookOptions(settings) };
+  const path = settings.get('audit-policy-file');
   if (path === '') return {};
   const faults: string[] = [];
   const rules = readConfig('audit-policy-file', path, (text) => auditRules(text, (fault) => faults.push(fault)));
@@ -40,58 +40,60 @@ export function auditOptions(flags: FlagReader): { readonly audit?: AuditOptions
 const MB = 1024 * 1024;
 const DAY_MS = 86_400_000;
 
-function logOptions(flags: FlagReader): AuditOptions['log'] & object {
-  const format = flags.text('audit-log-format');
+function logOptions(settings: Settings): AuditOptions['log'] & object {
+  const format = settings.get('audit-log-format');
   if (format !== 'json' && format !== 'legacy')
     throw new UsageError(`invalid audit log format ${format}, allowed formats are "legacy,json"`);
   return {
-    ...sinkOptions(flags, 'log'),
+    ...sinkOptions(settings, 'log'),
     format,
     file: {
-      path: flags.text('audit-log-path'),
-      maxBytes: flags.integer('audit-log-maxsize', 0) * MB,
-      maxBackups: flags.integer('audit-log-maxbackup', 0),
-      maxAgeMs: flags.integer('audit-log-maxage', 0) * DAY_MS,
-      isCompressed: flags.bool('audit-log-compress'),
+      path: settings.get('audit-log-path'),
+      maxBytes: settings.within('audit-log-maxsize', { min: 0 }) * MB,
+      maxBackups: settings.within('audit-log-maxbackup', { min: 0 }),
+      maxAgeMs: settings.within('audit-log-maxage', { min: 0 }) * DAY_MS,
+      isCompressed: settings.get('audit-log-compress'),
     },
   };
 }
 
-function webhookOptions(flags: FlagReader): AuditOptions['webhook'] & object {
+function webhookOptions(settings: Settings): AuditOptions['webhook'] & object {
   return {
-    ...sinkOptions(flags, 'webhook'),
-    target: readWebhook(flags, 'audit-webhook-config-file'),
-    initialBackoffMs: flags.durationMs(flags.has(OLD_BACKOFF) ? OLD_BACKOFF : 'audit-webhook-initial-backoff'),
+    ...sinkOptions(settings, 'webhook'),
+    target: readWebhook(settings, 'audit-webhook-config-file'),
+    initialBackoffMs: settings.get('audit-webhook-initial-backoff'),
   };
 }
 
-const OLD_BACKOFF = 'audit-webhook-batch-initial-backoff';
 const MODES = ['batch', 'blocking', 'blocking-strict'] as const;
 
-function sinkOptions(flags: FlagReader, sink: 'log' | 'webhook'): SinkOptions {
-  const name = (rest: string): string => `audit-${sink}-${rest}`;
-  const given = flags.text(name('mode'));
+function sinkOptions(settings: Settings, sink: 'log' | 'webhook'): SinkOptions {
+  const name = <Rest extends string>(rest: Rest) => `audit-${sink}-${rest}` as const;
+  const given = settings.get(name('mode'));
   const mode = MODES.find((known) => known === given);
   if (mode === undefined)
     throw new UsageError(`invalid audit ${sink} mode ${given}, allowed modes are "${MODES.join(',')}"`);
   // Settings that the mode does not use are not checked.
   const least = mode === 'batch' ? 1 : Number.MIN_SAFE_INTEGER;
-  const isThrottled = flags.bool(name('batch-throttle-enable'));
+  const isThrottled = settings.get(name('batch-throttle-enable'));
   const rate = mode === 'batch' && isThrottled ? 1 : Number.MIN_SAFE_INTEGER;
   const throttle = {
-    perSecond: flags.integer(name('batch-throttle-qps'), rate),
-    burst: flags.integer(name('batch-throttle-burst'), rate),
+    perSecond: settings.within(name('batch-throttle-qps'), { min: rate }),
+    burst: settings.within(name('batch-throttle-burst'), { min: rate }),
   };
-  const maxEventBytes = flags.integer(name('truncate-max-event-size'), 1);
-  const truncation = { maxEventBytes, maxBatchBytes: flags.integer(name('truncate-max-batch-size'), maxEventBytes) };
+  const maxEventBytes = settings.within(name('truncate-max-event-size'), { min: 1 });
+  const truncation = {
+    maxEventBytes,
+    maxBatchBytes: settings.within(name('truncate-max-batch-size'), { min: maxEventBytes }),
+  };
   return {
     mode,
     batch: {
-      bufferSize: flags.integer(name('batch-buffer-size'), least),
-      maxBatchSize: flags.integer(name('batch-max-size'), least),
-      maxWaitMs: flags.durationMs(name('batch-max-wait')),
+      bufferSize: settings.within(name('batch-buffer-size'), { min: least }),
+      maxBatchSize: settings.within(name('batch-max-size'), { min: least }),
+      maxWaitMs: settings.get(name('batch-max-wait')),
       throttle: isThrottled ? throttle : undefined,
     },
-    truncation: flags.bool(name('truncate-enabled')) ? truncation : undefined,
+    truncation: settings.get(name('truncate-enabled')) ? truncation : undefined,
   };
 }

@@ -9,9 +9,9 @@ import { certificatesOf } from '../../apiserver/pki/pem.ts';
 import { refuseFieldErrors } from '../../apiserver/scheme/config-file.ts';
 import { readConfig, readWebhook } from '../config-file.ts';
 import { readPem } from '../files.ts';
-import type { FlagReader } from '../flag.ts';
-import { UsageError } from '../usage-error.ts';
-import { IDENTITY_FLAGS } from './identity-flags.ts';
+import type { Settings } from '../settings.ts';
+import { OIDC_SETTINGS } from '../table/authentication.ts';
+import { invalidValue, UsageError } from '../usage-error.ts';
 
 export interface AuthenticationSettings {
   /** Whether requests without credentials are system:anonymous, or the paths on which they are. */
@@ -27,28 +27,30 @@ export interface AuthenticationSettings {
  * Reads and validates the authentication flags and their files. Errors: UsageError. Source: Kubernetes
  * pkg/kubeapiserver/options/authentication.go.
  */
-export function authenticationSettings(flags: FlagReader, ownIssuers: readonly string[]): AuthenticationSettings {
-  const webhook = tokenWebhook(flags);
-  const bootstrapTokens = flags.bool('enable-bootstrap-token-auth');
-  const given = IDENTITY_FLAGS.filter(({ name }) => name.startsWith('oidc-') && flags.has(name));
-  if (!flags.has('authentication-config')) {
-    const jwt = given.length === 0 ? undefined : oidcIssuer(flags, ownIssuers);
-    const signingAlgorithms = algorithms(flags);
+export function authenticationSettings(settings: Settings, ownIssuers: readonly string[]): AuthenticationSettings {
+  const webhook = tokenWebhook(settings);
+  const bootstrapTokens = settings.get('enable-bootstrap-token-auth');
+  const given = settings.names().filter((name) => name in OIDC_SETTINGS);
+  if (!settings.has('authentication-config')) {
+    const jwt = given.length === 0 ? undefined : oidcIssuer(settings, ownIssuers);
+    const signingAlgorithms = algorithms(settings);
     return {
-      anonymous: flags.bool('anonymous-auth'),
+      anonymous: settings.get('anonymous-auth'),
       bootstrapTokens,
       remoteIdentity: { ...webhook, ...(jwt === undefined ? {} : { jwt: [jwt], signingAlgorithms }) },
     };
   }
-  if (given.length > 0) throw new UsageError('--authentication-config and --oidc-* flags are mutually exclusive');
-  const read = (): AuthenticationConfiguration => configuration(flags, ownIssuers);
+  if (given.length > 0)
+    throw new UsageError('--authentication-config and --oidc-* flags are mutually exclusive', 'authentication-config');
+  const read = (): AuthenticationConfiguration => configuration(settings, ownIssuers);
   const { jwt = [], anonymous } = read();
-  if (anonymous !== undefined && flags.has('anonymous-auth'))
+  if (anonymous !== undefined && settings.has('anonymous-auth'))
     throw new UsageError(
       '--anonymous-auth cannot be set when anonymous field is configured in authentication configuration file',
+      'anonymous-auth',
     );
   const paths = (anonymous?.conditions ?? []).map(({ path }) => path);
-  const everywhere = anonymous?.enabled ?? flags.bool('anonymous-auth');
+  const everywhere = anonymous?.enabled ?? settings.get('anonymous-auth');
   return {
     bootstrapTokens,
     anonymous: everywhere && paths.length > 0 ? paths : everywhere,
@@ -57,9 +59,9 @@ export function authenticationSettings(flags: FlagReader, ownIssuers: readonly s
   };
 }
 
-function configuration(flags: FlagReader, ownIssuers: readonly string[]): AuthenticationConfiguration {
+function configuration(settings: Settings, ownIssuers: readonly string[]): AuthenticationConfiguration {
   const flag = 'authentication-config';
-  return readConfig(flag, flags.text(flag), (text) => {
+  return readConfig(flag, settings.get(flag), (text) => {
     const found = parseAuthenticationConfiguration(text);
     refuseFieldErrors(configurationErrors(found, ownIssuers));
     return found;
@@ -68,16 +70,17 @@ function configuration(flags: FlagReader, ownIssuers: readonly string[]): Authen
 
 type Jwt = NonNullable<AuthenticationConfiguration['jwt']>[number];
 
-function oidcIssuer(flags: FlagReader, ownIssuers: readonly string[]): Jwt {
-  const [url, clientId] = [flags.text('oidc-issuer-url'), flags.text('oidc-client-id')];
+function oidcIssuer(settings: Settings, ownIssuers: readonly string[]): Jwt {
+  const [url, clientId] = [settings.get('oidc-issuer-url'), settings.get('oidc-client-id')];
   if (url === '' || clientId === '')
     throw new UsageError(
       '--oidc-issuer-url and --oidc-client-id must be specified together when any --oidc-* flags are set',
+      'oidc-issuer-url',
     );
-  const claim = flags.text('oidc-username-claim');
-  const prefix = flags.text('oidc-username-prefix');
-  const groups = flags.text('oidc-groups-claim');
-  const caFile = flags.text('oidc-ca-file');
+  const claim = settings.get('oidc-username-claim');
+  const prefix = settings.get('oidc-username-prefix');
+  const groups = settings.get('oidc-groups-claim');
+  const caFile = settings.get('oidc-ca-file');
   const jwt: Jwt = {
     issuer: {
       url,
@@ -86,10 +89,10 @@ function oidcIssuer(flags: FlagReader, ownIssuers: readonly string[]): Jwt {
         ? {}
         : { certificateAuthority: certificatesOf(readPem(caFile, '--oidc-ca-file'), caFile, '--oidc-ca-file') }),
     },
-    claimValidationRules: requiredClaims(flags),
+    claimValidationRules: requiredClaims(settings),
     claimMappings: {
       username: { claim, prefix: prefix === '-' ? '' : prefix || (claim === 'email' ? '' : `${url}#`) },
-      groups: groups === '' ? {} : { claim: groups, prefix: flags.text('oidc-groups-prefix') },
+      groups: groups === '' ? {} : { claim: groups, prefix: settings.get('oidc-groups-prefix') },
       uid: {},
     },
   };
@@ -99,39 +102,43 @@ function oidcIssuer(flags: FlagReader, ownIssuers: readonly string[]): Jwt {
   return jwt;
 }
 
-function requiredClaims(flags: FlagReader): NonNullable<Jwt['claimValidationRules']> {
-  const pairs = flags.text('oidc-required-claim').split('\n');
-  return pairs
-    .filter((pair) => pair !== '')
-    .map((pair) => {
-      const at = pair.indexOf('=');
-      if (at < 0) throw new UsageError(`invalid value "${pair}" for --oidc-required-claim: must be CLAIM=VALUE`);
-      return { claim: pair.slice(0, at).trim(), requiredValue: pair.slice(at + 1).trim() };
-    });
+function requiredClaims(settings: Settings): NonNullable<Jwt['claimValidationRules']> {
+  return settings.get('oidc-required-claim').map((pair) => {
+    const at = pair.indexOf('=');
+    if (at < 0) throw invalidValue('oidc-required-claim', pair, 'must be CLAIM=VALUE');
+    return { claim: pair.slice(0, at).trim(), requiredValue: pair.slice(at + 1).trim() };
+  });
 }
 
-function algorithms(flags: FlagReader): readonly string[] {
-  const names = flags.list('oidc-signing-algs');
+function algorithms(settings: Settings): readonly string[] {
+  const names = settings.get('oidc-signing-algs');
   const unknown = names.find((name) => !SIGNING_ALGORITHMS.includes(name));
-  if (unknown !== undefined) throw new UsageError(`--oidc-signing-algs: unsupported signing alg: "${unknown}"`);
+  if (unknown !== undefined)
+    throw new UsageError(`--oidc-signing-algs: unsupported signing alg: "${unknown}"`, 'oidc-signing-algs');
   return names;
 }
 
-function tokenWebhook(flags: FlagReader): Pick<RemoteIdentitySettings, 'tokenWebhook'> {
+function tokenWebhook(settings: Settings): Pick<RemoteIdentitySettings, 'tokenWebhook'> {
   const flag = 'authentication-token-webhook-config-file';
-  if (!flags.has(flag)) return {};
+  if (!settings.has(flag)) return {};
   return {
     tokenWebhook: {
-      target: readWebhook(flags, flag),
-      version: reviewVersion(flags, 'authentication-token-webhook-version'),
-      cacheTtlMs: flags.durationMs('authentication-token-webhook-cache-ttl'),
+      target: readWebhook(settings, flag),
+      version: reviewVersion(settings, 'authentication-token-webhook-version'),
+      cacheTtlMs: settings.get('authentication-token-webhook-cache-ttl'),
     },
   };
 }
 
 /** Returns the review API version that a flag selects. Errors: UsageError. */
-export function reviewVersion(flags: FlagReader, flag: string): 'v1' | 'v1beta1' {
-  const version = flags.text(flag);
+export function reviewVersion(
+  settings: Settings,
+  flag: `${'authentication-token' | 'authorization'}-webhook-version`,
+): 'v1' | 'v1beta1' {
+  const version = settings.get(flag);
   if (version === 'v1' || version === 'v1beta1') return version;
-  throw new UsageError(`--${flag}: unsupported webhook version "${version}", supported versions are "v1", "v1beta1"`);
+  throw new UsageError(
+    `--${flag}: unsupported webhook version "${version}", supported versions are "v1", "v1beta1"`,
+    flag,
+  );
 }

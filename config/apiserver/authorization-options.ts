@@ -6,7 +6,7 @@ import { readKubeconfig } from '../../apiserver/webhooks/kubeconfig-file.ts';
 import { assert } from '../../base/assert.ts';
 import { goDurationMs } from '../../base/go-duration.ts';
 import { readConfig, readWebhook } from '../config-file.ts';
-import type { FlagReader } from '../flag.ts';
+import type { Settings } from '../settings.ts';
 import { suggestion } from '../suggest.ts';
 import { UsageError } from '../usage-error.ts';
 import { reviewVersion } from './authentication-options.ts';
@@ -19,54 +19,58 @@ const MODES: readonly AuthorizationMode[] = ['RBAC', 'AlwaysAllow', 'AlwaysDeny'
  * Returns the authorizers in order, after reading and validating their files. Errors: UsageError. Source: Kubernetes
  * pkg/kubeapiserver/options/authorization.go.
  */
-export function authorizationModes(flags: FlagReader): readonly (AuthorizationMode | AuthorizationWebhook)[] {
-  if (flags.has(CONFIG)) return fromFile(flags);
-  const modes = flags.list('authorization-mode');
+export function authorizationModes(settings: Settings): readonly (AuthorizationMode | AuthorizationWebhook)[] {
+  if (settings.has(CONFIG)) return fromFile(settings);
+  const modes = settings.get('authorization-mode');
   const chosen = modes.map((mode) => {
-    if (mode === 'ABAC') throw new UsageError('--authorization-mode: "ABAC" is not supported');
-    if (mode === 'Webhook') return fromFlags(flags);
+    if (mode === 'ABAC') throw new UsageError('--authorization-mode: "ABAC" is not supported', 'authorization-mode');
+    if (mode === 'Webhook') return fromFlags(settings);
     const known = MODES.find((one) => one === mode);
     if (known === undefined)
       throw new UsageError(
         `--authorization-mode: "${mode}" is not a valid mode${suggestion(mode, [...MODES, 'Webhook'])}`,
+        'authorization-mode',
       );
     return known;
   });
   if (new Set(modes).size < modes.length)
-    throw new UsageError(`--authorization-mode: "${modes.join(',')}" has a mode more than once`);
-  if (modes.length === 0) throw new UsageError('--authorization-mode: at least one mode must be passed');
-  if (flags.has(WEBHOOK) && !modes.includes('Webhook'))
-    throw new UsageError(`cannot specify --${WEBHOOK} without mode Webhook`);
+    throw new UsageError(`--authorization-mode: "${modes.join(',')}" has a mode more than once`, 'authorization-mode');
+  if (modes.length === 0)
+    throw new UsageError('--authorization-mode: at least one mode must be passed', 'authorization-mode');
+  if (settings.has(WEBHOOK) && !modes.includes('Webhook'))
+    throw new UsageError(`cannot specify --${WEBHOOK} without mode Webhook`, WEBHOOK);
   return chosen;
 }
 
-function fromFlags(flags: FlagReader): AuthorizationWebhook {
-  if (!flags.has(WEBHOOK)) throw new UsageError(`--authorization-mode: the mode Webhook needs --${WEBHOOK}`);
+function fromFlags(settings: Settings): AuthorizationWebhook {
+  if (!settings.has(WEBHOOK))
+    throw new UsageError(`--authorization-mode: the mode Webhook needs --${WEBHOOK}`, 'authorization-mode');
   return {
     name: 'default',
-    target: readWebhook(flags, WEBHOOK),
-    version: reviewVersion(flags, 'authorization-webhook-version'),
-    authorizedTtlMs: flags.durationMs('authorization-webhook-cache-authorized-ttl'),
-    unauthorizedTtlMs: flags.durationMs('authorization-webhook-cache-unauthorized-ttl'),
+    target: readWebhook(settings, WEBHOOK),
+    version: reviewVersion(settings, 'authorization-webhook-version'),
+    authorizedTtlMs: settings.get('authorization-webhook-cache-authorized-ttl'),
+    unauthorizedTtlMs: settings.get('authorization-webhook-cache-unauthorized-ttl'),
     timeoutMs: 30_000,
     onFailure: 'no-opinion',
     matchConditions: [],
   };
 }
 
-function fromFile(flags: FlagReader): readonly (AuthorizationMode | AuthorizationWebhook)[] {
+function fromFile(settings: Settings): readonly (AuthorizationMode | AuthorizationWebhook)[] {
   const others = [
     'mode',
     'webhook-config-file',
     'webhook-version',
     'webhook-cache-authorized-ttl',
     'webhook-cache-unauthorized-ttl',
-  ];
-  if (others.some((name) => flags.has(`authorization-${name}`)))
+  ] as const;
+  if (others.some((name) => settings.has(`authorization-${name}`)))
     throw new UsageError(
       `--${CONFIG} can not be specified when --authorization-mode or --authorization-webhook-* flags are defined`,
+      CONFIG,
     );
-  const { authorizers = [] } = readConfig(CONFIG, flags.text(CONFIG), (text) => {
+  const { authorizers = [] } = readConfig(CONFIG, settings.get(CONFIG), (text) => {
     const found = parseAuthorizationConfiguration(text);
     refuseFieldErrors(authorizerErrors(found));
     return found;

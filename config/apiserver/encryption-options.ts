@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
-import { encryptionOf, type TransformerOf } from '../../apiserver/store/encryption/encryption.ts';
+import { encryptionOf, type TransformerOf, unencrypted } from '../../apiserver/store/encryption/encryption.ts';
 import { readConfig } from '../config-file.ts';
-import type { FlagReader } from '../flag.ts';
+import type { Settings } from '../settings.ts';
 import { UsageError } from '../usage-error.ts';
 
 /** How values are encrypted in the store, with the means to detect a change of the file. */
@@ -20,11 +20,11 @@ export interface EncryptionSettings {
 const FLAG = 'encryption-provider-config';
 
 /** Reads and validates the encryption configuration. `encryption` is absent if there is none. Errors: UsageError. */
-export function encryptionSettings(flags: FlagReader): { readonly encryption?: EncryptionSettings } {
-  const path = flags.text(FLAG);
-  const isReloaded = flags.bool(`${FLAG}-automatic-reload`);
+export function encryptionSettings(settings: Settings): { readonly encryption?: EncryptionSettings } {
+  const path = settings.get(FLAG);
+  const isReloaded = settings.get(`${FLAG}-automatic-reload`);
   if (path === '') {
-    if (isReloaded) throw new UsageError(`--${FLAG}-automatic-reload must be set with --${FLAG}`);
+    if (isReloaded) throw new UsageError(`--${FLAG}-automatic-reload must be set with --${FLAG}`, FLAG);
     return {};
   }
   const read = (): Encryption =>
@@ -34,4 +34,9 @@ export function encryptionSettings(flags: FlagReader): { readonly encryption?: E
     }));
   read();
   return { encryption: { read, isReloaded } };
+}
+
+/** Reads the file of --encryption-provider-config once; '' stands for no encryption. Errors: UsageError. */
+export function readTransformers(path: string): TransformerOf {
+  return path === '' ? unencrypted : readConfig(FLAG, path, encryptionOf);
 }

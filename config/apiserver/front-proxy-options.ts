@@ -3,7 +3,7 @@ import type { IdentityHeaders } from '../../apiserver/handlers/forwarded-headers
 import type { KeyPair } from '../../apiserver/pki/certificate.ts';
 import { certificatesOf, checkKeyPair, privateKeyOf } from '../../apiserver/pki/pem.ts';
 import { readPem } from '../files.ts';
-import type { Flag, FlagReader } from '../flag.ts';
+import type { Settings } from '../settings.ts';
 import { UsageError } from '../usage-error.ts';
 
 /** The proxy in front of this server, and this server as the proxy in front of aggregated ones. */
@@ -16,72 +16,37 @@ export interface FrontProxySettings {
   readonly proxyClient?: KeyPair;
 }
 
-export const FRONT_PROXY_FLAGS: readonly Flag[] = [
-  {
-    name: 'requestheader-client-ca-file',
-    value: 'FILE',
-    help: 'CA bundle that verifies proxies allowed to identify users in request headers (default: no proxy is trusted)',
-  },
-  {
-    name: 'requestheader-allowed-names',
-    value: 'NAMES',
-    help: 'allowed common names of proxy certificates (default: any)',
-  },
-  {
-    name: 'requestheader-username-headers',
-    value: 'NAMES',
-    help: 'request headers that carry the user name',
-    default: 'X-Remote-User',
-  },
-  { name: 'requestheader-uid-headers', value: 'NAMES', help: "request headers that carry the user's UID" },
-  {
-    name: 'requestheader-group-headers',
-    value: 'NAMES',
-    help: "request headers that carry the user's groups",
-    default: 'X-Remote-Group',
-  },
-  {
-    name: 'requestheader-extra-headers-prefix',
-    value: 'PREFIXES',
-    help: 'prefixes of request headers that carry extra user attributes',
-    default: 'X-Remote-Extra-',
-  },
-  {
-    name: 'proxy-client-cert-file',
-    value: 'FILE',
-    help: 'client certificate for connections to aggregated API servers (default: generated, with a CA in --cert-dir)',
-  },
-  { name: 'proxy-client-key-file', value: 'FILE', help: 'private key for --proxy-client-cert-file' },
-];
-
 /** Reads and checks the front proxy flags. Errors: UsageError. */
-export function frontProxySettings(flags: FlagReader): FrontProxySettings {
-  const ca = flags.text('requestheader-client-ca-file');
-  const [cert, key] = [flags.text('proxy-client-cert-file'), flags.text('proxy-client-key-file')];
+export function frontProxySettings(settings: Settings): FrontProxySettings {
+  const ca = settings.get('requestheader-client-ca-file');
+  const [cert, key] = [settings.get('proxy-client-cert-file'), settings.get('proxy-client-key-file')];
   if ((cert === '') !== (key === ''))
-    throw new UsageError('--proxy-client-cert-file and --proxy-client-key-file must be specified together');
+    throw new UsageError(
+      '--proxy-client-cert-file and --proxy-client-key-file must be specified together',
+      'proxy-client-cert-file',
+    );
   return {
-    identityHeaders: identityHeaders(flags),
-    ...(ca === '' ? {} : { requestHeaders: requestHeaders(flags, ca) }),
+    identityHeaders: identityHeaders(settings),
+    ...(ca === '' ? {} : { requestHeaders: requestHeaders(settings, ca) }),
     ...(cert === '' ? {} : { proxyClient: pairOf(cert, key) }),
   };
 }
 
-function requestHeaders(flags: FlagReader, ca: string): RequestHeaders {
+function requestHeaders(settings: Settings, ca: string): RequestHeaders {
   const flag = '--requestheader-client-ca-file';
   return {
     clientCaPem: certificatesOf(readPem(ca, flag), ca, flag),
-    allowedNames: flags.list('requestheader-allowed-names'),
-    ...identityHeaders(flags),
+    allowedNames: settings.get('requestheader-allowed-names'),
+    ...identityHeaders(settings),
   };
 }
 
-function identityHeaders(flags: FlagReader): IdentityHeaders {
+function identityHeaders(settings: Settings): IdentityHeaders {
   return {
-    usernameHeaders: flags.list('requestheader-username-headers'),
-    uidHeaders: flags.list('requestheader-uid-headers'),
-    groupHeaders: flags.list('requestheader-group-headers'),
-    extraHeaderPrefixes: flags.list('requestheader-extra-headers-prefix'),
+    usernameHeaders: settings.get('requestheader-username-headers'),
+    uidHeaders: settings.get('requestheader-uid-headers'),
+    groupHeaders: settings.get('requestheader-group-headers'),
+    extraHeaderPrefixes: settings.get('requestheader-extra-headers-prefix'),
   };
 }
 

@@ -1,7 +1,10 @@
 import { type Gate, SWITCHABLE_GATES } from '../../apiserver/api/gates/names.ts';
-import { boolOf, type FlagReader } from '../flag.ts';
+import { boolOf } from '../flag.ts';
+import { MEMBER_GATES } from '../member/feature-gates.ts';
+import type { Settings } from '../settings.ts';
 import { suggestion } from '../suggest.ts';
-import { UsageError } from '../usage-error.ts';
+import { takesBothHalves } from '../table/modes.ts';
+import { invalidValue, type UsageError } from '../usage-error.ts';
 import { FIXED_OFF, FIXED_ON, LOCKED_OFF, LOCKED_ON, WITHOUT_EFFECT } from './kube-gate-names.ts';
 
 const SWITCHABLE = Object.keys(SWITCHABLE_GATES) as readonly Gate[];
@@ -15,9 +18,15 @@ const ONE_VALUE: readonly (readonly [names: readonly string[], value: boolean, w
 ];
 
 /** Returns the gates that an API server's --feature-gates switches off. Errors: UsageError. */
-export function disabledGates(flags: FlagReader): readonly Gate[] {
+export function disabledGates(settings: Settings): readonly Gate[] {
+  const isMemberGate = (name: string): boolean => takesBothHalves(settings.mode) && MEMBER_GATES.includes(name);
   // The last value of a gate counts.
-  const values = new Map(flags.list('feature-gates').map(readPair));
+  const values = new Map(
+    settings
+      .get('feature-gates')
+      .map(readPair)
+      .filter(([name]) => !isMemberGate(name)),
+  );
   for (const [name, value] of values) {
     const why = problemOf(name, value);
     if (why !== undefined) throw invalid(`${name}=${value}`, why);
@@ -48,5 +57,4 @@ function problemOf(name: string, value: boolean): string | undefined {
   return `unrecognized feature gate: ${name}${suggestion(name, [...free, ...ONE_VALUE.flatMap(([names]) => names)])}`;
 }
 
-const invalid = (pair: string, why: string): UsageError =>
-  new UsageError(`invalid value "${pair}" for --feature-gates: ${why}`);
+const invalid = (pair: string, why: string): UsageError => invalidValue('feature-gates', pair, why);

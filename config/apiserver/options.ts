@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { type PluginFlags, pluginFlagsError } from '../../apiserver/admission/build.ts';
 import { ConfigurationError } from '../../apiserver/admission/configuration/error.ts';
 import { readAdmissionConfiguration } from '../../apiserver/admission/configuration/read.ts';
@@ -21,18 +21,20 @@ import { certificatesOf, checkKeyPair, privateKeyOf, publicKeysOf } from '../../
 import type { ClientTls } from '../../client/channel.ts';
 import { cipherOf, TLS13_CIPHERS } from '../../io/node/tls/cipher-suites.ts';
 import { WORKLOAD_CONTROLLERS, WORKLOADS } from '../../workloads/names.ts';
-import { MAX_NODES } from '../../workloads/nodes/limits.ts';
 import { readSimulationFile } from '../../workloads/nodes/simulation-file.ts';
 import { asUsageErrors, readBytes, readClientTls, readPem, readText } from '../files.ts';
-import { type Flag, FlagReader, type Given } from '../flag.ts';
 import { type LogLevel, logLevelOf } from '../log-level.ts';
+import { rowOf } from '../setting.ts';
+import type { SettingName, Settings } from '../settings.ts';
 import { suggestion } from '../suggest.ts';
-import { UsageError } from '../usage-error.ts';
+import { APISERVER_SETTINGS, type STORE_CONNECTION } from '../table/apiserver.ts';
+import { takesBothHalves } from '../table/modes.ts';
+import { invalidValue, UsageError } from '../usage-error.ts';
+import type { Flags } from '../values.ts';
 import { type AuditOptions, auditOptions } from './audit-options.ts';
 import { type AuthenticationSettings, authenticationSettings } from './authentication-options.ts';
 import { authorizationModes } from './authorization-options.ts';
 import { type EncryptionSettings, encryptionSettings } from './encryption-options.ts';
-import { APISERVER_FLAGS, PREFIX_FLAG, STORE_FLAGS } from './flags.ts';
 import { type FrontProxySettings, frontProxySettings } from './front-proxy-options.ts';
 import { type StoreOverrides, storeOverrides } from './store-overrides.ts';
 import { namedCertificates, tuningOf } from './tuning-options.ts';
@@ -108,111 +110,127 @@ export interface StoreSettings {
 /** The controllers that --controllers can switch on and off. */
 export const SWITCHABLE_CONTROLLERS: readonly string[] = [...API_CONTROLLERS, ...WORKLOAD_CONTROLLERS];
 
-const ALL_FLAGS: readonly Flag[] = [...APISERVER_FLAGS, ...STORE_FLAGS, PREFIX_FLAG];
-
 /** Reads and checks the settings of an API server. Errors: UsageError, one line that names the flag. */
-export function apiServerSettings(given: Given): ApiServerSettings {
-  const flags = new FlagReader(ALL_FLAGS, given);
+export function apiServerSettings(settings: Settings): ApiServerSettings {
+  return settings.check(() => readSettings(settings));
+}
+
+function readSettings(settings: Settings): ApiServerSettings {
   const certificates = (): Pick<ApiServerSettings, 'serving' | 'clientCaPem' | 'named'> =>
     asUsageErrors(() => ({
-      ...serving(flags),
-      named: namedCertificates(flags),
-      ...pemFile(flags, 'client-ca-file', 'clientCaPem', certificatesOf),
+      ...serving(settings),
+      named: namedCertificates(settings),
+      ...pemFile(settings, 'client-ca-file', 'clientCaPem', certificatesOf),
     }));
   return asUsageErrors(() => ({
-    bindAddress: bindAddress(flags),
-    port: flags.port('secure-port'),
-    certDir: flags.directory('cert-dir'),
-    adminKubeconfig: adminKubeconfig(flags),
-    hosts: ['advertise-address', 'external-hostname'].map((name) => flags.text(name)).filter((host) => host !== ''),
+    bindAddress: bindAddress(settings),
+    port: settings.get('secure-port'),
+    certDir: settings.get('cert-dir'),
+    adminKubeconfig: adminKubeconfig(settings),
+    hosts: certificateHosts(settings),
     ...certificates(),
     rereadCertificates: certificates,
-    ...pemFile(flags, 'root-ca-file', 'rootCaPem', certificatesOf),
-    ...tlsVersions(flags),
-    compactionIntervalMs: flags.durationMs('etcd-compaction-interval'),
-    ...tokenFile(flags),
-    authentication: authenticationSettings(flags, issuer(flags).issuers),
-    ...serviceAccountKeys(flags),
-    ...pemFile(flags, 'service-account-signing-key-file', 'serviceAccountSigningKey', privateKeyOf),
-    ...issuer(flags),
-    authorizationModes: authorizationModes(flags),
-    ...(flags.has('authorization-config') ? { rereadAuthorization: () => authorizationModes(flags) } : {}),
-    admission: admission(flags),
-    serviceNetwork: serviceNetwork(flags),
-    endpoint: endpoint(flags),
-    runtimeConfig: runtimeConfig(flags),
-    allowPrivileged: flags.bool('allow-privileged'),
-    maxReads: flags.integer('max-requests-inflight', 0),
-    maxWrites: flags.integer('max-mutating-requests-inflight', 0),
-    priorityAndFairness: flags.bool('enable-priority-and-fairness'),
-    controllers: controllers(flags),
-    simulatedNodes: flags.integer('simulated-nodes', 0, MAX_NODES),
-    simulationFile: simulationFile(flags),
-    kubelets: kubelets(flags),
-    frontProxy: frontProxySettings(flags),
-    storePrefix: storePrefix(flags),
-    overrides: storeOverrides(flags),
-    rereadStoreTls: () => storeTls(flags),
-    ...encryptionSettings(flags),
-    ...auditOptions(flags),
-    logLevel: logLevelOf(flags.text('log-level')),
-    tuning: tuningOf(flags),
-    idle: flags.idle(),
+    ...pemFile(settings, 'root-ca-file', 'rootCaPem', certificatesOf),
+    ...tlsVersions(settings),
+    compactionIntervalMs: settings.get('etcd-compaction-interval'),
+    ...tokenFile(settings),
+    authentication: authenticationSettings(settings, issuer(settings).issuers),
+    ...serviceAccountKeys(settings),
+    ...pemFile(settings, 'service-account-signing-key-file', 'serviceAccountSigningKey', privateKeyOf),
+    ...issuer(settings),
+    authorizationModes: authorizationModes(settings),
+    ...(settings.has('authorization-config') ? { rereadAuthorization: () => authorizationModes(settings) } : {}),
+    admission: admission(settings),
+    serviceNetwork: serviceNetwork(settings),
+    endpoint: endpoint(settings),
+    runtimeConfig: runtimeConfig(settings),
+    allowPrivileged: settings.get('allow-privileged'),
+    maxReads: settings.get('max-requests-inflight'),
+    maxWrites: settings.get('max-mutating-requests-inflight'),
+    priorityAndFairness: settings.get('enable-priority-and-fairness'),
+    controllers: controllers(settings),
+    simulatedNodes: settings.get('simulated-nodes'),
+    simulationFile: simulationFile(settings),
+    kubelets: kubelets(settings),
+    frontProxy: frontProxySettings(settings),
+    storePrefix: storePrefix(settings.get('etcd-prefix')),
+    overrides: storeOverrides(settings),
+    rereadStoreTls: () => storeTls(settings),
+    ...encryptionSettings(settings),
+    ...auditOptions(settings),
+    logLevel: logLevelOf(settings.get('log-level')),
+    tuning: tuningOf(settings),
+    idle: settings.names().filter((name) => rowOf(APISERVER_SETTINGS, name)?.ignored),
   }));
 }
 
 /** Checks the file of --simulation-file and returns its absolute path. Errors: UsageError. */
-function simulationFile(flags: FlagReader): string | undefined {
-  if (!flags.has('simulation-file')) return undefined;
-  const path = flags.text('simulation-file');
+function simulationFile(settings: Settings): string | undefined {
+  if (!settings.has('simulation-file')) return undefined;
+  const path = settings.get('simulation-file');
   const rules = readSimulationFile(readBytes(path, '--simulation-file'));
-  if (typeof rules === 'string') throw new UsageError(`--simulation-file: ${path}: ${rules}`);
-  return resolve(path);
+  if (typeof rules === 'string') throw new UsageError(`--simulation-file: ${path}: ${rules}`, 'simulation-file');
+  return path;
 }
 
 /** Reads the settings of the store connection. Errors: UsageError. */
-export function storeSettings(given: Given): StoreSettings {
-  const flags = new FlagReader(ALL_FLAGS, given);
-  if (!flags.has('etcd-servers')) throw new UsageError('--etcd-servers must be specified');
-  const endpoints = flags.urls('etcd-servers');
-  const tls = storeTls(flags);
+export function storeSettings(settings: Flags<typeof STORE_CONNECTION>): StoreSettings {
+  if (!settings.has('etcd-servers')) throw new UsageError('--etcd-servers must be specified', 'etcd-servers');
+  const endpoints = settings.get('etcd-servers');
+  const tls = storeTls(settings);
   return {
     endpoints,
-    ...(flags.bool('etcd-prefer-first') && { prefersFirst: true }),
+    ...(settings.get('etcd-prefer-first') && { prefersFirst: true }),
     ...(Object.keys(tls).length === 0 ? {} : { tls }),
   };
 }
 
-function storeTls(flags: FlagReader): ClientTls {
-  if (flags.has('etcd-certfile') !== flags.has('etcd-keyfile'))
-    throw new UsageError('--etcd-certfile and --etcd-keyfile must be specified together');
-  return readClientTls(flags, { ca: 'etcd-cafile', cert: 'etcd-certfile', key: 'etcd-keyfile' });
+function storeTls(settings: Flags<typeof STORE_CONNECTION>): ClientTls {
+  if (settings.has('etcd-certfile') !== settings.has('etcd-keyfile'))
+    throw new UsageError('--etcd-certfile and --etcd-keyfile must be specified together', 'etcd-certfile');
+  return readClientTls(settings, { ca: 'etcd-cafile', cert: 'etcd-certfile', key: 'etcd-keyfile' });
 }
 
-function bindAddress(flags: FlagReader): string {
-  const address = flags.text('bind-address');
-  if (isIP(address) === 0) throw new UsageError(`invalid value "${address}" for --bind-address: must be an IP address`);
+function bindAddress(settings: Settings): string {
+  const address = settings.get('bind-address');
+  if (isIP(address) === 0) throw invalidValue('bind-address', address, 'must be an IP address');
   return address;
 }
 
-function serviceNetwork(flags: FlagReader): ServiceNetwork {
-  const [cidrs, ports] = [flags.text('service-cluster-ip-range'), flags.text('service-node-port-range')];
+const HOST_NAME = /^(?=.{1,253}$)(?![\d.]+$)(?:\*\.)?(?:[a-z\d](?:[a-z\d-]{0,61}[a-z\d])?(?:\.(?!$)|$))+$/i;
+
+function certificateHosts(settings: Settings): readonly string[] {
+  const names = settings.get('tls-san');
+  const wrong = names.find((name) => !HOST_NAME.test(name) && parseIp(name)?.hasLeadingZeros !== false);
+  if (wrong !== undefined) throw invalidValue('tls-san', wrong, 'must be a host name or an IP address, without a port');
+  if (names.length > 0 && settings.get('tls-cert-file') !== '')
+    throw new UsageError(
+      '--tls-san applies to a generated certificate, and cannot be combined with --tls-cert-file',
+      'tls-san',
+    );
+  return [settings.get('advertise-address'), settings.get('external-hostname'), ...names].filter((host) => host !== '');
+}
+
+function serviceNetwork(settings: Settings): ServiceNetwork {
+  const [cidrs, ports] = [settings.get('service-cluster-ip-range'), settings.get('service-node-port-range')];
   const ranges = parseServiceRanges(cidrs);
-  if (typeof ranges === 'string')
-    throw new UsageError(`invalid value "${cidrs}" for --service-cluster-ip-range: ${ranges}`);
+  if (typeof ranges === 'string') throw invalidValue('service-cluster-ip-range', cidrs, ranges);
   const nodePorts = parsePortRange(ports);
   if (nodePorts === undefined || nodePorts.first === 0)
-    throw new UsageError(`invalid value "${ports}" for --service-node-port-range: must be like 30000-32767`);
+    throw invalidValue('service-node-port-range', ports, 'must be like 30000-32767');
   return { ranges, nodePorts };
 }
 
 const RECONCILERS = ['lease', 'master-count', 'none'];
 
-function endpoint(flags: FlagReader): ApiServerSettings['endpoint'] {
-  const type = flags.text('endpoint-reconciler-type');
+function endpoint(settings: Settings): ApiServerSettings['endpoint'] {
+  const type = settings.get('endpoint-reconciler-type');
   if (!RECONCILERS.includes(type))
-    throw new UsageError(`--endpoint-reconciler-type must be one of ${RECONCILERS.join(', ')}, not "${type}"`);
-  const given = flags.text('advertise-address') || bindAddress(flags);
+    throw new UsageError(
+      `--endpoint-reconciler-type must be one of ${RECONCILERS.join(', ')}, not "${type}"`,
+      'endpoint-reconciler-type',
+    );
+  const given = settings.get('advertise-address') || bindAddress(settings);
   return { address: isReachable(given) ? given : ownAddress(given), isKept: type !== 'none' };
 }
 
@@ -228,23 +246,23 @@ function ownAddress(like: string): string | undefined {
   return (found.find((address) => address.family === family) ?? found[0])?.address;
 }
 
-function runtimeConfig(flags: FlagReader): RuntimeConfig {
-  const config = parseRuntimeConfig(flags.text('runtime-config'));
-  if (typeof config === 'string') throw new UsageError(`--runtime-config: ${config}`);
+function runtimeConfig(settings: Settings): RuntimeConfig {
+  const config = parseRuntimeConfig(settings.textOf('runtime-config'));
+  if (typeof config === 'string') throw new UsageError(`--runtime-config: ${config}`, 'runtime-config');
   return config;
 }
 
-function adminKubeconfig(flags: FlagReader): string | undefined {
-  const path = flags.text('admin-kubeconfig');
+function adminKubeconfig(settings: Settings): string | undefined {
+  const path = settings.get('admin-kubeconfig');
   if (path === 'none') return undefined;
-  return resolve(path === '' ? join(flags.text('cert-dir'), 'admin.kubeconfig') : path);
+  return path || join(settings.get('cert-dir'), 'admin.kubeconfig');
 }
 
-function serving(flags: FlagReader): { readonly serving?: KeyPair } {
-  const [certificate, key] = [flags.text('tls-cert-file'), flags.text('tls-private-key-file')];
+function serving(settings: Settings): { readonly serving?: KeyPair } {
+  const [certificate, key] = [settings.get('tls-cert-file'), settings.get('tls-private-key-file')];
   if (certificate === '' && key === '') return {};
   if (certificate === '' || key === '')
-    throw new UsageError('--tls-cert-file and --tls-private-key-file must be specified together');
+    throw new UsageError('--tls-cert-file and --tls-private-key-file must be specified together', 'tls-cert-file');
   const pair = {
     certificatePem: certificatesOf(readPem(certificate, '--tls-cert-file'), certificate, '--tls-cert-file'),
     keyPem: privateKeyOf(readPem(key, '--tls-private-key-file'), key, '--tls-private-key-file'),
@@ -254,13 +272,14 @@ function serving(flags: FlagReader): { readonly serving?: KeyPair } {
 }
 
 /** Source: k8s.io/component-base/cli/flag/ciphersuites_flag.go. Versions before 1.2 are not supported. */
-function tlsVersions(flags: FlagReader): Pick<ApiServerSettings, 'tlsVersion' | 'ciphers'> {
-  const version = flags.text('tls-min-version');
+function tlsVersions(settings: Settings): Pick<ApiServerSettings, 'tlsVersion' | 'ciphers'> {
+  const given = settings.get('tls-min-version');
+  const version = takesBothHalves(settings.mode) ? given.replace(/^TLS1\./, 'VersionTLS1') : given;
   if (!['VersionTLS10', 'VersionTLS11', 'VersionTLS12', 'VersionTLS13'].includes(version))
-    throw new UsageError(`--tls-min-version: unknown tls version "${version}"`);
-  const ciphers = flags.list('tls-cipher-suites').map((name) => {
+    throw new UsageError(`--tls-min-version: unknown tls version "${version}"`, 'tls-min-version');
+  const ciphers = settings.get('tls-cipher-suites').map((name) => {
     const found = cipherOf(name);
-    if ('fault' in found) throw new UsageError(`--tls-cipher-suites: ${found.fault}`);
+    if ('fault' in found) throw new UsageError(`--tls-cipher-suites: ${found.fault}`, 'tls-cipher-suites');
     return found.cipher;
   });
   return {
@@ -270,103 +289,108 @@ function tlsVersions(flags: FlagReader): Pick<ApiServerSettings, 'tlsVersion' | 
 }
 
 function pemFile<Name extends string>(
-  flags: FlagReader,
-  flag: string,
+  settings: Settings,
+  flag: SettingName<string>,
   name: Name,
   check: (text: string, path: string, flag: string) => string,
 ): { readonly [K in Name]?: string } {
-  const path = flags.text(flag);
+  const path = settings.get(flag);
   if (path === '') return {};
   return { [name]: check(readPem(path, `--${flag}`), path, `--${flag}`) } as { readonly [K in Name]?: string };
 }
 
-function kubelets(flags: FlagReader): ApiServerSettings['kubelets'] {
-  if (flags.has('kubelet-client-certificate') !== flags.has('kubelet-client-key'))
-    throw new UsageError('--kubelet-client-certificate and --kubelet-client-key must be specified together');
+function kubelets(settings: Settings): ApiServerSettings['kubelets'] {
+  if (settings.has('kubelet-client-certificate') !== settings.has('kubelet-client-key'))
+    throw new UsageError(
+      '--kubelet-client-certificate and --kubelet-client-key must be specified together',
+      'kubelet-client-certificate',
+    );
   return {
-    ...pemFile(flags, 'kubelet-client-certificate', 'cert', certificatesOf),
-    ...pemFile(flags, 'kubelet-client-key', 'key', privateKeyOf),
-    ...pemFile(flags, 'kubelet-certificate-authority', 'ca', certificatesOf),
-    addressTypes: flags.list('kubelet-preferred-address-types'),
+    ...pemFile(settings, 'kubelet-client-certificate', 'cert', certificatesOf),
+    ...pemFile(settings, 'kubelet-client-key', 'key', privateKeyOf),
+    ...pemFile(settings, 'kubelet-certificate-authority', 'ca', certificatesOf),
+    addressTypes: settings.get('kubelet-preferred-address-types'),
   };
 }
 
-function tokenFile(flags: FlagReader): Pick<ApiServerSettings, 'tokenFile'> {
-  const path = flags.text('token-auth-file');
+function tokenFile(settings: Settings): Pick<ApiServerSettings, 'tokenFile'> {
+  const path = settings.get('token-auth-file');
   if (path === '') return {};
   const csv = readText(path, '--token-auth-file');
   try {
     tokenFileAuthenticator(csv, path);
   } catch (error) {
-    if (error instanceof TokenFileError) throw new UsageError(`--token-auth-file: ${error.message}`);
+    if (error instanceof TokenFileError) throw new UsageError(`--token-auth-file: ${error.message}`, 'token-auth-file');
     throw error;
   }
   return { tokenFile: { path, csv } };
 }
 
-function serviceAccountKeys(flags: FlagReader): Pick<ApiServerSettings, 'serviceAccountKeys'> {
-  const paths = flags.list('service-account-key-file');
+function serviceAccountKeys(settings: Settings): Pick<ApiServerSettings, 'serviceAccountKeys'> {
+  const paths = settings.get('service-account-key-file');
   if (paths.length === 0) return {};
   const flag = '--service-account-key-file';
   return { serviceAccountKeys: paths.flatMap((path) => publicKeysOf(readPem(path, flag), path, flag)) };
 }
 
 function issuer(
-  flags: FlagReader,
+  settings: Settings,
 ): Pick<ApiServerSettings, 'issuers' | 'jwksUri' | 'maxTokenSeconds' | 'extendsTokens' | 'apiAudiences'> {
-  const issuers = flags.list('service-account-issuer');
+  const issuers = settings.get('service-account-issuer');
   for (const name of issuers) {
     if (name.includes(':') && !URL.canParse(name))
-      throw new UsageError(`invalid value "${name}" for --service-account-issuer: contains a ':' but is not a URL`);
+      throw invalidValue('service-account-issuer', name, "contains a ':' but is not a URL");
   }
-  const jwksUri = flags.text('service-account-jwks-uri');
-  const maxTokenSeconds = flags.durationMs('service-account-max-token-expiration') / 1000;
+  const jwksUri = settings.get('service-account-jwks-uri');
+  const maxTokenSeconds = settings.get('service-account-max-token-expiration') / 1000;
   if (maxTokenSeconds !== 0 && maxTokenSeconds < 3600) {
-    throw new UsageError('--service-account-max-token-expiration must be at least 1h');
+    throw new UsageError(
+      '--service-account-max-token-expiration must be at least 1h',
+      'service-account-max-token-expiration',
+    );
   }
-  const audiences = flags.list('api-audiences');
+  const audiences = settings.get('api-audiences');
   return {
     issuers,
     ...(jwksUri === '' ? {} : { jwksUri }),
     maxTokenSeconds,
-    extendsTokens: flags.bool('service-account-extend-token-expiration'),
+    extendsTokens: settings.get('service-account-extend-token-expiration'),
     apiAudiences: audiences.length === 0 ? issuers : audiences,
   };
 }
 
-function admission(flags: FlagReader): ApiServerSettings['admission'] {
-  const enable = flags.list('enable-admission-plugins');
-  const disable = flags.list('disable-admission-plugins');
-  const plugins = pluginConfigurations(flags);
+function admission(settings: Settings): ApiServerSettings['admission'] {
+  const disable = settings.get('disable-admission-plugins');
+  const implied = settings.mode === 'master' && !disable.includes('NodeRestriction') ? ['NodeRestriction'] : [];
+  const enable = [...new Set([...implied, ...settings.get('enable-admission-plugins')])];
+  const plugins = pluginConfigurations(settings);
   const wrong = pluginFlagsError({ enable, disable }, plugins);
-  if (wrong !== undefined) throw new UsageError(`--${wrong}${nearPlugin(wrong)}`);
-  const settings = {
-    notReadyTolerationSeconds: flags.integer('default-not-ready-toleration-seconds', 0),
-    unreachableTolerationSeconds: flags.integer('default-unreachable-toleration-seconds', 0),
+  if (wrong !== undefined) throw pluginError(wrong, { enable, disable });
+  const shared = {
+    notReadyTolerationSeconds: settings.get('default-not-ready-toleration-seconds'),
+    unreachableTolerationSeconds: settings.get('default-unreachable-toleration-seconds'),
     plugins,
   };
-  return { enable, disable, settings };
+  return { enable, disable, settings: shared };
 }
 
-/** Suggests a plugin name for an error about an unknown plugin. */
-function nearPlugin(error: string): string {
-  const [, name] = /plugin "(.+)" is unknown$/.exec(error) ?? [];
-  return name === undefined
-    ? ''
-    : suggestion(
-        name,
-        ADMISSION.map((plugin) => plugin.name),
-      );
+/** Adds a suggestion to the problem if a plugin is unknown. */
+function pluginError(problem: string, { enable, disable }: PluginFlags): UsageError {
+  const known = ADMISSION.map(({ name }) => name);
+  const unknown = [...enable, ...disable].find((name) => !known.includes(name));
+  const setting = unknown === undefined || enable.includes(unknown) ? 'enable' : 'disable';
+  const message = `--${problem}${unknown === undefined ? '' : suggestion(unknown, known)}`;
+  return new UsageError(message, `${setting}-admission-plugins`);
 }
 
-function pluginConfigurations(flags: FlagReader): PluginConfigurations {
+function pluginConfigurations(settings: Settings): PluginConfigurations {
   const flag = 'admission-control-config-file';
-  const path = flags.text(flag);
+  const path = settings.get(flag);
   if (path === '') return {};
   try {
-    return readAdmissionConfiguration(resolve(path), (file) => readText(file, `--${flag}`));
+    return readAdmissionConfiguration(path, (file) => readText(file, `--${flag}`));
   } catch (error) {
-    if (error instanceof ConfigurationError) throw new UsageError(`--${flag}: ${error.message}`);
+    if (error instanceof ConfigurationError) throw new UsageError(`--${flag}: ${error.message}`, flag);
     throw error;
   }
 }
@@ -375,13 +399,13 @@ function pluginConfigurations(flags: FlagReader): PluginConfigurations {
  * Returns the enabled controllers. `*` selects the defaults, as in kube-controller-manager; `workloads` selects all
  * controllers that workloads need.
  */
-function controllers(flags: FlagReader): readonly string[] {
-  const names = flags.list('controllers').map(currentName);
+function controllers(settings: Settings): readonly string[] {
+  const names = settings.get('controllers').map(currentName);
   const known = [WORKLOADS, ...SWITCHABLE_CONTROLLERS];
   for (const name of names) {
     const plain = name.replace(/^-/, '');
     if (!['*', ...known].includes(plain) || name === '-*')
-      throw new UsageError(`--controllers: "${name}" is not known${suggestion(plain, known)}`);
+      throw new UsageError(`--controllers: "${name}" is not known${suggestion(plain, known)}`, 'controllers');
   }
   const all = (name: string): string => (API_CONTROLLERS.some((known) => known === name) ? '*' : WORKLOADS);
   return SWITCHABLE_CONTROLLERS.filter((name) => {
@@ -398,8 +422,7 @@ function currentName(name: string): string {
 }
 
 /** Returns --etcd-prefix without slashes at its end. Errors: UsageError. */
-export function storePrefix(flags: FlagReader): string {
-  const prefix = flags.text('etcd-prefix');
+export function storePrefix(prefix: string): string {
   if (/^\/[\x21-\x7e]*$/.test(prefix) && prefix !== '/') return prefix.replace(/\/+$/, '');
-  throw new UsageError(`invalid value "${prefix}" for --etcd-prefix: must begin with / and contain no whitespace`);
+  throw invalidValue('etcd-prefix', prefix, 'must begin with / and contain no whitespace');
 }

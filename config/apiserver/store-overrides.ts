@@ -1,6 +1,7 @@
 import { KINDS } from '../../apiserver/api/kinds.ts';
 import type { ResourceDefinition } from '../../apiserver/registry/definition.ts';
-import { type FlagReader, urlFault, withoutSlash } from '../flag.ts';
+import { urlFault, withoutSlash } from '../flag.ts';
+import type { Settings } from '../settings.ts';
 import { UsageError } from '../usage-error.ts';
 
 /** The meaning of --etcd-servers-overrides. */
@@ -17,8 +18,8 @@ const FLAG = 'etcd-servers-overrides';
  * Parses GROUP/RESOURCE#URL;URL,... A resource takes precedence over GROUP/*, and a later entry over an earlier one.
  * Source: apiserver pkg/server/options (ParseEtcdServersOverrides) and pkg/server/storage. Errors: UsageError.
  */
-export function storeOverrides(flags: FlagReader): StoreOverrides {
-  const servers = new Map(flags.list(FLAG).map(entryOf));
+export function storeOverrides(settings: Settings): StoreOverrides {
+  const servers = new Map(settings.get(FLAG).map(entryOf));
   const used = new Set<string>();
   const stores = new Map<string, { readonly endpoints: readonly string[]; readonly kinds: ResourceDefinition[] }>();
   const keyOf = (endpoints: readonly string[]): string => endpoints.toSorted().join();
@@ -43,10 +44,11 @@ function entryOf(text: string): readonly [name: string, endpoints: readonly stri
   if (name === undefined || endpoints.includes(''))
     throw new UsageError(
       `--${FLAG} invalid, must be of format: group/resource#servers, where servers are URLs, semicolon separated`,
+      FLAG,
     );
   for (const url of endpoints) {
     const fault = urlFault(url);
-    if (fault !== undefined) throw new UsageError(`invalid server for ${name} in --${FLAG}: ${fault}`);
+    if (fault !== undefined) throw new UsageError(`invalid server for ${name} in --${FLAG}: ${fault}`, FLAG);
   }
   return [name, endpoints.map(withoutSlash)];
 }

@@ -3,27 +3,25 @@ import type { Tuning } from '../../apiserver/composition/options.ts';
 import type { ServingTls } from '../../apiserver/http/serving-tls.ts';
 import { certificatesOf, checkKeyPair, privateKeyOf } from '../../apiserver/pki/pem.ts';
 import { readPem } from '../files.ts';
-import type { FlagReader } from '../flag.ts';
-import { UsageError } from '../usage-error.ts';
+import type { SettingName, Settings } from '../settings.ts';
+import { MAX_TIMEOUT_SECONDS } from '../table/serving.ts';
+import { invalidValue, UsageError } from '../usage-error.ts';
 import { disabledGates } from './kube-gates.ts';
 
-/** The largest timeout. Twice this value still fits in a timer. */
-const MAX_TIMEOUT_SECONDS = 1_000_000;
-
 /** Reads the timeouts and limits of an API server. Errors: UsageError. */
-export function tuningOf(flags: FlagReader): Tuning {
-  const duration = (name: string, maxSeconds = MAX_TIMEOUT_SECONDS): number => {
-    const ms = flags.durationMs(name);
+export function tuningOf(settings: Settings): Tuning {
+  const duration = (name: SettingName<number>, maxSeconds = MAX_TIMEOUT_SECONDS): number => {
+    const ms = settings.get(name);
     if (ms >= 0 && ms <= maxSeconds * 1000) return ms;
-    throw new UsageError(`invalid value "${flags.text(name)}" for --${name}: must be from 0 to ${maxSeconds}s`);
+    throw invalidValue(name, settings.textOf(name), `must be from 0 to ${maxSeconds}s`);
   };
   const requestTimeoutMs = duration('request-timeout');
   const storeHealthMs = duration('etcd-healthcheck-timeout');
   const storeReadyMs = duration('etcd-readycheck-timeout');
-  const minWatchSeconds = flags.integer('min-request-timeout', 0, MAX_TIMEOUT_SECONDS);
-  const maxStreams = flags.integer('http2-max-streams-per-connection', 0, 2 ** 31 - 1);
-  const hsts = hstsOf(flags);
-  const gates = disabledGates(flags);
+  const minWatchSeconds = settings.get('min-request-timeout');
+  const maxStreams = settings.get('http2-max-streams-per-connection');
+  const hsts = hstsOf(settings);
+  const gates = disabledGates(settings);
   // Zero selects the default.
   return {
     ...(requestTimeoutMs > 0 && { requestTimeoutMs }),
@@ -32,28 +30,28 @@ export function tuningOf(flags: FlagReader): Tuning {
     ...(minWatchSeconds > 0 && { minWatchSeconds }),
     ...(maxStreams > 0 && { maxStreams }),
     ...(hsts !== '' && { hsts }),
-    ...(flags.has('event-ttl') && { eventTtlSeconds: Math.ceil(duration('event-ttl', 8e9) / 1000) }),
+    ...(settings.has('event-ttl') && { eventTtlSeconds: Math.ceil(duration('event-ttl', 8e9) / 1000) }),
     ...(gates.length > 0 && { disabledGates: gates }),
     ...(gates.includes('APIResponseCompression') && { disablesCompression: true }),
-    ...(!flags.bool('service-account-lookup') && { skipsLegacyLookup: true }),
+    ...(!settings.get('service-account-lookup') && { skipsLegacyLookup: true }),
     shutdownDelayMs: duration('shutdown-delay-duration'),
     livezGraceMs: duration('livez-grace-period'),
-    disablesHttp2: flags.bool('disable-http2-serving'),
+    disablesHttp2: settings.get('disable-http2-serving'),
   };
 }
 
-function hstsOf(flags: FlagReader): string {
+function hstsOf(settings: Settings): string {
   const flag = 'strict-transport-security-directives';
-  const directives = flags.list(flag);
+  const directives = settings.get(flag);
   const wrong = directives.find((directive) => !/^(?:max-age=\d+|includeSubDomains|preload)$/.test(directive));
   if (wrong === undefined) return directives.join('; ');
-  throw new UsageError(`invalid value "${wrong}" for --${flag}: must be max-age=SECONDS, includeSubDomains or preload`);
+  throw invalidValue(flag, wrong, 'must be max-age=SECONDS, includeSubDomains or preload');
 }
 
 /** Reads the files of --tls-sni-cert-key. Those with explicit names come first. Errors: UsageError, PEM errors. */
-export function namedCertificates(flags: FlagReader): NonNullable<ServingTls['named']> {
+export function namedCertificates(settings: Settings): NonNullable<ServingTls['named']> {
   const flag = '--tls-sni-cert-key';
-  const values = flags.has('tls-sni-cert-key') ? flags.text('tls-sni-cert-key').split('\n') : [];
+  const values = settings.get('tls-sni-cert-key');
   const explicitFirst = values.toSorted((a, b) => Number(b.includes(':')) - Number(a.includes(':')));
   return explicitFirst.map((value) => {
     const [, certPath, keyPath, given] = /^([^,:]+),([^,:]+)(?::(.+))?$/.exec(value) ?? [];

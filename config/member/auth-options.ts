@@ -4,8 +4,8 @@ import { goDurationMs } from '../../base/go-duration.ts';
 import { pemBlocks } from '../../base/pem.ts';
 import { pemText } from '../../base/user-text.ts';
 import type { MemberAuthConfig, TokenConfig } from '../../member/config.ts';
-import type { FlagReader } from '../flag.ts';
-import { UsageError } from '../usage-error.ts';
+import type { Settings } from '../settings.ts';
+import { invalidValue, type UsageError } from '../usage-error.ts';
 
 /** The kind of key that a signing method needs. */
 const KEY_TYPES: Readonly<Record<string, readonly string[]>> = {
@@ -24,17 +24,17 @@ const BCRYPT_COST = { least: 4, most: 31, usual: 10 } as const;
  * Reads the authentication settings (--auth-token, --auth-token-ttl, --bcrypt-cost) and their key files. Errors:
  * UsageError.
  */
-export function authOptions(flags: FlagReader): MemberAuthConfig {
-  const [type = '', ...pairs] = flags.text('auth-token').split(',');
+export function authOptions(settings: Settings): MemberAuthConfig {
+  const [type = '', ...pairs] = settings.get('auth-token').split(',');
   // As in etcd, a cost outside bcrypt's range falls back to the default.
-  const asked = flags.integer('bcrypt-cost', Number.MIN_SAFE_INTEGER);
+  const asked = settings.get('bcrypt-cost');
   const bcryptCost = asked < BCRYPT_COST.least || asked > BCRYPT_COST.most ? BCRYPT_COST.usual : asked;
   if (type === 'simple' && pairs.length === 0) {
-    const seconds = flags.integer('auth-token-ttl', 1, 1_000_000_000);
+    const seconds = settings.within('auth-token-ttl', { min: 1, max: 1_000_000_000 });
     return { tokens: { type: 'simple', ttlMs: seconds * 1000 }, bcryptCost };
   }
   if (type === 'jwt') return { tokens: jwtOptions(pairs), bcryptCost };
-  throw invalid(flags.text('auth-token'), 'must be simple, or jwt with its options');
+  throw invalid(settings.get('auth-token'), 'must be simple, or jwt with its options');
 }
 
 function jwtOptions(pairs: readonly string[]): TokenConfig {
@@ -123,5 +123,5 @@ function checked(path: string, key: KeyObject, types: readonly string[]): KeyObj
 }
 
 function invalid(value: string, why: string): UsageError {
-  return new UsageError(`invalid value "${value}" for --auth-token: ${why}`);
+  return invalidValue('auth-token', value, why);
 }

@@ -1,5 +1,5 @@
 import { BlockList, isIPv4, isIPv6 } from 'node:net';
-import type { FlagReader } from '../flag.ts';
+import type { Settings } from '../settings.ts';
 import type { Notice } from './file.ts';
 
 const LOOPBACK = new BlockList();
@@ -25,21 +25,21 @@ const isLocal = (url: string): boolean => url.startsWith('unix:') || isLoopback(
 export function browserGuardFlags(urls: {
   readonly listen: readonly string[];
   readonly advertise?: readonly string[];
-}): Readonly<Record<string, string>> {
+}): { readonly cors: readonly string[]; readonly 'host-whitelist'?: readonly string[] } {
   const plain = urls.listen.filter((url) => !url.startsWith('https:'));
   // Clients of a Unix socket send any host name.
-  if (!plain.every((url) => url.startsWith('http:') && isLocal(url))) return { cors: 'none' };
+  if (!plain.every((url) => url.startsWith('http:') && isLocal(url))) return { cors: ['none'] };
   const named = [...plain, ...(urls.advertise ?? [])].filter((url) => url.startsWith('http')).map(hostOf);
-  return { cors: 'none', 'host-whitelist': [...new Set(['localhost', '127.0.0.1', '::1', ...named])].join(',') };
+  return { cors: ['none'], 'host-whitelist': [...new Set(['localhost', '127.0.0.1', '::1', ...named])] };
 }
 
 /** Returns a warning for each URL that other machines can reach without a client certificate. */
 export function exposureNotices(
-  flags: FlagReader,
+  settings: Settings,
   urls: { readonly client: readonly string[]; readonly peer: readonly string[] },
 ): readonly Notice[] {
-  const open = (list: readonly string[], prefix: string): readonly string[] => {
-    const asksForCertificate = flags.bool(`${prefix}client-cert-auth`) || flags.has(`${prefix}trusted-ca-file`);
+  const open = (list: readonly string[], prefix: '' | 'peer-'): readonly string[] => {
+    const asksForCertificate = settings.get(`${prefix}client-cert-auth`) || settings.has(`${prefix}trusted-ca-file`);
     return list.filter((url) => !isLocal(url) && !(url.startsWith('https:') && asksForCertificate));
   };
   return [

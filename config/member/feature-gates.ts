@@ -1,16 +1,15 @@
-import { boolOf, type FlagReader } from '../flag.ts';
-import { UsageError } from '../usage-error.ts';
+import { boolOf } from '../flag.ts';
+import type { Settings } from '../settings.ts';
+import { invalidValue, type UsageError } from '../usage-error.ts';
 
 /** The implemented gates. Each is an alias of an older flag. */
 export const SERVED_GATES: readonly string[] = ['CompactHashCheck', 'InitialCorruptCheck'];
 
 /**
- * The gates of etcd 3.6 and 3.7, and the groups of Kubernetes' library. Only `SERVED_GATES` have an effect;
+ * The gates of etcd 3.6 and 3.7. Only `SERVED_GATES` have an effect;
  * docs/operating/flags.md explains why.
  */
-export const FEATURE_GATES: readonly string[] = [
-  'AllAlpha',
-  'AllBeta',
+export const MEMBER_GATES: readonly string[] = [
   'CompactHashCheck',
   'FastLeaseKeepAlive',
   'InitialCorruptCheck',
@@ -22,18 +21,24 @@ export const FEATURE_GATES: readonly string[] = [
   'TxnModeWriteWithSharedBuffer',
 ];
 
+/** These, and the groups of Kubernetes' library. */
+export const FEATURE_GATES: readonly string[] = ['AllAlpha', 'AllBeta', ...MEMBER_GATES];
+
 /** Returns the gates that --feature-gates enables. Errors: UsageError for an unknown gate or a non-boolean value. */
-export function enabledFeatureGates(flags: FlagReader): readonly string[] {
-  return flags.list('feature-gates').flatMap((pair) => {
+export function enabledFeatureGates(settings: Settings): readonly string[] {
+  const pairs = settings.get('feature-gates').flatMap((pair) => {
     const [name = '', value] = pair.split('=').map((part) => part.trim());
+    // In the other modes, the API server checks the remaining names.
+    if (settings.mode !== 'member' && !FEATURE_GATES.includes(name)) return [];
     if (!FEATURE_GATES.includes(name)) throw invalid(pair, `unrecognized feature gate: ${name}`);
     if (value === undefined) throw invalid(pair, `missing bool value for feature gate ${name}`);
     const enabled = boolOf(value);
     if (enabled === undefined) throw invalid(pair, `"${value}" is not true or false`);
-    return enabled ? [name] : [];
+    return [[name, enabled] as const];
   });
+  return [...new Map(pairs)].flatMap(([name, enabled]) => (enabled ? [name] : []));
 }
 
 function invalid(pair: string, why: string): UsageError {
-  return new UsageError(`invalid value "${pair}" for --feature-gates: ${why}`);
+  return invalidValue('feature-gates', pair, why);
 }

@@ -1,8 +1,9 @@
 import { readText } from '../files.ts';
-import type { Flag, Given } from '../flag.ts';
+import { rowOf, type Setting, type Table } from '../setting.ts';
 import { UsageError } from '../usage-error.ts';
+import type { Input } from '../values.ts';
 import { YamlFault, type YamlSetting, type YamlValue, yamlSettings } from '../yaml-settings.ts';
-import { YAML_SECTIONS } from './flags.ts';
+import { YAML_SECTIONS } from './file-sections.ts';
 
 /** A log message about the settings. */
 export interface Notice {
@@ -13,9 +14,7 @@ export interface Notice {
 
 /** The settings of a configuration file, by the names of flags. */
 export interface FileSettings {
-  readonly settings: Given;
-  /** The location of each setting, as `FILE line 7`. */
-  readonly places: ReadonlyMap<string, string>;
+  readonly inputs: readonly Input[];
   readonly notices: readonly Notice[];
 }
 
@@ -29,10 +28,8 @@ const NANOSECONDS_PER_MS = 1e6;
  * a number, a switch or a list. Errors: UsageError with the file and the line. Source: etcd server/embed/config.go,
  * configFromFile.
  */
-export function readMemberFile(flags: readonly Flag[], path: string): FileSettings {
-  const known = new Map(flags.map((flag) => [flag.name, flag]));
-  const settings = new Map<string, string>();
-  const places = new Map<string, string>();
+export function readSettingsFile(table: Table, path: string): FileSettings {
+  const inputs = new Map<string, Input>();
   const [unknown, repeated, short]: [string[], string[], string[]] = [[], [], []];
   const { settings: said, documents } = parse(path);
   const seen = new Set<string>();
@@ -40,19 +37,19 @@ export function readMemberFile(flags: readonly Flag[], path: string): FileSettin
     const shown = keys.join('.');
     if (seen.has(shown)) repeated.push(shown);
     seen.add(shown);
-    const flag = known.get(flagOf(keys));
-    if (flag === undefined || (RETIRED.includes(flag.name) && !isOff(value))) {
+    const name = flagOf(keys);
+    const flag = rowOf(table, name);
+    if (flag === undefined || (RETIRED.includes(name) && !isOff(value))) {
       unknown.push(shown);
       continue;
     }
     const text = textOf(flag, value);
     if (text === undefined) throw new UsageError(`--config-file: ${path} line ${line}: "${shown}" must be one value`);
-    places.set(flag.name, `${path} line ${line}`);
-    if (text === '') settings.delete(flag.name);
-    else settings.set(flag.name, text);
+    if (text === '') inputs.delete(name);
+    else inputs.set(name, { name, text, source: { kind: 'file', place: `${path} line ${line}` } });
     if (isShort(flag, text)) short.push(`${shown}: ${text}`);
   }
-  return { settings, places, notices: noticesOf(path, { unknown, repeated, short, documents }) };
+  return { inputs: [...inputs.values()], notices: noticesOf(path, { unknown, repeated, short, documents }) };
 }
 
 function parse(path: string): ReturnType<typeof yamlSettings> {
@@ -84,17 +81,15 @@ const isOff = (value: YamlValue | undefined): boolean =>
   value === undefined || (value.type === 'scalar' && (value.value === false || value.value === ''));
 
 /** Returns the value in command-line form: '' for no value, undefined for a mapping. */
-function textOf(flag: Flag, value: YamlValue | undefined): string | undefined {
+function textOf(flag: Setting, value: YamlValue | undefined): string | undefined {
   if (value === undefined) return '';
   if (value.type === 'map') return undefined;
-  if (value.type === 'list') return value.items.join(',');
+  if (value.type === 'list') return value.items.join(flag.separator);
   const { source, value: read } = value;
-  if (flag.value === undefined) return switchOf(source) ?? source;
-  if (flag.value === 'DURATION') return /^-?\d[\d_]*$/.test(source) ? `${Number(read)}ns` : source;
+  if (flag.type === 'switch') return switchOf(source) ?? source;
+  if (flag.type === 'duration') return /^-?\d[\d_]*$/.test(source) ? `${Number(read)}ns` : source;
   // 010, 0x10, 1e4 and 10_000 are numbers; a name or a token that looks like one stays as it was written.
-  return typeof read === 'number' && ['N', 'BYTES', 'MS', 'SECONDS', 'YEARS'].includes(flag.value)
-    ? String(read)
-    : source;
+  return typeof read === 'number' && flag.type === 'integer' ? String(read) : source;
 }
 
 /** YAML 1.1 has more words for true and false than the command line. */
@@ -104,8 +99,8 @@ function switchOf(text: string): string | undefined {
 }
 
 /** Reports whether a duration has no unit and is too small to have been meant as nanoseconds. */
-function isShort(flag: Flag, text: string): boolean {
-  const nanoseconds = flag.value === 'DURATION' ? Number(/^(\d+)ns$/.exec(text)?.[1] ?? 0) : 0;
+function isShort(flag: Setting, text: string): boolean {
+  const nanoseconds = flag.type === 'duration' ? Number(/^(\d+)ns$/.exec(text)?.[1] ?? 0) : 0;
   return nanoseconds > 0 && nanoseconds < NANOSECONDS_PER_MS;
 }
 

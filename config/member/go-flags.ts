@@ -1,4 +1,5 @@
-import { boolOf, type Flag, type Given } from '../flag.ts';
+import { boolOf, type Given } from '../flag.ts';
+import { rowOf, type Setting, type Table } from '../setting.ts';
 import { suggestion } from '../suggest.ts';
 import { UsageError } from '../usage-error.ts';
 
@@ -14,8 +15,7 @@ export interface GoCommandLine {
  * value`. A bare switch is true and takes a value only after `=`. The last occurrence wins. Errors: UsageError with
  * Go's or etcd's message.
  */
-export function parseGoFlags(flags: readonly Flag[], args: readonly string[]): GoCommandLine {
-  const known = new Map(flags.map((flag) => [flag.name, flag]));
+export function parseGoFlags(table: Table, args: readonly string[]): GoCommandLine {
   const given = new Map<string, string>();
   for (let at = 0; at < args.length; at++) {
     const argument = args[at] ?? '';
@@ -25,18 +25,14 @@ export function parseGoFlags(flags: readonly Flag[], args: readonly string[]): G
     if (name === 'help' || name === 'h') return { given, wantsHelp: true, wantsVersion: false };
     if (name === 'version' && (equals === undefined || boolOf(text) === true))
       return { given, wantsHelp: false, wantsVersion: true };
-    const flag = known.get(name);
+    const flag = rowOf(table, name);
     if (flag === undefined) {
-      const near = suggestion(
-        name,
-        flags.map((each) => each.name),
-        '--',
-      );
+      const near = suggestion(name, Object.keys(table), '--');
       throw new UsageError(`flag provided but not defined: -${name}${near}`);
     }
     given.set(
       name,
-      textOf(flag, equals === undefined ? undefined : text, () => args[++at]),
+      textOf({ ...flag, name }, equals === undefined ? undefined : text, () => args[++at]),
     );
   }
   return { given, wantsHelp: false, wantsVersion: false };
@@ -47,8 +43,12 @@ function notAFlag(argument: string): UsageError {
   return new UsageError(isMisspelt ? `bad flag syntax: ${argument}` : `'${argument}' is not a valid flag`);
 }
 
-function textOf(flag: Flag, text: string | undefined, next: () => string | undefined): string {
-  if (flag.value === undefined) {
+function textOf(
+  flag: Setting & { readonly name: string },
+  text: string | undefined,
+  next: () => string | undefined,
+): string {
+  if (flag.type === 'switch') {
     if (text !== undefined && boolOf(text) === undefined)
       throw new UsageError(`invalid boolean value "${text}" for -${flag.name}: must be true or false`);
     return text ?? 'true';

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
-import type { FlagReader } from '../flag.ts';
 import { type LogLevel, logLevelOf } from '../log-level.ts';
+import type { Settings } from '../settings.ts';
 import { UsageError } from '../usage-error.ts';
 
 /** The level, format and outputs of the log. */
@@ -13,17 +13,14 @@ export interface LogOptions {
 }
 
 /** Reads --log-level, --log-format and --log-outputs. Errors: UsageError. */
-export function logOptions(flags: FlagReader): LogOptions {
-  const format = flags.text('log-format');
-  if (format !== 'json' && format !== 'console')
-    throw new UsageError(`invalid value "${format}" for --log-format: must be json or console`);
-  const outputs = [...new Set(flags.list('log-outputs'))];
+export function logOptions(settings: Settings): LogOptions {
+  const outputs = [...new Set(settings.get('log-outputs'))];
   if (outputs.includes('default') && outputs.length > 1)
-    throw new UsageError('--log-outputs: multi logoutput for "default" is not supported yet');
-  if (outputs.length === 0) throw new UsageError('--log-outputs needs at least one output');
+    throw new UsageError('--log-outputs: multi logoutput for "default" is not supported yet', 'log-outputs');
+  if (outputs.length === 0) throw new UsageError('--log-outputs needs at least one output', 'log-outputs');
   return {
-    level: logLevelOf(flags.text('log-level')),
-    format,
+    level: logLevelOf(settings.get('log-level')),
+    format: settings.get('log-format'),
     outputs: outputs.map((output) => {
       if (output === 'default' || output === 'stderr') return 'stderr';
       return output === 'stdout' ? output : { path: resolve(output) };

@@ -8,13 +8,15 @@ import { MEMBER_LIMITS } from '../../member/limits.ts';
 import type { AutoCompaction } from '../../member/upkeep/auto-compactor.ts';
 import type { ConnectionOptions, TransportName } from '../../rpc/connection-options.ts';
 import { type ArchiveSettings, archiveSettings } from '../backup-options.ts';
-import { FlagReader, type Given, urlFault, withoutSlash } from '../flag.ts';
-import { UsageError } from '../usage-error.ts';
+import { urlFault, withoutSlash } from '../flag.ts';
+import { rowOf } from '../setting.ts';
+import type { SettingName, Settings } from '../settings.ts';
+import { MEMBER_SETTINGS } from '../table/member.ts';
+import { invalidValue, UsageError } from '../usage-error.ts';
+import { parseDurationMs } from '../value-types.ts';
 import { authOptions } from './auth-options.ts';
 import { browserGuardFlags, exposureNotices } from './exposure.ts';
 import { enabledFeatureGates, SERVED_GATES } from './feature-gates.ts';
-import { MEMBER_FLAGS } from './flags.ts';
-import { grpcTransportOf } from './grpc-transport.ts';
 import { type LogOptions, logOptions } from './log-options.ts';
 import type { Notice } from './sources.ts';
 import { clientTls, peerTls, type TlsChoice } from './tls-options.ts';
@@ -53,38 +55,41 @@ const DEFAULT_QUOTA_BYTES = 2 * 1024 ** 3;
 const MAX_ELECTION_MS = 50_000;
 
 /** Reads and checks the settings of a member. Errors: UsageError, one line that names the flag. */
-export function memberOptions(settings: Given): MemberOptions {
-  const flags = new FlagReader(MEMBER_FLAGS, settings);
-  const urls = urlsOf(flags);
+export function memberOptions(settings: Settings): MemberOptions {
+  return settings.check(() => readOptions(withBrowserGuard(settings)));
+}
+
+function readOptions(settings: Settings): MemberOptions {
+  const urls = urlsOf(settings);
   const apiUrls = [...urls.client, ...urls.http];
   const clientUrls = [...apiUrls, ...urls.metrics];
-  const hosts = flags.list('host-whitelist');
+  const hosts = settings.get('host-whitelist');
   return {
-    config: configOf(flags, urls),
+    config: configOf(settings, urls),
     listenClientUrls: urls.client,
     listenHttpUrls: urls.http,
     listenMetricsUrls: urls.metrics,
-    cors: flags.list('cors'),
+    cors: settings.get('cors'),
     hostWhitelist: hosts.length === 0 || hosts.includes('*') ? undefined : hosts,
-    servesGateway: flags.bool('enable-grpc-gateway'),
-    connections: connectionOptions(flags),
-    transport: grpcTransportOf(flags),
-    clientTls: clientTls(flags, clientUrls),
-    trustsCertificates: flags.bool('client-cert-auth'),
-    peerTls: peerTls(flags, [...urls.peer, ...urls.advertisePeer]),
-    log: logOptions(flags),
-    backup: archiveSettings(flags, process.env),
-    busyPollMs: busyPollMs(flags),
-    withoutFsync: flags.bool('unsafe-no-fsync'),
-    notices: [...noticesOf(flags, apiUrls), ...exposureNotices(flags, { client: apiUrls, peer: urls.peer })],
+    servesGateway: settings.get('enable-grpc-gateway'),
+    connections: connectionOptions(settings),
+    transport: settings.get('grpc-transport'),
+    clientTls: clientTls(settings, clientUrls),
+    trustsCertificates: settings.get('client-cert-auth'),
+    peerTls: peerTls(settings, [...urls.peer, ...urls.advertisePeer]),
+    log: logOptions(settings),
+    backup: archiveSettings(settings, process.env),
+    busyPollMs: busyPollMs(settings),
+    withoutFsync: settings.get('unsafe-no-fsync'),
+    notices: [...noticesOf(settings, apiUrls), ...exposureNotices(settings, { client: apiUrls, peer: urls.peer })],
   };
 }
 
-/** Like `memberOptions`, for a member that holds an API server's objects: by default it rejects web pages. */
-export function guardedMemberOptions(settings: Given): MemberOptions {
-  const { client, http, advertiseClient } = urlsOf(new FlagReader(MEMBER_FLAGS, settings));
-  const defaults = browserGuardFlags({ listen: [...client, ...http], advertise: advertiseClient });
-  return memberOptions(new Map([...Object.entries(defaults), ...settings]));
+/** Adds the defaults with which a store without TLS that holds an API server's objects rejects web pages. */
+function withBrowserGuard(settings: Settings): Settings {
+  if (settings.mode === 'member' || settings.mode === 'master') return settings;
+  const { client, http, advertiseClient } = urlsOf(settings);
+  return settings.withDefaults(browserGuardFlags({ listen: [...client, ...http], advertise: advertiseClient }));
 }
 
 interface MemberUrls {
@@ -96,21 +101,22 @@ interface MemberUrls {
   readonly advertiseClient: readonly string[];
 }
 
-function urlsOf(flags: FlagReader): MemberUrls {
-  const client = bindUrls(flags, 'listen-client-urls');
-  const peer = bindUrls(flags, 'listen-peer-urls');
+function urlsOf(settings: Settings): MemberUrls {
+  const client = bindUrls(settings, 'listen-client-urls');
+  const peer = bindUrls(settings, 'listen-peer-urls');
   const isEverywhere = client.some((url) => /^\[?(?:0\.0\.0\.0|::)\]?$/.test(new URL(url).hostname));
-  if (isEverywhere && !flags.has('advertise-client-urls'))
-    throw new UsageError('--advertise-client-urls is required when --listen-client-urls is set explicitly');
+  if (isEverywhere && !settings.has('advertise-client-urls'))
+    throw new UsageError(
+      '--advertise-client-urls is required when --listen-client-urls is set explicitly',
+      'advertise-client-urls',
+    );
   return {
     client,
-    http: flags.has('listen-client-http-urls') ? bindUrls(flags, 'listen-client-http-urls') : [],
-    metrics: flags.has('listen-metrics-urls') ? bindUrls(flags, 'listen-metrics-urls') : [],
+    http: bindUrls(settings, 'listen-client-http-urls'),
+    metrics: bindUrls(settings, 'listen-metrics-urls'),
     peer,
-    advertisePeer: flags.has('initial-advertise-peer-urls') ? flags.urls('initial-advertise-peer-urls') : peer,
-    advertiseClient: flags.has('advertise-client-urls')
-      ? flags.urls('advertise-client-urls', { isLocal: true })
-      : client,
+    advertisePeer: settings.given('initial-advertise-peer-urls') ?? peer,
+    advertiseClient: settings.given('advertise-client-urls') ?? client,
   };
 }
 
@@ -118,50 +124,50 @@ function urlsOf(flags: FlagReader): MemberUrls {
  * Returns the URLs to listen on. Host names are rejected, because their addresses can change. Source: etcd
  * embed/config.go, checkBindURLs.
  */
-function bindUrls(flags: FlagReader, name: string): readonly string[] {
-  const urls = flags.urls(name, { isLocal: name === 'listen-client-urls' });
+function bindUrls(settings: Settings, name: SettingName<readonly string[]>): readonly string[] {
+  const urls = settings.get(name);
   for (const url of urls) {
     const { hostname } = new URL(url);
     if (url.startsWith('unix:') || hostname === 'localhost' || isIP(hostname.replace(/^\[|\]$/g, '')) !== 0) continue;
-    throw new UsageError(`invalid value "${url}" for --${name}: expected IP in URL for binding`);
+    throw invalidValue(name, url, 'expected IP in URL for binding');
   }
   return urls;
 }
 
-function configOf(flags: FlagReader, urls: MemberUrls): MemberConfig {
-  const name = flags.text('name');
-  const initialCluster = flags.has('initial-cluster')
-    ? clusterOf(flags.text('initial-cluster'))
+function configOf(settings: Settings, urls: MemberUrls): MemberConfig {
+  const name = settings.get('name');
+  const initialCluster = settings.has('initial-cluster')
+    ? clusterOf(settings.get('initial-cluster'))
     : [{ name, peerUrls: urls.advertisePeer }];
-  const dataDir = resolve(flags.text('data-dir') || `${name}.etcd`);
+  const dataDir = resolve(settings.get('data-dir') || `${name}.etcd`);
   // A member with data already knows its cluster. As in etcd, the bootstrap flags apply only to its first start.
   if (!existsSync(join(dataDir, 'FORMAT'))) checkSelf(name, urls.advertisePeer, initialCluster);
   return {
     name,
     dataDir,
-    ...(flags.text('wal-dir') === '' ? {} : { walDir: resolve(flags.text('wal-dir')) }),
+    ...(settings.get('wal-dir') === '' ? {} : { walDir: settings.get('wal-dir') }),
     listenPeerAddresses: urls.peer.map(peerAddressOf),
     advertisePeerUrls: urls.advertisePeer,
     advertiseClientUrls: urls.advertiseClient,
     initialCluster,
-    initialClusterState: clusterState(flags),
-    initialClusterToken: flags.text('initial-cluster-token'),
-    forceNewCluster: flags.bool('force-new-cluster'),
+    initialClusterState: settings.get('initial-cluster-state'),
+    initialClusterToken: settings.get('initial-cluster-token'),
+    forceNewCluster: settings.get('force-new-cluster'),
     serverVersion: ETCD_SERVER_VERSION,
-    ...timing(flags),
-    preVote: flags.bool('pre-vote'),
-    auth: authOptions(flags),
-    quotaBytes: quota(flags),
-    watchProgressIntervalMs: progressInterval(flags),
-    ...autoCompaction(flags),
-    ...corruptChecks(flags),
-    strictReconfigCheck: flags.bool('strict-reconfig-check'),
-    maxTxnOps: flags.integer('max-txn-ops', 1),
+    ...timing(settings),
+    preVote: settings.get('pre-vote'),
+    auth: authOptions(settings),
+    quotaBytes: quota(settings),
+    watchProgressIntervalMs: progressInterval(settings),
+    ...autoCompaction(settings),
+    ...corruptChecks(settings),
+    strictReconfigCheck: settings.get('strict-reconfig-check'),
+    maxTxnOps: settings.get('max-txn-ops'),
     limits: {
       // Source: etcd etcdserver/server.go, start: 0 stands for the default.
-      compactEveryEntries: flags.integer('snapshot-count', 0) || MEMBER_LIMITS.compactEveryEntries,
-      catchUpEntries: flags.integer('snapshot-catchup-entries', 0) || MEMBER_LIMITS.catchUpEntries,
-      maxRequestBytes: Math.min(flags.integer('max-request-bytes', 1), MAX_REQUEST_BYTES),
+      compactEveryEntries: settings.get('snapshot-count') || MEMBER_LIMITS.compactEveryEntries,
+      catchUpEntries: settings.get('snapshot-catchup-entries') || MEMBER_LIMITS.catchUpEntries,
+      maxRequestBytes: Math.min(settings.get('max-request-bytes'), MAX_REQUEST_BYTES),
     },
   };
 }
@@ -170,57 +176,58 @@ function configOf(flags: FlagReader, urls: MemberUrls): MemberConfig {
  * Reads the corruption checks. As in etcd, they are off unless a flag or feature gate enables them. Source: etcd
  * embed/config.go.
  */
-function corruptChecks(flags: FlagReader): Pick<MemberConfig, 'corruptChecks'> {
-  const gates = enabledFeatureGates(flags);
-  const initial = flags.bool('initial-corrupt-check') || gates.includes('InitialCorruptCheck');
-  const everyMs = flags.durationMs('corrupt-check-time');
-  const compacted = flags.bool('compact-hash-check-enabled') || gates.includes('CompactHashCheck');
-  const compactedEveryMs = flags.durationMs('compact-hash-check-time');
-  if (compactedEveryMs === 0) throw new UsageError('--compact-hash-check-time must be >0');
+function corruptChecks(settings: Settings): Pick<MemberConfig, 'corruptChecks'> {
+  const gates = enabledFeatureGates(settings);
+  const initial = settings.get('initial-corrupt-check') || gates.includes('InitialCorruptCheck');
+  const everyMs = settings.get('corrupt-check-time');
+  const compacted = settings.get('compact-hash-check-enabled') || gates.includes('CompactHashCheck');
+  const compactedEveryMs = settings.get('compact-hash-check-time');
+  if (compactedEveryMs === 0) throw new UsageError('--compact-hash-check-time must be >0', 'compact-hash-check-time');
   if (!initial && everyMs === 0 && !compacted) return {};
   return { corruptChecks: { initial, everyMs, compactedEveryMs: compacted ? compactedEveryMs : 0 } };
 }
 
-function connectionOptions(flags: FlagReader): ConnectionOptions {
+function connectionOptions(settings: Settings): ConnectionOptions {
   return {
-    maxStreams: flags.integer('max-concurrent-streams', 1, 2 ** 32 - 1),
-    keepaliveMinTimeMs: flags.durationMs('grpc-keepalive-min-time'),
-    keepaliveTimeMs: flags.durationMs('grpc-keepalive-interval'),
-    keepaliveTimeoutMs: flags.durationMs('grpc-keepalive-timeout'),
+    maxStreams: settings.get('max-concurrent-streams'),
+    keepaliveMinTimeMs: settings.get('grpc-keepalive-min-time'),
+    keepaliveTimeMs: settings.get('grpc-keepalive-interval'),
+    keepaliveTimeoutMs: settings.get('grpc-keepalive-timeout'),
   };
 }
 
 /** Source: etcd mvcc, minWatchProgressInterval. */
-function progressInterval(flags: FlagReader): number {
-  const ms = flags.durationMs('watch-progress-notify-interval');
+function progressInterval(settings: Settings): number {
+  const ms = settings.get('watch-progress-notify-interval');
   if (ms >= 100) return ms;
-  throw new UsageError('--watch-progress-notify-interval must be at least 100ms');
+  throw new UsageError('--watch-progress-notify-interval must be at least 100ms', 'watch-progress-notify-interval');
 }
 
 /** Returns notices about given flags that have less effect than their names suggest. */
-function noticesOf(flags: FlagReader, clientUrls: readonly string[]): readonly Notice[] {
-  const notices: Notice[] = flags.idle().map((name) => ({
+function noticesOf(settings: Settings, clientUrls: readonly string[]): readonly Notice[] {
+  const ignored = settings.names().filter((name) => rowOf(MEMBER_SETTINGS, name)?.ignored);
+  const notices: Notice[] = ignored.map((name) => ({
     level: 'warn',
     message: 'flag without effect',
-    fields: { flag: name, why: MEMBER_FLAGS.find((flag) => flag.name === name)?.why },
+    fields: { flag: name, why: rowOf(MEMBER_SETTINGS, name)?.why },
   }));
-  const asked = flags.integer('max-request-bytes', 1);
+  const asked = settings.get('max-request-bytes');
   if (asked > MAX_REQUEST_BYTES)
     notices.push({
       level: 'warn',
       message: 'a limit is lower than configured: requests that exceed it are rejected',
       fields: { flag: 'max-request-bytes', asked, limit: MAX_REQUEST_BYTES },
     });
-  const gates = enabledFeatureGates(flags).filter((gate) => !SERVED_GATES.includes(gate));
+  const gates = enabledFeatureGates(settings).filter((gate) => !SERVED_GATES.includes(gate));
   if (gates.length > 0) notices.push({ level: 'warn', message: 'feature gates without effect', fields: { gates } });
   for (const url of clientUrls.filter((each) => each.startsWith('http:'))) {
-    if (flags.has('cert-file'))
+    if (settings.has('cert-file'))
       notices.push({
         level: 'warn',
         message: 'scheme is http or unix while key and cert files are present; ignoring key and cert files',
         fields: { 'client-url': url },
       });
-    if (flags.bool('client-cert-auth'))
+    if (settings.get('client-cert-auth'))
       notices.push({
         level: 'warn',
         message: 'scheme is http or unix while --client-cert-auth is enabled; ignoring client cert auth for this URL',
@@ -231,53 +238,47 @@ function noticesOf(flags: FlagReader, clientUrls: readonly string[]): readonly N
 }
 
 /** Reads the compaction settings. As in etcd, a plain number means hours or revisions, and 0 disables compaction. */
-function autoCompaction(flags: FlagReader): { readonly autoCompaction?: AutoCompaction } {
-  const mode = flags.text('auto-compaction-mode');
-  if (mode !== 'periodic' && mode !== 'revision')
-    throw new UsageError(`invalid value "${mode}" for --auto-compaction-mode: must be periodic or revision`);
-  const text = flags.text('auto-compaction-retention');
+function autoCompaction(settings: Settings): { readonly autoCompaction?: AutoCompaction } {
+  const mode = settings.get('auto-compaction-mode');
+  const text = settings.get('auto-compaction-retention');
   if (mode === 'revision') {
-    const retention = flags.integer('auto-compaction-retention', 0);
+    const retention = settings.within('auto-compaction-retention', { min: 0 });
     return retention === 0 ? {} : { autoCompaction: { mode, retention } };
   }
-  const retentionMs = /^\d+$/.test(text) ? Number(text) * HOUR_MS : flags.durationMs('auto-compaction-retention');
+  const retentionMs = /^\d+$/.test(text) ? Number(text) * HOUR_MS : parseDurationMs(text, 'auto-compaction-retention');
   return retentionMs === 0 ? {} : { autoCompaction: { mode, retentionMs } };
 }
 
-function clusterState(flags: FlagReader): 'new' | 'existing' {
-  const state = flags.text('initial-cluster-state');
-  if (state === 'new' || state === 'existing') return state;
-  throw new UsageError(`invalid value "${state}" for --initial-cluster-state: must be new or existing`);
-}
-
-function timing(flags: FlagReader): {
+function timing(settings: Settings): {
   readonly tickMs: number;
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
 } {
-  const tickMs = flags.integer('heartbeat-interval', 1, 60_000);
-  const electionMs = flags.integer('election-timeout', 1);
+  const tickMs = settings.get('heartbeat-interval');
+  const electionMs = settings.get('election-timeout');
   if (electionMs < 5 * tickMs) {
     throw new UsageError(
       `--election-timeout[${electionMs}ms] should be at least as 5 times as --heartbeat-interval[${tickMs}ms]`,
+      'election-timeout',
     );
   }
   if (electionMs > MAX_ELECTION_MS)
     throw new UsageError(
       `--election-timeout[${electionMs}ms] is too long, and should be set less than ${MAX_ELECTION_MS}ms`,
+      'election-timeout',
     );
   return { tickMs, electionTicks: Math.floor(electionMs / tickMs), heartbeatTicks: 1 };
 }
 
-function busyPollMs(flags: FlagReader): number {
+function busyPollMs(settings: Settings): number {
   const { maxWindowMs } = POLLING_LIMITS;
-  const ms = flags.durationMs('busy-poll');
+  const ms = settings.get('busy-poll');
   if (ms <= maxWindowMs) return ms;
-  throw new UsageError(`invalid value "${flags.text('busy-poll')}" for --busy-poll: must be at most ${maxWindowMs}ms`);
+  throw invalidValue('busy-poll', settings.textOf('busy-poll'), `must be at most ${maxWindowMs}ms`);
 }
 
-function quota(flags: FlagReader): number {
-  const bytes = flags.integer('quota-backend-bytes', Number.MIN_SAFE_INTEGER);
+function quota(settings: Settings): number {
+  const bytes = settings.get('quota-backend-bytes');
   if (bytes < 0) return 0;
   return bytes === 0 ? DEFAULT_QUOTA_BYTES : bytes;
 }
@@ -289,10 +290,9 @@ export function clusterOf(text: string): readonly InitialMember[] {
     const equals = part.indexOf('=');
     const name = part.slice(0, equals).trim();
     const url = part.slice(equals + 1).trim();
-    if (equals < 1 || url === '')
-      throw new UsageError(`invalid value "${text}" for --initial-cluster: "${part}" is not NAME=URL`);
+    if (equals < 1 || url === '') throw invalidValue('initial-cluster', text, `"${part}" is not NAME=URL`);
     const why = urlFault(url);
-    if (why !== undefined) throw new UsageError(`invalid value "${url}" for --initial-cluster: ${why}`);
+    if (why !== undefined) throw invalidValue('initial-cluster', url, why);
     members.set(name, [...(members.get(name) ?? []), withoutSlash(url)]);
   }
   return [...members].map(([name, peerUrls]) => ({ name, peerUrls }));
@@ -307,6 +307,7 @@ export function checkSelf(name: string, advertised: readonly string[], cluster: 
   if (plain(self.peerUrls) !== plain(advertised)) {
     throw new UsageError(
       `--initial-cluster has ${name}=${plain(self.peerUrls)} but --initial-advertise-peer-urls is ${plain(advertised)}`,
+      'initial-cluster',
     );
   }
 }

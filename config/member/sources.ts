@@ -1,31 +1,43 @@
-import type { Flag, Given } from '../flag.ts';
+import type { Given } from '../flag.ts';
+import { rowOf } from '../setting.ts';
+import type { Settings } from '../settings.ts';
+import { MEMBER_SETTINGS } from '../table/member.ts';
 import { UsageError } from '../usage-error.ts';
-import { type Notice, readMemberFile } from './file.ts';
+import { type Input, inputsOf, Values } from '../values.ts';
+import { type FileSettings, type Notice, readSettingsFile } from './file.ts';
 
 export type { Notice } from './file.ts';
 
-/** The settings of a member, by the current names of flags. */
-export interface MemberSettings {
-  readonly settings: Given;
-  /** Where settings that are not on the command line come from: a variable, or a line of a file. */
-  readonly places: ReadonlyMap<string, string>;
+/** Parsed settings, and the messages about their sources to log once there is a logger. */
+export interface LoadedSettings {
+  readonly settings: Settings;
   readonly notices: readonly Notice[];
 }
 
-type Environment = Readonly<Record<string, string | undefined>>;
+export type Environment = Readonly<Record<string, string | undefined>>;
 
 /**
  * Collects a member's settings from the command line and ETCD_* variables or, as in etcd, only from the configuration
  * file if one is named. Errors: UsageError for an unreadable file, for a setting given both as a variable and as a
  * flag, and for one given under both its old and its new name.
  */
-export function memberSettings(flags: readonly Flag[], given: Given, environment: Environment): MemberSettings {
+export function loadMemberSettings(given: Given, environment: Environment): LoadedSettings {
   const file = given.get('config-file') ?? environment['ETCD_CONFIG_FILE'];
-  if (file === undefined || file === '') return fromCommandLine(flags, given, environment);
-  const { settings, places, notices } = readMemberFile(flags, file);
+  const { inputs, notices } = file ? fromFile(file) : fromCommandLine(given, environment);
+  for (const { name } of inputs) {
+    const now = rowOf(MEMBER_SETTINGS, name)?.renamed;
+    if (inputs.some((other) => other.name === now))
+      throw new UsageError(`cannot set --${name} and --${now} at the same time, please use --${now} only`);
+  }
+  // `Settings.of` would load the API server's rows into the member's program.
+  const defaults: Settings = new Values(MEMBER_SETTINGS, 'member');
+  return { settings: defaults.withInputs(inputs), notices };
+}
+
+function fromFile(file: string): FileSettings {
+  const { inputs, notices } = readSettingsFile(MEMBER_SETTINGS, file);
   return {
-    settings: byNewNames(flags, settings),
-    places: byNewNames(flags, places),
+    inputs,
     notices: [
       {
         level: 'info',
@@ -39,59 +51,44 @@ export function memberSettings(flags: readonly Flag[], given: Given, environment
 }
 
 /** Maps `listen-peer-urls` to `ETCD_LISTEN_PEER_URLS`. */
-export const variableOf = (flag: string): string => `ETCD_${flag.toUpperCase().replaceAll('-', '_')}`;
+export const variableOf = (flag: string, prefix = 'ETCD'): string =>
+  `${prefix}_${flag.toUpperCase().replaceAll('-', '_')}`;
 
 /** Source: etcd pkg/flags/flag.go, SetFlagsFromEnv and verifyEnv. */
-function fromCommandLine(flags: readonly Flag[], given: Given, environment: Environment): MemberSettings {
-  const settings = new Map(given);
-  const places = new Map<string, string>();
-  const notices: Notice[] = [];
-  for (const { name } of flags) {
-    const variable = variableOf(name);
-    const value = environment[variable] ?? '';
-    if (value === '') continue;
-    if (given.has(name))
-      throw new UsageError(
-        `conflicting environment variable ${variable} is shadowed by corresponding command-line flag (either unset environment variable or disable flag)`,
-      );
-    settings.set(name, value);
-    places.set(name, variable);
-    notices.push({
-      level: 'info',
-      message: 'recognized and used environment variable',
-      fields: { 'variable-name': variable, 'variable-value': value },
-    });
-  }
-  const known = new Set(flags.map(({ name }) => variableOf(name)));
+function fromCommandLine(given: Given, environment: Environment): FileSettings {
+  const { inputs, notices } = readEtcdVariables(environment);
+  const shadowed = inputs.find(({ name }) => given.has(name));
+  if (shadowed !== undefined)
+    throw new UsageError(
+      `conflicting environment variable ${shadowed.source.place} is shadowed by corresponding command-line flag (either unset environment variable or disable flag)`,
+    );
+  return { inputs: [...inputsOf(given, { kind: 'flag' }), ...inputs], notices };
+}
+
+/** Reads the ETCD_* variables, with a notice for each. */
+export function readEtcdVariables(environment: Environment): FileSettings {
+  const names = Object.keys(MEMBER_SETTINGS);
+  const inputs = readVariables(names, environment, 'ETCD');
+  const notices: Notice[] = inputs.map(({ text, source }) => ({
+    level: 'info',
+    message: 'recognized and used environment variable',
+    fields: { 'variable-name': source.place, 'variable-value': text },
+  }));
+  const known = new Set(names.map((name) => variableOf(name)));
   for (const variable of Object.keys(environment).filter((name) => name.startsWith('ETCD_') && !known.has(name)))
     notices.push({
       level: 'warn',
       message: 'unrecognized environment variable',
       fields: { 'environment-variable': variable },
     });
-  return { settings: byNewNames(flags, settings), places: byNewNames(flags, places), notices };
+  return { inputs, notices };
 }
 
-function byNewNames(flags: readonly Flag[], settings: Given): Given {
-  const renamed = new Map(flags.flatMap(({ name, renamed: now }) => (now === undefined ? [] : [[name, now]])));
-  const result = new Map<string, string>();
-  for (const [name, value] of settings) {
-    const now = renamed.get(name);
-    if (now !== undefined && settings.has(now))
-      throw new UsageError(`cannot set --${name} and --${now} at the same time, please use --${now} only`);
-    result.set(now ?? name, value);
-  }
-  return result;
-}
-
-/** Returns the result of `read`; an error about a setting that is not on the command line names its source. */
-export function withPlaces<T>({ places }: MemberSettings, read: () => T): T {
-  try {
-    return read();
-  } catch (error) {
-    const flags = error instanceof UsageError ? [...error.message.matchAll(/--([a-z0-9-]+)/g)] : [];
-    const place = flags.map(([, name = '']) => places.get(name)).find((found) => found !== undefined);
-    if (place === undefined || !(error instanceof UsageError)) throw error;
-    throw new UsageError(`${error.message} (${place})`);
-  }
+/** Returns the settings whose variables are set and not empty. */
+export function readVariables(names: readonly string[], environment: Environment, prefix: string): readonly Input[] {
+  return names.flatMap((name): Input[] => {
+    const place = variableOf(name, prefix);
+    const text = environment[place];
+    return text ? [{ name, text, source: { kind: 'variable', place } }] : [];
+  });
 }

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { apiServerSettings } from '../../config/apiserver/options.ts';
+import { Settings } from '../../config/settings.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { openAudit } from '../../master/apiserver/audit.ts';
 import { startWholeServer } from '../apiserver/kit/server.ts';
@@ -29,7 +30,7 @@ describe('the flags of the audit log', { timeout: 60_000 }, () => {
   };
   const open = (flags: Readonly<Record<string, string>>) => {
     const all = { 'audit-policy-file': path('policy.yaml'), ...flags };
-    const { audit } = apiServerSettings(new Map(Object.entries(all)));
+    const { audit } = apiServerSettings(Settings.of('apiserver', all));
     assert.ok(audit);
     return openAudit(audit, logger as unknown as Parameters<typeof openAudit>[1]);
   };

@@ -5,9 +5,10 @@ import { after, test } from 'node:test';
 import { FileStore } from '../../backup/stores/file-store.ts';
 import { snapshotStatus } from '../../cli/run/snapshot-status.ts';
 import { backupRestoreSettings } from '../../config/backup-command-options.ts';
-import { ARCHIVE_FLAGS, BACKUP_RESTORE_FLAGS } from '../../config/backup-flags.ts';
+import { BACKUP_RESTORE_FLAGS } from '../../config/backup-flags.ts';
 import { archiveSettings } from '../../config/backup-options.ts';
 import { FlagReader } from '../../config/flag.ts';
+import { Settings } from '../../config/settings.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { pathsOf } from '../../master/directory.ts';
@@ -31,7 +32,7 @@ test('a wrong URL or key is a usage error that quotes no credential', () => {
   ];
   for (const [given, message] of cases) {
     assert.throws(
-      () => archiveSettings(new FlagReader(ARCHIVE_FLAGS, new Map(Object.entries(given))), { HOME: folder.path }),
+      () => archiveSettings(Settings.of('member', given), { HOME: folder.path }),
       (error) => error instanceof UsageError && message.test(error.message) && !error.message.includes('hunter2'),
       JSON.stringify(given),
     );
@@ -68,9 +69,12 @@ test('a master is restored only from an archive that has its keys, and otherwise
   ];
   for (const [master, member, message] of cases) {
     const command = {
-      master: new Map(Object.entries(master)),
-      member: new Map(Object.entries(member)),
-      apiServer: new Map(Object.entries({ 'advertise-address': '127.0.0.1', 'secure-port': String(api) })),
+      settings: Settings.of('master', {
+        ...master,
+        ...member,
+        'advertise-address': '127.0.0.1',
+        'secure-port': String(api),
+      }),
       paths: pathsOf(join(path, 'master')),
       environment: {},
     };

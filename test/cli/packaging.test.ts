@@ -2,10 +2,11 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { MEMBER_FLAGS } from '../../config/member/flags.ts';
 import { parseGoFlags } from '../../config/member/go-flags.ts';
 import { memberOptions } from '../../config/member/options.ts';
-import { memberSettings } from '../../config/member/sources.ts';
+import { loadMemberSettings } from '../../config/member/sources.ts';
+import { Settings } from '../../config/settings.ts';
+import { MEMBER_SETTINGS } from '../../config/table/member.ts';
 import { EXIT } from '../../config/usage-error.ts';
 import { PROCESS_SETTINGS } from '../../io/node/process-settings.ts';
 
@@ -20,13 +21,13 @@ test('the static pod has flags and probes that a member serves', () => {
   const [container] = pod.spec.containers;
   const [program, ...args] = container.command;
   assert.equal(program, 'etcd');
-  const { given } = parseGoFlags(MEMBER_FLAGS, args);
+  const { given } = parseGoFlags(MEMBER_SETTINGS, args);
   assert.equal(given.get('initial-cluster'), 'node-1=https://192.0.2.10:2380');
   const isTls = (name: string): boolean => /(?:file|auth)$/.test(name);
   const plain = new Map(
     [...given].filter(([name]) => !isTls(name)).map(([name, value]) => [name, value.replaceAll('https:', 'http:')]),
   );
-  const options = memberOptions(plain);
+  const options = memberOptions(Settings.of('member', plain));
   assert.deepEqual(options.listenMetricsUrls, ['http://127.0.0.1:2381']);
   for (const [probe, path] of [
     ['startupProbe', '/readyz'],
@@ -44,8 +45,8 @@ test("the unit's variables and exit codes are the program's", () => {
     name,
     value,
   ]);
-  const { settings, notices } = memberSettings(MEMBER_FLAGS, new Map(), Object.fromEntries(variables));
-  assert.deepEqual([...settings.keys()], ['name', 'data-dir']);
+  const { settings, notices } = loadMemberSettings(new Map(), Object.fromEntries(variables));
+  assert.deepEqual(settings.names(), ['name', 'data-dir']);
   assert.ok(notices.every(({ level }) => level === 'info'));
   assert.match(unit, new RegExp(`^RestartPreventExitStatus=${EXIT.usage} ${EXIT.removed} ${EXIT.corrupt}$`, 'm'));
 });

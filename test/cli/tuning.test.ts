@@ -10,6 +10,7 @@ import { createCa, issueServing } from '../../apiserver/pki/certificate.ts';
 import { rangeOf } from '../../apiserver/store/range-request.ts';
 import { connectKvClient } from '../../client/grpc-client.ts';
 import { apiServerSettings } from '../../config/apiserver/options.ts';
+import { Settings } from '../../config/settings.ts';
 import { startCluster } from '../../embed/start-cluster.ts';
 import { decodeKeyValue } from '../../proto/gen/etcd.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
@@ -62,8 +63,11 @@ it('flags of kube-apiserver that cannot work are rejected with the reason', () =
     ['admission-control', 'NodeRestriction', /use --enable-admission-plugins/],
     ['tls-curve-preferences', '23', /is not supported/],
   ] as const;
-  for (const [name, value, message] of rows) assert.throws(() => apiServerSettings(new Map([[name, value]])), message);
-  assert.deepEqual(apiServerSettings(new Map([['watch-cache', 'true']])).idle, ['watch-cache']);
+  for (const [name, value, message] of rows)
+    assert.throws(() => apiServerSettings(Settings.of('apiserver', new Map([[name, value]]))), message);
+  assert.deepEqual(apiServerSettings(Settings.of('apiserver', new Map([['watch-cache', 'true']]))).idle, [
+    'watch-cache',
+  ]);
 });
 
 it('--request-timeout ends a request whose body never arrives, and --feature-gates reaches the server', async (t) => {

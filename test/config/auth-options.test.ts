@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { memberOptions } from '../../config/member/options.ts';
+import { Settings } from '../../config/settings.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { DEFAULT_AUTH, type MemberAuthConfig } from '../../member/config.ts';
 
@@ -16,7 +17,7 @@ const file = (name: string, content: string): string => {
   return path;
 };
 const auth = (flags: Readonly<Record<string, string>>): MemberAuthConfig | undefined =>
-  memberOptions(new Map(Object.entries(flags))).config.auth;
+  memberOptions(Settings.of('member', flags)).config.auth;
 
 const pemOf = ({ privateKey, publicKey }: { privateKey: KeyObject; publicKey: KeyObject }) => ({
   privateKey: String(privateKey.export({ type: 'pkcs8', format: 'pem' })),

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { request } from 'node:http';
 import { after, before, suite, test } from 'node:test';
-import { guardedMemberOptions, memberOptions } from '../../config/member/options.ts';
+import { memberOptions } from '../../config/member/options.ts';
+import { Settings } from '../../config/settings.ts';
 import type { Cluster } from '../../embed/keelson.d.ts';
 import { startCluster } from '../../embed/start-cluster.ts';
 
@@ -51,13 +52,12 @@ suite('the store behind an API server', { timeout: 60_000 }, () => {
     });
 });
 
-const flags = (given: Readonly<Record<string, string>>): Map<string, string> => new Map(Object.entries(given));
 const EVERYWHERE = { 'listen-client-urls': 'http://0.0.0.0:2379', 'advertise-client-urls': 'http://m1.example:2379' };
 
 test('flags replace the guards, and a store beyond loopback accepts any host name', () => {
-  assert.deepEqual(guardedMemberOptions(flags({ cors: 'https://a.example' })).cors, ['https://a.example']);
-  assert.equal(guardedMemberOptions(flags({ 'host-whitelist': '*' })).hostWhitelist, undefined);
-  const { cors, hostWhitelist } = guardedMemberOptions(flags(EVERYWHERE));
+  assert.deepEqual(memberOptions(Settings.of('server', { cors: 'https://a.example' })).cors, ['https://a.example']);
+  assert.equal(memberOptions(Settings.of('server', { 'host-whitelist': '*' })).hostWhitelist, undefined);
+  const { cors, hostWhitelist } = memberOptions(Settings.of('server', EVERYWHERE));
   assert.deepEqual([cors, hostWhitelist], [['none'], undefined]);
 });
 
@@ -74,7 +74,7 @@ test('a port without authentication is reported when it leaves loopback', () => 
   ];
   for (const [given, expected] of rows)
     assert.deepEqual(
-      memberOptions(flags(given)).notices.map(({ fields }) => fields),
+      memberOptions(Settings.of('member', given)).notices.map(({ fields }) => fields),
       expected,
     );
 });

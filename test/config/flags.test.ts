@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { VERSION } from '../../base/version.ts';
 import { apiServerSettings, storeSettings } from '../../config/apiserver/options.ts';
-import { FlagReader } from '../../config/flag.ts';
-import { MEMBER_FLAGS } from '../../config/member/flags.ts';
 import { memberOptions } from '../../config/member/options.ts';
-import { memberSettings } from '../../config/member/sources.ts';
+import { loadMemberSettings } from '../../config/member/sources.ts';
+import { Settings } from '../../config/settings.ts';
 import { UsageError } from '../../config/usage-error.ts';
+import { parseFlags } from '../../config/values.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'keelson-cli-'));
 after(() => rmSync(folder, { recursive: true, force: true }));
@@ -41,13 +41,13 @@ describe('a member', () => {
       'listen-peer-urls': 'http://127.0.0.1:1,http://[::1]:80',
       'listen-client-urls': 'http://127.0.0.1:3,http://[::1]:4',
     };
-    const { config, listenClientUrls } = memberOptions(new Map(Object.entries(flags)));
+    const { config, listenClientUrls } = memberOptions(Settings.of('member', flags));
     assert.deepEqual(config.listenPeerAddresses, ['127.0.0.1:1', '[::1]:80']);
     assert.deepEqual(config.initialCluster[0]?.peerUrls, ['http://127.0.0.1:1', 'http://[::1]:80']);
     assert.deepEqual(listenClientUrls, ['http://127.0.0.1:3', 'http://[::1]:4']);
   });
   it("has etcd's defaults", () => {
-    const { config, listenClientUrls } = memberOptions(new Map());
+    const { config, listenClientUrls } = memberOptions(Settings.of('member'));
     assert.deepEqual(
       [config.name, config.listenPeerAddresses.join(), config.tickMs, config.electionTicks, config.quotaBytes],
       ['default', 'localhost:2380', 100, 10, 2 * 1024 ** 3],
@@ -55,21 +55,23 @@ describe('a member', () => {
     assert.deepEqual(config.initialCluster, [{ name: 'default', peerUrls: ['http://localhost:2380'] }]);
     assert.deepEqual(listenClientUrls, ['http://localhost:2379']);
     assert.match(config.dataDir, /\/default\.etcd$/);
-    const empty = memberOptions(given({ 'data-dir': '', 'wal-dir': '' })).config;
+    const empty = memberOptions(Settings.of('member', { 'data-dir': '', 'wal-dir': '' })).config;
     assert.deepEqual([empty.dataDir, empty.walDir], [config.dataDir, undefined], 'empty: not given, as with etcd');
   });
   it('keeps as much of the log as by default when the counts are 0', () => {
-    const { config } = memberOptions(given({ 'snapshot-count': '0', 'snapshot-catchup-entries': '0' }));
+    const { config } = memberOptions(Settings.of('member', { 'snapshot-count': '0', 'snapshot-catchup-entries': '0' }));
     assert.deepEqual([config.limits?.compactEveryEntries, config.limits?.catchUpEntries], [10_000, 5000]);
   });
   it('of a cluster', () => {
     assert.deepEqual(
-      memberOptions(given(base)).config.initialCluster.map(({ name }) => name),
+      memberOptions(Settings.of('member', base)).config.initialCluster.map(({ name }) => name),
       ['m1', 'm2'],
     );
   });
   it('of a cluster whose URLs are written with a slash here and without there', () => {
-    const { config } = memberOptions(given({ ...base, 'initial-cluster': 'm1=http://a:2380/,m2=http://b:2380' }));
+    const { config } = memberOptions(
+      Settings.of('member', { ...base, 'initial-cluster': 'm1=http://a:2380/,m2=http://b:2380' }),
+    );
     assert.deepEqual(
       [config.initialCluster[0]?.peerUrls, config.advertisePeerUrls],
       [['http://a:2380'], ['http://a:2380']],
@@ -132,31 +134,31 @@ describe('a member', () => {
     [{ 'client-cert-auth': 'maybe' }, /must be true or false/],
   ];
   for (const [flags, text] of rows)
-    it(`rejects ${JSON.stringify(flags)}`, () => refused(() => memberOptions(given(flags)), text));
+    it(`rejects ${JSON.stringify(flags)}`, () => refused(() => memberOptions(Settings.of('member', flags)), text));
 
   it('does not require --initial-cluster to name a member that has data', () => {
     file('FORMAT', 'keelson 5\n');
     const flags = { ...base, 'data-dir': folder };
-    assert.equal(memberOptions(given({ ...flags, name: 'renamed' })).config.name, 'renamed');
-    const moved = memberOptions(given({ ...flags, 'initial-advertise-peer-urls': 'http://c:2380' }));
+    assert.equal(memberOptions(Settings.of('member', { ...flags, name: 'renamed' })).config.name, 'renamed');
+    const moved = memberOptions(Settings.of('member', { ...flags, 'initial-advertise-peer-urls': 'http://c:2380' }));
     assert.deepEqual(moved.config.advertisePeerUrls, ['http://c:2380']);
   });
 
   it('reads the command line and the environment', () => {
-    const { settings } = memberSettings(MEMBER_FLAGS, given({ name: 'flag' }), { ETCD_SNAPSHOT_COUNT: '7' });
-    assert.deepEqual([settings.get('name'), settings.get('snapshot-count')], ['flag', '7']);
+    const { settings } = loadMemberSettings(given({ name: 'flag' }), { ETCD_SNAPSHOT_COUNT: '7' });
+    assert.deepEqual([settings.textOf('name'), settings.textOf('snapshot-count')], ['flag', '7']);
   });
   it('reads a file instead of both', () => {
     const path = file(
       'etcd.yaml',
       'name: file\ninitial-cluster-token: t\nheartbeat-interval: 200\nelection-timeout: 2000\nlisten-client-urls: http://127.0.0.1:1\nclient-transport-security:\n  client-cert-auth: false\n',
     );
-    const { settings } = memberSettings(MEMBER_FLAGS, given({ name: 'flag', 'config-file': path }), {
+    const { settings } = loadMemberSettings(given({ name: 'flag', 'config-file': path }), {
       ETCD_SNAPSHOT_COUNT: '7',
     });
     assert.deepEqual(
-      [settings.get('name'), settings.get('snapshot-count'), settings.get('client-cert-auth')],
-      ['file', undefined, 'false'],
+      [settings.textOf('name'), settings.textOf('snapshot-count'), settings.textOf('client-cert-auth')],
+      ['file', '10000', 'false'],
     );
     assert.equal(memberOptions(settings).config.tickMs, 200);
   });
@@ -165,13 +167,13 @@ describe('a member', () => {
     ['a: [', /is not YAML/],
   ] as const) {
     it(`rejects the file ${text}`, () =>
-      refused(() => memberSettings(MEMBER_FLAGS, given({ 'config-file': file('bad.yaml', text) }), {}), refusal));
+      refused(() => loadMemberSettings(given({ 'config-file': file('bad.yaml', text) }), {}), refusal));
   }
 });
 
 describe('an API server', () => {
   it('has safe defaults', () => {
-    const settings = apiServerSettings(new Map());
+    const settings = apiServerSettings(Settings.of('apiserver'));
     assert.deepEqual(
       [settings.port, settings.authorizationModes, settings.authentication.anonymous, settings.storePrefix],
       [6443, ['RBAC'], true, '/registry'],
@@ -186,21 +188,30 @@ describe('an API server', () => {
     ]);
   });
   it('accepts the former names of controllers', () => {
-    const controllers = (text: string) => apiServerSettings(given({ controllers: text })).controllers;
+    const controllers = (text: string) =>
+      apiServerSettings(Settings.of('apiserver', { controllers: text })).controllers;
     assert.deepEqual(controllers('namespace-furniture'), ['namespace-defaults']);
     assert.ok(!controllers('*,-namespace-furniture').includes('namespace-defaults'));
   });
   it('uses the configured TLS settings and compaction interval', () => {
     const flags = { 'tls-min-version': 'VersionTLS13', 'etcd-compaction-interval': '0' };
-    const settings = apiServerSettings(given({ ...flags, 'tls-cipher-suites': 'TLS_AES_128_GCM_SHA256' }));
+    const settings = apiServerSettings(
+      Settings.of('apiserver', { ...flags, 'tls-cipher-suites': 'TLS_AES_128_GCM_SHA256' }),
+    );
     assert.deepEqual([settings.tlsVersion, settings.compactionIntervalMs], ['TLSv1.3', 0]);
     assert.match(settings.ciphers ?? '', /TLS_AES_128_GCM_SHA256/);
-    refused(() => apiServerSettings(given({ 'tls-min-version': '1.3' })), /unknown tls version "1.3"/);
-    refused(() => apiServerSettings(given({ 'tls-cipher-suites': 'NONE' })), /--tls-cipher-suites: /);
+    refused(
+      () => apiServerSettings(Settings.of('apiserver', { 'tls-min-version': '1.3' })),
+      /unknown tls version "1.3"/,
+    );
+    refused(
+      () => apiServerSettings(Settings.of('apiserver', { 'tls-cipher-suites': 'NONE' })),
+      /--tls-cipher-suites: /,
+    );
   });
   it('accepts the flags in kube-apiserver manifests', () => {
     const settings = apiServerSettings(
-      given({
+      Settings.of('apiserver', {
         'service-cluster-ip-range': '10.0.0.0/24',
         'allow-privileged': 'true',
         'disable-admission-plugins': 'ServiceAccount',
@@ -212,7 +223,7 @@ describe('an API server', () => {
     assert.deepEqual(settings.authorizationModes, ['Node', 'RBAC']);
   });
   it('recognizes the identity headers even without a front proxy CA', () => {
-    const { frontProxy } = apiServerSettings(given({ 'requestheader-group-headers': 'X-Teams' }));
+    const { frontProxy } = apiServerSettings(Settings.of('apiserver', { 'requestheader-group-headers': 'X-Teams' }));
     assert.deepEqual([frontProxy.identityHeaders.groupHeaders, frontProxy.requestHeaders], [['X-Teams'], undefined]);
   });
   const csv = file('tokens.csv', 'a,b\n');
@@ -291,14 +302,15 @@ describe('an API server', () => {
     [{ 'service-account-max-token-expiration': '10m' }, /must be at least 1h/],
   ];
   for (const [flags, text] of rows)
-    it(`rejects ${JSON.stringify(flags)}`, () => refused(() => apiServerSettings(given(flags)), text));
+    it(`rejects ${JSON.stringify(flags)}`, () =>
+      refused(() => apiServerSettings(Settings.of('apiserver', flags)), text));
   it('needs a store', () => {
-    refused(() => storeSettings(new Map()), /--etcd-servers must be specified/);
+    refused(() => storeSettings(Settings.of('apiserver')), /--etcd-servers must be specified/);
     refused(
-      () => storeSettings(given({ 'etcd-servers': 'http://a:1', 'etcd-certfile': 'x' })),
+      () => storeSettings(Settings.of('apiserver', { 'etcd-servers': 'http://a:1', 'etcd-certfile': 'x' })),
       /must be specified together/,
     );
-    assert.deepEqual(storeSettings(given({ 'etcd-servers': 'http://a:1,http://b:1' })).endpoints, [
+    assert.deepEqual(storeSettings(Settings.of('apiserver', { 'etcd-servers': 'http://a:1,http://b:1' })).endpoints, [
       'http://a:1',
       'http://b:1',
     ]);
@@ -313,11 +325,7 @@ it("durations are Go's", () => {
     ['500ms', 500],
     ['1.5h', 5_400_000],
   ];
-  for (const [text, ms] of rows)
-    assert.equal(new FlagReader([{ name: 'd', value: 'D', help: '' }], given({ d: text })).durationMs('d'), ms);
+  for (const [text, ms] of rows) assert.equal(parseFlags({ d: { type: 'duration' } }, { d: text }).get('d'), ms);
   for (const text of ['10', 's', '1x', '1s2', ''])
-    refused(
-      () => new FlagReader([{ name: 'd', value: 'D', help: '' }], given({ d: text })).durationMs('d'),
-      /must be a duration/,
-    );
+    refused(() => parseFlags({ d: { type: 'duration' } }, { d: text }).get('d'), /must be a duration/);
 });

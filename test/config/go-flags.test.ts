@@ -1,15 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Flag } from '../../config/flag.ts';
-import { MEMBER_FLAGS } from '../../config/member/flags.ts';
 import { parseGoFlags } from '../../config/member/go-flags.ts';
 import { memberOptions } from '../../config/member/options.ts';
-import { memberSettings } from '../../config/member/sources.ts';
+import { loadMemberSettings } from '../../config/member/sources.ts';
+import type { Table } from '../../config/setting.ts';
+import { tableOf } from '../../config/settings.ts';
+import { MEMBER_SETTINGS } from '../../config/table/member.ts';
 
-const FLAGS: readonly Flag[] = [
-  { name: 'name', value: 'NAME', help: '' },
-  { name: 'auto-tls', help: '' },
-];
+const FLAGS: Table = { name: { type: 'text' }, 'auto-tls': { type: 'switch' } };
 
 describe("a command line is read as Go's flag package reads it", () => {
   const rows: readonly (readonly [readonly string[], Readonly<Record<string, string>>])[] = [
@@ -50,7 +48,7 @@ describe("a command line is read as Go's flag package reads it", () => {
 
 describe('settings have one source', () => {
   const settingsOf = (args: readonly string[], environment: Readonly<Record<string, string>> = {}) =>
-    memberSettings(MEMBER_FLAGS, parseGoFlags(MEMBER_FLAGS, args).given, environment);
+    loadMemberSettings(parseGoFlags(MEMBER_SETTINGS, args).given, environment);
 
   it('a variable together with its flag is rejected, as by etcd', () =>
     assert.throws(() => settingsOf(['--name', 'a'], { ETCD_NAME: 'b' }), {
@@ -60,7 +58,7 @@ describe('settings have one source', () => {
 
   it('used and unknown variables are reported', () => {
     const { settings, notices } = settingsOf([], { ETCD_NAME: 'b', ETCD_NMAE: 'c', ETCD_DATA_DIR: '', OTHER: 'x' });
-    assert.deepEqual(Object.fromEntries(settings), { name: 'b' });
+    assert.deepEqual(settings.toArguments(settings.names()), ['--name=b']);
     assert.deepEqual(
       notices.map(({ message }) => message),
       ['recognized and used environment variable', 'unrecognized environment variable'],
@@ -109,10 +107,8 @@ describe('settings have one source', () => {
 });
 
 it('every flag of etcd has one meaning here, and a reason when it has none', () => {
-  const names = MEMBER_FLAGS.map(({ name }) => name);
-  assert.equal(new Set(names).size, names.length);
-  for (const { name, idle, only, why, renamed, help } of MEMBER_FLAGS) {
-    assert.ok(help !== '' || why !== undefined || renamed !== undefined, name);
-    if (idle === true || only !== undefined) assert.ok(why !== undefined, name);
+  for (const [name, { ignored, only, why, renamed, help }] of Object.entries(tableOf('member'))) {
+    assert.ok(help !== undefined || why !== undefined || renamed !== undefined, name);
+    if (ignored === true || only !== undefined) assert.ok(why !== undefined, name);
   }
 });

@@ -3,10 +3,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { readMemberFile } from '../../config/member/file.ts';
-import { MEMBER_FLAGS } from '../../config/member/flags.ts';
+import { readSettingsFile } from '../../config/member/file.ts';
 import { memberOptions } from '../../config/member/options.ts';
-import { memberSettings, withPlaces } from '../../config/member/sources.ts';
+import { loadMemberSettings } from '../../config/member/sources.ts';
+import { Settings } from '../../config/settings.ts';
+import { MEMBER_SETTINGS } from '../../config/table/member.ts';
 import { UsageError } from '../../config/usage-error.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'keelson-config-'));
@@ -17,7 +18,7 @@ function saved(content: string | Buffer): string {
   writeFileSync(path, content);
   return path;
 }
-const read = (content: string | Buffer) => readMemberFile(MEMBER_FLAGS, saved(content));
+const read = (content: string | Buffer) => readSettingsFile(MEMBER_SETTINGS, saved(content));
 
 test('the file that RKE2 and k3s write', () => {
   const path = saved(`advertise-client-urls: https://10.0.0.5:2379
@@ -49,18 +50,20 @@ peer-transport-security:
   trusted-ca-file: /tls/peer-ca.crt
 snapshot-count: 10000
 `);
-  const { settings, notices } = memberSettings(MEMBER_FLAGS, new Map(), { ETCD_CONFIG_FILE: path });
+  const { settings, notices } = loadMemberSettings(new Map(), { ETCD_CONFIG_FILE: path });
   assert.deepEqual(
-    [
-      'watch-progress-notify-interval',
-      'initial-corrupt-check',
-      'peer-client-cert-auth',
-      'peer-trusted-ca-file',
-      'cert-file',
-      'log-outputs',
-      'name',
-    ].map((name) => settings.get(name)),
-    ['5000000000ns', 'true', 'true', '/tls/peer-ca.crt', '/tls/server-client.crt', 'stderr', 'server-1a2b'],
+    (
+      [
+        'watch-progress-notify-interval',
+        'initial-corrupt-check',
+        'peer-client-cert-auth',
+        'peer-trusted-ca-file',
+        'cert-file',
+        'log-outputs',
+        'name',
+      ] as const
+    ).map((name) => settings.textOf(name)),
+    ['5s', 'true', 'true', '/tls/peer-ca.crt', '/tls/server-client.crt', 'stderr', 'server-1a2b'],
   );
   assert.deepEqual(
     notices.map(({ level }) => level),
@@ -98,7 +101,8 @@ const VALUES: readonly (readonly [yaml: string, flag: string, value: string | un
   ['client-transport-security:', 'auto-tls', undefined],
 ];
 for (const [yaml, flag, value] of VALUES)
-  test(`means ${flag}=${value}: ${JSON.stringify(yaml)}`, () => assert.equal(read(yaml).settings.get(flag), value));
+  test(`means ${flag}=${value}: ${JSON.stringify(yaml)}`, () =>
+    assert.equal(read(yaml).inputs.find(({ name }) => name === flag)?.text, value));
 
 const WARNED: readonly (readonly [yaml: string, message: RegExp, fields: unknown])[] = [
   [
@@ -137,8 +141,8 @@ for (const [content, why] of REFUSED)
     const path = saved(content);
     assert.throws(
       () => {
-        const sources = memberSettings(MEMBER_FLAGS, new Map([['config-file', path]]), {});
-        withPlaces(sources, () => memberOptions(sources.settings));
+        const sources = loadMemberSettings(new Map([['config-file', path]]), {});
+        memberOptions(sources.settings);
       },
       (error: unknown) => error instanceof UsageError && why.test(error.message) && !error.message.includes('\n'),
     );
@@ -146,10 +150,13 @@ for (const [content, why] of REFUSED)
 
 test('limits that etcd accepts are accepted, and a lower limit of our own is reported', () => {
   const { config, notices } = memberOptions(
-    new Map([
-      ['max-request-bytes', '209715200'],
-      ['max-txn-ops', '1000000'],
-    ]),
+    Settings.of(
+      'member',
+      new Map([
+        ['max-request-bytes', '209715200'],
+        ['max-txn-ops', '1000000'],
+      ]),
+    ),
   );
   const limit = 100 * 1024 * 1024;
   assert.deepEqual([config.limits?.maxRequestBytes, config.maxTxnOps], [limit, 1_000_000]);
@@ -160,9 +167,8 @@ test('limits that etcd accepts are accepted, and a lower limit of our own is rep
 });
 
 test('a variable with a wrong value is named', () => {
-  const sources = memberSettings(MEMBER_FLAGS, new Map(), { ETCD_HEARTBEAT_INTERVAL: 'fast' });
   assert.throws(
-    () => withPlaces(sources, () => memberOptions(sources.settings)),
+    () => loadMemberSettings(new Map(), { ETCD_HEARTBEAT_INTERVAL: 'fast' }),
     /for --heartbeat-interval: .* \(ETCD_HEARTBEAT_INTERVAL\)$/,
   );
 });

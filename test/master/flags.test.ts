@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, it } from 'node:test';
 import { apiServerSettings } from '../../config/apiserver/options.ts';
-import type { Given } from '../../config/flag.ts';
-import { addressesOf, apiServerGiven, defaultShared } from '../../master/derived-settings.ts';
+import { Settings } from '../../config/settings.ts';
+import { addressesOf, defaultShared, deriveApiServerSettings } from '../../master/derived-settings.ts';
 import { pathsOf } from '../../master/directory.ts';
 import { runMaster } from '../../master/run.ts';
 
@@ -15,12 +15,15 @@ after(() => rm(folder, { recursive: true, force: true }));
 const paths = pathsOf(join(folder, 'data'));
 
 /** Parses `name=value name`. */
-const givenOf = (text: string): Given =>
-  new Map(
-    text
-      .split(' ')
-      .filter(Boolean)
-      .map((flag) => [flag.split('=')[0] ?? '', flag.split('=')[1] ?? 'true']),
+const settingsOf = (text: string): Settings =>
+  Settings.of(
+    'master',
+    new Map(
+      text
+        .split(' ')
+        .filter(Boolean)
+        .map((flag) => [flag.split('=')[0] ?? '', flag.split('=')[1] ?? 'true']),
+    ),
   );
 
 it('a wrong command line is a usage error, and nothing is written', async () => {
@@ -40,9 +43,8 @@ it('a wrong command line is a usage error, and nothing is written', async () => 
     ['init advertise-address=127.0.0.1 authorization-mode=x', /"x" is not a valid mode/],
   ] as const;
   for (const [flags, message] of rows) {
-    const given = givenOf(flags);
-    const command = { master: given, member: given, apiServer: given, paths, environment: {} };
-    await assert.rejects(runMaster(command, []), { name: 'UsageError', message }, flags);
+    const start = async () => runMaster({ settings: settingsOf(flags), paths, environment: {} }, []);
+    await assert.rejects(start, { name: 'UsageError', message }, flags);
   }
   assert.ok(!existsSync(paths.root));
 });
@@ -59,16 +61,16 @@ it('a master is reached at its address, on the ports of its flags', () => {
     ['initial-advertise-peer-urls=https://m1:2', '10.0.0.1', '10.0.0.1:6443 10.0.0.1:2379 m1:2'],
   ] as const;
   for (const [flags, address, expected] of rows) {
-    const { apiUrl, clientUrl, peerUrl } = addressesOf({ member: givenOf(flags), apiServer: givenOf(flags) }, address);
+    const { apiUrl, clientUrl, peerUrl } = addressesOf(settingsOf(flags), address);
     assert.equal([apiUrl, clientUrl, peerUrl].join(' ').replaceAll('https://', ''), expected);
   }
 });
 
 it('a master restricts nodes, also when other admission plugins are enabled', () => {
-  const none = givenOf('');
-  const record = { ...addressesOf({ member: none, apiServer: none }, '10.0.0.1'), shared: defaultShared() };
+  const none = settingsOf('');
+  const record = { ...addressesOf(none, '10.0.0.1'), shared: defaultShared() };
   const settings = apiServerSettings(
-    apiServerGiven(givenOf('enable-admission-plugins=AlwaysPullImages'), { paths, record }),
+    deriveApiServerSettings(settingsOf('enable-admission-plugins=AlwaysPullImages'), { paths, record }),
   );
   assert.deepEqual(settings.authorizationModes, ['Node', 'RBAC']);
   assert.deepEqual(settings.admission.enable, ['NodeRestriction', 'AlwaysPullImages']);

@@ -11,6 +11,7 @@ import { createCa, issueServing, type KeyPair } from '../../apiserver/pki/certif
 import { connectKvClient } from '../../client/grpc-client.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { memberOptions } from '../../config/member/options.ts';
+import { Settings } from '../../config/settings.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { compareCredentials } from '../../master/apiserver/compare-credentials.ts';
@@ -36,7 +37,7 @@ const [firstClient = '', firstPeer = '', secondClient = '', secondPeer = ''] = u
 
 function startMember(name: string, flags: Readonly<Record<string, string>>): Promise<RunningMember> {
   const usual = { name, 'data-dir': join(folder, name), 'unsafe-no-fsync': 'true', 'strict-reconfig-check': 'false' };
-  return runMember(memberOptions(new Map(Object.entries({ ...usual, 'busy-poll': '0', ...flags }))), logger);
+  return runMember(memberOptions(Settings.of('member', { ...usual, 'busy-poll': '0', ...flags })), logger);
 }
 
 const first = await startMember('first', { 'listen-client-urls': firstClient, 'listen-peer-urls': firstPeer });

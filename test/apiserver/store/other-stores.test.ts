@@ -1,14 +1,12 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { APISERVER_FLAGS } from '../../../config/apiserver/flags.ts';
 import { storeOverrides } from '../../../config/apiserver/store-overrides.ts';
-import { FlagReader } from '../../../config/flag.ts';
+import { Settings } from '../../../config/settings.ts';
 import { eventually } from '../../kit/process.ts';
 import { MemoryKv } from '../kit/memory-kv.ts';
 import { startWholeServer } from '../kit/server.ts';
 
-const overridesOf = (text: string) =>
-  storeOverrides(new FlagReader(APISERVER_FLAGS, new Map([['etcd-servers-overrides', text]])));
+const overridesOf = (text: string) => storeOverrides(Settings.of('apiserver', { 'etcd-servers-overrides': text }));
 
 // The revisions of one store are far ahead of the main one's, and those of the other stay behind.
 const [main, ahead, behind] = [new MemoryKv(), new MemoryKv(), new MemoryKv()];

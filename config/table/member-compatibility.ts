@@ -1,4 +1,5 @@
-import type { Flag } from '../flag.ts';
+import type { Setting, Table } from '../setting.ts';
+import { ETCD } from './modes.ts';
 
 const NO_BBOLT = 'Keelson has no bbolt file';
 const NO_V2 = "etcd's v2 store is not implemented";
@@ -9,7 +10,7 @@ const SPACE = 'space is freed in the background, and Defragment returns at once'
 const ROTATION = 'another program, such as logrotate or systemd, rotates log files';
 
 /** Flags of etcd 3.5 and 3.6 that accept any value and have no effect. The log names those that were given. */
-const IDLE: readonly (readonly [name: string, isSwitch: boolean, why: string])[] = [
+const IGNORED: readonly (readonly [name: string, isSwitch: boolean, why: string])[] = [
   [
     'initial-election-tick-advance',
     true,
@@ -62,7 +63,7 @@ const IDLE: readonly (readonly [name: string, isSwitch: boolean, why: string])[]
 ];
 
 /** Flags that would change the guarantees. Only values that leave the feature off are accepted. */
-const REFUSED: readonly (readonly [name: string, only: readonly string[], why: string])[] = [
+const UNSUPPORTED: readonly (readonly [name: string, only: readonly string[], why: string])[] = [
   ['socket-reuse-port', ['false'], 'Node 20 cannot set this socket option'],
   ['enable-v2', ['false'], NO_V2],
   ['enable-v2v3', [''], NO_V2],
@@ -83,22 +84,6 @@ const REFUSED: readonly (readonly [name: string, only: readonly string[], why: s
     'discovery-user',
     'discovery-password',
   ].map((name) => [name, [''], NO_DISCOVERY] as const),
-];
-
-/** All flags that have no effect, of both kinds. */
-export const FLAGS_WITHOUT_EFFECT: readonly Flag[] = [
-  ...IDLE.map(
-    ([name, isSwitch, why]): Flag => ({ name, help: '', idle: true, why, ...(isSwitch ? {} : { value: 'VALUE' }) }),
-  ),
-  ...REFUSED.map(
-    ([name, only, why]): Flag => ({
-      name,
-      help: '',
-      only,
-      why,
-      ...(only.includes('false') ? {} : { value: 'VALUE' }),
-    }),
-  ),
 ];
 
 /** Flags that have the prefix `experimental-` in etcd 3.5. */
@@ -131,7 +116,24 @@ const EXPERIMENTAL: readonly string[] = [
 ];
 
 /** Deprecated names and the flags that they are aliases of. */
-export const RENAMED: ReadonlyMap<string, string> = new Map([
+const RENAMED: ReadonlyMap<string, string> = new Map([
   ...EXPERIMENTAL.map((name) => [`experimental-${name}`, name] as const),
   ['experimental-snapshot-catch-up-entries', 'snapshot-catchup-entries'], // in etcd's YAML
 ]);
+
+/** Returns a member's settings together with etcd's ignored, unsupported and deprecated flags. */
+export function withEtcdCompatibility<T extends Table>(served: T): T {
+  const rows: Record<string, Setting> = { ...served };
+  for (const [name, isSwitch, why] of IGNORED)
+    rows[name] = { ...ETCD, type: isSwitch ? 'switch' : 'text', ignored: true, why };
+  for (const [name, only, why] of UNSUPPORTED)
+    rows[name] = {
+      ...ETCD,
+      type: only.includes('false') ? 'switch' : 'text',
+      only,
+      why,
+      secret: name === 'discovery-password',
+    };
+  for (const [name, renamed] of RENAMED) rows[name] = { ...ETCD, type: rows[renamed]?.type ?? 'text', renamed };
+  return rows as T;
+}

@@ -1,0 +1,116 @@
+/** The ways to run Keelson. `server` is `keelson server` without a master's management; `embedded` is startCluster. */
+export type Mode = 'member' | 'apiserver' | 'server' | 'master' | 'up' | 'embedded';
+
+/** The subjects on which the masters of a cluster must agree. */
+export type Topic =
+  | 'storage'
+  | 'ranges'
+  | 'issuer'
+  | 'encryption'
+  | 'backup'
+  | 'authentication'
+  | 'authorization'
+  | 'admission'
+  | 'audit';
+
+/** The value of each type of setting. Paths are absolute, or '' if there is none. */
+export interface ValueTypes {
+  readonly switch: boolean;
+  readonly text: string;
+  readonly integer: number;
+  /** Milliseconds, written as in Go. */
+  readonly duration: number;
+  /** Milliseconds, which may also be written in days and weeks. */
+  readonly period: number;
+  readonly list: readonly string[];
+  /** KEY=VALUE pairs in the given order. */
+  readonly map: readonly string[];
+  readonly urls: readonly string[];
+  /** A file that is read. */
+  readonly file: string;
+  readonly files: readonly string[];
+  /** A file that is written. */
+  readonly output: string;
+  readonly directory: string;
+}
+
+export type Value = ValueTypes[keyof ValueTypes];
+
+/** One row of a table of settings. */
+export interface Setting {
+  readonly type: keyof ValueTypes;
+  /** Absent for a setting that exists only so that upstream's command lines work. */
+  readonly help?: string;
+  /** The placeholder in --help, if the type's own does not fit. */
+  readonly value?: string;
+  /** The heading under which it is listed. */
+  readonly group?: string;
+  readonly default?: string;
+  /** Replaces `default` in some modes. */
+  readonly defaults?: Readonly<Partial<Record<Mode, string>>>;
+  /** Describes a default that depends on other settings or on the machine. */
+  readonly derived?: string | Readonly<Partial<Record<Mode, string>>>;
+  /** The modes that have it. Absent: all. */
+  readonly modes?: readonly Mode[];
+  /** The modes that set it themselves, and reject it as input. */
+  readonly managed?: readonly Mode[];
+  /** Present if it belongs to the cluster and not to one machine. */
+  readonly cluster?: Topic;
+  /** Whether the value, or the content of a file, must never be shown. */
+  readonly secret?: boolean;
+  /** The bounds of an integer. */
+  readonly min?: number;
+  readonly max?: number;
+  /** The valid values of a text. */
+  readonly choices?: readonly string[];
+  /** Values of a path that name no file, such as `none`. */
+  readonly keywords?: readonly string[];
+  /** Whether URLs may be `unix://PATH`. */
+  readonly allowsSockets?: boolean;
+  /** Separates the items of a list if they may contain commas. */
+  readonly separator?: string;
+  /** Whether a repeated flag replaces a list, as in etcd, instead of adding to it. */
+  readonly lastWins?: boolean;
+  /** Returns the canonical form of a text. */
+  readonly normalize?: (text: string) => string;
+  /** The only values that Keelson implements. */
+  readonly only?: readonly string[];
+  /** Accepted, logged and without effect. */
+  readonly ignored?: boolean;
+  /** The reason for `only` or `ignored`. */
+  readonly why?: string;
+  /** For a deprecated name, the setting that replaces it. */
+  readonly renamed?: string;
+}
+
+/** Settings by the names of their flags. */
+export type Table = Readonly<Record<string, Setting>>;
+
+/** The types of a table's values. Only a number without a default can be undefined. */
+export type ValuesOf<T extends Table> = {
+  readonly [Name in keyof T]: T[Name] extends { readonly choices: readonly (infer Choice)[] }
+    ? Choice
+    : T[Name] extends { readonly default: string }
+      ? ValueTypes[T[Name]['type']]
+      : ValueTypes[T[Name]['type']] | (ValueTypes[T[Name]['type']] extends number ? undefined : never);
+};
+
+/** The type and bounds of a TCP port. */
+export const PORT = { type: 'integer', value: 'PORT', min: 0, max: 65_535 } as const;
+
+/** Returns the rows with the properties that they have in common. */
+export function section<const T extends Table>(common: Partial<Setting>, rows: T): T {
+  return Object.fromEntries(Object.entries(rows).map(([name, row]) => [name, { ...common, ...row }])) as T;
+}
+
+/** Returns the row of a name that comes from input. */
+export const rowOf = (table: Table, name: string): Setting | undefined =>
+  Object.hasOwn(table, name) ? table[name] : undefined;
+
+/** Reports whether a mode takes a setting as input. */
+export const accepts = (mode: Mode, { modes, managed }: Setting): boolean =>
+  modes?.includes(mode) !== false && managed?.includes(mode) !== true;
+
+/** Returns the text of a setting's default. */
+export const defaultOf = (row: Setting, mode?: Mode): string | undefined =>
+  (mode && row.defaults?.[mode]) ?? row.default;

@@ -1,0 +1,174 @@
+import { DEFAULT_NODE_PORTS, DEFAULT_SERVICE_RANGE } from '../../apiserver/allocation/service-network.ts';
+import { ADDRESS_TYPES } from '../../apiserver/api/core/node-address.ts';
+import { API_CONTROLLERS } from '../../apiserver/controllers/names.ts';
+import { WORKLOAD_CONTROLLERS, WORKLOADS } from '../../workloads/names.ts';
+import { MAX_NODES } from '../../workloads/nodes/limits.ts';
+import { section } from '../setting.ts';
+import { KUBE_COMPATIBILITY } from './apiserver-compatibility.ts';
+import { AUDIT_SETTINGS } from './audit.ts';
+import { AUTHENTICATION_SETTINGS } from './authentication.ts';
+import { ADMISSION_SETTINGS, AUTHORIZATION_SETTINGS } from './authorization.ts';
+import { ARCHIVE_SETTINGS } from './backup.ts';
+import { APISERVER_MODES, inClusters } from './modes.ts';
+import { LIMIT_SETTINGS, SERVING_SETTINGS } from './serving.ts';
+
+/** kube-apiserver's default has only 254 addresses, and overlaps many private networks. */
+const CLUSTER_SERVICE_RANGE = '10.96.0.0/16';
+
+/** The settings that reach a store in another process. */
+export const STORE_CONNECTION = section(
+  { modes: ['apiserver'], group: 'Store' },
+  {
+    'etcd-servers': { type: 'urls', help: 'client URLs of the Keelson or etcd members (required)' },
+    'etcd-prefer-first': {
+      type: 'switch',
+      help: 'send writes to the first of --etcd-servers while it works: the member on this machine',
+    },
+    'etcd-cafile': { type: 'file', help: "CA bundle that verifies the store's certificates" },
+    'etcd-certfile': { type: 'file', help: 'client certificate for connections to the store' },
+    'etcd-keyfile': { type: 'file', help: 'private key for --etcd-certfile' },
+  },
+);
+
+const STORE = section(
+  { modes: APISERVER_MODES, group: 'Store' },
+  {
+    'etcd-prefix': {
+      type: 'text',
+      value: 'PREFIX',
+      help: 'prefix of all keys in the store',
+      default: '/registry',
+      managed: ['up'],
+      cluster: 'storage',
+    },
+    'etcd-servers-overrides': {
+      type: 'list',
+      value: 'LIST',
+      help: 'other stores for built-in resources, as GROUP/RESOURCE#URL;URL: /events#https://10.0.0.4:2379',
+      cluster: 'storage',
+    },
+    'etcd-compaction-interval': {
+      type: 'duration',
+      help: "interval between compactions of the store's history; 0 disables compaction",
+      default: '5m',
+    },
+    'encryption-provider-config': {
+      type: 'file',
+      help: 'EncryptionConfiguration file: the resources to encrypt in the store, and the keys',
+      secret: true,
+      cluster: 'encryption',
+    },
+    'encryption-provider-config-automatic-reload': {
+      type: 'switch',
+      help: 'reload --encryption-provider-config when it changes',
+      cluster: 'encryption',
+    },
+    'etcd-healthcheck-timeout': { type: 'duration', help: 'time limit of the health check etcd', default: '2s' },
+    'etcd-readycheck-timeout': { type: 'duration', help: 'time limit of the check etcd-readiness', default: '2s' },
+  },
+);
+
+const SERVICES = section(
+  { modes: APISERVER_MODES, group: 'Services' },
+  {
+    'service-cluster-ip-range': {
+      type: 'text',
+      value: 'CIDRS',
+      help: 'CIDR range for Service cluster IPs; for dual stack, an IPv4 and an IPv6 range separated by a comma',
+      default: DEFAULT_SERVICE_RANGE,
+      defaults: inClusters(CLUSTER_SERVICE_RANGE),
+      cluster: 'ranges',
+    },
+    'service-node-port-range': {
+      type: 'text',
+      value: 'PORTS',
+      help: 'port range for NodePort Services',
+      default: DEFAULT_NODE_PORTS,
+      cluster: 'ranges',
+    },
+    'endpoint-reconciler-type': {
+      type: 'text',
+      value: 'TYPE',
+      help: "lease or master-count: maintain this server's endpoint in the kubernetes Service; none: do not",
+      default: 'lease',
+    },
+  },
+);
+
+const KUBELETS = section(
+  { modes: APISERVER_MODES, group: 'Kubelets' },
+  {
+    'kubelet-client-certificate': {
+      type: 'file',
+      help: 'client certificate for kubelet connections (logs, exec and port-forward)',
+    },
+    'kubelet-client-key': { type: 'file', help: 'private key for --kubelet-client-certificate' },
+    'kubelet-certificate-authority': {
+      type: 'file',
+      help: 'CA bundle that verifies kubelet certificates',
+      derived: 'no verification',
+    },
+    'kubelet-preferred-address-types': {
+      type: 'list',
+      value: 'TYPES',
+      help: 'node address types for kubelet connections, in order of preference',
+      default: ADDRESS_TYPES.join(','),
+      // The host names of nodes often do not resolve.
+      defaults: { master: 'InternalIP,ExternalIP,Hostname' },
+    },
+  },
+);
+
+const OTHER = section(
+  { modes: APISERVER_MODES, group: 'Other' },
+  {
+    'runtime-config': {
+      type: 'map',
+      value: 'VERSIONS',
+      help: 'groups, versions or resources to enable or disable: batch=false, batch/v1beta1=true, v1/secrets=false, api/beta=true …; old versions: CronJob, PodDisruptionBudget, EndpointSlice as v1beta1',
+    },
+    controllers: {
+      type: 'list',
+      help: `controllers to run; * stands for ${API_CONTROLLERS.join(', ')}; ${WORKLOADS} for ${WORKLOAD_CONTROLLERS.join(', ')}; -NAME disables one`,
+      default: '*',
+      defaults: inClusters(`*,${WORKLOADS}`),
+    },
+    'simulated-nodes': {
+      type: 'integer',
+      help: 'number of nodes that exist only in the API, at most 10,000; their Pods change status as on real nodes, but no container runs',
+      default: '0',
+      managed: ['up'],
+      min: 0,
+      max: MAX_NODES,
+    },
+    'simulation-file': { type: 'file', help: 'YAML file with rules for the behavior of Pods on simulated nodes' },
+    'feature-gates': {
+      type: 'map',
+      value: 'NAME=BOOL,...',
+      help: 'features of Kubernetes to switch off, such as WatchList=false; see docs/operating/feature-gates.md',
+    },
+    'log-level': {
+      type: 'text',
+      value: 'LEVEL',
+      help: 'minimum log level: debug, info, warn, error, panic or fatal',
+      default: 'info',
+    },
+  },
+);
+
+/** The settings of an API server, with kube-apiserver's names. */
+export const APISERVER_SETTINGS = {
+  ...STORE_CONNECTION,
+  ...STORE,
+  ...SERVING_SETTINGS,
+  ...LIMIT_SETTINGS,
+  ...AUTHENTICATION_SETTINGS,
+  ...AUTHORIZATION_SETTINGS,
+  ...ADMISSION_SETTINGS,
+  ...AUDIT_SETTINGS,
+  ...SERVICES,
+  ...KUBELETS,
+  ...ARCHIVE_SETTINGS,
+  ...OTHER,
+  ...KUBE_COMPATIBILITY,
+};

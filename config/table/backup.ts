@@ -1,0 +1,16 @@
+import { pathToFileURL } from 'node:url';
+import { section } from '../setting.ts';
+
+/** The settings that name an archive. Members write it, and API servers read it for history, diff and undelete. */
+export const ARCHIVE_SETTINGS = section(
+  { group: 'Continuous backup', cluster: 'backup', modes: ['member', 'apiserver', 'server', 'master', 'up'] },
+  {
+    'backup-url': {
+      type: 'text',
+      value: 'URL',
+      help: 'the archive of continuous backup: file:///DIR or s3://BUCKET/PREFIX',
+      normalize: (url) => url.trim().replace(/^file:\/\/(?=\.\.?\/)/i, () => pathToFileURL('./').href),
+    },
+    'backup-key-file': { type: 'file', secret: true, help: 'keys that encrypt the archive (openssl rand -base64 32)' },
+  },
+);
