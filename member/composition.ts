@@ -126,6 +126,7 @@ export function makePeers(context: MemberContext): Peers {
     network,
     clock,
     random,
+    electionMs: member.times.electionMs,
     self: {
       clusterId: member.clusterId,
       memberId: member.id,

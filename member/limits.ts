@@ -251,7 +251,16 @@ export const PEER_LIMITS = {
   connectTimeoutMs: 2000,
   /** The timeout for the hello of a new connection. */
   helloTimeoutMs: 5000,
-  /** The reconnect backoff. It doubles from the first value to the last, minus up to 50 % jitter. */
+  /**
+   * A link is checked every half election timeout, but not more often than `leastCheckMs`. It sends pings after
+   * `pingChecks` checks without a byte from its peer, and reconnects after `silentChecks`.
+   */
+  leastCheckMs: 500,
+  pingChecks: 2,
+  silentChecks: 6,
+  /** The minimum interval between receipts. */
+  receiptMs: 250,
+  /** The time between the starts of connection attempts. It doubles up to the last value, minus up to 50 % jitter. */
   firstBackoffMs: 50,
   lastBackoffMs: 1000,
 } as const;
@@ -269,3 +278,4 @@ assert(
   'founders must be polled again within foundingFreshMs',
 );
 assert(PEER_LIMITS.firstBackoffMs <= PEER_LIMITS.lastBackoffMs, 'firstBackoffMs must not exceed lastBackoffMs');
+assert(PEER_LIMITS.receiptMs < PEER_LIMITS.leastCheckMs, 'every ping must get a receipt');

@@ -11,7 +11,7 @@ import {
 import { PEER_LIMITS } from '../limits.ts';
 import { errorToWire, type PeerQuestion, type PeerResult } from './calls.ts';
 import { FrameReader, framed } from './frames.ts';
-import { helloTo, isJoining, type PeerIdentity, refusalOf, sharedRevision } from './hello.ts';
+import { helloTo, isJoining, type PeerIdentity, RECEIPT_REVISION, refusalOf, sharedRevision } from './hello.ts';
 
 /** The handlers for a connection that another member opened. */
 export interface AcceptorOptions {
@@ -47,6 +47,7 @@ class Serving {
   /** The protocol revision that both sides understand. */
   #revision = 0;
   #callsInProgress = 0;
+  #nextReceiptMs = 0;
   #ended = false;
 
   constructor(connection: Connection, options: AcceptorOptions) {
@@ -60,6 +61,7 @@ class Serving {
   receive(chunk: Uint8Array): void {
     if (this.#ended) return;
     if (this.#hello !== undefined) this.#options.onReceived(this.#hello.from, chunk.length);
+    if (this.#revision >= RECEIPT_REVISION) this.#sendReceipt();
     try {
       for (const payload of this.#reader.read(chunk)) {
         if (this.#ended) return;
@@ -75,9 +77,17 @@ class Serving {
     this.#cancelTimer();
   }
 
+  /** Confirms bytes rather than frames, so that a large frame on a slow link does not look like silence. */
+  #sendReceipt(): void {
+    const nowMs = this.#options.clock.nowMs();
+    if (nowMs < this.#nextReceiptMs) return;
+    this.#nextReceiptMs = nowMs + PEER_LIMITS.receiptMs;
+    this.#connection.write(framed(this.#revision));
+  }
+
   #onFrame(frame: PeerFrame['frame']): void {
     const hello = this.#hello;
-    if (frame === undefined) return; // an unknown frame type from a newer version
+    if (frame === undefined) return; // a ping, or an unknown frame type from a newer version
     if (frame.case === 'hello') this.#onHello(frame.hello);
     else if (hello === undefined) this.#refuse('the first frame was not a hello');
     else if (frame.case === 'call') this.#onCall(hello, frame.call);
@@ -96,6 +106,7 @@ class Serving {
       return;
     }
     this.#hello = hello;
+    this.#nextReceiptMs = this.#options.clock.nowMs() + PEER_LIMITS.receiptMs;
     this.#revision = sharedRevision(answer, hello);
     if (!isJoining(hello)) this.#options.onHello(hello.from, hello.addresses);
   }

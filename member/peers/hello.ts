@@ -10,7 +10,10 @@ export const PEER_PROTOCOL_VERSION = 1;
  * The newest compatible extension that this program supports. Peers use the lower of their revisions (proto/peer.proto,
  * protocol_revision).
  */
-export const PEER_PROTOCOL_REVISION = 3;
+export const PEER_PROTOCOL_REVISION = 4;
+
+/** From this revision on, the accepting side confirms received bytes with an empty frame. */
+export const RECEIPT_REVISION = 4;
 
 /** The identity that a member announces when it connects. */
 export interface PeerIdentity {

@@ -1,15 +1,17 @@
 import type { Random } from '../../base/random.ts';
 import type { Clock, Connection, Network } from '../../io/interfaces.ts';
+import { every } from '../../io/timers.ts';
 import { decodePeerFrame, encodePeerFrame, type PeerFrame, type PeerHello } from '../../proto/gen/peer.ts';
 import { PEER_LIMITS } from '../limits.ts';
 import { FrameReader, framed } from './frames.ts';
-import { sharedRevision } from './hello.ts';
+import { RECEIPT_REVISION, sharedRevision } from './hello.ts';
 
 /** The dependencies and callbacks of a link. */
 export interface LinkOptions {
   readonly network: Network;
   readonly clock: Clock;
   readonly random: Random;
+  readonly electionMs: number;
   /** Returns the `host:port` for the next attempt, or undefined if none is known. */
   readonly address: () => string | undefined;
   readonly hello: () => PeerHello;
@@ -42,6 +44,8 @@ export class PeerLink {
   #sentBytes = 0;
   #failedSends = 0;
   #lastFailure = '';
+  /** Counts checks rather than time, so that a pause of this process is not blamed on the peer. */
+  #silentChecks = 0;
 
   constructor(options: LinkOptions) {
     this.#options = options;
@@ -111,7 +115,8 @@ export class PeerLink {
   }
 
   async #connect(): Promise<void> {
-    const { network, address } = this.#options;
+    const { network, address, clock } = this.#options;
+    const startMs = clock.nowMs();
     const target = address();
     if (target === undefined) {
       this.#retry('no address is known', false);
@@ -122,7 +127,7 @@ export class PeerLink {
       if (this.#closed) connection.close();
       else this.#greet(connection);
     } catch (error) {
-      this.#retry(error instanceof Error ? error.message : String(error), false);
+      this.#retry(error instanceof Error ? error.message : String(error), false, clock.nowMs() - startMs);
     }
   }
 
@@ -144,6 +149,7 @@ export class PeerLink {
 
   #receive(connection: Connection, reader: FrameReader, chunk: Uint8Array, startMs: number): void {
     if (this.#connection !== connection) return;
+    this.#silentChecks = 0;
     try {
       for (const payload of reader.read(chunk)) this.#onFrame(connection, decodePeerFrame(payload).frame, startMs);
     } catch (error) {
@@ -171,7 +177,17 @@ export class PeerLink {
     this.#revision = sharedRevision(this.#options.hello(), frame.hello);
     this.#openSinceMs = this.#options.clock.nowMs();
     this.#backoffMs = PEER_LIMITS.firstBackoffMs;
+    if (this.#revision >= RECEIPT_REVISION) this.#watchSilence(connection);
     this.#options.onOpen({ roundTripMs: this.#openSinceMs - startMs });
+  }
+
+  /** Gives up a silent connection. TCP would retransmit ever more rarely, and for minutes. */
+  #watchSilence(connection: Connection): void {
+    const { clock, electionMs } = this.#options;
+    this.#cancelTimer = every(clock, Math.max(PEER_LIMITS.leastCheckMs, electionMs / 2), () => {
+      if (++this.#silentChecks >= PEER_LIMITS.silentChecks) this.#abandon(connection, 'the peer does not respond');
+      else if (this.#silentChecks >= PEER_LIMITS.pingChecks) this.#send([], 0);
+    });
   }
 
   #drain(): void {
@@ -190,14 +206,14 @@ export class PeerLink {
     connection.close();
   }
 
-  #retry(reason: string, wasOpen: boolean): void {
+  #retry(reason: string, wasOpen: boolean, attemptMs = 0): void {
     if (this.#closed) return;
     this.#reset();
     this.#lastFailure = reason;
     this.#options.onDown(reason, wasOpen);
     const { clock, random } = this.#options;
     const jitter = 1 - random.uint32() / 2 ** 33;
-    const delayMs = this.#backoffMs * jitter;
+    const delayMs = Math.max(PEER_LIMITS.firstBackoffMs, this.#backoffMs - attemptMs) * jitter;
     this.#backoffMs = Math.min(this.#backoffMs * 2, PEER_LIMITS.lastBackoffMs);
     this.#isWaiting = true;
     this.#cancelTimer = clock.after(delayMs, () => this.#dial());

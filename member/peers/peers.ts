@@ -45,6 +45,7 @@ export interface PeersOptions {
   readonly network: Network;
   readonly clock: Clock;
   readonly random: Random;
+  readonly electionMs: number;
   readonly self: PeerIdentity;
   /** See `MemberConfig`. IPv6 addresses are in brackets. */
   readonly movedPeerHosts?: readonly string[] | undefined;
@@ -276,6 +277,7 @@ export class Peers {
       network,
       clock,
       random,
+      electionMs: this.#options.electionMs,
       address: () => {
         address = nextAddress(route, this.#options.movedPeerHosts);
         return address;

@@ -18,13 +18,14 @@ export interface StartElectionOptions {
  * and a majority are connected, the voter with the smallest id campaigns immediately, and each further voter one tick
  * later. This applies only until the term changes; after that, normal timeouts decide. Safety depends only on votes,
  * and a live leader is protected because its followers reject the pre-vote.
+ * The same applies when connections return to a member that has been campaigning without them.
  * Source: the idea of etcd's advanceTicks and --initial-election-tick-advance.
  */
 export class StartElection {
   readonly #options: StartElectionOptions;
   /** The members that have connected to this one, and so can send it responses. */
   readonly #heard = new Set<MemberId>();
-  readonly #startTerm: number;
+  #startTerm: number;
   #readyTicks = 0;
   #ticks = 0;
   #isOver = false;
@@ -37,13 +38,14 @@ export class StartElection {
 
   /** Called when a member connects to this one. */
   heard(member: MemberId): void {
-    if (this.#isOver) return;
     this.#heard.add(member);
     this.connected();
   }
 
   /** Called when this member connects to another. */
   connected(): void {
+    const { role, term } = this.#options.status();
+    if (role === 'pre-candidate') this.#restart(term);
     if (this.#isOver || this.#isSettling) return;
     this.#isSettling = true;
     // Wait briefly, because the peer's hello may arrive before its response to ours.
@@ -57,6 +59,13 @@ export class StartElection {
     if (this.#isOver) return;
     if (++this.#ticks > MEMBER_LIMITS.startElectionTicks) this.#isOver = true;
     this.#standIf((delayTicks) => ++this.#readyTicks > delayTicks);
+  }
+
+  #restart(term: number): void {
+    this.#startTerm = term;
+    this.#readyTicks = 0;
+    this.#ticks = 0;
+    this.#isOver = false;
   }
 
   #standIf(isTime: (delayTicks: number) => boolean): void {

@@ -56,6 +56,7 @@ for (const [format, isNew] of [
       network: { connect: async () => connection, listen: () => Promise.reject(new Error('nobody listens')) },
       clock: new HandClock(),
       random: new Random(() => 0),
+      electionMs: 1000,
       address: () => 'there:1',
       hello: () => helloTo(identity(1n, 2), 2n),
       refusal: () => undefined,
@@ -131,3 +132,43 @@ test('proposals of one turn go to the leader together, and one by one to a leade
   assert.deepEqual(await sizes(true), [5, 1]);
   assert.deepEqual(await sizes(false), [1, 1, 1, 1, 1, 1]);
 });
+
+for (const [name, format, frameBytes, bytesPerStep, expected] of [
+  ['an idle link stays open', 2, 0, 100, undefined],
+  ['a slow link stays open in the middle of a large frame', 2, 100_000, 1, undefined],
+  ['a silent link is given up after three seconds', 2, 0, 0, 3000],
+  ['a link to an older member, which sends no receipts, stays open', 1, 0, 100, undefined],
+] as const)
+  test(name, async () => {
+    const [near, far, clock] = [end(), end(), new HandClock()];
+    const ignore = (): void => undefined;
+    let downMs: number | undefined;
+    const link = new PeerLink({
+      network: { connect: async () => near.connection, listen: () => Promise.reject(new Error('nobody listens')) },
+      ...{ clock, random: new Random(() => 0), electionMs: 1000, onFrame: ignore, onOpen: ignore },
+      address: () => 'there:1',
+      hello: () => helloTo(identity(1n, 2), 2n),
+      refusal: () => undefined,
+      onDown: () => {
+        downMs ??= clock.nowMs();
+      },
+    });
+    serveConnection(far.connection, {
+      ...{ clock, self: identity(2n, format), onHello: ignore, onRaft: ignore, onReceived: ignore },
+      isRemoved: () => false,
+      onCall: () => assert.fail('no call was sent'),
+      onRefused: (_, reason) => assert.fail(reason),
+    });
+    await settled();
+    far.say(near.frames.splice(0));
+    near.say(far.frames.splice(0));
+    if (frameBytes > 0) link.send(new Uint8Array(frameBytes));
+    for (let wire = Buffer.alloc(0); clock.nowMs() < 20_000; wire = wire.subarray(bytesPerStep)) {
+      clock.pass(100);
+      wire = Buffer.concat([wire, ...near.frames.splice(0)]);
+      if (wire.length > 0 && bytesPerStep > 0) far.say([wire.subarray(0, bytesPerStep)]);
+      if (far.frames.length > 0) near.say(far.frames.splice(0));
+    }
+    link.close();
+    assert.equal(downMs, expected);
+  });

@@ -106,3 +106,18 @@ test('a cluster has a leader long before an election timeout: founded, and start
     for (const name of cluster.names) await cluster.kill(name);
   }
 });
+
+test('a member campaigns early after a partition, but not when it connects under a leader', () => {
+  const { election, raft, connect, campaigns } = starting(2);
+  for (const [state, expected] of [
+    [{ term: 2, leader: id(1), role: 'follower' }, 0],
+    [{ term: 2, leader: NO_MEMBER, role: 'pre-candidate' }, 1],
+  ] as const) {
+    Object.assign(raft, state);
+    connect(3);
+    election.heard(id(3));
+    election.tick();
+    election.tick();
+    assert.equal(campaigns(), expected);
+  }
+});
