@@ -5,6 +5,7 @@ import { Settings, type SettingValues, settingNames } from '../config/settings.t
 import { UsageError } from '../config/usage-error.ts';
 import { formatAddress } from '../io/node/address.ts';
 import type { MasterPaths, MasterRecord } from './directory.ts';
+import { secondaryAddress } from './ip-families.ts';
 import { MEMBER_NAME } from './pki/credentials.ts';
 
 /** The addresses at which a master is reachable. */
@@ -49,7 +50,8 @@ export function addressesOf(settings: Settings, address: string, known?: Address
     const [first = otherwise] = [advertise, listen].flatMap((name) => settings.given(name) ?? []);
     const host = hostOf(first);
     const isGeneric = isUnspecified(host) || (!settings.has(advertise) && isLoopback(host) && !isLoopback(address));
-    return isGeneric ? at(portOf(first)) : first;
+    const isLeft = first === otherwise && known?.address !== address && host === known?.address;
+    return isGeneric || isLeft ? at(portOf(first)) : first;
   };
   return {
     address,
@@ -117,11 +119,14 @@ export function deriveApiServerSettings(
   { paths, record }: { readonly paths: MasterPaths; readonly record: Addresses & Pick<MasterRecord, 'shared'> },
 ): Settings {
   const { address, apiUrl, shared } = record;
-  const everywhere = isIP(address) === 6 ? '::' : '0.0.0.0';
+  const secondary = settings.get('dual-stack') ? secondaryAddress(address) : undefined;
+  const named =
+    secondary === undefined ? settings : settings.with({ 'tls-san': [...settings.get('tls-san'), secondary] });
+  const everywhere = isIP(address) === 6 || secondary !== undefined ? '::' : '0.0.0.0';
   const inherited = Object.entries(shared).filter(([name]) =>
     SHARED.some((each) => each === name && !settings.has(each)),
   );
-  return settings.withTexts(new Map(inherited), { kind: 'cluster' }).withDefaults({
+  return named.withTexts(new Map(inherited), { kind: 'cluster' }).withDefaults({
     'advertise-address': address,
     'bind-address': isLoopback(address) ? address : everywhere,
     'secure-port': portOf(apiUrl),

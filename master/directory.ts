@@ -25,6 +25,10 @@ export interface MasterRecord {
   readonly peers?: string;
   /** The CA hash of the token that it joined with, which stays in its command line after the CA is rotated. */
   readonly tokenCaHash?: string;
+  /** The hexadecimal id of the member that a reinstalled master removes before it joins. */
+  readonly predecessor?: string | undefined;
+  /** Set until the cluster has recorded a new address. `hosts` are the addresses to which others may have moved. */
+  readonly move?: { readonly fromApiUrl: string; readonly hosts: readonly string[] } | undefined;
   /** The flags that must be equal on all masters. */
   readonly shared: Readonly<Record<string, string>>;
 }

@@ -26,6 +26,8 @@ export const MASTER_LIMITS = {
   formationMs: 24 * 3_600_000,
   /** Maximum number of connections to a blank machine. Further ones are closed. */
   blankConnections: 256,
+  /** How long a moving master waits for a copy of itself to respond at its old address. */
+  oldAddressMs: 3_000,
   /** How long the join lock outlives a master that died while it joined. */
   lockSeconds: 15,
   /** How often a master looks for an abandoned join and for changed members. */

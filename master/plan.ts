@@ -3,8 +3,8 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { pemBlocks } from '../base/pem.ts';
 import { apiServerSettings } from '../config/apiserver/options.ts';
-import { readPem, readText } from '../config/files.ts';
-import { urlFault, withoutSlash } from '../config/flag.ts';
+import { readPem } from '../config/files.ts';
+import { isLoopback } from '../config/member/exposure.ts';
 import type { Settings } from '../config/settings.ts';
 import { UsageError } from '../config/usage-error.ts';
 import { restoredShared } from './cluster-settings.ts';
@@ -15,11 +15,17 @@ import {
   deriveApiServerSettings,
   givenAddress,
   givenShared,
+  hostOf,
   listenFlags,
 } from './derived-settings.ts';
 import { hasStore, type MasterPaths, type MasterRecord, readRecord } from './directory.ts';
+import { familyMismatch, familyOf, fittingRanges, secondaryAddress } from './ip-families.ts';
 import { findCluster, type JoinTarget, requestGrant } from './join/client.ts';
-import { caHashOf, type JoinToken, parseToken, requireToken } from './join/token.ts';
+import { type JoinInput, readJoinInput } from './join/input.ts';
+import type { PresharedToken } from './join/preshared-token.ts';
+import { meetMasters } from './join/rendezvous.ts';
+import { caHashOf, type JoinToken } from './join/token.ts';
+import { findListedAddress, findOwnAddress, planMove } from './move.ts';
 import { type Authorities, createAuthorities } from './pki/authorities.ts';
 import { assertCanListen, checkApiServer, addressesOf as listenAddresses } from './process/preflight.ts';
 
@@ -35,28 +41,25 @@ export interface MasterPlan {
   readonly record: MasterRecord;
   /** Provides the shared credentials if the directory has none. */
   readonly authorities?: () => Authorities;
+  /** The token to register once the master runs. */
+  readonly preshared?: PresharedToken | undefined;
 }
+
+const RANGES = 'service-cluster-ip-range';
 
 /**
  * Decides how the master starts, without writing anything. A new master that joins obtains the cluster's credentials
  * here. Errors: UsageError; ExitError if the cluster is unreachable or rejects the master.
  */
 export async function planMaster(command: MasterCommand, say: (line: string) => void): Promise<MasterPlan> {
-  const { settings } = command;
-  if (settings.get('init') && settings.has('join')) throw new UsageError('--init and --join exclude each other');
-  if (settings.has('restore') && settings.has('join')) throw new UsageError('--restore and --join exclude each other');
-  if (settings.has('token') && settings.has('token-file'))
-    throw new UsageError('--token and --token-file exclude each other');
-  const stray = (['token', 'token-file'] as const).find((name) => settings.has(name) && !settings.has('join'));
-  if (stray !== undefined) throw new UsageError(`--${stray} needs --join`);
-  const name = command.settings.given('name');
+  const { settings, environment } = command;
+  const name = settings.given('name');
   if (name !== undefined && !/^[\w.:-]{1,253}$/.test(name))
     throw new UsageError(`invalid value "${name}" for --name: must consist of letters, digits and . : - _`);
   const known = readRecord(command.paths);
-  if (known !== undefined) return { record: await resumed(command, known) };
-  if (!settings.has('join')) return founding(command);
-  const onWaiting = (reason: string): void => say(`waiting for ${settings.get('join')}: ${reason}`);
-  return joining(command, { url: joinUrl(settings), token: tokenOf(command), onWaiting });
+  const input = readJoinInput(settings, { environment, hasStarted: known !== undefined });
+  const plan = known ? { record: await planRestart(command, known, input) } : await planFirstStart(command, input, say);
+  return { ...plan, preshared: input.preshared };
 }
 
 /** Returns the acceptable names of a master. Machines may share a host name, but not an address. */
@@ -67,19 +70,55 @@ export function namesOf(settings: Settings, { address, peerUrl }: Addresses): re
   return [host, `${host}-${address}`, `${host}-${address}-${new URL(peerUrl).port}`];
 }
 
-async function founding(command: MasterCommand): Promise<MasterPlan> {
-  const address = givenAddress(command.settings) ?? apiServerSettings(command.settings).endpoint.address ?? '127.0.0.1';
-  const base = await newRecord(command, address, restoredShared(command));
+async function planFirstStart(
+  command: MasterCommand,
+  input: JoinInput,
+  say: (line: string) => void,
+): Promise<MasterPlan> {
+  const { settings, paths } = command;
+  const { urls, token, preshared } = input;
+  const given = givenAddress(settings);
+  if (urls.length === 0 || settings.has('restore'))
+    return planFounding(command, given ?? (await findListedAddress(urls)) ?? defaultAddress(settings));
+  if (existsSync(paths.store))
+    throw new UsageError(`--data-dir: ${paths.store} exists already; a master joins with an empty directory`);
+  const onWaiting = (awaited: string): void => say(`waiting for ${awaited}`);
+  if (token !== undefined) return planJoining(command, { urls, token, onWaiting }, given);
+  if (preshared === undefined) throw new UsageError('--join needs --token, --token-file or KEELSON_TOKEN');
+  // A wrong setting or a port in use must fail before the wait.
+  await newRecord(command, given ?? defaultAddress(settings));
+  const host = settings.given('bind-address') ?? (given !== undefined && isLoopback(given) ? given : undefined);
+  const found = await meetMasters(urls, { token: preshared, listen: { host, port: settings.get('secure-port') }, say });
+  const address = given ?? found.address;
+  if (found.action === 'found') return planFounding(command, address);
+  const pinned = { id: preshared.id, secret: preshared.secret, caHash: found.caHash };
+  return planJoining(command, { urls: found.urls, token: pinned, onWaiting }, address);
+}
+
+/** Returns the machine's first address, of the family of the given Service range if possible. */
+function defaultAddress(settings: Settings): string {
+  const first = apiServerSettings(settings).endpoint.address ?? '127.0.0.1';
+  const fits = !settings.has(RANGES) || familyOf(settings.textOf(RANGES)) === familyOf(first);
+  return fits ? first : (secondaryAddress(first) ?? first);
+}
+
+async function planFounding(command: MasterCommand, address: string): Promise<MasterPlan> {
+  const { settings, paths } = command;
+  // Restored Services have their addresses already.
+  const isNew = !settings.has('restore') && !hasStore(paths);
+  const fitting = isNew ? { [RANGES]: fittingRanges(address, { isDualStack: settings.get('dual-stack') }) } : {};
+  const base = await newRecord(command, address, { ...fitting, ...restoredShared(command) });
+  if (isNew) assertFamilyFits(settings, base);
   return { record: { ...base, state: 'founding' }, authorities: () => createAuthorities(Date.now()) };
 }
 
-async function joining(command: MasterCommand, target: JoinTarget): Promise<MasterPlan> {
-  const { paths } = command;
-  if (existsSync(paths.store))
-    throw new UsageError(`--data-dir: ${paths.store} exists already; a master joins with an empty directory`);
-  assertSameCluster(paths, target.token);
-  const given = givenAddress(command.settings);
-  const early = given === undefined ? undefined : await newRecord(command, given);
+async function planJoining(
+  command: MasterCommand,
+  target: JoinTarget,
+  address: string | undefined,
+): Promise<MasterPlan> {
+  assertSameCluster(command.paths, target.token);
+  const early = address === undefined ? undefined : await newRecord(command, address);
   const { caPem, localAddress } = await findCluster(target);
   const base = early ?? (await newRecord(command, localAddress));
   const joiner = {
@@ -88,9 +127,12 @@ async function joining(command: MasterCommand, target: JoinTarget): Promise<Mast
     shared: givenShared(command.settings),
     encrypts: command.settings.has('encryption-provider-config'),
   };
-  const { authorities, endpoints, shared } = await requestGrant(target, { caPem, joiner });
+  const { authorities, endpoints, shared, predecessor } = await requestGrant(target, { caPem, joiner });
+  // A cluster that already runs with a mismatch can still replace its masters.
+  if (endpoints.every((url) => familyOf(hostOf(url)) !== familyOf(base.address)))
+    assertFamilyFits(command.settings, { ...base, shared });
   return {
-    record: { ...base, state: 'joining', others: endpoints, shared, tokenCaHash: target.token.caHash },
+    record: { ...base, state: 'joining', others: endpoints, shared, predecessor, tokenCaHash: target.token.caHash },
     authorities: () => authorities,
   };
 }
@@ -109,31 +151,45 @@ async function newRecord(
 }
 
 /** A master that has started before needs neither the token nor the master that it joined through. */
-async function resumed(command: MasterCommand, known: MasterRecord): Promise<MasterRecord> {
-  const { paths } = command;
-  const token = command.settings.has('join') ? optionalToken(command) : undefined;
+async function planRestart(
+  command: MasterCommand,
+  known: MasterRecord,
+  { urls, token }: JoinInput,
+): Promise<MasterRecord> {
+  const { settings, paths } = command;
   if (token?.caHash !== known.tokenCaHash) assertSameCluster(paths, token);
   if (!hasStore(paths) && (known.state === 'member' || known.state === 'promoting'))
     throw new UsageError(
       `--data-dir: the data of this master, ${paths.store}, is missing. Put it back; or run keelson cluster remove ${known.name} on another master, delete ${paths.root} and join again`,
     );
-  const address = givenAddress(command.settings) ?? known.address;
-  const addresses = addressesOf(command.settings, address, address === known.address ? known : undefined);
-  const name = command.settings.given('name') ?? known.name;
-  const isFixed = known.state !== 'joining' && hasStore(paths);
-  if (isFixed && (addresses.peerUrl !== known.peerUrl || name !== known.name))
+  const address =
+    givenAddress(settings) ?? (bindsOwnAddress(settings) ? await findOwnAddress(known, urls) : known.address);
+  const to = addressesOf(settings, address, known);
+  const name = settings.given('name') ?? known.name;
+  const mayVote = known.state !== 'joining' && hasStore(paths);
+  if (mayVote && name !== known.name)
     throw new UsageError(
-      `--data-dir: ${paths.root} belongs to the master ${known.name} at ${known.peerUrl}, not ${name} at ${addresses.peerUrl}; to rename or move a master, remove it and join again`,
+      `--data-dir: ${paths.root} belongs to the master ${known.name}, not ${name}; to rename a master, remove it and join again`,
     );
-  const record = { ...known, ...addresses, name, shared: { ...known.shared, ...givenShared(command.settings) } };
+  const record = { ...known, ...to, name, shared: { ...known.shared, ...givenShared(settings) } };
   await checkPorts(command, record);
-  return record;
+  if (familyOf(address) !== familyOf(known.address)) assertFamilyFits(settings, record);
+  return mayVote ? { ...record, ...(await planMove(known, { to, paths, joinUrls: urls })) } : record;
 }
+
+function assertFamilyFits(settings: Settings, record: Pick<MasterRecord, 'address' | 'shared'>): void {
+  const mismatch = familyMismatch(settings, record);
+  if (mismatch !== undefined) throw new UsageError(mismatch);
+}
+
+/** A master with listeners of its own may advertise an address that is translated to them. */
+const bindsOwnAddress = (settings: Settings): boolean =>
+  !settings.has('listen-client-urls') && !settings.has('listen-peer-urls');
 
 async function checkPorts(command: MasterCommand, record: Omit<MasterRecord, 'state'>): Promise<void> {
   const settings = apiServerSettings(deriveApiServerSettings(command.settings, { paths: command.paths, record }));
   const listeners = Object.entries(listenFlags(command.settings, record));
-  if (!command.settings.has('listen-client-urls') && !command.settings.has('listen-peer-urls'))
+  if (bindsOwnAddress(command.settings))
     await assertCanListen([{ flag: 'advertise-address', host: record.address, port: 0 }]);
   await assertCanListen(listeners.flatMap(([flag, urls]) => listenAddresses(flag, urls)));
   await checkApiServer(settings);
@@ -144,26 +200,4 @@ function assertSameCluster({ pki, root }: MasterPaths, token: JoinToken | undefi
   if (token === undefined || !existsSync(file)) return;
   if (pemBlocks(readPem(file, '--data-dir')).some(({ pem }) => caHashOf(pem) === token.caHash)) return;
   throw new UsageError(`--data-dir: ${root} belongs to another cluster than the token; choose another directory`);
-}
-
-function joinUrl(settings: Settings): string {
-  const text = withoutSlash(settings.get('join'));
-  const withScheme = text.includes('://') ? text : `https://${text}`;
-  const url = /:\d+$/.test(withScheme) ? withScheme : `${withScheme}:6443`;
-  if (url.startsWith('https://') && urlFault(url) === undefined) return url;
-  throw new UsageError(`invalid value "${text}" for --join: must be like https://10.0.0.1:6443`);
-}
-
-function tokenOf({ settings, environment }: MasterCommand): JoinToken {
-  const [text, file, variable] = [settings.given('token'), settings.given('token-file'), environment['KEELSON_TOKEN']];
-  if (text !== undefined) return requireToken(text, '--token');
-  if (file !== undefined) return requireToken(readText(file, '--token-file'), `--token-file: ${file}`);
-  if (variable) return requireToken(variable, 'KEELSON_TOKEN');
-  throw new UsageError('--join needs --token, --token-file or KEELSON_TOKEN');
-}
-
-function optionalToken({ settings, environment }: MasterCommand): JoinToken | undefined {
-  const file = settings.given('token-file');
-  if (file === undefined) return parseToken(settings.given('token') ?? environment['KEELSON_TOKEN'] ?? '');
-  return existsSync(file) ? parseToken(readText(file, '--token-file')) : undefined;
 }

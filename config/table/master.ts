@@ -13,9 +13,24 @@ export const MASTER_SETTINGS = section(
       value: 'POINT',
       help: 'like --init, but with the data, CAs and keys in --backup-url as of: latest, a time or a revision',
     },
-    join: { type: 'text', value: 'URL', help: 'join the cluster of the master at this URL at the first start' },
-    token: { type: 'text', value: 'TOKEN', help: 'the token for --join', derived: 'KEELSON_TOKEN', secret: true },
+    join: {
+      type: 'list',
+      value: 'URLS',
+      help: 'masters to join at the first start; with a pre-shared token, blank ones form a cluster',
+    },
+    token: {
+      type: 'text',
+      value: 'TOKEN',
+      help: 'the token for --join, or one from keelson token generate',
+      derived: 'KEELSON_TOKEN',
+      secret: true,
+    },
     'token-file': { type: 'file', help: 'a file with that token', secret: true },
+    'dual-stack': {
+      type: 'switch',
+      help: 'on a machine with IPv4 and IPv6, listen on both, and give a new cluster a Service range of each',
+      modes: ['master'],
+    },
     'secrets-encryption': {
       type: 'switch',
       help: 'encrypt Secrets in the store, with a key that the masters manage',

@@ -8,12 +8,13 @@ import { API_SERVER_NAME } from '../pki/credentials.ts';
 import { GREETING_PATH, type Greeting, JOIN_PATH, type JoinGrant, type JoinRequest } from './protocol.ts';
 import { caHashOf, type JoinToken, tokenText } from './token.ts';
 
-/** The master to join through. */
+/** The masters to join through. */
 export interface JoinTarget {
-  readonly url: string;
+  /** Alternatives, which are tried in turn. */
+  readonly urls: readonly string[];
   readonly token: JoinToken;
-  /** Called once per step if the master is not available yet. */
-  readonly onWaiting: (reason: string) => void;
+  /** Called once per step if no master is available yet. */
+  readonly onWaiting: (awaited: string) => void;
   readonly reachMs?: number;
 }
 
@@ -29,9 +30,9 @@ export interface FoundCluster {
  * sent on it. Errors: ExitError that names the cause.
  */
 export async function findCluster(target: JoinTarget): Promise<FoundCluster> {
-  const { url, token } = target;
-  const { status, text, localAddress } = await patiently(target, () =>
-    exchange(url + GREETING_PATH, { rejectUnauthorized: false }),
+  const { token } = target;
+  const { url, status, text, localAddress } = await askInTurn(target, (each) =>
+    exchange(each + GREETING_PATH, { rejectUnauthorized: false }),
   );
   const greeting = status === 200 ? readGreeting(text) : undefined;
   if (greeting === undefined)
@@ -65,9 +66,7 @@ export async function requestGrant(
     checkServerIdentity: (_host, { subject }) =>
       subject.CN === API_SERVER_NAME ? undefined : new Error('its certificate is not that of a master'),
   };
-  const { status, text } = await patiently(target, () =>
-    exchange(target.url + JOIN_PATH, options, JSON.stringify(joiner)),
-  );
+  const { status, text } = await askInTurn(target, (url) => exchange(url + JOIN_PATH, options, JSON.stringify(joiner)));
   if (status !== 200) throw createFailure(`cannot join: ${text}`);
   return JSON.parse(text) as JoinGrant;
 }
@@ -86,23 +85,37 @@ function readGreeting(
 /** The errors of a master that is starting, restarting or cut off. */
 const TRANSIENT = /^(?:ECONN|EHOST|ENET|ETIMEDOUT|EPIPE|EAI_AGAIN|ABORT_ERR)/;
 
-/** Repeats a request while the master is unreachable or busy. Errors: ExitError. */
-async function patiently(target: JoinTarget, send: () => Promise<Response>): Promise<Response> {
-  const { url, onWaiting, reachMs = MASTER_LIMITS.reachMs } = target;
+/** The meaning of status 503. */
+export const NO_QUORUM = 'it cannot read its store, which may have no quorum';
+
+/** Describes a failed connection. */
+export function reasonOf(error: unknown): string {
+  const { code = '', message } = error as NodeJS.ErrnoException;
+  return code === 'ABORT_ERR' ? 'no response' : message || code;
+}
+
+/** Returns the first response of a master, and tries again while one is unreachable or busy. Errors: ExitError. */
+async function askInTurn(
+  { urls, onWaiting, reachMs = MASTER_LIMITS.reachMs }: JoinTarget,
+  send: (url: string) => Promise<Response>,
+): Promise<Response & { readonly url: string }> {
   const untilMs = performance.now() + reachMs;
   for (let attempt = 1; ; attempt++) {
-    let reason: string;
-    try {
-      const response = await send();
-      if (response.status !== 429 && response.status !== 503) return response;
-      reason = response.status === 429 ? 'it is busy' : 'it cannot read its store, which may have no quorum';
-    } catch (error) {
-      const { code = '', message } = error as NodeJS.ErrnoException;
-      reason = code === 'ABORT_ERR' ? 'no response' : message || code;
-      if (!TRANSIENT.test(code)) throw createFailure(`cannot join ${url}: ${reason}`);
+    const failures: { readonly text: string; readonly isTransient: boolean }[] = [];
+    for (const url of urls) {
+      try {
+        const response = await send(url);
+        if (response.status !== 429 && response.status !== 503) return { ...response, url };
+        failures.push({ text: `${url}: ${response.status === 429 ? 'it is busy' : NO_QUORUM}`, isTransient: true });
+      } catch (error) {
+        const { code = '' } = error as NodeJS.ErrnoException;
+        failures.push({ text: `${url}: ${reasonOf(error)}`, isTransient: TRANSIENT.test(code) });
+      }
     }
-    if (performance.now() >= untilMs) throw createFailure(`cannot join ${url}: ${reason}`);
-    if (attempt === 1) onWaiting(reason);
+    const awaited = failures.map(({ text }) => text).join('; ');
+    if (performance.now() >= untilMs || !failures.some(({ isTransient }) => isTransient))
+      throw createFailure(`cannot join ${awaited}`);
+    if (attempt === 1) onWaiting(awaited);
     await pause(MASTER_LIMITS.retryMs);
   }
 }

@@ -89,7 +89,8 @@ describe('obtaining the credentials', () => {
       stop: () => undefined,
     });
     const target = {
-      url: `https://127.0.0.1:${server.port}`,
+      urls: [secondClient.replace('http', 'https'), `https://127.0.0.1:${server.port}`],
+      reachMs: 0,
       token: await (how.token ?? newToken)(),
       onWaiting: () => undefined,
     };
