@@ -48,13 +48,15 @@ test("the unit's variables and exit codes are the program's", () => {
   const { settings, notices } = loadMemberSettings(new Map(), Object.fromEntries(variables));
   assert.deepEqual(settings.names(), ['name', 'data-dir']);
   assert.ok(notices.every(({ level }) => level === 'info'));
-  assert.match(unit, new RegExp(`^RestartPreventExitStatus=${EXIT.usage} ${EXIT.removed} ${EXIT.corrupt}$`, 'm'));
+  for (const text of [unit, read('keelson-server.service')])
+    assert.match(text, new RegExp(`^RestartPreventExitStatus=${EXIT.usage} ${EXIT.removed} ${EXIT.corrupt}$`, 'm'));
 });
 
 test('the unit, the container file and the manual name the settings that `keelson up` gives to a process', () => {
   const wanted = Object.entries(PROCESS_SETTINGS).map(([name, value]) => `${name}=${value}`);
   const given = (text: string, line: RegExp): readonly string[] => line.exec(text)?.[1]?.split(' ') ?? [];
-  assert.deepEqual(given(read('etcd.service'), /^Environment=(UV_.*)$/m), wanted);
+  for (const unit of ['etcd.service', 'keelson-server.service'])
+    assert.deepEqual(given(read(unit), /^Environment=(UV_.*)$/m), wanted);
   assert.deepEqual(given(read('Containerfile'), /^ENV (UV_.*)$/m), wanted);
   assert.deepEqual(given(readFileSync('docs/operating/running.md', 'utf8'), /^ *export (UV_.*)$/m), wanted);
 });

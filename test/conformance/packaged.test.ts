@@ -30,11 +30,13 @@ before(async () => {
 });
 after(() => rm(scratch, { recursive: true, force: true }));
 
-test('the package has the program and its licence, and no tests', () => {
+test('the package has the program, its manual and its licence, and no tests', () => {
   const files = execFileSync('tar', ['tzf', join(scratch, `keelson-${versionOf(ROOT)}.tgz`)], {
     encoding: 'utf8',
   }).split('\n');
-  assert.ok(files.includes('package/LICENSE'));
+  const operating = ['automation.md', 'prometheus-rules.yml', 'grafana-dashboard.json', 'keelson-backup.sh'];
+  for (const name of ['LICENSE', 'packaging/config.yaml', ...operating.map((each) => `docs/operating/${each}`)])
+    assert.ok(files.includes(`package/${name}`), name);
   assert.deepEqual(
     files.filter((name) => /\/(test|tools|chaos\/(sim|cluster|mutations))\/|\.map$/.test(name)),
     [],
