@@ -2,6 +2,8 @@ import { Command, CommanderError, type HelpConfiguration } from 'commander';
 import { VERSION } from '../base/version.ts';
 import { EXIT } from '../config/usage-error.ts';
 import { failed, reportError } from '../master/process/ending.ts';
+import { wrap } from './flags/help.ts';
+import { normalizeArguments } from './flags/pflag.ts';
 
 /**
  * Runs the command that `args` name and returns the exit code. `addCommands` registers the commands, which report their
@@ -24,7 +26,7 @@ export async function runCommandLine(
       .configureHelp(HELP);
   }
   try {
-    await program.parseAsync([...args], { from: 'user' });
+    await program.parseAsync(normalizeArguments(program, args), { from: 'user' });
     return code;
   } catch (error) {
     return failedCommand(error);
@@ -40,7 +42,7 @@ const HELP: HelpConfiguration = {
   optionDescription: ({ description, defaultValue }) =>
     defaultValue === undefined ? description : `${description} (default: ${String(defaultValue)})`,
   formatItem: (term, width, description) =>
-    term.startsWith('-') ? `  ${term}\n      ${description}` : `  ${term.padEnd(width)}  ${description}`,
+    term.startsWith('-') ? `  ${term}\n      ${wrap(description, 6)}` : `  ${term.padEnd(width)}  ${description}`,
   subcommandTerm: (command) => command.name(),
 };
 

@@ -1,36 +1,29 @@
-import { resolve } from 'node:path';
-import { parseDuration, parseTime } from '../backup/parse-time.ts';
+import { parseTime } from '../backup/parse-time.ts';
 import type { Retention } from '../backup/prune.ts';
 import type { Target } from '../backup/read/plan.ts';
-import { NEW_MEMBER_FLAGS } from './backup-flags.ts';
+import { type BACKUP_PRUNE_FLAGS, BACKUP_RESTORE_FLAGS } from './backup-flags.ts';
 import { type ArchiveSettings, archiveSettings } from './backup-options.ts';
-import type { FlagReader, Given } from './flag.ts';
+import type { Given } from './flag.ts';
+import { givenOf } from './flag.ts';
+import { NEW_MEMBER_FLAGS, RESTORE_FLAGS } from './snapshot-flags.ts';
 import { type RestoreSettings, restoreSettings } from './snapshot-options.ts';
+import type { ARCHIVE_SETTINGS } from './table/backup.ts';
 import { UsageError } from './usage-error.ts';
+import { type Flags, parseFlags } from './values.ts';
 
 /** Errors: UsageError. */
-export function requiredArchive(flags: FlagReader): ArchiveSettings {
+export function requiredArchive(flags: Flags<typeof ARCHIVE_SETTINGS>): ArchiveSettings {
   const settings = archiveSettings(flags, process.env);
   if (settings === undefined) throw new UsageError('--backup-url is required: file:///DIR or s3://BUCKET/PREFIX');
   return settings;
 }
 
 /** Errors: UsageError. */
-export function timelineOf(flags: FlagReader): number | undefined {
-  return flags.has('timeline') ? flags.integer('timeline', 1) : undefined;
-}
-
-/** Errors: UsageError. */
-export function retentionOf(flags: FlagReader, nowMs: number): Retention {
-  const keepMs = parseDuration(flags.text('keep-all'));
-  if (keepMs === undefined)
-    throw new UsageError(
-      `invalid value "${flags.text('keep-all')}" for --keep-all: must be a duration such as 7d or 12h`,
-    );
+export function retentionOf(flags: Flags<typeof BACKUP_PRUNE_FLAGS>, nowMs: number): Retention {
   return {
-    allSinceMs: nowMs - keepMs,
-    daily: flags.integer('keep-daily', 0),
-    monthly: flags.integer('keep-monthly', 0),
+    allSinceMs: nowMs - flags.get('keep-all'),
+    daily: flags.get('keep-daily'),
+    monthly: flags.get('keep-monthly'),
   };
 }
 
@@ -46,29 +39,30 @@ export interface BackupRestoreSettings {
 }
 
 /** Errors: UsageError. */
-export function backupRestoreSettings(flags: FlagReader, given: Given, nowMs: number): BackupRestoreSettings {
-  const needless = NEW_MEMBER_FLAGS.find((name) => flags.has(name));
+export function backupRestoreSettings(given: Given, nowMs: number): BackupRestoreSettings {
+  const flags = parseFlags(BACKUP_RESTORE_FLAGS, given);
+  const needless = flags.names().find((name) => name in NEW_MEMBER_FLAGS);
   if (flags.has('snapshot-file') && needless !== undefined)
     throw new UsageError(`--${needless} describes a data directory and cannot be combined with --snapshot-file`);
-  if (flags.has('snapshot-file') && flags.text('snapshot-file') === '')
-    throw new UsageError('--snapshot-file is empty');
+  if (flags.has('snapshot-file') && flags.get('snapshot-file') === '') throw new UsageError('--snapshot-file is empty');
   return {
     target: targetOf(flags, nowMs),
-    timeline: timelineOf(flags),
-    member: restoreSettings(given),
-    snapshotFile: flags.has('snapshot-file') ? resolve(flags.text('snapshot-file')) : undefined,
-    certDir: flags.has('cert-dir') ? flags.directory('cert-dir') : undefined,
+    timeline: flags.get('timeline'),
+    member: restoreSettings(givenOf(RESTORE_FLAGS, given)),
+    snapshotFile: flags.given('snapshot-file'),
+    certDir: flags.given('cert-dir'),
   };
 }
 
-function targetOf(flags: FlagReader, nowMs: number): Target {
-  if ([flags.bool('latest'), flags.has('to-time'), flags.has('to-revision')].filter(Boolean).length !== 1)
+function targetOf(flags: Flags<typeof BACKUP_RESTORE_FLAGS>, nowMs: number): Target {
+  if ([flags.get('latest'), flags.has('to-time'), flags.has('to-revision')].filter(Boolean).length !== 1)
     throw new UsageError('give exactly one of --latest, --to-time and --to-revision');
-  if (flags.has('to-revision')) return { type: 'revision', revision: flags.integer('to-revision', 1) };
+  const revision = flags.get('to-revision');
+  if (revision !== undefined) return { type: 'revision', revision };
   if (!flags.has('to-time')) return { type: 'latest' };
-  const timeMs = parseTime(flags.text('to-time'), nowMs);
+  const timeMs = parseTime(flags.get('to-time'), nowMs);
   if (timeMs !== undefined) return { type: 'time', timeMs };
-  throw new UsageError(`invalid value "${flags.text('to-time')}" for --to-time: must be ${A_TIME}`);
+  throw new UsageError(`invalid value "${flags.get('to-time')}" for --to-time: must be ${A_TIME}`);
 }
 
 const A_TIME = 'a time such as 2026-03-01T14:30:00Z, "2026-03-01 14:30" or "10m ago"';

@@ -1,55 +1,46 @@
-import type { Flag } from './flag.ts';
-import { RESTORE_FLAGS, SAVE_FLAGS } from './snapshot-flags.ts';
+import { CREDENTIAL_FLAGS, NEW_MEMBER_FLAGS, RESTORE_FLAGS } from './snapshot-flags.ts';
+import { ARCHIVE_SETTINGS } from './table/backup.ts';
 
-/** The flags that name an archive, on members and on every `keelson backup` command. */
-export const ARCHIVE_FLAGS: readonly Flag[] = [
-  { name: 'backup-url', value: 'URL', help: 'the archive of continuous backup: file:///DIR or s3://BUCKET/PREFIX' },
-  { name: 'backup-key-file', value: 'FILE', help: 'keys that encrypt the archive (openssl rand -base64 32)' },
-];
+const TIMELINE = { timeline: { type: 'integer', min: 1, help: 'use only this timeline' } } as const;
 
-const TIMELINE: Flag = { name: 'timeline', value: 'N', help: 'use only this timeline' };
+export const BACKUP_VERIFY_FLAGS = { ...ARCHIVE_SETTINGS, ...TIMELINE } as const;
 
-export const BACKUP_VERIFY_FLAGS: readonly Flag[] = [...ARCHIVE_FLAGS, TIMELINE];
+export const BACKUP_PRUNE_FLAGS = {
+  ...ARCHIVE_SETTINGS,
+  'keep-all': { type: 'period', help: 'how long every point stays restorable', default: '7d' },
+  'keep-daily': { type: 'integer', min: 0, help: 'before that, the number of days that keep one base', default: '30' },
+  'keep-monthly': {
+    type: 'integer',
+    min: 0,
+    help: 'before that, the number of months that keep one base',
+    default: '12',
+  },
+  'dry-run': { type: 'switch', help: 'report what would be deleted, and delete nothing' },
+} as const;
 
-export const BACKUP_PRUNE_FLAGS: readonly Flag[] = [
-  ...ARCHIVE_FLAGS,
-  { name: 'keep-all', value: 'DURATION', help: 'how long every point stays restorable', default: '7d' },
-  { name: 'keep-daily', value: 'N', help: 'before that, the number of days that keep one base', default: '30' },
-  { name: 'keep-monthly', value: 'N', help: 'before that, the number of months that keep one base', default: '12' },
-  { name: 'dry-run', help: 'report what would be deleted, and delete nothing' },
-];
+export const BACKUP_FOLLOW_FLAGS = {
+  ...ARCHIVE_SETTINGS,
+  endpoints: { type: 'list', value: 'URLS', help: 'members of the etcd cluster to back up' },
+  ...CREDENTIAL_FLAGS,
+  'data-dir': { type: 'directory', help: 'where a copy of the store is kept', default: './keelson-follow' },
+} as const;
 
-export const BACKUP_FOLLOW_FLAGS: readonly Flag[] = [
-  ...ARCHIVE_FLAGS,
-  { name: 'endpoints', value: 'URLS', help: 'members of the etcd cluster to back up' },
-  ...SAVE_FLAGS.filter(({ name }) => name !== 'endpoints'),
-  { name: 'data-dir', value: 'DIR', help: 'where a copy of the store is kept', default: './keelson-follow' },
-];
-
-/** The flags that describe the new member, which a snapshot file does not have. */
-export const NEW_MEMBER_FLAGS = [
-  'name',
-  'data-dir',
-  'initial-advertise-peer-urls',
-  'initial-cluster',
-  'initial-cluster-token',
-];
-
-export const BACKUP_RESTORE_FLAGS: readonly Flag[] = [
-  ...ARCHIVE_FLAGS,
-  { name: 'latest', help: 'restore the newest point' },
-  {
-    name: 'to-time',
+export const BACKUP_RESTORE_FLAGS = {
+  ...ARCHIVE_SETTINGS,
+  latest: { type: 'switch', help: 'restore the newest point' },
+  'to-time': {
+    type: 'text',
     value: 'TIME',
     help: 'restore the state at a time: 2026-03-01T14:30:00Z, "2026-03-01 14:30" (local time) or "10m ago"',
   },
-  { name: 'to-revision', value: 'N', help: 'restore the state at a revision' },
-  TIMELINE,
-  { name: 'snapshot-file', value: 'FILE', help: 'write an etcd snapshot file instead of a data directory' },
-  ...RESTORE_FLAGS.filter(({ name }) => [...NEW_MEMBER_FLAGS, 'bump-revision', 'drop-auth'].includes(name)),
-  {
-    name: 'cert-dir',
-    value: 'DIR',
+  'to-revision': { type: 'integer', min: 1, help: 'restore the state at a revision' },
+  ...TIMELINE,
+  'snapshot-file': { type: 'output', help: 'write an etcd snapshot file instead of a data directory' },
+  ...NEW_MEMBER_FLAGS,
+  'bump-revision': RESTORE_FLAGS['bump-revision'],
+  'drop-auth': RESTORE_FLAGS['drop-auth'],
+  'cert-dir': {
+    type: 'directory',
     help: 'where to write archived certificates and keys (default: where `keelson server` looks for them)',
   },
-];
+} as const;

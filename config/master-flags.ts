@@ -1,25 +1,53 @@
-import { type Flag, FlagReader, type Given } from './flag.ts';
+import { accessSync, constants } from 'node:fs';
+import { resolve } from 'node:path';
+import { DEFAULT_CONFIG_FILE, findConfigFile } from './default-file.ts';
+import { type Given, givenOf } from './flag.ts';
+import { readSettingsFile } from './member/file.ts';
+import type { Environment } from './member/sources.ts';
 import { MASTER_DIRECTORY } from './table/modes.ts';
+import { parseFlags } from './values.ts';
 
 /** The flag by which the commands that manage a master find it. */
-export const MASTER_DIRECTORY_FLAG: Flag = {
-  name: 'data-dir',
-  value: 'DIR',
-  help: 'the data directory of a master on this machine',
-  default: MASTER_DIRECTORY,
-};
+export const MASTER_DIRECTORY_FLAG = {
+  'data-dir': {
+    type: 'directory',
+    help: 'the data directory of a master on this machine',
+    derived: `that of ${DEFAULT_CONFIG_FILE}, then ${MASTER_DIRECTORY}`,
+  },
+} as const;
 
 /** The data directory flag for commands that also work on a local cluster. */
-export const INSTALLATION_FLAG: Flag = {
-  name: 'data-dir',
-  value: 'DIR',
-  help: `the data directory of a master or of keelson up (default: ${MASTER_DIRECTORY}, then ./keelson-data)`,
-};
+export const INSTALLATION_FLAG = {
+  'data-dir': {
+    type: 'directory',
+    help: `the data directory of a master or of keelson up (default: that of ${DEFAULT_CONFIG_FILE}, ${MASTER_DIRECTORY}, then ./keelson-data)`,
+  },
+} as const;
 
 /** Returns the absolute --data-dir of a master. Errors: UsageError. */
-export const masterDirectory = (given: Given): string =>
-  new FlagReader([MASTER_DIRECTORY_FLAG], given).directory('data-dir');
+export const masterDirectory = (given: Given): string => givenDirectory(given) ?? defaultMasterDirectory();
 
 /** Returns the absolute --data-dir, if it is given. Errors: UsageError. */
 export const givenDirectory = (given: Given): string | undefined =>
-  given.has('data-dir') ? masterDirectory(given) : undefined;
+  parseFlags(INSTALLATION_FLAG, givenOf(INSTALLATION_FLAG, given)).given('data-dir');
+
+/** Returns the absolute directory of this machine's master if no flag names one. Errors: UsageError for a bad file. */
+export function defaultMasterDirectory(environment: Environment = process.env): string {
+  return resolve(environment['KEELSON_DATA_DIR'] || configuredDirectory(environment) || MASTER_DIRECTORY);
+}
+
+function configuredDirectory(environment: Environment): string | undefined {
+  const path = findConfigFile(environment['KEELSON_CONFIG_FILE'] || undefined);
+  if (path === undefined || (path === DEFAULT_CONFIG_FILE && !isReadable(path))) return undefined;
+  return readSettingsFile(MASTER_DIRECTORY_FLAG, path).inputs[0]?.text;
+}
+
+/** The machine's file may be for root only, while other users manage clusters of their own. */
+function isReadable(path: string): boolean {
+  try {
+    accessSync(path, constants.R_OK);
+    return true;
+  } catch {
+    return false;
+  }
+}

@@ -1,8 +1,9 @@
 import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { FlagReader, type Given } from '../config/flag.ts';
+import { type Given, givenOf } from '../config/flag.ts';
 import { UsageError } from '../config/usage-error.ts';
+import { type Flags, parseFlags } from '../config/values.ts';
 import { FAULT_GROUPS } from './explore.ts';
 import { CannotTest } from './finding.ts';
 import { CHAOS_SEARCH_FLAGS, CHAOS_SESSION_FLAGS } from './flags.ts';
@@ -16,7 +17,7 @@ import { counted, seconds, type Verdict } from './verdict.ts';
 
 /** Runs `keelson chaos run`. `flags` has the search's and the session's flags. Errors: UsageError. */
 export function chaosRun(test: TestDefinition, flags: Given): Promise<Report> {
-  const options = searchOptions(new FlagReader(CHAOS_SEARCH_FLAGS, flags));
+  const options = searchOptions(parseFlags(CHAOS_SEARCH_FLAGS, givenOf(CHAOS_SEARCH_FLAGS, flags)));
   return session({ command: 'run', test }, flags, (search) => search.explore(options));
 }
 
@@ -28,18 +29,18 @@ export function chaosReplay(path: string, program: readonly string[], flags: Giv
   return session({ command: 'replay', test: chosen }, flags, (search) => search.replay(faults));
 }
 
-function searchOptions(flags: FlagReader): SearchOptions {
-  const names = flags.has('faults') ? flags.list('faults').map((name) => name.toLowerCase()) : FAULT_GROUPS;
+function searchOptions(flags: Flags<typeof CHAOS_SEARCH_FLAGS>): SearchOptions {
+  const names = flags.has('faults') ? flags.get('faults').map((name) => name.toLowerCase()) : FAULT_GROUPS;
   const groups = FAULT_GROUPS.filter((group) => names.includes(group));
   if (groups.length === 0 || groups.length < new Set(names).size)
     throw new UsageError(
-      `invalid value "${flags.text('faults')}" for --faults: must be some of ${FAULT_GROUPS.join(', ')}`,
+      `invalid value "${flags.get('faults')}" for --faults: must be some of ${FAULT_GROUPS.join(', ')}`,
     );
   return {
-    runs: flags.has('runs') ? flags.integer('runs', 1) : undefined,
+    runs: flags.get('runs'),
     groups,
-    seed: flags.integer('seed', 0, 2 ** 32 - 1),
-    keepsGoing: flags.bool('keep-going'),
+    seed: flags.get('seed'),
+    keepsGoing: flags.get('keep-going'),
   };
 }
 
@@ -54,9 +55,9 @@ async function session(
   given: Given,
   work: (search: Search) => Promise<void>,
 ): Promise<Report> {
-  const flags = new FlagReader(CHAOS_SESSION_FLAGS, given);
-  const [settings, timeoutMs] = [settingsOf(what.test), positiveMs(flags, 'timeout')];
-  createDirectory(flags.directory('report-dir'));
+  const flags = parseFlags(CHAOS_SESSION_FLAGS, givenOf(CHAOS_SESSION_FLAGS, given));
+  const [settings, timeoutMs] = [settingsOf(what.test), positiveMs(flags.get('timeout'), 'timeout')];
+  createDirectory(flags.get('report-dir'));
   const cancel = new AbortController();
   const interrupt = (): void => cancel.abort(INTERRUPTED);
   for (const signal of SIGNALS) process.on(signal, interrupt);
@@ -84,7 +85,8 @@ async function session(
     notCompared: judge.notCompared,
     durationMs,
   };
-  return writeReports(verdict, flags.text('report-dir')).finally(() => {
+  // The report names its files as the user named the folder.
+  return writeReports(verdict, given.get('report-dir') ?? CHAOS_SESSION_FLAGS['report-dir'].default).finally(() => {
     for (const signal of SIGNALS) process.off(signal, interrupt);
   });
 }

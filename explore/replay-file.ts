@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { readText } from '../config/files.ts';
+import { rowOf } from '../config/setting.ts';
 import { UsageError } from '../config/usage-error.ts';
 import { type Disturbance, parseDisturbance } from './disturbance.ts';
 import { CHAOS_TEST_FLAGS, COMMAND_SEPARATOR } from './flags.ts';
@@ -17,7 +18,7 @@ export interface Replay {
 
 /** Returns the contents of a failure's replay file. `found` is for its readers. */
 export function replayText({ directory, program, flags }: TestDefinition, { faults, findings }: Failure): string {
-  const isRepeated = (name: string): boolean => CHAOS_TEST_FLAGS.some((flag) => flag.name === name && flag.repeatable);
+  const isRepeated = (name: string): boolean => rowOf(CHAOS_TEST_FLAGS, name)?.type === 'list';
   const given = [...flags].map(([name, value]) => [name, isRepeated(name) ? value.split(COMMAND_SEPARATOR) : value]);
   const found = findings.slice(0, RUNNER_LIMITS.shownFindings).map(({ kind, text }) => `${kind}: ${text}`);
   return `${JSON.stringify({ format: FORMAT, found, directory, program, flags: Object.fromEntries(given), faults }, undefined, 2)}\n`;
@@ -45,8 +46,7 @@ function replayOf(file: Json): Replay {
     throw new TypeError(`"faults" must be a list of at most ${RUNNER_LIMITS.maxFaults} faults`);
   const given = new Map<string, string>();
   for (const [name, value = null] of Object.entries(flags)) {
-    if (!CHAOS_TEST_FLAGS.some((flag) => flag.name === name))
-      throw new TypeError(`"flags" has an unknown flag "${name}"`);
+    if (rowOf(CHAOS_TEST_FLAGS, name) === undefined) throw new TypeError(`"flags" has an unknown flag "${name}"`);
     const values = wordsOf(value, name);
     if (values.length > 0) given.set(name, values.join(COMMAND_SEPARATOR));
   }

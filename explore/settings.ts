@@ -1,12 +1,12 @@
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { delimiter, resolve } from 'node:path';
-import { FlagReader, type Given } from '../config/flag.ts';
+import type { Given } from '../config/flag.ts';
 import { rowOf } from '../config/setting.ts';
 import { tableOf } from '../config/settings.ts';
-import { UsageError } from '../config/usage-error.ts';
-import { MAX_NODES } from '../workloads/nodes/limits.ts';
+import { invalidValue, UsageError } from '../config/usage-error.ts';
+import { formatValue } from '../config/value-types.ts';
+import { parseFlags } from '../config/values.ts';
 import { CHAOS_TEST_FLAGS, COMMAND_SEPARATOR } from './flags.ts';
-import { RUNNER_LIMITS } from './limits.ts';
 import { type IgnoreRule, parseIgnoreRule } from './state/ignore.ts';
 
 /** A test as the user wrote it, and as a replay file stores it. */
@@ -39,7 +39,7 @@ export interface Settings {
 /** Checks a test. Errors: UsageError. */
 export function settingsOf({ directory, program, flags }: TestDefinition): Settings {
   if (process.platform === 'win32') throw new UsageError('chaos tests need process groups: on Windows, use WSL');
-  const reader = new FlagReader(CHAOS_TEST_FLAGS, flags);
+  const reader = parseFlags(CHAOS_TEST_FLAGS, flags);
   const each = (name: string): readonly string[] => {
     const values = flags.get(name)?.split(COMMAND_SEPARATOR) ?? [];
     if (values.some((value) => value.trim() === '')) throw new UsageError(`--${name} must not be empty`);
@@ -48,17 +48,17 @@ export function settingsOf({ directory, program, flags }: TestDefinition): Setti
   const settings: Settings = {
     directory,
     program,
-    replicas: program.length === 0 ? 0 : reader.integer('replicas', 1, RUNNER_LIMITS.replicas),
+    replicas: program.length === 0 ? 0 : reader.get('replicas'),
     manifests: each('manifests').map((path) => resolve(directory, path)),
     setup: each('setup'),
     workload: each('workload'),
     check: each('check'),
     ignore: each('ignore').map(ignoreRule),
-    nodes: reader.integer('nodes', 0, MAX_NODES),
+    nodes: reader.get('nodes'),
     apiServerFlags: Object.fromEntries(each('apiserver-flag').map(apiServerFlag)),
-    settleMs: positiveMs(reader, 'settle-time'),
-    recoveryMs: positiveMs(reader, 'recovery-time'),
-    stepTimeoutMs: positiveMs(reader, 'step-timeout'),
+    settleMs: positiveMs(reader.get('settle-time'), 'settle-time'),
+    recoveryMs: positiveMs(reader.get('recovery-time'), 'recovery-time'),
+    stepTimeoutMs: positiveMs(reader.get('step-timeout'), 'step-timeout'),
   };
   if (settings.workload.length === 0)
     throw new UsageError("--workload is required, such as --workload 'kubectl apply -f sample.yaml'");
@@ -74,11 +74,10 @@ export function settingsOf({ directory, program, flags }: TestDefinition): Setti
 /** Timers cannot wait for longer. */
 const MAX_MS = 2 ** 31 - 1;
 
-/** Reads a duration that a timer can wait for. Errors: UsageError. */
-export function positiveMs(reader: FlagReader, name: string): number {
-  const ms = reader.durationMs(name);
+/** Returns the duration if a timer can wait for it. Errors: UsageError. */
+export function positiveMs(ms: number, name: string): number {
   if (ms < 1 || ms > MAX_MS)
-    throw new UsageError(`invalid value "${reader.text(name)}" for --${name}: must be from 1ms to 596h`);
+    throw invalidValue(name, formatValue(ms, { type: 'duration' }), 'must be from 1ms to 596h');
   return ms;
 }
 

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { readPem, readText } from '../../config/files.ts';
-import { MASTER_DIRECTORY } from '../../config/table/modes.ts';
+import { defaultMasterDirectory } from '../../config/master-flags.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { pathsOf, requireRecord } from '../../master/directory.ts';
 import { masterLeaves } from '../../master/pki/credentials.ts';
@@ -27,8 +27,7 @@ const LOCAL_DIRECTORY = './keelson-data';
 
 /** Opens the given directory, or else the default one that exists. Errors: UsageError. */
 export function openInstallation(given: string | undefined): Installation {
-  const usual = existsSync(MASTER_DIRECTORY) || !existsSync(LOCAL_DIRECTORY) ? MASTER_DIRECTORY : LOCAL_DIRECTORY;
-  const paths = pathsOf(given ?? resolve(usual));
+  const paths = pathsOf(given ?? defaultDirectory());
   const { root, pki, kubeconfig } = paths;
   const isLocal = existsSync(join(root, 'cluster.json'));
   const apiUrl = isLocal ? localUrl(kubeconfig, root) : requireRecord(paths).apiUrl;
@@ -37,6 +36,11 @@ export function openInstallation(given: string | undefined): Installation {
   const frontProxy = isLocal ? join(root, 'front-proxy', 'ca') : join(pki, 'front-proxy-ca');
   const cas = [...new Set([...leaves.map(({ caPath }) => caPath), frontProxy])].filter((ca) => existsSync(`${ca}.crt`));
   return { root, pki, kubeconfig, apiUrl, leaves, cas };
+}
+
+function defaultDirectory(): string {
+  const master = defaultMasterDirectory();
+  return existsSync(master) || !existsSync(LOCAL_DIRECTORY) ? master : resolve(LOCAL_DIRECTORY);
 }
 
 /** Returns the certificate in `path.crt`. Errors: UsageError. */

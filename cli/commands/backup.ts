@@ -1,24 +1,26 @@
 import { Command, Option } from 'commander';
 import type { Archive } from '../../backup/archive.ts';
 import {
-  ARCHIVE_FLAGS,
   BACKUP_FOLLOW_FLAGS,
   BACKUP_PRUNE_FLAGS,
   BACKUP_RESTORE_FLAGS,
   BACKUP_VERIFY_FLAGS,
 } from '../../config/backup-flags.ts';
-import { type Flag, FlagReader, type Given } from '../../config/flag.ts';
+import type { Given } from '../../config/flag.ts';
+import type { Table } from '../../config/setting.ts';
+import { ARCHIVE_SETTINGS } from '../../config/table/backup.ts';
 import { EXIT } from '../../config/usage-error.ts';
+import { parseFlags } from '../../config/values.ts';
 import type { Report } from '../../master/archive/reports.ts';
-import { addFlags } from '../flags/add-flags.ts';
+import { addSettings } from '../flags/add-flags.ts';
 
 interface Subcommand {
   readonly name: string;
   readonly summary: string;
   readonly description: string;
   readonly examples: readonly string[];
-  readonly flags: readonly Flag[];
-  run(archive: Archive, flags: FlagReader, given: Given): Promise<Report>;
+  readonly flags: Table;
+  run(archive: Archive, given: Given): Promise<Report>;
 }
 
 const options = () => import('../../config/backup-command-options.ts');
@@ -31,7 +33,7 @@ const SUBCOMMANDS: readonly Subcommand[] = [
     description:
       'Lists the timelines of an archive and the ranges that can be restored, from the names of its objects.',
     examples: ['list --backup-url s3://backups/prod'],
-    flags: ARCHIVE_FLAGS,
+    flags: ARCHIVE_SETTINGS,
     run: async (archive) => (await reports()).listReport(archive),
   },
   {
@@ -44,8 +46,8 @@ const SUBCOMMANDS: readonly Subcommand[] = [
       'restore --backup-url file:///mnt/backup --to-time "10m ago" --snapshot-file before.db',
     ],
     flags: BACKUP_RESTORE_FLAGS,
-    async run(archive, flags, given) {
-      const settings = (await options()).backupRestoreSettings(flags, given, Date.now());
+    async run(archive, given) {
+      const settings = (await options()).backupRestoreSettings(given, Date.now());
       return (await import('../../master/archive/restore.ts')).restoreReport(archive, settings);
     },
   },
@@ -56,7 +58,8 @@ const SUBCOMMANDS: readonly Subcommand[] = [
       'Reads every object and replays the log. The replay must reproduce the state hashes that the members agreed on, and each following base. The exit code is 1 if there is a problem.',
     examples: ['verify --backup-url s3://backups/prod --backup-key-file backup.key'],
     flags: BACKUP_VERIFY_FLAGS,
-    run: async (archive, flags) => (await reports()).verifyReport(archive, (await options()).timelineOf(flags)),
+    run: async (archive, given) =>
+      (await reports()).verifyReport(archive, parseFlags(BACKUP_VERIFY_FLAGS, given).get('timeline')),
   },
   {
     name: 'prune',
@@ -65,9 +68,10 @@ const SUBCOMMANDS: readonly Subcommand[] = [
       'Deletes the log before the retained period and thins out the older bases. It never deletes an object that a retained point needs, and may run while the cluster writes.',
     examples: ['prune --backup-url s3://backups/prod --keep-all 3d --dry-run'],
     flags: BACKUP_PRUNE_FLAGS,
-    async run(archive, flags) {
+    async run(archive, given) {
+      const flags = parseFlags(BACKUP_PRUNE_FLAGS, given);
       const retention = (await options()).retentionOf(flags, Date.now());
-      return (await reports()).pruneReport(archive, { retention, isDryRun: flags.bool('dry-run') });
+      return (await reports()).pruneReport(archive, { retention, isDryRun: flags.get('dry-run') });
     },
   },
 ];
@@ -87,14 +91,14 @@ function followCommand(exit: (code: number) => void): Command {
     .description(
       'Writes the same archive for any etcd v3 cluster, from a snapshot and a watch, until it is stopped. A watch does not report changes of users and roles, leases without keys, or compactions. Members of Keelson take --backup-url instead.',
     );
-  const given = addFlags(command, BACKUP_FOLLOW_FLAGS);
+  const given = addSettings(command, BACKUP_FOLLOW_FLAGS);
   command.addHelpText(
     'after',
     '\nExample:\n  keelson backup follow --endpoints http://127.0.0.1:2379 --backup-url s3://backups/etcd',
   );
   return command.allowExcessArguments(false).action(async () => {
     const { followSettings } = await import('../flags/follow-options.ts');
-    const settings = followSettings(new FlagReader(BACKUP_FOLLOW_FLAGS, given), given);
+    const settings = followSettings(given);
     exit(await (await import('../backup/follow.ts')).follow(settings));
   });
 }
@@ -104,14 +108,13 @@ function commandOf(
   exit: (code: number) => void,
 ): Command {
   const command = new Command(name).summary(summary).description(description);
-  const given = addFlags(command, flags);
+  const given = addSettings(command, flags);
   command.addOption(new Option('-o, --output <FORMAT>', 'text or json').choices(['text', 'json']).default('text'));
   command.addHelpText('after', `\nExamples:${examples.map((line) => `\n  keelson backup ${line}`).join('')}`);
   return command.allowExcessArguments(false).action(async ({ output }: { readonly output: string }) => {
-    const reader = new FlagReader(flags, given);
-    const settings = (await options()).requiredArchive(reader);
+    const settings = (await options()).requiredArchive(parseFlags({ ...flags, ...ARCHIVE_SETTINGS }, given));
     const { withArchive } = await import('../../master/archive/open.ts');
-    const { data, lines, isFailure } = await withArchive(settings, (archive) => run(archive, reader, given));
+    const { data, lines, isFailure } = await withArchive(settings, (archive) => run(archive, given));
     process.stdout.write(`${output === 'json' ? JSON.stringify(data, undefined, 2) : lines.join('\n')}\n`);
     if (isFailure === true) exit(EXIT.failure);
   });

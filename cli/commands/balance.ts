@@ -1,35 +1,34 @@
 import { isIP } from 'node:net';
 import { Command } from 'commander';
-import { type Flag, FlagReader } from '../../config/flag.ts';
 import { logLevelOf } from '../../config/log-level.ts';
 import { UsageError } from '../../config/usage-error.ts';
+import { parseFlags } from '../../config/values.ts';
 import type { ApiAccess } from '../../master/balance/monitor.ts';
 import { assertCanListen } from '../../master/process/preflight.ts';
-import { addFlags } from '../flags/add-flags.ts';
+import { addSettings } from '../flags/add-flags.ts';
 import type { KubeContext } from '../flags/kubeconfig.ts';
 
-const BALANCE_FLAGS: readonly Flag[] = [
-  {
-    name: 'listen',
+const BALANCE_FLAGS = {
+  listen: {
+    type: 'text',
     value: 'ADDRESS:PORT',
     help: 'address to listen on; port 0 picks a free one',
     default: '127.0.0.1:6443',
   },
-  { name: 'servers', value: 'URLS', help: 'API servers, separated by commas (required)', repeatable: true },
-  {
-    name: 'kubeconfig',
-    value: 'FILE',
+  servers: { type: 'urls', help: 'API servers, separated by commas (required)' },
+  kubeconfig: {
+    type: 'file',
     help: 'CA and credentials with which the balancer checks the servers and learns of further ones (default: anonymous checks of --servers only)',
   },
-  { name: 'log-level', value: 'LEVEL', help: 'debug, info, warn or error', default: 'info' },
-];
+  'log-level': { type: 'text', value: 'LEVEL', help: 'debug, info, warn or error', default: 'info' },
+} as const;
 
 /** `keelson balance`: one address for all API servers. */
 export function balanceCommand(exit: (code: number) => void): Command {
   const command = new Command('balance')
     .summary('one address for all API servers')
     .description('Forwards each connection to a ready API server. TLS passes through unchanged.');
-  const given = addFlags(command, BALANCE_FLAGS);
+  const given = addSettings(command, BALANCE_FLAGS);
   command.addHelpText(
     'after',
     `
@@ -38,10 +37,10 @@ Examples:
   keelson balance --listen 127.0.0.1:7443 --servers https://10.0.0.1:6443 --kubeconfig admin.kubeconfig`,
   );
   return command.allowExcessArguments(false).action(async () => {
-    const flags = new FlagReader(BALANCE_FLAGS, given);
-    const level = logLevelOf(flags.text('log-level'));
-    const listen = listenAddress(flags.text('listen'));
-    const urls = serverUrls(flags, listen);
+    const flags = parseFlags(BALANCE_FLAGS, given);
+    const level = logLevelOf(flags.get('log-level'));
+    const listen = listenAddress(flags.get('listen'));
+    const urls = serverUrls(flags.get('servers'), listen);
     const [
       { startBalancer },
       { Monitor },
@@ -59,7 +58,7 @@ Examples:
       import('../flags/kubeconfig.ts'),
       import('../../master/process/reread.ts'),
     ]);
-    const read = (): ApiAccess => (flags.has('kubeconfig') ? accessOf(readKubeconfig(flags.text('kubeconfig'))) : {});
+    const read = (): ApiAccess => (flags.has('kubeconfig') ? accessOf(readKubeconfig(flags.get('kubeconfig'))) : {});
     let access = read();
     await assertCanListen([{ flag: 'listen', ...listen }]);
     const servers = new Servers(urls);
@@ -102,10 +101,11 @@ function listenAddress(text: string): Address {
   return { host, port: Number(port) };
 }
 
-function serverUrls(flags: FlagReader, listen: Address): readonly string[] {
+function serverUrls(urls: readonly string[], listen: Address): readonly string[] {
+  if (urls.length === 0) throw new UsageError('--servers needs at least one URL');
   const isWildcard = ['0.0.0.0', '::'].includes(listen.host);
   const own = isWildcard || listen.host === '127.0.0.1' ? [listen.host, '127.0.0.1', 'localhost'] : [listen.host];
-  return flags.urls('servers').map((url) => {
+  return urls.map((url) => {
     const { protocol, hostname, port } = new URL(url);
     if (protocol !== 'https:')
       throw new UsageError(`invalid value "${url}" for --servers: URL must begin with https://`);

@@ -1,8 +1,8 @@
 import { Command } from 'commander';
-import { type Flag, FlagReader } from '../../config/flag.ts';
 import { givenDirectory, INSTALLATION_FLAG, masterDirectory } from '../../config/master-flags.ts';
 import { UsageError } from '../../config/usage-error.ts';
-import { addFlags } from '../flags/add-flags.ts';
+import { parseFlags } from '../../config/values.ts';
+import { addSettings } from '../flags/add-flags.ts';
 import { columns } from '../run/columns.ts';
 import { addOutput, say } from './output.ts';
 
@@ -14,7 +14,7 @@ export function certsCommand(): Command {
 
 function listCommand(): Command {
   const command = new Command('list').summary('list the certificates and when they expire');
-  const given = addFlags(command, [INSTALLATION_FLAG]);
+  const given = addSettings(command, INSTALLATION_FLAG);
   const print = addOutput(command);
   return command.allowExcessArguments(false).action(async () => {
     const { listCertificates } = await import('../certs/commands.ts');
@@ -29,17 +29,12 @@ function listCommand(): Command {
   });
 }
 
-const ROTATE_FLAGS: readonly Flag[] = [
-  INSTALLATION_FLAG,
-  { name: 'ca', help: 'replace the CAs and the service-account key on all masters; the old ones stay trusted' },
-  { name: 'finish', help: 'with --ca: stop trusting the old ones' },
-  {
-    name: 'timeout',
-    value: 'DURATION',
-    help: 'with --ca: how long to wait for the masters in each step',
-    default: '5m',
-  },
-];
+const ROTATE_FLAGS = {
+  ...INSTALLATION_FLAG,
+  ca: { type: 'switch', help: 'replace the CAs and the service-account key on all masters; the old ones stay trusted' },
+  finish: { type: 'switch', help: 'with --ca: stop trusting the old ones' },
+  timeout: { type: 'duration', help: 'with --ca: how long to wait for the masters in each step', default: '5m' },
+} as const;
 
 function rotateCommand(): Command {
   const command = new Command('rotate')
@@ -47,15 +42,15 @@ function rotateCommand(): Command {
     .description(
       'Issues the certificates in a data directory again, with new keys, and updates its kubeconfig. Running servers use them within five seconds. Without --ca, the CAs stay, so the previous certificates are valid until they expire. If --ca is interrupted, run it again.',
     );
-  const given = addFlags(command, ROTATE_FLAGS);
+  const given = addSettings(command, ROTATE_FLAGS);
   return command.allowExcessArguments(false).action(async () => {
-    const flags = new FlagReader(ROTATE_FLAGS, given);
-    if (flags.bool('ca')) {
-      const options = { isFinal: flags.bool('finish'), timeoutMs: flags.durationMs('timeout'), say };
+    const flags = parseFlags(ROTATE_FLAGS, given);
+    if (flags.get('ca')) {
+      const options = { isFinal: flags.get('finish'), timeoutMs: flags.get('timeout'), say };
       const { rotateAuthorities } = await import('../../master/pki/rotate-command.ts');
       return rotateAuthorities(masterDirectory(given), options);
     }
-    if (flags.bool('finish')) throw new UsageError('--finish needs --ca');
+    if (flags.get('finish')) throw new UsageError('--finish needs --ca');
     const { rotateCertificates } = await import('../certs/commands.ts');
     for (const file of await rotateCertificates(givenDirectory(given))) say(`rotated ${file}`);
   });

@@ -1,24 +1,27 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { Command } from 'commander';
-import { type Flag, FlagReader } from '../../config/flag.ts';
+import type { NamedSetting } from '../../config/describe.ts';
+import type { Table, ValuesOf } from '../../config/setting.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
+import { parseFlags, type Values } from '../../config/values.ts';
 import { FAULT_KINDS, type Field, parseFault } from '../../inject/catalogue.ts';
 import type { Commands, Progress } from '../../inject/control-socket.ts';
 import type { ActiveFault, Fault, RecordedRequest } from '../../inject/types.d.ts';
-import { addFlags } from '../flags/add-flags.ts';
+import { addSettings } from '../flags/add-flags.ts';
 import { FAULT_FLAGS, faultField } from '../flags/fault-flags.ts';
 import { columns } from '../run/columns.ts';
 import { addOutput } from './output.ts';
 
-const DATA_DIR: Flag = {
+const DATA_DIR: NamedSetting = {
   name: 'data-dir',
-  value: 'DIR',
+  type: 'directory',
   help: 'the directory of `keelson up`',
   default: './keelson-data',
 };
-const RUN: Flag = {
+const RUN: NamedSetting = {
   name: 'run',
+  type: 'text',
   value: 'CMD',
   help: 'shell command to run after the write and before its response, such as `kill -9 1234` (required)',
 };
@@ -54,14 +57,15 @@ type Ask = <Name extends keyof Commands>(
 /** Returns a command whose action gets its flags and a connection to the cluster, and returns its data and text. */
 function subcommand(
   command: Command,
-  own: readonly Flag[],
-  action: (flags: FlagReader, ask: Ask) => Promise<readonly [data: unknown, text: string]>,
+  own: readonly NamedSetting[],
+  action: (flags: Values<ValuesOf<Table>>, ask: Ask) => Promise<readonly [data: unknown, text: string]>,
 ): Command {
-  const given = addFlags(command, [...own, DATA_DIR]);
+  const table: Table = Object.fromEntries([...own, DATA_DIR].map((row) => [row.name, row]));
+  const given = addSettings(command, table);
   const print = addOutput(command);
   return command.allowExcessArguments(false).action(async () => {
-    const flags = new FlagReader([...own, DATA_DIR], given);
-    const dataDir = flags.directory('data-dir');
+    const flags = parseFlags(table, given);
+    const dataDir = flags.textOf('data-dir');
     const { sendCommand, ControlError } = await import('../../inject/control-socket.ts');
     const ask: Ask = (sent, onProgress) =>
       sendCommand(dataDir, sent, onProgress).catch((error: NodeJS.ErrnoException) => {
@@ -83,7 +87,7 @@ function faultCommand(kind: string, summary: string, fields: readonly Field[]): 
   return subcommand(new Command(kind).description(summary), own, async (flags, ask) => {
     const fault = checked({ kind, ...Object.fromEntries(fields.map((field) => [field, faultField(flags, field)])) });
     if (hasHook && !flags.has('run')) throw new UsageError('--run is required');
-    const onProgress = hasHook ? (progress: Progress) => runHook(flags.text('run'), progress) : undefined;
+    const onProgress = hasHook ? (progress: Progress) => runHook(flags.textOf('run'), progress) : undefined;
     const injected = await ask({ name: 'inject', fault, hasHook }, onProgress);
     return [injected, `Fault ${injected.id}: ${hasHook ? `fired ${injected.fired}×` : injected.text}`];
   });
@@ -136,7 +140,7 @@ function leaderCommand(): Command {
 function requestsCommand(): Command {
   const user = { ...FAULT_FLAGS.user, help: 'only the requests of this user' };
   return subcommand(new Command('requests').description('list the recorded requests'), [user], async (flags, ask) => {
-    const requests = await ask({ name: 'requests', user: flags.has('user') ? flags.text('user') : undefined });
+    const requests = await ask({ name: 'requests', user: flags.has('user') ? flags.textOf('user') : undefined });
     const head = ['TIME', 'USER', 'VERB', 'RESOURCE', 'NAME', 'CODE', 'REVISION', 'FAULTS'];
     return [requests, columns([head, ...requests.map(requestRow)])];
   });
@@ -156,7 +160,7 @@ function endpointsCommand(): Command {
   const command = new Command('etcd-endpoints').description("print etcd endpoints whose requests get a user's faults");
   return subcommand(command, [FAULT_FLAGS.user], async (flags, ask) => {
     if (!flags.has('user')) throw new UsageError('--user is required');
-    const urls = await ask({ name: 'etcd-endpoints', user: flags.text('user') });
+    const urls = await ask({ name: 'etcd-endpoints', user: flags.textOf('user') });
     return [urls, urls.join(',')];
   });
 }

@@ -2,7 +2,7 @@ import { Command } from 'commander';
 import { EXIT, UsageError } from '../../config/usage-error.ts';
 import { CHAOS_SEARCH_FLAGS, CHAOS_SESSION_FLAGS, CHAOS_TEST_FLAGS } from '../../explore/flags.ts';
 import type { Report } from '../../explore/report/files.ts';
-import { addFlags } from '../flags/add-flags.ts';
+import { addSettings } from '../flags/add-flags.ts';
 import { addOutput } from './output.ts';
 
 type Exit = (code: number) => void;
@@ -24,9 +24,9 @@ export function chaosRunCommand(exit: Exit): Command {
     .description(
       'Runs the program and the workload on a new cluster, first undisturbed and then many times under faults, and compares the states that they reach. The program gets KUBECONFIG and ETCD_ENDPOINTS; {kubeconfig}, {etcd}, {replica} and {port} in its arguments are replaced. The exit code is 0 if nothing was found, 1 for a failure, and 2 if the test could not run.',
     );
-  const test = addFlags(command, CHAOS_TEST_FLAGS);
+  const test = addSettings(command, CHAOS_TEST_FLAGS);
   command.optionsGroup('The test:').option('--no-program', "test the cluster's own controllers instead of a program");
-  const flags = addFlags(command, [...CHAOS_SEARCH_FLAGS, ...CHAOS_SESSION_FLAGS]);
+  const flags = addSettings(command, { ...CHAOS_SEARCH_FLAGS, ...CHAOS_SESSION_FLAGS });
   const finish = addReport(command, exit);
   command.addHelpText(
     'after',
@@ -56,7 +56,7 @@ export function chaosReplayCommand(exit: Exit): Command {
     .description(
       'Runs the commands and faults of a replay file that keelson chaos run wrote, with another program if one is given. The exit code is 1 if the faults cause a failure, 0 if they cause none in three runs, and 2 if the test could not run.',
     );
-  const flags = addFlags(command, CHAOS_SESSION_FLAGS);
+  const flags = addSettings(command, CHAOS_SESSION_FLAGS);
   const finish = addReport(command, exit);
   return command.action(async (file: string, program: readonly string[]) => {
     const { chaosReplay } = await import('../../explore/main.ts');

@@ -1,6 +1,6 @@
 import { Command, Option } from 'commander';
 import { EXIT } from '../../config/usage-error.ts';
-import { addFlags } from '../flags/add-flags.ts';
+import { addSettings } from '../flags/add-flags.ts';
 import { CHECK_STORE_FLAGS } from '../flags/check-store-flags.ts';
 
 /** `keelson check-store`: lists the objects that Keelson could not read or would not write back unchanged. */
@@ -10,7 +10,7 @@ export function checkStoreCommand(exit: (code: number) => void): Command {
     .description(
       "Checks the Kubernetes objects in a running store or a snapshot file, and writes nothing. Run it before you start Keelson's API server on data that a kube-apiserver wrote. The exit code is 0 if there are no findings, and 1 if there are findings or the store is unreachable.",
     );
-  const given = addFlags(command, CHECK_STORE_FLAGS);
+  const given = addSettings(command, CHECK_STORE_FLAGS);
   command.addOption(
     new Option('-o, --output <FORMAT>', 'output format: text or json').choices(['text', 'json']).default('text'),
   );

@@ -1,19 +1,20 @@
 import { Command } from 'commander';
-import { type Flag, FlagReader } from '../../config/flag.ts';
 import { MASTER_DIRECTORY_FLAG, masterDirectory } from '../../config/master-flags.ts';
-import { SAVE_FLAGS } from '../../config/snapshot-flags.ts';
+import { CREDENTIAL_FLAGS } from '../../config/snapshot-flags.ts';
 import { tlsOf, userOf } from '../../config/snapshot-options.ts';
 import { UsageError } from '../../config/usage-error.ts';
-import { addFlags } from '../flags/add-flags.ts';
+import { parseFlags } from '../../config/values.ts';
+import { addSettings } from '../flags/add-flags.ts';
 import { say } from './output.ts';
 
-const DRY_RUN: Flag = { name: 'dry-run', help: 'check and report, but change nothing' };
-const REMOVE_FLAGS: readonly Flag[] = [
-  MASTER_DIRECTORY_FLAG,
-  DRY_RUN,
-  { name: 'endpoints', value: 'URLS', help: 'members of the cluster, instead of --data-dir' },
-  ...SAVE_FLAGS.filter(({ name }) => name !== 'endpoints'),
-];
+const DRY_RUN = { 'dry-run': { type: 'switch', help: 'check and report, but change nothing' } } as const;
+const RECOVER_FLAGS = { ...MASTER_DIRECTORY_FLAG, ...DRY_RUN };
+const REMOVE_FLAGS = {
+  ...MASTER_DIRECTORY_FLAG,
+  ...DRY_RUN,
+  endpoints: { type: 'urls', value: 'URLS', help: 'members of the cluster, instead of --data-dir' },
+  ...CREDENTIAL_FLAGS,
+} as const;
 
 /** `keelson cluster remove`. */
 export function removeCommand(): Command {
@@ -23,9 +24,9 @@ export function removeCommand(): Command {
       'Removes a master from its cluster, unless the others would have no quorum. Run it on any master. A removed master that is running exits with code 3.',
     )
     .argument('<name>', 'its name, id or address, as keelson status shows them');
-  const given = addFlags(command, REMOVE_FLAGS);
+  const given = addSettings(command, REMOVE_FLAGS);
   return command.allowExcessArguments(false).action(async (which: string) => {
-    const flags = new FlagReader(REMOVE_FLAGS, given);
+    const flags = parseFlags(REMOVE_FLAGS, given);
     if (flags.has('cert') !== flags.has('key')) throw new UsageError('--cert and --key must be specified together');
     const [tls, user] = [tlsOf(flags), userOf(flags)];
     const [{ connectKvClient }, { removeMember }, { pathsOf, requireRecord, storeAccess }] = await Promise.all([
@@ -35,7 +36,7 @@ export function removeCommand(): Command {
     ]);
     const paths = pathsOf(masterDirectory(given));
     const found = flags.has('endpoints')
-      ? { endpoints: flags.urls('endpoints') }
+      ? { endpoints: flags.get('endpoints') }
       : storeAccess(paths, requireRecord(paths));
     const access = { ...found, ...(tls && { tls }), ...(user && { user }) };
     const remove = (): Promise<void> =>
@@ -43,11 +44,11 @@ export function removeCommand(): Command {
         endpoints: access.endpoints,
         connect: (...endpoints) => connectKvClient({ ...access, endpoints }),
         which,
-        isDryRun: flags.bool('dry-run'),
+        isDryRun: flags.get('dry-run'),
         say,
       });
     // --endpoints may name a store without masters.
-    if (flags.has('endpoints') || flags.bool('dry-run')) return remove();
+    if (flags.has('endpoints') || flags.get('dry-run')) return remove();
     const { runAudited } = await import('../../master/audit/queue.ts');
     await runAudited(paths.root, { verb: 'delete', path: 'masters', details: { target: which } }, remove);
   });
@@ -60,9 +61,9 @@ export function recoverCommand(): Command {
     .description(
       'Makes the stopped master on this machine the only member of its cluster, with its data and credentials. Use it only when a majority of the masters is lost for good: writes that had not reached this master are lost.',
     );
-  const given = addFlags(command, [MASTER_DIRECTORY_FLAG, DRY_RUN]);
+  const given = addSettings(command, RECOVER_FLAGS);
   return command.allowExcessArguments(false).action(async () => {
-    const isDryRun = new FlagReader([DRY_RUN], given).bool('dry-run');
+    const isDryRun = parseFlags(RECOVER_FLAGS, given).get('dry-run');
     const [{ recoverMaster }, { pathsOf }] = await Promise.all([
       import('../../master/recover.ts'),
       import('../../master/directory.ts'),

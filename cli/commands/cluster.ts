@@ -1,6 +1,6 @@
 import { Command } from 'commander';
 import { nodeClock } from '../../io/node/clock.ts';
-import { addFlags } from '../flags/add-flags.ts';
+import { addSettings } from '../flags/add-flags.ts';
 import { REBUILD_FLAGS, REPLACE_FLAGS, rebuildSettings, replaceSettings } from '../flags/cluster-flags.ts';
 import { recoverCommand, removeCommand } from './cluster-masters.ts';
 
@@ -20,7 +20,7 @@ function replaceCommand(): Command {
     .description(
       'Replaces a member with a new one, step by step, so that the cluster always keeps its quorum. The command checks that all other members are healthy, removes the old member if it is dead, adds the new one as a learner, waits until you have started it and it has caught up, and promotes it to a voter. A member that is still running is removed last, after its replacement has become a voter. If the command is interrupted, run it again: it continues where it stopped.',
     );
-  const given = addFlags(command, REPLACE_FLAGS);
+  const given = addSettings(command, REPLACE_FLAGS);
   command.addHelpText(
     'after',
     `
@@ -55,7 +55,7 @@ function rebuildCommand(): Command {
     .description(
       'Run this on the machine of a member that does not start because its log is damaged. The command checks that all other members are healthy, removes the member, moves its data directory aside (nothing is deleted), adds the member again under a new id as a learner, waits until you have started it with its usual flags and it has caught up, and promotes it to a voter. If the command is interrupted, run it again: it continues where it stopped.',
     );
-  const given = addFlags(command, REBUILD_FLAGS);
+  const given = addSettings(command, REBUILD_FLAGS);
   command.addHelpText(
     'after',
     `

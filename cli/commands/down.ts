@@ -2,24 +2,24 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { Command } from 'commander';
-import { type Flag, FlagReader } from '../../config/flag.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
-import { addFlags } from '../flags/add-flags.ts';
+import { parseFlags } from '../../config/values.ts';
+import { addSettings } from '../flags/add-flags.ts';
 import { UP_LIMITS } from '../up/limits.ts';
 
-const DOWN_FLAGS: readonly Flag[] = [
-  { name: 'data-dir', value: 'DIR', help: 'the directory of `keelson up`', default: './keelson-data' },
-];
+const DOWN_FLAGS = {
+  'data-dir': { type: 'directory', help: 'the directory of `keelson up`', default: './keelson-data' },
+} as const;
 
 /** `keelson down`: stops a local cluster. */
 export function downCommand(): Command {
   const command = new Command('down')
     .summary('stop the cluster of `keelson up`')
     .description('Stops a local cluster and waits until its processes have exited. Its data is kept.');
-  const given = addFlags(command, DOWN_FLAGS);
+  const given = addSettings(command, DOWN_FLAGS);
   command.addHelpText('after', '\nExamples:\n  keelson down\n  keelson down --data-dir /tmp/demo');
   return command.allowExcessArguments(false).action(async () => {
-    const dataDir = new FlagReader(DOWN_FLAGS, given).directory('data-dir');
+    const dataDir = parseFlags(DOWN_FLAGS, given).get('data-dir');
     if (!existsSync(join(dataDir, 'cluster.json')))
       throw new UsageError(`--data-dir: ${dataDir} holds no cluster of \`keelson up\``);
     process.stdout.write((await down(dataDir)) ? 'Stopped.\n' : 'The cluster is not running.\n');

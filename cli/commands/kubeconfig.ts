@@ -1,15 +1,15 @@
 import { Command } from 'commander';
-import { type Flag, FlagReader } from '../../config/flag.ts';
 import { givenDirectory, INSTALLATION_FLAG } from '../../config/master-flags.ts';
 import { UsageError } from '../../config/usage-error.ts';
-import { addFlags } from '../flags/add-flags.ts';
+import { parseFlags } from '../../config/values.ts';
+import { addSettings } from '../flags/add-flags.ts';
 
-const FLAGS: readonly Flag[] = [
-  INSTALLATION_FLAG,
-  { name: 'user', value: 'NAME', help: 'the user (default: the administrator)' },
-  { name: 'group', value: 'NAMES', help: "the user's groups; repeatable", repeatable: true },
-  { name: 'server', value: 'URL', help: "the address of the API (default: this master's)" },
-];
+const FLAGS = {
+  ...INSTALLATION_FLAG,
+  user: { type: 'text', value: 'NAME', help: 'the user (default: the administrator)' },
+  group: { type: 'list', help: "the user's groups; repeatable" },
+  server: { type: 'text', value: 'URL', help: "the address of the API (default: this master's)" },
+} as const;
 
 /** `keelson kubeconfig`: credentials for a user. */
 export function kubeconfigCommand(): Command {
@@ -18,7 +18,7 @@ export function kubeconfigCommand(): Command {
     .description(
       'Prints a kubeconfig with a new client certificate, which is valid for a year and cannot be revoked. A user has only the permissions that RBAC gives to the name and the groups.',
     );
-  const given = addFlags(command, FLAGS);
+  const given = addSettings(command, FLAGS);
   command.addHelpText(
     'after',
     `
@@ -26,13 +26,13 @@ Example:
   keelson kubeconfig --user alice --group developers > alice.kubeconfig`,
   );
   return command.allowExcessArguments(false).action(async () => {
-    const flags = new FlagReader(FLAGS, given);
+    const flags = parseFlags(FLAGS, given);
     const [user, server] = [given.get('user'), given.get('server')];
     if (user === '') throw new UsageError('--user is empty');
     if (user === undefined && flags.has('group')) throw new UsageError('--group needs --user');
     if (server !== undefined && !(/^https:\/\/\S+$/.test(server) && URL.canParse(server)))
       throw new UsageError(`invalid value "${server}" for --server: must be an https URL`);
     const { issueKubeconfig } = await import('../certs/commands.ts');
-    process.stdout.write(await issueKubeconfig(givenDirectory(given), { user, groups: flags.list('group'), server }));
+    process.stdout.write(await issueKubeconfig(givenDirectory(given), { user, groups: flags.get('group'), server }));
   });
 }

@@ -1,10 +1,8 @@
 import { Command, Option } from 'commander';
-import { FlagReader } from '../../config/flag.ts';
-import { addFlags } from '../flags/add-flags.ts';
-import { CHECK_STORE_FLAGS } from '../flags/check-store-flags.ts';
+import { parseFlags } from '../../config/values.ts';
+import { addSettings } from '../flags/add-flags.ts';
+import { STORED_DATA_FLAGS } from '../flags/check-store-flags.ts';
 import type { InspectOptions } from '../past/inspect.ts';
-
-const FLAGS = CHECK_STORE_FLAGS.filter(({ name }) => ['etcd-prefix', 'encryption-provider-config'].includes(name));
 
 /** `keelson snapshot inspect`: the Kubernetes objects in a snapshot file. */
 export function inspectCommand(): Command {
@@ -19,7 +17,7 @@ export function inspectCommand(): Command {
     .addOption(
       new Option('-o, --output <FORMAT>', 'text, yaml or json').choices(['text', 'yaml', 'json']).default('text'),
     );
-  const given = addFlags(command, FLAGS);
+  const given = addSettings(command, STORED_DATA_FLAGS);
   command.addHelpText(
     'after',
     `
@@ -30,6 +28,6 @@ Examples:
   );
   return command.action(async (file: string, words: string[], options: InspectOptions) => {
     const { inspectSnapshot } = await import('../past/inspect.ts');
-    await inspectSnapshot(file, { ...options, words, flags: new FlagReader(FLAGS, given) });
+    await inspectSnapshot(file, { ...options, words, flags: parseFlags(STORED_DATA_FLAGS, given) });
   });
 }

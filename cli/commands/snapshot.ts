@@ -1,10 +1,9 @@
 import { resolve } from 'node:path';
 import { Command, Option } from 'commander';
-import type { Flag, Given } from '../../config/flag.ts';
 import { IMPORT_FLAGS, RESTORE_FLAGS, SAVE_FLAGS } from '../../config/snapshot-flags.ts';
 import { importSettings, restoreSettings, saveSettings } from '../../config/snapshot-options.ts';
 import { UsageError } from '../../config/usage-error.ts';
-import { addFlags } from '../flags/add-flags.ts';
+import { addSettings } from '../flags/add-flags.ts';
 import { inspectCommand } from './snapshot-inspect.ts';
 
 /** `keelson snapshot`: backups of Keelson or etcd, in etcd's file format. */
@@ -27,11 +26,11 @@ function saveCommand(): Command {
     .summary('save a snapshot of a running member to a file')
     .description('Saves a snapshot of one running Keelson or etcd member to a file.')
     .argument('[file]', 'file to write; must not exist');
-  const given = addFlags(command, SAVE_FLAGS);
+  const given = addSettings(command, SAVE_FLAGS);
   command.addHelpText('after', '\nExample:\n  keelson snapshot save backup.db --endpoints http://127.0.0.1:2379');
   return command.allowExcessArguments(false).action(async (argument?: string) => {
-    const { file, flags } = withFile(SAVE_FLAGS, given, argument);
-    const settings = saveSettings(flags);
+    const file = requireFile(argument);
+    const settings = saveSettings(given);
     const { saveSnapshot } = await import('../run/snapshot-save.ts');
     await saveSnapshot(file, settings);
     process.stdout.write(`Snapshot saved at ${file}\n`);
@@ -47,11 +46,16 @@ function statusCommand(): Command {
     )
     .argument('<file>', 'file to read')
     .addOption(new Option('-w, --write-out <FORMAT>', 'output format').choices(formats).default('simple'))
+    .addOption(new Option('-o, --output <FORMAT>', 'text or json').choices(['text', 'json']).conflicts('writeOut'))
     .allowExcessArguments(false)
-    .action(async (file: string, options: { readonly writeOut: (typeof formats)[number] }) => {
-      const { snapshotStatus, statusText } = await import('../run/snapshot-status.ts');
-      process.stdout.write(statusText(await snapshotStatus(resolve(file)), options.writeOut));
-    });
+    .action(
+      async (file: string, options: { readonly writeOut: (typeof formats)[number]; readonly output?: string }) => {
+        const { snapshotStatus, statusText } = await import('../run/snapshot-status.ts');
+        process.stdout.write(
+          statusText(await snapshotStatus(resolve(file)), options.output === 'json' ? 'json' : options.writeOut),
+        );
+      },
+    );
 }
 
 function restoreCommand(): Command {
@@ -61,7 +65,7 @@ function restoreCommand(): Command {
       'Creates the data directory for a member of a new cluster from a snapshot file. Run it for every member, with the same file.\nThe revision is increased and all earlier history is compacted, so that clients of the old cluster cannot resume from a revision that now refers to different data.',
     )
     .argument('[file]', 'file to read');
-  const given = addFlags(command, RESTORE_FLAGS);
+  const given = addSettings(command, RESTORE_FLAGS);
   command.addHelpText(
     'after',
     `
@@ -71,8 +75,8 @@ Examples:
     --initial-cluster m1=http://127.0.0.1:2380,m2=http://127.0.0.1:2390,m3=http://127.0.0.1:2400`,
   );
   return command.allowExcessArguments(false).action(async (argument?: string) => {
-    const { file, flags } = withFile(RESTORE_FLAGS, given, argument);
-    const settings = restoreSettings(flags);
+    const file = requireFile(argument);
+    const settings = restoreSettings(given);
     const { restoreSnapshot, restoredText } = await import('../../master/archive/snapshot-restore.ts');
     process.stdout.write(restoredText(settings, await restoreSnapshot(resolve(file), settings)));
   });
@@ -84,7 +88,7 @@ function importCommand(): Command {
     .description(
       "Creates the data directory for a member of a new cluster from the data directory of a stopped etcd, which is not modified. Keys, history, revisions, leases, users and roles are preserved, so clients can resume where they stopped. The import fails if etcd's log has entries that are missing from its database.",
     );
-  const given = addFlags(command, IMPORT_FLAGS);
+  const given = addSettings(command, IMPORT_FLAGS);
   command.addHelpText(
     'after',
     '\nExample:\n  keelson snapshot import --from /var/lib/etcd --data-dir /var/lib/keelson',
@@ -96,22 +100,7 @@ function importCommand(): Command {
   });
 }
 
-/** Recovers the file argument when a preceding switch has consumed it as its value (`--skip-hash-check backup.db`). */
-function withFile(
-  flags: readonly Flag[],
-  given: Given,
-  argument?: string,
-): { readonly file: string; readonly flags: Given } {
-  const own = new Map(given);
-  const files = argument === undefined ? [] : [argument];
-  for (const { name, value } of flags) {
-    const text = own.get(name);
-    if (value !== undefined || text === undefined || ['true', 'false', '1', '0'].includes(text)) continue;
-    files.push(text);
-    own.set(name, 'true');
-  }
-  const [file, ...more] = files;
-  if (file === undefined) throw new UsageError('missing argument: the snapshot file');
-  if (more.length > 0) throw new UsageError(`too many arguments: ${files.join(' ')}`);
-  return { file, flags: own };
+function requireFile(argument: string | undefined): string {
+  if (argument === undefined) throw new UsageError('missing argument: the snapshot file');
+  return argument;
 }

@@ -1,5 +1,5 @@
 import { Command } from 'commander';
-import { addFlags } from '../flags/add-flags.ts';
+import { addSettings } from '../flags/add-flags.ts';
 import { STATUS_FLAGS, statusSettings } from '../flags/status-options.ts';
 
 /** `keelson status`: a one-screen summary of a cluster. */
@@ -9,7 +9,7 @@ export function statusCommand(): Command {
     .description(
       'Queries every member of a Keelson or etcd cluster, and the API servers of a local cluster. An unreachable server is shown as down; the exit code is 1 only if no member is reachable. Connection flags can come from the environment as for etcdctl (ETCDCTL_ENDPOINTS, ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY, ETCDCTL_USER).',
     );
-  const given = addFlags(command, STATUS_FLAGS);
+  const given = addSettings(command, STATUS_FLAGS);
   command.addHelpText(
     'after',
     `

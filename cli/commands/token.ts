@@ -1,20 +1,25 @@
 import { Command } from 'commander';
-import { type Flag, FlagReader } from '../../config/flag.ts';
 import { MASTER_DIRECTORY_FLAG, masterDirectory } from '../../config/master-flags.ts';
 import { UsageError } from '../../config/usage-error.ts';
-import { addFlags } from '../flags/add-flags.ts';
+import { parseFlags } from '../../config/values.ts';
+import { addSettings } from '../flags/add-flags.ts';
 import { columns } from '../run/columns.ts';
 import { addOutput, say } from './output.ts';
 
 /** A token is useless after its CA has expired. */
 const MAX_TTL_MS = 87_600 * 3_600_000;
 
-const CREATE_FLAGS: readonly Flag[] = [
-  MASTER_DIRECTORY_FLAG,
-  { name: 'node', help: 'create a token for nodes, and print a kubeadm join command' },
-  { name: 'ttl', value: 'DURATION', help: 'how long the token is valid', default: '24h' },
-  { name: 'server', value: 'URL', help: "the address of the API in the command (default: this master's)" },
-];
+const CREATE_FLAGS = {
+  ...MASTER_DIRECTORY_FLAG,
+  node: { type: 'switch', help: 'create a token for nodes, and print a kubeadm join command' },
+  ttl: { type: 'period', help: 'how long the token is valid', default: '24h' },
+  server: {
+    type: 'urls',
+    value: 'URL',
+    lastWins: true,
+    help: "the address of the API in the command (default: this master's)",
+  },
+} as const;
 
 /** `keelson token`: the tokens with which masters and nodes join. */
 export function tokenCommand(): Command {
@@ -28,24 +33,24 @@ function createCommand(): Command {
     .description(
       'Creates a token and prints the command that joins another master, or a node. Until it expires or is deleted, the token of a master gives full control of the cluster.',
     );
-  const given = addFlags(command, CREATE_FLAGS);
+  const given = addSettings(command, CREATE_FLAGS);
   const print = addOutput(command);
   return command.allowExcessArguments(false).action(async () => {
-    const flags = new FlagReader(CREATE_FLAGS, given);
-    const ttlMs = flags.durationMs('ttl');
-    const [server] = flags.has('server') ? flags.urls('server') : [];
+    const flags = parseFlags(CREATE_FLAGS, given);
+    const ttlMs = flags.get('ttl');
+    const [server] = flags.get('server');
     if (server?.startsWith('http:')) throw new UsageError('--server must be an https URL');
     if (ttlMs > MAX_TTL_MS) throw new UsageError('--ttl must be at most 87600h');
     if (ttlMs <= 0) throw new UsageError('--ttl must be positive: every token expires');
     const { createFor } = await import('../../master/join/token-commands.ts');
-    const created = await createFor(masterDirectory(given), { ttlMs, server, isForNode: flags.bool('node') });
+    const created = await createFor(masterDirectory(given), { ttlMs, server, isForNode: flags.get('node') });
     print(created, created.command);
   });
 }
 
 function listCommand(): Command {
   const command = new Command('list').summary('list the tokens, without their secrets');
-  const given = addFlags(command, [MASTER_DIRECTORY_FLAG]);
+  const given = addSettings(command, MASTER_DIRECTORY_FLAG);
   const print = addOutput(command);
   return command.allowExcessArguments(false).action(async () => {
     const { listFor } = await import('../../master/join/token-commands.ts');
@@ -62,7 +67,7 @@ function listCommand(): Command {
 
 function deleteCommand(): Command {
   const command = new Command('delete').summary('delete a token').argument('<id>', 'the token or its id');
-  const given = addFlags(command, [MASTER_DIRECTORY_FLAG]);
+  const given = addSettings(command, MASTER_DIRECTORY_FLAG);
   return command.allowExcessArguments(false).action(async (which: string) => {
     const { deleteFor } = await import('../../master/join/token-commands.ts');
     say(`deleted the token ${await deleteFor(masterDirectory(given), which)}`);

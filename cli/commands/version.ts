@@ -11,10 +11,11 @@ export function versionCommand(): Command {
     .description(
       'Prints the version of this program, the etcd and Kubernetes releases whose APIs it serves, and the format of new data directories.',
     )
-    .option('--json', 'print JSON')
+    .addOption(new Option('-o, --output <FORMAT>', 'text or json').choices(['text', 'json']).default('text'))
+    .addOption(new Option('--json', 'the same as -o json').implies({ output: 'json' }))
     .addOption(new Option('--kubernetes', 'print what `kube-apiserver --version` prints').hideHelp())
     .allowExcessArguments(false)
-    .action(({ json, kubernetes }: { readonly json?: true; readonly kubernetes?: true }) => {
+    .action(({ output, kubernetes }: { readonly output: string; readonly kubernetes?: true }) => {
       const { gitVersion } = versionDocument();
       if (kubernetes === true) {
         process.stdout.write(`Kubernetes ${String(gitVersion)}\n`);
@@ -28,7 +29,7 @@ export function versionCommand(): Command {
         dataFormat: DIRECTORY_FORMAT,
       };
       process.stdout.write(
-        json === true
+        output === 'json'
           ? `${JSON.stringify(versions)}\n`
           : `Keelson: ${versions.keelson}\netcd API: ${versions.etcd}\nKubernetes API: ${versions.kubernetes}\nNode: ${versions.node}\nData format: ${versions.dataFormat}\n`,
       );

@@ -1,66 +1,27 @@
 import { type Command, Option } from 'commander';
 import { describeSetting, namedRows } from '../../config/describe.ts';
-import { type Flag, type Given, isForCompatibility } from '../../config/flag.ts';
+import type { Given } from '../../config/flag.ts';
 import type { Mode, Table } from '../../config/setting.ts';
 import { isList, placeholderOf } from '../../config/value-types.ts';
+import { compatibilityHelp, useBriefHelp } from './help.ts';
 
 /** Adds a table's flags to a command. Returns the map in which their texts are collected, for `parseFlags`. */
 export function addSettings(command: Command, table: Table, mode?: Mode): Given {
-  return addFlags(
-    command,
-    namedRows(table).map(({ default: _, ...row }) => ({
-      ...row,
-      ...(row.type !== 'switch' && { value: placeholderOf(row) }),
-      help: describeSetting(table[row.name] ?? row, mode),
-      repeatable: isList(row) && !row.lastWins,
-      idle: row.ignored === true,
-    })),
-  );
-}
-
-/** Adds flags to a command; given values are collected in the map that is returned. */
-export function addFlags(command: Command, flags: readonly Flag[]): Given {
   const given = new Map<string, string>();
-  for (const flag of flags) {
-    const spelled = flag.value === undefined ? `--${flag.name} [true|false]` : `--${flag.name} <${flag.value}>`;
-    const option = new Option(
-      spelled,
-      flag.default === undefined ? flag.help : `${flag.help} (default: ${flag.default})`,
-    );
-    if (isForCompatibility(flag)) option.hideHelp();
-    if (flag.group !== undefined) option.helpGroup(`${flag.group}:`);
-    option.argParser((value: string) => {
-      const before = given.get(flag.name);
-      given.set(
-        flag.name,
-        flag.repeatable === true && before !== undefined ? `${before}${flag.separator ?? ','}${value}` : value,
-      );
-      return value;
+  for (const row of namedRows(table)) {
+    const { name, type, help, group, separator = ',' } = row;
+    const value = type === 'switch' ? '[true|false]' : `<${placeholderOf(row)}>`;
+    const option = new Option(`--${name} ${value}`, describeSetting(row, mode)).hideHelp(help === undefined);
+    if (group !== undefined) option.helpGroup(`${group}:`);
+    if (type === 'switch') option.preset('true');
+    option.argParser((text: string) => {
+      const before = isList(row) && !row.lastWins ? given.get(name) : undefined;
+      given.set(name, before === undefined ? text : `${before}${separator}${text}`);
+      return text;
     });
     command.addOption(option);
-    if (flag.value === undefined) option.preset('true');
   }
-  command.addHelpText('after', compatibilityText(flags));
+  if (mode === 'server' || mode === 'up') useBriefHelp(command, table, mode);
+  else command.addHelpText('after', () => compatibilityHelp(table));
   return given;
-}
-
-function compatibilityText(flags: readonly Flag[]): string {
-  const names = (of: (flag: Flag) => boolean): string =>
-    flags
-      .filter((flag) => isForCompatibility(flag) && flag.renamed === undefined && of(flag))
-      .map(({ name }) => `--${name}`)
-      .join(', ');
-  const idle = names((flag) => flag.idle === true);
-  const refused = names((flag) => flag.only !== undefined);
-  return [
-    idle && `\nAccepted for compatibility and ignored:\n${folded(idle)}`,
-    refused && `\nNot supported; rejected if they enable a feature:\n${folded(refused)}`,
-  ]
-    .filter((text) => text !== '')
-    .join('\n');
-}
-
-/** Wraps the names at 100 columns, indented by two spaces. */
-function folded(names: string): string {
-  return names.replace(/(.{1,98})(?: |$)/g, '  $1\n').trimEnd();
 }

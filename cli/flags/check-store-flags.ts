@@ -1,16 +1,20 @@
-import type { Flag } from '../../config/flag.ts';
-import { SAVE_FLAGS } from '../../config/snapshot-flags.ts';
+import { CREDENTIAL_FLAGS } from '../../config/snapshot-flags.ts';
+
+/** The flags that say how API servers stored their objects. */
+export const STORED_DATA_FLAGS = {
+  'etcd-prefix': { type: 'text', value: 'PREFIX', help: 'key prefix that the API servers use', default: '/registry' },
+  'encryption-provider-config': { type: 'file', help: "the API servers' EncryptionConfiguration" },
+} as const;
 
 /** The flags of `keelson check-store`: etcdctl's for the connection, kube-apiserver's for the data. */
-export const CHECK_STORE_FLAGS: readonly Flag[] = [
-  {
-    name: 'endpoints',
+export const CHECK_STORE_FLAGS = {
+  endpoints: {
+    type: 'list',
     value: 'URLS',
     help: 'client URLs of a running etcd or Keelson cluster (default: ETCDCTL_ENDPOINTS)',
   },
-  { name: 'snapshot', value: 'FILE', help: 'snapshot file to check instead of a running store' },
-  ...SAVE_FLAGS.filter(({ name }) => name !== 'endpoints'),
-  { name: 'timeout', value: 'DURATION', help: 'timeout for each read', default: '30s' },
-  { name: 'etcd-prefix', value: 'PREFIX', help: 'key prefix that the API servers use', default: '/registry' },
-  { name: 'encryption-provider-config', value: 'FILE', help: "the API servers' EncryptionConfiguration" },
-];
+  snapshot: { type: 'file', help: 'snapshot file to check instead of a running store' },
+  ...CREDENTIAL_FLAGS,
+  timeout: { type: 'duration', help: 'timeout for each read', default: '30s' },
+  ...STORED_DATA_FLAGS,
+} as const;

@@ -3,9 +3,10 @@ import type { CheckOptions } from '../../apiserver/store-check/stored-resources.
 import type { KvClientOptions } from '../../client/grpc-client.ts';
 import { readTransformers } from '../../config/apiserver/encryption-options.ts';
 import { storePrefix } from '../../config/apiserver/options.ts';
-import { FlagReader, type Given } from '../../config/flag.ts';
+import { type Given, givenOf } from '../../config/flag.ts';
 import { SAVE_FLAGS } from '../../config/snapshot-flags.ts';
 import { UsageError } from '../../config/usage-error.ts';
+import { parseFlags } from '../../config/values.ts';
 import { CHECK_STORE_FLAGS } from './check-store-flags.ts';
 import { statusSettings } from './status-options.ts';
 
@@ -20,8 +21,8 @@ export function checkStoreSettings(
   given: Given,
   environment: Readonly<Record<string, string | undefined>>,
 ): CheckStoreSettings {
-  const flags = new FlagReader(CHECK_STORE_FLAGS, given);
-  const connectionFlags = new Map([...given].filter(([name]) => SAVE_FLAGS.some((flag) => flag.name === name)));
+  const flags = parseFlags(CHECK_STORE_FLAGS, given);
+  const connectionFlags = givenOf(SAVE_FLAGS, given);
   const [conflicting] = connectionFlags.keys();
   if (flags.has('snapshot') && conflicting !== undefined)
     throw new UsageError(`--snapshot and --${conflicting} cannot be used together`);
@@ -29,10 +30,10 @@ export function checkStoreSettings(
     throw new UsageError('name the store to check with --endpoints or --snapshot');
   return {
     source: flags.has('snapshot')
-      ? { snapshot: resolve(flags.text('snapshot')) }
+      ? { snapshot: resolve(flags.get('snapshot')) }
       : { connection: statusSettings(connectionFlags, environment).connection },
-    prefix: storePrefix(flags.text('etcd-prefix')),
-    transformerOf: readTransformers(flags.text('encryption-provider-config')),
-    timeoutMs: flags.durationMs('timeout'),
+    prefix: storePrefix(flags.get('etcd-prefix')),
+    transformerOf: readTransformers(flags.get('encryption-provider-config')),
+    timeoutMs: flags.get('timeout'),
   };
 }

@@ -1,18 +1,24 @@
 import type { KvClientOptions } from '../../client/grpc-client.ts';
-import { type Flag, FlagReader, type Given, urlFault } from '../../config/flag.ts';
-import { SAVE_FLAGS } from '../../config/snapshot-flags.ts';
+import { type Given, urlFault } from '../../config/flag.ts';
+import { CREDENTIAL_FLAGS } from '../../config/snapshot-flags.ts';
 import { tlsOf, userOf } from '../../config/snapshot-options.ts';
 import { UsageError } from '../../config/usage-error.ts';
+import { type Flags, parseFlags } from '../../config/values.ts';
 
 /** The flags of `keelson cluster replace`. */
-export const REPLACE_FLAGS: readonly Flag[] = [
-  { name: 'endpoints', value: 'URLS', help: "client URLs of the cluster's members", default: 'http://127.0.0.1:2379' },
-  ...SAVE_FLAGS.filter(({ name }) => name !== 'endpoints'),
-  { name: 'dead', value: 'ID|NAME', help: 'name or ID of the member to replace' },
-  { name: 'name', value: 'NAME', help: 'name of the new member' },
-  { name: 'peer-url', value: 'URL', help: 'peer URL of the new member' },
-  { name: 'timeout', value: 'DURATION', help: 'how long to wait for the member to start and catch up', default: '10m' },
-];
+export const REPLACE_FLAGS = {
+  endpoints: {
+    type: 'list',
+    value: 'URLS',
+    help: "client URLs of the cluster's members",
+    default: 'http://127.0.0.1:2379',
+  },
+  ...CREDENTIAL_FLAGS,
+  dead: { type: 'text', value: 'ID|NAME', help: 'name or ID of the member to replace' },
+  name: { type: 'text', value: 'NAME', help: 'name of the new member' },
+  'peer-url': { type: 'text', value: 'URL', help: 'peer URL of the new member' },
+  timeout: { type: 'duration', help: 'how long to wait for the member to start and catch up', default: '10m' },
+} as const;
 
 export interface ReplaceSettings {
   readonly connection: KvClientOptions;
@@ -23,15 +29,20 @@ export interface ReplaceSettings {
 }
 
 /** The flags of `keelson cluster rebuild`. */
-export const REBUILD_FLAGS: readonly Flag[] = [
-  { name: 'endpoints', value: 'URLS', help: 'client URLs of the other members', default: 'http://127.0.0.1:2379' },
-  ...SAVE_FLAGS.filter(({ name }) => name !== 'endpoints'),
-  { name: 'name', value: 'NAME', help: 'name of the damaged member' },
-  { name: 'peer-url', value: 'URL', help: 'peer URL of the damaged member' },
-  { name: 'data-dir', value: 'DIR', help: "the member's data directory on this machine" },
-  { name: 'wal-dir', value: 'DIR', help: "the member's log directory, if it was started with --wal-dir" },
-  { name: 'timeout', value: 'DURATION', help: 'how long to wait for the member to start and catch up', default: '10m' },
-];
+export const REBUILD_FLAGS = {
+  endpoints: {
+    type: 'list',
+    value: 'URLS',
+    help: 'client URLs of the other members',
+    default: 'http://127.0.0.1:2379',
+  },
+  ...CREDENTIAL_FLAGS,
+  name: { type: 'text', value: 'NAME', help: 'name of the damaged member' },
+  'peer-url': { type: 'text', value: 'URL', help: 'peer URL of the damaged member' },
+  'data-dir': { type: 'directory', help: "the member's data directory on this machine" },
+  'wal-dir': { type: 'directory', help: "the member's log directory, if it was started with --wal-dir" },
+  timeout: { type: 'duration', help: 'how long to wait for the member to start and catch up', default: '10m' },
+} as const;
 
 export interface RebuildSettings extends Omit<ReplaceSettings, 'dead'> {
   readonly dataDir: string;
@@ -40,37 +51,41 @@ export interface RebuildSettings extends Omit<ReplaceSettings, 'dead'> {
 
 /** Reads and checks the flags of `keelson cluster rebuild`. Errors: UsageError. */
 export function rebuildSettings(given: Given): RebuildSettings {
-  const flags = new FlagReader(REBUILD_FLAGS, given);
-  return { ...successorOf(flags, ['name', 'peer-url', 'data-dir']), ...dirsOf(flags) };
+  const flags = parseFlags(REBUILD_FLAGS, given);
+  requireFlags(given, ['name', 'peer-url', 'data-dir']);
+  return { ...successorOf(flags), ...dirsOf(flags) };
 }
 
 /** Reads and checks the flags of `keelson cluster replace`. Errors: UsageError. */
 export function replaceSettings(given: Given): ReplaceSettings {
-  const flags = new FlagReader(REPLACE_FLAGS, given);
-  return { ...successorOf(flags, ['dead', 'name', 'peer-url']), dead: flags.text('dead') };
+  const flags = parseFlags(REPLACE_FLAGS, given);
+  requireFlags(given, ['dead', 'name', 'peer-url']);
+  return { ...successorOf(flags), dead: flags.get('dead') };
 }
 
-function dirsOf(flags: FlagReader): Pick<RebuildSettings, 'dataDir' | 'walDir'> {
-  const dataDir = flags.directory('data-dir');
-  return flags.has('wal-dir') ? { dataDir, walDir: flags.directory('wal-dir') } : { dataDir };
+function requireFlags(given: Given, names: readonly string[]): void {
+  const missing = names.find((name) => !given.get(name));
+  if (missing !== undefined) throw new UsageError(`--${missing} is needed`);
+}
+
+function dirsOf(flags: Flags<typeof REBUILD_FLAGS>): Pick<RebuildSettings, 'dataDir' | 'walDir'> {
+  const dataDir = flags.get('data-dir');
+  return flags.has('wal-dir') ? { dataDir, walDir: flags.get('wal-dir') } : { dataDir };
 }
 
 /** Reads the new member's settings, which both commands share. */
-function successorOf(flags: FlagReader, needed: readonly string[]): Omit<ReplaceSettings, 'dead'> {
-  for (const name of needed) {
-    if (flags.text(name) === '') throw new UsageError(`--${name} is needed`);
-  }
-  const peerUrl = flags.text('peer-url').replace(/\/$/, '');
+function successorOf(flags: Flags<Omit<typeof REPLACE_FLAGS, 'dead'>>): Omit<ReplaceSettings, 'dead'> {
+  const peerUrl = flags.get('peer-url').replace(/\/$/, '');
   const why = urlFault(peerUrl);
   if (why !== undefined) throw new UsageError(`invalid value "${peerUrl}" for --peer-url: ${why}`);
-  const endpoints = flags.list('endpoints');
+  const endpoints = flags.get('endpoints');
   if (endpoints.length === 0) throw new UsageError('--endpoints needs at least one URL');
   if (flags.has('cert') !== flags.has('key')) throw new UsageError('--cert and --key must be specified together');
   const [tls, user] = [tlsOf(flags), userOf(flags)];
   return {
     connection: { endpoints, ...(tls !== undefined && { tls }), ...(user !== undefined && { user }) },
-    name: flags.text('name'),
+    name: flags.get('name'),
     peerUrl,
-    timeoutMs: flags.durationMs('timeout'),
+    timeoutMs: flags.get('timeout'),
   };
 }

@@ -2,32 +2,32 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import type { KvClientOptions } from '../../client/grpc-client.ts';
 import { readText } from '../../config/files.ts';
-import { type Flag, FlagReader, type Given } from '../../config/flag.ts';
-import { SAVE_FLAGS } from '../../config/snapshot-flags.ts';
+import type { Given } from '../../config/flag.ts';
+import { defaultMasterDirectory } from '../../config/master-flags.ts';
+import { CREDENTIAL_FLAGS, SAVE_FLAGS } from '../../config/snapshot-flags.ts';
 import { tlsOf, userOf } from '../../config/snapshot-options.ts';
-import { MASTER_DIRECTORY } from '../../config/table/modes.ts';
 import { UsageError } from '../../config/usage-error.ts';
+import { type Flags, parseFlags } from '../../config/values.ts';
 import type { AskTls } from '../../kube/ready.ts';
 import { pathsOf, readRecord, storeAccess } from '../../master/directory.ts';
 
 const DEFAULT_ENDPOINT = 'http://127.0.0.1:2379';
 
 /** The flags of `keelson status`, with etcdctl's names. */
-export const STATUS_FLAGS: readonly Flag[] = [
-  {
-    name: 'endpoints',
+export const STATUS_FLAGS = {
+  endpoints: {
+    type: 'list',
     value: 'URLS',
     help: `client URLs of the members; one is enough (default: ETCDCTL_ENDPOINTS, then those of --data-dir, then ${DEFAULT_ENDPOINT})`,
   },
-  {
-    name: 'data-dir',
-    value: 'DIR',
+  'data-dir': {
+    type: 'directory',
     help: 'the data directory of `keelson up` or of a master (default: ./keelson-data, then ./keelson-server, if it exists)',
   },
-  ...SAVE_FLAGS.filter(({ name }) => name !== 'endpoints'),
-  { name: 'timeout', value: 'DURATION', help: "timeout for each server's response", default: '3s' },
-  { name: 'json', help: 'print JSON' },
-];
+  ...CREDENTIAL_FLAGS,
+  timeout: { type: 'duration', help: "timeout for each server's response", default: '3s' },
+  json: { type: 'switch', help: 'print JSON' },
+} as const;
 
 export interface StatusSettings {
   readonly connection: KvClientOptions;
@@ -46,23 +46,23 @@ type Environment = Readonly<Record<string, string | undefined>>;
  */
 export function statusSettings(given: Given, environment: Environment): StatusSettings {
   const all = new Map(given);
-  for (const { name } of SAVE_FLAGS) {
+  for (const name of Object.keys(SAVE_FLAGS)) {
     const value = environment[`ETCDCTL_${name.toUpperCase().replaceAll('-', '_')}`] ?? '';
     if (value !== '' && !all.has(name) && !(name === 'endpoints' && given.has('data-dir'))) all.set(name, value);
   }
-  const flags = new FlagReader(STATUS_FLAGS, all);
+  const flags = parseFlags(STATUS_FLAGS, all);
   if (flags.has('cert') !== flags.has('key')) throw new UsageError('--cert and --key must be specified together');
   const local = localCluster(flags);
   const [tls, user] = [tlsOf(flags) ?? local?.storeTls, userOf(flags)];
-  const endpoints = flags.has('endpoints') ? flags.list('endpoints') : (local?.members ?? [DEFAULT_ENDPOINT]);
+  const endpoints = flags.has('endpoints') ? flags.get('endpoints') : (local?.members ?? [DEFAULT_ENDPOINT]);
   if (endpoints.length === 0) throw new UsageError('--endpoints needs at least one URL');
   for (const endpoint of endpoints) checkEndpoint(endpoint);
   return {
     connection: { endpoints, ...(tls !== undefined && { tls }), ...(user !== undefined && { user }) },
     apiServers: local?.apiServers ?? [],
     ...(local?.tls !== undefined && { apiServerTls: local.tls }),
-    timeoutMs: flags.durationMs('timeout'),
-    json: flags.bool('json'),
+    timeoutMs: flags.get('timeout'),
+    json: flags.get('json'),
   };
 }
 
@@ -85,10 +85,11 @@ interface LocalEndpoints {
  * Reads endpoints.json of a local cluster, or the record of a master. The default directories are used only when no
  * flag or variable names a cluster.
  */
-function localCluster(flags: FlagReader): LocalEndpoints | undefined {
+function localCluster(flags: Flags<typeof STATUS_FLAGS>): LocalEndpoints | undefined {
   if (!flags.has('data-dir') && flags.has('endpoints')) return undefined;
-  const usual = existsSync(join('keelson-data', 'endpoints.json')) ? 'keelson-data' : MASTER_DIRECTORY;
-  const paths = pathsOf(resolve(flags.has('data-dir') ? flags.text('data-dir') : usual));
+  const usual = (): string =>
+    existsSync(join('keelson-data', 'endpoints.json')) ? 'keelson-data' : defaultMasterDirectory();
+  const paths = pathsOf(resolve(flags.has('data-dir') ? flags.get('data-dir') : usual()));
   const record = readRecord(paths);
   if (record !== undefined) {
     const { endpoints: members, tls: storeTls } = storeAccess(paths, record);

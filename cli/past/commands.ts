@@ -1,7 +1,7 @@
 import { PAST_LIMITS } from '../../apiserver/past/limits.ts';
 import type { DeletedReport, DiffReport, HistoryReport, UndeleteReport } from '../../apiserver/past/reports.ts';
-import { FlagReader } from '../../config/flag.ts';
 import { UsageError } from '../../config/usage-error.ts';
+import { parseInteger } from '../../config/value-types.ts';
 import { type ClusterOptions, momentParameter, withCluster } from './client.ts';
 import { deletedOutput, diffOutput, historyOutput, type Output, undeleteOutput } from './output.ts';
 
@@ -23,11 +23,7 @@ export interface UndeleteOptions extends ClusterOptions {
 /** Runs `keelson history`. Errors, as for the other commands: UsageError, ExitError. */
 export function history(words: readonly string[], options: ReadOptions & { readonly limit: string }): Promise<Output> {
   const since = momentParameter('since', options.since);
-  const limit = new FlagReader([], new Map([['limit', options.limit]])).integer(
-    'limit',
-    1,
-    PAST_LIMITS.maxVersions - 1,
-  );
+  const limit = parseInteger(options.limit, { min: 1, max: PAST_LIMITS.maxVersions - 1 }, 'limit');
   return withCluster(options, async ({ ask, resolve }) => {
     // The changes of the oldest version that is shown come from the one before it.
     const report = (await ask('history', {

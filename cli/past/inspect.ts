@@ -18,13 +18,14 @@ import {
 } from '../../apiserver/store-check/stored-resources.ts';
 import { readTransformers } from '../../config/apiserver/encryption-options.ts';
 import { storePrefix } from '../../config/apiserver/options.ts';
-import type { FlagReader } from '../../config/flag.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
+import type { Flags } from '../../config/values.ts';
 import { DiskError } from '../../io/interfaces.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import type { KeyValue } from '../../proto/gen/etcd.ts';
 import { type CurrentValues, currentValues } from '../../storage/etcd-file/current-values.ts';
 import { EtcdFileError } from '../../storage/etcd-file/etcd-file-error.ts';
+import type { STORED_DATA_FLAGS } from '../flags/check-store-flags.ts';
 import { printable } from '../run/check-store.ts';
 import { columns } from '../run/columns.ts';
 import { findKind, splitName } from './names.ts';
@@ -46,13 +47,17 @@ interface Found {
 /** Prints the selected objects of a snapshot file. Errors: UsageError; ExitError after the readable objects. */
 export async function inspectSnapshot(
   path: string,
-  { words, flags, ...options }: InspectOptions & { readonly words: readonly string[]; readonly flags: FlagReader },
+  {
+    words,
+    flags,
+    ...options
+  }: InspectOptions & { readonly words: readonly string[]; readonly flags: Flags<typeof STORED_DATA_FLAGS> },
 ): Promise<void> {
   const selection: Selection = {
     ...options,
     ...(words.length > 0 && splitName(words)),
-    prefix: storePrefix(flags.text('etcd-prefix')),
-    transformerOf: readTransformers(flags.text('encryption-provider-config')),
+    prefix: storePrefix(flags.get('etcd-prefix')),
+    transformerOf: readTransformers(flags.get('encryption-provider-config')),
   };
   const problems = new Map<string, number>();
   const report = (problem: string): void => void problems.set(problem, (problems.get(problem) ?? 0) + 1);

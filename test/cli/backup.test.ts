@@ -5,9 +5,7 @@ import { after, test } from 'node:test';
 import { FileStore } from '../../backup/stores/file-store.ts';
 import { snapshotStatus } from '../../cli/run/snapshot-status.ts';
 import { backupRestoreSettings } from '../../config/backup-command-options.ts';
-import { BACKUP_RESTORE_FLAGS } from '../../config/backup-flags.ts';
 import { archiveSettings } from '../../config/backup-options.ts';
-import { FlagReader } from '../../config/flag.ts';
 import { Settings } from '../../config/settings.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
@@ -48,7 +46,7 @@ test('a restore needs one point and one destination', () => {
   ];
   for (const [flags, message] of cases) {
     const given = new Map(Object.entries(flags));
-    assert.throws(() => backupRestoreSettings(new FlagReader(BACKUP_RESTORE_FLAGS, given), given, 0), message);
+    assert.throws(() => backupRestoreSettings(given, 0), message);
   }
 });
 

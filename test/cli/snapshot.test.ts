@@ -181,7 +181,7 @@ const REFUSALS: readonly (readonly [readonly string[], number, RegExp])[] = [
   [['status', 'a', '-w', 'yaml'], 2, /Allowed choices are simple, json, table, fields/],
   [['status', 'nothing.db'], 1, /nothing\.db: ENOENT/],
   [['restore'], 2, /missing argument: the snapshot file/],
-  [['restore', 'a', '--skip-hash-check', 'b'], 2, /too many arguments: a b/],
+  [['restore', 'a', '--skip-hash-check', 'b'], 2, /too many arguments/],
   [['restore', 'a', '--bump-revision', '-1'], 2, /--bump-revision: must be a whole number of at least 0/],
   [
     ['restore', 'a', '--bump-revision', '0', '--mark-compacted'],

@@ -1,0 +1,10 @@
+import { existsSync } from 'node:fs';
+
+/** The file that `keelson server` reads unless another is named. */
+export const DEFAULT_CONFIG_FILE = '/etc/keelson/config.yaml';
+
+/** Returns the named file, or else the default one if it exists. `none` and '' stand for no file. */
+export function findConfigFile(named: string | undefined): string | undefined {
+  if (named === undefined) return existsSync(DEFAULT_CONFIG_FILE) ? DEFAULT_CONFIG_FILE : undefined;
+  return named === '' || named === 'none' ? undefined : named;
+}
