@@ -1,0 +1,9 @@
+/** The limits of the link between a master's API server and its member. */
+export const LINK_LIMITS = {
+  /** Frames are encoded and written in batches of about this size, one batch at a time. */
+  batchBytes: 1024 * 1024,
+  /** A watch stream pauses at this many bytes that its consumer has not taken. The member's hub then keeps its place. */
+  watchWindowBytes: 1024 * 1024,
+  /** The member's own timeouts are shorter, so a call reaches this one only if the member's process is frozen. */
+  callMs: 60_000,
+} as const;
