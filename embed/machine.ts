@@ -1,11 +1,12 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import type { ApiServer } from '../apiserver/server.ts';
 import { apiServerSettings } from '../config/apiserver/options.ts';
 import { Settings } from '../config/settings.ts';
 import type { Network } from '../io/interfaces.ts';
-import { type ClusterKeys, runApiServer } from '../master/apiserver/run.ts';
-import type { RunningMember } from '../master/member/run.ts';
+import type { ClusterKeys } from '../master/apiserver/credentials.ts';
+import { runApiServer } from '../master/apiserver/run.ts';
+import { type InProcess, startInProcess } from '../master/in-process.ts';
 import type { Logger } from '../master/process/log.ts';
+import { type Placement, type RunningMaster, startMaster } from '../master/start.ts';
 import { EMBED_LIMITS } from './limits.ts';
 import { type MemberPlace, startEmbeddedMember } from './member.ts';
 import type { World } from './world.ts';
@@ -31,10 +32,7 @@ export interface MachineOptions {
   };
 }
 
-export interface Running {
-  readonly member: RunningMember;
-  readonly server: ApiServer;
-}
+export type Running = RunningMaster<InProcess>;
 
 /** One machine of a control plane: a store member, and an API server on it without a socket between them. */
 export class EmbeddedMachine {
@@ -94,16 +92,16 @@ export class EmbeddedMachine {
     if (this.#running !== undefined) return;
     const { place, names, network, logger, world, apiServer, front } = this.#options;
     const isBehindFront = front !== undefined;
-    const settings = { ...this.#settings(), ...(isBehindFront && { port: 0 }) };
-    const starting = startEmbeddedMember(place, names, { network, logger, io: world.storeIo, isBehindFront });
-    const kv = starting.then((member) => world.activity.counted(member.kv));
-    kv.catch(() => undefined); // reported by `starting`
-    const serving = runApiServer(settings, kv, logger, { ...world.serverIo, keys: apiServer.keys, isEmbedded: true });
-    const [member, server] = await Promise.all([starting, serving]).catch(async (error: unknown) => {
-      await (await starting).close();
-      throw error;
-    });
-    this.#running = { member, server };
+    const options = { ...world.serverIo, keys: apiServer.keys, isEmbedded: true };
+    const placement: Placement<InProcess> = (settings, parts) => {
+      const serving = apiServerSettings(isBehindFront ? settings.with({ 'secure-port': 0 }) : settings);
+      return startInProcess(parts, {
+        member: () => startEmbeddedMember(place, names, { network, logger, io: world.storeIo, isBehindFront }),
+        server: (kv) => runApiServer(serving, kv, logger, options),
+        wrapKv: (kv) => world.activity.counted(kv),
+      });
+    };
+    this.#running = await startMaster(this.#settings(), { placement });
     await front?.open(this.#running);
   }
 
@@ -112,8 +110,7 @@ export class EmbeddedMachine {
       const running = this.#running;
       this.#running = undefined;
       this.#options.front?.close('clean');
-      await running?.server.close();
-      await running?.member.close();
+      await running?.stop();
     });
   }
 
@@ -135,15 +132,13 @@ export class EmbeddedMachine {
     return next;
   }
 
-  #settings(): ReturnType<typeof apiServerSettings> {
+  #settings(): Settings {
     const { port, certDir, nodes, flags } = this.#options.apiServer;
     const settings = Settings.of(
       'embedded',
       new Map(Object.entries(flags).map(([name, value]) => [name, String(value)])),
     );
-    return apiServerSettings(
-      settings.withDefaults({ 'secure-port': port, 'cert-dir': certDir, 'simulated-nodes': nodes }),
-    );
+    return settings.withDefaults({ 'secure-port': port, 'cert-dir': certDir, 'simulated-nodes': nodes });
   }
 }
 

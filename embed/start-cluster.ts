@@ -9,7 +9,7 @@ import { createPki, type Pki } from '../apiserver/pki/store.ts';
 import type { Injector } from '../inject/injector.ts';
 import { createMemoryNetwork } from '../io/memory/network.ts';
 import { freePorts } from '../io/node/free-ports.ts';
-import { type ClusterKeys, keysIn } from '../master/apiserver/run.ts';
+import { type ClusterKeys, keysIn } from '../master/apiserver/credentials.ts';
 import { type Balancer, startBalancer } from '../master/balance/balancer.ts';
 import { Servers } from '../master/balance/servers.ts';
 import type { Logger } from '../master/process/log.ts';

@@ -1,137 +1,172 @@
-import { join } from 'node:path';
-import { checkKeyPair } from '../apiserver/pki/pem.ts';
-import type { ApiServer } from '../apiserver/server.ts';
-import { pemBlocks } from '../base/pem.ts';
+import type { ChildProcess } from 'node:child_process';
+import { EventEmitter, once } from 'node:events';
+import type { Duplex } from 'node:stream';
 import type { KvClient } from '../client/kv-client.ts';
-import type { ApiServerSettings } from '../config/apiserver/options.ts';
-import { archiveSettings } from '../config/backup-options.ts';
-import { readPem } from '../config/files.ts';
-import { EXIT } from '../config/usage-error.ts';
+import type { LogOptions } from '../config/member/log-options.ts';
+import type { Settings } from '../config/settings.ts';
+import { ExitError } from '../config/usage-error.ts';
 import { formatAddress } from '../io/node/address.ts';
-import { runApiServer } from './apiserver/run.ts';
-import { withoutNodeTokens } from './audit/events.ts';
-import { joinRoutes } from './join/routes.ts';
-import { type Authorities, digestOf, readAuthorities, replaceAuthorities } from './pki/authorities.ts';
-import { clusterKeys, writeAdminKubeconfig } from './pki/credentials.ts';
-import { ensureLeaves, type Leaf } from './pki/leaves.ts';
-import { reread } from './process/reread.ts';
-import type { Ending } from './process/shutdown.ts';
+import type { Assignment, Report } from './apiserver/part-messages.ts';
+import { deriveApiServerSettings } from './derived-settings.ts';
+import type { Exits, PartName } from './part-metrics.ts';
+import { digestOf, readAuthorities } from './pki/authorities.ts';
+import { writeAdminKubeconfig } from './pki/credentials.ts';
+import { PROCESS_LIMITS } from './process/limits.ts';
+import { FIRST_PIPE, HEARTBEAT, killIfHung, spawnPart } from './process/part-process.ts';
+import { type ChildExit, SupervisedChild } from './process/supervisor.ts';
+import { serveStore } from './store-link/server.ts';
 import { type Master, updateRecord } from './voter.ts';
 
-interface Parts {
-  readonly settings: ApiServerSettings;
-  readonly leaves: readonly Leaf[];
+const SCRIPT = new URL('./apiserver/part-main.js', import.meta.url);
+const NO_EXITS: Exits = { count: 0, lastMs: 0, reason: '' };
+
+interface Dependencies {
+  /** The client that the process is served. */
   readonly kv: KvClient;
+  readonly log: LogOptions;
 }
 
-/** A master's API server, which restarts within the process when the shared keys change. */
+/** Supervises the process of a master's API server. */
 export class MasterApiServer {
-  /** Resolves if a restart fails, after which the master must exit. */
-  readonly ended: Promise<Ending>;
+  /** Resolves when the server is ready for the first time. */
+  readonly ready: Promise<unknown>;
+  readonly exits: Record<PartName, Exits> = { apiserver: NO_EXITS, controllers: NO_EXITS };
   readonly #master: Master;
-  readonly #parts: Parts;
-  #end: (ending: Ending) => void = () => undefined;
-  #port: number;
-  #digest = '';
-  #running: Pick<ApiServer, 'ready' | 'audit' | 'close'> | undefined;
-  #restarting: Promise<unknown> | undefined;
+  readonly #child: SupervisedChild;
+  readonly #events = new EventEmitter<{ listening: []; ready: []; rejected: [Error]; down: [Error] }>();
+  #settings: Settings;
+  #digest: string;
+  /** The port of the first process, which later ones keep even with --secure-port 0. */
+  #port: number | undefined;
+  /** What is known of the current process. */
+  #run: { isListening?: true; cause?: string } = {};
   #isClosed = false;
 
-  constructor(master: Master, parts: Parts) {
+  constructor(master: Master, dependencies: Dependencies) {
     this.#master = master;
-    this.#parts = parts;
-    this.#port = parts.settings.port;
-    this.ended = new Promise((resolve) => {
-      this.#end = resolve;
+    this.#settings = master.settings;
+    this.#digest = digestOf(readAuthorities(master.paths));
+    this.ready = once(this.#events, 'ready');
+    this.#child = new SupervisedChild({
+      spawn: () => spawnPart(SCRIPT, { pipes: 1 }),
+      onExit: (exit) => this.#onExit(exit),
     });
+    this.#child.onSpawn((child) => this.#connect(child, dependencies));
   }
 
-  /** The digest of the shared keys in use. */
+  /** The digest of the shared keys with which it last started. */
   get digest(): string {
     return this.#digest;
   }
 
-  /** The audit log, while the server runs with one. */
-  get audit(): ApiServer['audit'] {
-    return this.#running?.audit;
+  /** Whether a process runs and listens. */
+  get isUp(): boolean {
+    return this.#child.pid !== 0 && this.#run.isListening === true;
   }
 
-  /** Starts the server with the keys on disk, and resolves when it listens. */
+  /** How long it keeps serving after it is asked to stop. */
+  get delayMs(): number {
+    return this.#settings.get('shutdown-delay-duration');
+  }
+
+  /** Starts the server, and resolves when it listens. Errors: ExitError if it rejects its settings, files or port. */
   async start(): Promise<void> {
-    const { paths, record, logger } = this.#master;
-    const { settings, kv } = this.#parts;
-    const authorities = readAuthorities(paths);
-    const { peerUrl, shared } = record;
-    const encrypts = settings.encryption !== undefined;
-    const ownRoutes = joinRoutes({ kv, authorities, peerUrl, shared, encrypts, wallMs: Date.now, logger });
-    const trusted = pemBlocks(authorities['sa.pub']).map(({ pem }) => pem);
-    const serviceAccountKeys = [...trusted, ...(settings.serviceAccountKeys ?? [])];
-    const { kubelets, stop } = this.#kubeletAccess();
-    const archive = archiveSettings(this.#master.settings, process.env);
-    const options = { keys: await clusterKeys(paths), ownRoutes, archive, wrapAudit: withoutNodeTokens };
-    const server = await runApiServer(
-      { ...settings, port: this.#port, serviceAccountKeys, kubelets },
-      kv,
-      logger,
-      options,
-    );
-    this.#running = { ready: server.ready, audit: server.audit, close: () => server.close().finally(stop) };
-    this.#digest = digestOf(authorities);
-    this.#port = Number(new URL(server.url).port || 443);
-    await updateRecord(this.#master, { apiUrl: `https://${formatAddress(record.address, this.#port)}` });
-    await writeAdminKubeconfig(paths, this.#master.record.apiUrl);
+    const listening = this.#waitFor('listening', 'rejected');
+    this.#child.start();
+    await listening;
   }
 
-  /** Resolves when it can serve requests. */
-  async ready(): Promise<void> {
-    await this.#running?.ready;
-  }
-
-  /** Stores new shared keys and restarts with them. The member reloads its new files automatically. */
-  async restartWith(authorities: Authorities): Promise<void> {
-    if (this.#isClosed) return;
-    const restart = async (): Promise<void> => {
-      await replaceAuthorities(this.#master.paths, authorities);
-      await ensureLeaves(this.#parts.leaves, { isForced: true });
-      await this.#stop();
-      await this.start();
-    };
-    this.#restarting = restart().catch((error: unknown) =>
-      this.#end({ code: EXIT.failure, reason: `cannot use the rotated keys: ${String(error)}` }),
-    );
-    await this.#restarting;
-    await this.ready();
+  /**
+   * Drains the server, starts it with `settings` and the keys on disk, and resolves when it is ready. Calls must not
+   * overlap. Errors: the cause, if it exits or is not ready in time. It is then still retried with these settings.
+   */
+  async restart(settings: Settings = this.#settings): Promise<void> {
+    // From here on, a failure is this caller's to handle, even if `start` is still waiting.
+    this.#events.removeAllListeners('rejected');
+    await this.#stop();
+    if (this.#isClosed) throw new Error('the master is stopping');
+    this.#settings = settings;
+    const { readyMs } = PROCESS_LIMITS;
+    const late = new Error(`the API server is not ready after ${readyMs / 1000} s`);
+    const timer = setTimeout(() => this.#events.emit('down', late), readyMs);
+    const ready = this.#waitFor('ready', 'down');
+    this.#child.start();
+    await ready.finally(() => clearTimeout(timer));
   }
 
   /** Drains and stops the server. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    await this.#restarting;
+    this.#events.emit('down', new Error('the master is stopping'));
     await this.#stop();
   }
 
-  async #stop(): Promise<void> {
-    const running = this.#running;
-    this.#running = undefined;
-    await running?.close();
+  #stop(): Promise<void> {
+    return this.#child.stop('SIGTERM', this.delayMs + PROCESS_LIMITS.drainMs);
   }
 
-  /** The API server reads the returned object for each connection, so it uses a renewed certificate. */
-  #kubeletAccess(): { readonly kubelets: ApiServerSettings['kubelets']; readonly stop: () => void } {
-    const { paths, logger } = this.#master;
-    const given = this.#parts.settings.kubelets;
-    if (given.cert !== undefined) return { kubelets: given, stop: () => undefined };
-    const read = (): { readonly cert: string; readonly key: string } => {
-      const file = (name: string): string => readPem(join(paths.pki, name), '--data-dir');
-      const [cert, key] = [file('kubelet-client.crt'), file('kubelet-client.key')];
-      checkKeyPair({ certificatePem: cert, keyPem: key }, 'kubelet-client.crt and kubelet-client.key');
-      return { cert, key };
-    };
-    const kubelets = { ...given, ...read() };
-    const stop = reread(read, (changed) => Object.assign(kubelets, changed), {
-      logger,
-      what: 'certificates for kubelets',
+  async #waitFor(success: 'listening' | 'ready', failure: 'rejected' | 'down'): Promise<void> {
+    const done = new AbortController();
+    const [error] = await Promise.race([success, failure].map((name) => once(this.#events, name, done)));
+    done.abort();
+    if (error !== undefined) throw error;
+  }
+
+  #connect(child: ChildProcess, { kv, log }: Dependencies): void {
+    const { paths, record } = this.#master;
+    const settings = deriveApiServerSettings(this.#settings, this.#master).with({ 'secure-port': this.#port });
+    this.#run = {};
+    serveStore(kv, child.stdio[FIRST_PIPE] as Duplex);
+    killIfHung(child, () => {
+      this.#run.cause = 'it stopped responding';
     });
-    return { kubelets, stop };
+    // In order, so that the kubeconfig exists when the server counts as ready.
+    let handled: Promise<unknown> = Promise.resolve();
+    child.on('message', (report: Report | typeof HEARTBEAT) => {
+      if (report !== HEARTBEAT) handled = handled.then(() => this.#child.pid === child.pid && this.#onReport(report));
+    });
+    child.send({ settings: settings.toJSON(), paths, record, log } satisfies Assignment);
+  }
+
+  #onReport(report: Report): unknown {
+    switch (report.type) {
+      case 'listening':
+        return this.#onListening(report);
+      case 'ready':
+        return this.#events.emit('ready');
+      case 'failed':
+        this.#run.cause = report.message;
+        this.#child.kill();
+        return this.#events.emit('rejected', new ExitError(report.code, report.message));
+      case 'controllersExited':
+        return this.#countExit('controllers', report.reason);
+    }
+  }
+
+  async #onListening({ port, digest }: Extract<Report, { type: 'listening' }>): Promise<void> {
+    const { paths, record, logger } = this.#master;
+    const apiUrl = `https://${formatAddress(record.address, port)}`;
+    this.#run.isListening = true;
+    this.#port = port;
+    this.#digest = digest;
+    try {
+      await updateRecord(this.#master, { apiUrl });
+      await writeAdminKubeconfig(paths, apiUrl);
+    } catch (err) {
+      if (!this.#events.emit('rejected', err as Error)) logger.error({ err }, 'cannot write the kubeconfig');
+    }
+    this.#events.emit('listening');
+  }
+
+  #onExit({ how, againMs }: ChildExit): void {
+    const reason = this.#run.cause ?? how;
+    this.#run = {};
+    this.#countExit('apiserver', reason);
+    this.#master.logger.error({ reason, againMs }, 'the API server exited; restarting it');
+    this.#events.emit('down', new Error(`the API server exited: ${reason}`));
+  }
+
+  #countExit(part: PartName, reason: string): void {
+    this.exits[part] = { count: this.exits[part].count + 1, lastMs: Date.now(), reason };
   }
 }

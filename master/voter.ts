@@ -5,10 +5,12 @@ import { withCertificates } from '../config/backup-options.ts';
 import { memberOptions } from '../config/member/options.ts';
 import type { Settings, SettingValues } from '../config/settings.ts';
 import { EXIT, ExitError } from '../config/usage-error.ts';
+import { WalError } from '../storage/wal/wal-error.ts';
 import { deriveMemberSettings } from './derived-settings.ts';
 import { type MasterPaths, type MasterRecord, storeAccess, writeRecord } from './directory.ts';
 import { type RunningMember, runMember } from './member/run.ts';
 import { joinStore } from './membership/join-store.ts';
+import type { Parts } from './parts.ts';
 import { type Logger, logNotices } from './process/log.ts';
 
 /** A master whose directory is locked. */
@@ -21,22 +23,40 @@ export interface Master {
   readonly logger: Logger;
 }
 
-/** Changes the master's record durably. */
-export async function updateRecord(master: Master, change: Partial<MasterRecord>): Promise<void> {
-  const record = { ...master.record, ...change };
-  if (JSON.stringify(record) !== JSON.stringify(master.record)) master.record = await writeRecord(master.paths, record);
+/** The last update of each master's record. */
+const updates = new WeakMap<Master, Promise<void>>();
+
+/** Changes the master's record durably. Concurrent changes are applied in order. */
+export function updateRecord(master: Master, change: Partial<MasterRecord>): Promise<void> {
+  const update = async (): Promise<void> => {
+    const record = { ...master.record, ...change };
+    if (JSON.stringify(record) !== JSON.stringify(master.record))
+      master.record = await writeRecord(master.paths, record);
+  };
+  const updated = updates.get(master)?.then(update, update) ?? update();
+  updates.set(master, updated);
+  return updated;
 }
 
-/** Starts the master's member, and resolves once it is a voter. Errors: ExitError. */
-export async function startVoter(master: Master, names: readonly string[]): Promise<RunningMember> {
+/** Starts the master's member as one of `parts`, and resolves once it is a voter. Errors: ExitError. */
+export async function startVoter(
+  master: Master,
+  { names, parts }: { readonly names: readonly string[]; readonly parts: Parts },
+): Promise<RunningMember> {
   const { paths, record, logger } = master;
-  if (record.state === 'member') return startMember(master).catch((error: unknown) => explain(master, error));
+  const start = (more?: Partial<SettingValues>): Promise<RunningMember> =>
+    parts.start(
+      () => startMember(master, more),
+      (member) => member.close(),
+    );
+  if (record.state === 'member') return start().catch((error: unknown) => explain(master, error));
   if (record.state === 'founding') {
     // The member and cluster IDs derive from this token, so a later cluster at this address gets different IDs.
-    return startMember(master, { 'initial-cluster-token': randomBytes(16).toString('hex') });
+    return start({ 'initial-cluster-token': randomBytes(16).toString('hex') });
   }
   const access = { ...storeAccess(paths, record), endpoints: record.others };
   const cluster = connectKvClient(access);
+  parts.defer(() => cluster.close());
   try {
     return await joinStore({
       cluster,
@@ -46,9 +66,9 @@ export async function startVoter(master: Master, names: readonly string[]): Prom
       mayVote: record.state === 'promoting',
       record: (change) => updateRecord(master, change),
       start: async (initialCluster) => {
-        if (initialCluster === undefined) return startMember(master);
+        if (initialCluster === undefined) return start();
         await rm(paths.store, { recursive: true, force: true });
-        return startMember(master, { 'initial-cluster': initialCluster });
+        return start({ 'initial-cluster': initialCluster });
       },
       say: (line) => logger.info({}, line),
     });
@@ -69,11 +89,10 @@ function explain({ paths, record }: Master, error: unknown): never {
   const again = `move ${paths.root} away and start this machine with --join and a valid token`;
   if (error instanceof ExitError && error.code === EXIT.removed)
     throw new ExitError(EXIT.removed, `this master was removed from its cluster; to add it again, ${again}`);
-  if (error instanceof ExitError && error.code === EXIT.corrupt) {
-    const [cause] = error.message.split(' On this machine:');
+  if (error instanceof ExitError && error.cause instanceof WalError) {
     throw new ExitError(
       EXIT.corrupt,
-      `${cause} Run keelson cluster remove ${record.name} on another master, then ${again}`,
+      `${error.cause.message} Run keelson cluster remove ${record.name} on another master, then ${again}`,
     );
   }
   throw error;

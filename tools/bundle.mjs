@@ -11,6 +11,7 @@ const PROGRAMS = [
   { name: 'program', entry: 'cli/program.js' },
   { name: 'embed-program', entry: 'embed/start-cluster.js' },
   { name: 'member-program', entry: 'cli/member-program.js' },
+  { name: 'apiserver-part', entry: 'master/apiserver/part.js' },
   { name: 'apiserver-program', entry: 'cli/apiserver-program.js' },
   { name: 'workloads-program', entry: 'master/controllers/workloads-program.js' },
 ];

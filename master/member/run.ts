@@ -17,7 +17,7 @@ import { healthClient, localClient, publicClient } from '../../member/clients/lo
 import { diskFull } from '../../member/failure.ts';
 import { type Member, startMember } from '../../member/member.ts';
 import type { MemberIo } from '../../member/member-io.ts';
-import type { MemberFact } from '../../member/observer.ts';
+import type { MemberFact, MetricSample } from '../../member/observer.ts';
 import { prepareDirectory } from '../../member/start/data-directory.ts';
 import { rebuildCommand } from '../../member/start/forgotten.ts';
 import { otherClientUrls } from '../../member/start/join.ts';
@@ -43,6 +43,9 @@ export interface RunningMember {
   readonly ended: Promise<Ending>;
   /** Serves the etcd API at one more URL, with every method wrapped, until the member stops. Returns the bound URL. */
   serveAlso(url: string, intercept: NonNullable<EtcdServerOptions['intercept']>): Promise<string>;
+  /** Adds samples to the member's /metrics. */
+  addMetrics(collect: () => readonly MetricSample[]): void;
+  /** Stops the member. Further calls wait for the first. */
   close(): Promise<void>;
   /** Stops as much like a crash as a live process can. The member does nothing more from the moment of the call. */
   abandon(): Promise<void>;
@@ -102,7 +105,8 @@ export async function runMember(
     const edge = edgeOf(options, { member, registry, logger, clientTls });
     const server = await serveEtcd(edge);
     const servers = [server];
-    const close = (): Promise<void> => closeAll(servers, kv, member).finally(() => archiver?.close());
+    let closed: Promise<void> | undefined;
+    const close = (): Promise<void> => (closed ??= closeAll(servers, kv, member).finally(() => archiver?.close()));
     logger.info({ clientUrls: server.urls, dataDir }, 'serving the etcd API');
     void published.then(() => logReady(logger, options, server));
     return {
@@ -116,6 +120,7 @@ export async function runMember(
         servers.push(added);
         return added.urls[0] ?? url;
       },
+      addMetrics: (collect) => exportMemberMetrics(registry, { metrics: async () => collect() }),
       close,
       abandon: () => member.abandon().then(close),
     };
@@ -179,7 +184,7 @@ async function startIt(options: MemberOptions, io: MemberIo): Promise<Member> {
   } catch (error) {
     if (error instanceof MemberRemovedError) throw new ExitError(EXIT.removed, error.message);
     if (error instanceof WalError && error.code === 'CORRUPT')
-      throw new ExitError(EXIT.corrupt, await rebuildText(error, options, io));
+      throw Object.assign(new ExitError(EXIT.corrupt, await rebuildText(error, options, io)), { cause: error });
     const full = diskFull(error);
     if (full !== undefined) throw new ExitError(EXIT.diskFull, `the disk is full: ${full.message}`);
     throw error;

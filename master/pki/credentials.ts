@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { frontProxyOf } from '../../apiserver/pki/front-proxy.ts';
 import { writeKubeconfig } from '../../apiserver/pki/kubeconfig.ts';
 import { ADMIN, SERVING_HOSTS } from '../../apiserver/pki/store.ts';
-import type { ClusterKeys } from '../apiserver/run.ts';
+import type { ClusterKeys } from '../apiserver/credentials.ts';
 import type { MasterPaths } from '../directory.ts';
 import { type Leaf, readPair } from './leaves.ts';
 

@@ -17,7 +17,8 @@ export function endingOf(error: unknown): { readonly message: string; readonly c
     : { message: `${message}: ${remedy.text}`, code: remedy.code ?? code };
 }
 
-function causeOf(error: unknown): { readonly message: string; readonly code: number } {
+/** Returns the cause and the exit code, without a remedy. */
+export function causeOf(error: unknown): { readonly message: string; readonly code: number } {
   if (error instanceof UsageError) return { message: error.message, code: EXIT.usage };
   if (error instanceof ExitError) return { message: error.message, code: error.code };
   const message = error instanceof Error ? error.message : String(error);

@@ -6,6 +6,10 @@ export const PROCESS_LIMITS = {
   calmMs: 10_000,
   /** How long a process may take to stop before it is killed. */
   stopMs: 25_000,
+  /** The same for a master's API server, after its shutdown delay. It leaves the member time to stop. */
+  drainMs: 15_000,
+  /** How long an API server that restarts with new settings or keys may take to become ready. */
+  readyMs: 120_000,
   /** A part reports at this interval that its event loop runs, and is killed after so many intervals of silence. */
   heartbeatMs: 2_000,
   silentHeartbeats: 30,

@@ -1,3 +1,4 @@
+import { setTimeout as pause } from 'node:timers/promises';
 import type { Logger } from './log.ts';
 import { serviceManager } from './systemd.ts';
 
@@ -10,22 +11,38 @@ export interface Ending {
   readonly reason: string;
 }
 
+/** The work of a process. */
+export interface Service {
+  readonly logger: Logger;
+  readonly ended?: Promise<Ending>;
+  readonly ready?: Promise<void>;
+  /** The part of stopping that is a deliberate wait. */
+  readonly delayMs?: number | undefined;
+}
+
+/** Starts a service, which a request to stop interrupts, and then calls `runUntilStopped`. Errors: those of `start`. */
+export async function startAndRun(
+  start: (signal: AbortSignal) => Promise<Service & { readonly stop: () => Promise<void> }>,
+): Promise<number> {
+  const interruption = new AbortController();
+  const starting = start(interruption.signal);
+  const first = await Promise.race([starting, asked()]);
+  if ('stop' in first) return runUntilStopped(first.stop, first);
+  interruption.abort();
+  const stopped = starting.then(
+    (service) => service.stop(),
+    () => undefined,
+  );
+  return Promise.race([stopped.then(() => 0), pause(STOP_MS, 1)]);
+}
+
 /**
  * Runs until SIGTERM, SIGINT or `ended` reports that the work cannot continue, then stops. Returns the exit code, which
  * is 0 for a requested stop. A process supervised by `keelson up` also stops when its standard input closes, which
  * means that the supervisor is gone. Under systemd, the process reports when it is `ready` (immediately by default) and
  * when it stops, and SIGHUP does not terminate it.
  */
-export async function runUntilStopped(
-  stop: () => Promise<void>,
-  options: {
-    readonly logger: Logger;
-    readonly ended?: Promise<Ending>;
-    readonly ready?: Promise<void>;
-    /** The part of `stop` that is a deliberate wait. */
-    readonly delayMs?: number | undefined;
-  },
-): Promise<number> {
+export async function runUntilStopped(stop: () => Promise<void>, options: Service): Promise<number> {
   const { logger } = options;
   const systemd = serviceManager(process.env[SUPERVISED] === undefined ? process.env : {}, logger);
   void (options.ready ?? Promise.resolve()).then(() => systemd.ready());

@@ -67,7 +67,11 @@ class Link {
     });
   }
 
-  async call<Request, Response>({ type, method }: Call<Request, Response>, request: Request, options: CallOptions | undefined): Promise<Response> {
+  async call<Request, Response>(
+    { type, method }: Call<Request, Response>,
+    request: Request,
+    options: CallOptions | undefined,
+  ): Promise<Response> {
     if (options?.signal?.aborted) throw new StoreError('REQUEST_CANCELED');
     let id = -1;
     const response = new Promise<Uint8Array>((onResponse, onError) => {

@@ -71,7 +71,8 @@ export const CALLS = {
 
 /** Encodes an error with all that a StoreError has. Any other error becomes INTERNAL. */
 export function encodeError(error: unknown): Uint8Array {
-  const { code, message, compactRevision } = error instanceof StoreError ? error : new StoreError('INTERNAL', String(error));
+  const { code, message, compactRevision } =
+    error instanceof StoreError ? error : new StoreError('INTERNAL', String(error));
   return utf8Bytes(JSON.stringify({ code, message, compactRevision }));
 }
 

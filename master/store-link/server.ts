@@ -23,7 +23,9 @@ export function serveStore(kv: KvClient, socket: Duplex): void {
   const running = new Map<number, Served>();
   const run = (id: number, served: Served, work: Promise<void>): void => {
     running.set(id, served);
-    void work.catch((error: unknown) => frames.send(FRAME.error, id, encodeError(error))).then(() => running.delete(id));
+    void work
+      .catch((error: unknown) => frames.send(FRAME.error, id, encodeError(error)))
+      .then(() => running.delete(id));
   };
   const receive = (type: number, id: number, payload: Uint8Array): void => {
     const call = CALL_BY_TYPE.get(type);

@@ -8,7 +8,8 @@ import { apiServerSettings } from '../../config/apiserver/options.ts';
 import { Settings } from '../../config/settings.ts';
 import { addressesOf, defaultShared, deriveApiServerSettings } from '../../master/derived-settings.ts';
 import { pathsOf } from '../../master/directory.ts';
-import { runMaster } from '../../master/run.ts';
+import { masterPlacement } from '../../master/run.ts';
+import { startMaster } from '../../master/start.ts';
 
 const folder = await mkdtemp(join(tmpdir(), 'keelson-master-'));
 after(() => rm(folder, { recursive: true, force: true }));
@@ -42,8 +43,9 @@ it('a wrong command line is a usage error, and nothing is written', async () => 
     ['init election-timeout=1', /--election-timeout/],
     ['init advertise-address=127.0.0.1 authorization-mode=x', /"x" is not a valid mode/],
   ] as const;
+  const placement = masterPlacement({ environment: {}, notices: [], print: assert.fail });
   for (const [flags, message] of rows) {
-    const start = async () => runMaster({ settings: settingsOf(flags), paths, environment: {} }, []);
+    const start = async () => startMaster(settingsOf(flags).with({ 'data-dir': paths.root }), { placement });
     await assert.rejects(start, { name: 'UsageError', message }, flags);
   }
   assert.ok(!existsSync(paths.root));

@@ -1,0 +1,48 @@
+import type { ApiServerOptions } from '../../apiserver/server.ts';
+import type { ApiServerSettings } from '../../config/apiserver/options.ts';
+import { workloads } from '../../workloads/workloads.ts';
+import { hasWorkloads, workloadsThread } from '../controllers/workloads-thread.ts';
+import type { Logger } from '../process/log.ts';
+import { collectProcessMetrics } from '../process/process-metrics.ts';
+import { servingMemory } from './serving-memory.ts';
+
+/** What depends on whether an API server has its process to itself. */
+export interface Hosting {
+  readonly options: Pick<
+    ApiServerOptions,
+    'extension' | 'thread' | 'memoryPressure' | 'collectProcess' | 'revisionSampleMs'
+  >;
+  /** Whether it connects to the stores of --etcd-servers-overrides, and records them. */
+  readonly usesOtherStores: boolean;
+}
+
+/** Hosts a server in a test's process. It leaves the memory alone, and stays idle between the test's requests. */
+export function hostEmbedded(settings: ApiServerSettings): Hosting {
+  // Tests that advance the clock rely on a Job's documented second.
+  const extension = hasWorkloads(settings) && { extension: workloads({ ...settings, entryPointMs: 1_000 }) };
+  return {
+    options: { ...extension, collectProcess: collectProcessMetrics },
+    usesOtherStores: settings.overrides.stores.length > 0,
+  };
+}
+
+/** Hosts a server in one of Keelson's own processes. */
+export function hostInOwnProcess(
+  settings: ApiServerSettings,
+  { logger }: { readonly logger: Logger; readonly onControllersExit?: (reason: string) => void },
+): Hosting {
+  const memory = servingMemory(logger);
+  return {
+    options: {
+      ...(hasWorkloads(settings) && { extension: workloads(settings) }),
+      thread: workloadsThread(settings, memory.usage),
+      memoryPressure: memory.pressure,
+      revisionSampleMs: 1_000,
+      collectProcess: (metrics) => {
+        collectProcessMetrics(metrics);
+        memory.exportTo(metrics);
+      },
+    },
+    usesOtherStores: true,
+  };
+}
