@@ -4,7 +4,7 @@ import { objectPath } from '../store/keys.ts';
 import { unreadableObject } from '../store/unreadable.ts';
 import { Entry } from './entry.ts';
 import { Indexes } from './indexes.ts';
-import { Packer } from './packer.ts';
+import { Packer, type PackingLimits } from './packer.ts';
 import { ObjectsByPath } from './sorted-objects.ts';
 import type { Change, Place, UnreadableEntry } from './store-source.ts';
 import type { CacheEvent } from './types.ts';
@@ -17,10 +17,13 @@ export class CachedState {
   readonly objects = new ObjectsByPath<Entry>();
   readonly unreadable = new Map<string, UnreadableEntry>();
   readonly indexes: Indexes;
-  readonly #packer = new Packer();
+  readonly #packer: Packer;
+  readonly #packing: PackingLimits | undefined;
   readonly #clock: Clock;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, packing?: PackingLimits) {
+    this.#packing = packing;
+    this.#packer = new Packer(packing);
     this.#clock = clock;
     this.indexes = new Indexes(this.objects, clock);
   }
@@ -69,7 +72,7 @@ export class CachedState {
     entries: readonly (Entry | UnreadableEntry)[],
     revision: number,
   ): Promise<{ readonly state: CachedState; readonly differences: readonly CacheEvent[] }> {
-    const state = new CachedState(this.#clock);
+    const state = new CachedState(this.#clock, this.#packing);
     const pacer = new Pacer(this.#clock);
     const differences: CacheEvent[] = [];
     await pacer.each(entries, (entry) => {

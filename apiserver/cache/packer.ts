@@ -3,6 +3,9 @@ import { DeltaEncoder, MAX_DELTA_BYTES } from './delta.ts';
 import type { Entry } from './entry.ts';
 import { CACHE_LIMITS } from './limits.ts';
 
+/** The limits that decide which objects are packed. The simulator lowers them, because its caches are small. */
+export type PackingLimits = Readonly<Record<'wholeBytes' | 'minPackedBytes' | 'maxDeltaShare', number>>;
+
 /**
  * Shrinks a large cache. The objects that were written last stay whole. Each older one is packed: it keeps only its
  * differences from a sibling, such as another Pod of its ReplicaSet.
@@ -12,14 +15,19 @@ export class Packer {
   #recentBytes = 0;
   /** By the path of the siblings without its last word. */
   readonly #encoders = new Map<string, DeltaEncoder>();
+  readonly #limits: PackingLimits;
+
+  constructor(limits: PackingLimits = CACHE_LIMITS) {
+    this.#limits = limits;
+  }
 
   /** Takes an object that has entered the cache. */
   add(entry: Entry): void {
     const { sizeBytes } = entry;
-    if (entry.isPacked || sizeBytes < CACHE_LIMITS.minPackedBytes || sizeBytes > MAX_DELTA_BYTES) return;
+    if (entry.isPacked || sizeBytes < this.#limits.minPackedBytes || sizeBytes > MAX_DELTA_BYTES) return;
     this.#recent.add(entry);
     this.#recentBytes += sizeBytes;
-    while (this.#recentBytes > CACHE_LIMITS.wholeBytes) {
+    while (this.#recentBytes > this.#limits.wholeBytes) {
       const oldest = this.#recent.take() as Entry;
       this.#recentBytes -= oldest.sizeBytes;
       this.#pack(oldest);
@@ -36,7 +44,7 @@ export class Packer {
     const { namespace, name, bytes } = entry;
     const family = `${namespace}/${name.slice(0, name.lastIndexOf('-') + 1)}`;
     const encoder = this.#encoders.get(family);
-    const maxBytes = bytes.length * CACHE_LIMITS.maxDeltaShare;
+    const maxBytes = bytes.length * this.#limits.maxDeltaShare;
     // A packed object keeps its model in memory, also when that has been deleted.
     const delta = encoder && encoder.model.length <= bytes.length + maxBytes ? encoder.encode(bytes) : undefined;
     if (encoder !== undefined && delta !== undefined && delta.length <= maxBytes) entry.pack(encoder.model, delta);

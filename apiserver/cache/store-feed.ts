@@ -14,7 +14,7 @@ import { pagesUnder } from '../store/pages.ts';
 import { type Unreadable, UnreadableValue } from '../store/unreadable.ts';
 import { Entry } from './entry.ts';
 import { CACHE_LIMITS } from './limits.ts';
-import { Packer } from './packer.ts';
+import { Packer, type PackingLimits } from './packer.ts';
 import { Preview } from './preview.ts';
 import { compareHistory, type KnownState, type LastWrite } from './same-history.ts';
 import { knowsProgress, newestUnder } from './store-progress.ts';
@@ -52,6 +52,7 @@ export class StoreFeed {
   readonly #source: StoreSource;
   readonly #target: FeedTarget;
   readonly #clock: Clock;
+  readonly #packing: PackingLimits | undefined;
   readonly #random: Random;
   readonly #onError: (what: string, error: unknown) => void;
   readonly #stop = new AbortController();
@@ -74,6 +75,7 @@ export class StoreFeed {
     options: {
       readonly source: StoreSource;
       readonly clock: Clock;
+      readonly packing?: PackingLimits | undefined;
       readonly random: Random;
       readonly onError: (what: string, error: unknown) => void;
     },
@@ -82,6 +84,7 @@ export class StoreFeed {
     this.#source = options.source;
     this.#target = target;
     this.#clock = options.clock;
+    this.#packing = options.packing;
     this.#random = options.random;
     this.#onError = options.onError;
   }
@@ -211,7 +214,7 @@ export class StoreFeed {
     let last: KeyValue | undefined;
     const pacer = new Pacer(this.#clock);
     // Packing only afterwards would need the memory for all whole objects once.
-    const packer = new Packer();
+    const packer = new Packer(this.#packing);
     for await (const page of pagesUnder(kv, prefix, {}, call)) {
       revision = page.revision;
       const read = await eachWithConversions(page.values, (value) => this.#entryOf(value), pacer);

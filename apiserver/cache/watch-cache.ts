@@ -19,6 +19,7 @@ import type { FreshRevision } from './fresh-revision.ts';
 import { History } from './history.ts';
 import { CACHE_LIMITS } from './limits.ts';
 import { OlderEvents } from './older-events.ts';
+import type { PackingLimits } from './packer.ts';
 import { type FeedTarget, type Snapshot, StoreFeed } from './store-feed.ts';
 import { readStoreHistory } from './store-history.ts';
 import type { Change, Place, StoreSource } from './store-source.ts';
@@ -33,6 +34,7 @@ export interface WatchCacheOptions {
   readonly kind: string;
   /** The attributes that are indexed as soon as the cache is large. */
   readonly indexed?: readonly Attribute[];
+  readonly packing?: PackingLimits | undefined;
   readonly clock: Clock;
   readonly random: Random;
   /** Called for failures of the feed and of subscribers. The cache keeps running. */
@@ -75,7 +77,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
 
   constructor(options: WatchCacheOptions) {
     this.#options = options;
-    this.#state = new CachedState(options.clock);
+    this.#state = new CachedState(options.clock, options.packing);
     this.#subscribers = new Subscribers((error) => options.onError('a subscriber of the watch cache failed', error));
     const read = (after: number, upTo: number) => readStoreHistory(options, { from: after + 1, upTo }, this.closed);
     this.#older = new OlderEvents(read, options.clock);

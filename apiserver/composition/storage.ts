@@ -3,6 +3,7 @@ import type { Random } from '../../base/random.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import type { Admission } from '../admission/plugin.ts';
+import type { PackingLimits } from '../cache/packer.ts';
 import { StoreMetrics, type StoreSize } from '../filters/store-metrics.ts';
 import { CachePool } from '../registry/cache-pool.ts';
 import { Catalog } from '../registry/catalog.ts';
@@ -31,6 +32,7 @@ interface StorageParts {
   readonly metrics: MetricsRegistry;
   readonly clock: Clock;
   readonly storeClock?: Clock;
+  readonly packing?: PackingLimits | undefined;
   readonly random: Random;
   readonly onError: (what: string, error: unknown) => void;
 }
@@ -38,7 +40,7 @@ interface StorageParts {
 export function buildStorage(parts: StorageParts): Storage {
   const { kv, storePrefix, transformerOf, admission, metrics, clock, storeClock, random, onError } = parts;
   const catalog = new Catalog();
-  const { otherStores = [] } = parts;
+  const { otherStores = [], packing } = parts;
   const sizes = async () => (await Promise.all([parts, ...otherStores].map((each) => sizeOf(each.kv)))).flat();
   const requests = new StoreMetrics(metrics, sizes);
   const open = (client: KvClient): ObjectStore =>
@@ -51,7 +53,16 @@ export function buildStorage(parts: StorageParts): Storage {
   const store = open(kv);
   const otherStoreOf = openOtherStores(otherStores, open);
   const onUnreadable = exportUnreadable(metrics, () => caches);
-  const caches: CachePool = new CachePool({ store, otherStoreOf, catalog, clock, random, onError, onUnreadable });
+  const caches: CachePool = new CachePool({
+    store,
+    otherStoreOf,
+    catalog,
+    clock,
+    random,
+    packing,
+    onError,
+    onUnreadable,
+  });
   return { catalog, store, caches, clock, registry: new StoreRegistry({ store, caches, admission, clock, random }) };
 }
 

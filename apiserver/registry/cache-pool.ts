@@ -3,6 +3,7 @@ import type { Clock } from '../../io/interfaces.ts';
 import { KINDS } from '../api/kinds.ts';
 import { textAttribute } from '../cache/attributes.ts';
 import { FreshRevision } from '../cache/fresh-revision.ts';
+import type { PackingLimits } from '../cache/packer.ts';
 import type { ResourceCache } from '../cache/types.ts';
 import { WatchCache } from '../cache/watch-cache.ts';
 import type { GroupResource } from '../errors.ts';
@@ -47,6 +48,7 @@ export class CachePool {
   readonly #store: ObjectStore;
   readonly #catalog: Catalog;
   readonly #clock: Clock;
+  readonly #packing: PackingLimits | undefined;
   readonly #random: Random;
   readonly #onError: (what: string, error: unknown) => void;
   readonly #onUnreadable: ((resource: GroupResource) => void) | undefined;
@@ -62,6 +64,7 @@ export class CachePool {
     readonly otherStoreOf?: OtherStoreOf;
     readonly catalog: Catalog;
     readonly clock: Clock;
+    readonly packing?: PackingLimits | undefined;
     readonly random: Random;
     readonly onError: (what: string, error: unknown) => void;
     /** Called for each value that a cache cannot decode. */
@@ -71,6 +74,7 @@ export class CachePool {
     this.#catalog = options.catalog;
     this.#clock = options.clock;
     this.#random = options.random;
+    this.#packing = options.packing;
     this.#onError = options.onError;
     this.#onUnreadable = options.onUnreadable;
     this.#otherStoreOf = options.otherStoreOf;
@@ -140,6 +144,7 @@ export class CachePool {
       new FreshRevision(() => store.currentRevision({ resource: { group: '', resource: 'revisions' } }));
     this.#fresh.set(store, fresh);
     return new WatchCache({
+      packing: this.#packing,
       indexed: (storage.indexedFields ?? []).map(textAttribute),
       source: {
         kv: store.kv,

@@ -46,7 +46,8 @@ function served(name: string, data = DATA): Buffer {
 }
 
 function newCache() {
-  const state = new CachedState(new ManualClock(0));
+  const limits = { ...CACHE_LIMITS, wholeBytes: 1024 * 1024 };
+  const state = new CachedState(new ManualClock(0), limits);
   const put = (name: string, bytes: Buffer, namespace = 'default'): Entry => {
     const entry = new Entry({ namespace, name }, 1, bytes);
     state.apply({ place: entry, entry, revision: 1 });
@@ -55,7 +56,7 @@ function newCache() {
   const filler = served('filler');
   /** Writes as many bytes as stay whole. */
   const fill = (nameOf = (i: number): string => `filler-${i}`): void => {
-    for (let i = 0; i < CACHE_LIMITS.wholeBytes / filler.length; i++) put(nameOf(i), filler);
+    for (let i = 0; i < limits.wholeBytes / filler.length; i++) put(nameOf(i), filler);
   };
   return { put, fill };
 }
