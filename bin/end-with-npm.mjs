@@ -4,7 +4,10 @@
 import { readFileSync } from 'node:fs';
 import process from 'node:process';
 
-/** Name and parent of a process; undefined where the system has no /proc: there npm's shell is all that is watched. */
+/**
+ * Name and parent of a process; undefined where the system has no /proc: there npm's shell is all that is watched.
+ * @param {number} pid
+ */
 function processOf(pid) {
   try {
     const [, name, parent] = /\((.*)\) \S+ (\d+)/s.exec(readFileSync(`/proc/${pid}/stat`, 'latin1')) ?? [];
@@ -14,12 +17,13 @@ function processOf(pid) {
   }
 }
 
+/** @param {string | undefined} name */
 const isShell = (name) => /^(ash|bash|busybox|dash|sh|zsh)$/.test(name ?? '');
 
 if (process.env.npm_command !== undefined) {
   const shell = process.ppid;
   const above = processOf(shell);
-  const npm = isShell(above?.name) ? above.parent : undefined;
+  const npm = isShell(above?.name) ? above?.parent : undefined;
   const watch = setInterval(() => {
     if (process.ppid === shell && (npm === undefined || processOf(shell)?.parent === npm)) return;
     clearInterval(watch);

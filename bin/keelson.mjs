@@ -6,4 +6,4 @@ import './end-with-npm.mjs';
 
 const ensure = new URL('../tools/ensure.mjs', import.meta.url);
 if (existsSync(ensure)) await import(ensure.href);
-await import('../dist/cli/main.js');
+await import(new URL('../dist/cli/main.js', import.meta.url).href);

@@ -7,6 +7,21 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import protobuf from 'protobufjs';
 
+/**
+ * @typedef {{ packageName: string | undefined, item: protobuf.Service }} Service
+ * @typedef {{ messages: protobuf.Type[], enums: protobuf.Enum[], services: Service[] }} Items
+ * @typedef {Items & { output: string, tables: string[] }} OutputFile
+ * @typedef {Map<string, { output: string, isEnum: boolean }>} Types
+ * @typedef {(name: string) => void} Use Records that a file refers to a type.
+ * @typedef {(expression: string) => string} Template
+ * @typedef {{ type: string, empty: string, set: Template, wire: number, read?: string, packed?: string }} Value
+ * @typedef {Value & { write: string }} Scalar
+ * @typedef {(tag: number, from: string, indent: string) => string} Write
+ * @typedef {Value & { write: Write, readCase: (tag: number, target: Template) => string }} Coding
+ * @typedef {Record<'name' | 'type' | 'empty' | 'local' | 'write', string>} Member A property of an interface.
+ * @typedef {ReturnType<typeof describe>} Field
+ */
+
 const folder = dirname(fileURLToPath(import.meta.url));
 
 /** The .proto files behind each output file. Missing ones are skipped. */
@@ -20,7 +35,10 @@ const OUTPUTS = {
 const JSON_OF = 'gen/etcd.ts';
 const JSON_OUTPUT = 'gen/etcd-json.ts';
 
-/** For each scalar type: its TypeScript type, empty value, non-empty test, and reader and writer methods. */
+/**
+ * For each scalar type: its TypeScript type, empty value, non-empty test, and reader and writer methods.
+ * @type {Record<string, Scalar> & Record<'bytes' | 'int32', Scalar>}
+ */
 const SCALARS = {
   bool: { type: 'boolean', empty: 'false', set: (v) => v, read: 'bool', write: 'bool', wire: 0 },
   int32: {
@@ -90,6 +108,7 @@ const SCALARS = {
 
 main(process.argv.includes('--check'));
 
+/** @param {boolean} checkOnly */
 function main(checkOnly) {
   const types = new Map();
   const files = [];
@@ -105,6 +124,7 @@ function main(checkOnly) {
     for (const table of file.tables) collect(file, parse(table), types);
     files.push(file);
   }
+  /** @type {[string, string][]} */
   const texts = files.map((file) => [file.output, emitFile(file, types)]);
   for (const file of files) {
     if (file.output === JSON_OF) texts.push([JSON_OUTPUT, emitJson(file, types)]);
@@ -123,14 +143,19 @@ function main(checkOnly) {
   process.exitCode = 1;
 }
 
+/** @param {string} table */
 function parse(table) {
   const root = new protobuf.Root();
   const { package: packageName } = protobuf.parse(readFileSync(join(folder, table), 'utf8'), root, { keepCase: true });
-  return { packageName, scope: packageName ? root.lookup(packageName) : root };
+  return { packageName, scope: packageName ? root.define(packageName) : root };
 }
 
-/** Flattens messages, enums and services of one table; names are unique over all tables of all files. */
+/**
+ * Flattens messages, enums and services of one table; names are unique over all tables of all files.
+ * @param {OutputFile} file @param {ReturnType<typeof parse>} options @param {Types} types
+ */
 function collect(file, { packageName, scope }, types) {
+  /** @param {protobuf.ReflectionObject} item */
   const visit = (item) => {
     if (item instanceof protobuf.Service) file.services.push({ packageName, item });
     if (!(item instanceof protobuf.Type || item instanceof protobuf.Enum)) return;
@@ -146,11 +171,13 @@ function collect(file, { packageName, scope }, types) {
   scope.nestedArray.forEach(visit);
 }
 
+/** @param {OutputFile} file @param {Types} types */
 function emitFile(file, types) {
   const parts = [...file.enums.map(emitEnum)];
   const foreign = new Map();
+  /** @type {Use} */
   const use = (name) => {
-    const { output } = types.get(name);
+    const { output } = types.get(name) ?? file;
     if (output !== file.output) foreign.set(name, output);
   };
   for (const message of file.messages) parts.push(emitMessage(message, types, use));
@@ -171,11 +198,13 @@ function emitFile(file, types) {
   return `${lines.join('\n')}\n\n${body}\n`;
 }
 
+/** @param {protobuf.Enum} item */
 function emitEnum(item) {
   const values = Object.entries(item.values).map(([name, value]) => `${name}: ${value}`);
   return `export const ${item.name} = { ${values.join(', ')} } as const;`;
 }
 
+/** @param {Service} options */
 function emitService({ packageName, item }) {
   const name = `${packageName}.${item.name}`;
   const methods = item.methodsArray.map((method) => {
@@ -198,6 +227,7 @@ function emitService({ packageName, item }) {
   return `${methods.join('\n')}\n/** The methods of the service ${name}. */\nexport const ${item.name}Service = {\n${rows}\n} as const;`;
 }
 
+/** @param {protobuf.Type} message @param {Types} types @param {Use} use */
 function emitMessage(message, types, use) {
   const name = message.name;
   const fields = message.fieldsArray.map((field) => describe(field, types, use));
@@ -218,6 +248,7 @@ function emitMessage(message, types, use) {
   ].join('\n');
 }
 
+/** @param {string} name @param {Field[]} fields */
 function emitEncode(name, fields) {
   const bulk = fields.filter((field) => field.bulk).map((field) => `bulkOf(message.${field.name})`);
   const call =
@@ -225,6 +256,7 @@ function emitEncode(name, fields) {
   return `export function encode${name}(message: ${name}): Uint8Array {\n  return ${call};\n}`;
 }
 
+/** @param {string} name @param {Member[]} members @param {Field[]} fields @param {string} known */
 function emitRead(name, members, fields, known) {
   if (members.length === 0) {
     return `export function read${name}(r: Reader): ${name} {\n  for (let tag = r.tag(); tag !== 0; tag = r.tag()) r.skip(tag, '${name}', ${known});\n  return {};\n}`;
@@ -239,13 +271,13 @@ function emitRead(name, members, fields, known) {
   );
 }
 
-/** Returns the interface's properties in field order: plain fields, and one for each oneof. */
+/** Returns the interface's properties in field order: plain fields, and one for each oneof. @param {Field[]} fields */
 function membersOf(fields) {
   const members = [];
   const seen = new Set();
   for (const field of fields) {
-    if (!field.oneof) members.push(field);
-    else if (!seen.has(field.oneof)) {
+    if ('local' in field) members.push(field);
+    else if (field.oneof && !seen.has(field.oneof)) {
       seen.add(field.oneof);
       members.push(
         oneofMember(
@@ -258,6 +290,7 @@ function membersOf(fields) {
   return members;
 }
 
+/** @param {string} name @param {Field[]} fields */
 function oneofMember(name, fields) {
   const type = `${fields.map((f) => `\n    | { readonly case: '${f.name}'; readonly ${f.name}: ${f.valueType} }`).join('')}\n    | undefined`;
   const cases = fields
@@ -267,32 +300,37 @@ function oneofMember(name, fields) {
     name,
     type,
     empty: 'undefined',
-    local: `let ${name}: ${fields[0].message}['${name}'];`,
+    local: `let ${name}: ${fields[0]?.message}['${name}'];`,
     write: `  switch (m.${name}?.case) {\n${cases}    case undefined:\n  }\n`,
   };
 }
 
+/** @param {protobuf.Field} field @param {Types} types @param {Use} use */
 function describe(field, types, use) {
   const name = camelCase(field.name);
   const as = field.options?.['(as)'];
   const value = codingOf(field, as, types, use);
   const number = field.id;
   const tag = number * 8 + value.wire;
+  /** @param {string} from @param {string} indent */
   const writeValue = (from, indent) => value.write(tag, from, indent);
   const common = {
     name,
     number,
     valueType: value.type,
     writeValue,
+    bulk: field.repeated && value.type === 'Uint8Array',
     oneof: field.partOf?.name,
-    message: field.parent.name,
+    message: field.parent?.name,
   };
   if (field.partOf) {
-    const target = (read) => `${camelCase(field.partOf.name)} = { case: '${name}', ${name}: ${read} };`;
+    const oneof = camelCase(field.partOf.name);
+    /** @type {Template} */
+    const target = (read) => `${oneof} = { case: '${name}', ${name}: ${read} };`;
     return { ...common, readCase: value.readCase(tag, target) };
   }
   if (field.repeated) {
-    return { ...common, ...repeatedField(name, number, tag, value), bulk: value.type === 'Uint8Array' };
+    return { ...common, ...repeatedField(name, number, tag, value) };
   }
   const optional = value.empty === 'undefined';
   const type = optional ? `${value.type} | undefined` : value.type;
@@ -308,17 +346,20 @@ function describe(field, types, use) {
   };
 }
 
+/** @param {string} condition @param {string} statements */
 function guarded(condition, statements) {
   const lines = statements.trimEnd().split('\n');
-  if (lines.length === 1) return `  if (${condition}) ${lines[0].trim()}\n`;
+  if (lines.length === 1) return `  if (${condition}) ${statements.trim()}\n`;
   return `  if (${condition}) {\n${statements}  }\n`;
 }
 
 /**
  * Generates a repeated field. Numbers are written packed and read in either form; other types use one field per
  * element.
+ * @param {string} name @param {number} number @param {number} tag @param {Coding} value
  */
 function repeatedField(name, number, tag, value) {
+  /** @type {Template} */
   const add = (read) => `${name}.push(${read});`;
   const packedTag = number * 8 + 2;
   let readCase = value.readCase(tag, add);
@@ -340,20 +381,22 @@ function repeatedField(name, number, tag, value) {
   };
 }
 
+/** @param {protobuf.Field} field @param {string} as @param {Types} types @param {Use} use @returns {Coding} */
 function codingOf(field, as, types, use) {
-  const typeName = field.type.split('.').at(-1);
+  const typeName = field.type.split('.').at(-1) ?? '';
   const scalar = SCALARS[as === 'key' || as === 'id' ? `${field.type} ${as}` : field.type];
   if (scalar) return scalarValue(scalar);
   if (as === 'encoded') {
     return { ...scalarValue(SCALARS.bytes), empty: 'undefined', set: (v) => `${v} !== undefined` };
   }
   const known = types.get(typeName);
-  if (!known) throw new Error(`${field.parent.name}.${field.name}: ${field.type} is not known or not supported`);
+  if (!known) throw new Error(`${field.parent?.name}.${field.name}: ${field.type} is not known or not supported`);
   if (known.isEnum) return scalarValue(SCALARS.int32);
   use(typeName);
   return messageValue(typeName);
 }
 
+/** @param {Scalar} scalar @returns {Coding} */
 function scalarValue(scalar) {
   return {
     ...scalar,
@@ -362,6 +405,7 @@ function scalarValue(scalar) {
   };
 }
 
+/** @param {string} typeName @returns {Coding} */
 function messageValue(typeName) {
   return {
     type: typeName,
@@ -375,11 +419,15 @@ function messageValue(typeName) {
   };
 }
 
-/** Converts `range_end` to `rangeEnd`. Names without underscores (`peerURLs`, `TTL`) are unchanged. */
+/**
+ * Converts `range_end` to `rangeEnd`. Names without underscores (`peerURLs`, `TTL`) are unchanged.
+ * @param {string} name
+ */
 function camelCase(name) {
   return name.replace(/_([a-zA-Z])/g, (_, letter) => letter.toUpperCase());
 }
 
+/** @param {string} name */
 function constantCase(name) {
   return name
     .replace(/([a-z0-9])([A-Z])/g, '$1_$2')
@@ -387,6 +435,7 @@ function constantCase(name) {
     .toUpperCase();
 }
 
+/** @param {OutputFile} file @param {Types} types */
 function emitJson(file, types) {
   const enums = file.enums.map((item) => `  ${item.name},\n`).join('');
   const messages = file.messages
@@ -416,8 +465,9 @@ function emitJson(file, types) {
   ].join('\n');
 }
 
+/** @param {protobuf.Field} field @param {Types} types */
 function jsonField(field, types) {
-  const typeName = field.type.split('.').at(-1);
+  const typeName = field.type.split('.').at(-1) ?? '';
   const known = types.get(typeName);
   const parts = [`number: ${field.id}`, `name: '${field.name}'`];
   if (known) parts.push(`type: '${known.isEnum ? 'enum' : 'message'}'`, `of: '${typeName}'`);
@@ -427,6 +477,7 @@ function jsonField(field, types) {
   return `{ ${parts.join(', ')} }`;
 }
 
+/** @param {string} service @param {protobuf.Method} method @param {string} post */
 function jsonMethod(service, method, post) {
   const paths = post.split(' ').map((path) => `'${path}'`);
   const [request, response] = [method.requestType, method.responseType].map((type) => type.split('.').at(-1));

@@ -12,11 +12,13 @@ const buildStamp = join(root, 'dist', '.keelson-build');
 /** Every folder that holds TypeScript; tsconfig.json includes the same. */
 const modules = JSON.parse(readFileSync(join(root, 'tsconfig.json'), 'utf8')).include;
 
+/** @param {string} line */
 function fail(line) {
   process.stderr.write(`keelson: ${line}\n`);
   process.exit(1);
 }
 
+/** @param {string} what @param {string} command @param {string[]} args */
 function run(what, command, args) {
   process.stderr.write(`keelson: ${what} …\n`);
   const started = Date.now();
@@ -30,7 +32,7 @@ function run(what, command, args) {
 }
 
 function checkNode() {
-  const [major, minor] = process.versions.node.split('.').map(Number);
+  const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
   if (major < 20 || (major === 20 && minor < 19))
     fail(`Node 20.19 or newer is needed, this is ${process.versions.node}`);
 }
@@ -59,6 +61,7 @@ function install() {
 /** Returns a digest of the names, sizes and times of all sources: a removed file counts as a change, too. */
 function sourceState() {
   const hash = createHash('sha256');
+  /** @param {string} path */
   const visit = (path) => {
     for (const entry of readdirSync(path, { withFileTypes: true }).sort((a, b) => (a.name < b.name ? -1 : 1))) {
       const child = join(path, entry.name);

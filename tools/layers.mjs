@@ -1,5 +1,6 @@
-// Checks that imports only point to lower layers. Every module lists the modules that it may import, import cycles are
-// forbidden (including type-only ones), and pure modules import only pure modules. ARCHITECTURE.md draws these tables.
+// Checks that imports only point to lower layers. Every module lists the modules that it may import, neither files nor
+// top-level modules may form a cycle (even through types or `import()`), and pure modules import only pure modules.
+// ARCHITECTURE.md draws these tables.
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 
@@ -19,7 +20,10 @@ const CORE = [
   'workloads',
 ];
 
-/** Module -> modules it may import (itself always). A longer name wins: `storage/wal` before `storage`. */
+/**
+ * Module -> modules it may import (itself always). A longer name wins: `storage/wal` before `storage`.
+ * @type {Record<string, string[]>}
+ */
 const MAY_IMPORT = {
   base: [],
   io: ['base'],
@@ -139,11 +143,13 @@ const USES_MACHINE = [
   'apiserver/scheme/shared-field-sets.ts', // another one
 ];
 
+/** @param {string} path */
 const moduleOf = (path) =>
   Object.keys(MAY_IMPORT)
     .filter((module) => path === module || path.startsWith(`${module}/`))
     .sort((a, b) => b.length - a.length)[0];
 
+/** @param {string} path */
 const layerOf = (path) => {
   const inside = path.slice('apiserver/'.length);
   let best = { length: -1, layer: -1 };
@@ -156,87 +162,58 @@ const layerOf = (path) => {
   return best.layer;
 };
 
+/** @param {string} path */
+const folderOf = (path) => path.replace(/\/.*/, '');
+
+/** Returns the top-level module of a file. The test kit is one of its own, below the tests. @param {string} path */
+const topModuleOf = (path) => (path.startsWith('test/kit/') ? 'test/kit' : folderOf(path));
+
+/** @param {string} root */
 function sources(root) {
-  const found = [];
-  const visit = (folder) => {
-    for (const entry of readdirSync(join(root, folder), { withFileTypes: true })) {
-      const path = `${folder}/${entry.name}`;
-      if (entry.isDirectory()) visit(path);
-      else if (entry.name.endsWith('.ts')) found.push(path);
-    }
-  };
-  for (const module of new Set(Object.keys(MAY_IMPORT).map((name) => name.split('/')[0])))
-    if (existsSync(join(root, module))) visit(module);
-  return found;
+  return [...new Set(Object.keys(MAY_IMPORT).map(folderOf))]
+    .filter((folder) => existsSync(join(root, folder)))
+    .flatMap((folder) => readdirSync(join(root, folder), { recursive: true }).map((path) => `${folder}/${path}`))
+    .filter((path) => path.endsWith('.ts'));
 }
 
-const IMPORT = /^\s*(?:import|export)\s+(?:(type)\s+)?(?:[^'";]*?\sfrom\s+)?['"]([^'"]+)['"]/gm;
+const IMPORT = /^\s*(?:import|export)\s+(?:[^'";]*?\sfrom\s+)?['"]([^'"]+)['"]/gm;
+const DYNAMIC_IMPORT = /\bimport\(\s*'(\.[^']+\.ts|[^.'][^']*)'/g;
 
+/** @param {string} root @param {string} file */
 function importsOf(root, file) {
   const text = readFileSync(join(root, file), 'utf8');
-  return [...text.matchAll(IMPORT)].map(([, type, target]) => ({
-    typeOnly: type === 'type',
+  return [...text.matchAll(IMPORT), ...text.matchAll(DYNAMIC_IMPORT)].map(([, target = '']) => ({
     target: target.startsWith('.') ? relative(root, join(root, dirname(file), target)) : target,
     local: target.startsWith('.'),
   }));
 }
 
-function cycles(graph) {
-  const state = new Map();
-  const found = [];
-  const visit = (file, path) => {
-    if (state.get(file) === 'done') return;
-    if (state.get(file) === 'open') {
-      found.push(`cycle: ${[...path.slice(path.indexOf(file)), file].join(' -> ')}`);
-      return;
-    }
-    state.set(file, 'open');
-    for (const next of graph.get(file) ?? []) visit(next, [...path, file]);
-    state.set(file, 'done');
+/** Returns one line for each import that closes a cycle. @param {Map<string, Set<string>>} graph */
+function findCycles(graph) {
+  const done = new Set();
+  /** @type {(node: string, path: string[]) => string[]} */
+  const visit = (node, path) => {
+    if (done.has(node)) return [];
+    if (path.includes(node)) return [`cycle: ${[...path.slice(path.indexOf(node)), node].join(' -> ')}`];
+    const found = [...(graph.get(node) ?? [])].flatMap((next) => visit(next, [...path, node]));
+    done.add(node);
+    return found;
   };
-  for (const file of graph.keys()) visit(file, []);
-  return found;
+  return [...graph.keys()].flatMap((node) => visit(node, []));
 }
 
-/** Returns the cycles that include type-only imports, as strongly connected groups of files. */
-function typeCycles(graph) {
-  const groups = [];
-  const order = new Map();
-  const low = new Map();
-  const open = [];
-  const visit = (file) => {
-    order.set(file, order.size);
-    low.set(file, order.get(file));
-    open.push(file);
-    for (const next of graph.get(file) ?? []) {
-      if (!graph.has(next)) continue;
-      if (!order.has(next)) visit(next);
-      if (open.includes(next)) low.set(file, Math.min(low.get(file), low.get(next)));
-    }
-    if (low.get(file) !== order.get(file)) return;
-    const group = open.splice(open.indexOf(file));
-    if (group.length > 1) groups.push(group);
-  };
-  for (const file of graph.keys()) if (!order.has(file)) visit(file);
-  return groups.map((group) => `cycle of types: ${group.sort().join(', ')}`);
-}
-
-/** Returns one line for each upward import, each cycle and each impure import of a pure module. */
+/** Returns one line for each upward import, each cycle and each impure import of a pure module. @param {string} root */
 export function checkLayers(root) {
   const problems = [];
-  const graph = new Map();
-  const typeGraph = new Map();
+  const files = new Map();
+  const modules = new Map();
   for (const file of sources(root)) {
     const module = moduleOf(file);
     const imports = importsOf(root, file);
-    graph.set(
-      file,
-      imports.filter((i) => i.local && !i.typeOnly).map((i) => i.target),
-    );
-    typeGraph.set(
-      file,
-      imports.filter((i) => i.local).map((i) => i.target),
-    );
+    const targets = imports.filter(({ local }) => local).map(({ target }) => target);
+    files.set(file, new Set(targets));
+    const top = topModuleOf(file);
+    modules.set(top, new Set([...(modules.get(top) ?? []), ...targets.map(topModuleOf).filter((to) => to !== top)]));
     if ((module === 'apiserver' || module === 'workloads') && !USES_MACHINE.some((path) => file.startsWith(path))) {
       const found = MACHINE.exec(readFileSync(join(root, file), 'utf8'))?.[0];
       if (found !== undefined)
@@ -244,7 +221,7 @@ export function checkLayers(root) {
     }
     for (const { target, local } of imports) {
       if (!local) {
-        if (PURE.includes(module)) problems.push(`${file}: a pure module imports ${target}`);
+        if (PURE.includes(module ?? '')) problems.push(`${file}: a pure module imports ${target}`);
         continue;
       }
       if (!existsSync(join(root, target))) problems.push(`${file}: imports ${target}, which does not exist`);
@@ -253,7 +230,7 @@ export function checkLayers(root) {
         problems.push(`${file}: no module of tools/layers.mjs holds it`);
         break;
       }
-      const allowed = to === module || MAY_IMPORT[module].some((name) => to === name || to?.startsWith(`${name}/`));
+      const allowed = to === module || MAY_IMPORT[module]?.some((name) => to === name || to?.startsWith(`${name}/`));
       if (!allowed) problems.push(`${file}: ${module} may not import ${to ?? target}`);
       if ((module === 'apiserver' || module === 'workloads') && target.startsWith('io/node/'))
         problems.push(`${file}: imports ${target}; use the interfaces that the caller provides`);
@@ -266,5 +243,5 @@ export function checkLayers(root) {
       }
     }
   }
-  return [...problems, ...cycles(graph), ...typeCycles(typeGraph)];
+  return [...problems, ...findCycles(files), ...findCycles(modules)];
 }

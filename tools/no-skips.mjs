@@ -2,6 +2,7 @@
 // tests of recorded data that is not part of the project may be skipped; their reason starts with "no data".
 import process from 'node:process';
 
+/** @param {AsyncIterable<import('node:test/reporters').TestEvent>} events */
 // biome-ignore lint/style/noDefaultExport: node:test loads a reporter by its default export.
 export default async function* noSkips(events) {
   const skipped = [];

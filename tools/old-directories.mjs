@@ -12,17 +12,26 @@ import { brotliCompressSync, constants } from 'node:zlib';
 
 const [checkout = '', name = ''] = process.argv.slice(2);
 const target = join(import.meta.dirname, '..', 'test', 'member', 'directories');
+/** @param {string} path */
 const load = (path) => import(pathToFileURL(resolve(checkout, 'dist', path)).href);
+/** @type {typeof import('../test/member/kit.ts')} */
 const { RealCluster } = await load('test/member/kit.js');
+/** @type {typeof import('../proto/gen/etcd.ts')} */
 const messages = await load('proto/gen/etcd.js');
 
+/** @param {string} text */
 const bytes = (text) => new TextEncoder().encode(text);
 const TEN_YEARS_S = 315_360_000;
 
-/** Writes every kind of data that a directory can hold, and compacts half of the history. */
+/**
+ * Writes every kind of data that a directory can hold, and compacts half of the history.
+ * @param {import('../test/member/kit.ts').RealCluster} cluster
+ */
 async function fill(cluster) {
   const client = cluster.client('m1');
-  const put = (key, value, more) => client.put({ ...messages.EMPTY_PUT_REQUEST, key, value: bytes(value), ...more });
+  /** @param {string} key @param {string} value */
+  const put = (key, value, more = {}) =>
+    client.put({ ...messages.EMPTY_PUT_REQUEST, key, value: bytes(value), ...more });
   for (const id of [7n, 8n]) await client.leaseGrant({ ID: id, TTL: TEN_YEARS_S });
   for (let i = 0; i < 300; i++)
     await put(`k${i % 50}`, `value ${i} `.repeat(1 + (i % 9)), i % 10 === 0 && { lease: 7n });
@@ -31,7 +40,7 @@ async function fill(cluster) {
   await client.leaseRevoke({ ID: 8n });
   await put('large', 'x'.repeat(100_000));
   const { header } = await put('k1', 'again');
-  await client.compact({ revision: header.revision - 100, physical: true });
+  await client.compact({ revision: (header?.revision ?? 0) - 100, physical: true });
   for (let i = 0; i < 20; i++) await put(`later${i % 5}`, `${i}`);
   const auth = cluster.auth('m1');
   await auth.roleAdd({ name: 'root' });
@@ -39,7 +48,10 @@ async function fill(cluster) {
   await auth.userGrantRole({ user: 'root', role: 'root' });
 }
 
-/** Returns the state that a later version must read back. */
+/**
+ * Returns the state that a later version must read back.
+ * @param {import('../test/member/kit.ts').RealCluster} cluster
+ */
 async function stateOf(cluster) {
   const client = cluster.client('m1');
   const { hash, compactRevision, hashRevision } = await cluster.member('m1').hashKv(0);
@@ -49,6 +61,7 @@ async function stateOf(cluster) {
   return { hash, compactRevision, hashRevision, leases: leases.map(({ ID }) => String(ID)), users, count };
 }
 
+/** @param {string} root @returns {[string, string][]} */
 function filesIn(root, directory = root) {
   return readdirSync(directory).flatMap((entry) => {
     const path = join(directory, entry);

@@ -9,7 +9,7 @@ const root = join(import.meta.dirname, '..');
 const packages = join(root, 'node_modules', '@harperfast');
 const PREFIX = 'rocksdb-js-';
 
-const isInstalling = ['ci', 'install'].includes(process.env.npm_command);
+const isInstalling = ['ci', 'install'].includes(process.env.npm_command ?? '');
 if (isInstalling && !existsSync(join(root, 'node_modules', 'esbuild'))) {
   process.stderr.write('keelson: not built, for that needs the development packages; `npm run build` installs them\n');
   process.exit(0);

@@ -3,5 +3,6 @@ import process from 'node:process';
 import '../bin/end-with-npm.mjs';
 import './ensure.mjs';
 
-const { launch } = await import('../dist/cli/launch.js');
+/** @type {typeof import('../cli/launch.ts')} */
+const { launch } = await import(new URL('../dist/cli/launch.js', import.meta.url).href);
 process.exit(await launch(['up', ...process.argv.slice(2)]));

@@ -7,6 +7,7 @@ import { stop, transform } from 'esbuild';
 
 /** Relative imports name the source (`./node.ts`); Node loads the file in dist (`./node.js`). */
 const RELATIVE_IMPORT = /(\b(?:from|import)\s*\(?\s*)(["'])(\.{1,2}\/[^"'\n]+)\.ts\2/g;
+/** @type {import('esbuild').TransformOptions} */
 const OPTIONS = {
   loader: 'ts',
   format: 'esm',
@@ -16,7 +17,10 @@ const OPTIONS = {
   tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } },
 };
 
-/** Brings dist/ up to date with the sources of these modules, and removes files that no longer have a source. */
+/**
+ * Brings dist/ up to date with the sources of these modules, and removes files that no longer have a source.
+ * @param {string} root @param {string[]} modules
+ */
 export async function transpile(root, modules) {
   const dist = join(root, 'dist');
   const sources = (await Promise.all(modules.map((module) => filesBelow(join(root, module), '.ts')))).flat();
@@ -27,8 +31,10 @@ export async function transpile(root, modules) {
   await stop();
 }
 
+/** @param {string} root @param {string} source */
 const targetOf = (root, source) => join(root, 'dist', `${source.slice(root.length + 1, -'.ts'.length)}.js`);
 
+/** @param {string} source @param {string} target */
 async function transpileFile(source, target) {
   const { mtime } = await stat(source);
   const written = await stat(target).catch(() => undefined);
@@ -47,8 +53,10 @@ async function transpileFile(source, target) {
   await utimes(target, mtime, mtime);
 }
 
+/** @param {string} path */
 const removeOutput = (path) => Promise.all([rm(path), rm(`${path}.map`, { force: true })]);
 
+/** @param {string} folder @param {string} ending */
 async function filesBelow(folder, ending) {
   const entries = await readdir(folder, { withFileTypes: true, recursive: true }).catch(() => []);
   return entries

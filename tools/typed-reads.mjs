@@ -25,7 +25,7 @@ const READS_UNKNOWN_JSON = {
 
 const IMPORTS_READER = /import \{[^}]*\b(?:at|textAt)\b[^}]*\} from '[./]*(?:apiserver\/)?(?:scheme\/)?json\.ts'/;
 
-/** Returns one line for each file that reads fields by name without a reason in the table. */
+/** Returns one line for each file that reads fields by name without a reason in the table. @param {string} root */
 export function checkTypedReads(root) {
   const places = Object.keys(READS_UNKNOWN_JSON).map((place) => `apiserver/${place}`);
   return ['apiserver', 'workloads']

@@ -9,4 +9,4 @@ mkdir -p "$directory"
 file=$directory/$(date -u +%Y%m%dT%H%M%SZ).db
 $keelson snapshot save "$file" --endpoints "$endpoint"
 $keelson snapshot status "$file"
-ls -1 "$directory"/*.db | sort -r | tail -n +15 | while read -r old; do rm -- "$old"; done
+printf '%s\n' "$directory"/*.db | sort -r | tail -n +15 | while read -r old; do rm -- "$old"; done

@@ -4,10 +4,12 @@
 #   clients.sh          prints the folder
 #   clients.sh --env    prints the variables that name each program
 # A row of `wanted` is a folder: its name, the suite, the packages that are unpacked into it together.
+# shellcheck disable=SC2086,SC2116 # Lists of packages are split into words, and echo joins their lines.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 cache="$PWD/.cache/clients"
 # The mirror that this machine's apt is set up with; it has every suite.
+# shellcheck disable=SC2016 # apt expands $(SITE).
 mirror="${KEELSON_DEBIAN_MIRROR:-$(apt-get indextargets --format '$(SITE)' 'Created-By: Packages' | grep -m1 -E '/debian/?$' || true)}"
 [ -n "$mirror" ] || { echo 'clients: apt names no Debian mirror; set KEELSON_DEBIAN_MIRROR to one' >&2; exit 1; }
 mirror="${mirror%/}"
@@ -72,9 +74,9 @@ unpack() { # folder suite package
 }
 
 holds() { # folder suite packages: whether all of them are in it, perhaps among others
-  local done package
-  done=" $(cat "$1/.done" 2>/dev/null) "
-  for package in "$2" $3; do [[ $done == *" $package "* ]] || return 1; done
+  local stamp package
+  stamp=" $(cat "$1/.done" 2>/dev/null) "
+  for package in "$2" $3; do [[ $stamp == *" $package "* ]] || return 1; done
 }
 
 fetch() { # name suite packages: whole or not at all, and again when the row wants more
