@@ -241,7 +241,20 @@ function signed(certificate: ToBeSigned, key: KeyObject): Buffer {
     certificate.publicKey.export({ type: 'spki', format: 'der' }),
     explicit(3, sequence(...certificate.extensions)),
   );
-  return sequence(body, algorithm, bitString(sign('sha256', body, key)));
+  return sequence(body, algorithm, bitString(signWithFixedSize(body, key)));
+}
+
+/** The size of about half of all P-256 signatures in DER. */
+const P256_SIGNATURE_BYTES = 71;
+
+/** The size of a certificate must not depend on chance, or a simulated run that stores one could not be replayed. */
+function signWithFixedSize(body: Buffer, key: KeyObject): Buffer {
+  for (;;) {
+    const signature = sign('sha256', body, key);
+    // Other kinds of keys have much longer or shorter signatures.
+    if (signature.length === P256_SIGNATURE_BYTES || Math.abs(signature.length - P256_SIGNATURE_BYTES) > 4)
+      return signature;
+  }
 }
 
 /** 127 random bits: positive, and never zero (RFC 5280 §4.1.2.2). */

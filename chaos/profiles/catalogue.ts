@@ -8,6 +8,7 @@ import { failover } from './failover.ts';
 import { farApart } from './far-apart.ts';
 import { figureEight } from './figure-eight.ts';
 import { leases } from './leases.ts';
+import { masters } from './masters.ts';
 import { members } from './members.ts';
 import { minority } from './minority.ts';
 import type { ProfileName } from './names.ts';
@@ -34,6 +35,7 @@ export const PROFILES = {
   'far-apart': farApart,
   'figure-eight': figureEight,
   leases,
+  masters,
   members,
   minority,
   reconfigured,

@@ -21,6 +21,7 @@ export const PROFILE_NAMES = [
   'archive',
   'archive-leaders',
   'workloads',
+  'masters',
 ] as const;
 
 export type ProfileName = (typeof PROFILE_NAMES)[number];

@@ -13,4 +13,6 @@ export interface Profile {
   readonly aim?: (world: World, prng: Prng) => Promise<void>;
   /** An additional workload that runs on the cluster and is checked against its own guarantees. */
   readonly guest?: (world: World, prng: Prng) => Guest;
+  /** Replaces the usual run: starts the machines and clients, injects and heals faults, and adds its verdicts. */
+  readonly scenario?: (world: World) => Promise<void>;
 }

@@ -30,6 +30,7 @@ const LEASE_GRACE_TICKS = 120;
 export function findings(world: World): readonly Finding[] {
   const { records, log } = world;
   const verdicts: readonly (readonly [string, Violations])[] = [
+    ...world.verdicts,
     ['raft', world.raft.violations],
     ['durability', durability(world)],
     ['revisions', revisions(world)],
@@ -39,7 +40,6 @@ export function findings(world: World): readonly Finding[] {
     ['leases', leases(world)],
     ['locks', checkLocks(log, records.guarded)],
     ['same state', checkSameState(records.states)],
-    ['guest', world.guestFindings],
   ];
   return [
     ...world.violations.all.map((violation) => ({ checker: 'members', ...violation })),

@@ -105,6 +105,11 @@ export class SimNetwork {
     };
   }
 
+  /** Reports whether traffic from one host reaches another. */
+  isOpen(from: string, to: string): boolean {
+    return !this.#cuts.has(`${from}>${to}`) && !this.#refusing.has(`${from}>${to}`);
+  }
+
   /** Cuts the ways from each of `from` to each of `to`; the other direction stays. */
   cut(from: readonly string[], to: readonly string[]): void {
     for (const a of from) for (const b of to) if (a !== b) this.#cuts.add(`${a}>${b}`);

@@ -62,9 +62,8 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<R
   };
   process.on('unhandledRejection', onRejection);
   try {
-    const guest = begin(world);
-    await live(world, options.onPassed);
-    if (!world.isBroken) await finish(world, guest);
+    const { scenario }: Profile = PROFILES[plan.profile];
+    await (scenario?.(world) ?? runMembers(world, options));
     world.stop();
     await world.clock.run(1);
   } catch (error) {
@@ -90,6 +89,12 @@ const FIRST_CLIENT = { leases: 100, locks: 200, transactions: 300, auth: 400, ha
 
 /** Virtual time between two progress reports of a run. */
 const PROGRESS_REPORT_MS = 600_000;
+
+async function runMembers(world: World, { onPassed }: RunOptions): Promise<void> {
+  const guest = begin(world);
+  await live(world, onPassed);
+  if (!world.isBroken) await finish(world, guest);
+}
 
 async function live(world: World, onPassed: RunOptions['onPassed']): Promise<void> {
   for (let leftMs = world.plan.durationMs; leftMs > 0; leftMs -= PROGRESS_REPORT_MS) {
@@ -176,7 +181,7 @@ const GUEST_MS = 300_000;
 async function leave(world: World, guest: Guest): Promise<void> {
   let isGone = false;
   const leaving = guest.finish().then((violations) => {
-    world.guestFindings.push(...violations);
+    world.verdicts.push(['guest', violations]);
     isGone = true;
   });
   leaving.catch((error: unknown) => {

@@ -1,6 +1,7 @@
 import { utf8Text } from '../../base/bytes.ts';
 import { Prng } from '../../base/prng.ts';
-import type { Clock } from '../../io/interfaces.ts';
+import { StoreError } from '../../base/store-error.ts';
+import type { Clock, Disk } from '../../io/interfaces.ts';
 import { localClient } from '../../member/clients/local-client.ts';
 import type { MemberConfig } from '../../member/config.ts';
 import { type Member, startMember } from '../../member/member.ts';
@@ -39,6 +40,17 @@ export type ActiveRun = MemberRun & {
   readonly clock: Clock;
 };
 
+/** A process that starts and stops its member itself. */
+export interface SimProcess {
+  readonly machine: SimMember;
+  readonly run: MemberRun;
+  readonly clock: Clock;
+  readonly disk: Disk;
+  startMember(config: Partial<MemberConfig>): Promise<ActiveRun>;
+  /** Deletes the directory and the database of a member that has stopped. */
+  discard(dataDir: string): Promise<void>;
+}
+
 export interface SimMemberOptions {
   readonly config: MemberConfig;
   readonly clock: SimClock;
@@ -69,6 +81,8 @@ export class SimMember {
   #takenOut: Storage | undefined;
   readonly #newStorage: () => Storage;
   readonly #prng: Prng;
+  /** What its processes run instead of a bare member. */
+  program: ((process: SimProcess) => Promise<void>) | undefined;
   /** How fast this machine's clock runs: 1 is true time. */
   clockRate = 1;
   /** The difference between its wall clock and true time. */
@@ -152,6 +166,11 @@ export class SimMember {
     if (this.#takenOut === undefined || this.hasFounded) this.#takenOut = this.#storage;
     this.#storage = this.#newStorage();
     this.hasChangedDisks = true;
+  }
+
+  /** Erases the disk for good while the machine is off. */
+  eraseDisk(): void {
+    this.#storage = this.#newStorage();
   }
 
   /** Restores the original disk while the machine is off. Returns false if the empty disk's contents count by now. */
@@ -299,19 +318,35 @@ export class SimMember {
   }
 
   async #begin(run: MemberRun): Promise<void> {
-    const { onStarted, onStartFailed } = this.#options;
+    const io = this.#io(run);
+    const process: SimProcess = {
+      machine: this,
+      run,
+      clock: io.clock,
+      disk: io.disk,
+      startMember: (config) => this.#startMember(run, { ...io, backends: this.#backends }, config),
+      discard: async (dataDir) => {
+        await io.disk.removeTree(dataDir);
+        this.#storage = { ...this.#newStorage(), disk: this.disk };
+      },
+    };
     try {
-      const { format } = this;
-      const older = format < COMMAND_FORMAT && { format, directoryFormat: format }; // the first version had both alike
-      const member = await startMember({ ...this.#config, ...older }, this.#io(run));
-      if (run.isOver) return;
-      run.member = member;
-      run.client = localClient(member);
-      this.hasTakenPart = true;
-      onStarted(this, run as ActiveRun);
+      await (this.program?.(process) ?? process.startMember({}));
     } catch (error) {
-      if (!run.isOver) onStartFailed(this, run, error);
+      if (!run.isOver) this.#options.onStartFailed(this, run, error);
     }
+  }
+
+  async #startMember(run: MemberRun, io: MemberIo, config: Partial<MemberConfig>): Promise<ActiveRun> {
+    const { format } = this;
+    const older = format < COMMAND_FORMAT && { format, directoryFormat: format }; // the first version had both alike
+    const member = await startMember({ ...this.#config, ...older, ...config }, io);
+    if (run.isOver) throw new StoreError('STOPPED');
+    run.member = member;
+    run.client = localClient(member);
+    this.hasTakenPart = true;
+    this.#options.onStarted(this, run as ActiveRun);
+    return run as ActiveRun;
   }
 
   /** Returns its own clock, which runs at `clockRate` from an arbitrary origin, like the time since boot. */

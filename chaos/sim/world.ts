@@ -53,8 +53,8 @@ export class World {
   readonly log = new RevisionLog();
   readonly raft = new RaftInvariants();
   readonly records = new Records();
-  /** The violations that the profile's guest found. */
-  readonly guestFindings: string[] = [];
+  /** The violations that the profile's own checkers found. */
+  readonly verdicts: (readonly [checker: string, violations: readonly string[]])[] = [];
   /** When a revision was first seen. */
   readonly revisionMs = new Map<number, number>();
   /** Settles when all clients should stop. */
@@ -351,6 +351,7 @@ export class World {
     if (fact.type === 'forgotten' && member.hasChangedDisks) member.isTainted = true;
     if (!ENDS.has(fact.type) || !('reason' in fact || fact.type === 'removed')) return;
     if (fact.type === 'removed') {
+      if (member.program !== undefined) return; // The program decides what follows.
       if (member.isLeaving) member.isRetired = true;
       else this.violations.push(`${member.name} was removed, which no client had asked for`);
     } else if (!this.#isExcused(member, run, fact.reason))

@@ -11,7 +11,8 @@ import { addLearner, type ClusterAccess, promoteLearner, retry } from './changes
 import { type JoinLock, tryJoinLock } from './lock.ts';
 import { CALL, createFailure, explainErrors, initialCluster, leaderAsSeenBy } from './steps.ts';
 
-type StartedMember = Pick<RunningMember, 'kv' | 'ended' | 'close'>;
+/** What a join needs of the member that it starts. */
+export type StartedMember = Pick<RunningMember, 'kv' | 'ended' | 'close'>;
 
 /** A master that has credentials and is not known to be a voter. It reaches `cluster` through the other masters. */
 export interface Joiner<M extends StartedMember = StartedMember>

@@ -114,7 +114,7 @@ export class Archivers implements Guest {
         for (const pruning of await planPruning(archive, retention)) await prune(archive, pruning);
       } catch (error) {
         const isEmpty = error instanceof ArchiveError && error.code === 'OUT_OF_RANGE';
-        if (!isEmpty) world.guestFindings.push(`archive: pruning failed: ${messageOf(error)}`);
+        if (!isEmpty) world.verdicts.push(['guest', [`archive: pruning failed: ${messageOf(error)}`]]);
       }
     }
   }

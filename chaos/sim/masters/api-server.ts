@@ -1,0 +1,61 @@
+import type { KvClient } from '../../../client/kv-client.ts';
+import { sleep } from '../../../io/timers.ts';
+import { retry } from '../../../master/membership/changes.ts';
+import { digestOf, loadAuthorities } from '../../../master/pki/authorities.ts';
+import { masterLeaves } from '../../../master/pki/credentials.ts';
+import type { Credentials } from './keys.ts';
+import { type MasterProcess, PATHS, type Site } from './site.ts';
+
+/** One certificate of each CA, because issuing takes much of a run's time. */
+export const LEAVES = masterLeaves(PATHS, { apiHosts: [], storeHosts: [] }).filter(({ hosts }) => hosts !== undefined);
+
+const START_MS = 1500;
+
+/** A model of a master's API server: it loads its keys when it starts, and is ready once it has read the store. */
+export class ModelApiServer {
+  digest = '';
+  readonly #site: Site;
+  readonly #process: MasterProcess;
+  readonly #kv: KvClient;
+
+  constructor(site: Site, process: MasterProcess, kv: KvClient) {
+    this.#site = site;
+    this.#process = process;
+    this.#kv = kv;
+  }
+
+  async start(): Promise<void> {
+    const [site, process] = [this.#site, this.#process];
+    const { clock, machine } = process;
+    const credentials = await loadCredentials(site, process);
+    this.digest = digestOf(credentials.authorities);
+    await sleep(clock, START_MS * site.prng.unit());
+    await retry(clock, () => this.#kv.memberList({ linearizable: true }), { timeoutMs: Number.POSITIVE_INFINITY });
+    process.serving = credentials;
+    // A removed master may run for a while, and nothing is promised about it.
+    for (const other of site.processes.values())
+      if (other.serving !== undefined && !site.isVoter(other.machine))
+        site.record({ type: 'stopped', master: other.machine.name });
+    const { uses, accepts } = credentials;
+    if (site.isVoter(machine)) site.record({ type: 'serving', master: machine.name, uses, accepts });
+  }
+
+  restart(): Promise<void> {
+    const site = this.#site;
+    const leases = new Set<bigint>(site.store?.leaseIds());
+    const expired = [...site.processes].flatMap(([name, { lease }]) =>
+      lease === undefined || leases.has(lease) ? [] : name,
+    );
+    site.record({ type: 'restarting', master: this.#process.machine.name, expired });
+    this.#process.serving = undefined;
+    return this.start();
+  }
+}
+
+/** Reads the keys on a process's disk, which its connections to the store use from then on. */
+export async function loadCredentials({ keyNames }: Site, process: MasterProcess): Promise<Credentials> {
+  const { disk } = process;
+  const authorities = await loadAuthorities(PATHS, disk);
+  process.tls = await keyNames.describe(authorities, { leaves: LEAVES, disk });
+  return { ...process.tls, authorities };
+}

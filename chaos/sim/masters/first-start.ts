@@ -1,0 +1,84 @@
+import { sleep } from '../../../io/timers.ts';
+import { type MasterRecord, writeRecord } from '../../../master/directory.ts';
+import { decideFormation, type Sighting } from '../../../master/join/formation.ts';
+import { conflictOf, type JoinGrant } from '../../../master/join/protocol.ts';
+import { MASTER_LIMITS } from '../../../master/limits.ts';
+import { CALL, createFailure } from '../../../master/membership/steps.ts';
+import { createAuthorities, replaceAuthorities } from '../../../master/pki/authorities.ts';
+import type { Member } from '../../../proto/gen/etcd.ts';
+import { reach } from './clients.ts';
+import { type MasterProcess, PATHS, type Site } from './site.ts';
+
+/** The --join of every machine. Further machines are not listed. */
+const LISTED = ['m1', 'm2', 'm3'].map((name) => `https://${name}:6443`);
+const EXCHANGE_MS = 200;
+
+/** Decides whether a blank machine founds or joins, and writes its keys and its record. Errors: ExitError. */
+export async function prepareBlank(site: Site, process: MasterProcess): Promise<MasterRecord> {
+  const {
+    machine: { name },
+    run,
+    clock,
+    disk,
+  } = process;
+  process.instance = `${name}#${run.number}`;
+  const formation = await decideFormation(
+    { type: 'blank', instance: process.instance, urls: LISTED },
+    { clock, exchange: (url) => askMachine(site, process, url), say: (line) => site.say(name, line) },
+  );
+  process.instance = undefined;
+  const grant =
+    formation.action === 'join' ? await requestGrant(site, process, site.prng.pick(formation.urls)) : undefined;
+  await disk.makeDirectory(PATHS.pki);
+  await replaceAuthorities(PATHS, grant?.authorities ?? createAuthorities(clock.wallMs()), disk);
+  const record: MasterRecord = {
+    formatVersion: 1,
+    state: grant === undefined ? 'founding' : 'joining',
+    name,
+    address: name,
+    apiUrl: `https://${name}:6443`,
+    clientUrl: `http://${name}:2379`,
+    peerUrl: peerUrlOf(name),
+    others: grant?.endpoints ?? [],
+    shared: {},
+  };
+  return writeRecord(PATHS, record, disk);
+}
+
+async function askMachine(site: Site, from: MasterProcess, url: string): Promise<Sighting> {
+  await sleep(from.clock, EXCHANGE_MS * site.prng.unit());
+  const other = reach(site, from, url);
+  const localAddress = from.machine.name;
+  if (other?.instance !== undefined) return { type: 'blank', instance: other.instance, urls: LISTED, localAddress };
+  if ((await listMembers(from, other)) === undefined) return { type: 'unknown', reason: 'no response' };
+  return { type: 'master', caHash: '', localAddress };
+}
+
+async function requestGrant(
+  site: Site,
+  from: MasterProcess,
+  url: string,
+): Promise<Pick<JoinGrant, 'authorities' | 'endpoints'>> {
+  const { name } = from.machine;
+  const host = reach(site, from, url);
+  const members = await listMembers(from, host);
+  if (members === undefined || host?.serving === undefined) throw createFailure(`no response from ${url}`);
+  const conflict = conflictOf(members, { names: [name], peerUrl: peerUrlOf(name) });
+  if (conflict !== undefined) throw createFailure(conflict);
+  const endpoints = members.filter(({ isLearner }) => !isLearner).flatMap(({ clientURLs }) => clientURLs);
+  return { authorities: host.serving.authorities, endpoints };
+}
+
+/** Returns the members if `host` serves and has a quorum. */
+async function listMembers(
+  { clock }: MasterProcess,
+  host: MasterProcess | undefined,
+): Promise<readonly Member[] | undefined> {
+  if (host?.serving === undefined || host.machine.isPaused) return undefined;
+  const listed = host.run.client?.memberList({ linearizable: true }, CALL).catch(() => undefined);
+  const response = await Promise.race([listed, sleep(clock, MASTER_LIMITS.callMs)]);
+  await clock.turn();
+  return response?.members;
+}
+
+const peerUrlOf = (name: string): string => `http://${name}:2380`;

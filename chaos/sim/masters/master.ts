@@ -1,0 +1,142 @@
+import { StoreError } from '../../../base/store-error.ts';
+import { EXIT, ExitError } from '../../../config/usage-error.ts';
+import { type MasterRecord, writeRecord } from '../../../master/directory.ts';
+import { joinStore, type StartedMember } from '../../../master/membership/join-store.ts';
+import { finishReplacing } from '../../../master/pki/authorities.ts';
+import { ensureLeaves } from '../../../master/pki/leaves.ts';
+import { startUpkeep, type Upkeep } from '../../../master/upkeep.ts';
+import { MemberRemovedError } from '../../../member/start/removed.ts';
+import type { SimProcess } from '../sim-member.ts';
+import { LEAVES, loadCredentials, ModelApiServer } from './api-server.ts';
+import { connect, connectLocally } from './clients.ts';
+import { disturbStep } from './faults.ts';
+import { prepareBlank } from './first-start.ts';
+import { type MasterProcess, PATHS, recordOf, type Site } from './site.ts';
+
+interface Master {
+  readonly site: Site;
+  readonly process: MasterProcess & SimProcess;
+  record: MasterRecord;
+}
+
+/** The service manager restarts a master after some time in this range. */
+const RESTART_MS = { min: 500, max: 25_000 };
+
+/** Runs `keelson server` under a service manager: the production protocols, composed as in master/run.ts. */
+export async function runMasterProcess(site: Site, process: SimProcess): Promise<void> {
+  const { machine, run } = process;
+  const master = machine.name;
+  site.processes.set(master, process);
+  void run.died.then(async () => {
+    if (site.processes.get(master) === process) site.processes.delete(master);
+    site.record({ type: 'stopped', master });
+    await site.world.clock.sleep(RESTART_MS.min + RESTART_MS.max * site.prng.unit() ** 4);
+    machine.start();
+  });
+  const error = await serve(site, process).catch((caught: unknown) => caught);
+  if (run.isOver) return;
+  if (!(error instanceof ExitError || error instanceof StoreError)) throw error;
+  site.say(master, `exits: ${error.message}`);
+  if (error.code === EXIT.removed) site.record({ type: 'removed', master, wasRequested: machine.isLeaving });
+  machine.crash('process');
+}
+
+async function serve(site: Site, process: SimProcess): Promise<never> {
+  const { machine, clock, disk } = process;
+  const master = { site, process, record: recordOf(machine) ?? (await prepareBlank(site, process)) };
+  await finishReplacing(PATHS, disk);
+  await writeRecord(PATHS, master.record, disk);
+  await ensureLeaves(LEAVES, { nowMs: clock.wallMs(), disk });
+  await loadCredentials(site, process);
+  const member = await startVoter(master);
+  const { code, reason } = await Promise.race([member.ended, startParts(master, member).then(() => member.ended)]);
+  throw new ExitError(code, reason);
+}
+
+async function startParts(master: Master, { kv }: StartedMember): Promise<void> {
+  const { site, process } = master;
+  const { clock, disk } = process;
+  const server = new ModelApiServer(site, process, kv);
+  await server.start();
+  await updateRecord(master, { state: 'member' });
+  startUpkeep({
+    clock,
+    disk,
+    kv,
+    server,
+    logger: createLogger(master),
+    paths: PATHS,
+    leaves: LEAVES,
+    record: () => master.record,
+    updateRecord: (change) => updateRecord(master, change),
+    audit: async () => undefined,
+  });
+}
+
+function startVoter(master: Master): Promise<StartedMember> {
+  const { site, process, record } = master;
+  if (record.state === 'member' || record.state === 'founding') return startMember(master);
+  return joinStore({
+    clock: process.clock,
+    cluster: connect(site, process, record.others),
+    connect: (...urls) => connect(site, process, urls),
+    names: [record.name],
+    peerUrl: record.peerUrl,
+    mayVote: record.state === 'promoting',
+    record: (change) => updateRecord(master, change),
+    start: async (initialCluster) => {
+      if (initialCluster !== undefined) await discardStore(master);
+      return startMember(master, initialCluster);
+    },
+    say: (line) => site.say(record.name, line),
+  });
+}
+
+async function discardStore({ site, process, record: { name } }: Master): Promise<void> {
+  const voters = site.voters.map(({ ID }) => ID.toString(16));
+  site.record({ type: 'discarded', master: name, memberId: site.memberIds.get(name) ?? '', voters });
+  await process.discard(PATHS.store);
+  site.world.raft.forget(name);
+}
+
+async function startMember({ site, process, record }: Master, peers = record.peers): Promise<StartedMember> {
+  const { name, peerUrl, state } = record;
+  const initialCluster = (peers || `${name}=${peerUrl}`).split(',').map((pair) => {
+    const [peer = '', ...peerUrls] = pair.split('=');
+    return { name: peer, peerUrls };
+  });
+  const { member, client } = await process
+    .startMember({
+      dataDir: PATHS.store,
+      initialCluster,
+      initialClusterState: state === 'founding' ? 'new' : 'existing',
+      ...(state === 'founding' && { initialClusterToken: site.prng.uuid() }),
+    })
+    .catch((error: unknown) => {
+      throw error instanceof MemberRemovedError ? new ExitError(EXIT.removed, 'removed') : error;
+    });
+  site.memberIds.set(name, member.id.toString(16));
+  site.record({ type: 'started', master: name, clusterId: member.clusterId.toString(16) });
+  return {
+    kv: connectLocally(site, process, client),
+    ended: member.ended.then(({ type }) => ({ code: type === 'removed' ? EXIT.removed : EXIT.failure, reason: type })),
+    close: () => member.stop(),
+  };
+}
+
+async function updateRecord(master: Master, change: Partial<MasterRecord>): Promise<void> {
+  const record = { ...master.record, ...change };
+  if (JSON.stringify(record) === JSON.stringify(master.record)) return;
+  master.record = await writeRecord(PATHS, record, master.process.disk);
+  if (change.state !== undefined) master.site.say(record.name, `records the state ${change.state}`);
+}
+
+/** A protocol logs before it acts, so a line is also a step. */
+function createLogger({ site, process: { machine, run } }: Master): Upkeep['logger'] {
+  const log = (fields: object, message: string): void => {
+    if (run.isOver) return;
+    site.say(machine.name, `${message} ${'err' in fields ? String(fields.err) : JSON.stringify(fields)}`);
+    if (!('err' in fields)) disturbStep(site, machine, { name: 'that step', weight: 3 });
+  };
+  return { debug: () => undefined, info: log, warn: log, error: log };
+}
