@@ -97,7 +97,13 @@ async function openDirectory(
   if (plan.authorities !== undefined) await placeAuthorities(paths, plan.authorities);
   await finishReplacing(paths);
   readAuthorities(paths);
-  const master: Master = { paths, record: await writeRecord(paths, plan.record), settings, logger };
+  const master: Master = {
+    paths,
+    record: await writeRecord(paths, plan.record),
+    settings,
+    logger,
+    preshared: plan.preshared,
+  };
   await writeClusterSettings(command, master.record);
   const leaves = leavesOf(master, apiServerSettings(deriveApiServerSettings(settings, master)));
   const { issued } = await ensureLeaves(leaves);

@@ -5,9 +5,12 @@ import { withCertificates } from '../config/backup-options.ts';
 import { memberOptions } from '../config/member/options.ts';
 import type { Settings, SettingValues } from '../config/settings.ts';
 import { EXIT, ExitError } from '../config/usage-error.ts';
+import { nodeClock } from '../io/node/clock.ts';
 import { WalError } from '../storage/wal/wal-error.ts';
 import { deriveMemberSettings } from './derived-settings.ts';
 import { type MasterPaths, type MasterRecord, storeAccess, writeRecord } from './directory.ts';
+import { removePredecessor } from './join/predecessor.ts';
+import type { PresharedToken } from './join/preshared-token.ts';
 import { type RunningMember, runMember } from './member/run.ts';
 import { joinStore } from './membership/join-store.ts';
 import type { Parts } from './parts.ts';
@@ -21,6 +24,7 @@ export interface Master {
   /** The settings that the user gave. */
   readonly settings: Settings;
   readonly logger: Logger;
+  readonly preshared?: PresharedToken | undefined;
 }
 
 /** The last update of each master's record. */
@@ -49,6 +53,11 @@ export async function startVoter(
       () => startMember(master, more),
       (member) => member.close(),
     );
+  if (record.move !== undefined)
+    logger.info(
+      { from: record.move.fromApiUrl },
+      'moving; if other masters moved too, --join must list the new addresses',
+    );
   if (record.state === 'member') return start().catch((error: unknown) => explain(master, error));
   if (record.state === 'founding') {
     // The member and cluster IDs derive from this token, so a later cluster at this address gets different IDs.
@@ -57,12 +66,19 @@ export async function startVoter(
   const access = { ...storeAccess(paths, record), endpoints: record.others };
   const cluster = connectKvClient(access);
   parts.defer(() => cluster.close());
+  const joiner = {
+    cluster,
+    clock: nodeClock,
+    connect: (url: string) => connectKvClient({ ...access, endpoints: [url] }),
+    peerUrl: record.peerUrl,
+    say: (line: string) => logger.info({}, line),
+  };
   try {
+    if (record.predecessor !== undefined) await removePredecessor(joiner, record.predecessor);
+    await updateRecord(master, { predecessor: undefined });
     return await joinStore({
-      cluster,
-      connect: (url) => connectKvClient({ ...access, endpoints: [url] }),
+      ...joiner,
       names,
-      peerUrl: record.peerUrl,
       mayVote: record.state === 'promoting',
       record: (change) => updateRecord(master, change),
       start: async (initialCluster) => {
@@ -70,7 +86,6 @@ export async function startVoter(
         await rm(paths.store, { recursive: true, force: true });
         return start({ 'initial-cluster': initialCluster });
       },
-      say: (line) => logger.info({}, line),
     });
   } finally {
     await cluster.close();
@@ -81,7 +96,11 @@ export async function startVoter(
 export function startMember(master: Master, more: Partial<SettingValues> = {}): Promise<RunningMember> {
   const options = memberOptions(deriveMemberSettings(master.settings, master).with(more));
   logNotices(master.logger, options.notices);
-  return runMember(withCertificates(options, { layout: 'master', path: master.paths.pki }), master.logger);
+  const config = { ...options.config, movedPeerHosts: master.record.move?.hosts ?? [] };
+  return runMember(
+    withCertificates({ ...options, config }, { layout: 'master', path: master.paths.pki }),
+    master.logger,
+  );
 }
 
 /** Replaces an error's advice for a standalone member with advice for a master. */

@@ -24,7 +24,11 @@ const CREATE_FLAGS = {
 /** `keelson token`: the tokens with which masters and nodes join. */
 export function tokenCommand(): Command {
   const command = new Command('token').summary('create, list and delete the tokens with which masters and nodes join');
-  return command.addCommand(createCommand()).addCommand(listCommand()).addCommand(deleteCommand());
+  return command
+    .addCommand(createCommand())
+    .addCommand(generateCommand())
+    .addCommand(listCommand())
+    .addCommand(deleteCommand());
 }
 
 function createCommand(): Command {
@@ -45,6 +49,18 @@ function createCommand(): Command {
     const { createFor } = await import('../../master/join/token-commands.ts');
     const created = await createFor(masterDirectory(given), { ttlMs, server, isForNode: flags.get('node') });
     print(created, created.command);
+  });
+}
+
+function generateCommand(): Command {
+  const command = new Command('generate')
+    .summary('print a token for masters that do not exist yet')
+    .description(
+      'Prints a random pre-shared token, without contacting a cluster. A master that starts with it makes it valid, until it is deleted.',
+    );
+  return command.allowExcessArguments(false).action(async () => {
+    const { generateToken } = await import('../../master/join/preshared-token.ts');
+    say(generateToken());
   });
 }
 
