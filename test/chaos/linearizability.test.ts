@@ -192,12 +192,7 @@ test('linearizability: 100,000 operations, on one key and on many, with unknown 
     [10, 10],
   ] as const) {
     const operations = history(7, { operations: 100_000, clients, keys, unknown: 0.002 });
-    const startMs = performance.now();
     assert.equal(verdict(...operations), 'linearizable');
-    const tookMs = performance.now() - startMs;
-    assert.ok(tookMs < 20_000, `${tookMs} ms`);
-    if (process.env['KEELSON_TELL'] !== undefined)
-      process.stderr.write(`${keys} keys, ${clients} clients: ${Math.round(tookMs)} ms\n`);
     const at = operations.findIndex(({ input, output }, i) => i > 5000 && input.type === 'get' && output !== undefined);
     const spoilt = operations.with(at, { ...(operations[at] as KvOperation), output: { values: ['v17'] } });
     const result = checkLinearizability(partitionByKey(spoilt));

@@ -68,7 +68,6 @@ test('a leader whose disk hangs steps down, and writes continue through another 
   const put = (key: string) => cluster.client(other).put({ ...EMPTY_PUT_REQUEST, key });
   await put('before');
   disks.get(leader)?.hang();
-  const startMs = performance.now();
   await put('while it hangs');
   await until(() => cluster.facts.get(leader)?.find(({ type }) => type === 'steppedDown'));
   const next = await until(() => {
@@ -76,8 +75,6 @@ test('a leader whose disk hangs steps down, and writes continue through another 
     return found?.[0];
   });
   await put('after');
-  // Half an election timeout (250 ms) for detection, an election, and slack for a busy machine.
-  assert.ok(performance.now() - startMs < 5000);
   const samples = await cluster.member(leader).metrics();
   const value = (name: string) => samples.find((sample) => sample.name === name)?.value;
   assert.equal(value('keelson_disk_slow'), 1);

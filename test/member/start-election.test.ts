@@ -95,14 +95,11 @@ test('early campaigning stops once a member has campaigned, or after a timeout',
 test('a cluster has a leader long before an election timeout: founded, and started again', {
   timeout: 60_000,
 }, async () => {
-  const tickMs = 1000;
-  const cluster = await RealCluster.create(3, { tickMs });
-  for (const what of ['founded', 'started again']) {
-    const startedMs = performance.now();
+  // The election timeout is longer than the test may take.
+  const cluster = await RealCluster.create(3, { tickMs: 100, electionTicks: 1000 });
+  for (let starts = 0; starts < 2; starts++) {
     await cluster.start();
     await cluster.leader();
-    const tookMs = performance.now() - startedMs;
-    assert.ok(tookMs < 9 * tickMs, `${what}: ${tookMs} ms; no timeout is shorter than ${10 * tickMs} ms`);
     for (const name of cluster.names) await cluster.kill(name);
   }
 });

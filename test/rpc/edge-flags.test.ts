@@ -77,19 +77,18 @@ suite('flags that configure the edge', () => {
   }
 
   test('keepalive pings to idle clients', TIMEOUT, async () => {
-    for (const [keepaliveTimeMs, isPinged] of [
-      [500, true],
-      [0, false],
-    ] as const) {
+    const connect = async (keepaliveTimeMs: number) => {
       const server = await serve({ connections: { ...CONNECTION_DEFAULTS, keepaliveTimeMs } });
-      const session = connectHttp2(server.urls[0] ?? '');
-      session.on('error', quiet);
-      let pings = 0;
-      session.on('ping', () => pings++);
-      await new Promise((resolve) => setTimeout(resolve, 3_000));
-      assert.equal(pings > 0, isPinged);
+      return { server, session: connectHttp2(server.urls[0] ?? '').on('error', quiet) };
+    };
+    const [off, on] = [await connect(0), await connect(500)];
+    let unwantedPings = 0;
+    off.session.on('ping', () => unwantedPings++);
+    await new Promise((resolve) => on.session.once('ping', resolve));
+    for (const { server, session } of [off, on]) {
       session.destroy();
       await server.close();
     }
+    assert.equal(unwantedPings, 0);
   });
 });

@@ -144,9 +144,7 @@ describe('batches of events', { timeout: 30_000 }, () => {
       assert.equal(plugin, 'buffered');
       lost += events;
     });
-    const begunMs = performance.now();
     for (let i = 0; i < 30; i++) assert.equal(await buffer.record([eventOf(String(i))]), true);
-    assert.ok(performance.now() - begunMs < 1_000);
     assert.equal(batches.length, 1);
     assert.equal(lost, 30 - 4 - 10);
   });

@@ -116,6 +116,19 @@ describe('the watch cache', { timeout: 10_000 }, () => {
     return registry.cache(configMaps);
   }
 
+  async function startOnManualClock() {
+    const [kv, clock, catalog] = [new MemoryKv(), new ManualClock(0), new Catalog()];
+    catalog.replace([], [configMaps]);
+    const failures: string[] = [];
+    const onError = (_: string, error: unknown): void => void failures.push(String(error));
+    const store = new ObjectStore(kv, { clock });
+    const caches = new CachePool({ store, catalog, clock, random: nodeRandom, onError });
+    open.push(() => caches.close());
+    const cache = caches.get(configMaps);
+    await clock.advance(CACHE_LIMITS.freshTimeoutMs);
+    return { kv, clock, cache, failures };
+  }
+
   it('matches the store as of a linearizable point', async () => {
     const kv = new MemoryKv();
     kv.put1(key('b'), stored('b'));
@@ -155,16 +168,13 @@ describe('the watch cache', { timeout: 10_000 }, () => {
   });
 
   it('reconnects immediately when members fail one after another', async () => {
-    const kv = new MemoryKv();
-    const cache = start(kv);
-    await cache.ready();
-    // Pauses that doubled each time would add up to 6 seconds or more.
+    const { kv, clock, cache } = await startOnManualClock();
     for (let i = 0; i < 8; i++) {
       kv.breakWatches(new StoreError('TIMEOUT_CONNECTION_LOST', 'read ECONNRESET'));
       kv.put1(key('a'), stored('a', `,"data":{"i":"${i}"}`));
-      const startedMs = Date.now();
-      await cache.waitFresh();
-      assert.ok(Date.now() - startedMs < 1_000, `it came back after ${Date.now() - startedMs} ms, the ${i + 1}th time`);
+      const before = cache.revision;
+      await clock.advance(2 * CACHE_LIMITS.minBackoffMs);
+      assert.equal(cache.revision, before + 1);
     }
   });
 
@@ -333,15 +343,7 @@ describe('the watch cache', { timeout: 10_000 }, () => {
   }
 
   it('reports a disconnection once, and recovers within the wait of a read', async () => {
-    const [kv, clock, catalog] = [new MemoryKv(), new ManualClock(0), new Catalog()];
-    catalog.replace([], [configMaps]);
-    const failures: string[] = [];
-    const onError = (_: string, error: unknown): void => void failures.push(String(error));
-    const store = new ObjectStore(kv, { clock });
-    const caches = new CachePool({ store, catalog, clock, random: nodeRandom, onError });
-    open.push(() => caches.close());
-    const cache = caches.get(configMaps);
-    await clock.advance(CACHE_LIMITS.freshTimeoutMs);
+    const { kv, clock, cache, failures } = await startOnManualClock();
     for (let outage = 1; outage <= 2; outage++) {
       kv.down = true;
       kv.breakWatches(new StoreError('NO_LEADER'));

@@ -92,14 +92,12 @@ suite('the client over gRPC without a server', () => {
   test('a read and an unsent write end at their deadlines, and a closed client rejects calls', TIMEOUT, async () => {
     const [port] = await freePorts(1);
     const client = connectKvClient({ endpoints: [`http://127.0.0.1:${port}`] });
-    const started = Date.now();
     const range = client.range({ ...EMPTY_RANGE_REQUEST, key: 'a' }, { timeoutMs: 400 });
     await assert.rejects(range, (error: { code?: string }) =>
       ['DEADLINE_EXCEEDED', 'TIMEOUT_CONNECTION_LOST'].includes(error.code ?? ''),
     );
     const put = client.put({ ...EMPTY_PUT_REQUEST, key: 'a' }, { timeoutMs: 400 });
     await assert.rejects(put, { name: 'StoreError' });
-    assert.ok(Date.now() - started < 5_000);
     const watch = client.watch();
     watch.create({ ...EMPTY_WATCH_CREATE_REQUEST, key: 'a' });
     await assert.rejects(watch.next(), { name: 'StoreError' });

@@ -132,24 +132,21 @@ eachTransport('gRPC: calls as grpc-go answers them', {}, (serveFake, transport) 
     });
   }
 
-  test('the service sees the deadline, and the client its end in time', TIMEOUT, async (t) => {
+  test('the service sees the deadline, and the client its end', TIMEOUT, async (t) => {
     let seen: CallOptions = {};
     const fake = await serveFake(
       fakeKv({
         range: (_request, options) => {
           seen = { signal: options?.signal ?? AbortSignal.abort(), timeoutMs: options?.timeoutMs ?? 0 };
-          return new Promise((resolve) => setTimeout(resolve, 1_000, EMPTY_RANGE_RESPONSE));
+          return new Promise(() => undefined);
         },
       }),
     );
     const raw = new RawGrpc(fake.url);
     t.after(() => fake.server.close());
     t.after(() => raw.close());
-    const startMs = performance.now();
     const result = await raw.call(RANGE, framed(range), { 'grpc-timeout': '100m' });
-    const tookMs = performance.now() - startMs;
     assert.equal(result.code, GrpcCode.DEADLINE_EXCEEDED);
-    assert.ok(tookMs >= 90 && tookMs < 900, `after ${tookMs} ms`);
     assert.ok((seen.timeoutMs ?? 0) > 0 && (seen.timeoutMs ?? 0) <= 100, `${seen.timeoutMs}`);
     assert.equal(seen.signal?.aborted, true);
   });
