@@ -15,4 +15,3 @@ export type MemberId = Brand<bigint, 'MemberId'>;
 export type LeaseId = Brand<bigint, 'LeaseId'>;
 
 export const NO_MEMBER = 0n as MemberId;
-export const NO_LEASE = 0n as LeaseId;

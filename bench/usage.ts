@@ -1,20 +1,10 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { cpus } from 'node:os';
 
 /** The use of processes: CPU in seconds since their start, and their current memory in bytes. */
 export interface Usage {
   readonly cpuSeconds: number;
   readonly residentBytes: number;
-}
-
-/** CPU in seconds of a process by kind of thread, without the thread of V8's profiler. */
-export interface ThreadUsage {
-  /** The first thread: where JavaScript runs. */
-  readonly main: number;
-  /** Threads that have written to files or sockets themselves (libuv's pool), and RocksDB's own. */
-  readonly disk: number;
-  /** The rest: V8's helpers for collection and compilation. */
-  readonly helpers: number;
 }
 
 /** Kernel clock ticks a second: USER_HZ, which is 100 on every Linux that Node runs on. */
@@ -46,7 +36,7 @@ export function fileBytesOf(pid: number): number {
   }
 }
 
-/** Returns cPU that everything on this machine has used, in seconds. */
+/** Returns the CPU time that everything on this machine has used, in seconds. */
 export function machineCpuSeconds(): number {
   return cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys + times.irq, 0) / 1000;
 }
@@ -68,40 +58,6 @@ export function stolenSecondsIn(stat: string): number {
 /**
  * Returns one process's CPU time by thread. A thread that ended is not counted. Linux only: elsewhere everything is 0.
  */
-export function threadUsageOf(pid: number): ThreadUsage {
-  const usage = { main: 0, disk: 0, helpers: 0 };
-  for (const thread of threadsOf(pid)) {
-    try {
-      const folder = `/proc/${pid}/task/${thread}`;
-      const kind = thread === String(pid) ? 'main' : kindOf(folder);
-      if (kind !== undefined) usage[kind] += cpuSecondsOf(folder);
-    } catch {
-      // it has ended since the folder was listed
-    }
-  }
-  return usage;
-}
-
-function threadsOf(pid: number): readonly string[] {
-  try {
-    return readdirSync(`/proc/${pid}/task`);
-  } catch {
-    return [];
-  }
-}
-
-/**
- * V8's helpers call write(2) only to wake other threads, with a few bytes each time. The pool's threads write the log.
- */
-const HELPER_WRITTEN_BYTES = 1024 * 1024;
-
-function kindOf(folder: string): 'disk' | 'helpers' | undefined {
-  const name = readFileSync(`${folder}/comm`, 'utf8');
-  if (name.startsWith('v8:Prof')) return undefined;
-  if (name.startsWith('rocksdb')) return 'disk';
-  const written = /^wchar: (\d+)/m.exec(readFileSync(`${folder}/io`, 'utf8'));
-  return Number(written?.[1] ?? 0) > HELPER_WRITTEN_BYTES ? 'disk' : 'helpers';
-}
 
 /** Returns the CPU time of this process's children that have exited. Linux only. Source: proc(5), 16 and 17. */
 export function childrenCpuSeconds(): number {
@@ -109,7 +65,7 @@ export function childrenCpuSeconds(): number {
 }
 
 /**
- * Returns the user and system time of a process or thread. Fields are counted after the name, which may contain spaces.
+ * Returns the user and system time of a process. Fields are counted after the name, which may contain spaces.
  * Source: proc(5), 14 and 15.
  */
 function cpuSecondsOf(folder: string, userField = 11): number {

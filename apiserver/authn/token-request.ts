@@ -3,7 +3,7 @@ import type { Clock } from '../../io/interfaces.ts';
 import type { TokenRequest, TokenRequestSpec } from '../api/authentication/token-request.ts';
 import type { Pod } from '../api/core/pod.ts';
 import { DEFAULT_TOKEN_SECONDS, type ServiceAccount } from '../api/core/service-account.ts';
-import { ApiError, badRequest, conflict, fieldInvalid, invalid, notFound } from '../errors.ts';
+import { badRequest, conflict, fieldInvalid, invalid, notFound } from '../errors.ts';
 import {
   EXTENDABLE_EXPIRATION_SECONDS,
   EXTENDED_EXPIRATION_SECONDS,
@@ -139,7 +139,3 @@ async function nodeOfPod(name: string, lookup: ObjectLookup): Promise<BoundObjec
   const node = await lookup.find('nodes', '', name);
   return { name, uid: node?.metadata?.uid ?? '' };
 }
-
-/** Returns the error of `serviceaccounts/token` on a server that has no signing key. */
-export const tokensUnavailable = (): ApiError =>
-  new ApiError(404, 'NotFound', 'the server could not find the requested resource', {});

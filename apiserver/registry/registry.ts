@@ -1,7 +1,7 @@
 import type { ManagedKind } from '../apply/managed-kind.ts';
 import type { ResourceCache } from '../cache/types.ts';
 import type { RequestContext } from '../request.ts';
-import type { JsonObject, KubeObject } from '../scheme/json.ts';
+import type { KubeObject } from '../scheme/json.ts';
 import type { LeaderFence } from '../store/leader-fence.ts';
 import type { ResourceDefinition } from './definition.ts';
 import type { Subresource } from './subresource.ts';
@@ -74,5 +74,3 @@ export interface Registry {
   /** Returns the field management rules for an apply, whose result goes to `update` with `isApplied`. */
   managedKind(definition: ResourceDefinition, subresource: Subresource | undefined): ManagedKind;
 }
-
-export type { JsonObject };

@@ -78,8 +78,6 @@ const TREATMENT = {
   UNKNOWN: 'again',
 } as const satisfies Record<StoreErrorCode, Treatment>;
 
-export const LIST_EXPIRED =
-  'The provided continue parameter is too old to display a consistent list result. You can start a new list without the continue parameter.';
 export const INCONSISTENT_CONTINUE =
   'The provided continue parameter is too old to display a consistent list result. You can start a new list without the continue parameter, or use the continue token in this response to retrieve the remainder of the results. Continuing with the provided token results in an inconsistent list - objects that were created, modified, or deleted between the time the first chunk was returned and now may show up in the list.';
 export const WATCH_EXPIRED = 'The resourceVersion for the provided watch is too old.';

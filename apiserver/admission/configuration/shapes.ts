@@ -31,7 +31,6 @@ export const podTolerations = shape('Configuration', 'Tolerations of Pods in nam
   default: list(1, toleration, 'Tolerations to add to every Pod.'),
   whitelist: list(2, toleration, 'Tolerations that Pods are allowed to have.'),
 });
-export type PodTolerations = Infer<typeof podTolerations>;
 
 export const podNodeSelectors = shape('PodNodeSelector', 'Configuration of the PodNodeSelector plugin.', {
   podNodeSelectorPluginConfig: map(
@@ -63,7 +62,6 @@ const imagePolicy = shape('ImagePolicy', 'Settings of the image policy webhook.'
   retryBackoff: int64(4, 'Delay before the first retry, in milliseconds.'),
   defaultAllow: bool(5, 'Whether to admit Pods when the webhook fails.'),
 });
-export type ImagePolicyFile = Infer<typeof imagePolicy>;
 export const imagePolicyFile = shape('ImagePolicyWebhook', '', {
   imagePolicy: message(1, imagePolicy, 'Settings of the image policy webhook.'),
 });

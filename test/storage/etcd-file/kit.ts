@@ -1,8 +1,7 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { DiskFile } from '../../../io/interfaces.ts';
-import { nodeDisk } from '../../../io/node/disk.ts';
 import { backendHash } from '../../../storage/etcd-file/backend-hash.ts';
 import { BoltReader } from '../../../storage/etcd-file/bolt-reader.ts';
 import { type BoltBucket, type BoltRow, planBoltFile, writeBoltFile } from '../../../storage/etcd-file/bolt-writer.ts';
@@ -81,10 +80,4 @@ export function asText(content: Content): readonly string[] {
 export async function temporaryDirectory(): Promise<{ readonly path: string; remove(): Promise<void> }> {
   const path = await mkdtemp(join(tmpdir(), 'keelson-etcd-file-'));
   return { path, remove: () => rm(path, { recursive: true, force: true }) };
-}
-
-export async function openBytes(dir: string, bytes: Buffer): Promise<DiskFile> {
-  const path = join(dir, `${Math.random()}.db`);
-  await writeFile(path, bytes);
-  return nodeDisk.open(path, 'read');
 }
