@@ -26,7 +26,7 @@ export function clusterLookup(catalog: Catalog, registry: Registry): ObjectLooku
 }
 
 /** Writes labels of Secrets, for the server itself. */
-export function secretLabels(catalog: Catalog, registry: Registry): LabelWriter {
+export function createSecretLabelWriter(catalog: Catalog, registry: Registry): LabelWriter {
   return {
     async setLabel({ metadata: { name = '', namespace = '', uid } }, label, value): Promise<void> {
       const definition = catalog.lookup('', 'v1', 'secrets');

@@ -13,7 +13,7 @@ export class Activity {
   step = 0;
   /** The number of changes so far that can affect a comparison. */
   changes = 0;
-  /** The longest idle time that a change ended while no command was running. */
+  /** The longest idle time before a change, while no command was running. */
   longestGapMs = 0;
   isCommandRunning = false;
   /** The successful writes that faults can be aimed at. */

@@ -62,7 +62,7 @@ export function* randomRuns(
 }
 
 function familiesOf(trace: Trace, groups: readonly FaultGroup[]): readonly Family[] {
-  const own = byPromise(trace.writes);
+  const own = rankWrites(trace.writes);
   const stalls = stallsOf(trace);
   const held = (ending: 'expire' | 'deliver' | 'cut'): readonly Disturbance[] =>
     stalls.map((stall) => ({ kind: 'hold-watch', ...stall, ending }));
@@ -97,7 +97,7 @@ function familiesOf(trace: Trace, groups: readonly FaultGroup[]): readonly Famil
  * Creations, deletions and cleanups come first, because they are the hardest to repeat or undo. The last write of a
  * reaction comes late, because nothing is left to do after it.
  */
-function byPromise(writes: readonly Trigger[]): readonly Trigger[] {
+function rankWrites(writes: readonly Trigger[]): readonly Trigger[] {
   const seen = new Map<string, number>();
   let cause: Trigger | undefined;
   const ranked = writes.flatMap((write, i) => {

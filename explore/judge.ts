@@ -7,7 +7,7 @@ import { Baseline } from './state/baseline.ts';
 import { type Reference, runTrial, type TrialResult } from './trial.ts';
 import { counted, seconds } from './verdict.ts';
 
-/** Keeps the baseline, and runs faults against it without blaming them for what also happens without faults. */
+/** Compares runs with the baseline. A difference that also occurs without faults is not reported. */
 export class Judge {
   readonly #signal: AbortSignal;
   readonly #report: (line: string) => void;

@@ -106,11 +106,11 @@ export function parseFault(value: unknown): Fault {
   return structuredClone(Object.fromEntries(given)) as Fault;
 }
 
-export const isAimed = (fault: Fault): fault is AimedFault => 'user' in fault;
+export const targetsUser = (fault: Fault): fault is AimedFault => 'user' in fault;
 
 /** Returns a one-line description. `masters` names the resolved target, if it is known. */
 export function describeFault(fault: Fault, masters?: string): string {
-  const action = isAimed(fault) ? `${fault.user}: ${describeAimed(fault)}` : describeOfMasters(fault, masters);
+  const action = targetsUser(fault) ? `${fault.user}: ${describeAimed(fault)}` : describeOfMasters(fault, masters);
   return 'forMs' in fault ? `${action}, for ${seconds(fault.forMs ?? 0)}` : action;
 }
 

@@ -1,5 +1,5 @@
 import { Aim } from './aim.ts';
-import { type AimedFault, describeFault, isAimed, parseFault } from './catalogue.ts';
+import { type AimedFault, describeFault, parseFault, targetsUser } from './catalogue.ts';
 import { ClientFaults } from './client-faults.ts';
 import type { ControlPlane } from './control-plane.ts';
 import { INJECT_LIMITS } from './limits.ts';
@@ -54,11 +54,11 @@ export class Injector implements Faults {
   async inject(given: Fault, onFired?: FaultHook): Promise<InjectedFault> {
     this.#closed.signal.throwIfAborted();
     const fault = parseFault(given);
-    if (onFired !== undefined && (typeof onFired !== 'function' || !isAimed(fault)))
+    if (onFired !== undefined && (typeof onFired !== 'function' || !targetsUser(fault)))
       throw new TypeError('a hook must be a function, and needs a fault that is aimed at a user');
     if (this.#active.size >= INJECT_LIMITS.maxActiveFaults)
       throw new RangeError(`${INJECT_LIMITS.maxActiveFaults} faults are active: heal some first`);
-    const state = isAimed(fault) ? await this.#aim(fault, onFired) : await this.#hitMasters(fault);
+    const state = targetsUser(fault) ? await this.#aim(fault, onFired) : await this.#hitMasters(fault);
     const entry = this.#active.get(state.id);
     if (entry !== undefined && 'forMs' in fault)
       entry.timer = setTimeout(() => this.#record.guarded(() => this.healOne(state.id)), fault.forMs);

@@ -6,7 +6,7 @@ import { conflictError, withoutAllowed } from './conflicts.ts';
 import { difference, type FieldSet } from './field-set.ts';
 import { fieldsOf } from './fields-of.ts';
 import { allowedByLastApplied, refreshLastApplied } from './last-applied.ts';
-import { type ManagedKind, withoutNobodys } from './managed-kind.ts';
+import { type ManagedKind, withoutUnmanagedFields } from './managed-kind.ts';
 import { isSameManager, type Manager, type ManagerId, setManagers, storedManagers, withManager } from './managers.ts';
 import { merge } from './merge.ts';
 import { type Change, type Conflict, changeOwners, fitToSchema } from './ownership.ts';
@@ -92,7 +92,7 @@ function applyOnce(
   const object = last === undefined ? merged : prune(kind, merged, claimed, last);
   const change: Change = changeOwners(kind, claimed, live, object, id);
   const isUnchanged = sameJson(live, object);
-  const fields: FieldSet = withoutNobodys(stated);
+  const fields: FieldSet = withoutUnmanagedFields(stated);
   const after = withManager(change.managers, { ...applying, time: isUnchanged ? last?.time : time, fields });
   return { object: { ...object, metadata: { ...object.metadata } }, managers: after, conflicts: change.conflicts };
 }

@@ -34,7 +34,7 @@ export const namedFields = (...fields: readonly string[]): FieldSet =>
   fieldSet(...fields.map((field) => field.split('.').map(fieldElement)));
 
 /** The fields that no manager owns. Source: managedfields stripMetaManager. */
-const NOBODYS = namedFields(
+const UNMANAGED_FIELDS = namedFields(
   'apiVersion',
   'kind',
   'metadata',
@@ -44,4 +44,4 @@ const NOBODYS = namedFields(
   'metadata.resourceVersion',
 );
 
-export const withoutNobodys = (fields: FieldSet): FieldSet => difference(fields, NOBODYS);
+export const withoutUnmanagedFields = (fields: FieldSet): FieldSet => difference(fields, UNMANAGED_FIELDS);

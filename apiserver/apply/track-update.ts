@@ -1,7 +1,7 @@
 import { sameJson } from '../patch/json-patch.ts';
 import { isArray, isObject, type Json, type KubeObject } from '../scheme/json.ts';
 import { contains, difference, isEmpty, union } from './field-set.ts';
-import { type ManagedKind, withoutNobodys } from './managed-kind.ts';
+import { type ManagedKind, withoutUnmanagedFields } from './managed-kind.ts';
 import {
   capUpdaters,
   isSameManager,
@@ -51,7 +51,7 @@ export function updated(
   const id: ManagerId = { manager: manager || 'unknown', operation: 'Update', apiVersion, subresource };
   const { managers: kept, comparison } = changeOwners(kind, fitToSchema(kind, managers, before), before, after, id);
   const { modified, added, removed } = comparison;
-  const changed = withoutNobodys(union(modified, added));
+  const changed = withoutUnmanagedFields(union(modified, added));
   const previous = kept.find((other) => isSameManager(other, id));
   if (previous === undefined)
     return capUpdaters(isEmpty(changed) ? kept : withManager(kept, { ...id, time, fields: changed }));

@@ -1,4 +1,4 @@
-import { Line } from '../../base/line.ts';
+import { DistinctQueue } from '../../base/distinct-queue.ts';
 import { DeltaEncoder, MAX_DELTA_BYTES } from './delta.ts';
 import type { Entry } from './entry.ts';
 import { CACHE_LIMITS } from './limits.ts';
@@ -11,7 +11,7 @@ export type PackingLimits = Readonly<Record<'wholeBytes' | 'minPackedBytes' | 'm
  * differences from a sibling, such as another Pod of its ReplicaSet.
  */
 export class Packer {
-  readonly #recent = new Line<Entry>();
+  readonly #recent = new DistinctQueue<Entry>();
   #recentBytes = 0;
   /** By the path of the siblings without its last word. */
   readonly #encoders = new Map<string, DeltaEncoder>();

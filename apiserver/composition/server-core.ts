@@ -33,7 +33,7 @@ import { admissionTimers } from '../filters/admission-metrics.ts';
 import { noGrowth } from '../filters/memory.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
 import type { Reply } from '../handlers/reply.ts';
-import { clusterLookup, clusterNamespaces, clusterObjects, secretLabels, systemSecrets } from '../lookup.ts';
+import { clusterLookup, clusterNamespaces, clusterObjects, createSecretLabelWriter, systemSecrets } from '../lookup.ts';
 import { collectorGuard } from '../past/collector-guard.ts';
 import { keepSampling } from '../past/sampling.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
@@ -102,7 +102,7 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
       keys: serviceAccounts.verifying,
       lookup,
       skipsLegacyLookup: settings.tuning?.skipsLegacyLookup,
-      onLegacyUse: legacyTokenUse(secretLabels(catalog, registry), clock, onError),
+      onLegacyUse: legacyTokenUse(createSecretLabelWriter(catalog, registry), clock, onError),
     },
   });
   const authorizer = authorizerUnion(authorizers);

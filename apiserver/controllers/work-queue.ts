@@ -1,4 +1,4 @@
-import { FairLine } from '../../base/fair-line.ts';
+import { FairQueue } from '../../base/fair-queue.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { Pacer } from '../../io/pacer.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
@@ -18,9 +18,9 @@ export class WorkQueue {
   readonly #concurrency: number;
   readonly #counts: QueueCounts | undefined;
   readonly #namespaceOf: (key: string) => string;
-  readonly #waiting: FairLine<string>;
+  readonly #waiting: FairQueue<string>;
   /** The keys that existed at the start. They take turns with the others, so that a change need not wait for all. */
-  readonly #existing: FairLine<string>;
+  readonly #existing: FairQueue<string>;
   readonly #active = new Set<string>();
   /** The number of active keys of each namespace that has any. */
   readonly #activeIn = new Map<string, number>();
@@ -51,8 +51,8 @@ export class WorkQueue {
   ) {
     this.#work = work;
     this.#namespaceOf = options.namespaceOf ?? (() => '');
-    this.#waiting = new FairLine(this.#namespaceOf);
-    this.#existing = new FairLine(this.#namespaceOf);
+    this.#waiting = new FairQueue(this.#namespaceOf);
+    this.#existing = new FairQueue(this.#namespaceOf);
     this.#onFailure = options.onFailure;
     this.#concurrency = options.concurrency ?? CONTROLLER_LIMITS.concurrency;
     this.#counts = options.counts;

@@ -81,7 +81,7 @@ export const either =
   (number, json, writer) =>
     (is(json) ? yes : no)(number, json, writer);
 
-/** The contents of a message by a table of fields; names that begin with x- go into `extensions`. */
+/** Returns a writer for the fields in a table. Names that begin with x- go into `extensions`. */
 export function fields(table: Readonly<Record<string, readonly [number, FieldWriter]>>, extensions: number): Contents {
   return (json, writer) => {
     for (const [name, value] of Object.entries(isObject(json) ? json : {})) {

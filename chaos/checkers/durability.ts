@@ -49,6 +49,6 @@ function checkAcknowledged(log: RevisionLog, { client, keys, value, revision }: 
   const there = changes.map((change) => `${change.key}=${change.value ?? '(deleted)'}`).join(' ');
   const wanted = keys.map((key) => `${key}=${value ?? '(deleted)'}`).join(' ');
   return [
-    `client ${client} was told that ${wanted} is revision ${revision}, which holds ${there === '' ? 'nothing' : there}`,
+    `client ${client} got the response that ${wanted} is revision ${revision}, which holds ${there === '' ? 'nothing' : there}`,
   ];
 }

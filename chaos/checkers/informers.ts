@@ -110,7 +110,7 @@ class Replay {
 
   #event(kind: 'ADDED' | 'MODIFIED' | 'DELETED', object: HeldObject): void {
     const { name, resourceVersion, replaces } = object;
-    const received = `was told ${kind} ${name} at ${resourceVersion}`;
+    const received = `received ${kind} ${name} at ${resourceVersion}`;
     if (resourceVersion <= this.#revision) this.#say(`${received} after it had come to ${this.#revision}`);
     const held = this.objects.get(name);
     if (kind === 'ADDED' && held !== undefined) this.#say(`${received}, and held it of ${held.resourceVersion}`);
@@ -136,7 +136,7 @@ class Replay {
     const known = this.#changes.get(object.resourceVersion);
     if (known === undefined) this.#changes.set(object.resourceVersion, change);
     else if (textOf(known) !== textOf(change))
-      this.#say(`was told ${textOf(change)} at ${object.resourceVersion}, where another one was told ${textOf(known)}`);
+      this.#say(`received ${textOf(change)} at ${object.resourceVersion}, where another one received ${textOf(known)}`);
   }
 
   #comeTo(revision: number): void {
@@ -161,7 +161,7 @@ function checkMissing(
   for (const [revision, text] of acknowledged) {
     const received = known.get(revision);
     if (received !== undefined && received !== text)
-      violations.push(`${text} was acknowledged with ${revision}, and told as ${received}`);
+      violations.push(`${text} was acknowledged with ${revision}, and received as ${received}`);
     known.set(revision, text);
   }
   const revisions = [...known.keys()].sort((a, b) => a - b);
@@ -169,7 +169,7 @@ function checkMissing(
     for (const revision of revisions)
       if (revision > from && revision <= through && !received.has(revision))
         violations.push(
-          `informer ${informer} came from ${from} to ${through} and was not told ${known.get(revision)} at ${revision}`,
+          `informer ${informer} came from ${from} to ${through} and did not receive ${known.get(revision)} at ${revision}`,
         );
   return violations;
 }

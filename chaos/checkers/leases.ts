@@ -93,7 +93,7 @@ export function checkLeaseKeys(
     while (revision <= toRevision && keysOf(log, revision, id).join(' ') !== keys.join(' ')) revision++;
     if (revision > toRevision)
       violations.push(
-        `${name}: told of the keys ${keys.join(' ') || '(none)'}, which it had at no revision of ${fromRevision} to ${toRevision}`,
+        `${name}: reported the keys ${keys.join(' ') || '(none)'}, which it had at no revision of ${fromRevision} to ${toRevision}`,
       );
     if (leftSeconds * 1000 > grantedSeconds * 1000 + options.extendMs)
       violations.push(`${name}: ${leftSeconds} s left of ${grantedSeconds} s`);

@@ -34,8 +34,11 @@ function checkRead(log: RevisionLog, read: ReadRecord): Violations {
     (i) => expected[i]?.[0] !== rows[i]?.[0] || !sameKeyState(expected[i]?.[1], rows[i]?.[1]),
   );
   if (wrong !== undefined) return [`${name}: ${textOfRow(rows[wrong])}, where it is ${textOfRow(expected[wrong])}`];
-  if (count !== there.length) return [`${name}: was told that there are ${count} keys, there are ${there.length}`];
-  return more === expected.length < there.length ? [] : [`${name}: was told that there are ${more ? '' : 'no '}more`];
+  if (count !== there.length)
+    return [`${name}: got the response that there are ${count} keys, there are ${there.length}`];
+  return more === expected.length < there.length
+    ? []
+    : [`${name}: got the response that there are ${more ? '' : 'no '}more`];
 }
 
 function textOfRow(row: readonly [string, KeyState] | undefined): string {

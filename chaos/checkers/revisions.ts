@@ -45,7 +45,7 @@ function checkRealTime(seen: readonly SeenRevision[]): Violations {
     const isBehind = answer.wrote ? answer.revision <= newest.revision : answer.revision < newest.revision;
     if (isBehind)
       violations.push(
-        `${describe(answer)} was told revision ${answer.revision}, after ${describe(newest)} had been told ${newest.revision}`,
+        `${describe(answer)} received revision ${answer.revision}, after ${describe(newest)} had received ${newest.revision}`,
       );
   }
   return violations;

@@ -73,7 +73,7 @@ function differenceOfStates(there: StoreState, wanted: StoreState, revision: num
 function differenceOf(said: TxnAnswer, wanted: TxnAnswer): string | undefined {
   if (said.type === 'txn' && wanted.type === 'txn') {
     if (said.succeeded !== wanted.succeeded || said.answers.length !== wanted.answers.length)
-      return `it was told ${said.succeeded ? 'success' : 'failure'} of ${said.answers.length} operations, not ${wanted.succeeded ? 'success' : 'failure'} of ${wanted.answers.length}`;
+      return `it received ${said.succeeded ? 'success' : 'failure'} of ${said.answers.length} operations, not ${wanted.succeeded ? 'success' : 'failure'} of ${wanted.answers.length}`;
     for (const [i, answer] of said.answers.entries()) {
       const difference = differenceOf(answer, wanted.answers[i] as TxnAnswer);
       if (difference !== undefined) return `operation ${i}: ${difference}`;
@@ -81,7 +81,7 @@ function differenceOf(said: TxnAnswer, wanted: TxnAnswer): string | undefined {
     return undefined;
   }
   const [is, should] = [textOf(said), textOf(wanted)];
-  return is === should ? undefined : `told ${is}, not ${should}`;
+  return is === should ? undefined : `received ${is}, not ${should}`;
 }
 
 function textOf(answer: TxnAnswer): string {

@@ -70,10 +70,11 @@ function checkOrder({ client, from, received }: WatchRecord): Violations {
   let last = from;
   const seen = new Set<string>();
   for (const { revision, change } of received.flatMap(({ events }) => events)) {
-    if (revision < from) violations.push(`watch of client ${client}: told ${revision}, though it begins at ${from}`);
+    if (revision < from)
+      violations.push(`watch of client ${client}: received ${revision}, though it begins at ${from}`);
     else if (revision < last) violations.push(`watch of client ${client}: unordered, ${revision} after ${last}`);
     const name = `${revision} ${change.key} ${change.value}`;
-    if (seen.has(name)) violations.push(`watch of client ${client}: ${change.key} at ${revision} was told twice`);
+    if (seen.has(name)) violations.push(`watch of client ${client}: ${change.key} at ${revision} was received twice`);
     seen.add(name);
     last = Math.max(last, revision);
   }
@@ -141,9 +142,9 @@ function checkReliable(log: RevisionLog, watch: WatchRecord, compactions: Readon
   );
   const wrong = expected.findIndex((line, i) => line !== got[i]);
   if (wrong >= 0)
-    return [`watch of client ${client}: was told ${got[wrong] ?? 'nothing more'}, the log has ${expected[wrong]}`];
+    return [`watch of client ${client}: received ${got[wrong] ?? 'nothing more'}, the log has ${expected[wrong]}`];
   return got.length > expected.length
-    ? [`watch of client ${client}: was told ${got[expected.length]}, the log has no such event`]
+    ? [`watch of client ${client}: received ${got[expected.length]}, the log has no such event`]
     : [];
 }
 

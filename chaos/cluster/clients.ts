@@ -69,7 +69,7 @@ export class ChaosClient {
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
       tally.errors.set(error.code, (tally.errors.get(error.code) ?? 0) + 1);
-      if (NEVER.has(error.code)) tally.violations.push(`client ${this.id} was told ${error.code}: ${error.message}`);
+      if (NEVER.has(error.code)) tally.violations.push(`client ${this.id} received ${error.code}: ${error.message}`);
       if (REFUSED.has(error.code)) return { type: 'refused', startMs };
       tally.unknown++;
       return { type: 'unknown', startMs };

@@ -57,9 +57,9 @@ async function readFrom(
     stream.create({ ...EMPTY_WATCH_CREATE_REQUEST, key: '\0', rangeEnd: '\0', startRevision: 1, prevKv: true });
     for (let reached = 1; reached < last; ) {
       const responses = await stream.next();
-      if (responses === undefined) throw new HistoryError(`${url} told its history only up to ${reached} of ${last}`);
+      if (responses === undefined) throw new HistoryError(`${url} sent its history only up to ${reached} of ${last}`);
       for (const { events, canceled, cancelReason } of responses) {
-        if (canceled) throw new HistoryError(`${url} does not tell its history: ${cancelReason}`);
+        if (canceled) throw new HistoryError(`${url} does not send its history: ${cancelReason}`);
         const revisions = new Map<number, Change[]>();
         for (const event of events) {
           const revision = revisionOf(event);

@@ -12,7 +12,7 @@ import { timelineHtml } from './timeline.ts';
 async function main(args: readonly string[]): Promise<number> {
   const options = optionsOf(args);
   if (typeof options === 'string') {
-    process.stderr.write(`keelson chaos: ${options} (--help tells more)\n`);
+    process.stderr.write(`keelson chaos: ${options} (see --help)\n`);
     return 2;
   }
   if (options === undefined) {
@@ -23,25 +23,25 @@ async function main(args: readonly string[]): Promise<number> {
   const stopped = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => stopped.abort());
   let isKept = false;
-  const tell = (line: string): void => void process.stdout.write(`${line}\n`);
-  tell(`keelson chaos: ${options.replay}`);
+  const print = (line: string): void => void process.stdout.write(`${line}\n`);
+  print(`keelson chaos: ${options.replay}`);
   try {
-    const report = await runChaos({ ...options, directory, tell, signal: stopped.signal });
-    tell(summaryOf(report));
+    const report = await runChaos({ ...options, directory, print, signal: stopped.signal });
+    print(summaryOf(report));
     if (options.json !== undefined) await writeFile(options.json, `${JSON.stringify(jsonOf(report), undefined, 2)}\n`);
     const file = options.timeline ?? (report.findings.length > 0 ? `chaos-${options.seed}.html` : undefined);
     if (file !== undefined) {
       await writeFile(file, timelineHtml(report, options.replay));
-      tell(`timeline: ${file}`);
+      print(`timeline: ${file}`);
     }
     if (report.findings.length === 0) return 0;
     isKept = options.keep;
-    if (isKept) tell(`the cluster's directory: ${directory}`);
-    tell(`again: ${options.replay}`);
+    if (isKept) print(`the cluster's directory: ${directory}`);
+    print(`again: ${options.replay}`);
     return 1;
   } catch (error) {
     if (!(error instanceof SmallDiskError)) throw error;
-    tell(`disk-full cannot be done on this machine, which does not let us mount a file system: ${error.message}`);
+    print(`disk-full cannot be done on this machine, which does not let us mount a file system: ${error.message}`);
     return 2;
   } finally {
     if (!isKept) await rm(directory, { recursive: true, force: true, maxRetries: 5 });

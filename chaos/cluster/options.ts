@@ -4,7 +4,7 @@ import type { RunOptions } from './run.ts';
 import { WORKLOADS } from './workloads/catalogue.ts';
 
 /** The options of the command line. */
-export interface ChaosOptions extends Omit<RunOptions, 'directory' | 'tell' | 'signal'> {
+export interface ChaosOptions extends Omit<RunOptions, 'directory' | 'print' | 'signal'> {
   readonly json: string | undefined;
   readonly timeline: string | undefined;
   readonly keep: boolean;

@@ -34,7 +34,7 @@ export interface RunOptions {
   /** The number of clients per workload. */
   readonly clients: number;
   readonly thinkMs: number;
-  readonly tell: (line: string) => void;
+  readonly print: (line: string) => void;
   /** Ends it early, in good order. */
   readonly signal?: AbortSignal;
 }
@@ -70,7 +70,7 @@ const TEST_BUILD = join(import.meta.dirname, 'test-build', 'main.js');
  * got.
  */
 export async function runChaos(options: RunOptions): Promise<RunReport> {
-  const journal = new Journal(options.tell);
+  const journal = new Journal(options.print);
   const findings: Finding[] = [];
   const { cluster, apiServers } = await plan(options, journal, findings);
   try {

@@ -53,7 +53,7 @@ export class Watcher {
       await this.#stream({ untilStopped: aborted(signal), isDone: reached });
       await delay(CLUSTER_LIMITS.watchAgainMs);
     }
-    return `the watch of ${prefix === '' ? 'everything' : prefix} was told up to ${this.#through}, the store had come to ${goal}`;
+    return `the watch of ${prefix === '' ? 'everything' : prefix} received events up to ${this.#through}, the store had come to ${goal}`;
   }
 
   /** Follows one stream to its end. */

@@ -64,7 +64,7 @@ export const network: FaultKind = {
   repairs: [
     (world) => {
       world.network.heal();
-      return 'mend the network';
+      return 'heal the network';
     },
     (world) => {
       world.network.heal();

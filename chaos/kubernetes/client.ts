@@ -159,7 +159,7 @@ export class KubeClient {
       const timeoutMs = watch.seconds * 1_000 + KUBE_LIMITS.watchGraceMs;
       return this.#transport.lines({ method: 'GET', url, timeoutMs, signal }, onLine);
     });
-    if (close.type === 'garbled') this.oddities.push(`a watch told ${JSON.stringify(close.line)}`);
+    if (close.type === 'garbled') this.oddities.push(`a watch sent ${JSON.stringify(close.line)}`);
     if (close.type === 'broken' || (close.type === 'refused' && close.status.code >= 500)) this.#leave(at);
     return close;
   }

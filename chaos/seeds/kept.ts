@@ -21,7 +21,7 @@ export const KEPT_SEEDS: readonly KeptSeed[] = [
   {
     seed: 4,
     options: { profile: 'deposed' },
-    story: 'a client was told an error of the disk: a snapshot had closed the backend while the store was hashed',
+    story: 'a client received an error of the disk: a snapshot had closed the backend while the store was hashed',
   },
   {
     seed: 2705,

@@ -79,7 +79,7 @@ function linearizability({ records }: World): readonly Finding[] {
   if (result.type === 'undecided')
     return [{ checker, text: `${result.part}: undecided after ${result.steps} steps`, atMs: undefined }];
   const { client, input, output, start, end } = result.stuck;
-  const said = `${input.type} ${input.keys.join('+')} of client ${client} in [${start}..${end}] was told ${JSON.stringify(output)}`;
+  const said = `${input.type} ${input.keys.join('+')} of client ${client} in [${start}..${end}] received ${JSON.stringify(output)}`;
   const text = `${result.part}: ${said}, which no order of ${result.longest.length} operations before it allows`;
   return [{ checker, text, atMs: records.calls.find((call) => call.start === start)?.startMs }];
 }

@@ -210,7 +210,7 @@ export class World {
       member.resume();
       member.start();
     }
-    this.noteFault('everything is mended');
+    this.noteFault('all faults are healed');
   }
 
   /** Replaces a stopped member's disk with an empty one. Its next start uses its usual flags. */

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Cancellation } from '../../base/cancel.ts';
 
-function recorder(): { readonly told: string[]; readonly listener: (name: string) => () => void } {
-  const told: string[] = [];
-  return { told, listener: (name) => () => told.push(name) };
+function recorder(): { readonly called: string[]; readonly listener: (name: string) => () => void } {
+  const called: string[] = [];
+  return { called, listener: (name) => () => called.push(name) };
 }
 
 test('every remaining listener is called once, in the order of registration', () => {
-  const { told, listener } = recorder();
+  const { called, listener } = recorder();
   const signal = new Cancellation();
   const [a, b, c, d] = ['a', 'b', 'c', 'd'].map(listener) as [() => void, () => void, () => void, () => void];
   signal.addEventListener('abort', a);
@@ -22,24 +22,24 @@ test('every remaining listener is called once, in the order of registration', ()
   signal.abort();
   signal.abort();
   assert.equal(signal.aborted, true);
-  assert.deepEqual(told, ['b', 'd']);
+  assert.deepEqual(called, ['b', 'd']);
 });
 
 test('a listener that is added or removed while others are called, or afterwards, is not called', () => {
-  const { told, listener } = recorder();
+  const { called, listener } = recorder();
   const signal = new Cancellation();
   signal.addEventListener('abort', () => {
     assert.equal(signal.aborted, true);
     signal.addEventListener('abort', listener('added'));
-    told.push('first');
+    called.push('first');
   });
   signal.abort();
   signal.addEventListener('abort', listener('late'));
-  assert.deepEqual(told, ['first']);
+  assert.deepEqual(called, ['first']);
 });
 
 test('a freed slot is reused', () => {
-  const { told, listener } = recorder();
+  const { called, listener } = recorder();
   const signal = new Cancellation();
   const gone = listener('gone');
   signal.addEventListener('abort', gone);
@@ -47,5 +47,5 @@ test('a freed slot is reused', () => {
   signal.addEventListener('abort', listener('a'));
   signal.addEventListener('abort', listener('b'));
   signal.abort();
-  assert.deepEqual(told, ['a', 'b']);
+  assert.deepEqual(called, ['a', 'b']);
 });

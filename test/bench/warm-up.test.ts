@@ -21,16 +21,16 @@ for (const [what, costs, runs] of [
 ] as const)
   test(what, async () => {
     let n = 0;
-    const told = await warmUp(['one'], LIMIT_SECONDS, async () => costs[n++] ?? 0);
-    assert.deepEqual([n, told.get('one')], [runs, costs.slice(0, runs)]);
+    const measured = await warmUp(['one'], LIMIT_SECONDS, async () => costs[n++] ?? 0);
+    assert.deepEqual([n, measured.get('one')], [runs, costs.slice(0, runs)]);
   });
 
 test('sides take turns until none gets cheaper', async () => {
   const order: string[] = [];
-  const told = await warmUp(['quick', 'slow'], LIMIT_SECONDS, async (side) => {
+  const measured = await warmUp(['quick', 'slow'], LIMIT_SECONDS, async (side) => {
     order.push(side);
     return side === 'quick' ? 100 : 400 - 10 * Math.min(order.length, 30);
   });
   assert.deepEqual(order.slice(0, 4), ['quick', 'slow', 'quick', 'slow']);
-  assert.deepEqual([told.get('quick')?.length, told.get('slow')?.length, order.length], [23, 23, 46]);
+  assert.deepEqual([measured.get('quick')?.length, measured.get('slow')?.length, order.length], [23, 23, 46]);
 });

@@ -52,9 +52,13 @@ twice.record(6, [{ key: 'a', value: '1', previous: '3' }]);
 expectAll('durability', [
   ['nothing', checkDurability(log(), WRITES)],
   ['an unknown write that did not happen', checkDurability(log(), [...WRITES, write(['z'], '9')])],
-  ['an acknowledged write that is not there', checkDurability(log(), [...WRITES, write(['z'], '9', 4)]), 'was told'],
-  ['half of a transaction', checkDurability(log(), [...WRITES, write(['b', 'x'], '2', 3)]), 'was told'],
-  ['more than the write', checkDurability(log(), [...WRITES.slice(0, 1), write(['b'], '2', 3)]), 'was told'],
+  [
+    'an acknowledged write that is not there',
+    checkDurability(log(), [...WRITES, write(['z'], '9', 4)]),
+    'got the response',
+  ],
+  ['half of a transaction', checkDurability(log(), [...WRITES, write(['b', 'x'], '2', 3)]), 'got the response'],
+  ['more than the write', checkDurability(log(), [...WRITES.slice(0, 1), write(['b'], '2', 3)]), 'got the response'],
   ['a write applied twice', checkDurability(twice, WRITES), 'more than once'],
   ['a revision that nobody published', checkDurability(withGap, [write(['a'], '1')]), 'by nobody'],
   ['a value that nobody wrote', checkDurability(log(), WRITES.slice(1)), 'written by nobody'],
@@ -71,7 +75,7 @@ const seen = (start: number, end: number, revision: number, wrote = false): Seen
 expectAll('revisions', [
   ['nothing', checkRevisions([seen(1, 2, 5, true), seen(3, 4, 5), seen(5, 6, 6, true)])],
   ['concurrent calls', checkRevisions([seen(1, 9, 6, true), seen(2, 8, 5, true)])],
-  ['a read that went back', checkRevisions([seen(1, 2, 5), seen(3, 4, 4)]), 'was told revision 4'],
+  ['a read that went back', checkRevisions([seen(1, 2, 5), seen(3, 4, 4)]), 'received revision 4'],
   ['a write at the revision that was read before', checkRevisions([seen(1, 2, 5), seen(3, 4, 5, true)]), 'revision 5'],
   ['one revision for two writes', checkRevisions([seen(1, 4, 5, true), seen(2, 3, 5, true)]), 'was given to'],
 ]);
@@ -80,7 +84,7 @@ const event = (revision: number, i = 0): WatchMessage['events'][number] => ({
   revision,
   change: HISTORY[revision - 2]?.[i] as Change,
 });
-const told = (revision: number, ...events: WatchMessage['events']): WatchMessage => ({
+const received = (revision: number, ...events: WatchMessage['events']): WatchMessage => ({
   events,
   revision,
   isProgress: events.length === 0,
@@ -93,24 +97,39 @@ const wrongPrevious = { revision: 4, change: { key: 'a', value: '3', previous: '
 expectAll('watches', [
   [
     'nothing',
-    checkWatches(log(), watch(told(2, event(2)), told(4, event(3), event(3, 1), event(4)), told(5, event(5)))),
+    checkWatches(
+      log(),
+      watch(received(2, event(2)), received(4, event(3), event(3, 1), event(4)), received(5, event(5))),
+    ),
   ],
-  ['disorder', checkWatches(log(), watch(told(4, event(3), event(3, 1), event(2)))), 'unordered'],
-  ['an event told twice', checkWatches(log(), watch(told(2, event(2)), told(2, event(2)))), 'told twice'],
-  ['an event left out', checkWatches(log(), watch(told(2, event(2)), told(4, event(4)))), 'the log has 3'],
-  ['a gap after resuming', checkWatches(log(), watch(told(2, event(2)), told(5))), 'nothing more'],
-  ['half a revision', checkWatches(log(), watch(told(2, event(2)), told(3, event(3)), told(3, event(3, 1)))), 'atomic'],
-  ['a bookmark too early', checkWatches(log(), watch(told(3), told(3, event(2), event(3), event(3, 1)))), 'bookmark'],
+  ['disorder', checkWatches(log(), watch(received(4, event(3), event(3, 1), event(2)))), 'unordered'],
+  [
+    'an event received twice',
+    checkWatches(log(), watch(received(2, event(2)), received(2, event(2)))),
+    'received twice',
+  ],
+  ['an event left out', checkWatches(log(), watch(received(2, event(2)), received(4, event(4)))), 'the log has 3'],
+  ['a gap after resuming', checkWatches(log(), watch(received(2, event(2)), received(5))), 'nothing more'],
+  [
+    'half a revision',
+    checkWatches(log(), watch(received(2, event(2)), received(3, event(3)), received(3, event(3, 1)))),
+    'atomic',
+  ],
+  [
+    'a bookmark too early',
+    checkWatches(log(), watch(received(3), received(3, event(2), event(3), event(3, 1)))),
+    'bookmark',
+  ],
   [
     'a wrong previous value',
-    checkWatches(log(), watch(told(2, event(2)), told(3, event(3), event(3, 1)), told(4, wrongPrevious))),
+    checkWatches(log(), watch(received(2, event(2)), received(3, event(3), event(3, 1)), received(4, wrongPrevious))),
     'was 3',
   ],
   [
     'an event that never was',
     checkWatches(
       log(),
-      watch(told(2, event(2), { revision: 2, change: { key: 'z', value: '', previous: undefined } })),
+      watch(received(2, event(2), { revision: 2, change: { key: 'z', value: '', previous: undefined } })),
     ),
     'no such event',
   ],
@@ -121,7 +140,7 @@ const THREE = { value: '3', createRevision: 2, modRevision: 4, version: 2, lease
 const exact = (kv: KeyState | undefined, previousKv: KeyState | undefined): readonly string[] =>
   checkWatches(
     log(),
-    watch(told(2, event(2)), told(3, event(3), event(3, 1)), told(4, { ...event(4), kv, previousKv })),
+    watch(received(2, event(2)), received(3, event(3), event(3, 1)), received(4, { ...event(4), kv, previousKv })),
   );
 const without = (changes: Partial<WatchRecord>, ...responses: readonly WatchMessage[]): readonly string[] =>
   checkWatches(
@@ -131,24 +150,35 @@ const without = (changes: Partial<WatchRecord>, ...responses: readonly WatchMess
 
 expectAll('watches, to the letter', [
   ['nothing', exact(THREE, ONE)],
-  ['an update told as a create', exact({ ...THREE, createRevision: 4, version: 1 }, ONE), 'created 4'],
+  ['an update received as a create', exact({ ...THREE, createRevision: 4, version: 1 }, ONE), 'created 4'],
   ['another version', exact({ ...THREE, version: 3 }, ONE), 'version 3'],
   ['another lease', exact({ ...THREE, lease: 5n }, ONE), 'lease 5'],
   ['the new value as the one before', exact(THREE, THREE), 'before 4 a was 3'],
   ['no value before', exact(THREE, undefined), 'before 4 a was'],
-  ['puts only', without({ noDelete: true }, told(2, event(2)), told(3, event(3), event(3, 1)), told(5, event(4)))],
-  ['deletes only', without({ noPut: true }, told(5, event(5)))],
-  ['a filter that lets puts through', without({ noPut: true }, told(2, event(2)), told(5, event(5))), 'the log has 5'],
-  ['a filter that takes too much', without({ noDelete: true }, told(2, event(2)), told(5, event(4))), 'the log has 3'],
-  ['an old event on a watch of the future', without({ from: 4 }, told(3, event(3), event(3, 1))), 'begins at 4'],
+  [
+    'puts only',
+    without({ noDelete: true }, received(2, event(2)), received(3, event(3), event(3, 1)), received(5, event(4))),
+  ],
+  ['deletes only', without({ noPut: true }, received(5, event(5)))],
+  [
+    'a filter that lets puts through',
+    without({ noPut: true }, received(2, event(2)), received(5, event(5))),
+    'the log has 5',
+  ],
+  [
+    'a filter that takes too much',
+    without({ noDelete: true }, received(2, event(2)), received(5, event(4))),
+    'the log has 3',
+  ],
+  ['an old event on a watch of the future', without({ from: 4 }, received(3, event(3), event(3, 1))), 'begins at 4'],
   [
     'an old bookmark on a watch of the future',
-    without({ from: 4 }, told(3)),
+    without({ from: 4 }, received(3)),
     'a bookmark for 3, though it begins at 4',
   ],
-  ['a bookmark that goes back', without({ from: 4 }, told(5, event(4), event(5)), told(4)), 'after event 5'],
-  ['a watch that needs what is gone', without({ from: 2, compactedTo: 4 }, told(2, event(2)))],
-  ['a watch ended without need', without({ from: 2, compactedTo: 3 }, told(2, event(2))), 'needed only 3'],
+  ['a bookmark that goes back', without({ from: 4 }, received(5, event(4), event(5)), received(4)), 'after event 5'],
+  ['a watch that needs what is gone', without({ from: 2, compactedTo: 4 }, received(2, event(2)))],
+  ['a watch ended without need', without({ from: 2, compactedTo: 3 }, received(2, event(2))), 'needed only 3'],
 ]);
 
 const read = (changes: Partial<ReadRecord>): readonly string[] =>

@@ -147,7 +147,7 @@ const EVENTS = [event('MODIFIED', A4), event('ADDED', B5), event('DELETED', B6),
 const [MODIFIED_4, ADDED_5, DELETED_6, MODIFIED_7] = EVENTS;
 
 /** The violations of an informer with these steps, beside another informer that received every change. */
-const told = (...steps: readonly InformerStep[]): readonly string[] =>
+const received = (...steps: readonly InformerStep[]): readonly string[] =>
   checkInformers(
     [
       { name: 'good', steps: [BEGIN, ...EVENTS] },
@@ -158,57 +158,69 @@ const told = (...steps: readonly InformerStep[]): readonly string[] =>
   );
 
 expectAll('informers', [
-  ['nothing', told(BEGIN, bookmark(3), ...EVENTS, bookmark(9))],
-  ['a list on the way', told(BEGIN, MODIFIED_4, list(5, A4, B5), DELETED_6, MODIFIED_7)],
-  ['a list instead of what is gone', told(BEGIN, list(7, A7))],
-  ['a missed change', told(BEGIN, MODIFIED_4, MODIFIED_7), 'from 3 to 7 and was not told b=b5 at 5'],
-  ['a missed change that the next one tells', told(BEGIN, ADDED_5, DELETED_6, MODIFIED_7), 'replaced 4, and held 2'],
+  ['nothing', received(BEGIN, bookmark(3), ...EVENTS, bookmark(9))],
+  ['a list on the way', received(BEGIN, MODIFIED_4, list(5, A4, B5), DELETED_6, MODIFIED_7)],
+  ['a list instead of what is gone', received(BEGIN, list(7, A7))],
+  ['a missed change', received(BEGIN, MODIFIED_4, MODIFIED_7), 'from 3 to 7 and did not receive b=b5 at 5'],
+  [
+    'a missed change that the next one reveals',
+    received(BEGIN, ADDED_5, DELETED_6, MODIFIED_7),
+    'replaced 4, and held 2',
+  ],
   [
     'a change skipped by a bookmark',
-    told(BEGIN, ...EVENTS.slice(0, 3), bookmark(9)),
-    'from 3 to 9 and was not told a=a7',
+    received(BEGIN, ...EVENTS.slice(0, 3), bookmark(9)),
+    'from 3 to 9 and did not receive a=a7',
   ],
   [
-    'a change told twice',
-    told(BEGIN, MODIFIED_4, MODIFIED_4, ADDED_5, DELETED_6, MODIFIED_7),
+    'a change received twice',
+    received(BEGIN, MODIFIED_4, MODIFIED_4, ADDED_5, DELETED_6, MODIFIED_7),
     'at 4 after it had come to 4',
   ],
-  ['changes out of order', told(BEGIN, ADDED_5, MODIFIED_4, DELETED_6, MODIFIED_7), 'at 4 after it had come to 5'],
-  ['a bookmark that goes back', told(BEGIN, MODIFIED_4, bookmark(3), ADDED_5, DELETED_6, MODIFIED_7), 'bookmark for 3'],
-  ['a list that goes back', told(BEGIN, ...EVENTS, list(5, A4, B5)), 'listed 5 after it had come to 7'],
-  ['a list that lacks something', told(BEGIN, MODIFIED_4, list(5, A4), DELETED_6, MODIFIED_7), 'listed at 5 no b'],
-  ['a list with something old', told(list(4, A2), ADDED_5, DELETED_6, MODIFIED_7), 'listed at 4 a=a2 of 2'],
+  ['changes out of order', received(BEGIN, ADDED_5, MODIFIED_4, DELETED_6, MODIFIED_7), 'at 4 after it had come to 5'],
+  [
+    'a bookmark that goes back',
+    received(BEGIN, MODIFIED_4, bookmark(3), ADDED_5, DELETED_6, MODIFIED_7),
+    'bookmark for 3',
+  ],
+  ['a list that goes back', received(BEGIN, ...EVENTS, list(5, A4, B5)), 'listed 5 after it had come to 7'],
+  ['a list that lacks something', received(BEGIN, MODIFIED_4, list(5, A4), DELETED_6, MODIFIED_7), 'listed at 5 no b'],
+  ['a list with something old', received(list(4, A2), ADDED_5, DELETED_6, MODIFIED_7), 'listed at 4 a=a2 of 2'],
   [
     'an added object that is there',
-    told(BEGIN, event('ADDED', A4), ADDED_5, DELETED_6, MODIFIED_7),
+    received(BEGIN, event('ADDED', A4), ADDED_5, DELETED_6, MODIFIED_7),
     'and held it of 2',
   ],
-  ['a modified object that is not', told(list(3), MODIFIED_4, ADDED_5, DELETED_6, MODIFIED_7), 'and did not hold it'],
+  [
+    'a modified object that is not',
+    received(list(3), MODIFIED_4, ADDED_5, DELETED_6, MODIFIED_7),
+    'and did not hold it',
+  ],
   [
     'another uid',
-    told(BEGIN, event('MODIFIED', { ...A4, uid: 'v' }), ADDED_5, DELETED_6, MODIFIED_7),
+    received(BEGIN, event('MODIFIED', { ...A4, uid: 'v' }), ADDED_5, DELETED_6, MODIFIED_7),
     'another object',
   ],
   [
     'another last state',
-    told(BEGIN, MODIFIED_4, ADDED_5, event('DELETED', { ...B6, value: 'z' }), MODIFIED_7),
+    received(BEGIN, MODIFIED_4, ADDED_5, event('DELETED', { ...B6, value: 'z' }), MODIFIED_7),
     'as z, and held b5',
   ],
   [
     'two stories of one revision',
-    told(BEGIN, event('MODIFIED', { ...A4, value: 'z' }), ADDED_5, DELETED_6, MODIFIED_7),
-    'where another one was told a=a4',
+    received(BEGIN, event('MODIFIED', { ...A4, value: 'z' }), ADDED_5, DELETED_6, MODIFIED_7),
+    'where another one received a=a4',
   ],
-  ['another end', told(BEGIN, ...EVENTS.slice(0, 3)), 'ended with a=a4 of 4, where it is a=a7 of 7'],
+  ['another end', received(BEGIN, ...EVENTS.slice(0, 3)), 'ended with a=a4 of 4, where it is a=a7 of 7'],
   [
-    'an acknowledged write that nobody was told of',
+    'an acknowledged write that no informer received',
     checkInformers([{ name: 'one', steps: [BEGIN, bookmark(9)] }], [{ name: 'a', resourceVersion: 7, value: 'a7' }]),
-    'was not told a=a7 at 7',
+    'did not receive a=a7 at 7',
   ],
   [
-    'an acknowledged write that was told as another one',
+    'an acknowledged write that was received as another one',
     checkInformers([{ name: 'one', steps: [BEGIN, ...EVENTS] }], [{ name: 'a', resourceVersion: 4, value: 'z' }]),
-    'acknowledged with 4, and told as a=a4',
+    'acknowledged with 4, and received as a=a4',
   ],
 ]);
 

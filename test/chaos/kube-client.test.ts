@@ -132,12 +132,14 @@ test('a watch reports its events and how it ended', { timeout: 10_000 }, async (
   ];
   for (const [answer, type, count] of ends) {
     const client = clientOf(urls(), answer);
-    const told: WatchMessage[] = [];
-    const watch = { query: {}, seconds: 1, onMessage: (each: WatchMessage) => told.push(each) };
+    const received: WatchMessage[] = [];
+    const watch = { query: {}, seconds: 1, onMessage: (each: WatchMessage) => received.push(each) };
     const close = await client.watch(PLACE, watch, new AbortController().signal);
     assert.equal(close.type, type);
     assert.deepEqual(
-      told.map((each) => (each.type === 'event' ? each.object.name : `${each.resourceVersion} ${each.endsInitial}`)),
+      received.map((each) =>
+        each.type === 'event' ? each.object.name : `${each.resourceVersion} ${each.endsInitial}`,
+      ),
       ['a', '9 true'].slice(0, count),
     );
     assert.equal(client.oddities.length, type === 'garbled' ? 1 : 0);

@@ -36,7 +36,7 @@ test('a timer that sets itself again at the same moment ends the run, and does n
   await assert.rejects(clock.run(10), /time stands still at 5 ms/);
 });
 
-test('many timers', async () => {
+test('many timers fire in the order of their deadlines', async () => {
   const clock = new SimClock();
   const prng = new Prng(3);
   const fired: number[] = [];

@@ -112,7 +112,7 @@ const CASES: readonly (readonly [string, TxnRecord, string?])[] = [
       3,
       first((answer) => (answer.type === 'range' ? { ...answer, rows: [], count: 0 } : answer)),
     ),
-    'told 0 keys',
+    'received 0 keys',
   ],
   [
     'a range that hides that there is more',
@@ -121,7 +121,7 @@ const CASES: readonly (readonly [string, TxnRecord, string?])[] = [
       3,
       first((answer) => (answer.type === 'range' ? { ...answer, more: false } : answer)),
     ),
-    'told 2 keys:',
+    'received 2 keys:',
   ],
   [
     'a nested one that deleted nothing',
@@ -132,7 +132,7 @@ const CASES: readonly (readonly [string, TxnRecord, string?])[] = [
         answer.type === 'txn' ? { ...answer, answers: [{ type: 'delete', deleted: 0, previous: [] }] } : answer,
       ),
     ),
-    'told 0 deleted',
+    'received 0 deleted',
   ],
 ];
 

@@ -36,7 +36,7 @@ test('kills, a pause and a partition under clients of the store: no response is 
     workloads: WORKLOADS.filter(({ needsApiServers }) => needsApiServers !== true).map(({ make }) => make),
     clients: 2,
     thinkMs: 20,
-    tell: (line) => t.diagnostic(line),
+    print: (line) => t.diagnostic(line),
   }).finally(() => folder.remove());
   assert.deepEqual(report.findings, []);
   assert.ok(report.faults.length >= SEQUENCE.length - 1, 'faults were done');

@@ -58,7 +58,7 @@ interface Row {
  * after the handshake, and the reason is only in the server's log. Either way a client finds the server unavailable.
  */
 const REFUSED = /^(?:ECONNRESET|ECONNABORTED|EPIPE|closed)$/;
-const TOLD: Readonly<Record<string, Readonly<Record<'etcd' | 'keelson', RegExp>>>> = {
+const MESSAGES: Readonly<Record<string, Readonly<Record<'etcd' | 'keelson', RegExp>>>> = {
   nobody: { etcd: /ALERT_CERTIFICATE_REQUIRED$/, keelson: /ALERT_CERTIFICATE_REQUIRED$/ },
   stranger: { etcd: /ALERT_UNKNOWN_CA$/, keelson: REFUSED },
   expired: { etcd: /ALERT_CERTIFICATE_EXPIRED$/, keelson: REFUSED },
@@ -80,7 +80,7 @@ const SERVERS: readonly { readonly flags: readonly string[]; readonly rows: read
   {
     flags: [...MUTUAL, '--client-crl-file=CRL', '--listen-client-http-urls=HTTP'],
     rows: only('alice', 'any-use').map((row) =>
-      row.knock === 'revoked' ? { ...row, etcd: { in: true, why: 'GHSA-3wh4-j44w-pg92, mended in 3.5.31' } } : row,
+      row.knock === 'revoked' ? { ...row, etcd: { in: true, why: 'GHSA-3wh4-j44w-pg92, fixed in 3.5.31' } } : row,
     ),
   },
   { flags: [...MUTUAL, '--client-cert-allowed-hostname=alice.example'], rows: only('alice', 'revoked') },
@@ -133,7 +133,7 @@ for (const { flags, rows } of SERVERS) {
           for (const by of server.http === undefined ? (['grpc', 'http'] as const) : (['grpc'] as const)) {
             const outcome = await knock(server.port, by, row);
             const isTold =
-              outcome === 'in' || TOLD[row.knock] === undefined || TOLD[row.knock]?.[server.kind].test(outcome);
+              outcome === 'in' || MESSAGES[row.knock] === undefined || MESSAGES[row.knock]?.[server.kind].test(outcome);
             if ((outcome === 'in') !== expected.in || !isTold) wrong.push({ server: server.kind, row, by, outcome });
           }
         }

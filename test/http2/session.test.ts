@@ -15,7 +15,7 @@ const WINDOW = 65_536;
 const KEEPALIVE = { timeMs: 60_000, timeoutMs: 60_000, onlyInUse: false };
 
 /** The events of one stream. */
-class Told implements StreamUser {
+class Recorder implements StreamUser {
   readonly chunks: Buffer[] = [];
   status = '';
   ended = false;
@@ -64,9 +64,9 @@ suite('two sessions', () => {
   let server: Server;
   let serverSession: Session | undefined;
   /** The streams that the server received. */
-  let asked: { readonly stream: Stream; readonly told: Told }[] = [];
+  let asked: { readonly stream: Stream; readonly recorder: Recorder }[] = [];
   /** The server's reaction to an event of a stream. */
-  let serve: (session: Session, stream: Stream, told: Told) => void = () => undefined;
+  let serve: (session: Session, stream: Stream, recorder: Recorder) => void = () => undefined;
   const sessions = new Sessions();
 
   before(async () => {
@@ -79,14 +79,14 @@ suite('two sessions', () => {
           streamWindowBytes: WINDOW,
           keepalive: KEEPALIVE,
           onRequest: (stream) => {
-            const told: Told = new Told(
+            const recorder: Recorder = new Recorder(
               () => session,
               () => stream,
-              () => serve(session, stream, told),
+              () => serve(session, stream, recorder),
             );
-            stream.user = told;
-            asked.push({ stream, told });
-            serve(session, stream, told);
+            stream.user = recorder;
+            asked.push({ stream, recorder });
+            serve(session, stream, recorder);
           },
           onClosed: () => sessions.remove(session),
           onDefect: (error) => assert.fail(String(error)),
@@ -136,19 +136,19 @@ suite('two sessions', () => {
     return { session, state };
   }
 
-  function request(session: Session, body?: Buffer): { readonly told: Told; readonly stream: Stream } {
+  function request(session: Session, body?: Buffer): { readonly recorder: Recorder; readonly stream: Stream } {
     const stream: Stream = session.request((encoder) => {
       encoder.keep(':method', 'POST');
       encoder.keep(':scheme', 'http');
       encoder.keep(':path', '/echo');
     }, body === undefined);
-    const told = new Told(
+    const recorder = new Recorder(
       () => session,
       () => stream,
     );
-    stream.user = told;
+    stream.user = recorder;
     if (body !== undefined) session.data(stream, body, true);
-    return { told, stream };
+    return { recorder, stream };
   }
 
   const until = async (what: string, is: () => boolean): Promise<void> => {
@@ -160,10 +160,10 @@ suite('two sessions', () => {
   };
 
   /** Echoes the request once it is complete. */
-  const echo = (session: Session, stream: Stream, told: Told): void => {
-    if (!told.ended || stream.isLocalEnding) return;
+  const echo = (session: Session, stream: Stream, recorder: Recorder): void => {
+    if (!recorder.ended || stream.isLocalEnding) return;
     session.headers(stream, (encoder) => encoder.keep(':status', '200'), false);
-    session.data(stream, told.body, true);
+    session.data(stream, recorder.body, true);
   };
 
   for (const size of [0, 1, 16_383, 16_384, 16_385, 65_536, 1_000_000, 5_000_000]) {
@@ -171,10 +171,10 @@ suite('two sessions', () => {
       serve = echo;
       const { session } = await client();
       const body = Buffer.alloc(size, 'keelson ');
-      const { told } = request(session, body);
-      await until('the answer ends', () => told.ended);
-      assert.equal(told.status, '200');
-      assert.ok(told.body.equals(body));
+      const { recorder } = request(session, body);
+      await until('the answer ends', () => recorder.ended);
+      assert.equal(recorder.status, '200');
+      assert.ok(recorder.body.equals(body));
       session.destroy();
     });
   }
@@ -187,8 +187,8 @@ suite('two sessions', () => {
         const body = Buffer.alloc(1 + ((round * 7919 + i * 104_729) % 90_000), `${i} `);
         return { body, ...request(session, body) };
       });
-      await until('all end', () => sent.every(({ told }) => told.ended));
-      for (const { body, told } of sent) assert.ok(told.body.equals(body));
+      await until('all end', () => sent.every(({ recorder }) => recorder.ended));
+      for (const { body, recorder } of sent) assert.ok(recorder.body.equals(body));
     }
     session.destroy();
   });
@@ -198,32 +198,32 @@ suite('two sessions', () => {
     const { session } = await client();
     for (let i = 0; i < 10; i++) request(session);
     assert.equal(session.hasRoom, false, 'the server has said how many it takes');
-    const { told } = request(session);
-    await until('it is refused', () => told.gone !== undefined);
-    assert.equal(told.gone, ErrorCode.REFUSED_STREAM);
+    const { recorder } = request(session);
+    await until('it is refused', () => recorder.gone !== undefined);
+    assert.equal(recorder.gone, ErrorCode.REFUSED_STREAM);
     session.destroy();
   });
 
   test('a receiver that does not read pauses the sender, and later resumes it', TIMEOUT, async () => {
     const body = Buffer.alloc(2_000_000, 'x');
     let accepted: boolean | undefined;
-    serve = (session, stream, told) => {
-      if (!told.ended || stream.isGone || accepted !== undefined) return;
+    serve = (session, stream, recorder) => {
+      if (!recorder.ended || stream.isGone || accepted !== undefined) return;
       session.headers(stream, (encoder) => encoder.keep(':status', '200'), false);
       accepted = session.data(stream, body);
     };
     const { session } = await client();
-    const { told, stream } = request(session);
-    told.isPaused = true;
-    await until('the window is full', () => told.body.length === WINDOW);
+    const { recorder, stream } = request(session);
+    recorder.isPaused = true;
+    await until('the window is full', () => recorder.body.length === WINDOW);
     assert.equal(accepted, false, 'the writer was asked to wait');
     await new Promise((resolve) => setTimeout(resolve, 50));
-    assert.equal(told.body.length, WINDOW, 'nothing beyond the window comes');
-    assert.equal(asked[0]?.told.rooms, 0);
-    told.isPaused = false;
+    assert.equal(recorder.body.length, WINDOW, 'nothing beyond the window comes');
+    assert.equal(asked[0]?.recorder.rooms, 0);
+    recorder.isPaused = false;
     session.consume(stream, WINDOW);
-    await until('the rest comes', () => told.body.length === body.length);
-    assert.equal(asked[0]?.told.rooms, 1, 'the writer was told, once');
+    await until('the rest comes', () => recorder.body.length === body.length);
+    assert.equal(asked[0]?.recorder.rooms, 1, 'the writer was notified once');
     session.destroy();
   });
 
@@ -231,48 +231,48 @@ suite('two sessions', () => {
     const parts = Array.from({ length: 3_000 }, (_, i) =>
       Buffer.alloc((i * 37) % 1_500, String.fromCharCode(97 + (i % 26))),
     );
-    serve = (session, stream, told) => {
-      if (!told.ended || stream.isLocalEnding) return;
+    serve = (session, stream, recorder) => {
+      if (!recorder.ended || stream.isLocalEnding) return;
       session.headers(stream, (encoder) => encoder.keep(':status', '200'), false);
       session.parts(stream, parts);
       session.data(stream, Buffer.from('end'), true);
     };
     const { session } = await client();
-    const { told } = request(session);
-    await until('the answer ends', () => told.ended);
-    assert.ok(told.body.equals(Buffer.concat([...parts, Buffer.from('end')])));
+    const { recorder } = request(session);
+    await until('the answer ends', () => recorder.ended);
+    assert.ok(recorder.body.equals(Buffer.concat([...parts, Buffer.from('end')])));
     session.destroy();
   });
 
   test('a stream that one side resets is gone for the other', TIMEOUT, async () => {
     serve = () => undefined;
     const { session } = await client();
-    const { told, stream } = request(session);
+    const { recorder, stream } = request(session);
     await until('the server has it', () => asked.length === 1);
     session.reset(stream, ErrorCode.CANCEL);
-    await until('the server hears', () => asked[0]?.told.gone !== undefined);
-    assert.equal(asked[0]?.told.gone, ErrorCode.CANCEL);
-    assert.equal(told.gone, undefined, 'who resets it knows');
+    await until('the server hears', () => asked[0]?.recorder.gone !== undefined);
+    assert.equal(asked[0]?.recorder.gone, ErrorCode.CANCEL);
+    assert.equal(recorder.gone, undefined, 'who resets it knows');
     const other = request(session);
     await until('the server has the other', () => asked.length === 2);
     serverSession?.reset(asked[1]?.stream as Stream, ErrorCode.INTERNAL_ERROR);
-    await until('the client hears', () => other.told.gone !== undefined);
-    assert.equal(other.told.gone, ErrorCode.INTERNAL_ERROR);
+    await until('the client hears', () => other.recorder.gone !== undefined);
+    assert.equal(other.recorder.gone, ErrorCode.INTERNAL_ERROR);
     session.destroy();
   });
 
   test('a draining server lets streams finish, and then closes the connection', TIMEOUT, async () => {
     serve = () => undefined;
     const { session, state } = await client();
-    const { told } = request(session, Buffer.from('late'));
-    await until('the server has all of it', () => asked[0]?.told.ended === true);
+    const { recorder } = request(session, Buffer.from('late'));
+    await until('the server has all of it', () => asked[0]?.recorder.ended === true);
     serverSession?.drain();
     await until('the client hears', () => state.goneAway);
     assert.equal(session.hasRoom, false);
     assert.equal(state.isClosed, false);
-    echo(serverSession as Session, asked[0]?.stream as Stream, asked[0]?.told as Told);
-    await until('the answer ends', () => told.ended);
-    assert.equal(told.body.toString(), 'late');
+    echo(serverSession as Session, asked[0]?.stream as Stream, asked[0]?.recorder as Recorder);
+    await until('the answer ends', () => recorder.ended);
+    assert.equal(recorder.body.toString(), 'late');
     await until('the connection goes', () => state.isClosed);
   });
 
@@ -286,15 +286,15 @@ suite('two sessions', () => {
       async () => {
         serve = () => undefined;
         const { session, state } = await client();
-        const { told, stream } = request(session, Buffer.from('x'));
+        const { recorder, stream } = request(session, Buffer.from('x'));
         session.data(stream, Buffer.from('x'));
         await until('the server has it', () => asked.length === 1);
         const peer = serverSession as Session;
-        const served = asked[0] as { readonly stream: Stream; readonly told: Told };
+        const served = asked[0] as { readonly stream: Stream; readonly recorder: Recorder };
         const open = session.request((encoder) => encoder.keep(':method', 'POST'), false);
         const [from, to, sending] = pinging === 'client' ? [peer, session, served.stream] : [session, peer, open];
         if (pinging === 'client') peer.headers(sending, (encoder) => encoder.keep(':status', '200'), false);
-        const received = (): number => (pinging === 'client' ? told : asked[1]?.told)?.received ?? 0;
+        const received = (): number => (pinging === 'client' ? recorder : asked[1]?.recorder)?.received ?? 0;
         // Uses up most of the abuse budget of the session that gets the pings, so that few pings show whether they cost
         // any of it.
         for (let i = 0; i < HTTP2_LIMITS.abuseBurst - 10; i++)
@@ -312,8 +312,8 @@ suite('two sessions', () => {
   }
 
   test('the ack of a ping after DATA is sent with the next response, or soon', TIMEOUT, async () => {
-    serve = (session, stream, told) => {
-      if (told.ended) setImmediate(() => echo(session, stream, told));
+    serve = (session, stream, recorder) => {
+      if (recorder.ended) setImmediate(() => echo(session, stream, recorder));
     };
     const frames = await FrameClient.connect(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
     const call = (id: number): Buffer[] => [
@@ -346,8 +346,8 @@ suite('two sessions', () => {
     for (let i = 0; i < cancelled; i++) session.reset(request(session).stream, ErrorCode.CANCEL);
     await until('the server has answered all', () => answers === MANY);
     serve = echo;
-    const { told } = request(session, Buffer.from('on'));
-    await until('the connection goes on', () => told.ended);
+    const { recorder } = request(session, Buffer.from('on'));
+    await until('the connection goes on', () => recorder.ended);
     assert.deepEqual([state.isClosed, state.goneAway], [false, false]);
     session.destroy();
   });
@@ -355,11 +355,11 @@ suite('two sessions', () => {
   test('a broken connection ends its streams', TIMEOUT, async () => {
     serve = () => undefined;
     const { session, state } = await client();
-    const { told } = request(session);
+    const { recorder } = request(session);
     await until('the server has it', () => asked.length === 1);
     serverSession?.destroy();
     await until('the client hears', () => state.isClosed);
-    assert.notEqual(told.gone, undefined);
+    assert.notEqual(recorder.gone, undefined);
     assert.equal(session.isClosed, true);
   });
 

@@ -33,7 +33,7 @@ class Listener {
 }
 
 /** Returns the network, `b` behind it, and a connection from `a` that has sent its hello. */
-async function scene(): Promise<{ network: PeerNetwork; b: Listener; a: Socket; told(): string; heard(): string }> {
+async function scene(): Promise<{ network: PeerNetwork; b: Listener; a: Socket; replies(): string; heard(): string }> {
   const network = new PeerNetwork(new Prng(1));
   const b = new Listener();
   const [port = 0, own = 0] = await freePorts(2);
@@ -52,16 +52,16 @@ async function scene(): Promise<{ network: PeerNetwork; b: Listener; a: Socket; 
   await eventually('the hello arrives', () => (b.heard.length === helloBytes.length ? true : undefined), {
     timeoutMs: 10_000,
   });
-  let told = '';
+  let replies = '';
   a.on('data', (bytes: Buffer) => {
-    told += bytes.toString('latin1');
+    replies += bytes.toString('latin1');
   });
   after(() => {
     a.destroy();
     b.close();
     network.close();
   });
-  return { network, b, a, told: () => told, heard: () => b.heard.subarray(helloBytes.length).toString('latin1') };
+  return { network, b, a, replies: () => replies, heard: () => b.heard.subarray(helloBytes.length).toString('latin1') };
 }
 
 const soon = { timeoutMs: 10_000, everyMs: 5 };
@@ -69,33 +69,33 @@ const untilIs = (text: () => string, wanted: string): Promise<true> =>
   eventually(`"${wanted}" arrives`, () => (text() === wanted ? true : undefined), soon);
 
 test('bytes pass both ways', async () => {
-  const { a, b, told, heard } = await scene();
+  const { a, b, replies, heard } = await scene();
   a.write('ping');
   await untilIs(heard, 'ping');
   b.sockets[0]?.write('pong');
-  await untilIs(told, 'pong');
+  await untilIs(replies, 'pong');
 });
 
 test('a partition holds bytes back in both directions, and delivers them in order when it heals', async () => {
-  const { network, a, b, told, heard } = await scene();
-  const mend = network.part(['a'], ['b']);
+  const { network, a, b, replies, heard } = await scene();
+  const heal = network.part(['a'], ['b']);
   a.write('one');
   b.sockets[0]?.write('two');
   await pause(100);
-  assert.deepEqual([heard(), told()], ['', '']);
+  assert.deepEqual([heard(), replies()], ['', '']);
   a.write(' more');
-  mend();
+  heal();
   await untilIs(heard, 'one more');
-  await untilIs(told, 'two');
+  await untilIs(replies, 'two');
 });
 
 test('a one-way cut leaves the other direction open, and other members unaffected', async () => {
-  const { network, a, b, told, heard } = await scene();
+  const { network, a, b, replies, heard } = await scene();
   network.impair({ from: ['a'], to: ['b'], isCut: true });
   network.impair({ from: ['b'], to: ['c'], isCut: true });
   a.write('unheard');
   b.sockets[0]?.write('heard');
-  await untilIs(told, 'heard');
+  await untilIs(replies, 'heard');
   await pause(50);
   assert.equal(heard(), '');
 });
@@ -123,21 +123,21 @@ test('delayed bytes come late and in order', async () => {
 
 test('lost segments are retransmitted, and later data waits for them', async () => {
   const { network, a, heard } = await scene();
-  const mend = network.impair({ from: ['a'], to: ['b'], loss: 0.99 });
+  const heal = network.impair({ from: ['a'], to: ['b'], loss: 0.99 });
   const startMs = performance.now();
   a.write('x');
   await pause(100);
-  mend();
+  heal();
   await untilIs(heard, 'x');
   assert.ok(performance.now() - startMs >= 199, 'the first wait of TCP');
 });
 
 test('the close of a connection does not cross a cut before it is healed', async () => {
   const { network, a, b } = await scene();
-  const mend = network.part(['a'], ['b']);
+  const heal = network.part(['a'], ['b']);
   a.destroy();
   await pause(100);
   assert.equal(b.sockets[0]?.destroyed, false);
-  mend();
+  heal();
   await eventually('b hears of the end', () => (b.sockets[0]?.destroyed ? true : undefined), soon);
 });

@@ -35,12 +35,12 @@ class World {
       },
     }) as Backend;
     const persisted = Number.MAX_SAFE_INTEGER as Index;
-    const told = {
+    const callbacks = {
       onWritten: () => void this.toldAt.push(this.writer.writtenIndex),
       onDamage: () => undefined,
       onFailure: (error: unknown) => assert.fail(String(error)),
     };
-    this.writer = new BackendWriter(counted, this.machine, { clock: this.clock, persisted, ...told });
+    this.writer = new BackendWriter(counted, this.machine, { clock: this.clock, persisted, ...callbacks });
   }
 
   static async open(): Promise<World> {

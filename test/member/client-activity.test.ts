@@ -94,7 +94,7 @@ test('a member that compares its state with the others does not count as a clien
 
 test('the leader reports which followers are held back, and the lag of each', TIMEOUT, async () => {
   const { cluster, leader, late, put } = await oneHeldBack();
-  const told = async (at: string, metric: string): Promise<ReadonlyMap<string, number>> => {
+  const readMetric = async (at: string, metric: string): Promise<ReadonlyMap<string, number>> => {
     const samples = (await cluster.member(at).metrics()).filter(({ name }) => name === metric);
     const nameOf = (to: string): string =>
       cluster.names.find((name) => cluster.member(name).id.toString(16) === to) ?? to;
@@ -102,13 +102,15 @@ test('the leader reports which followers are held back, and the lag of each', TI
   };
   await until(async () => {
     await put('again');
-    return (await told(leader, 'keelson_follower_held_back')).get(late) === 1;
+    return (await readMetric(leader, 'keelson_follower_held_back')).get(late) === 1;
   });
-  await until(async () => [...(await told(leader, 'keelson_follower_lag_entries')).values()].every((lag) => lag === 0));
+  await until(async () =>
+    [...(await readMetric(leader, 'keelson_follower_lag_entries')).values()].every((lag) => lag === 0),
+  );
   const others = cluster.names.filter((name) => name !== leader);
   for (const metric of ['keelson_follower_held_back', 'keelson_follower_lag_entries']) {
-    assert.deepEqual([...(await told(leader, metric)).keys()].sort(), others);
-    assert.deepEqual(await told(late, metric), new Map(), 'a follower knows of nobody');
+    assert.deepEqual([...(await readMetric(leader, metric)).keys()].sort(), others);
+    assert.deepEqual(await readMetric(late, metric), new Map(), 'a follower knows of nobody');
   }
 });
 

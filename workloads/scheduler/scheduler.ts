@@ -102,7 +102,7 @@ export function schedulerController(clock: Clock): ControllerRecord {
     if (typeof devices === 'string') return wait(devices);
     const requirements = requirementsOf(view, pod, { labelsOf, volumes, devices });
     const meant = chosen.get(keyText(key)) ?? pod.status.nominatedNodeName ?? onlyNodeOf(pod.spec);
-    const { free, refusals } = sort(view, requirements, meant);
+    const { free, refusals } = filterNodes(view, requirements, meant);
     if (free.length === 0) {
       queue.park(pod);
       await refuse(tools, view, { requirements, refusals });
@@ -185,7 +185,7 @@ const byCreation = (a: Pod, b: Pod): number =>
  * one. In a large cluster the search ends when there are enough to choose from, and the next one starts where it ended.
  * Source: pkg/scheduler/schedule_one.go findNodesThatFitPod, numFeasibleNodesToFind.
  */
-function sort(
+function filterNodes(
   view: ClusterView,
   requirements: PodRequirements,
   meant: string | undefined,

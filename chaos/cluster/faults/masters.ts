@@ -39,7 +39,7 @@ export const pauseApi: ClusterFault = {
   },
 };
 
-/** SIGKILL of a member and of the API server beside it, as a machine that loses power. */
+/** Kills a member and its API server at the same time. */
 export const killMaster: ClusterFault = {
   name: 'kill-master',
   summary: 'SIGKILL of a member and the API server beside it; started again after a second',

@@ -39,7 +39,7 @@ export class FaultyDisk implements Disk {
   removeTree = (path: string): Promise<void> => this.#disk.removeTree(path);
   lock = (path: string): Promise<{ release(): Promise<void> }> => this.#disk.lock(path);
 
-  /** Fails when it should. */
+  /** Throws if a fault is active for this operation. */
   check(operation: DiskFaults['failing'][number], path: string): void {
     if (this.faults.failing.includes(operation)) throw new DiskError('IO', path, `a ${operation} that fails on order`);
   }

@@ -100,6 +100,6 @@ function checkOrder(calls: readonly RecordedCall[]): Violations {
   if (result.type === 'undecided')
     return [`${result.part}: the search for an order gave up after ${result.steps} steps`];
   const { client, input, output, start, end } = result.stuck;
-  const said = `${input.type} ${input.keys.join('+')} of client ${client} in [${start.toFixed(1)}..${end.toFixed(1)}] ms was told ${JSON.stringify(output)}`;
+  const said = `${input.type} ${input.keys.join('+')} of client ${client} in [${start.toFixed(1)}..${end.toFixed(1)}] ms received ${JSON.stringify(output)}`;
   return [`${result.part}: ${said}, which no order of ${result.longest.length} operations before it allows`];
 }

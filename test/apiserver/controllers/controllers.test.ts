@@ -149,7 +149,7 @@ describe('a new cluster', () => {
     const pem = (): string => textAt(maps.get('a', 'kube-root-ca.crt')?.object(), 'data', 'ca.crt');
     await eventually(() => accounts.get('a', 'default') !== undefined && pem() === 'PEM', 'default objects');
     maps.put({ ...structuredClone(maps.get('a', 'kube-root-ca.crt')?.object()), data: { 'ca.crt': 'evil' } });
-    await eventually(() => pem() === 'PEM', 'mended');
+    await eventually(() => pem() === 'PEM', 'repaired');
     accounts.remove('a', 'default');
     await eventually(() => accounts.get('a', 'default') !== undefined, 'made again');
   });
@@ -164,7 +164,7 @@ describe('a new cluster', () => {
     await eventually(() => pem() === 'ours', 'default objects');
     for (let turn = 0; turn < CONTROLLER_LIMITS.repairTurns; turn++) {
       insist();
-      await eventually(() => pem() === 'ours', 'mended');
+      await eventually(() => pem() === 'ours', 'repaired');
     }
     insist();
     await pause(100);

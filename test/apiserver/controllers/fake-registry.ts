@@ -80,7 +80,7 @@ export class FakeCache implements ResourceCache {
       metadata: { ...metadata, resourceVersion: String(++this.revision) },
     });
     this.#objects.set(`${namespace}/${name}`, cached);
-    this.#tell({
+    this.#notify({
       type: previous === undefined ? 'ADDED' : 'MODIFIED',
       object: cached,
       previous,
@@ -92,7 +92,7 @@ export class FakeCache implements ResourceCache {
     const previous = this.get(namespace, name);
     if (previous === undefined) return;
     this.#objects.delete(`${namespace}/${name}`);
-    this.#tell({ type: 'DELETED', object: previous, previous, resourceVersion: ++this.revision });
+    this.#notify({ type: 'DELETED', object: previous, previous, resourceVersion: ++this.revision });
   }
 
   #cached(namespace: string, name: string, object: KubeObject): CachedObject {
@@ -114,7 +114,7 @@ export class FakeCache implements ResourceCache {
     return cached;
   }
 
-  #tell(event: CacheEvent): void {
+  #notify(event: CacheEvent): void {
     for (const listener of this.#listeners) listener([event]);
   }
 }

@@ -68,7 +68,7 @@ describe('the objects that the API server keeps about itself', () => {
       });
     const wanted = schema('service-accounts')?.spec.matchingPrecedence;
     await setPrecedence(77, { 'apf.kubernetes.io/autoupdate-spec': 'true' });
-    await eventually(() => schema('service-accounts')?.spec.matchingPrecedence === wanted, 'mended');
+    await eventually(() => schema('service-accounts')?.spec.matchingPrecedence === wanted, 'repaired');
     await setPrecedence(78, { 'apf.kubernetes.io/autoupdate-spec': 'false' });
 
     const spec = { priorityLevelConfiguration: { name: 'mine' } };

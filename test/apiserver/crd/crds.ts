@@ -38,7 +38,7 @@ export const object = (properties: JsonObject, more: JsonObject = {}): JsonObjec
 export const spec = (schema: JsonObject): JsonObject => object({ spec: schema });
 
 /** Returns the validation errors of a CRD, one line each. */
-export const told = (crd: CustomResourceDefinition): readonly string[] =>
+export const validationErrors = (crd: CustomResourceDefinition): readonly string[] =>
   validateCrd(crd).map(({ field, message }) => `${field}: ${message}`);
 
 /** The path of a schema that all versions share. */

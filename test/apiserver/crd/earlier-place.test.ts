@@ -47,9 +47,9 @@ test('earlier CRDs that can no longer be decrypted do not prevent a server from 
     clock,
     transformerOf: () => ({ toStorage: (value) => value, fromStorage }),
   });
-  const told: string[] = [];
-  await copyEarlierCrds(withoutKey, (error) => void told.push(String(error)));
-  assert.equal(told.length, 1, 'of those that were not copied yet');
-  assert.match(told[0] ?? '', /customresourcedefinitions\/b/);
+  const reported: string[] = [];
+  await copyEarlierCrds(withoutKey, (error) => void reported.push(String(error)));
+  assert.equal(reported.length, 1, 'of those that were not copied yet');
+  assert.match(reported[0] ?? '', /customresourcedefinitions\/b/);
   assert.deepEqual(await namesIn(store), ['a']);
 });

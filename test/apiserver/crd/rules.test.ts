@@ -4,7 +4,7 @@ import { definitionsOf } from '../../../apiserver/crd/definitions-of.ts';
 import { settleNames } from '../../../apiserver/crd/names.ts';
 import { validateCrd } from '../../../apiserver/crd/validation.ts';
 import type { JsonObject } from '../../../apiserver/scheme/json.ts';
-import { object, SCHEMA, spec, told, widgetCrd } from './crds.ts';
+import { object, SCHEMA, spec, validationErrors, widgetCrd } from './crds.ts';
 
 test('CEL rules validate objects, and only their changed parts', () => {
   const rules = [
@@ -30,7 +30,9 @@ test('rules that do not compile, or may cost too much, are rejected with the CRD
   const at = `${SCHEMA}.properties[spec].x-kubernetes-validations[0]`;
   const tags: JsonObject = { type: 'array', items: { type: 'string' } };
   const wrong = (rule: JsonObject): readonly string[] =>
-    told(widgetCrd(spec(object({ tags }, { 'x-kubernetes-validations': [rule] })))).map((text) => text.slice(0, 120));
+    validationErrors(widgetCrd(spec(object({ tags }, { 'x-kubernetes-validations': [rule] })))).map((text) =>
+      text.slice(0, 120),
+    );
   assert.match(wrong({ rule: 'self.a > 1' })[0] ?? '', /x-kubernetes-validations\[0\]\.rule: Invalid value/);
   assert.deepEqual(wrong({ rule: ' ' }), [`${at}.rule: Required value: rule is not specified`]);
   const costly = wrong({ rule: 'self.tags.all(a, self.tags.all(b, a != b))' });

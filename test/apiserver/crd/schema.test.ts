@@ -6,7 +6,7 @@ import { validateCrd } from '../../../apiserver/crd/validation.ts';
 import { applyDefaults } from '../../../apiserver/scheme/defaults.ts';
 import type { JsonObject } from '../../../apiserver/scheme/json.ts';
 import { valueErrors } from '../../../apiserver/scheme/validate.ts';
-import { object, SCHEMA, spec, told, widgetCrd } from './crds.ts';
+import { object, SCHEMA, spec, validationErrors, widgetCrd } from './crds.ts';
 
 describe('a schema is rejected', () => {
   const rows: readonly (readonly [string, JsonObject, readonly string[]])[] = [
@@ -133,14 +133,16 @@ describe('a schema is rejected', () => {
   ];
   for (const [name, schema, expected] of rows) {
     it(name, () => {
-      const found = told(widgetCrd(schema));
+      const found = validationErrors(widgetCrd(schema));
       assert.equal(found.length, expected.length, found.join('\n'));
       for (const [i, text] of expected.entries()) assert.ok(found[i]?.startsWith(text), `${found[i]}\n${text}`);
     });
   }
   it('int-or-string in its old form is not', () => {
     assert.deepEqual(
-      told(widgetCrd(spec({ 'x-kubernetes-int-or-string': true, anyOf: [{ type: 'integer' }, { type: 'string' }] }))),
+      validationErrors(
+        widgetCrd(spec({ 'x-kubernetes-int-or-string': true, anyOf: [{ type: 'integer' }, { type: 'string' }] })),
+      ),
       [],
     );
   });
@@ -149,14 +151,14 @@ describe('a schema is rejected', () => {
       { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } },
       { name: 'v2', served: true, storage: false, schema: { openAPIV3Schema: {} } },
     ];
-    assert.deepEqual(told(widgetCrd({}, { versions })), [
+    assert.deepEqual(validationErrors(widgetCrd({}, { versions })), [
       'spec.versions[1].schema.openAPIV3Schema.type: Required value: must not be empty at the root',
     ]);
   });
   it('with extreme nesting', () => {
     let deep: JsonObject = { type: 'object' };
     for (let i = 0; i < 500; i++) deep = object({ a: deep });
-    assert.match(told(widgetCrd(deep)).join(), /must not be nested more than/);
+    assert.match(validationErrors(widgetCrd(deep)).join(), /must not be nested more than/);
   });
 });
 
@@ -174,7 +176,8 @@ test('fields validated under anyOf must be described by the schema itself', () =
     ],
     [object({ a }, { oneOf: [{ additionalProperties: false }] }), []],
   ];
-  for (const [schema, wrong] of rows) assert.deepEqual(told(widgetCrd(schema)), wrong, JSON.stringify(schema));
+  for (const [schema, wrong] of rows)
+    assert.deepEqual(validationErrors(widgetCrd(schema)), wrong, JSON.stringify(schema));
 });
 
 test('a bound above 2^53 is a float, and a default there is exact', () => {

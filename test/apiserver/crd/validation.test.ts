@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { settleNames } from '../../../apiserver/crd/names.ts';
 import { validateCrd } from '../../../apiserver/crd/validation.ts';
 import type { JsonObject } from '../../../apiserver/scheme/json.ts';
-import { told, widgetCrd } from './crds.ts';
+import { validationErrors, widgetCrd } from './crds.ts';
 
 describe('a CRD is rejected', () => {
   const v = (name: string, storage: boolean) => ({
@@ -63,7 +63,7 @@ describe('a CRD is rejected', () => {
     ],
   ];
   for (const [name, change, text] of rows)
-    it(name, () => assert.match(told(widgetCrd(undefined, change)).join('\n'), text));
+    it(name, () => assert.match(validationErrors(widgetCrd(undefined, change)).join('\n'), text));
 
   const versions: readonly (readonly [string, JsonObject, RegExp])[] = [
     ['no schema', { schema: {} }, /openAPIV3Schema: Required value/],
@@ -95,12 +95,12 @@ describe('a CRD is rejected', () => {
     ['a warning of what is not deprecated', { deprecationWarning: 'x' }, /can only be set for deprecated versions/],
   ];
   for (const [name, change, text] of versions)
-    it(name, () => assert.match(told(widgetCrd(undefined, {}, change)).join('\n'), text));
+    it(name, () => assert.match(validationErrors(widgetCrd(undefined, {}, change)).join('\n'), text));
 
   it('an unapproved protected group', () => {
     const names = { group: 'x.k8s.io' };
     assert.match(
-      told(widgetCrd(undefined, names)).join('\n'),
+      validationErrors(widgetCrd(undefined, names)).join('\n'),
       /^metadata.annotations\[api-approved.kubernetes.io\]: Required value: protected groups must have approval/m,
     );
   });
@@ -109,7 +109,7 @@ describe('a CRD is rejected', () => {
     const crd = widgetCrd();
     crd.status.storedVersions = ['v0', 'v1'];
     assert.match(
-      told(crd).join('\n'),
+      validationErrors(crd).join('\n'),
       /^status.storedVersions\[0\]: Invalid value: "v0": missing from spec.versions; v0 was previously/m,
     );
   });

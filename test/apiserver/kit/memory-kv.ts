@@ -227,7 +227,7 @@ export class MemoryKv implements KvClient {
 
   #record(change: Change): void {
     this.#history.push(change);
-    for (const stream of this.#streams) stream.tell(change);
+    for (const stream of this.#streams) stream.notify(change);
   }
 
   #rangeNow(request: RangeRequest): RangeResponse {
@@ -286,10 +286,10 @@ class MemoryWatch implements WatchStream {
     this.#push({ created: true });
     const missed = this.#kv.changes(request);
     if (missed === undefined) this.#push({ canceled: true, compactRevision: this.#kv.compacted });
-    else if (request.startRevision > 0) for (const change of missed) this.tell(change);
+    else if (request.startRevision > 0) for (const change of missed) this.notify(change);
   }
 
-  tell(change: Change): void {
+  notify(change: Change): void {
     const request = this.#request;
     if (request === undefined || !inRange(change.key, request.key, request.rangeEnd)) return;
     const prevKv = request.prevKv && change.before !== undefined ? encodeKeyValue(change.before) : undefined;

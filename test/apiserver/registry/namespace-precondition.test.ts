@@ -49,7 +49,7 @@ describe('a create is bound to its namespace as it was seen', { timeout: 20_000 
   };
   const isStored = (name: string): boolean => kv.value(`/registry/configmaps/ns/${name}`) !== undefined;
 
-  it('which is one transaction while nothing has changed', async () => {
+  it('takes one transaction while the namespace is unchanged', async () => {
     await createStale('a');
     assert.equal(looks, 0);
     assert.ok(isStored('a'));

@@ -231,7 +231,7 @@ test('extremely nested protobuf is rejected', () => {
   assert.throws(() => decodeEnvelope(bytes, () => crd.schema));
 });
 
-test('fieldValidation is one of three', () => {
+test('fieldValidation defaults to Warn, and rejects unknown values', () => {
   assert.equal(fieldValidationOf(null), 'Warn');
   assert.equal(fieldValidationOf('Strict'), 'Strict');
   assert.throws(() => fieldValidationOf('strict'), { code: 422 });

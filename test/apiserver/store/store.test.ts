@@ -113,7 +113,7 @@ describe('leases', () => {
     await clock.advance(61_000);
     assert.notEqual(await pool.leaseFor(3600), first);
   });
-  it('are shared no longer when the wall clock is set back', async () => {
+  it('are not shared for longer when the wall clock is set back', async () => {
     const clock = new ManualClock(0);
     const pool = new LeasePool(new MemoryKv(), clock);
     const first = await pool.leaseFor(15);

@@ -39,7 +39,7 @@ test('a correct history has no findings', () => {
 
 test('a lost acknowledged write is detected', () => {
   const found = checkCalls(CALLS, logOf('a'), 'r/');
-  assert.match(found[0] ?? '', /client 2 was told that r\/1=b is revision 3, which holds nothing/);
+  assert.match(found[0] ?? '', /client 2 got the response that r\/1=b is revision 3, which holds nothing/);
 });
 
 test('a write that was applied twice is detected', () => {
@@ -54,7 +54,7 @@ test('a read of an already overwritten value is detected', () => {
 
 test('a revision that decreases is detected', () => {
   const calls = [...CALLS, get({ client: 2, start: 7, value: 'b', revision: 2 })];
-  assert.match(checkCalls(calls, logOf('a', 'b'), 'r/')[0] ?? '', /was told revision 2, after/);
+  assert.match(checkCalls(calls, logOf('a', 'b'), 'r/')[0] ?? '', /received revision 2, after/);
 });
 
 test('a gap belongs to the fault that it begins with, and counts as a whole', async (t) => {

@@ -29,8 +29,8 @@ backendSuite({
 test('a row with any flipped bit is never returned, and the damage is reported', async () => {
   for (let seed = 1; seed <= 200; seed++) {
     const stores = new MemoryBackends();
-    const told: DiskError[] = [];
-    const backend = await checkedStore(stores, (error) => told.push(error)).open('/db', 'revisionsFirst');
+    const reported: DiskError[] = [];
+    const backend = await checkedStore(stores, (error) => reported.push(error)).open('/db', 'revisionsFirst');
     const rows = Array.from({ length: 5 }, (_, i) => ({
       key: utf8Bytes(`key${i}`),
       value: utf8Bytes('v'.repeat(i * 7)),
@@ -38,7 +38,7 @@ test('a row with any flipped bit is never returned, and the damage is reported',
     await backend.write(rows.map(({ key, value }) => ({ op: 'put', space: 'meta', key, value })));
     assert.ok(stores.rot(new Prng(seed), () => true) !== undefined);
     await assert.rejects(backend.view().scan('meta', ALL), isCorrupt);
-    assert.equal(told.length, 1);
+    assert.equal(reported.length, 1);
     const got = await Promise.all(rows.map(({ key }) => backend.get('meta', key).catch(() => 'damaged')));
     assert.equal(got.filter((value) => value === 'damaged').length, 1);
   }

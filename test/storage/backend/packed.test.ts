@@ -159,8 +159,8 @@ test('the queue behind packs that are being rewritten is bounded', async () => {
 
 test('when packs around a change cannot be read, neither it nor anything later is written', async () => {
   const stores = new MemoryBackends();
-  const told: DiskError[] = [];
-  const backend = await packedStore(stores, (error) => told.push(error)).open('/db', 'revisionsFirst');
+  const reported: DiskError[] = [];
+  const backend = await packedStore(stores, (error) => reported.push(error)).open('/db', 'revisionsFirst');
   await backend.write([put('000001', 'a'), put('000002', 'b')]);
   assert.ok(stores.rot(new Prng(1), () => true) !== undefined);
   await assert.rejects(backend.view().scan('revision', ALL), isCorrupt);
@@ -168,7 +168,7 @@ test('when packs around a change cannot be read, neither it nor anything later i
   await assert.rejects(backend.write([put('000001', 'x'), metaPut('1')]), isCorrupt);
   await assert.rejects(backend.write([put('000003', 'c'), metaPut('2')]), isCorrupt);
   assert.equal(await backend.get('meta', utf8Bytes('n')), undefined);
-  assert.equal(told.length, 3);
+  assert.equal(reported.length, 3);
 });
 
 test('a pack with missing or extra bytes is rejected', async () => {
@@ -186,14 +186,14 @@ test('a pack with missing or extra bytes is rejected', async () => {
     assert.equal(unpacked({ key, value: value.subarray(0, end) }), undefined);
   assert.equal(unpacked({ key: utf8Bytes('a'), value }), undefined);
   assert.equal(unpacked({ key, value: Buffer.concat([value, Buffer.of(0)]) }), undefined);
-  const told: DiskError[] = [];
+  const reported: DiskError[] = [];
   const stores = new MemoryBackends();
   const plainRow = await checkedStore(stores, noDamage).open('/db', 'revisionsFirst');
   await plainRow.write([put('a', 'a row as it was before there were packs')]);
   await plainRow.close();
-  const backend = await packedStore(stores, (error) => told.push(error)).open('/db', 'revisionsFirst');
+  const backend = await packedStore(stores, (error) => reported.push(error)).open('/db', 'revisionsFirst');
   await assert.rejects(backend.view().scan('revision', ALL), isCorrupt);
-  assert.equal(told.length, 1);
+  assert.equal(reported.length, 1);
 });
 
 /** Almost always appends new rows, as a member does; occasionally makes an arbitrary change. */

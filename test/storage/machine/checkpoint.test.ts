@@ -9,7 +9,7 @@ import { MVCC_LIMITS } from '../../../storage/mvcc/limits.ts';
 import { entries, range, stored, World } from './world.ts';
 
 /** Returns everything that a machine reports about its keys and their history. */
-function told(world: World, machine: Machine): unknown {
+function observe(world: World, machine: Machine): unknown {
   const before = world.machine;
   world.machine = machine;
   try {
@@ -61,8 +61,8 @@ test('a checkpoint restores the same machine as the rows', () => {
   const world = lived();
   const fromCheckpoint = world.restoredFromCheckpoint();
   assert.ok(fromCheckpoint !== undefined);
-  assert.deepEqual(told(world, fromCheckpoint), told(world, world.restored()));
-  assert.deepEqual(told(world, fromCheckpoint), told(world, world.machine));
+  assert.deepEqual(observe(world, fromCheckpoint), observe(world, world.restored()));
+  assert.deepEqual(observe(world, fromCheckpoint), observe(world, world.machine));
 });
 
 test('there is no checkpoint during a compaction', () => {
@@ -178,11 +178,11 @@ test('a machine whose values are not loaded yet behaves as if they were', () => 
   for (let i = 0; i < 300; i++) put(`k${(i * 11) % 95}`, `again ${i}`);
   world.apply({ case: 'deleteRange', deleteRange: { key: 'k5', rangeEnd: 'k6', prevKv: true } });
   world.apply({ case: 'leaseRevoke', leaseRevoke: { ID: 7n } });
-  assert.deepEqual(told(world, made), told(world, world.restored()));
+  assert.deepEqual(observe(world, made), observe(world, world.restored()));
   world.apply({ case: 'compaction', compaction: { revision: made.revision - 20, physical: false } });
   world.compactFully();
-  assert.deepEqual(told(world, made), told(world, world.restored()));
+  assert.deepEqual(observe(world, made), observe(world, world.restored()));
   const again = world.restoredFromCheckpoint();
   assert.ok(again !== undefined);
-  assert.deepEqual(told(world, again), told(world, made));
+  assert.deepEqual(observe(world, again), observe(world, made));
 });

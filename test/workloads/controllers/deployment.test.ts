@@ -54,8 +54,8 @@ describe('a Deployment', () => {
       assert.equal(metadata.ownerReferences[0].uid, set.metadata.uid);
       assert.equal(status.phase, 'Running');
     }
-    const told = await cluster.events('web');
-    assert.deepEqual(told, [`ScalingReplicaSet: Scaled up replica set ${set.metadata.name} from 0 to 3`]);
+    const reported = await cluster.events('web');
+    assert.deepEqual(reported, [`ScalingReplicaSet: Scaled up replica set ${set.metadata.name} from 0 to 3`]);
   });
 
   it('rolls a new template out within its limits, and back again', async () => {
@@ -109,7 +109,7 @@ describe('a Deployment', () => {
     const paused = await cluster.until(
       `${APPS}/deployments/paused`,
       ({ status }) => status.conditions !== undefined,
-      'told',
+      'reported',
     );
     assert.equal(conditionOf(paused, 'Progressing').reason, 'DeploymentPaused');
     assert.deepEqual(await setsOf('paused'), []);

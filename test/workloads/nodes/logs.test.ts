@@ -17,7 +17,7 @@ const logOf = (of: Pod, query = ''): string => simulatedLog(of, 'main', new URLS
 
 test('the log of a simulated Pod is the text of its annotation', () => {
   assert.equal(logOf(pod({ state: RUNNING })), 'node-1 is a simulated node: main runs nothing there.\n');
-  const told = pod({ state: RUNNING }, { 'simulation.keelson/logs': 'one\ntwo\nthree\n' });
+  const annotated = pod({ state: RUNNING }, { 'simulation.keelson/logs': 'one\ntwo\nthree\n' });
   for (const [query, text] of [
     ['', 'one\ntwo\nthree\n'],
     ['tailLines=2', 'two\nthree\n'],
@@ -25,7 +25,7 @@ test('the log of a simulated Pod is the text of its annotation', () => {
     ['limitBytes=5', 'one\nt'],
     ['tailLines=1&timestamps=true', '2026-01-01T00:00:00Z three\n'],
   ] as const)
-    assert.equal(logOf(told, query), text, query);
+    assert.equal(logOf(annotated, query), text, query);
 });
 
 test('a container that has not started, or not ended before, has no log', () => {

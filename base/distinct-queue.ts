@@ -1,5 +1,5 @@
 /** Distinct items in the order in which they were added. Adding, deleting and taking cost constant time on average. */
-export class Line<T> {
+export class DistinctQueue<T> {
   readonly #items = new Set<T>();
   /**
    * A new iterator would pass the places of all taken items again, so one is reused. While it is idle, it retains every

@@ -1,43 +1,43 @@
-import { Line } from './line.ts';
+import { DistinctQueue } from './distinct-queue.ts';
 
 /** Distinct items in groups that take turns. The items of one group keep the order in which they were added. */
-export class FairLine<T> {
+export class FairQueue<T> {
   readonly #groupOf: (item: T) => string;
-  /** No line is empty, and `#turns` has exactly their groups. */
-  readonly #lines = new Map<string, Line<T>>();
-  readonly #turns = new Line<string>();
+  /** No queue is empty, and `#turns` has exactly their groups. */
+  readonly #queues = new Map<string, DistinctQueue<T>>();
+  readonly #turns = new DistinctQueue<string>();
 
   constructor(groupOf: (item: T) => string) {
     this.#groupOf = groupOf;
   }
 
   get isEmpty(): boolean {
-    return this.#lines.size === 0;
+    return this.#queues.size === 0;
   }
 
   has(item: T): boolean {
-    return this.#lines.get(this.#groupOf(item))?.has(item) === true;
+    return this.#queues.get(this.#groupOf(item))?.has(item) === true;
   }
 
   /** An item that is present keeps its place. */
   add(item: T): void {
     const group = this.#groupOf(item);
-    const line = this.#lines.get(group) ?? new Line<T>();
-    line.add(item);
-    this.#lines.set(group, line);
+    const queue = this.#queues.get(group) ?? new DistinctQueue<T>();
+    queue.add(item);
+    this.#queues.set(group, queue);
     this.#turns.add(group);
   }
 
   /** Reports whether the item was present. */
   delete(item: T): boolean {
     const group = this.#groupOf(item);
-    const wasPresent = this.#lines.get(group)?.delete(item) === true;
+    const wasPresent = this.#queues.get(group)?.delete(item) === true;
     this.#dropIfEmpty(group);
     return wasPresent;
   }
 
   clear(): void {
-    this.#lines.clear();
+    this.#queues.clear();
     this.#turns.clear();
   }
 
@@ -47,7 +47,7 @@ export class FairLine<T> {
       const group = this.#turns.take() ?? '';
       this.#turns.add(group);
       if (!accepts(group)) continue;
-      const item = this.#lines.get(group)?.take();
+      const item = this.#queues.get(group)?.take();
       this.#dropIfEmpty(group);
       return item;
     }
@@ -55,8 +55,8 @@ export class FairLine<T> {
   }
 
   #dropIfEmpty(group: string): void {
-    if (this.#lines.get(group)?.size !== 0) return;
-    this.#lines.delete(group);
+    if (this.#queues.get(group)?.size !== 0) return;
+    this.#queues.delete(group);
     this.#turns.delete(group);
   }
 }
