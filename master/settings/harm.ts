@@ -1,0 +1,95 @@
+import { parseServiceRanges } from '../../apiserver/allocation/service-network.ts';
+import { parseEncryptionConfiguration } from '../../apiserver/store/encryption/config.ts';
+import { groupResourceOf } from '../../apiserver/store/encryption/resource-names.ts';
+import { encryptionConfigOf, PROVIDER_CONFIG } from './secret-keys.ts';
+import { reveal, transformersOf } from './stored-secrets.ts';
+import { type ClusterSettings, textIn, type Values } from './values.ts';
+
+/** A difference that would damage data or lock clients out. */
+export interface Harm {
+  readonly name: string;
+  readonly effect: string;
+}
+
+type Running = Pick<ClusterSettings, 'values' | 'keys'>;
+
+/** Returns the first harm of running with `values` in a cluster. `isAlone` means that it has no other master. */
+export function findHarm(
+  cluster: Running,
+  values: Values,
+  { isAlone = false }: { readonly isAlone?: boolean } = {},
+): Harm | undefined {
+  const rule = RULES.find(({ name, isSafe }) => !isSafe(itemsOf(cluster.values, name), itemsOf(values, name)));
+  if (rule !== undefined) {
+    const shown = itemsOf(cluster.values, rule.name).join() || 'none';
+    return { name: rule.name, effect: `${rule.effect} (the cluster has ${shown})` };
+  }
+  const next = { values, keys: cluster.keys };
+  if (encryptionConfigOf(cluster) === encryptionConfigOf(next)) return undefined;
+  if (!canRead(next, cluster))
+    return { name: PROVIDER_CONFIG, effect: 'it lacks the key or provider with which the cluster writes its objects' };
+  if (isAlone || canRead(cluster, next)) return undefined;
+  const effect = 'masters without its first key could not read new objects; first add that key in second place';
+  return { name: PROVIDER_CONFIG, effect };
+}
+
+type Items = readonly string[];
+
+const RULES: readonly (Harm & { readonly isSafe: (before: Items, after: Items) => boolean })[] = [
+  {
+    name: 'etcd-prefix',
+    effect: 'the existing objects would not be found',
+    isSafe: (before, after) => before.join().replace(/\/+$/, '') === after.join().replace(/\/+$/, ''),
+  },
+  {
+    name: 'etcd-servers-overrides',
+    effect: 'masters would keep one resource in different stores',
+    isSafe: (before, after) => movedResources(before) === movedResources(after),
+  },
+  {
+    name: 'service-cluster-ip-range',
+    effect: 'existing Services would lose their addresses',
+    isSafe: (before, after) => {
+      const [old, now] = [parseServiceRanges(before.join()), parseServiceRanges(after.join())];
+      if (typeof old === 'string' || typeof now === 'string') return before.join() === after.join();
+      return old.every(({ first, last }, i) => now[i]?.first === first && now[i].last >= last);
+    },
+  },
+  {
+    name: 'service-account-issuer',
+    effect: 'existing service-account tokens would be rejected; list the old issuer too',
+    isSafe: ([signer], after) => signer === undefined || after.includes(signer),
+  },
+  {
+    name: 'api-audiences',
+    effect: 'existing service-account tokens would be rejected; list an old audience too',
+    isSafe: (before, after) => before.length === 0 || before.some((audience) => after.includes(audience)),
+  },
+];
+
+function itemsOf(values: Values, name: string): Items {
+  const items = textIn(values, name)
+    .split(',')
+    .map((item) => item.trim())
+    .filter(Boolean);
+  return name === 'api-audiences' && items.length === 0 ? itemsOf(values, 'service-account-issuer') : items;
+}
+
+/** Events expire within an hour, so they may move at any time. */
+const movedResources = (overrides: Items): string =>
+  overrides
+    .map((override) => override.replace(/#.*/, ''))
+    .filter((resource) => resource !== '/events')
+    .sort()
+    .join();
+
+/** Encrypts a sample of every resource that either side names. Equal names of keys prove nothing. */
+function canRead(reader: Running, writer: Running): boolean {
+  const [read, write] = [transformersOf(reader), transformersOf(writer)];
+  const sample = Buffer.from('{"kind":"Sample"}');
+  return [reader, writer]
+    .flatMap((side) => encryptionConfigOf(side) ?? [])
+    .flatMap((config) => parseEncryptionConfiguration(config).resources ?? [])
+    .flatMap(({ resources = [] }) => resources.map(groupResourceOf))
+    .every((resource) => reveal(read(resource), write(resource).toStorage(sample, ''), '')?.value.equals(sample));
+}

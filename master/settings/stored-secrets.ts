@@ -1,0 +1,68 @@
+import { encryptionOf, type TransformerOf, unencrypted } from '../../apiserver/store/encryption/encryption.ts';
+import { type Revealed, TransformError, type ValueTransformer } from '../../apiserver/store/encryption/transformer.ts';
+import { prefixEnd } from '../../base/bytes.ts';
+import type { KvClient } from '../../client/kv-client.ts';
+import { decodeKeyValue, EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST, type KeyValue } from '../../proto/gen/etcd.ts';
+import { MASTER_LIMITS } from '../limits.ts';
+import { unchangedSince } from '../requests.ts';
+import { SETTINGS_LIMITS } from './limits.ts';
+import { encryptionConfigOf } from './secret-keys.ts';
+import { type ClusterSettings, textIn } from './values.ts';
+
+type Encrypting = Pick<ClusterSettings, 'values' | 'keys'>;
+
+const SECRETS = { group: '', resource: 'secrets' };
+const CALL = { timeoutMs: MASTER_LIMITS.callMs };
+
+/**
+ * Encrypts every Secret with the current key. It works on the store, so that no webhook can reject or change a Secret.
+ * One that is written meanwhile has that key already. Errors: StoreError.
+ */
+export async function rewriteSecrets(kv: KvClient, settings: Encrypting): Promise<void> {
+  const transformer = transformersOf(settings)(SECRETS);
+  const rewrite = async ({ key, value: stored, modRevision, lease }: KeyValue): Promise<void> => {
+    const revealed = reveal(transformer, stored, key);
+    if (revealed?.isStale !== true) return;
+    const requestPut = { ...EMPTY_PUT_REQUEST, key, lease, value: transformer.toStorage(revealed.value, key) };
+    const success = [{ request: { case: 'requestPut', requestPut } } as const];
+    await kv.txn({ compare: [unchangedSince(key, modRevision)], success, failure: [] }, CALL);
+  };
+  for await (const page of readSecrets(kv, settings)) await Promise.all(page.map(rewrite));
+}
+
+/** Returns the key in the store of the first Secret that the settings cannot decrypt. Errors: StoreError. */
+export async function findUnreadableSecret(kv: KvClient, settings: Encrypting): Promise<string | undefined> {
+  const transformer = transformersOf(settings)(SECRETS);
+  for await (const page of readSecrets(kv, settings)) {
+    const found = page.find(({ key, value }) => reveal(transformer, value, key) === undefined);
+    if (found !== undefined) return found.key;
+  }
+  return undefined;
+}
+
+export function transformersOf(settings: Encrypting): TransformerOf {
+  const config = encryptionConfigOf(settings);
+  return config === undefined ? unencrypted : encryptionOf(config);
+}
+
+/** Decrypts a value, or returns undefined if no key fits. */
+export function reveal(transformer: ValueTransformer, stored: Uint8Array, key: string): Revealed | undefined {
+  try {
+    return transformer.fromStorage(Buffer.from(stored), key);
+  } catch (error) {
+    if (error instanceof TransformError) return undefined;
+    throw error;
+  }
+}
+
+/** Each page is read at the newest revision, so that a compaction does not interrupt a long run. */
+async function* readSecrets(kv: KvClient, { values }: Encrypting): AsyncGenerator<readonly KeyValue[]> {
+  const prefix = `${(textIn(values, 'etcd-prefix') || '/registry').replace(/\/+$/, '')}/secrets/`;
+  const range = { ...EMPTY_RANGE_REQUEST, rangeEnd: prefixEnd(prefix), limit: SETTINGS_LIMITS.rewriteBatch };
+  for (let key: string | undefined = prefix; key !== undefined; ) {
+    const { kvs, more } = await kv.range({ ...range, key }, CALL);
+    const page: readonly KeyValue[] = kvs.map(decodeKeyValue);
+    yield page;
+    key = more ? `${page.at(-1)?.key}\0` : undefined;
+  }
+}

@@ -1,0 +1,67 @@
+import { isDeepStrictEqual } from 'node:util';
+
+/** The content of a file. `parts` are the files that it names, whose paths are replaced by markers. */
+export interface SharedFile {
+  readonly content: string;
+  readonly parts?: readonly SharedFile[];
+}
+
+/** The value of a setting in a form that means the same on every machine. */
+export type Value = string | readonly SharedFile[];
+
+/** Values by the name of their setting. A setting that is absent has its default. */
+export type Values = Readonly<Record<string, Value>>;
+
+/** New values, with null for the default. */
+export type Changes = Readonly<Record<string, Value | null>>;
+
+/** The keys of --secrets-encryption. None is ever dropped, so that older snapshots and history stay readable. */
+export interface SecretKeys {
+  /** Oldest first. */
+  readonly all: readonly { readonly name: string; readonly secret: string }[];
+  /** The name of the key that encrypts, or '' for none. */
+  readonly writing: string;
+  /** Whether all Secrets have been rewritten since `writing` changed. */
+  readonly isRewritten: boolean;
+}
+
+/** One version of the settings that belong to the cluster. */
+export interface ClusterSettings {
+  /** 0 in a cluster whose masters have not agreed on a record yet. */
+  readonly version: number;
+  readonly values: Values;
+  /** The settings whose value comes from `keelson config`, and so outlasts the removal of a flag. */
+  readonly pinned: readonly string[];
+  readonly keys: SecretKeys;
+}
+
+/** The settings of the cluster that one master gives itself. */
+export interface Overrides {
+  readonly values: Changes;
+  /** Where each comes from, such as `flag` or `/etc/keelson/config.yaml line 3`. */
+  readonly sources: Readonly<Record<string, string>>;
+}
+
+export const NO_KEYS: SecretKeys = { all: [], writing: '', isRewritten: true };
+
+/** Returns the entries whose names pass a test. */
+export const pick = <T>(entries: Readonly<Record<string, T>>, isKept: (name: string) => boolean): Record<string, T> =>
+  Object.fromEntries(Object.entries(entries).filter(([name]) => isKept(name)));
+
+/** Returns the values after the changes. */
+export const applyChanges = (values: Values, changes: Changes): Values =>
+  Object.fromEntries(
+    Object.entries({ ...values, ...changes }).flatMap(([name, value]) => (value === null ? [] : [[name, value]])),
+  );
+
+/** Returns the sorted names of the settings that differ. */
+export const differingNames = (one: Values, other: Values): readonly string[] =>
+  Object.keys({ ...one, ...other })
+    .filter((name) => !isDeepStrictEqual(one[name], other[name]))
+    .sort();
+
+/** Returns the text of a setting that is not a file, or '' if it has its default. */
+export function textIn(values: Values, name: string): string {
+  const value = values[name];
+  return typeof value === 'string' ? value : '';
+}
