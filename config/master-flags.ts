@@ -2,8 +2,8 @@ import { accessSync, constants } from 'node:fs';
 import { resolve } from 'node:path';
 import { DEFAULT_CONFIG_FILE, findConfigFile } from './default-file.ts';
 import { type Given, givenOf } from './flag.ts';
-import { readSettingsFile } from './member/file.ts';
 import type { Environment } from './member/sources.ts';
+import { readSettingsFile } from './settings-file.ts';
 import { MASTER_DIRECTORY } from './table/modes.ts';
 import { parseFlags } from './values.ts';
 

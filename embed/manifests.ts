@@ -24,9 +24,14 @@ interface Manifest {
 const FIRST = ['Namespace', 'CustomResourceDefinition'];
 
 /** Parses the documents of a YAML or JSON text, skipping empty ones. */
-export function parseManifests(text: string, from = 'the manifest'): readonly object[] {
+export function parseManifests(text: string, file?: string): readonly object[] {
+  const from = file ?? 'the manifest';
   return documentsOf(text, from).flatMap((value) => {
     if (value === null) return [];
+    if (typeof value === 'string' && file === undefined)
+      throw new TypeError(
+        "apply takes YAML text or objects, not a path: read the file, or name it in startCluster's manifests",
+      );
     if (typeof value !== 'object') throw new TypeError(`${from}: a manifest must be an object, not ${typeof value}`);
     return [value];
   });

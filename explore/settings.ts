@@ -93,6 +93,8 @@ function apiServerFlag(text: string): readonly [string, string] {
   const [, name = '', value = 'true'] = /^(?:--)?([^=]*)(?:=(.*))?$/s.exec(text) ?? [];
   if (rowOf(tableOf('embedded'), name) === undefined)
     throw new UsageError(`invalid value "${text}" for --apiserver-flag: keelson apiserver has no flag --${name}`);
+  // States are compared by their keys under the default prefix.
+  if (name === 'etcd-prefix') throw invalidValue('apiserver-flag', text, 'the prefix cannot be changed');
   return [name, value];
 }
 

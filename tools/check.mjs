@@ -28,7 +28,7 @@ function report(problems) {
 
 const results = [
   step('generated files', () => {
-    const generators = [join(root, 'proto', 'generate.mjs'), join(root, 'tools', 'flags-doc.mjs')];
+    const generators = [join(root, 'proto', 'generate.mjs'), join(root, 'tools', 'settings-pages.mjs')];
     return generators.map((path) => run(process.execPath, path, ...(fix ? [] : ['--check']))).every(Boolean);
   }),
   step('format and lint', () =>

@@ -33,6 +33,8 @@ if (files.length === 0) {
   process.exit(1);
 }
 
+// A configuration file of this machine must not reach the servers that tests start.
+process.env['KEELSON_CONFIG_FILE'] = 'none';
 const env = { ...process.env };
 if (conformance) {
   const clients = spawnSync('bash', [join(root, 'test', 'conformance', 'clients.sh'), '--env'], {

@@ -1,6 +1,5 @@
 import { Command } from 'commander';
-import { loadServerSettings } from '../../config/server-sources.ts';
-import { tableOf } from '../../config/settings.ts';
+import { loadServerSettings, serverTable } from '../../config/server-sources.ts';
 import { startAndRun } from '../../master/process/shutdown.ts';
 import { startMaster } from '../../master/start.ts';
 import { addSettings } from '../flags/add-flags.ts';
@@ -10,9 +9,9 @@ export function serverCommand(exit: (code: number) => void): Command {
   const command = new Command('server')
     .summary('run a member and an API server')
     .description(
-      'Runs one store member and one API server on it. Takes the flags of `keelson member` and of `keelson apiserver`.\nWith --init or --join it is a master of a highly available cluster: it manages its own certificates and membership in --data-dir (default: ./keelson-server), and runs the workload controllers and the scheduler.',
+      'Runs one store member and one API server on it. Takes the flags of `keelson member` and of `keelson apiserver`.\nWith --init or --join it is a master of a highly available cluster: it manages its own certificates and membership in --data-dir, and runs the workload controllers and the scheduler.\nEach flag is also a key of --config-file and a variable, such as KEELSON_DATA_DIR.',
     );
-  const given = addSettings(command, { ...tableOf('master'), ...tableOf('server') }, 'server');
+  const given = addSettings(command, serverTable(), 'server');
   command.addHelpText(
     'after',
     `

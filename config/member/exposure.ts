@@ -1,6 +1,6 @@
 import { BlockList, isIPv4, isIPv6 } from 'node:net';
 import type { Settings } from '../settings.ts';
-import type { Notice } from './file.ts';
+import type { Notice } from '../settings-file.ts';
 
 const LOOPBACK = new BlockList();
 LOOPBACK.addSubnet('127.0.0.0', 8);

@@ -32,3 +32,11 @@ export const YAML_SECTIONS: Readonly<Record<string, Readonly<Record<string, stri
     'keepalive-timeout': 'discovery-keepalive-timeout',
   },
 };
+
+/** Keys in files for etcd that it has retired, or that have no counterpart here. They are ignored with a warning. */
+export const RETIRED_KEYS: readonly string[] = [
+  ...['enable-v2', 'enable-v2v3', 'experimental-enable-v2v3', 'debug', 'log-output', 'log-package-levels'],
+  ...['experimental-backend-bbolt-freelist-type', 'experimental-set-member-localaddr'],
+  ...['client-transport-security.ca-file', 'peer-transport-security.ca-file'],
+  ...['discovery-config.secure', 'discovery-config.auth'],
+];

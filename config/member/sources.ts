@@ -1,12 +1,12 @@
 import type { Given } from '../flag.ts';
 import { rowOf } from '../setting.ts';
 import type { Settings } from '../settings.ts';
+import { type FileSettings, type Notice, readSettingsFile } from '../settings-file.ts';
 import { MEMBER_SETTINGS } from '../table/member.ts';
 import { UsageError } from '../usage-error.ts';
 import { type Input, inputsOf, Values } from '../values.ts';
-import { type FileSettings, type Notice, readSettingsFile } from './file.ts';
 
-export type { Notice } from './file.ts';
+export type { Notice } from '../settings-file.ts';
 
 /** Parsed settings, and the messages about their sources to log once there is a logger. */
 export interface LoadedSettings {

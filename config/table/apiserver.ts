@@ -77,6 +77,7 @@ const SERVICES = section(
       help: 'CIDR range for Service cluster IPs; for dual stack, an IPv4 and an IPv6 range separated by a comma',
       default: DEFAULT_SERVICE_RANGE,
       defaults: inClusters(CLUSTER_SERVICE_RANGE),
+      derived: { master: `${CLUSTER_SERVICE_RANGE} for IPv4, and a private range for IPv6` },
       cluster: 'ranges',
     },
     'service-node-port-range': {

@@ -1,5 +1,6 @@
 import { POLLING_LIMITS } from '../../io/node/polling.ts';
 import { TRANSPORT_NAMES } from '../../rpc/connection-options.ts';
+import { DEFAULT_CONFIG_FILE } from '../default-file.ts';
 import { section } from '../setting.ts';
 import { ARCHIVE_SETTINGS } from './backup.ts';
 import { withEtcdCompatibility } from './member-compatibility.ts';
@@ -234,10 +235,17 @@ const CORRUPTION = section(
   },
 );
 
+const USUAL_FILE = `${DEFAULT_CONFIG_FILE} if it exists; none reads no file`;
+
 const OTHER = section(
   { ...ETCD, group: 'Member: other' },
   {
-    'config-file': { type: 'file', help: 'YAML file with flag names as keys' },
+    'config-file': {
+      type: 'file',
+      help: 'YAML file with flag names as keys',
+      keywords: ['none'],
+      derived: { server: USUAL_FILE, master: USUAL_FILE },
+    },
     'feature-gates': {
       type: 'map',
       value: 'NAME=BOOL,...',

@@ -140,6 +140,16 @@ it('--help lists flags without effect in a separate paragraph, and describes eve
   assert.doesNotMatch(out, /preset/);
 });
 
+it('the help of server and up fits two screens, and --help-all has the defaults of each mode', async () => {
+  for (const command of ['server', 'up']) {
+    const lines = (await keelson([command, '--help'])).out.split('\n');
+    assert.ok(lines.length < 80 && lines.every((line) => line.length <= 100), command);
+  }
+  const all = (await keelson(['server', '--help-all'])).out.replaceAll(/\s+/g, ' ');
+  assert.match(all, /--authorization-mode MODES [^(]*\(default: RBAC; master: Node,RBAC\)/);
+  assert.match(all, /--cert-dir DIR [^(]*\(default: DATA-DIR-pki; master: managed\)/);
+});
+
 describe('the plan of a local cluster', () => {
   const request = { host: '127.0.0.1', members: 3, clientPort: 2379, apiPort: 6443, freePorts: false };
   it('has ports by a simple rule', async () => {

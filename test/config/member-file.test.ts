@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { readSettingsFile } from '../../config/member/file.ts';
 import { memberOptions } from '../../config/member/options.ts';
 import { loadMemberSettings } from '../../config/member/sources.ts';
 import { Settings } from '../../config/settings.ts';
+import { readSettingsFile } from '../../config/settings-file.ts';
 import { MEMBER_SETTINGS } from '../../config/table/member.ts';
 import { UsageError } from '../../config/usage-error.ts';
 

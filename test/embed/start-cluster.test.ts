@@ -145,7 +145,7 @@ test('manifests of a folder are applied in an order that works, however their fi
   const { body } = await ask(cluster.kubeconfig, 'GET', `/apis/${group}/v1/namespaces/fleet/${plural}/ada`);
   assert.equal(body['size'], 3);
   await assert.rejects(cluster.apply(ship.replace('3', 'large')), /Ship ada: .*\.size: expected numeric/);
-  await assert.rejects(cluster.apply('just text'), /a manifest must be an object, not string/);
+  await assert.rejects(cluster.apply('./crd.yaml'), /not a path: .* startCluster's manifests/);
 });
 
 test('each kubeconfig of a user is a new file that keeps its identity', TIMEOUT, async (t) => {

@@ -51,7 +51,7 @@ function spawnRecorded(
   const { logPath, isSupervised = false } = options;
   const log = logPath === undefined ? 'pipe' : openSync(logPath, 'a', 0o600);
   const child = spawn(command, args, {
-    env: { ...process.env, ...options.env },
+    env: { ...process.env, KEELSON_CONFIG_FILE: 'none', ...options.env },
     stdio: isSupervised ? ['pipe', log, log, 'ipc'] : ['pipe', log, log],
     detached: isSupervised,
     cwd: options.cwd,
