@@ -1,10 +1,9 @@
 import { networkInterfaces } from 'node:os';
 import { isLoopback } from '../config/member/exposure.ts';
-import type { Settings } from '../config/settings.ts';
+import { Settings } from '../config/settings.ts';
 import type { MasterRecord } from './directory.ts';
 
-/** kube-apiserver's default has only 254 addresses, and overlaps many private networks. */
-const SERVICE_RANGES = { IPv4: '10.96.0.0/16', IPv6: 'fd00:10:96::/112' };
+const SERVICE_RANGES = { IPv4: Settings.of('master').textOf('service-cluster-ip-range'), IPv6: 'fd00:10:96::/112' };
 const LINK_LOCAL = /^(?:fe[89ab].:|169\.254\.)/;
 
 /** Returns the family of an address, a range, or the first of several. */

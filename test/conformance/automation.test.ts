@@ -100,7 +100,6 @@ test('a renumbered cluster, in which two masters swap addresses, keeps every wri
   await ip({ host: network.outside }, 'neigh flush dev hub');
   await configure(moved);
   await Promise.all(masters.map((machine) => machine.start()));
-  await expectAddresses(first, moved.toSorted());
   for (const machine of masters) await load.assertStoredOn(machine);
   assert.match(await clusterInfo(second), /server: https:\/\/192.0.2.11:6443\n/);
 });
@@ -110,7 +109,7 @@ test('a restart does not bring a deleted token back', async () => {
   assert.match(first.server?.errors() ?? '', /the configured token was deleted/);
 });
 
-test('one master of three moves by starting at its new address', async () => {
+test('one master of three moves by starting at its new address, and the endpoints follow all moves', async () => {
   await third.server?.stop();
   await renumber(third, '192.0.2.33/24');
   await third.start([...SERVER, '--advertise-address=192.0.2.33']);

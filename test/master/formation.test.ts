@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { Settings } from '../../config/settings.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { answerChallenge, createChallenge, verifyAnswer } from '../../master/join/discovery.ts';
 import { decideFormation, type Sighting } from '../../master/join/formation.ts';
+import { readJoinInput } from '../../master/join/input.ts';
 import { parsePresharedToken } from '../../master/join/preshared-token.ts';
 
 const URLS = ['a', 'b', 'c'];
@@ -85,6 +87,19 @@ it('a state is given only for a proof of the token, and is believed only with on
   assert.equal(verifyAnswer(createChallenge(token, '2'.repeat(32)), 'key', answer), undefined);
   for (const text of [answer.replace('ours', 'theirs'), '', 'é'.repeat(99)])
     assert.equal(verifyAnswer(challenge, 'key', text), undefined);
+});
+
+it('--init ignores a KEELSON_TOKEN that is not pre-shared, and --join takes names and addresses', () => {
+  const read = (flags: Readonly<Record<string, string>>, KEELSON_TOKEN = '') =>
+    readJoinInput(Settings.of('master', flags), { environment: { KEELSON_TOKEN }, hasStarted: false });
+  for (const text of ['x', `keelson1.${'a'.repeat(64)}.0a1b2c3d.${'b'.repeat(32)}`])
+    assert.deepEqual(read({ init: 'true' }, text), { urls: [] });
+  assert.deepEqual(read({ join: 'm1,fd00::1,[fd00::2]:1,https://m1:6443/' }).urls, [
+    'https://m1:6443',
+    'https://[fd00::1]:6443',
+    'https://[fd00::2]:1',
+  ]);
+  assert.throws(() => read({ token: 'x' }), /--token needs --join or --init/);
 });
 
 it('a weak token is rejected, and a strong one has the same id in every version', () => {

@@ -17,9 +17,17 @@ import { freePorts } from '../../io/node/free-ports.ts';
 import { compareCredentials } from '../../master/apiserver/compare-credentials.ts';
 import type { MasterRecord } from '../../master/directory.ts';
 import { findCluster, requestGrant } from '../../master/join/client.ts';
+import { registerToken } from '../../master/join/preshared-token.ts';
 import type { JoinGrant, JoinRequest } from '../../master/join/protocol.ts';
 import { joinRoutes } from '../../master/join/routes.ts';
-import { createToken, deleteToken, type JoinToken, requireToken, tokenText } from '../../master/join/token.ts';
+import {
+  caHashOf,
+  createToken,
+  deleteToken,
+  type JoinToken,
+  requireToken,
+  tokenText,
+} from '../../master/join/token.ts';
 import { type RunningMember, runMember } from '../../master/member/run.ts';
 import { joinStore } from '../../master/membership/join-store.ts';
 import { settleAbandonedJoin } from '../../master/membership/lock.ts';
@@ -117,6 +125,11 @@ describe('obtaining the credentials', () => {
     ...(await createToken(kv, { caPem: other.certificatePem, nowMs: Date.now(), ttlMs: 3_600_000 })),
     caHash: (await newToken()).caHash,
   });
+  const preshared = (sealKey: string) => async (): Promise<JoinToken> => {
+    const token = { id: '0a1b2c3d', secret: '1'.repeat(32), proofKey: 'key' };
+    assert.equal(await registerToken(kv, { token, sealKey }), 'added');
+    return { ...token, caHash: caHashOf(ca.certificatePem) };
+  };
   const failingAudit = new AuditLog(
     {
       rules: () => ({ level: 'Metadata', omitStages: [], omitManagedFields: false }),
@@ -143,6 +156,13 @@ describe('obtaining the credentials', () => {
     ],
     ['a deleted token', { token: deleted }, /wrong or was deleted/, true],
     ['a token of a replaced CA', { token: ofReplacedCa }, /older than the cluster's CA/, true],
+    ['a pre-shared token of replaced keys', { token: preshared('0'.repeat(64)) }, /older than the cluster's CA/, true],
+    [
+      "a running master's replacement",
+      { token: preshared(authorities['seal.key']), joiner: { peerUrl: firstPeer } },
+      /belongs to the master first/,
+      true,
+    ],
     ['an expired token', { token: () => newToken(-1) }, /the token expired at/, true],
     [
       "a node's token",
