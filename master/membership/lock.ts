@@ -1,4 +1,4 @@
-import { utf8Text } from '../../base/bytes.ts';
+import { prefixEnd, utf8Text } from '../../base/bytes.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { every } from '../../io/timers.ts';
@@ -7,6 +7,7 @@ import {
   EMPTY_DELETE_RANGE_REQUEST,
   EMPTY_RANGE_REQUEST,
   type KeyValue,
+  type Member,
   type RequestOp,
 } from '../../proto/gen/etcd.ts';
 import { MASTER_LIMITS } from '../limits.ts';
@@ -23,13 +24,18 @@ const LOCK = '/keelson/masters/join/lock';
  * be undone.
  */
 const LEARNER = '/keelson/masters/join/learner';
+/**
+ * The prefix of the announcements whose learner has not appeared. The lock does not fence a change of the members, so a
+ * delayed request may still add it. These keys expire, because other tools may use the address later.
+ */
+const OVERDUE = '/keelson/masters/overdue-learners/';
 const CALL = { timeoutMs: MASTER_LIMITS.callMs };
 
 /** The right to add one master. Methods fail with StoreError, or with ExitError once the lock has expired. */
 export interface JoinLock {
   /** Records that a learner with this peer URL is about to be added. */
   announce(peerUrl: string): Promise<void>;
-  /** Removes the announced member unless it has become a voter, and clears the announcement. */
+  /** Removes the announced members that have not become voters, and clears the announcement. */
   settle(): Promise<void>;
   /** Never fails: a lock that cannot be released expires. */
   release(): Promise<void>;
@@ -68,19 +74,7 @@ export async function tryJoinLock(
   };
   return {
     announce: (url) => whileHeld([put(LEARNER, url)]),
-    settle: async () => {
-      const announced = await read(kv, LEARNER);
-      if (announced === undefined) return;
-      const { members } = await kv.memberList({ linearizable: true }, CALL);
-      const url = utf8Text(announced.value);
-      const learner = members.find(({ isLearner, peerURLs }) => isLearner && peerURLs.includes(url));
-      if (learner !== undefined) {
-        await whileHeld([]);
-        await kv.memberRemove({ ID: learner.ID }, CALL);
-      }
-      const requestDeleteRange = { ...EMPTY_DELETE_RANGE_REQUEST, key: LEARNER };
-      await whileHeld([{ request: { case: 'requestDeleteRange', requestDeleteRange } }]);
-    },
+    settle: () => settle(kv, whileHeld),
     release: async () => {
       stopRenewing();
       await revoke();
@@ -88,14 +82,46 @@ export async function tryJoinLock(
   };
 }
 
+async function settle(kv: KvClient, whileHeld: (writes: readonly RequestOp[]) => Promise<void>): Promise<void> {
+  const { announced, members, learners } = await findLeftovers(kv);
+  for (const { ID } of learners) {
+    await whileHeld([]);
+    await kv.memberRemove({ ID }, CALL);
+  }
+  if (announced === undefined) return;
+  const requestDeleteRange = { ...EMPTY_DELETE_RANGE_REQUEST, key: LEARNER };
+  const writes: RequestOp[] = [{ request: { case: 'requestDeleteRange', requestDeleteRange } }];
+  if (!members.some(({ peerURLs }) => peerURLs.includes(announced))) {
+    const { ID: lease } = await kv.leaseGrant({ ID: 0n, TTL: MASTER_LIMITS.joinMs / 1000 }, CALL);
+    writes.push(put(OVERDUE + announced, announced, lease));
+  }
+  await whileHeld(writes);
+}
+
 /** Undoes a join whose master has stopped, if there is one. Returns that master's peer URL. Errors: as for JoinLock. */
 export async function settleAbandonedJoin(kv: KvClient, ownPeerUrl: string, clock: Clock): Promise<string | undefined> {
-  const announced = await read(kv, LEARNER);
-  if (announced === undefined) return undefined;
+  const [learner] = (await findLeftovers(kv)).learners;
+  if (learner === undefined) return undefined;
   const lock = await tryJoinLock(kv, ownPeerUrl, clock);
   if ('holder' in lock) return undefined;
   await lock.settle().finally(lock.release);
-  return utf8Text(announced.value);
+  return learner.peerURLs[0];
+}
+
+interface Leftovers {
+  readonly announced: string | undefined;
+  readonly members: readonly Member[];
+  /** The learners that joins have added, as opposed to other tools. */
+  readonly learners: readonly Member[];
+}
+
+async function findLeftovers(kv: KvClient): Promise<Leftovers> {
+  const announced = await read(kv, LEARNER).then((row) => row && utf8Text(row.value));
+  const { kvs } = await kv.range({ ...EMPTY_RANGE_REQUEST, key: OVERDUE, rangeEnd: prefixEnd(OVERDUE) }, CALL);
+  const urls = [announced, ...kvs.map((row) => utf8Text(decodeKeyValue(row).value))];
+  const { members } = await kv.memberList({ linearizable: true }, CALL);
+  const learners = members.filter(({ isLearner, peerURLs }) => isLearner && peerURLs.some((url) => urls.includes(url)));
+  return { announced, members, learners };
 }
 
 const read = async (kv: KvClient, key: string): Promise<KeyValue | undefined> =>
