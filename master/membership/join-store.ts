@@ -1,12 +1,12 @@
 import type { KvClient } from '../../client/kv-client.ts';
 import { EXIT, ExitError } from '../../config/usage-error.ts';
-import { nodeClock } from '../../io/node/clock.ts';
 import { every, sleep } from '../../io/timers.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
 import type { MasterRecord } from '../directory.ts';
 import { conflictOf, freeName, type JoinRequest } from '../join/protocol.ts';
 import { MASTER_LIMITS } from '../limits.ts';
 import type { RunningMember } from '../member/run.ts';
+import { forgetInUse } from '../pki/rotation.ts';
 import { addLearner, type ClusterAccess, promoteLearner, retry } from './changes.ts';
 import { type JoinLock, tryJoinLock } from './lock.ts';
 import { CALL, createFailure, explainErrors, initialCluster, leaderAsSeenBy } from './steps.ts';
@@ -33,10 +33,7 @@ export interface Joiner<M extends StartedMember = StartedMember>
  * a learner has promised nothing, so one of an earlier attempt is removed and added again. On failure the learner is
  * removed. Errors: ExitError that names the cause.
  */
-export async function joinStore<M extends StartedMember>(
-  given: Omit<Joiner<M>, 'clock'> & Partial<ClusterAccess>,
-): Promise<M> {
-  const joiner = { clock: nodeClock, ...given };
+export async function joinStore<M extends StartedMember>(joiner: Joiner<M>): Promise<M> {
   // A voter starts first, because the cluster may have no quorum without it.
   let member = joiner.mayVote ? await joiner.start().catch(unlessRemoved) : undefined;
   let lock: JoinLock | undefined;
@@ -98,6 +95,7 @@ async function addSelf(joiner: Joiner, lock: JoinLock): Promise<{ readonly ID: b
   joiner.say(`joining as ${name}`);
   const { member, members } = await retryStep(joiner, 'cannot add this master', async () => {
     await lock.settle(); // An attempt whose response was lost may have added the learner.
+    await forgetInUse(joiner.cluster, peerUrl);
     await lock.announce(peerUrl);
     // Waiting here rather than in `retryStep` keeps the attempts free of writes.
     return addLearner(joiner, peerUrl);

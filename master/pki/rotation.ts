@@ -72,6 +72,11 @@ export async function reportInUse(kv: KvClient, peerUrl: string, digest: string)
   await kv.put({ ...EMPTY_PUT_REQUEST, key: IN_USE + peerUrl, value: utf8Bytes(digest) }, CALL);
 }
 
+/** Deletes what an earlier master at this address has reported. Errors: StoreError. */
+export async function forgetInUse(kv: KvClient, peerUrl: string): Promise<void> {
+  await kv.deleteRange({ ...EMPTY_DELETE_RANGE_REQUEST, key: IN_USE + peerUrl }, CALL);
+}
+
 /** Publishes the key to which a rotation's key is sent. Errors: StoreError. */
 export async function reportRecipient(kv: KvClient, peerUrl: string, publicKey: string): Promise<void> {
   await kv.put({ ...EMPTY_PUT_REQUEST, key: RECIPIENT + peerUrl, value: utf8Bytes(publicKey) }, CALL);
