@@ -18,6 +18,11 @@ const MODULES = [
   'backup',
   'apiserver',
   'workloads',
+  'kube',
+  'config',
+  'master',
+  'inject',
+  'explore',
   'chaos',
 ];
 

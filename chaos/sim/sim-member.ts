@@ -1,7 +1,7 @@
 import { utf8Text } from '../../base/bytes.ts';
 import { Prng } from '../../base/prng.ts';
 import { StoreError } from '../../base/store-error.ts';
-import type { Clock, Disk } from '../../io/interfaces.ts';
+import type { Clock, Disk, Network } from '../../io/interfaces.ts';
 import { localClient } from '../../member/clients/local-client.ts';
 import type { MemberConfig } from '../../member/config.ts';
 import { type Member, startMember } from '../../member/member.ts';
@@ -46,6 +46,7 @@ export interface SimProcess {
   readonly run: MemberRun;
   readonly clock: Clock;
   readonly disk: Disk;
+  readonly network: Network;
   startMember(config: Partial<MemberConfig>): Promise<ActiveRun>;
   /** Deletes the directory and the database of a member that has stopped. */
   discard(dataDir: string): Promise<void>;
@@ -324,6 +325,7 @@ export class SimMember {
       run,
       clock: io.clock,
       disk: io.disk,
+      network: io.network,
       startMember: (config) => this.#startMember(run, { ...io, backends: this.#backends }, config),
       discard: async (dataDir) => {
         await io.disk.removeTree(dataDir);

@@ -4,6 +4,7 @@ import { CREDENTIAL_FLAGS } from '../../config/snapshot-flags.ts';
 import { tlsOf, userOf } from '../../config/snapshot-options.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
+import { nodeClock } from '../../io/node/clock.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { say } from './output.ts';
 
@@ -41,6 +42,7 @@ export function removeCommand(): Command {
     const access = { ...found, ...(tls && { tls }), ...(user && { user }) };
     const remove = (): Promise<void> =>
       removeMember({
+        clock: nodeClock,
         endpoints: access.endpoints,
         connect: (...endpoints) => connectKvClient({ ...access, endpoints }),
         which,

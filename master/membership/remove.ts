@@ -1,6 +1,5 @@
 import type { KvClient } from '../../client/kv-client.ts';
 import type { Clock } from '../../io/interfaces.ts';
-import { nodeClock } from '../../io/node/clock.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
 import { hostOf } from '../derived-settings.ts';
 import { using } from '../store-client.ts';
@@ -8,7 +7,7 @@ import { removeById } from './changes.ts';
 import { CALL, createFailure, explainErrors, formatMember, leaderAsSeenBy, transferLeadership } from './steps.ts';
 
 export interface RemoveOptions {
-  readonly clock?: Clock;
+  readonly clock: Clock;
   readonly endpoints: readonly string[];
   readonly connect: (...urls: readonly string[]) => KvClient;
   /** The member's name, hexadecimal id or address. */
@@ -24,7 +23,7 @@ const RECOVERY = 'If a majority is lost for good, stop one survivor and run keel
  * Errors: ExitError.
  */
 export async function removeMember(options: RemoveOptions): Promise<void> {
-  const { connect, clock = nodeClock, which, say } = options;
+  const { connect, clock, which, say } = options;
   // One member's list is enough to explain a lost quorum; the store checks the change again.
   const { members } = await using(connect(...options.endpoints), (cluster) =>
     explainErrors(

@@ -69,7 +69,8 @@ function createClient(site: Site, from: MasterProcess, send: Send): KvClient {
     await pass(`the request of ${method}`);
     if (method === 'leaseRevoke') from.lease = undefined;
     const response = await send(method, args).finally(() => pass(`the response to ${method}`));
-    if (method === 'leaseGrant') from.lease = (response as LeaseGrantResponse).ID;
+    const granted = method === 'leaseGrant' ? (response as LeaseGrantResponse) : undefined;
+    if (granted?.TTL === MASTER_LIMITS.lockSeconds) from.lease = granted.ID;
     if (!drawStepFault(site, weight)) return response;
     site.world.noteFault(`lose the response to ${method} of ${machine.name}`);
     throw new StoreError('TIMEOUT');

@@ -1,6 +1,7 @@
 import { sleep } from '../../../io/timers.ts';
 import { type MasterRecord, writeRecord } from '../../../master/directory.ts';
 import { decideFormation, type Sighting } from '../../../master/join/formation.ts';
+import { findPredecessor } from '../../../master/join/predecessor.ts';
 import { conflictOf, type JoinGrant } from '../../../master/join/protocol.ts';
 import { MASTER_LIMITS } from '../../../master/limits.ts';
 import { CALL, createFailure } from '../../../master/membership/steps.ts';
@@ -40,6 +41,7 @@ export async function prepareBlank(site: Site, process: MasterProcess): Promise<
     clientUrl: `http://${name}:2379`,
     peerUrl: peerUrlOf(name),
     others: grant?.endpoints ?? [],
+    predecessor: grant?.predecessor,
     shared: {},
   };
   return writeRecord(PATHS, record, disk);
@@ -58,15 +60,18 @@ async function requestGrant(
   site: Site,
   from: MasterProcess,
   url: string,
-): Promise<Pick<JoinGrant, 'authorities' | 'endpoints'>> {
+): Promise<Pick<JoinGrant, 'authorities' | 'endpoints' | 'predecessor'>> {
   const { name } = from.machine;
   const host = reach(site, from, url);
-  const members = await listMembers(from, host);
-  if (members === undefined || host?.serving === undefined) throw createFailure(`no response from ${url}`);
+  const all = await listMembers(from, host);
+  if (all === undefined || host?.serving === undefined) throw createFailure(`no response from ${url}`);
+  const { serving, network, clock, run } = host;
+  const old = await Promise.race([findPredecessor(all, { peerUrl: peerUrlOf(name), network, clock }), run.died]);
+  const members = all.filter((member) => member !== old);
   const conflict = conflictOf(members, { names: [name], peerUrl: peerUrlOf(name) });
   if (conflict !== undefined) throw createFailure(conflict);
   const endpoints = members.filter(({ isLearner }) => !isLearner).flatMap(({ clientURLs }) => clientURLs);
-  return { authorities: host.serving.authorities, endpoints };
+  return { authorities: serving.authorities, endpoints, ...(old && { predecessor: old.ID.toString(16) }) };
 }
 
 /** Returns the members if `host` serves and has a quorum. */

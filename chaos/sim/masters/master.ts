@@ -1,7 +1,8 @@
 import { StoreError } from '../../../base/store-error.ts';
 import { EXIT, ExitError } from '../../../config/usage-error.ts';
 import { type MasterRecord, writeRecord } from '../../../master/directory.ts';
-import { joinStore, type StartedMember } from '../../../master/membership/join-store.ts';
+import { removePredecessor } from '../../../master/join/predecessor.ts';
+import { type Joiner, joinStore, type StartedMember } from '../../../master/membership/join-store.ts';
 import { finishReplacing } from '../../../master/pki/authorities.ts';
 import { ensureLeaves } from '../../../master/pki/leaves.ts';
 import { startUpkeep, type Upkeep } from '../../../master/upkeep.ts';
@@ -15,7 +16,7 @@ import { type MasterProcess, PATHS, recordOf, type Site } from './site.ts';
 
 interface Master {
   readonly site: Site;
-  readonly process: MasterProcess & SimProcess;
+  readonly process: MasterProcess;
   record: MasterRecord;
 }
 
@@ -73,10 +74,10 @@ async function startParts(master: Master, { kv }: StartedMember): Promise<void> 
   });
 }
 
-function startVoter(master: Master): Promise<StartedMember> {
+async function startVoter(master: Master): Promise<StartedMember> {
   const { site, process, record } = master;
   if (record.state === 'member' || record.state === 'founding') return startMember(master);
-  return joinStore({
+  const joiner: Joiner = {
     clock: process.clock,
     cluster: connect(site, process, record.others),
     connect: (...urls) => connect(site, process, urls),
@@ -89,7 +90,10 @@ function startVoter(master: Master): Promise<StartedMember> {
       return startMember(master, initialCluster);
     },
     say: (line) => site.say(record.name, line),
-  });
+  };
+  if (record.predecessor !== undefined) await removePredecessor(joiner, record.predecessor);
+  await updateRecord(master, { predecessor: undefined });
+  return joinStore(joiner);
 }
 
 async function discardStore({ site, process, record: { name } }: Master): Promise<void> {

@@ -24,6 +24,8 @@ export async function replaceMasters(site: Site): Promise<void> {
     const isReinstalled = prng.chance(0.5);
     machine.isLeaving = true;
     if (isReinstalled) reinstall(site, machine);
+    // A reinstalled machine removes its predecessor by itself, unless the operator is faster.
+    if (isReinstalled) await site.sleepUpTo(STAGE_TIMEOUT_MS);
     while (isMember())
       await runCommand(site, `cluster remove ${machine.name}`, async (at, say) => {
         const options = { endpoints: endpointsOf(at), clock: at.clock, which, isDryRun: false, say };

@@ -1,11 +1,10 @@
 import { utf8Text } from '../../../base/bytes.ts';
 import { Prng } from '../../../base/prng.ts';
-import type { Clock, Disk } from '../../../io/interfaces.ts';
 import { type MasterRecord, pathsOf } from '../../../master/directory.ts';
 import type { Member } from '../../../proto/gen/etcd.ts';
 import type { Machine } from '../../../storage/machine/machine.ts';
 import type { KeyUse, MasterEvent } from '../../checkers/masters.ts';
-import type { MemberRun, SimMember } from '../sim-member.ts';
+import type { SimMember, SimProcess } from '../sim-member.ts';
 import type { World } from '../world.ts';
 import { type Credentials, KeyNames } from './keys.ts';
 
@@ -13,11 +12,7 @@ import { type Credentials, KeyNames } from './keys.ts';
 export const PATHS = pathsOf('/master');
 
 /** One run of `keelson server`. Commands on its machine share its fate. */
-export interface MasterProcess {
-  readonly machine: SimMember;
-  readonly run: MemberRun;
-  readonly clock: Clock;
-  readonly disk: Disk;
+export interface MasterProcess extends SimProcess {
   /** Its identity while it waits for a cluster. */
   instance?: string | undefined;
   /** The certificates of its member and of its clients of the store. */
