@@ -164,6 +164,7 @@ export class MemberEvents {
     if (leader === NO_MEMBER) return;
     this.#context.proposals.leaderChanged();
     this.#context.reads.leaderChanged();
+    this.#context.peers.leaderChanged(leader);
   }
 
   onTick(): void {

@@ -24,6 +24,9 @@ export const RPC_LIMITS = {
   httpIdleTimeoutMs: 30_000,
   /** The timeout of a health check's read: etcd's request timeout at its default election timeout. */
   healthReadTimeoutMs: 7_000,
+  /** Maximum unanswered lease renewals per stream and per server. At either, a stream waits for its responses. */
+  maxRenewalsPerStream: 1000,
+  maxRenewals: 20_000,
   /** The TTL of the lease granted to a lock or candidate without one (etcd's concurrency.defaultSessionTTL). */
   sessionTtlSeconds: 60,
   /** The timeout for entering or leaving a lock's queue, which continues even if the caller cancels. */

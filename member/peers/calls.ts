@@ -7,7 +7,11 @@ import { Expiry } from '../clients/expiry.ts';
 export type PeerQuestion = Exclude<PeerCall['call'], undefined>;
 export type PeerResult = Exclude<PeerAnswer['result'], undefined>;
 
+/** The idempotent calls that `atLeader` forwards. Proposals have their own rules for a retry. */
+const LEADER_CALLS: ReadonlySet<PeerQuestion['case']> = new Set(['leaseKeepAlive', 'leaseRenewals', 'leaseTimeToLive', 'memberPromote']);
+
 interface Waiting {
+  readonly type: PeerQuestion['case'];
   readonly id: number;
   readonly deadlineMs: number;
   readonly resolve: (result: PeerResult) => void;
@@ -45,7 +49,7 @@ export class PeerCalls {
         reject(new NotSentError());
         return;
       }
-      const waiting: Waiting = { id, deadlineMs: this.#clock.nowMs() + timeoutMs, resolve, reject };
+      const waiting: Waiting = { type: call.case, id, deadlineMs: this.#clock.nowMs() + timeoutMs, resolve, reject };
       this.#waiting.set(id, waiting);
       this.#expiry.began(waiting);
     });
@@ -59,6 +63,15 @@ export class PeerCalls {
     if (result === undefined) waiting.reject(new StoreError('UNIMPLEMENTED'));
     else if (result.case === 'error') waiting.reject(errorFromWire(result.error));
     else waiting.resolve(result);
+  }
+
+  /** Fails the calls that only a leader can answer with LEADER_CHANGED. */
+  failLeaderCalls(): void {
+    for (const { type, id, reject } of this.#waiting.values()) {
+      if (!LEADER_CALLS.has(type)) continue;
+      this.#waiting.delete(id);
+      reject(new StoreError('LEADER_CHANGED'));
+    }
   }
 
   /** Fails all calls when the connection closes. It is unknown which of them were received. */

@@ -215,6 +215,11 @@ export class Peers {
     );
   }
 
+  /** Called when a leader is known. Ends the wait for its predecessors, which may be frozen. */
+  leaderChanged(leader: MemberId): void {
+    for (const [id, { calls }] of this.#peers) if (id !== leader) calls.failLeaderCalls();
+  }
+
   /** Returns the protocol revision shared with a member, or 0 if it is not connected. */
   revision(member: MemberId): number {
     return this.#peers.get(member)?.control.revision ?? 0;
