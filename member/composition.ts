@@ -25,6 +25,7 @@ import type { PeerQuestion, PeerResult } from './peers/calls.ts';
 import { Peers } from './peers/peers.ts';
 import { answerFounding } from './start/founding-calls.ts';
 import { StartElection } from './start/start-election.ts';
+import { LeaseCheckpoints } from './upkeep/lease-checkpoints.ts';
 import { LeaseKeeper } from './upkeep/lease-keeper.ts';
 import { SpaceReclaimer } from './upkeep/space-reclaimer.ts';
 
@@ -215,7 +216,17 @@ export function makeLeases(context: MemberContext): LeaseKeeper {
       const data = sealCommand(freshId(member), { case: 'leaseRevoke', leaseRevoke: { ID } });
       context.driver.append({ type: 'normal', data });
     },
+    checkpoints: member.config.checkpointsLeases === true ? makeLeaseCheckpoints(context) : undefined,
     header: () => member.header(),
+  });
+}
+
+function makeLeaseCheckpoints(context: MemberContext): LeaseCheckpoints {
+  const { member } = context;
+  return new LeaseCheckpoints({
+    exists: (id) => member.machine.lease(id) !== undefined,
+    append: (body) => context.driver.append({ type: 'normal', data: sealCommand(0n, body) }),
+    propose: (body) => member.propose(body, member.deadline()),
   });
 }
 

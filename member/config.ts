@@ -55,6 +55,8 @@ export interface MemberConfig {
   readonly maxTxnOps?: number;
   /** Leases end only when they are revoked. For a copy of another store, whose own leader expires them. */
   readonly keepsExpiredLeases?: boolean;
+  /** Whether a new leader continues with the remaining TTLs of leases instead of their full TTLs. */
+  readonly checkpointsLeases?: boolean;
   readonly watchProgressIntervalMs?: number;
   /** Defaults to DEFAULT_AUTH. */
   readonly auth?: MemberAuthConfig;

@@ -116,6 +116,10 @@ export const MEMBER_LIMITS = {
   /** The interval between lease expiry checks, and the maximum revokes per check. Source: etcd leaseRevokeRate / 2. */
   leaseCheckMs: 500,
   maxRevokesPerCheck: 500,
+  /** The interval between lease checkpoints, to which each recorded lease adds, and the maximum leases per entry. */
+  leaseCheckpointMs: 2000,
+  leaseCheckpointMsPerLease: 1,
+  maxCheckpointsPerEntry: 1000,
   /** Maximum lease renewals that a follower forwards in one message. */
   maxRenewalsPerCall: 1000,
   /**

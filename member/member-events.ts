@@ -94,7 +94,7 @@ export class MemberEvents {
     context.compactor.applied(entry.data.length);
     context.metrics.applied(applied);
     if (member.isLeader && entry.term === context.driver.role.term) leases.promote();
-    leases.applied(applied.leases);
+    leases.applied(applied, entry.term);
     if (applied.auth !== undefined) context.tokens.applied(applied.auth, applied.index);
     context.watches.applied(applied, member.machine.compactRevision);
     context.proposals.applied(applied, entry.term);

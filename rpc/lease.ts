@@ -58,10 +58,13 @@ class Renewals {
         for await (const { ID } of requests) {
           if (hasFailed) return;
           answered = renew(ID, answered);
-          if (unanswered >= RPC_LIMITS.maxRenewalsPerStream || this.#unanswered >= RPC_LIMITS.maxRenewals) await answered;
+          if (unanswered >= RPC_LIMITS.maxRenewalsPerStream || this.#unanswered >= RPC_LIMITS.maxRenewals)
+            await answered;
         }
       };
-      read().finally(() => answered).then(resolve, reject);
+      read()
+        .finally(() => answered)
+        .then(resolve, reject);
     });
   }
 }

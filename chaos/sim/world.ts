@@ -297,6 +297,7 @@ export class World {
       initialClusterState: state,
       initialClusterToken: 'sim',
       serverVersion: '3.6.0',
+      checkpointsLeases: this.plan.seed % 3 === 0,
       tickMs,
       limits: {
         ...limits,

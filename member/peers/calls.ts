@@ -8,7 +8,12 @@ export type PeerQuestion = Exclude<PeerCall['call'], undefined>;
 export type PeerResult = Exclude<PeerAnswer['result'], undefined>;
 
 /** The idempotent calls that `atLeader` forwards. Proposals have their own rules for a retry. */
-const LEADER_CALLS: ReadonlySet<PeerQuestion['case']> = new Set(['leaseKeepAlive', 'leaseRenewals', 'leaseTimeToLive', 'memberPromote']);
+const LEADER_CALLS: ReadonlySet<PeerQuestion['case']> = new Set([
+  'leaseKeepAlive',
+  'leaseRenewals',
+  'leaseTimeToLive',
+  'memberPromote',
+]);
 
 interface Waiting {
   readonly type: PeerQuestion['case'];

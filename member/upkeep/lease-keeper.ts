@@ -15,6 +15,7 @@ import { MEMBER_LIMITS } from '../limits.ts';
 import type { PeerQuestion, PeerResult } from '../peers/calls.ts';
 import { resultOf } from '../peers/peers.ts';
 import { ForwardedRenewals, UNDECIDED } from './forwarded-renewals.ts';
+import type { LeaseCheckpoints } from './lease-checkpoints.ts';
 
 export interface LeaseKeeperOptions {
   readonly clock: Clock;
@@ -30,6 +31,7 @@ export interface LeaseKeeperOptions {
   /** Schedules `run` after the inputs that are already available have been processed. */
   readonly soon: (run: () => void) => void;
   readonly revoke: (id: bigint) => void;
+  readonly checkpoints: LeaseCheckpoints | undefined;
   readonly header: () => ResponseHeader;
 }
 
@@ -58,11 +60,13 @@ export class LeaseKeeper {
    */
   promote(): void {
     if (this.#isPrimary) return;
-    const { clock, machine, electionMs } = this.#options;
+    const { clock, machine, electionMs, checkpoints } = this.#options;
     const leases = machine()
       .leaseIds()
       .map((id) => ({ id, ttlSeconds: machine().lease(id)?.grantedTtlSeconds ?? 0 }));
     this.#deadlines.promote(leases, { nowMs: clock.nowMs(), extendMs: electionMs });
+    for (const [id, seconds] of checkpoints?.inherit(machine().applied) ?? [])
+      this.#deadlines.shorten(id, clock.nowMs() + electionMs + seconds * 1000);
     this.#isPrimary = true;
   }
 
@@ -71,8 +75,9 @@ export class LeaseKeeper {
     this.#deadlines.demote();
   }
 
-  applied(leases: Applied['leases']): void {
-    for (const lease of leases) {
+  applied(applied: Applied, term: number): void {
+    this.#options.checkpoints?.applied(applied, term);
+    for (const lease of applied.leases) {
       if (lease.type === 'granted') this.#deadlines.granted(lease.id, lease.ttlSeconds, this.#options.clock.nowMs());
       else this.#deadlines.revoked(lease.id);
     }
@@ -83,6 +88,7 @@ export class LeaseKeeper {
     const nowMs = this.#options.clock.nowMs();
     if (!this.#isPrimary || nowMs < this.#nextCheckMs) return 0;
     this.#nextCheckMs = nowMs + MEMBER_LIMITS.leaseCheckMs;
+    this.#options.checkpoints?.record(this.#deadlines, nowMs);
     const expired = this.#deadlines.expired(nowMs, MEMBER_LIMITS.maxRevokesPerCheck);
     for (const id of expired) this.#options.revoke(id);
     return expired.length;
@@ -111,11 +117,12 @@ export class LeaseKeeper {
 
   /** Renews a lease on this member, which must be the leader. Errors: NOT_LEADER. */
   async keepAliveHere(id: bigint, deadline: Deadline): Promise<LeaseKeepAliveResponse> {
-    const { clock, header } = this.#options;
+    const { clock, header, checkpoints } = this.#options;
     await this.#ensurePrimary(deadline);
     const filled = header(); // taken before the renewal, as in etcd
     for (;;) {
       const TTL = this.#renew(id, clock.nowMs());
+      if (TTL !== undefined && checkpoints !== undefined) await checkpoints.withdraw([id]);
       if (TTL !== undefined) return { header: filled, ID: id, TTL };
       if (clock.nowMs() >= deadline.atMs) throw new StoreError('TIMEOUT');
       await pause(clock, MEMBER_LIMITS.proposeRetryMs);
@@ -130,7 +137,9 @@ export class LeaseKeeper {
   ): Promise<readonly { readonly TTL: number }[]> {
     await this.#ensurePrimary(deadline);
     const nowMs = this.#options.clock.nowMs();
-    return leases.map(({ ID }) => ({ TTL: this.#renew(ID, nowMs) ?? UNDECIDED }));
+    const renewed = leases.map(({ ID }) => ({ TTL: this.#renew(ID, nowMs) ?? UNDECIDED }));
+    await this.#options.checkpoints?.withdraw(leases.map(({ ID }) => ID));
+    return renewed;
   }
 
   /** Returns a lease's remaining TTL on this member, which must be the leader. Errors: NOT_LEADER. */

@@ -25,6 +25,9 @@ import {
   readMember,
   type Member,
   writeMember,
+  readLeaseCheckpoint,
+  type LeaseCheckpoint,
+  writeLeaseCheckpoint,
   readAuthUserGrantRoleRequest,
   type AuthUserGrantRoleRequest,
   writeAuthUserGrantRoleRequest,
@@ -63,6 +66,7 @@ export interface Command {
     | { readonly case: 'memberAttributes'; readonly memberAttributes: MemberAttributes }
     | { readonly case: 'alarm'; readonly alarm: AlarmChange }
     | { readonly case: 'auth'; readonly auth: AuthChange }
+    | { readonly case: 'leaseTimes'; readonly leaseTimes: LeaseTimes }
     | { readonly case: 'clusterFormat'; readonly clusterFormat: ClusterFormat }
     | { readonly case: 'stateHashMark'; readonly stateHashMark: StateHashMark }
     | { readonly case: 'stateHashVote'; readonly stateHashVote: StateHashVote }
@@ -163,6 +167,12 @@ export function writeCommand(w: Writer, m: Command): void {
       w.close(start);
       break;
     }
+    case 'leaseTimes': {
+      const start = w.open(282);
+      writeLeaseTimes(w, m.body.leaseTimes);
+      w.close(start);
+      break;
+    }
     case 'clusterFormat': {
       const start = w.open(258);
       writeClusterFormat(w, m.body.clusterFormat);
@@ -185,7 +195,7 @@ export function writeCommand(w: Writer, m: Command): void {
   }
   if (m.quotaBytes !== 0) w.uint64(232, m.quotaBytes);
 }
-const KNOWN_COMMAND: ReadonlySet<number> = new Set([1, 2, 31, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 28, 30, 32, 33, 34, 29]);
+const KNOWN_COMMAND: ReadonlySet<number> = new Set([1, 2, 31, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 28, 30, 35, 32, 33, 34, 29]);
 export function readCommand(r: Reader): Command {
   let format = 0;
   let id = 0n;
@@ -281,6 +291,12 @@ export function readCommand(r: Reader): Command {
       case 242: {
         const outer = r.enter();
         body = { case: 'auth', auth: readAuthChange(r) };
+        r.leave(outer);
+        break;
+      }
+      case 282: {
+        const outer = r.enter();
+        body = { case: 'leaseTimes', leaseTimes: readLeaseTimes(r) };
         r.leave(outer);
         break;
       }
@@ -462,6 +478,47 @@ export function readAlarmChange(r: Reader): AlarmChange {
     }
   }
   return { memberID, alarm, active, automatic };
+}
+
+export interface LeaseTimes {
+  readonly asOf: number;
+  readonly checkpoints: readonly LeaseCheckpoint[];
+}
+export const EMPTY_LEASE_TIMES: LeaseTimes = { asOf: 0, checkpoints: [] };
+export function encodeLeaseTimes(message: LeaseTimes): Uint8Array {
+  return encode(message, writeLeaseTimes);
+}
+export function decodeLeaseTimes(bytes: Uint8Array): LeaseTimes {
+  return decode(bytes, readLeaseTimes);
+}
+export function writeLeaseTimes(w: Writer, m: LeaseTimes): void {
+  if (m.asOf !== 0) w.uint64(8, m.asOf);
+  for (const item of m.checkpoints) {
+    const start = w.open(18);
+    writeLeaseCheckpoint(w, item);
+    w.close(start);
+  }
+}
+const KNOWN_LEASE_TIMES: ReadonlySet<number> = new Set([1, 2]);
+export function readLeaseTimes(r: Reader): LeaseTimes {
+  let asOf = 0;
+  const checkpoints: LeaseCheckpoint[] = [];
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 8:
+        asOf = r.uint64();
+        break;
+      case 18: {
+        const outer = r.enter();
+        checkpoints.push(readLeaseCheckpoint(r));
+        r.leave(outer);
+        break;
+      }
+      default:
+        r.skip(tag, 'LeaseTimes', KNOWN_LEASE_TIMES);
+    }
+  }
+  return { asOf, checkpoints };
 }
 
 export interface ClusterFormat {

@@ -69,6 +69,22 @@ export class Deadlines {
     return deadline.ttlMs / 1000;
   }
 
+  /** Moves a lease's deadline to `atMs`, if that is earlier. */
+  shorten(id: bigint, atMs: number): void {
+    const deadline = this.#byId.get(id);
+    if (deadline === undefined || deadline.atMs <= atMs) return;
+    deadline.atMs = atMs;
+    this.#wake(deadline, atMs);
+  }
+
+  /** Yields the leases that have used up a second or more, with the seconds left, rounded up to at least 1. */
+  *aged(nowMs: number): Generator<readonly [id: bigint, seconds: number]> {
+    for (const { id, atMs, ttlMs } of this.#heap) {
+      const seconds = Math.max(1, Math.ceil((atMs - nowMs) / 1000));
+      if (seconds * 1000 < ttlMs) yield [id, seconds];
+    }
+  }
+
   /** Returns the milliseconds left, negative after expiry, or undefined if the lease is unknown. */
   remainingMs(id: bigint, nowMs: number): number | undefined {
     const deadline = this.#byId.get(id);

@@ -286,6 +286,8 @@ function dispatch(state: State, body: CommandBody, values: readonly Uint8Array[]
       return applyLeaseGrant(state, body.leaseGrant);
     case 'leaseRevoke':
       return applyLeaseRevoke(state, body.leaseRevoke);
+    case 'leaseTimes':
+      return { outcome: { type: 'leaseTimes', times: body.leaseTimes } };
     case 'auth':
       return applyAuth(state, body.auth);
     case 'memberUpdate':

@@ -1,7 +1,7 @@
 import type { Index, MemberId, Revision, Term } from '../../base/brand.ts';
 import type { StoreError } from '../../base/store-error.ts';
 import type { CommandBody } from '../../proto/command.ts';
-import type { Identity } from '../../proto/gen/command.ts';
+import type { Identity, LeaseTimes } from '../../proto/gen/command.ts';
 import type {
   CompactionResponse,
   DeleteRangeResponse,
@@ -52,6 +52,7 @@ export type Outcome =
   | { readonly type: 'alarm'; readonly alarms: readonly ActiveAlarm[] }
   /** A change of users, roles or permissions. The response has no other content. */
   | { readonly type: 'auth' }
+  | { readonly type: 'leaseTimes'; readonly times: LeaseTimes }
   | { readonly type: 'none' }
   | { readonly type: 'error'; readonly error: StoreError };
 

@@ -34,6 +34,7 @@ export function checkCommand(state: State, identity: Identity | undefined, body:
       return body.auth.change?.case === 'authenticate' ? undefined : checkRoot(rights);
     case 'compaction':
     case 'alarm':
+    case 'leaseTimes':
     case 'clusterFormat':
     case 'stateHashMark':
     case 'stateHashVote':

@@ -231,6 +231,7 @@ export function plainOutcome({ outcome, revision }: Pick<Applied, 'outcome' | 'r
     case 'member':
     case 'alarm':
     case 'auth':
+    case 'leaseTimes':
     case 'none':
       return { type: outcome.type };
     case 'error':

@@ -250,6 +250,7 @@ function describeOutcome({ outcome, revision }: Applied): string {
     case 'member':
     case 'alarm':
     case 'auth':
+    case 'leaseTimes':
     case 'none':
       return outcome.type;
   }
