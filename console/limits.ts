@@ -12,17 +12,6 @@ export const CONSOLE_LIMITS = {
   /** A session expires after this long without a request. */
   sessionIdleMs: 12 * 3_600_000,
 
-  /** Timeouts of an API request: for all attempts together, and before a read is retried on another server. */
-  apiMs: 20_000,
-  apiAttemptMs: 3_000,
-  /** The delay before a repeatable request is retried after all servers failed. */
-  apiPauseMs: 50,
-  /** The timeout of a request for deleted objects or an undelete: a little more than the API server's own. */
-  pastMs: 610_000,
-  maxApiSockets: 16,
-  /** Largest response from an API server, in bytes. */
-  maxAnswerBytes: 64 * 1024 * 1024,
-
   /** How long the list of kinds is cached. */
   kindsMs: 15_000,
   /** Maximum number of concurrent list requests for one tree. */

@@ -1,21 +1,21 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { stringify } from 'yaml';
+import { type KubeClient, successOf } from '../kube/client.ts';
+import { type Kind, listPath, readKinds } from '../kube/kinds.ts';
+import { lineDiff } from '../kube/objects/line-diff.ts';
+import { isSecret, masked } from '../kube/objects/secrets.ts';
+import type { StoredObject } from '../kube/objects/stored-object.ts';
+import { askPast } from '../kube/past.ts';
+import { StatusError } from '../kube/status-error.ts';
 import { isAllowed, type Right } from './cluster/access.ts';
-import { type ApiClient, successOf } from './cluster/api-client.ts';
 import { readEvents } from './cluster/events.ts';
 import { currentObject, historyOf, versionAt } from './cluster/history.ts';
-import { type Kind, listPath, readKinds } from './cluster/kinds.ts';
 import { objectPath } from './cluster/object-path.ts';
-import { askPast } from './cluster/past.ts';
 import { pulse } from './cluster/pulse.ts';
 import { restore } from './cluster/restore.ts';
-import { isSecret, masked } from './cluster/secrets.ts';
 import { statusSummary } from './cluster/status.ts';
-import type { StoredObject } from './cluster/stored-object.ts';
 import { objectTree } from './cluster/tree.ts';
-import { ConsoleError } from './errors.ts';
 import { CONSOLE_LIMITS } from './limits.ts';
-import { lineDiff } from './line-diff.ts';
 import type {
   ApiServerState,
   DeletedObjects,
@@ -58,7 +58,7 @@ export function routes(
   app.get('/api/members', async (request): Promise<StoreState> => {
     await demandMembers(sessionOf(request));
     if (members === undefined)
-      throw new ConsoleError(404, 'the store is unknown: start the console with --etcd-servers');
+      throw new StatusError(404, 'the store is unknown: start the console with --etcd-servers');
     return members.state();
   });
 
@@ -70,13 +70,13 @@ export function routes(
 
   app.post<{ Params: { name: string } }>('/api/members/:name/kill', async (request) => {
     await demand(sessionOf(request).api, 'everything', 'kill a master: that requires all permissions in the cluster');
-    if (kill?.(request.params.name) !== true) throw new ConsoleError(404, 'no process of this master runs here');
+    if (kill?.(request.params.name) !== true) throw new StatusError(404, 'no process of this master runs here');
     return {};
   });
 
   app.post('/api/pulse', async (request): Promise<Pulse> => {
     const { api, user } = sessionOf(request);
-    if (kill === undefined) throw new ConsoleError(404, 'this console writes only to a cluster that `keelson up` runs');
+    if (kill === undefined) throw new StatusError(404, 'this console writes only to a cluster that `keelson up` runs');
     return pulse(api, user);
   });
 
@@ -165,29 +165,29 @@ function deletedRoutes(app: FastifyInstance, sessionOf: (request: FastifyRequest
   });
 }
 
-/** Checks that the user has a right. Errors: ConsoleError 403. */
-async function demand(api: ApiClient, right: Right, what: string): Promise<void> {
-  if (!(await isAllowed(api, right))) throw new ConsoleError(403, `you may not ${what}`);
+/** Checks that the user has a right. Errors: StatusError 403. */
+async function demand(api: KubeClient, right: Right, what: string): Promise<void> {
+  if (!(await isAllowed(api, right))) throw new StatusError(403, `you may not ${what}`);
 }
 
 /**
  * Checks that the user may see the members. Operators need them most when no API server responds, so a right confirmed
  * in the last few minutes is then accepted.
- * Errors: ConsoleError.
+ * Errors: StatusError.
  */
 async function demandMembers(session: Session): Promise<void> {
   try {
     await demand(session.api, SEE_MEMBERS, 'see the members of the store: that requires permission to get /metrics');
     session.maySeeMembersMs = Date.now();
   } catch (error) {
-    const isAway = error instanceof ConsoleError && error.status >= 500;
+    const isAway = error instanceof StatusError && error.status >= 500;
     if (!isAway) delete session.maySeeMembersMs;
     const confirmedMs = session.maySeeMembersMs ?? Number.NEGATIVE_INFINITY;
     if (Date.now() - confirmedMs > CONSOLE_LIMITS.membersRightMs) throw error;
   }
 }
 
-/** Returns the kinds that the cluster serves, cached for a short time. Errors: ConsoleError. */
+/** Returns the kinds that the cluster serves, cached for a short time. Errors: StatusError. */
 function kindsOf(session: Session): Promise<readonly Kind[]> {
   const nowMs = Date.now();
   if (session.kinds === undefined || nowMs - session.kinds.readMs > CONSOLE_LIMITS.kindsMs) {

@@ -1,9 +1,9 @@
 import { type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from 'fastify';
 import type { KvClientOptions } from '../client/grpc-client.ts';
+import type { ApiServers, Identity } from '../kube/access.ts';
+import { StatusError } from '../kube/status-error.ts';
 import { type Asset, readAssets } from './assets.ts';
 import { userName } from './cluster/access.ts';
-import type { ApiServers, Identity } from './cluster/api-client.ts';
-import { ConsoleError } from './errors.ts';
 import { foreignRequest, SECURITY_HEADERS } from './guard.ts';
 import { CONSOLE_LIMITS } from './limits.ts';
 import { type Capabilities, routes } from './routes.ts';
@@ -74,11 +74,11 @@ function protect(app: FastifyInstance): void {
   app.addHook('onRequest', async (request, reply) => {
     reply.headers(SECURITY_HEADERS);
     const why = foreignRequest(request.method, request.headers);
-    if (why !== undefined) throw new ConsoleError(403, why);
+    if (why !== undefined) throw new StatusError(403, why);
   });
   app.setNotFoundHandler((_, reply) => reply.code(404).send({ message: 'not found' }));
   app.setErrorHandler((error: Error & { readonly statusCode?: number }, _, reply) => {
-    const status = error instanceof ConsoleError ? error.status : (error.statusCode ?? 500);
+    const status = error instanceof StatusError ? error.status : (error.statusCode ?? 500);
     reply.code(status).send({ message: error.message });
   });
 }
@@ -100,10 +100,10 @@ function credentialsOf(request: FastifyRequest): Credentials {
   return { cookie, key: String(request.headers['x-console-key'] ?? '') };
 }
 
-/** Returns the request's session. Errors: ConsoleError 401. */
+/** Returns the request's session. Errors: StatusError 401. */
 function sessionOf(sessions: Sessions, request: FastifyRequest): Session {
   const session = sessions.find(credentialsOf(request));
-  if (session === undefined) throw new ConsoleError(401, 'sign in first');
+  if (session === undefined) throw new StatusError(401, 'sign in first');
   return session;
 }
 
@@ -118,19 +118,19 @@ function signIn(app: FastifyInstance, sessions: Sessions, { identity, onSignIn }
   app.post('/api/sign-in', { bodyLimit: CONSOLE_LIMITS.maxSignInBytes }, async (request, reply) => {
     const { code, token } = (request.body ?? {}) as { readonly code?: unknown; readonly token?: unknown };
     const isToken = typeof token === 'string';
-    if (isToken && !/^[\x21-\x7e]+$/.test(token)) throw new ConsoleError(401, NO_TOKEN);
+    if (isToken && !/^[\x21-\x7e]+$/.test(token)) throw new StatusError(401, NO_TOKEN);
     const isCode = !isToken && typeof code === 'string';
-    if (!isToken && !(isCode && sessions.isCode(code))) throw new ConsoleError(401, USED_LINK);
+    if (!isToken && !(isCode && sessions.isCode(code))) throw new StatusError(401, USED_LINK);
     const api = sessions.clientOf(isToken ? { token } : identity);
     const user = await userName(api).catch((error: unknown) => {
       api.close();
-      throw isToken && error instanceof ConsoleError && error.status === 401 ? new ConsoleError(401, BAD_TOKEN) : error;
+      throw isToken && error instanceof StatusError && error.status === 401 ? new StatusError(401, BAD_TOKEN) : error;
     });
     // Redeem the code last, so that the link stays valid if no API server responds. Two browsers may race to this
     // point.
     if (isCode && !sessions.redeem(code)) {
       api.close();
-      throw new ConsoleError(401, USED_LINK);
+      throw new StatusError(401, USED_LINK);
     }
     const { cookie, key } = sessions.open(user, api);
     if (isCode) onSignIn?.(user, `http://${request.headers.host}/#sign-in=${sessions.code}`);

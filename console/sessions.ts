@@ -1,12 +1,13 @@
 import { createHash, randomBytes } from 'node:crypto';
-import { ApiClient, type ApiServers, type Identity } from './cluster/api-client.ts';
-import type { Kind } from './cluster/kinds.ts';
+import type { ApiServers, Identity } from '../kube/access.ts';
+import { KubeClient } from '../kube/client.ts';
+import type { Kind } from '../kube/kinds.ts';
 import { CONSOLE_LIMITS } from './limits.ts';
 
 /** A browser that is signed in as a user of the cluster. */
 export interface Session {
   readonly user: string;
-  readonly api: ApiClient;
+  readonly api: KubeClient;
   /** When an API server last confirmed that the user may see the members of the store. */
   maySeeMembersMs?: number;
   /** The cached list of kinds that the cluster serves. */
@@ -54,11 +55,11 @@ export class Sessions {
     return true;
   }
 
-  clientOf(identity: Identity): ApiClient {
-    return new ApiClient(this.#servers, identity);
+  clientOf(identity: Identity): KubeClient {
+    return new KubeClient(this.#servers, identity);
   }
 
-  open(user: string, api: ApiClient): Credentials {
+  open(user: string, api: KubeClient): Credentials {
     const credentials = { cookie: secret(), key: secret() };
     this.#dropIdle(CONSOLE_LIMITS.maxSessions - 1);
     this.#sessions.set(idOf(credentials), { session: { user, api }, usedMs: this.#now() });

@@ -3,7 +3,7 @@ import { writeJson } from '../apiserver/scheme/exact-json.ts';
 import type { Json } from '../apiserver/scheme/json.ts';
 import { TextError } from '../apiserver/scheme/json-text.ts';
 import { parseYamlDocuments } from '../apiserver/scheme/yaml-text.ts';
-import type { ApiAnswer, ApiClient } from './api-client.ts';
+import type { KubeClient } from '../kube/client.ts';
 import { EMBED_LIMITS } from './limits.ts';
 
 interface Manifest {
@@ -51,7 +51,7 @@ function documentsOf(text: string, from: string): readonly Json[] {
  * if the server rejected it, with the server's message and its Status as `status`.
  */
 export async function applyManifests(
-  servers: readonly ApiClient[],
+  servers: readonly KubeClient[],
   manifests: readonly object[],
   next?: () => Promise<void>,
 ): Promise<void> {
@@ -87,29 +87,30 @@ export function itemsOf(value: unknown, file?: string): readonly Manifest[] {
   throw new TypeError(file === undefined ? `${problem}: ${writeJson(manifest).slice(0, 200)}` : `${file}: ${problem}`);
 }
 
-async function applyOne(api: ApiClient, manifest: Manifest): Promise<void> {
+async function applyOne(api: KubeClient, manifest: Manifest): Promise<void> {
   const path = `${await collectionOf(api, manifest)}/${encodeURIComponent(manifest.metadata.name)}`;
-  const text = writeJson(manifest);
-  const { status, body } = await api.send('PATCH', `${path}?fieldManager=keelson&force=true`, {
-    type: 'application/apply-patch+yaml',
-    text,
+  const { status, body } = await api.send({
+    method: 'PATCH',
+    path: `${path}?fieldManager=keelson&force=true`,
+    contentType: 'application/apply-patch+yaml',
+    body: writeJson(manifest),
   });
   if (status >= 300) throw rejection(manifest, body);
 }
 
-const rejection = (manifest: Manifest, status: ApiAnswer['body']): Error =>
-  Object.assign(new Error(`${describe(manifest)}: ${String(status['message'])}`), { status });
+const rejection = (manifest: Manifest, status: unknown): Error =>
+  Object.assign(new Error(`${describe(manifest)}: ${(status as Error).message}`), { status });
 
 const describe = ({ kind, metadata }: Manifest): string => `${kind} ${metadata.name}`;
 
 /** Returns the collection path of the manifest's kind, waiting for it if its definition was only just applied. */
-async function collectionOf(api: ApiClient, manifest: Manifest): Promise<string> {
+async function collectionOf(api: KubeClient, manifest: Manifest): Promise<string> {
   const { apiVersion, kind, metadata } = manifest;
   const root = apiVersion.includes('/') ? `/apis/${apiVersion}` : `/api/${apiVersion}`;
   const signal = AbortSignal.timeout(EMBED_LIMITS.servedMs);
   while (!signal.aborted) {
-    const { body } = await api.send('GET', root);
-    const resources = (body['resources'] ?? []) as readonly { name: string; kind: string; namespaced: boolean }[];
+    const { body } = await api.send({ path: root });
+    const { resources = [] } = body as { resources?: readonly { name: string; kind: string; namespaced: boolean }[] };
     const found = resources.find((resource) => resource.kind === kind && !resource.name.includes('/'));
     if (found !== undefined)
       return found.namespaced

@@ -9,11 +9,11 @@ import { createPki, type Pki } from '../apiserver/pki/store.ts';
 import type { Injector } from '../inject/injector.ts';
 import { createMemoryNetwork } from '../io/memory/network.ts';
 import { freePorts } from '../io/node/free-ports.ts';
+import { KubeClient } from '../kube/client.ts';
 import { type ClusterKeys, keysIn } from '../master/apiserver/credentials.ts';
 import { type Balancer, startBalancer } from '../master/balance/balancer.ts';
 import { Servers } from '../master/balance/servers.ts';
 import type { Logger } from '../master/process/log.ts';
-import { type ApiClient, apiClient } from './api-client.ts';
 import { machinesWithFaults } from './faults/masters.ts';
 import type {
   Cluster,
@@ -216,10 +216,15 @@ class EmbeddedCluster implements Cluster {
   }
 
   /** Calls `work` with an administrator's client of each running API server. */
-  async #withServers<T>(work: (servers: readonly ApiClient[]) => Promise<T>): Promise<T> {
+  async #withServers<T>(work: (servers: readonly KubeClient[]) => Promise<T>): Promise<T> {
     const { ca, admin } = this.#pki ?? this.#running();
     const credentials = { ca: ca.certificatePem, cert: admin.certificatePem, key: admin.keyPem };
-    const servers = this.#machines.filter(({ isRunning }) => isRunning).map(({ url }) => apiClient(url, credentials));
+    const servers = this.#machines
+      .filter(({ isRunning }) => isRunning)
+      .map(
+        ({ url }) =>
+          new KubeClient({ urls: [url], ca: credentials.ca }, credentials, { timeoutMs: EMBED_LIMITS.requestMs }),
+      );
     try {
       return await work(servers);
     } finally {

@@ -4,7 +4,7 @@ import { LOCAL_PORT } from '../apiserver/api/simulation.ts';
 import { issueServing, type KeyPair } from '../apiserver/pki/certificate.ts';
 import { at, type Json, textAt } from '../apiserver/scheme/json.ts';
 import { freePorts } from '../io/node/free-ports.ts';
-import type { ApiClient } from './api-client.ts';
+import type { KubeClient } from '../kube/client.ts';
 import type { LocalServer, ServiceRoute, Webhook, WebhookOptions } from './keelson.d.ts';
 import { checkRoute, checkWebhook } from './webhook-options.ts';
 import { admissionReviewer, conversionReviewer, type Reviewer, serveReviews } from './webhook-server.ts';
@@ -19,7 +19,7 @@ export interface WebhookHost {
   /** Whether the cluster's data outlasts it. */
   readonly isKept: boolean;
   /** Calls `work` with a client of each running API server. */
-  readonly withServers: <T>(work: (servers: readonly ApiClient[]) => Promise<T>) => Promise<T>;
+  readonly withServers: <T>(work: (servers: readonly KubeClient[]) => Promise<T>) => Promise<T>;
 }
 
 /** A change of one object. Without a body, it is a deletion. */
@@ -100,7 +100,7 @@ export class Webhooks {
 
   async #conversionWrites(name: string, clientConfig: object): Promise<readonly [Write, Write]> {
     const collection = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
-    const found = await this.#host.withServers(async ([api]) => api?.send('GET', pathOf({ collection, name })));
+    const found = await this.#host.withServers(async ([api]) => api?.send({ path: pathOf({ collection, name }) }));
     // A missing definition is reported by the write.
     const before = at(found?.body as Json, 'spec', 'conversion') ?? null;
     const replace = (value: unknown): Write => ({
@@ -150,21 +150,23 @@ const pathOf = ({ collection, name }: Write): string => `${collection}/${encodeU
  * Makes a change on the first server, and resolves when the caches of all servers have it. Errors: Error with the
  * server's Status as `status`.
  */
-async function commit(servers: readonly ApiClient[], write: Write, { mayBeGone = false } = {}): Promise<void> {
+async function commit(servers: readonly KubeClient[], write: Write, { mayBeGone = false } = {}): Promise<void> {
   const [api] = servers;
   if (api === undefined) throw new Error('no API server is running');
   const { collection, name, body } = write;
   const answer = await (body === undefined
-    ? api.send('DELETE', pathOf(write))
-    : api.send('PATCH', `${pathOf(write)}?fieldManager=keelson-webhooks`, {
-        ...body,
-        text: JSON.stringify(body.value),
+    ? api.send({ method: 'DELETE', path: pathOf(write) })
+    : api.send({
+        method: 'PATCH',
+        path: `${pathOf(write)}?fieldManager=keelson-webhooks`,
+        contentType: body.type,
+        body: body.value,
       }));
   if (answer.status === 404 && mayBeGone) return;
-  const rejection = (status: object): Error => Object.assign(new Error(textAt(status as Json, 'message')), { status });
+  const rejection = (status: unknown): Error => Object.assign(new Error(textAt(status as Json, 'message')), { status });
   if (answer.status >= 300) throw rejection(answer.body);
   // A server answers a list from its cache, once that has caught up with the store.
   const list = `${collection}?fieldSelector=${encodeURIComponent(`metadata.name=${name}`)}`;
-  for (const { status, body: found } of await Promise.all(servers.map((server) => server.send('GET', list))))
+  for (const { status, body: found } of await Promise.all(servers.map((server) => server.send({ path: list }))))
     if (status !== 200) throw rejection(found);
 }

@@ -1,42 +1,50 @@
-import { Agent as HttpAgent, request as httpRequest } from 'node:http';
-import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import { connect } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
-import { createSecureContext } from 'node:tls';
-import { trustOptions } from '../client/trust.ts';
+import type { Access } from './access.ts';
+import { Connections, type HttpRequest } from './connections.ts';
+import { KUBE_CLIENT_LIMITS } from './limits.ts';
 
-const POLL_MS = 25;
+/** The result of one probe of an API server. */
+export interface Readiness {
+  readonly url: string;
+  readonly state: 'ready' | 'not ready' | 'down';
+  readonly problem: string;
+}
 
-/** A request without a response for this long is retried. */
-const ANSWER_MS = 2_000;
+/** Probes `/readyz` of the API server at `request.url`. */
+export async function probeReadiness(connections: Connections, request: HttpRequest): Promise<Readiness> {
+  const { url } = request;
+  try {
+    const { status, text } = await connections.send({ ...request, url: `${url}/readyz` });
+    if (status === 200) return { url, state: 'ready', problem: '' };
+    const failed = text.match(/(?<=\[-\])\S+/g);
+    const problem = failed === null ? `/readyz returned ${status}` : `failed checks: ${failed.join(', ')}`;
+    return { url, state: 'not ready', problem };
+  } catch (error) {
+    return { url, state: 'down', problem: (error as Error).message };
+  }
+}
 
 /**
  * Polls `url` over one connection until it returns 200. During most of a startup nothing is listening, which is cheap
- * to detect. Errors: the last failure, when `signal` aborts.
+ * to detect. Errors: NotReady with the last failure, when `signal` aborts.
  */
-export async function untilReady(url: string, signal: AbortSignal, tls: AskTls = {}, given?: HttpAgent): Promise<void> {
-  const agent = given ?? pollingAgent(url, tls);
+export async function untilReady(url: string, signal: AbortSignal, via: Access | Connections = {}): Promise<void> {
+  const connections = via instanceof Connections ? via : new Connections(via);
   let last = 'no answer';
   let isListening = false;
   try {
     while (!signal.aborted) {
       if (!isListening) last = await knock(url);
       isListening ||= last === '';
-      if (isListening) last = await ask(url, { agent });
+      if (isListening) last = await ask(url, connections);
       if (isListening && last === '') return;
-      await pause(POLL_MS);
+      await pause(KUBE_CLIENT_LIMITS.pollMs);
     }
   } finally {
-    if (given === undefined) agent.destroy();
+    if (connections !== via) connections.close();
   }
   throw new NotReady(`${url} is not ready: ${last}`);
-}
-
-/** Returns an agent for URLs like this one that keeps one connection to each server. */
-export function pollingAgent(url: string, tls: AskTls): HttpAgent {
-  const options = { keepAlive: true, maxSockets: 1 };
-  if (!url.startsWith('https:')) return new HttpAgent(options);
-  return new HttpsAgent({ ...options, secureContext: createSecureContext({ ...tls, ...trustOptions(tls.ca) }) });
 }
 
 /** Returns '' if the address accepts connections, and the system's error otherwise. */
@@ -44,7 +52,7 @@ function knock(url: string): Promise<string> {
   const { hostname, port } = new URL(url);
   return new Promise((resolve) => {
     const socket = connect({ host: hostname.replace(/^\[|\]$/g, ''), port: Number(port) });
-    socket.setTimeout(ANSWER_MS, () => socket.destroy(new Error('no answer')));
+    socket.setTimeout(KUBE_CLIENT_LIMITS.probeMs, () => socket.destroy(new Error('no answer')));
     socket.once('connect', () => {
       socket.destroy();
       resolve('');
@@ -57,39 +65,10 @@ export class NotReady extends Error {
   override readonly name = 'NotReady';
 }
 
-/** The TLS credentials, as PEM text. */
-export interface AskTls {
-  /** Defaults to the system's CAs. */
-  readonly ca?: string | undefined;
-  /** The client certificate and key, because an API server may reject anonymous requests. */
-  readonly cert?: string | undefined;
-  readonly key?: string | undefined;
-}
-
-export interface AskOptions {
-  readonly tls?: AskTls | undefined;
-  readonly timeoutMs?: number;
-  /** Reuses the connection, and has its own credentials. Without an agent, each call opens a new one. */
-  readonly agent?: HttpAgent;
-}
-
 /** Returns '' if the response is 200, and the problem otherwise. */
-export function ask(url: string, { tls = {}, timeoutMs = ANSWER_MS, agent }: AskOptions = {}): Promise<string> {
-  return new Promise((resolve) => {
-    const isTls = url.startsWith('https:');
-    const own = isTls && agent === undefined ? { ...tls, ...trustOptions(tls.ca) } : {};
-    const options = { timeout: timeoutMs, agent: agent ?? false, ...own };
-    const request = (isTls ? httpsRequest : httpRequest)(url, options, (response) => {
-      let body = '';
-      response.setEncoding('utf8');
-      response.on('data', (text: string) => {
-        if (body.length < 2_000) body += text;
-      });
-      response.on('end', () => resolve(response.statusCode === 200 ? '' : `${response.statusCode} ${body.trim()}`));
-      response.on('error', (error) => resolve(error.message));
-    });
-    request.on('timeout', () => request.destroy(new NotReady('no answer in time')));
-    request.on('error', (error) => resolve(error.message));
-    request.end();
-  });
+export function ask(url: string, connections: Connections): Promise<string> {
+  return connections.send({ url, timeoutMs: KUBE_CLIENT_LIMITS.probeMs }).then(
+    ({ status, text }) => (status === 200 ? '' : `${status} ${text.slice(0, 2_000).trim()}`),
+    (error: Error) => error.message,
+  );
 }

@@ -1,8 +1,10 @@
 import { join } from 'node:path';
 import type { ConfigMap } from '../apiserver/api/core/config-map.ts';
 import { readPem } from '../config/files.ts';
+import type { Access } from '../kube/access.ts';
+import { sendOnce } from '../kube/connections.ts';
 import { type MasterPaths, requireRecord } from './directory.ts';
-import { exchange } from './https.ts';
+import { MASTER_REQUEST } from './limits.ts';
 import { createFailure } from './membership/steps.ts';
 
 export const [NOT_FOUND, CONFLICT] = [404, 409];
@@ -19,15 +21,11 @@ export type Api = <T>(
 /** Returns a client for the master's own API, authenticated as the administrator. Errors: UsageError. */
 export function apiOf(paths: MasterPaths): Api {
   const { apiUrl } = requireRecord(paths);
-  const read = (name: string): string => readPem(join(paths.pki, name), '--data-dir');
-  const tls = { ca: read('ca.crt'), cert: read('admin.crt'), key: read('admin.key') };
+  const access = adminAccess(paths);
   return async (method, path, { body, tolerated } = {}) => {
-    const headers = { 'content-type': method === 'PATCH' ? 'application/merge-patch+json' : 'application/json' };
-    const { status, text } = await exchange(
-      apiUrl + path,
-      { ...tls, method, headers },
-      body && JSON.stringify(body),
-    ).catch((error: Error) => {
+    const contentType = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
+    const request = { ...MASTER_REQUEST, url: apiUrl + path, method, contentType, body };
+    const { status, text } = await sendOnce(access, request).catch((error: Error) => {
       throw createFailure(`cannot reach the API server at ${apiUrl}: ${error.message}`);
     });
     if (status === tolerated) return undefined;
@@ -35,6 +33,12 @@ export function apiOf(paths: MasterPaths): Api {
       throw createFailure(`${method} ${path} failed with status ${status}: ${messageIn(text).slice(0, 500)}`);
     return JSON.parse(text);
   };
+}
+
+/** Reads the CA and the administrator's certificate. Errors: UsageError. */
+export function adminAccess({ pki }: MasterPaths): Access {
+  const read = (name: string): string => readPem(join(pki, name), '--data-dir');
+  return { ca: read('ca.crt'), cert: read('admin.crt'), key: read('admin.key') };
 }
 
 /** Returns the message of a Status, or else the whole text. */

@@ -43,3 +43,6 @@ export const MASTER_LIMITS = {
   /** Maximum length of a message or an annotation in those events. */
   auditTextChars: 1_024,
 } as const;
+
+/** The limits of one HTTP request to a master. */
+export const MASTER_REQUEST = { timeoutMs: MASTER_LIMITS.callMs, maxBytes: MASTER_LIMITS.responseBytes } as const;

@@ -1,11 +1,18 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
+import { pemText } from '../../base/user-text.ts';
 import { ConfigFileError } from '../scheme/config-file.ts';
-import { at, isArray, type Json, textAt } from '../scheme/json.ts';
-import { TextError } from '../scheme/json-text.ts';
-import { parseYaml } from '../scheme/yaml-text.ts';
-import { webhookUrl, withoutCredentials } from './webhook-url.ts';
+import { at } from '../scheme/json.ts';
+import {
+  type Entry,
+  parseKubeconfig,
+  readCluster,
+  readUser,
+  selectContext,
+  type UserFields,
+  withoutEmpty,
+} from './kubeconfig-entries.ts';
+import { webhookUrl } from './webhook-url.ts';
 
 /** A webhook's address and connection settings. */
 export interface WebhookTarget {
@@ -27,83 +34,34 @@ export interface WebhookTarget {
  * ConfigFileError. Source: client-go tools/clientcmd.
  */
 export function readKubeconfig(source: string, path: string): WebhookTarget {
-  const config = parsed(source);
-  const current = textAt(config, 'current-context');
-  if (current === '') throw invalid('no current-context is set');
-  const context = named(config, 'contexts', current, 'context');
-  const cluster = named(config, 'clusters', textAt(context, 'cluster'), 'cluster');
-  const user = textAt(context, 'user') === '' ? {} : named(config, 'users', textAt(context, 'user'), 'user');
+  const file = { path, text: source, readFile, createError: invalid };
+  const { cluster, user } = selectContext(parseKubeconfig([file]), file);
   for (const way of ['exec', 'auth-provider'])
-    if (at(user, way) !== undefined) throw invalid(`users with ${way} are not supported`);
-  const read = new Files(dirname(resolve(path)));
-  const [ca, cert, key] = [
-    read.text(cluster, 'certificate-authority'),
-    read.text(user, 'client-certificate'),
-    read.text(user, 'client-key'),
-  ];
+    if (at(user.value, way) !== undefined) throw invalid(`users with ${way} are not supported`);
+  const { server, ca, serverName, proxy, isInsecure } = readCluster(cluster);
+  const credentials = readUser(user);
+  const { cert, key } = credentials;
   if ((cert === '') !== (key === '')) throw invalid('client-certificate and client-key go together');
   check(ca, cert, key);
-  const serverName = textAt(cluster, 'tls-server-name');
-  const proxy = textAt(cluster, 'proxy-url');
   if (proxy !== '' && !(/^https?:\/\//.test(proxy) && URL.canParse(proxy)))
     throw invalid('proxy-url must be an http or https URL');
   return {
-    url: serverOf(cluster),
+    url: webhookUrl(server),
     ...(proxy === '' ? {} : { proxy: new URL(proxy) }),
-    ...(ca === '' ? {} : { ca }),
     ...(cert === '' ? {} : { certificate: { cert, key } }),
-    ...(serverName === '' ? {} : { serverName }),
-    isInsecure: at(cluster, 'insecure-skip-tls-verify') === true,
-    authorization: authorizationOf(user, read),
+    ...withoutEmpty({ ca, serverName }),
+    isInsecure,
+    authorization: authorizationOf(user, credentials),
   };
 }
 
 const invalid = (why: string): ConfigFileError => new ConfigFileError(`invalid configuration: ${why}`);
 
-function parsed(source: string): Json {
+function readFile(path: string, field: string): string {
   try {
-    return parseYaml(source).value;
+    return pemText(readFileSync(path));
   } catch (error) {
-    if (error instanceof TextError) throw invalid(error.message);
-    throw error;
-  }
-}
-
-function named(config: Json, list: string, name: string, field: string): Json {
-  const all = at(config, list);
-  const found = (isArray(all) ? all : []).find((one) => textAt(one, 'name') === name);
-  const value = found === undefined ? undefined : at(found, field);
-  if (value === undefined || value === null) throw invalid(`${field} ${JSON.stringify(name)} does not exist`);
-  return value;
-}
-
-function serverOf(cluster: Json): URL {
-  const server = textAt(cluster, 'server');
-  if (!/^https?:\/\/./.test(server) || !URL.canParse(server))
-    throw invalid(`${JSON.stringify(withoutCredentials(server))} is not a server URL`);
-  return webhookUrl(server);
-}
-
-/** Reads contents that a kubeconfig either embeds as NAME-data or names as a file. */
-class Files {
-  readonly #folder: string;
-  constructor(folder: string) {
-    this.#folder = folder;
-  }
-
-  text(from: Json, name: string): string {
-    const inline = textAt(from, `${name}-data`);
-    if (inline !== '') return Buffer.from(inline, 'base64').toString();
-    const path = textAt(from, name);
-    return path === '' ? '' : this.read(path, name);
-  }
-
-  read(path: string, name: string): string {
-    try {
-      return readFileSync(resolve(this.#folder, path), 'utf8');
-    } catch (error) {
-      throw invalid(`unable to read ${name} ${path}: ${(error as NodeJS.ErrnoException).code ?? 'unknown error'}`);
-    }
+    throw invalid(`unable to read ${field} ${path}: ${(error as NodeJS.ErrnoException).code ?? 'unknown error'}`);
   }
 }
 
@@ -126,22 +84,15 @@ function check(ca: string, cert: string, key: string): void {
 /** The interval at which a token file is reread, because tokens are rotated. */
 const TOKEN_LIFE_MS = 60_000;
 
-function authorizationOf(user: Json, files: Files): () => string {
-  const [token, tokenFile, username] = [textAt(user, 'token'), textAt(user, 'tokenFile'), textAt(user, 'username')];
-  if (tokenFile !== '') {
-    let read = { token: files.read(tokenFile, 'tokenFile').trim(), atMs: Date.now() };
-    return () => {
-      if (Date.now() - read.atMs > TOKEN_LIFE_MS) {
-        try {
-          read = { token: files.read(tokenFile, 'tokenFile').trim(), atMs: Date.now() };
-        } catch {
-          // The old token may still be valid.
-        }
-      }
-      return `Bearer ${read.token}`;
-    };
-  }
-  if (token !== '') return () => `Bearer ${token}`;
-  const basic = Buffer.from(`${username}:${textAt(user, 'password')}`).toString('base64');
-  return () => (username === '' ? '' : `Basic ${basic}`);
+function authorizationOf(user: Entry, first: UserFields): () => string {
+  let read = { ...first, atMs: Date.now() };
+  return () => {
+    try {
+      if (read.tokenFile !== '' && Date.now() - read.atMs > TOKEN_LIFE_MS)
+        read = { ...readUser(user), atMs: Date.now() };
+    } catch {
+      // The old token may still be valid.
+    }
+    return read.authorization;
+  };
 }

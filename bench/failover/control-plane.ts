@@ -1,11 +1,13 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { freePorts } from '../../io/node/free-ports.ts';
+import { Connections } from '../../kube/connections.ts';
 import { client, KEELSON } from '../../test/kit/cluster.ts';
 import { spawnKubeApiserver, spawnKubeProgram, writeKubeconfig } from '../../test/kit/kubernetes.ts';
 import { eventually, type Running, start } from '../../test/kit/process.ts';
 import type { SideName } from '../kube/servers.ts';
-import { ApiClient, TOKEN } from './api-client.ts';
+
+const TOKEN = 'a-token-of-the-benchmark';
 
 export const MASTERS = [0, 1, 2] as const;
 const WAIT = { timeoutMs: 180_000, everyMs: 100 };
@@ -15,7 +17,13 @@ const WAIT = { timeoutMs: 180_000, everyMs: 100 };
  * kube-controller-manager and kube-scheduler stacked as kubeadm does. Election and lease times are the defaults.
  */
 export class ControlPlane {
-  readonly api = new ApiClient();
+  readonly connections = new Connections({ token: TOKEN, isInsecure: true });
+  /** Sends a request without retries, so that every failure is counted. The status is 0 if there is no response. */
+  readonly send = (method: string, url: string, body?: object): Promise<{ status: number; body: string }> =>
+    this.connections.send({ method, url, body, timeoutMs: 10_000 }).then(
+      ({ status, text }) => ({ status, body: text }),
+      (error: Error) => ({ status: 0, body: error.message }),
+    );
   readonly #name: SideName;
   readonly #folder: string;
   readonly #ports: readonly number[];
@@ -41,7 +49,7 @@ export class ControlPlane {
       await plane.#balancer.waitFor(/(?:API server is ready[\s\S]*){3}/, WAIT.timeoutMs);
       return await use(plane);
     } finally {
-      plane.api.close();
+      plane.connections.close();
       await Promise.all([plane.#balancer, ...plane.#processes.flat()].map((each) => each?.stop('SIGKILL')));
     }
   }
@@ -72,7 +80,7 @@ export class ControlPlane {
       processes.push(spawnKubeApiserver(this.#folder, [...this.#apiFlags(i), ...this.#kubeApiserverFlags(i)]));
     }
     const isReady = async (): Promise<true | undefined> =>
-      (await this.api.send('GET', `${this.apiUrl(i)}/readyz`)).status === 200 || undefined;
+      (await this.send('GET', `${this.apiUrl(i)}/readyz`)).status === 200 || undefined;
     await eventually(`master ${i} is ready`, isReady, { ...WAIT, about });
     if (this.#name === 'keelson') return;
     const kubeconfig = writeKubeconfig(join(this.#folder, `kubeconfig${i}`), { server: this.apiUrl(i), token: TOKEN });

@@ -31,7 +31,7 @@ export interface Restart extends Outage {
 export async function prepare(plane: ControlPlane): Promise<void> {
   const amounts = { cpu: '32', memory: '256Gi', pods: '1000' };
   const node = { metadata: { name: 'bench' }, status: { capacity: amounts, allocatable: amounts } };
-  await plane.api.send('POST', `${plane.url}/api/v1/nodes`, node);
+  await plane.send('POST', `${plane.url}/api/v1/nodes`, node);
   await schedulePod(plane, plane.url);
 }
 
@@ -74,11 +74,11 @@ export async function measureRestart(plane: ControlPlane): Promise<Restart> {
   return { ...(await stopWrites()), relists: (await Promise.all(watchers)).reduce((a, b) => a + b) };
 }
 
-const createConfigMap = async ({ api }: ControlPlane, url: string): Promise<boolean> =>
-  (await api.send('POST', `${url}${DEFAULT}/configmaps`, { metadata: { name: randomUUID() } })).status === 201;
+const createConfigMap = async ({ send }: ControlPlane, url: string): Promise<boolean> =>
+  (await send('POST', `${url}${DEFAULT}/configmaps`, { metadata: { name: randomUUID() } })).status === 201;
 
 /** Creates a Deployment, and returns the time until its Pod has a node. */
-async function schedulePod({ api }: ControlPlane, url: string): Promise<number> {
+async function schedulePod({ send }: ControlPlane, url: string): Promise<number> {
   const startMs = performance.now();
   const name = `app-${randomUUID()}`;
   const labels = { app: name };
@@ -91,12 +91,11 @@ async function schedulePod({ api }: ControlPlane, url: string): Promise<number> 
   const wait = { timeoutMs: 120_000, everyMs: 20 };
   const exists = async (): Promise<true | undefined> =>
     [201, 409].includes(
-      (await api.send('POST', `${url}/apis/apps/v1/namespaces/default/deployments`, deployment)).status,
+      (await send('POST', `${url}/apis/apps/v1/namespaces/default/deployments`, deployment)).status,
     ) || undefined;
   await eventually(`the Deployment ${name} exists`, exists, wait);
   const isScheduled = async (): Promise<true | undefined> =>
-    (await api.send('GET', `${url}${DEFAULT}/pods?labelSelector=app%3D${name}`)).body.includes('"nodeName"') ||
-    undefined;
+    (await send('GET', `${url}${DEFAULT}/pods?labelSelector=app%3D${name}`)).body.includes('"nodeName"') || undefined;
   await eventually(`a Pod of ${name} has a node`, isScheduled, wait);
   return performance.now() - startMs;
 }
@@ -106,25 +105,30 @@ interface Versioned {
   readonly metadata?: { readonly resourceVersion?: string };
 }
 
+const WATCH_MS = 3_600_000;
+
 /** Watches as an informer does: it resumes from the last event or bookmark, and lists again after 410 Gone. */
-async function countRelists({ api, url }: ControlPlane, resource: string, signal: AbortSignal): Promise<number> {
+async function countRelists(
+  { connections, send, url }: ControlPlane,
+  resource: string,
+  signal: AbortSignal,
+): Promise<number> {
   const collection = `${url}${DEFAULT}/${resource}`;
   let relists = 0;
   let from: string | undefined;
   for (; !signal.aborted; await pause(100)) {
     try {
-      from ??= (JSON.parse((await api.send('GET', `${collection}?limit=1`)).body) as Versioned).metadata
-        ?.resourceVersion;
+      from ??= (JSON.parse((await send('GET', `${collection}?limit=1`)).body) as Versioned).metadata?.resourceVersion;
       if (from === undefined) continue;
-      for await (const line of api.lines(
-        `${collection}?watch=1&allowWatchBookmarks=1&resourceVersion=${from}`,
-        signal,
-      )) {
+      const onLine = (line: string): void => {
         const parsed = JSON.parse(line) as Versioned & { readonly object?: Versioned };
         const { code, metadata } = parsed.object ?? parsed;
         from = code === 410 ? undefined : (metadata?.resourceVersion ?? from);
         if (code === 410) relists++;
-      }
+      };
+      const watch = `${collection}?watch=1&allowWatchBookmarks=1&resourceVersion=${from}`;
+      const { status, text } = await connections.send({ url: watch, onLine, signal, timeoutMs: WATCH_MS });
+      if (status !== 200) onLine(text);
     } catch {
       // A broken watch resumes on the next connection.
     }

@@ -1,4 +1,4 @@
-import { Agent, request } from 'node:https';
+import { Connections } from '../../kube/connections.ts';
 import { temporaryFolder } from '../../test/kit/cluster.ts';
 import { eventually } from '../../test/kit/process.ts';
 import { parseFlags } from '../flags.ts';
@@ -87,20 +87,15 @@ async function cpuMs(side: Side, { name, code, requests }: Dimension, size: numb
 }
 
 /** The server is the benchmark's own, on loopback, with a certificate that it has just created. */
-const agent = new Agent({ keepAlive: true, rejectUnauthorized: false });
+let connections: Connections | undefined;
 
-function send(side: Side, sent: CostRequest): Promise<{ readonly code: number; readonly text: string }> {
+async function send(side: Side, sent: CostRequest): Promise<{ readonly code: number; readonly text: string }> {
   const { host, port, token } = side.target;
-  const { method, path, body = '', contentType = 'application/json' } = sent;
-  const headers = { authorization: `Bearer ${token}`, 'content-type': contentType };
-  return new Promise((resolve, reject) => {
-    const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
-    request({ host, port, method, path, headers, agent, signal }, (response) => {
-      const parts: Buffer[] = [];
-      response.on('data', (part: Buffer) => parts.push(part)).on('error', reject);
-      response.on('end', () => resolve({ code: response.statusCode ?? 0, text: Buffer.concat(parts).toString() }));
-    })
-      .on('error', reject)
-      .end(typeof body === 'string' ? body : JSON.stringify(body));
+  connections ??= new Connections({ token, isInsecure: true });
+  const { status, text } = await connections.send({
+    ...sent,
+    url: `https://${host}:${port}${sent.path}`,
+    timeoutMs: REQUEST_TIMEOUT_MS,
   });
+  return { code: status, text };
 }

@@ -1,5 +1,5 @@
-import type { IncomingMessage } from 'node:http';
-import { Agent, type RequestOptions, request } from 'node:https';
+import type { Access } from '../../kube/access.ts';
+import { Connections, type NoResponse } from '../../kube/connections.ts';
 import { KUBE_LIMITS } from './limits.ts';
 
 export interface HttpCall {
@@ -38,128 +38,27 @@ export interface Transport {
  * call that uses it.
  */
 export class TlsTransport implements Transport {
-  readonly #agent: Agent;
+  readonly #connections: Connections;
 
-  constructor(credentials: { readonly ca: string; readonly cert: string; readonly key: string }) {
-    this.#agent = new Agent({ keepAlive: true, ...credentials });
+  constructor(access: Access) {
+    this.#connections = new Connections(access);
   }
 
   exchange(call: HttpCall): Promise<HttpResult> {
-    return new Promise((resolve) => {
-      let wasSent = false;
-      const done = (result: HttpResult): void => {
-        clearTimeout(timer);
-        resolve(result);
-        handle.destroy();
-      };
-      const fail = (why: string): void => done({ type: 'failed', wasSent, why });
-      const handle = this.#begin(call, {
-        onSent: () => {
-          wasSent = true;
-        },
-        onFailed: fail,
-        onAnswer: (answer) =>
-          readWhole(answer, (body) => done({ type: 'answer', status: answer.statusCode ?? 0, body }), fail),
-      });
-      const timer = setTimeout(() => fail(`no answer within ${call.timeoutMs} ms`), call.timeoutMs);
-    });
+    return this.#connections.send({ ...call, maxBytes: KUBE_LIMITS.maxAnswerBytes }).then(
+      ({ status, text }) => ({ type: 'answer', status, body: text }),
+      ({ wasSent, message }: NoResponse) => ({ type: 'failed', wasSent, why: message }),
+    );
   }
 
   lines(call: HttpCall, onLine: (line: string) => void): Promise<StreamEnd> {
-    return new Promise((resolve) => {
-      const done = (end: StreamEnd): void => {
-        clearTimeout(timer);
-        resolve(end);
-        handle.destroy();
-      };
-      const fail = (why: string): void => done({ type: 'failed', why });
-      const handle = this.#begin(call, {
-        onSent: () => undefined,
-        onFailed: fail,
-        onAnswer: (answer) => {
-          const status = answer.statusCode ?? 0;
-          if (status === 200) readLines(answer, onLine, () => done({ type: 'ended' }), fail);
-          else readWhole(answer, (body) => done({ type: 'refused', status, body }), fail);
-        },
-      });
-      const timer = setTimeout(() => fail(`not ended within ${call.timeoutMs} ms`), call.timeoutMs);
-    });
+    return this.#connections.send({ ...call, onLine, maxBytes: KUBE_LIMITS.maxLineBytes }).then(
+      ({ status, text }) => (status === 200 ? { type: 'ended' } : { type: 'refused', status, body: text }),
+      ({ message }: NoResponse) => ({ type: 'failed', why: message }),
+    );
   }
 
   close(): void {
-    this.#agent.destroy();
+    this.#connections.close();
   }
-
-  #begin(
-    { method, url, body, contentType, signal }: HttpCall,
-    on: { onSent(): void; onFailed(why: string): void; onAnswer(answer: IncomingMessage): void },
-  ): { destroy(): void } {
-    const options: RequestOptions = {
-      method,
-      agent: this.#agent,
-      headers: {
-        accept: 'application/json',
-        ...(body === undefined
-          ? {}
-          : { 'content-type': contentType ?? 'application/json', 'content-length': Buffer.byteLength(body) }),
-      },
-      ...(signal === undefined ? {} : { signal }),
-    };
-    let incoming: IncomingMessage | undefined;
-    const outgoing = request(url, options, (answer) => {
-      incoming = answer;
-      on.onAnswer(answer);
-    });
-    outgoing.on('socket', (socket) => {
-      // Nothing is sent before the handshake completes, so a request that fails until then was certainly not processed.
-      if (socket.connecting) socket.once('secureConnect', () => on.onSent());
-      else on.onSent();
-    });
-    outgoing.on('error', (error) => on.onFailed(error.message));
-    outgoing.end(body);
-    return {
-      // A finished exchange has returned its connection to the agent; one in progress is aborted.
-      destroy: () => {
-        if (incoming?.complete !== true) outgoing.destroy();
-      },
-    };
-  }
-}
-
-function readWhole(answer: IncomingMessage, onEnd: (body: string) => void, onFailed: (why: string) => void): void {
-  const chunks: Buffer[] = [];
-  let size = 0;
-  answer.on('data', (chunk: Buffer) => {
-    chunks.push(chunk);
-    size += chunk.length;
-    if (size > KUBE_LIMITS.maxAnswerBytes) onFailed('the answer is too long');
-  });
-  onceOver(answer, () => onEnd(Buffer.concat(chunks).toString('utf8')), onFailed);
-}
-
-function readLines(
-  answer: IncomingMessage,
-  onLine: (line: string) => void,
-  onEnd: () => void,
-  onFailed: (why: string) => void,
-): void {
-  let rest: Buffer = Buffer.alloc(0);
-  answer.on('data', (chunk: Buffer) => {
-    rest = rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);
-    for (let end = rest.indexOf(0x0a); end >= 0; end = rest.indexOf(0x0a)) {
-      onLine(rest.subarray(0, end).toString('utf8'));
-      rest = rest.subarray(end + 1);
-    }
-    if (rest.length > KUBE_LIMITS.maxLineBytes) onFailed('a line is too long');
-  });
-  onceOver(answer, onEnd, onFailed);
-}
-
-/** Calls `onEnd` once. A connection that closes before the last chunk is a broken response, not a short one. */
-function onceOver(answer: IncomingMessage, onEnd: () => void, onFailed: (why: string) => void): void {
-  answer.on('end', onEnd);
-  answer.on('error', (error) => onFailed(error.message));
-  answer.on('close', () => {
-    if (!answer.complete) onFailed('the connection broke');
-  });
 }

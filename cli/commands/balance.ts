@@ -3,10 +3,10 @@ import { Command } from 'commander';
 import { logLevelOf } from '../../config/log-level.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
-import type { ApiAccess } from '../../master/balance/monitor.ts';
+import type { Access } from '../../kube/access.ts';
+import type { KubeContext } from '../../kube/kubeconfig.ts';
 import { assertCanListen } from '../../master/process/preflight.ts';
 import { addSettings } from '../flags/add-flags.ts';
-import type { KubeContext } from '../flags/kubeconfig.ts';
 
 const BALANCE_FLAGS = {
   listen: {
@@ -20,6 +20,7 @@ const BALANCE_FLAGS = {
     type: 'file',
     help: 'CA and credentials with which the balancer checks the servers and learns of further ones (default: anonymous checks of --servers only)',
   },
+  context: { type: 'text', value: 'NAME', help: 'the context of the kubeconfig (default: its current context)' },
   'log-level': { type: 'text', value: 'LEVEL', help: 'debug, info, warn or error', default: 'info' },
 } as const;
 
@@ -58,14 +59,16 @@ Examples:
       import('../flags/kubeconfig.ts'),
       import('../../master/process/reread.ts'),
     ]);
-    const read = (): ApiAccess => (flags.has('kubeconfig') ? accessOf(readKubeconfig(flags.get('kubeconfig'))) : {});
+    const choice = { kubeconfig: flags.get('kubeconfig'), context: flags.get('context') };
+    if (choice.context && !choice.kubeconfig) throw new UsageError('--context needs --kubeconfig');
+    const read = (): Access => (flags.has('kubeconfig') ? accessOf(readKubeconfig(choice)) : {});
     let access = read();
     await assertCanListen([{ flag: 'listen', ...listen }]);
     const servers = new Servers(urls);
     const balancer = await startBalancer(servers, listen);
     const logger = createLogger({ level, format: 'json', outputs: ['stderr'] }, {});
     logger.info({ url: balancer.url }, 'balancing');
-    const use = (changed: ApiAccess): void => {
+    const use = (changed: Access): void => {
       access = changed;
     };
     const stopRereading = reread(read, use, { logger, what: 'the kubeconfig' });
@@ -115,6 +118,5 @@ function serverUrls(urls: readonly string[], listen: Address): readonly string[]
   });
 }
 
-function accessOf({ apiServers: { ca, serverName }, identity }: KubeContext): ApiAccess {
-  return { ca, serverName, token: identity.token, ...identity.certificate };
-}
+/** The checks take the route of the forwarded connections, which use no proxy. */
+const accessOf = ({ apiServers, identity }: KubeContext): Access => ({ ...apiServers, ...identity, proxy: undefined });

@@ -13,6 +13,7 @@ const CONSOLE_FLAGS = {
     type: 'file',
     help: 'kubeconfig with the cluster and the user that the printed link signs in as (default: KUBECONFIG, then ~/.kube/config)',
   },
+  context: { type: 'text', value: 'NAME', help: 'the context of the kubeconfig (default: its current context)' },
   port: { ...PORT, help: 'port on 127.0.0.1; 0 picks a free one', default: CONSOLE_PORT },
   'log-level': { type: 'text', value: 'LEVEL', help: 'minimum level of the log on standard error', default: 'info' },
   ...STORE_CONNECTION,
@@ -38,8 +39,8 @@ Examples:
     const level = logLevelOf(flags.get('log-level'));
     const port = flags.get('port');
     const store = flags.has('etcd-servers') ? await storeOf(flags) : undefined;
-    const { kubeconfigPath, readKubeconfig } = await import('../flags/kubeconfig.ts');
-    const context = readKubeconfig(kubeconfigPath(flags.get('kubeconfig'), process.env));
+    const { readKubeconfig } = await import('../flags/kubeconfig.ts');
+    const context = readKubeconfig({ kubeconfig: flags.get('kubeconfig'), context: flags.get('context') });
     const [{ startConsole }, { createLogger }, { runUntilStopped }] = await Promise.all([
       import('../../console/server.ts'),
       import('../../master/process/log.ts'),

@@ -10,6 +10,7 @@ const SECRETS = ['--show-secrets', 'print the values of Secrets instead of masks
 const clusterCommand = (name: string): Command =>
   new Command(name)
     .option('--kubeconfig <FILE>', 'the cluster and the user (default: KUBECONFIG, then ~/.kube/config)')
+    .option('--context <NAME>', 'the context of the kubeconfig (default: its current context)')
     .allowExcessArguments(false);
 
 /** `keelson history`: the versions of one object. */

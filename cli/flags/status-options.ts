@@ -8,7 +8,7 @@ import { CREDENTIAL_FLAGS, SAVE_FLAGS } from '../../config/snapshot-flags.ts';
 import { tlsOf, userOf } from '../../config/snapshot-options.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { type Flags, parseFlags } from '../../config/values.ts';
-import type { AskTls } from '../../kube/ready.ts';
+import type { Access } from '../../kube/access.ts';
 import { pathsOf, readRecord, storeAccess } from '../../master/directory.ts';
 
 const DEFAULT_ENDPOINT = 'http://127.0.0.1:2379';
@@ -33,7 +33,7 @@ export interface StatusSettings {
   readonly connection: KvClientOptions;
   readonly apiServers: readonly string[];
   /** The CA of the API servers' certificates, and the administrator's own. */
-  readonly apiServerTls?: AskTls;
+  readonly apiServerTls?: Access;
   readonly timeoutMs: number;
   readonly json: boolean;
 }
@@ -77,7 +77,7 @@ function checkEndpoint(endpoint: string): void {
 interface LocalEndpoints {
   readonly members: readonly string[];
   readonly apiServers: readonly string[];
-  readonly tls: AskTls | undefined;
+  readonly tls: Access | undefined;
   readonly storeTls?: KvClientOptions['tls'];
 }
 
@@ -121,7 +121,7 @@ function localCluster(flags: Flags<typeof STATUS_FLAGS>): LocalEndpoints | undef
 }
 
 /** Reads the TLS files of `keelson up`: its CA and, if this user may read it, the administrator's certificate. */
-function tlsBeside(ca: string): AskTls {
+function tlsBeside(ca: string): Access {
   const text = readText(ca, '--data-dir');
   try {
     const [cert, key] = ['admin.crt', 'admin.key'].map((name) => readFileSync(join(dirname(ca), name), 'utf8'));

@@ -1,34 +1,35 @@
 import type { DeletedReport, HistoryReport } from '../../apiserver/past/reports.ts';
 import { parseDuration, parseTime } from '../../backup/parse-time.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
-import { ApiClient } from '../../console/cluster/api-client.ts';
-import { readKinds } from '../../console/cluster/kinds.ts';
-import { askPast } from '../../console/cluster/past.ts';
-import { isRecord } from '../../console/cluster/writers.ts';
-import { ConsoleError } from '../../console/errors.ts';
-import { kubeconfigPath, readKubeconfig } from '../flags/kubeconfig.ts';
+import { KubeClient } from '../../kube/client.ts';
+import { readKinds } from '../../kube/kinds.ts';
+import { isRecord } from '../../kube/objects/writers.ts';
+import { askPast } from '../../kube/past.ts';
+import { StatusError } from '../../kube/status-error.ts';
+import { readKubeconfig } from '../flags/kubeconfig.ts';
 import { printable } from '../run/check-store.ts';
 import { findKind, type KindNames, parseKind, splitName } from './names.ts';
 
 /** The options that `history`, `diff` and `undelete` share. */
 export interface ClusterOptions {
   readonly kubeconfig?: string;
+  readonly context?: string;
   readonly namespace?: string;
 }
 
 /** The connection of one command. */
 export interface PastClient {
-  /** Errors: ConsoleError. */
+  /** Errors: StatusError. */
   ask(operation: Parameters<typeof askPast>[1], parameters: Parameters<typeof askPast>[2]): Promise<unknown>;
-  /** Resolves `KIND/NAME` to the parameters that name the object. Errors: UsageError, ConsoleError. */
+  /** Resolves `KIND/NAME` to the parameters that name the object. Errors: UsageError, StatusError. */
   resolve(words: readonly string[]): Promise<Readonly<Record<string, string>>>;
 }
 
 /** Runs a command against the cluster of the kubeconfig. Errors: UsageError; ExitError with the server's message. */
 export async function withCluster<T>(options: ClusterOptions, work: (client: PastClient) => Promise<T>): Promise<T> {
   if (options.namespace === '') throw new UsageError('--namespace must not be empty');
-  const context = readKubeconfig(kubeconfigPath(options.kubeconfig ?? '', process.env));
-  const api = new ApiClient(context.apiServers, context.identity);
+  const context = readKubeconfig(options);
+  const api = new KubeClient(context.apiServers, context.identity);
   const namespace = options.namespace ?? context.namespace;
   const resolve: PastClient['resolve'] = async (words) => {
     const { kind: text, name } = splitName(words);
@@ -43,7 +44,7 @@ export async function withCluster<T>(options: ClusterOptions, work: (client: Pas
   try {
     return await work({ ask: (operation, parameters) => askPast(api, operation, parameters), resolve });
   } catch (error) {
-    if (!(error instanceof ConsoleError)) throw error;
+    if (!(error instanceof StatusError)) throw error;
     const message = printable(error.message.replaceAll('\n', ' '));
     throw error.status === 400 || error.status === 410 ? new UsageError(message) : new ExitError(EXIT.failure, message);
   } finally {
@@ -52,7 +53,7 @@ export async function withCluster<T>(options: ClusterOptions, work: (client: Pas
 }
 
 /** Returns the kinds of recently deleted CRDs, as far as the user may see them. */
-async function deletedKinds(api: ApiClient): Promise<readonly (KindNames & { readonly namespaced: boolean })[]> {
+async function deletedKinds(api: KubeClient): Promise<readonly (KindNames & { readonly namespaced: boolean })[]> {
   const kinds: (KindNames & { readonly namespaced: boolean })[] = [];
   try {
     for (const { kind, group, resource, name } of ((await askPast(api, 'deleted', {})) as DeletedReport).objects) {
@@ -64,7 +65,7 @@ async function deletedKinds(api: ApiClient): Promise<readonly (KindNames & { rea
       kinds.push({ ...names, group: String(spec['group']), namespaced: spec['scope'] === 'Namespaced' });
     }
   } catch (error) {
-    if (!(error instanceof ConsoleError && error.status < 500)) throw error;
+    if (!(error instanceof StatusError && error.status < 500)) throw error;
   }
   return kinds;
 }

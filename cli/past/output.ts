@@ -9,11 +9,10 @@ import {
   type UndeleteReport,
 } from '../../apiserver/past/reports.ts';
 import type { KubeObject } from '../../apiserver/scheme/json.ts';
-import { changesBetween } from '../../console/cluster/changes.ts';
-import { masked } from '../../console/cluster/secrets.ts';
-import type { StoredObject } from '../../console/cluster/stored-object.ts';
-import { writersOf } from '../../console/cluster/writers.ts';
-import type { Change } from '../../console/page/contract.ts';
+import { type Change, changesBetween } from '../../kube/objects/changes.ts';
+import { masked } from '../../kube/objects/secrets.ts';
+import type { StoredObject } from '../../kube/objects/stored-object.ts';
+import { writersOf } from '../../kube/objects/writers.ts';
 import { printable } from '../run/check-store.ts';
 import { columns } from '../run/columns.ts';
 

@@ -3,7 +3,8 @@ import { sizeText } from '../../base/size-text.ts';
 import { connectKvClient, type KvClientOptions } from '../../client/grpc-client.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { EXIT, ExitError } from '../../config/usage-error.ts';
-import { ask } from '../../kube/ready.ts';
+import { Connections } from '../../kube/connections.ts';
+import { probeReadiness } from '../../kube/ready.ts';
 import { type RecordedStore, recordedStores } from '../../master/apiserver/store-record.ts';
 import { AlarmAction, AlarmType, type Member, type StatusResponse } from '../../proto/gen/etcd.ts';
 import { type BackupStatus, backupStatusAt, backupStatusText } from '../backup/status.ts';
@@ -205,16 +206,11 @@ function askApiServers({
 }: StatusSettings): Promise<ClusterStatus['apiServers']> {
   return Promise.all(
     apiServers.map(async (url) => {
-      const error = await ask(`${url}/readyz`, { tls, timeoutMs });
-      return error === '' ? { url, ready: true } : { url, ready: false, error: failedChecks(error) };
+      const connections = new Connections(tls ?? {});
+      const { problem } = await probeReadiness(connections, { url, timeoutMs }).finally(() => connections.close());
+      return problem === '' ? { url, ready: true } : { url, ready: false, error: problem };
     }),
   );
-}
-
-/** Extracts the failed checks from a health check response. */
-function failedChecks(answer: string): string {
-  const failed = answer.split('\n').flatMap((line) => /\[-\](\S+) failed/.exec(line)?.[1] ?? []);
-  return failed.length === 0 ? answer.replaceAll('\n', ' ') : `failed checks: ${failed.join(', ')}`;
 }
 
 const shown = ({ ID, name }: Member): string => (name === '' ? ID.toString(16) : name);

@@ -1,11 +1,12 @@
+import type { Access } from '../../kube/access.ts';
 import { startBalancer } from '../../master/balance/balancer.ts';
-import { type ApiAccess, Monitor } from '../../master/balance/monitor.ts';
+import { Monitor } from '../../master/balance/monitor.ts';
 import { Servers } from '../../master/balance/servers.ts';
 
 /** Starts the balancer of a local cluster, in the supervisor's process. Errors: listen errors. */
 export async function balanceLocally(
   urls: readonly string[],
-  { host, port, access }: { readonly host: string; readonly port: number; readonly access: () => ApiAccess },
+  { host, port, access }: { readonly host: string; readonly port: number; readonly access: () => Access },
 ): Promise<{ close(): Promise<void> }> {
   const servers = new Servers(urls);
   const balancer = await startBalancer(servers, { host, port });

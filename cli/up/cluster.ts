@@ -10,8 +10,9 @@ import { variableOf } from '../../config/member/sources.ts';
 import { type Settings, settingNames } from '../../config/settings.ts';
 import { APISERVER_SETTINGS } from '../../config/table/apiserver.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
-import { type AskOptions, type AskTls, ask, pollingAgent, untilReady } from '../../kube/ready.ts';
-import type { ApiAccess } from '../../master/balance/monitor.ts';
+import type { Access } from '../../kube/access.ts';
+import { Connections } from '../../kube/connections.ts';
+import { ask, untilReady } from '../../kube/ready.ts';
 import { readPair } from '../../master/pki/leaves.ts';
 import { keepRenewed } from '../../master/pki/renewal.ts';
 import type { SupervisedChild } from '../../master/process/supervisor.ts';
@@ -50,7 +51,7 @@ export class LocalCluster {
   #isStopping = false;
   #balancer: Promise<{ close(): Promise<void> }> | undefined;
   /** The administrator's credentials, as in the kubeconfig. */
-  #access: ApiAccess = {};
+  #access: Access = {};
   /** Rejects when a process fails to start before all are ready. */
   readonly #refused: Promise<never>;
   #refuse: (error: Error) => void = () => {};
@@ -113,19 +114,19 @@ export class LocalCluster {
     await this.#write();
   }
 
-  async #untilApiServersAreReady(signal: AbortSignal, tls: AskTls): Promise<void> {
-    const agent = pollingAgent('https:', tls);
+  async #untilApiServersAreReady(signal: AbortSignal, tls: Access): Promise<void> {
+    const connections = new Connections(tls);
     try {
       const urls = this.#options.plan.members.map(this.#apiUrl);
-      await Promise.all(urls.map((url) => untilReady(`${url}/readyz`, signal, tls, agent)));
-      await this.#untilNodesExist({ agent });
+      await Promise.all(urls.map((url) => untilReady(`${url}/readyz`, signal, connections)));
+      await this.#untilNodesExist(connections);
     } finally {
-      agent.destroy();
+      connections.close();
     }
   }
 
   /** The workloads start after their API server is ready. A cluster is usable without nodes, so this never fails. */
-  async #untilNodesExist(options: AskOptions): Promise<void> {
+  async #untilNodesExist(connections: Connections): Promise<void> {
     const { plan, settings } = this.#options;
     const signal = AbortSignal.timeout(UP_LIMITS.nodesMs);
     const [url] = plan.members.map(this.#apiUrl);
@@ -133,7 +134,7 @@ export class LocalCluster {
       let i = Math.min(settings.get('nodes'), UP_LIMITS.awaitedNodes);
       i > 0 && !signal.aborted && !this.#isStopping;
     ) {
-      const isMissing = /^404 .*"kind":"nodes"/.test(await ask(`${url}/api/v1/nodes/node-${i}`, options));
+      const isMissing = /^404 .*"kind":"nodes"/.test(await ask(`${url}/api/v1/nodes/node-${i}`, connections));
       if (isMissing) await pause(UP_LIMITS.askMs);
       else i--;
     }

@@ -29,7 +29,7 @@ export async function openConsole(options: UpConsoleOptions): Promise<{ close():
     say(`a browser has signed in to the console; for the next one: ${await linkOn(process.stderr, next)}`);
   try {
     const { startConsole } = await import('../../console/server.ts');
-    const { apiServers, identity } = readKubeconfig(cluster.kubeconfig);
+    const { apiServers, identity } = readKubeconfig(cluster);
     const running = await startConsole({
       port,
       apiServers: { ...apiServers, urls: cluster.endpoints().apiservers.map(({ url }) => url) },

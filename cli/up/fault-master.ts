@@ -6,7 +6,8 @@ import { sendState, serveChild } from '../../inject/child-channel.ts';
 import { type Master, setAside } from '../../inject/control-plane.ts';
 import type { InjectorLink } from '../../inject/link.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
-import { type AskTls, untilReady } from '../../kube/ready.ts';
+import type { Access } from '../../kube/access.ts';
+import { untilReady } from '../../kube/ready.ts';
 import type { SupervisedChild } from '../../master/process/supervisor.ts';
 import { UP_LIMITS } from './limits.ts';
 
@@ -16,7 +17,7 @@ export interface LocalMaster {
   readonly apiServer: SupervisedChild;
   readonly apiUrl: string;
   /** Returns the administrator's credentials. */
-  readonly apiAccess: () => AskTls;
+  readonly apiAccess: () => Access;
   readonly storeAccess: KvClientOptions;
   readonly identity: Pick<
     RestoreSettings,

@@ -1,13 +1,13 @@
-import { type ApiClient, successOf } from './api-client.ts';
+import { type KubeClient, successOf } from '../../kube/client.ts';
 
 /** The target of a permission: one path of the API server, or everything. */
 export type Right = { readonly get: string } | 'everything';
 
 /**
  * Reports whether the user has a right, for actions that the console performs without an API server.
- * Errors: ConsoleError.
+ * Errors: StatusError.
  */
-export async function isAllowed(api: ApiClient, right: Right): Promise<boolean> {
+export async function isAllowed(api: KubeClient, right: Right): Promise<boolean> {
   const spec =
     right === 'everything'
       ? { resourceAttributes: { verb: '*', group: '*', version: '*', resource: '*' } }
@@ -22,8 +22,8 @@ export async function isAllowed(api: ApiClient, right: Right): Promise<boolean> 
   return status?.allowed === true;
 }
 
-/** Returns the user's name in the cluster. Errors: ConsoleError 401 if the user is not authenticated. */
-export async function userName(api: ApiClient): Promise<string> {
+/** Returns the user's name in the cluster. Errors: StatusError 401 if the user is not authenticated. */
+export async function userName(api: KubeClient): Promise<string> {
   const answer = await api.send({
     method: 'POST',
     path: '/apis/authentication.k8s.io/v1/selfsubjectreviews',

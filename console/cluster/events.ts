@@ -1,6 +1,6 @@
+import { type KubeClient, type ListMetadata, successOf, truncationOf } from '../../kube/client.ts';
 import { CONSOLE_LIMITS } from '../limits.ts';
 import type { EventLine } from '../page/contract.ts';
-import { type ApiClient, type ListMetadata, successOf, truncationOf } from './api-client.ts';
 
 /** The parts of a core/v1 Event that are shown. */
 interface CoreEvent {
@@ -27,9 +27,9 @@ export interface Events {
 /**
  * Reads the events of a namespace (all namespaces if empty) or of one object. Returns none if the user may not list
  * events.
- * Errors: ConsoleError.
+ * Errors: StatusError.
  */
-export async function readEvents(api: ApiClient, namespace: string, uid?: string): Promise<Events> {
+export async function readEvents(api: KubeClient, namespace: string, uid?: string): Promise<Events> {
   const scope = namespace === '' ? '' : `/namespaces/${encodeURIComponent(namespace)}`;
   const query = new URLSearchParams({ limit: String(CONSOLE_LIMITS.maxEvents) });
   if (uid !== undefined) query.set('fieldSelector', `involvedObject.uid=${uid}`);

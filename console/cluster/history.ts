@@ -1,14 +1,14 @@
-import { ConsoleError } from '../errors.ts';
+import { type KubeClient, successOf } from '../../kube/client.ts';
+import { masked } from '../../kube/objects/secrets.ts';
+import type { StoredObject } from '../../kube/objects/stored-object.ts';
+import { StatusError } from '../../kube/status-error.ts';
 import { CONSOLE_LIMITS } from '../limits.ts';
 import type { History, Version } from '../page/contract.ts';
-import { type ApiClient, successOf } from './api-client.ts';
-import { versionOf } from './changes.ts';
 import type { ObjectPath } from './object-path.ts';
-import { masked } from './secrets.ts';
-import type { StoredObject } from './stored-object.ts';
+import { versionOf } from './version.ts';
 
-/** Returns the current object. Errors: ConsoleError, with status 404 if it does not exist. */
-export async function currentObject(api: ApiClient, { path }: ObjectPath): Promise<StoredObject> {
+/** Returns the current object. Errors: StatusError, with status 404 if it does not exist. */
+export async function currentObject(api: KubeClient, { path }: ObjectPath): Promise<StoredObject> {
   return (await api.get(path)) as StoredObject;
 }
 
@@ -19,9 +19,9 @@ type Past = StoredObject | 'absent' | 'compacted';
  * Returns the object at a store revision, by listing that one object at exactly that revision. The API server thus
  * authorizes the read, and decrypts and converts the stored data.
  * Source: Kubernetes API concepts, resourceVersionMatch=Exact.
- * Errors: ConsoleError.
+ * Errors: StatusError.
  */
-async function objectAt(api: ApiClient, { collection, name }: ObjectPath, revision: number): Promise<Past> {
+async function objectAt(api: KubeClient, { collection, name }: ObjectPath, revision: number): Promise<Past> {
   if (revision < 1) return 'absent';
   const query = new URLSearchParams({
     fieldSelector: `metadata.name=${name.replace(/[\\,=]/g, '\\$&')}`,
@@ -45,10 +45,10 @@ async function objectAt(api: ApiClient, { collection, name }: ObjectPath, revisi
 /**
  * Returns an object's versions, newest first, by stepping from each version to the preceding revision. Starts with
  * version `from`, or with the current one if `from` is undefined. The user must be allowed to get the object.
- * Errors: ConsoleError.
+ * Errors: StatusError.
  */
 export async function historyOf(
-  api: ApiClient,
+  api: KubeClient,
   path: ObjectPath,
   from: string | undefined,
   { reveals = false } = {},
@@ -70,19 +70,19 @@ export async function historyOf(
   }
 }
 
-/** Returns the version with the given resourceVersion. Errors: ConsoleError 400, 404, 410. */
-export async function versionAt(api: ApiClient, path: ObjectPath, resourceVersion: unknown): Promise<StoredObject> {
+/** Returns the version with the given resourceVersion. Errors: StatusError 400, 404, 410. */
+export async function versionAt(api: KubeClient, path: ObjectPath, resourceVersion: unknown): Promise<StoredObject> {
   if (typeof resourceVersion !== 'string' || !/^\d{1,16}$/.test(resourceVersion))
-    throw new ConsoleError(400, 'the version must be a resourceVersion');
+    throw new StatusError(400, 'the version must be a resourceVersion');
   const found = await objectAt(api, path, Number(resourceVersion));
-  if (found === 'compacted') throw new ConsoleError(410, 'this version has been compacted');
-  if (found === 'absent') throw new ConsoleError(404, 'the object did not exist at that version');
+  if (found === 'compacted') throw new StatusError(410, 'this version has been compacted');
+  if (found === 'absent') throw new StatusError(404, 'the object did not exist at that version');
   return found;
 }
 
-/** Returns the revision that wrote a version. Errors: ConsoleError if the resourceVersion is not a store revision. */
+/** Returns the revision that wrote a version. Errors: StatusError if the resourceVersion is not a store revision. */
 function revisionOf({ metadata }: StoredObject): number {
   const revision = Number(metadata.resourceVersion);
   if (Number.isSafeInteger(revision) && revision > 0) return revision;
-  throw new ConsoleError(501, 'this API server does not number versions by the revisions of a store');
+  throw new StatusError(501, 'this API server does not number versions by the revisions of a store');
 }

@@ -1,4 +1,4 @@
-import { ConsoleError } from '../errors.ts';
+import { StatusError } from '../../kube/status-error.ts';
 
 /** The parts of an object's path in the Kubernetes API. */
 export interface ObjectPath {
@@ -18,12 +18,12 @@ const PATH = new RegExp(
   `^(?<collection>/(?:api/${WORD}|apis/${WORD}/${WORD})(?:/namespaces/(?<namespace>${WORD}))?/${WORD})/(?<name>${NAME})$`,
 );
 
-/** Parses a path sent by the browser. Errors: ConsoleError 400 unless it is the path of a single object. */
+/** Parses a path sent by the browser. Errors: StatusError 400 unless it is the path of a single object. */
 export function objectPath(text: unknown): ObjectPath {
   const found = typeof text === 'string' && text.length < 1_000 ? PATH.exec(text) : null;
   const { collection = '', namespace = '', name: encoded = '' } = found?.groups ?? {};
   const name = decoded(encoded);
-  if (typeof text !== 'string' || !isName(name)) throw new ConsoleError(400, 'this is not the path of an object');
+  if (typeof text !== 'string' || !isName(name)) throw new StatusError(400, 'this is not the path of an object');
   return { path: text, collection, namespace, name };
 }
 

@@ -1,6 +1,6 @@
-import { ConsoleError } from '../errors.ts';
+import { type KubeClient, successOf } from '../../kube/client.ts';
+import { StatusError } from '../../kube/status-error.ts';
 import type { Pulse } from '../page/contract.ts';
-import { type ApiClient, successOf } from './api-client.ts';
 
 const NAME = 'keelson-console';
 const LEASES = '/apis/coordination.k8s.io/v1/namespaces/default/leases';
@@ -9,7 +9,7 @@ const LEASES = '/apis/coordination.k8s.io/v1/namespaces/default/leases';
  * Makes one small write through the API and returns its duration. The write renews a Lease, Kubernetes' heartbeat
  * object. During a failover it is retried until a server accepts it, as clients do.
  */
-export async function pulse(api: ApiClient, user: string): Promise<Pulse> {
+export async function pulse(api: KubeClient, user: string): Promise<Pulse> {
   const startedMs = performance.now();
   const ms = (): number => Math.round((performance.now() - startedMs) * 10) / 10;
   const lease = {
@@ -25,7 +25,7 @@ export async function pulse(api: ApiClient, user: string): Promise<Pulse> {
     successOf(await api.send({ ...request, repeatable: true, persistent: true }));
     return { ms: ms() };
   } catch (error) {
-    if (error instanceof ConsoleError) return { ms: ms(), error: error.message };
+    if (error instanceof StatusError) return { ms: ms(), error: error.message };
     throw error;
   }
 }

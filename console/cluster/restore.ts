@@ -1,13 +1,13 @@
-import { type ApiClient, successOf } from './api-client.ts';
+import { type KubeClient, successOf } from '../../kube/client.ts';
+import type { ObjectMetadata, StoredObject } from '../../kube/objects/stored-object.ts';
 import { currentObject, versionAt } from './history.ts';
 import type { ObjectPath } from './object-path.ts';
-import type { ObjectMetadata, StoredObject } from './stored-object.ts';
 
 /**
  * Writes an old version as an update and returns the new resourceVersion. The object must still be at `seen`.
- * Errors: ConsoleError with the API server's message; 409 if the object has changed.
+ * Errors: StatusError with the API server's message; 409 if the object has changed.
  */
-export async function restore(api: ApiClient, path: ObjectPath, version: unknown, seen: unknown): Promise<string> {
+export async function restore(api: KubeClient, path: ObjectPath, version: unknown, seen: unknown): Promise<string> {
   const [old, current] = await Promise.all([versionAt(api, path, version), currentObject(api, path)]);
   const answer = await api.send({
     method: 'PUT',

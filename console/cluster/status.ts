@@ -1,6 +1,6 @@
+import type { StoredObject } from '../../kube/objects/stored-object.ts';
 import { CONSOLE_LIMITS } from '../limits.ts';
 import type { StatusSummary } from '../page/contract.ts';
-import type { StoredObject } from './stored-object.ts';
 
 /** Returns the scalar fields and the conditions of an object's status, which may have any shape. */
 export function statusSummary(object: StoredObject): StatusSummary {

@@ -1,9 +1,9 @@
-import { ConsoleError } from '../errors.ts';
+import { type KubeClient, type ListMetadata, truncationOf } from '../../kube/client.ts';
+import { type Kind, listPath } from '../../kube/kinds.ts';
+import { StatusError } from '../../kube/status-error.ts';
 import { CONSOLE_LIMITS } from '../limits.ts';
 import type { EventLine, ObjectTree, TreeNode } from '../page/contract.ts';
-import { type ApiClient, type ListMetadata, truncationOf } from './api-client.ts';
 import { readEvents } from './events.ts';
-import { type Kind, listPath } from './kinds.ts';
 
 const TABLE = 'application/json;as=Table;v=v1;g=meta.k8s.io';
 
@@ -34,9 +34,9 @@ const ALL = '*';
 /**
  * Returns the objects of a namespace that the user may see, as ownership trees. An empty namespace selects
  * cluster-scoped objects, and `*` selects all namespaces.
- * Errors: ConsoleError.
+ * Errors: StatusError.
  */
-export async function objectTree(api: ApiClient, kinds: readonly Kind[], asked: string): Promise<ObjectTree> {
+export async function objectTree(api: KubeClient, kinds: readonly Kind[], asked: string): Promise<ObjectTree> {
   const wanted = kinds.filter(({ namespaced }) => namespaced === (asked !== ''));
   const namespace = asked === ALL ? '' : asked;
   const events = await readEvents(api, namespace);
@@ -49,7 +49,7 @@ export async function objectTree(api: ApiClient, kinds: readonly Kind[], asked: 
     const path = `${listPath(kind, namespace)}?limit=${CONSOLE_LIMITS.maxObjects}`;
     const { resource } = kind;
     const table = await api.get(path, TABLE).catch((error: unknown) => {
-      if (!(error instanceof ConsoleError) || error.status === 401) throw error;
+      if (!(error instanceof StatusError) || error.status === 401) throw error;
       if (error.status === 403) forbidden.push(resource);
       // A 404 means that the definition was deleted after the kinds were read.
       else if (error.status !== 404) failed.push({ resource, why: error.message });

@@ -2,8 +2,8 @@ import { StoreError } from '../../base/store-error.ts';
 import { connectKvClient, type KvClientOptions } from '../../client/grpc-client.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { statusOf } from '../../client/status.ts';
+import { StatusError } from '../../kube/status-error.ts';
 import type { Member, StatusResponse } from '../../proto/gen/etcd.ts';
-import { ConsoleError } from '../errors.ts';
 import { CONSOLE_LIMITS } from '../limits.ts';
 import type { MemberState, StoreState } from '../page/contract.ts';
 
@@ -22,7 +22,7 @@ export class StoreMembers {
 
   /**
    * Returns the current or a very recent state: concurrent requests share one result.
-   * Errors: ConsoleError 502 if no member was ever found.
+   * Errors: StatusError 502 if no member was ever found.
    */
   state(): Promise<StoreState> {
     const now = Date.now();
@@ -50,7 +50,7 @@ export class StoreMembers {
       );
       this.#members = [...members].sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
     } catch (error) {
-      if (this.#members.length === 0) throw new ConsoleError(502, `no member of the store answers: ${textOf(error)}`);
+      if (this.#members.length === 0) throw new StatusError(502, `no member of the store answers: ${textOf(error)}`);
     }
   }
 

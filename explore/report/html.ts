@@ -1,4 +1,4 @@
-import { lineDiff } from '../../console/line-diff.ts';
+import { lineDiff } from '../../kube/objects/line-diff.ts';
 import { adviceFor, describeDisturbance } from '../disturbance.ts';
 import { escaped } from '../drawing/drawing.ts';
 import { type Finding, isDifference } from '../finding.ts';

@@ -1,6 +1,6 @@
 import { stringify } from 'yaml';
-import { masked } from '../../console/cluster/secrets.ts';
-import type { StoredObject } from '../../console/cluster/stored-object.ts';
+import { masked } from '../../kube/objects/secrets.ts';
+import type { StoredObject } from '../../kube/objects/stored-object.ts';
 import type { Finding } from '../finding.ts';
 import { differingPaths, isObject, type JsonObject, titleOf, valueAt } from './entry.ts';
 import type { Normal } from './normalize.ts';

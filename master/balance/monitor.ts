@@ -1,26 +1,15 @@
-import { Agent, request } from 'node:https';
 import { isIP } from 'node:net';
-import { readBody, receiveResponse } from '../../client/http-response.ts';
-import { trustOptions } from '../../client/trust.ts';
+import type { Access } from '../../kube/access.ts';
+import { Connections, type HttpResponse, NoResponse } from '../../kube/connections.ts';
 import { BALANCE_LIMITS } from './limits.ts';
 import type { Backend, Servers } from './servers.ts';
-
-/** How the balancer itself calls the API servers. Certificates and keys are PEM. */
-export interface ApiAccess {
-  /** The CA certificates. Defaults to the system's authorities. */
-  readonly ca?: string | undefined;
-  readonly serverName?: string | undefined;
-  readonly cert?: string | undefined;
-  readonly key?: string | undefined;
-  readonly token?: string | undefined;
-}
 
 export interface MonitorOptions {
   /**
    * Returns the current credentials. Without them the checks are anonymous and do not verify certificates: they send
    * nothing secret, and clients verify the servers themselves.
    */
-  readonly access?: () => ApiAccess;
+  readonly access?: () => Access;
   /** Adds the endpoints of the Service `kubernetes` to the given servers. Needs `access`. */
   readonly learns?: boolean;
   /** Called when a server becomes ready (`problem` is undefined) or has a new problem. */
@@ -34,7 +23,7 @@ export class Monitor {
   readonly #servers: Servers;
   readonly #options: MonitorOptions;
   readonly #given: readonly string[];
-  readonly #agent = new Agent({ keepAlive: true });
+  readonly #connections: Connections;
   readonly #states = new WeakMap<Backend, { isChecking: boolean; silent: number; problem: string | undefined }>();
   readonly #timer = setInterval(() => this.#tick(), BALANCE_LIMITS.checkIntervalMs);
   #learnAtMs = 0;
@@ -44,6 +33,7 @@ export class Monitor {
   constructor(servers: Servers, options: MonitorOptions) {
     this.#servers = servers;
     this.#options = options;
+    this.#connections = new Connections(options.access ?? { isInsecure: true });
     this.#given = servers.all.map(({ url }) => url);
     this.#tick();
   }
@@ -51,7 +41,7 @@ export class Monitor {
   close(): void {
     this.#isClosed = true;
     clearInterval(this.#timer);
-    this.#agent.destroy();
+    this.#connections.close();
   }
 
   #tick(): void {
@@ -75,7 +65,7 @@ export class Monitor {
       if (![200, 401, 403].includes(status)) problem = `/readyz returned ${status}`;
     } catch (error) {
       // A refused connection is not silence: a server that is shutting down still finishes its requests.
-      state.silent = error instanceof Error && error.name === 'AbortError' ? state.silent + 1 : 0;
+      state.silent = error instanceof NoResponse && error.code === 'ETIMEDOUT' ? state.silent + 1 : 0;
       problem = state.silent > 0 ? 'no answer' : textOf(error);
     }
     state.isChecking = false;
@@ -90,12 +80,12 @@ export class Monitor {
 
   async #learn(source: Backend): Promise<void> {
     try {
-      const { status, body } = await this.#get(
+      const { status, text } = await this.#get(
         source,
         '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes',
       );
       if (status !== 200) throw new Error(`reading the EndpointSlice default/kubernetes returned ${status}`);
-      const learned = serversIn(JSON.parse(body) as Slice).slice(0, BALANCE_LIMITS.maxServers);
+      const learned = serversIn(JSON.parse(text) as Slice).slice(0, BALANCE_LIMITS.maxServers);
       if (learned.length > 0) this.#servers.replace([...this.#given, ...learned]);
       this.#learnProblem = undefined;
     } catch (error) {
@@ -104,26 +94,10 @@ export class Monitor {
     }
   }
 
-  async #get({ url }: Backend, path: string): Promise<{ readonly status: number; readonly body: string }> {
-    const access = this.#options.access?.();
-    const options = {
-      agent: this.#agent,
-      signal: AbortSignal.timeout(BALANCE_LIMITS.checkTimeoutMs),
-      ...(access === undefined ? { rejectUnauthorized: false } : requestOptions(access)),
-    };
-    const { response } = await receiveResponse(request(url + path, options).end());
-    const body = await readBody(response, BALANCE_LIMITS.maxAnswerBytes);
-    return { status: response.statusCode ?? 0, body: body.toString() };
+  #get({ url }: Backend, path: string): Promise<HttpResponse> {
+    const { checkTimeoutMs: timeoutMs, maxAnswerBytes: maxBytes } = BALANCE_LIMITS;
+    return this.#connections.send({ url: url + path, timeoutMs, maxBytes });
   }
-}
-
-function requestOptions({ ca, serverName, cert, key, token }: ApiAccess): object {
-  return {
-    ...trustOptions(ca),
-    ...(serverName !== undefined && { servername: serverName }),
-    ...(cert !== undefined && { cert, key }),
-    ...(token !== undefined && { headers: { authorization: `Bearer ${token}` } }),
-  };
 }
 
 interface Slice {

@@ -1,8 +1,8 @@
-import type { RequestOptions } from 'node:https';
 import { setTimeout as pause } from 'node:timers/promises';
 import { pemBlocks } from '../../base/pem.ts';
-import { exchange, type Response } from '../https.ts';
-import { MASTER_LIMITS } from '../limits.ts';
+import type { Access } from '../../kube/access.ts';
+import { type HttpResponse, sendOnce } from '../../kube/connections.ts';
+import { MASTER_LIMITS, MASTER_REQUEST } from '../limits.ts';
 import { createFailure } from '../membership/steps.ts';
 import { API_SERVER_NAME } from '../pki/credentials.ts';
 import { GREETING_PATH, type Greeting, JOIN_PATH, type JoinGrant, type JoinRequest } from './protocol.ts';
@@ -32,7 +32,7 @@ export interface FoundCluster {
 export async function findCluster(target: JoinTarget): Promise<FoundCluster> {
   const { token } = target;
   const { url, status, text, localAddress } = await askInTurn(target, (each) =>
-    exchange(each + GREETING_PATH, { rejectUnauthorized: false }),
+    sendOnce({ isInsecure: true }, { ...MASTER_REQUEST, url: each + GREETING_PATH }),
   );
   const greeting = status === 200 ? readGreeting(text) : undefined;
   if (greeting === undefined)
@@ -56,17 +56,16 @@ export async function requestGrant(
   target: JoinTarget,
   { caPem, joiner }: { readonly caPem: string; readonly joiner: JoinRequest },
 ): Promise<JoinGrant> {
-  const options: RequestOptions = {
-    method: 'POST',
-    headers: { authorization: `Bearer ${tokenText(target.token)}`, 'content-type': 'application/json' },
+  const access: Access = {
+    token: tokenText(target.token),
     ca: caPem,
-    // Explicit, because NODE_TLS_REJECT_UNAUTHORIZED changes the default.
-    rejectUnauthorized: true,
     // The CA also signs certificates of kubelets, for any address. Only the subject identifies a master.
     checkServerIdentity: (_host, { subject }) =>
       subject.CN === API_SERVER_NAME ? undefined : new Error('its certificate is not that of a master'),
   };
-  const { status, text } = await askInTurn(target, (url) => exchange(url + JOIN_PATH, options, JSON.stringify(joiner)));
+  const { status, text } = await askInTurn(target, (url) =>
+    sendOnce(access, { ...MASTER_REQUEST, url: url + JOIN_PATH, method: 'POST', body: joiner }),
+  );
   if (status !== 200) throw createFailure(`cannot join: ${text}`);
   return JSON.parse(text) as JoinGrant;
 }
@@ -83,7 +82,7 @@ function readGreeting(
 }
 
 /** The errors of a master that is starting, restarting or cut off. */
-const TRANSIENT = /^(?:ECONN|EHOST|ENET|ETIMEDOUT|EPIPE|EAI_AGAIN|ABORT_ERR)/;
+const TRANSIENT = /^(?:ECONN|EHOST|ENET|ETIMEDOUT|EPIPE|EAI_AGAIN)/;
 
 /** The meaning of status 503. */
 export const NO_QUORUM = 'it cannot read its store, which may have no quorum';
@@ -91,14 +90,14 @@ export const NO_QUORUM = 'it cannot read its store, which may have no quorum';
 /** Describes a failed connection. */
 export function reasonOf(error: unknown): string {
   const { code = '', message } = error as NodeJS.ErrnoException;
-  return code === 'ABORT_ERR' ? 'no response' : message || code;
+  return code === 'ETIMEDOUT' ? 'no response' : message;
 }
 
 /** Returns the first response of a master, and tries again while one is unreachable or busy. Errors: ExitError. */
 async function askInTurn(
   { urls, onWaiting, reachMs = MASTER_LIMITS.reachMs }: JoinTarget,
-  send: (url: string) => Promise<Response>,
-): Promise<Response & { readonly url: string }> {
+  send: (url: string) => Promise<HttpResponse>,
+): Promise<HttpResponse & { readonly url: string }> {
   const untilMs = performance.now() + reachMs;
   for (let attempt = 1; ; attempt++) {
     const failures: { readonly text: string; readonly isTransient: boolean }[] = [];

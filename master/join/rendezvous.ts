@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:https';
 import { selfSigned } from '../../apiserver/pki/certificate.ts';
 import { nodeClock } from '../../io/node/clock.ts';
-import { exchange } from '../https.ts';
-import { MASTER_LIMITS } from '../limits.ts';
+import { sendOnce } from '../../kube/connections.ts';
+import { MASTER_LIMITS, MASTER_REQUEST } from '../limits.ts';
 import { NO_QUORUM, reasonOf } from './client.ts';
 import { answerChallenge, type BlankMachine, createChallenge, DISCOVERY_PATH, verifyAnswer } from './discovery.ts';
 import { decideFormation, type Formation, type Sighting } from './formation.ts';
@@ -35,8 +35,8 @@ export async function meetMasters(urls: readonly string[], options: RendezvousOp
 export async function askMachine(url: string, token: PresharedToken): Promise<Sighting> {
   const challenge = createChallenge(token, createNonce());
   try {
-    const options = { rejectUnauthorized: false, headers: { authorization: challenge } };
-    const { status, text, localAddress } = await exchange(url + DISCOVERY_PATH, options);
+    const access = { isInsecure: true, headers: { authorization: challenge } };
+    const { status, text, localAddress } = await sendOnce(access, { ...MASTER_REQUEST, url: url + DISCOVERY_PATH });
     const state = verifyAnswer(challenge, token.proofKey, text);
     if (state !== undefined) return { ...state, localAddress };
     return FAILURES[status] ?? { type: 'unknown', reason: `it did not prove that it has the token: HTTP ${status}` };

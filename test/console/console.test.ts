@@ -6,9 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { readKubeconfig } from '../../cli/flags/kubeconfig.ts';
-import { ApiClient } from '../../console/cluster/api-client.ts';
 import { objectTree } from '../../console/cluster/tree.ts';
-import { ConsoleError } from '../../console/errors.ts';
 import type {
   DiffLine,
   History,
@@ -22,6 +20,8 @@ import { type RunningConsole, startConsole } from '../../console/server.ts';
 import type { Cluster } from '../../embed/keelson.d.ts';
 import { startCluster } from '../../embed/start-cluster.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
+import { KubeClient } from '../../kube/client.ts';
+import { StatusError } from '../../kube/status-error.ts';
 import { eventually } from '../kit/process.ts';
 import { ask, Page } from './browser-requests.ts';
 
@@ -65,7 +65,7 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
     await writeFile(tokens, `${JANES_TOKEN},jane,1\n`);
     cluster = await startCluster({ flags: { 'token-auth-file': tokens }, manifests: [] });
     running = await startConsole({
-      ...readKubeconfig(cluster.kubeconfig),
+      ...readKubeconfig(cluster),
       port: 0,
       store: { endpoints: cluster.etcdEndpoints },
       kill: (name) => name === 'm1' && killed.push(name) > 0,
@@ -194,7 +194,7 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
       response.writeHead(status).end(JSON.stringify(body));
     });
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-    const api = new ApiClient({ urls: [`http://127.0.0.1:${(server.address() as AddressInfo).port}`] }, {});
+    const api = new KubeClient({ urls: [`http://127.0.0.1:${(server.address() as AddressInfo).port}`] }, {});
     const kinds = ['pods', 'ships', 'secrets', 'deleted'].map((resource) => ({
       ...{ kind: resource, resource, plural: resource, namespaced: true, root: '/api/v1' },
       ...{ group: '', singular: '', shortNames: [] },
@@ -221,11 +221,11 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
     const silent = createServer(() => {});
     await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
     const url = `http://127.0.0.1:${(silent.address() as AddressInfo).port}`;
-    const api = new ApiClient({ urls: [url] }, {});
+    const api = new KubeClient({ urls: [url] }, {});
     try {
       await assert.rejects(
         api.get('/api'),
-        new ConsoleError(502, `no API server answers: ${url} did not respond within 3 s`),
+        new StatusError(502, `no API server answers: ${url} did not respond within 3 s`),
       );
     } finally {
       api.close();

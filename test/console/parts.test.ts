@@ -1,15 +1,16 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { changesBetween, versionOf } from '../../console/cluster/changes.ts';
 import { restored } from '../../console/cluster/restore.ts';
-import { masked } from '../../console/cluster/secrets.ts';
 import { type Found, treesOf } from '../../console/cluster/tree.ts';
-import { lineDiff } from '../../console/line-diff.ts';
+import { versionOf } from '../../console/cluster/version.ts';
 import type { TreeNode } from '../../console/page/contract.ts';
 import { needsLook } from '../../console/page/health.ts';
 import { writesVerdict } from '../../console/page/verdicts.ts';
 import { storeState } from '../../console/store/members.ts';
+import { changesBetween } from '../../kube/objects/changes.ts';
+import { lineDiff } from '../../kube/objects/line-diff.ts';
+import { masked } from '../../kube/objects/secrets.ts';
 import { EMPTY_STATUS_RESPONSE, type StatusResponse } from '../../proto/gen/etcd.ts';
 
 describe('the difference of two texts', () => {

@@ -68,7 +68,10 @@ test('over HTTP/1.1, a lost response closes the connection', async (t) => {
   const { name, kubeconfig, admin, aim } = await scene(t);
   await admin.create('a');
   await aim({ kind: 'lose-response' });
-  await assert.rejects(ask(kubeconfig, 'DELETE', `/api/v1/namespaces/${name}/configmaps/a`), { code: 'ECONNRESET' });
+  await assert.rejects(
+    ask(kubeconfig, 'DELETE', `/api/v1/namespaces/${name}/configmaps/a`),
+    /socket hang up|ECONNRESET/,
+  );
   assert.deepEqual(await admin.names(), []);
 });
 

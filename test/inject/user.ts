@@ -32,8 +32,12 @@ export class User {
     kubeconfig: string,
     { namespace = 'default', url }: { namespace?: string; url?: string | undefined } = {},
   ) {
-    const { apiServers, identity } = readKubeconfig(kubeconfig);
-    this.session = connect(url ?? apiServers.urls[0] ?? '', { ca: apiServers.ca ?? '', ...identity.certificate });
+    const { apiServers, identity } = readKubeconfig({ kubeconfig });
+    this.session = connect(url ?? apiServers.urls[0] ?? '', {
+      ca: apiServers.ca ?? '',
+      cert: identity.cert,
+      key: identity.key,
+    });
     this.session.on('error', () => undefined);
     this.#path = `/api/v1/namespaces/${namespace}/configmaps`;
   }

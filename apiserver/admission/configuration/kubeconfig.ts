@@ -1,7 +1,13 @@
-import { dirname, resolve } from 'node:path';
-import { at, isArray, isObject, type Json, textAt } from '../../scheme/json.ts';
-import { parseYaml } from '../../scheme/yaml-text.ts';
-import { withoutCredentials } from '../../webhooks/webhook-url.ts';
+import { textAt } from '../../scheme/json.ts';
+import {
+  type Entry,
+  type KubeconfigFile,
+  parseKubeconfig,
+  readCluster,
+  readUser,
+  selectContext,
+  withoutEmpty,
+} from '../../webhooks/kubeconfig-entries.ts';
 import { ConfigurationError } from './error.ts';
 import type { Credentials, WebhookAccess, WebhookCredentials } from './settings.ts';
 
@@ -10,27 +16,15 @@ import type { Credentials, WebhookAccess, WebhookCredentials } from './settings.
  * are not run. Errors: ConfigurationError. Source: apiserver pkg/util/webhook LoadKubeconfig.
  */
 export function webhookAccess(path: string, readFile: (path: string) => string): WebhookAccess {
-  const fault = (why: string): ConfigurationError => new ConfigurationError(`${path}: ${why}`);
-  const config = parse(path, readFile);
-  const named = (list: string, name: string, part: string): Json => {
-    const all = at(config, list);
-    const found = isArray(all) ? all.find((one) => isObject(one) && one['name'] === name) : undefined;
-    if (found === undefined) throw fault(`${part} "${name}" does not exist`);
-    return at(found, part) ?? {};
+  const file = openFile(path, readFile);
+  const { cluster, user } = selectContext(parseKubeconfig([file]), file);
+  const { server: url, ca, serverName, isInsecure } = readCluster(cluster);
+  return {
+    url,
+    ...withoutEmpty({ ca, serverName }),
+    ...credentialsOf(user),
+    ...(isInsecure && { isUnverified: true }),
   };
-  const context = named('contexts', textAt(config, 'current-context'), 'context');
-  const cluster = named('clusters', textAt(context, 'cluster'), 'cluster');
-  const user = textAt(context, 'user') === '' ? {} : named('users', textAt(context, 'user'), 'user');
-  const url = textAt(cluster, 'server');
-  if (!/^https?:$/.test(URL.canParse(url) ? new URL(url).protocol : ''))
-    throw fault(`cluster.server: "${withoutCredentials(url)}" is not a URL`);
-  const files = { path, readFile };
-  const server = {
-    ca: pemAt(cluster, 'certificate-authority', files),
-    serverName: textAt(cluster, 'tls-server-name'),
-  };
-  const isUnverified = at(cluster, 'insecure-skip-tls-verify') === true;
-  return { url, ...given(server), ...credentialsOf(user, files), ...(isUnverified ? { isUnverified } : {}) };
 }
 
 /**
@@ -38,55 +32,18 @@ export function webhookAccess(path: string, readFile: (path: string) => string):
  * Source: apiserver pkg/util/webhook NewDefaultAuthenticationInfoResolver.
  */
 export function webhookCredentials(path: string, readFile: (path: string) => string): WebhookCredentials {
-  const config = parse(path, readFile);
-  const listed = (list: string): readonly Json[] => {
-    const all = at(config, list);
-    return isArray(all) ? all : [];
-  };
-  const users = listed('users').map((one) => [
-    textAt(one, 'name'),
-    credentialsOf(at(one, 'user') ?? {}, { path, readFile }),
-  ]);
-  const context = listed('contexts').find((one) => textAt(one, 'name') === textAt(config, 'current-context'));
-  const current = textAt(at(context ?? {}, 'context') ?? {}, 'user');
-  return { users: Object.fromEntries(users), ...(current === '' ? {} : { current }) };
+  const config = parseKubeconfig([openFile(path, readFile)]);
+  const users = Object.fromEntries(config.user.map((user) => [user.name, credentialsOf(user)]));
+  const current = textAt(config.context.find(({ name }) => name === config.currentContext)?.value, 'user');
+  return { users, ...withoutEmpty({ current }) };
 }
 
-interface Files {
-  readonly path: string;
-  readonly readFile: (path: string) => string;
+function openFile(path: string, readFile: (path: string) => string): KubeconfigFile {
+  const createError = (problem: string): Error => new ConfigurationError(`${path}: ${problem}`);
+  return { path, text: readFile(path), readFile: (named) => readFile(named), createError };
 }
 
-function parse(path: string, readFile: Files['readFile']): Json {
-  try {
-    return parseYaml(readFile(path)).value;
-  } catch (error) {
-    if (error instanceof ConfigurationError || !(error instanceof Error) || error.name !== 'TextError') throw error;
-    throw new ConfigurationError(`${path}: ${error.message.replace(/\s*\n\s*/g, ' ')}`);
-  }
+function credentialsOf(user: Entry): Credentials {
+  const { cert, key, authorization } = readUser(user);
+  return withoutEmpty({ cert, key, authorization });
 }
-
-function credentialsOf(user: Json, files: Files): Credentials {
-  const tokenFile = textAt(user, 'tokenFile');
-  const token =
-    tokenFile === '' ? textAt(user, 'token') : files.readFile(resolve(dirname(files.path), tokenFile)).trim();
-  const [name, password] = [textAt(user, 'username'), textAt(user, 'password')];
-  const basic = name === '' ? '' : `Basic ${Buffer.from(`${name}:${password}`).toString('base64')}`;
-  return given({
-    cert: pemAt(user, 'client-certificate', files),
-    key: pemAt(user, 'client-key', files),
-    authorization: token === '' ? basic : `Bearer ${token}`,
-  });
-}
-
-/** Reads PEM data that is either embedded or in a file. */
-function pemAt(of: Json, name: string, { path, readFile }: Files): string {
-  const data = textAt(of, `${name}-data`);
-  if (data !== '') return Buffer.from(data, 'base64').toString();
-  const file = textAt(of, name);
-  return file === '' ? '' : readFile(resolve(dirname(path), file));
-}
-
-/** Drops the empty strings. */
-const given = <T extends Readonly<Record<string, string>>>(texts: T): Partial<T> =>
-  Object.fromEntries(Object.entries(texts).filter(([, text]) => text !== '')) as Partial<T>;

@@ -1,10 +1,10 @@
-import { ConsoleError } from '../errors.ts';
-import { CONSOLE_LIMITS } from '../limits.ts';
-import { type ApiClient, successOf } from './api-client.ts';
+import { type KubeClient, successOf } from './client.ts';
+import { KUBE_CLIENT_LIMITS } from './limits.ts';
+import { StatusError } from './status-error.ts';
 
-/** Sends a request about the past, which only Keelson's API server serves. Errors: ConsoleError. */
+/** Sends a request about the past, which only Keelson's API server serves. Errors: StatusError. */
 export async function askPast(
-  api: ApiClient,
+  api: KubeClient,
   operation: 'history' | 'diff' | 'deleted' | 'undelete',
   parameters: Readonly<Record<string, string | undefined>>,
 ): Promise<unknown> {
@@ -15,10 +15,10 @@ export async function askPast(
     path: `/keelson/v1/${operation}?${query}`,
     // The attempts of a repeatable request are short, and reading the archive is not.
     repeatable: false,
-    timeoutMs: CONSOLE_LIMITS.pastMs,
+    timeoutMs: KUBE_CLIENT_LIMITS.pastMs,
   });
   const { kind, details } = (answer.body ?? {}) as { readonly kind?: string; readonly details?: object };
   const isUnknownPath = answer.status === 404 && (kind !== 'Status' || JSON.stringify(details) === '{}');
-  if (isUnknownPath) throw new ConsoleError(501, "this API server has no history: it is not Keelson's, or is too old");
+  if (isUnknownPath) throw new StatusError(501, "this API server has no history: it is not Keelson's, or is too old");
   return successOf(answer);
 }

@@ -1,5 +1,10 @@
-import { diffHunks } from '../base/line-diff.ts';
-import type { DiffLine } from './page/contract.ts';
+import { diffHunks } from '../../base/line-diff.ts';
+
+/** A line of a diff, or the count of omitted lines. */
+export interface DiffLine {
+  readonly kind: 'same' | 'added' | 'removed' | 'skipped';
+  readonly text: string;
+}
 
 /** Returns the lines that differ between two texts, with a few lines of context; other lines are only counted. */
 export function lineDiff(before: string, after: string): readonly DiffLine[] {

@@ -1,4 +1,4 @@
-import type { ApiClient } from './api-client.ts';
+import type { KubeClient } from './client.ts';
 
 /** A resource that can be listed. */
 export interface Kind {
@@ -18,8 +18,8 @@ const DISCOVERY = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscov
 /** Events are shown beside their objects. The other resources are computed on request and are not stored. */
 const LEFT_OUT = ['events', 'events.events.k8s.io', 'componentstatuses', 'pods.metrics.k8s.io', 'nodes.metrics.k8s.io'];
 
-/** Returns the cluster's resources, each in its group's preferred version. Errors: ConsoleError. */
-export async function readKinds(api: ApiClient): Promise<readonly Kind[]> {
+/** Returns the cluster's resources, each in its group's preferred version. Errors: StatusError. */
+export async function readKinds(api: KubeClient): Promise<readonly Kind[]> {
   const documents = (await Promise.all(['/api', '/apis'].map((path) => api.get(path, DISCOVERY)))) as readonly Groups[];
   return documents
     .flatMap(({ items = [] }) => items.flatMap(kindsOf))

@@ -1,6 +1,14 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Writer } from '../page/contract.ts';
 import type { ManagedFields, StoredObject } from './stored-object.ts';
+
+/** A managedFields entry that this version added or updated. */
+export interface Writer {
+  readonly manager: string;
+  readonly operation: string;
+  readonly subresource: string;
+  /** An ISO 8601 timestamp in whole seconds. */
+  readonly time: string;
+}
 
 /**
  * Returns the managers that wrote a version: those whose managedFields entry is new or has a new time. Times are whole

@@ -1,27 +1,16 @@
 import { isDeepStrictEqual } from 'node:util';
-import { CONSOLE_LIMITS } from '../limits.ts';
-import type { Change, Version } from '../page/contract.ts';
+import { KUBE_CLIENT_LIMITS } from '../limits.ts';
 import type { StoredObject } from './stored-object.ts';
-import { isRecord, writersOf } from './writers.ts';
+import { isRecord } from './writers.ts';
 
 /** Fields of every object that the server maintains. Their changes are not shown. */
 const KEPT_BY_SERVER = ['metadata.managedFields', 'metadata.resourceVersion', 'metadata.generation'];
 
-/**
- * Returns a version's changes and the managers that made them. `before` is undefined for the first version. Status
- * changes are included only if nothing else changed.
- */
-export function versionOf(object: StoredObject, before: StoredObject | undefined): Version {
-  const all = before === undefined ? [] : changesBetween(before, object);
-  const wanted = all.filter(({ path }) => !/^status\b/.test(path));
-  const changes = wanted.length > 0 ? wanted : all;
-  return {
-    resourceVersion: object.metadata.resourceVersion ?? '',
-    writers: writersOf(object, before),
-    changes: changes.slice(0, CONSOLE_LIMITS.maxChanges),
-    moreChanges: Math.max(0, changes.length - CONSOLE_LIMITS.maxChanges),
-    statusOnly: before !== undefined && wanted.length === 0,
-  };
+/** A field that differs from the previous version. Values are short JSON, and are absent if the field was not set. */
+export interface Change {
+  readonly path: string;
+  readonly before?: string;
+  readonly after?: string;
 }
 
 /** Returns every field that differs, in the order of the newer object. */
@@ -68,5 +57,7 @@ function byLabel(list: unknown): ReadonlyMap<string, unknown> | undefined {
 
 function shortened(value: unknown): string {
   const text = JSON.stringify(value);
-  return text.length > CONSOLE_LIMITS.maxValueLength ? `${text.slice(0, CONSOLE_LIMITS.maxValueLength)}…` : text;
+  return text.length > KUBE_CLIENT_LIMITS.maxValueLength
+    ? `${text.slice(0, KUBE_CLIENT_LIMITS.maxValueLength)}…`
+    : text;
 }
