@@ -49,6 +49,8 @@ export async function joinStore<M extends StartedMember>(joiner: Joiner<M>): Pro
       const { ID, cluster } = await addSelf(joiner, held);
       member = await joiner.start(cluster);
       await waitUntilCaughtUp(joiner, member);
+      // This fails if the lock has expired, after which the cluster's keys may have changed.
+      await retryStep(joiner, 'cannot promote this master', () => held.announce(joiner.peerUrl));
       await joiner.record({ state: 'promoting' });
       await explainErrors(promoteLearner(joiner, ID), 'cannot promote this master');
     }
