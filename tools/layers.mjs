@@ -121,6 +121,18 @@ const OPEN_TO_WORKLOADS = ['client/', 'api/', 'scheme/', 'selectors/', 'cel/', '
   (path) => `apiserver/${path}`,
 );
 
+/** The files of master/ that the simulator runs. They receive their clock, disk and connections. */
+const MASTER_PROTOCOLS = [
+  'membership/',
+  'upkeep.ts',
+  ...['formation', 'predecessor'].map((name) => `join/${name}.ts`),
+  ...['follower', 'rotate', 'rotation'].map((name) => `pki/${name}.ts`),
+  ...['change', 'decide', 'follower', 'record', 'start-check', 'stored-secrets'].map((name) => `settings/${name}.ts`),
+];
+
+/** Matches the modules that open files and connections. */
+const REAL_IO = /^node:(fs|net|tls|http|child_process)|^client\/grpc-client\.ts$|^config\/files\.ts$/;
+
 /** Matches uses of the system clock, timers and random sources. */
 const MACHINE =
   /\bDate\.now\b|\bnew Date\(\)|\bperformance\.now\b|\bprocess\.(hrtime|nextTick)\b|(?<![.\w])set(Timeout|Interval|Immediate)\b|\bAbortSignal\.timeout\b|\btimers\/promises\b|\brandom(Bytes|UUID|Int|FillSync)\b|\bMath\.random\b/;
@@ -214,12 +226,16 @@ export function checkLayers(root) {
     files.set(file, new Set(targets));
     const top = topModuleOf(file);
     modules.set(top, new Set([...(modules.get(top) ?? []), ...targets.map(topModuleOf).filter((to) => to !== top)]));
-    if ((module === 'apiserver' || module === 'workloads') && !USES_MACHINE.some((path) => file.startsWith(path))) {
+    const isProtocol = MASTER_PROTOCOLS.some((path) => file.startsWith(`master/${path}`));
+    const isInjected = isProtocol || module === 'apiserver' || module === 'workloads';
+    if (isInjected && !USES_MACHINE.some((path) => file.startsWith(path))) {
       const found = MACHINE.exec(readFileSync(join(root, file), 'utf8'))?.[0];
       if (found !== undefined)
         problems.push(`${file}: ${found} bypasses the injected Clock and Random; use those instead`);
     }
     for (const { target, local } of imports) {
+      if (isProtocol && REAL_IO.test(target))
+        problems.push(`${file}: imports ${target}; take a Disk or a KvClient from the caller`);
       if (!local) {
         if (PURE.includes(module ?? '')) problems.push(`${file}: a pure module imports ${target}`);
         continue;
@@ -232,7 +248,7 @@ export function checkLayers(root) {
       }
       const allowed = to === module || MAY_IMPORT[module]?.some((name) => to === name || to?.startsWith(`${name}/`));
       if (!allowed) problems.push(`${file}: ${module} may not import ${to ?? target}`);
-      if ((module === 'apiserver' || module === 'workloads') && target.startsWith('io/node/'))
+      if (isInjected && target.startsWith('io/node/'))
         problems.push(`${file}: imports ${target}; use the interfaces that the caller provides`);
       if (module === 'workloads' && to === 'apiserver' && !OPEN_TO_WORKLOADS.some((path) => target.startsWith(path)))
         problems.push(`${file}: imports ${target}; workloads reach the API server through apiserver/client`);
