@@ -13,6 +13,7 @@ import { ARCHIVE_SETTINGS } from '../../config/table/backup.ts';
 import { CONSOLE_PORT } from '../../config/table/up.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { assertCanListen, checkDirectory } from '../../master/process/preflight.ts';
+import { startMaster } from '../../master/start.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import type { LocalCluster } from '../up/cluster.ts';
 import { DETACHED, detach, detachedLine } from '../up/detach.ts';
@@ -108,7 +109,7 @@ async function up(settings: Settings): Promise<NodeJS.Signals> {
       innerPeerPorts: settings.get('allow-faults') ? await portsBeside(plan) : undefined,
       say,
     });
-    return await run(cluster, dataDir, consolePort);
+    return await run(cluster, { settings, dataDir, consolePort });
   } finally {
     await lock.release();
   }
@@ -148,34 +149,46 @@ function hostOf(settings: Settings): string {
   return host;
 }
 
-async function run(cluster: LocalCluster, dataDir: string, consolePort: number | undefined): Promise<NodeJS.Signals> {
+async function run(
+  cluster: LocalCluster,
+  {
+    settings,
+    dataDir,
+    consolePort,
+  }: { readonly settings: Settings; readonly dataDir: string; readonly consolePort: number | undefined },
+): Promise<NodeJS.Signals> {
   // Writes to a closed terminal fail; the cluster must still shut down in order.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
   const asked = new Promise<NodeJS.Signals>((done) => {
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => done(signal));
   });
+  const interruption = new AbortController();
+  const { signal } = interruption;
+  void asked.then(() => {
+    say('stopping ...');
+    interruption.abort();
+  });
+  const startedMs = Date.now();
+  const running = await startMaster(settings, { placement: cluster.placement, signal }).catch((error: unknown) => {
+    if (!signal.aborted) throw error;
+  });
+  if (running === undefined) return asked;
   let opening: Promise<{ close(): Promise<void> } | undefined> | undefined;
   try {
-    const startedMs = Date.now();
-    const outcome = await Promise.race([asked, cluster.start()]);
-    if (outcome === undefined) {
-      process.stdout.write(welcome(cluster.endpoints(), dataDir, (Date.now() - startedMs) / 1000, { isDetached }));
-      // Start the console last, so that it does not delay the cluster.
-      if (consolePort !== undefined)
-        opening = import('../up/console.ts').then(({ openConsole }) =>
-          openConsole({ port: consolePort, cluster, dataDir, say }),
-        );
-      if (isDetached) {
-        await opening;
-        logPath = join(dataDir, 'logs', 'up.log');
-        process.stdout.write(detachedLine(dataDir));
-      }
-      await asked;
+    process.stdout.write(welcome(running, dataDir, (Date.now() - startedMs) / 1000, { isDetached }));
+    // Start the console last, so that it does not delay the cluster.
+    if (consolePort !== undefined)
+      opening = import('../up/console.ts').then(({ openConsole }) =>
+        openConsole({ port: consolePort, cluster, dataDir, say }),
+      );
+    if (isDetached) {
+      await opening;
+      logPath = join(dataDir, 'logs', 'up.log');
+      process.stdout.write(detachedLine(dataDir));
     }
-    say('stopping ...');
     return await asked;
   } finally {
     await (await opening)?.close();
-    await cluster.stop();
+    await running.stop();
   }
 }

@@ -13,9 +13,11 @@ import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
 import type { Access } from '../../kube/access.ts';
 import { Connections } from '../../kube/connections.ts';
 import { ask, untilReady } from '../../kube/ready.ts';
+import type { Parts, Stop } from '../../master/parts.ts';
 import { readPair } from '../../master/pki/leaves.ts';
 import { keepRenewed } from '../../master/pki/renewal.ts';
 import type { SupervisedChild } from '../../master/process/supervisor.ts';
+import type { Placement } from '../../master/start.ts';
 import { balanceLocally } from './address.ts';
 import { createChild } from './child.ts';
 import { clientCaBundle, writeClientCas } from './client-ca.ts';
@@ -48,23 +50,19 @@ export class LocalCluster {
   readonly #apiServers: readonly SupervisedChild[];
   #ids: ReadonlyMap<string, string> = new Map();
   #isReady = false;
-  #isStopping = false;
-  #balancer: Promise<{ close(): Promise<void> }> | undefined;
   /** The administrator's credentials, as in the kubeconfig. */
   #access: Access = {};
   /** Rejects when a process fails to start before all are ready. */
   readonly #refused: Promise<never>;
   #refuse: (error: Error) => void = () => {};
   #writing: Promise<void> = Promise.resolve();
-  #faults: LocalFaults | undefined;
-  #stopRenewing: (() => Promise<void>) | undefined;
 
   constructor(options: LocalClusterOptions) {
     this.#options = options;
     this.#refused = new Promise((_, reject) => {
       this.#refuse = reject;
     });
-    this.#refused.catch(() => {}); // reported by start()
+    this.#refused.catch(() => {}); // reported by `placement`
     this.#members = options.plan.members.map((member) => this.#child(member.name, this.#memberArgs(member)));
     this.#apiServers = options.plan.members.map((member, i) =>
       this.#child(`apiserver-${i + 1}`, this.#apiServerArgs(member)),
@@ -76,25 +74,24 @@ export class LocalCluster {
   }
 
   /**
-   * Starts all processes, and resolves when they are ready and the files with their endpoints are written. Errors:
-   * NotReady after a minute; UsageError if a process rejects its flags.
+   * The placement of `keelson up`. Resolves when all processes are ready and the files with their endpoints are
+   * written. All API servers stop before the first member, so that the store stays available to them.
+   * Errors: NotReady after a minute; UsageError if a process rejects its flags.
    */
-  start(): Promise<void> {
-    return Promise.race([this.#start(), this.#refused]);
-  }
+  readonly placement: Placement<Endpoints> = (_, parts) => Promise.race([this.#start(parts), this.#refused]);
 
-  async #start(): Promise<void> {
+  async #start(parts: Parts): Promise<Endpoints> {
     const { dataDir, plan, say } = this.#options;
     await mkdir(join(dataDir, 'logs'), { recursive: true, mode: 0o700 });
-    await this.#prepareFaults();
-    if (this.#isStopping) return;
-    const pki = ensurePki(join(dataDir, 'pki'));
+    const faults = await this.#prepareFaults(parts);
+    const generating = ensurePki(join(dataDir, 'pki'));
     say(`starting ${plan.members.length} member${plan.members.length === 1 ? '' : 's'} ...`);
-    for (const member of this.#members) member.start();
-    const { ca, admin } = await pki;
+    parts.add(() => startAll(this.#members));
+    const pki = await generating;
+    const { ca, admin } = pki;
     const tls = { ca: ca.certificatePem, cert: admin.certificatePem, key: admin.keyPem };
     await writeClientCas(this.#options, ca.certificatePem);
-    for (const apiServer of this.#apiServers) apiServer.start();
+    parts.add(() => startAll(this.#apiServers));
     const signal = AbortSignal.timeout(UP_LIMITS.readyMs);
     await Promise.all(
       plan.members.map((member) => untilReady(`${this.#clientUrl(member)}/health?exclude=NOSPACE`, signal)),
@@ -102,16 +99,27 @@ export class LocalCluster {
     say('the store is ready; starting API servers ...');
     const [ids] = await Promise.all([this.#memberIds(signal), this.#untilApiServersAreReady(signal, tls)]);
     this.#ids = ids;
-    await this.#writeKubeconfig(await pki);
-    if (plan.balancerPort !== undefined && !this.#isStopping) {
+    await this.#writeKubeconfig(pki);
+    if (plan.balancerPort !== undefined) {
       const listen = { host: plan.host, port: plan.balancerPort, access: () => this.#access };
-      this.#balancer = balanceLocally(plan.members.map(this.#apiUrl), listen);
-      await this.#balancer;
+      await parts.start(
+        () => balanceLocally(plan.members.map(this.#apiUrl), listen),
+        (balancer) => balancer.close(),
+      );
     }
-    if (!this.#isStopping) await this.#faults?.serve(ids);
-    this.#stopRenewing = this.#keepRenewed(await pki);
+    if (faults !== undefined)
+      await parts.start(
+        () => faults.serve(ids),
+        () => faults.release(),
+      );
+    parts.add(() => this.#keepRenewed(pki));
+    parts.defer(() => {
+      this.#isReady = false;
+      return this.#writing;
+    });
     this.#isReady = true;
     await this.#write();
+    return this.endpoints();
   }
 
   async #untilApiServersAreReady(signal: AbortSignal, tls: Access): Promise<void> {
@@ -130,27 +138,11 @@ export class LocalCluster {
     const { plan, settings } = this.#options;
     const signal = AbortSignal.timeout(UP_LIMITS.nodesMs);
     const [url] = plan.members.map(this.#apiUrl);
-    for (
-      let i = Math.min(settings.get('nodes'), UP_LIMITS.awaitedNodes);
-      i > 0 && !signal.aborted && !this.#isStopping;
-    ) {
+    for (let i = Math.min(settings.get('nodes'), UP_LIMITS.awaitedNodes); i > 0 && !signal.aborted; ) {
       const isMissing = /^404 .*"kind":"nodes"/.test(await ask(`${url}/api/v1/nodes/node-${i}`, connections));
       if (isMissing) await pause(UP_LIMITS.askMs);
       else i--;
     }
-  }
-
-  /** Stops the API servers first, so that the store stays available to them. */
-  async stop(): Promise<void> {
-    this.#isReady = false;
-    this.#isStopping = true;
-    await this.#faults?.release();
-    await (await this.#balancer?.catch(() => undefined))?.close();
-    await this.#stopRenewing?.();
-    await this.#writing;
-    await Promise.all(this.#apiServers.map((child) => child.stop()));
-    await Promise.all(this.#members.map((child) => child.stop()));
-    this.#faults?.disconnect();
   }
 
   /**
@@ -192,14 +184,16 @@ export class LocalCluster {
     };
   }
 
-  async #prepareFaults(): Promise<void> {
+  async #prepareFaults(parts: Parts): Promise<LocalFaults | undefined> {
     const { innerPeerPorts, dataDir, plan } = this.#options;
-    if (innerPeerPorts === undefined) return;
+    if (innerPeerPorts === undefined) return undefined;
     const [{ LocalFaults }, storeAccess] = await Promise.all([import('./faults.ts'), this.storeAccess()]);
     const [members, apiServers] = [this.#members, this.#apiServers];
     const cluster = { dataDir, plan, innerPeerPorts, members, apiServers, storeAccess, endpoints: this.endpoints() };
-    this.#faults = new LocalFaults({ ...cluster, apiAccess: () => this.#access });
-    await this.#faults.connect();
+    const faults = new LocalFaults({ ...cluster, apiAccess: () => this.#access });
+    parts.defer(() => faults.disconnect());
+    await faults.connect();
+    return faults;
   }
 
   #child(name: string, args: readonly string[]): SupervisedChild {
@@ -340,6 +334,11 @@ export class LocalCluster {
   #secureUrl = (member: PlannedMember): string => this.#url('https', member.securePort);
   #peerUrl = (member: PlannedMember): string => this.#url('http', member.peerPort);
   #apiUrl = (member: PlannedMember): string => this.#url('https', member.apiPort);
+}
+
+function startAll(children: readonly SupervisedChild[]): Stop {
+  for (const child of children) child.start();
+  return () => Promise.all(children.map((child) => child.stop()));
 }
 
 /** A process on a full disk may be unable to log why it exits. */

@@ -28,7 +28,7 @@ export class LocalFaults {
   readonly #network = new PeerNetwork(new Prng(0));
   readonly #masters: ProcessMaster[] = [];
   readonly #injector: Injector;
-  #control: Promise<{ close(): Promise<void> }> | undefined;
+  #control: { close(): Promise<void> } | undefined;
 
   constructor(options: LocalFaultsOptions) {
     this.#options = options;
@@ -51,13 +51,12 @@ export class LocalFaults {
   /** Opens the control socket, given the members' hexadecimal IDs by name. */
   async serve(ids: ReadonlyMap<string, string>): Promise<void> {
     for (const [name, id] of ids) this.#network.learn(BigInt(`0x${id}`), name);
-    this.#control = serveControl(this.#options.dataDir, this.#injector);
-    await this.#control;
+    this.#control = await serveControl(this.#options.dataDir, this.#injector);
   }
 
   /** Ends all faults except kills, so that the processes can stop cleanly. */
   async release(): Promise<void> {
-    await (await this.#control?.catch(() => undefined))?.close();
+    await this.#control?.close();
     await this.#injector.close();
     await Promise.all(this.#masters.map((master) => master.close()));
   }
