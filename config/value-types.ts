@@ -45,6 +45,12 @@ export const placeholderOf = (row: Setting): string => row.value ?? VALUE_TYPES[
 /** Reports whether a setting has several items. */
 export const isList = (row: Setting): boolean => Array.isArray(VALUE_TYPES[row.type].unset);
 
+/** Records one occurrence of a flag. It adds to a list, and replaces any other value. */
+export function collectFlag(given: Map<string, string>, row: Setting & { readonly name: string }, text: string): void {
+  const before = isList(row) && !row.lastWins ? given.get(row.name) : undefined;
+  given.set(row.name, before === undefined ? text : [before, text].join(row.separator));
+}
+
 /** Parses the text of a setting. Errors: UsageError. */
 export function parseValue(text: string, row: Setting, name: string): Value {
   const { only, why } = row;

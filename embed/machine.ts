@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { apiServerSettings } from '../config/apiserver/options.ts';
-import { Settings } from '../config/settings.ts';
+import type { Settings } from '../config/settings.ts';
 import type { Network } from '../io/interfaces.ts';
 import type { ClusterKeys } from '../master/apiserver/credentials.ts';
 import { runApiServer } from '../master/apiserver/run.ts';
@@ -23,7 +23,7 @@ export interface MachineOptions {
     readonly certDir: string;
     readonly keys: ClusterKeys;
     readonly nodes: number;
-    readonly flags: Readonly<Record<string, string | number | boolean>>;
+    readonly settings: Settings;
   };
   /** If set, the servers listen on free ports, and the front serves their URLs. */
   readonly front?: {
@@ -133,12 +133,8 @@ export class EmbeddedMachine {
   }
 
   #settings(): Settings {
-    const { port, certDir, nodes, flags } = this.#options.apiServer;
-    const settings = Settings.of(
-      'embedded',
-      new Map(Object.entries(flags).map(([name, value]) => [name, String(value)])),
-    );
-    return settings.withDefaults({ 'secure-port': port, 'cert-dir': certDir, 'simulated-nodes': nodes });
+    const { port, certDir, nodes, settings } = this.#options.apiServer;
+    return settings.with({ 'secure-port': port }).withDefaults({ 'cert-dir': certDir, 'simulated-nodes': nodes });
   }
 }
 

@@ -1,3 +1,5 @@
+import { Settings } from '../config/settings.ts';
+import { invalidValue } from '../config/usage-error.ts';
 import { MAX_NODES } from '../workloads/nodes/limits.ts';
 import type { ClusterOptions } from './keelson.d.ts';
 import { EMBED_LIMITS } from './limits.ts';
@@ -34,6 +36,23 @@ export function checkOptions(options: ClusterOptions): void {
   // A run repeats only on one event loop and without earlier data.
   if (seed !== undefined && (members !== 1 || dataDir !== undefined))
     throw new TypeError('a seed is for a cluster of one member without a dataDir');
+}
+
+/** Parses the `flags` of a cluster. Errors: UsageError. */
+export function parseSettings({ flags = {}, members = 1 }: ClusterOptions): Settings {
+  const settings = Settings.of(
+    'embedded',
+    new Map(Object.entries(flags).map(([name, value]) => [name, String(value)])),
+  );
+  // Each further API server takes the next port.
+  settings.within('secure-port', { min: 0, max: 65_536 - members });
+  const address = settings.get('bind-address');
+  if (['127.0.0.1', '0.0.0.0', '::'].includes(address)) return settings;
+  throw invalidValue(
+    'bind-address',
+    address,
+    "must be 127.0.0.1, 0.0.0.0 or ::, because the cluster's URLs use 127.0.0.1",
+  );
 }
 
 /** Checks an object of options, which may have only the fields in `checks`. Errors: TypeError. */

@@ -6,6 +6,8 @@ import { issueClient } from '../apiserver/pki/certificate.ts';
 import { createFrontProxy } from '../apiserver/pki/front-proxy.ts';
 import { writeKubeconfig } from '../apiserver/pki/kubeconfig.ts';
 import { createPki, type Pki } from '../apiserver/pki/store.ts';
+import { type LogLevel, logLevelOf } from '../config/log-level.ts';
+import type { Settings } from '../config/settings.ts';
 import type { Injector } from '../inject/injector.ts';
 import { createMemoryNetwork } from '../io/memory/network.ts';
 import { freePorts } from '../io/node/free-ports.ts';
@@ -30,7 +32,7 @@ import { EmbeddedMachine, type MachineOptions } from './machine.ts';
 import { readManifests } from './manifest-files.ts';
 import { applyManifests, parseManifests } from './manifests.ts';
 import { memoryOfMember } from './member.ts';
-import { checkOptions } from './options.ts';
+import { checkOptions, parseSettings } from './options.ts';
 import { Webhooks } from './webhooks.ts';
 import { type World, worldOf } from './world.ts';
 
@@ -42,11 +44,12 @@ const HOST = '127.0.0.1';
  */
 export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
   checkOptions(options);
+  const settings = parseSettings(options);
   const manifests = await readManifests([options.manifests ?? []].flat());
   const directory = await workDirectory(options.dataDir);
   const cluster = new EmbeddedCluster(options, directory);
   try {
-    await cluster.start(options.members ?? 1);
+    await cluster.start(options.members ?? 1, settings);
     if (manifests.length > 0) await cluster.apply(manifests);
     return cluster;
   } catch (error) {
@@ -67,10 +70,10 @@ async function workDirectory(given: string | undefined): Promise<WorkDirectory> 
 }
 
 /** Returns the logger. The logging library is slow to load, so it is loaded only if there is a log file. */
-async function loggerTo(file: string | undefined): Promise<Logger> {
+async function loggerTo(file: string | undefined, level: LogLevel): Promise<Logger> {
   if (file === undefined) return NO_LOG;
   const { createLogger } = await import('../master/process/log.ts');
-  return createLogger({ level: 'info', format: 'json', outputs: [{ path: resolve(file) }] }, {});
+  return createLogger({ level, format: 'json', outputs: [{ path: resolve(file) }] }, {});
 }
 
 const nothing = (): void => undefined;
@@ -141,14 +144,15 @@ class EmbeddedCluster implements Cluster {
     return this.#injector ?? NO_FAULTS;
   }
 
-  async start(count: number): Promise<void> {
+  async start(count: number, settings: Settings): Promise<void> {
     const { path, isKept } = this.#directory;
     const names = Array.from({ length: count }, (_, i) => `member-${i + 1}`);
     const network = createMemoryNetwork();
-    const logger = await loggerTo(this.#options.logFile);
+    const logger = await loggerTo(this.#options.logFile, logLevelOf(settings.get('log-level')));
     const [ports, keys] = await Promise.all([freePorts(2 * count, HOST), isKept ? keysIn(path) : keysInMemory()]);
     const { pki } = keys;
     this.#pki = pki;
+    const firstPort = settings.given('secure-port');
     const machines = names.map(
       (name, i): MachineOptions => ({
         place: {
@@ -162,11 +166,11 @@ class EmbeddedCluster implements Cluster {
         logger,
         world: this.#world,
         apiServer: {
-          port: ports[2 * i + 1] ?? 0,
+          port: firstPort ? firstPort + i : (ports[2 * i + 1] ?? 0),
           certDir: path,
           keys,
           nodes: this.#options.nodes ?? 1,
-          flags: this.#options.flags ?? {},
+          settings,
         },
       }),
     );

@@ -4,7 +4,7 @@ import type { Given } from '../config/flag.ts';
 import { rowOf } from '../config/setting.ts';
 import { tableOf } from '../config/settings.ts';
 import { invalidValue, UsageError } from '../config/usage-error.ts';
-import { formatValue } from '../config/value-types.ts';
+import { collectFlag, formatValue } from '../config/value-types.ts';
 import { parseFlags } from '../config/values.ts';
 import { CHAOS_TEST_FLAGS, COMMAND_SEPARATOR } from './flags.ts';
 import { type IgnoreRule, parseIgnoreRule } from './state/ignore.ts';
@@ -55,7 +55,7 @@ export function settingsOf({ directory, program, flags }: TestDefinition): Setti
     check: each('check'),
     ignore: each('ignore').map(ignoreRule),
     nodes: reader.get('nodes'),
-    apiServerFlags: Object.fromEntries(each('apiserver-flag').map(apiServerFlag)),
+    apiServerFlags: parseApiServerFlags(each('apiserver-flag')),
     settleMs: positiveMs(reader.get('settle-time'), 'settle-time'),
     recoveryMs: positiveMs(reader.get('recovery-time'), 'recovery-time'),
     stepTimeoutMs: positiveMs(reader.get('step-timeout'), 'step-timeout'),
@@ -89,13 +89,18 @@ function ignoreRule(text: string): IgnoreRule {
   );
 }
 
-function apiServerFlag(text: string): readonly [string, string] {
-  const [, name = '', value = 'true'] = /^(?:--)?([^=]*)(?:=(.*))?$/s.exec(text) ?? [];
-  if (rowOf(tableOf('embedded'), name) === undefined)
-    throw new UsageError(`invalid value "${text}" for --apiserver-flag: keelson apiserver has no flag --${name}`);
-  // States are compared by their keys under the default prefix.
-  if (name === 'etcd-prefix') throw invalidValue('apiserver-flag', text, 'the prefix cannot be changed');
-  return [name, value];
+function parseApiServerFlags(texts: readonly string[]): Settings['apiServerFlags'] {
+  const given = new Map<string, string>();
+  for (const text of texts) {
+    const [, name = '', value = 'true'] = /^(?:--)?([^=]*)(?:=(.*))?$/s.exec(text) ?? [];
+    const row = rowOf(tableOf('embedded'), name);
+    if (row === undefined)
+      throw new UsageError(`invalid value "${text}" for --apiserver-flag: keelson apiserver has no flag --${name}`);
+    // States are compared by their keys under the default prefix.
+    if (name === 'etcd-prefix') throw invalidValue('apiserver-flag', text, 'the prefix cannot be changed');
+    collectFlag(given, { ...row, name }, value);
+  }
+  return Object.fromEntries(given);
 }
 
 function checkExecutable(command: string, directory: string): void {

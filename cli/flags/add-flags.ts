@@ -2,21 +2,20 @@ import { type Command, Option } from 'commander';
 import { describeSetting, namedRows } from '../../config/describe.ts';
 import type { Given } from '../../config/flag.ts';
 import type { Mode, Table } from '../../config/setting.ts';
-import { isList, placeholderOf } from '../../config/value-types.ts';
+import { collectFlag, placeholderOf } from '../../config/value-types.ts';
 import { compatibilityHelp, useBriefHelp } from './help.ts';
 
 /** Adds a table's flags to a command. Returns the map in which their texts are collected, for `parseFlags`. */
 export function addSettings(command: Command, table: Table, mode?: Mode): Given {
   const given = new Map<string, string>();
   for (const row of namedRows(table)) {
-    const { name, type, help, group, separator = ',' } = row;
+    const { name, type, help, group } = row;
     const value = type === 'switch' ? '[true|false]' : `<${placeholderOf(row)}>`;
     const option = new Option(`--${name} ${value}`, describeSetting(row, mode)).hideHelp(help === undefined);
     if (group !== undefined) option.helpGroup(`${group}:`);
     if (type === 'switch') option.preset('true');
     option.argParser((text: string) => {
-      const before = isList(row) && !row.lastWins ? given.get(name) : undefined;
-      given.set(name, before === undefined ? text : `${before}${separator}${text}`);
+      collectFlag(given, row, text);
       return text;
     });
     command.addOption(option);

@@ -199,7 +199,7 @@ const REFUSALS: readonly (readonly [readonly string[], number, RegExp])[] = [
   [['save'], 2, /missing argument: the snapshot file/],
   [['save', 'a', '--endpoints', 'http://a:1,http://b:1'], 2, /one selected member/],
   [['save', 'a', '--cert', 'c'], 2, /--cert and --key must be specified together/],
-  [['save', 'a', '--cacert', 'nothing.pem'], 2, /--cacert: cannot read nothing\.pem/],
+  [['save', 'a', '--cacert', 'nothing.pem'], 2, /--cacert: cannot read \S+nothing\.pem/],
   [['save', 'a', '--endpoints', 'http://127.0.0.1:1'], 1, /connect|ECONNREFUSED|No connection/i],
   [['import', '--data-dir', 'd'], 2, /--from is needed/],
   [['import', '--from', 'd'], 2, /--data-dir is needed/],

@@ -9,6 +9,7 @@ import { utf8Bytes, utf8Text } from '../../base/bytes.ts';
 import { connectKvClient } from '../../client/grpc-client.ts';
 import type { Cluster, ClusterOptions } from '../../embed/keelson.d.ts';
 import { startCluster } from '../../embed/start-cluster.ts';
+import { freePorts } from '../../io/node/free-ports.ts';
 import { decodeKeyValue, EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';
 import { collect } from '../kit/collect.ts';
 import { ask } from './ask.ts';
@@ -228,4 +229,17 @@ test('a machine that waits for the others can be stopped', TIMEOUT, async (t) =>
   const waiting = cluster.startMember(0).catch(() => undefined); // it has no majority
   await cluster.stop();
   await waiting;
+});
+
+test('flags take effect or are rejected', TIMEOUT, async (t) => {
+  const [port = 0] = await freePorts(1);
+  const cluster = await started(t, { nodes: 0, flags: { 'secure-port': port, 'etcd-prefix': '/other' } });
+  assert.equal(cluster.url, `https://127.0.0.1:${port}`);
+  await cluster.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'a' } });
+  const kv = connectKvClient({ endpoints: cluster.etcdEndpoints });
+  t.after(() => kv.close());
+  assert.equal((await kv.range({ ...EMPTY_RANGE_REQUEST, key: '/other/namespaces/a' })).kvs.length, 1);
+  await assert.rejects(startCluster({ flags: { 'secure-port': port } }), /in use/);
+  await assert.rejects(startCluster({ flags: { 'bind-address': '127.0.0.2' } }), /must be 127.0.0.1/);
+  await assert.rejects(startCluster({ flags: { 'secure-prot': 1 } }), /Did you mean secure-port/);
 });
