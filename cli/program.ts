@@ -9,12 +9,14 @@ import { injectCommand } from './commands/chaos-inject.ts';
 import { checkStoreCommand } from './commands/check-store.ts';
 import { clusterCommand } from './commands/cluster.ts';
 import { completionCommand } from './commands/completion.ts';
+import { configCommand } from './commands/config.ts';
 import { consoleCommand } from './commands/console.ts';
 import { downCommand } from './commands/down.ts';
 import { envtestCommand } from './commands/envtest.ts';
 import { kubeconfigCommand } from './commands/kubeconfig.ts';
 import { memberHelp } from './commands/member-help.ts';
 import { diffCommand, historyCommand, undeleteCommand } from './commands/past.ts';
+import { secretsCommand } from './commands/secrets.ts';
 import { serverCommand } from './commands/server.ts';
 import { snapshotCommand } from './commands/snapshot.ts';
 import { statusCommand } from './commands/status.ts';
@@ -57,6 +59,8 @@ Examples:
     diffCommand(),
     undeleteCommand(exit),
     clusterCommand(),
+    configCommand(exit),
+    secretsCommand(),
     tokenCommand(),
     kubeconfigCommand(),
     certsCommand(),

@@ -7,7 +7,6 @@ import { readPem } from '../config/files.ts';
 import { isLoopback } from '../config/member/exposure.ts';
 import type { Settings } from '../config/settings.ts';
 import { UsageError } from '../config/usage-error.ts';
-import { restoredShared } from './cluster-settings.ts';
 import {
   type Addresses,
   addressesOf,
@@ -28,6 +27,11 @@ import { caHashOf, type JoinToken } from './join/token.ts';
 import { findListedAddress, findOwnAddress, planMove } from './move.ts';
 import { type Authorities, createAuthorities } from './pki/authorities.ts';
 import { assertCanListen, checkApiServer, addressesOf as listenAddresses } from './process/preflight.ts';
+import { captureOverrides, checkEncryption } from './settings/convert.ts';
+import { readCopy } from './settings/copy.ts';
+import { PROVIDER_CONFIG } from './settings/secret-keys.ts';
+import { describeHarm, findOwnHarm } from './settings/start-check.ts';
+import { applyChanges, type ClusterSettings } from './settings/values.ts';
 
 /** The command line of a master. */
 export interface MasterCommand {
@@ -41,6 +45,8 @@ export interface MasterPlan {
   readonly record: MasterRecord;
   /** Provides the shared credentials if the directory has none. */
   readonly authorities?: () => Authorities;
+  /** The settings of the cluster that the master joins. */
+  readonly cluster?: ClusterSettings | undefined;
   /** The token to register once the master runs. */
   readonly preshared?: PresharedToken | undefined;
 }
@@ -56,6 +62,7 @@ export async function planMaster(command: MasterCommand, say: (line: string) => 
   const name = settings.given('name');
   if (name !== undefined && !/^[\w.:-]{1,253}$/.test(name))
     throw new UsageError(`invalid value "${name}" for --name: must consist of letters, digits and . : - _`);
+  checkEncryption(applyChanges({}, captureOverrides(settings).values));
   const known = readRecord(command.paths);
   const input = readJoinInput(settings, { environment, hasStarted: known !== undefined });
   const plan = known ? { record: await planRestart(command, known, input) } : await planFirstStart(command, input, say);
@@ -112,6 +119,16 @@ async function planFounding(command: MasterCommand, address: string): Promise<Ma
   return { record: { ...base, state: 'founding' }, authorities: () => createAuthorities(Date.now()) };
 }
 
+/** Returns the shared flags of the cluster that the directory was restored from, if any. Errors: UsageError. */
+function restoredShared({ paths, settings }: MasterCommand): MasterRecord['shared'] {
+  const copy = readCopy(paths);
+  if (copy?.encrypts === true && copy.settings === undefined && !settings.has(PROVIDER_CONFIG))
+    throw new UsageError(
+      `the restored cluster encrypts its objects: add its --${PROVIDER_CONFIG}, which is not archived`,
+    );
+  return copy?.shared ?? {};
+}
+
 async function planJoining(
   command: MasterCommand,
   target: JoinTarget,
@@ -125,15 +142,25 @@ async function planJoining(
     names: namesOf(command.settings, base),
     peerUrl: base.peerUrl,
     shared: givenShared(command.settings),
-    encrypts: command.settings.has('encryption-provider-config'),
+    encrypts: command.settings.has(PROVIDER_CONFIG),
+    takesSettings: true,
   };
-  const { authorities, endpoints, shared, predecessor } = await requestGrant(target, { caPem, joiner });
+  const {
+    authorities,
+    endpoints,
+    shared,
+    predecessor,
+    settings: cluster,
+  } = await requestGrant(target, { caPem, joiner });
+  const harm = cluster && findOwnHarm(cluster, captureOverrides(command.settings));
+  if (harm !== undefined) throw new UsageError(`cannot join: ${describeHarm(harm)}`);
   // A cluster that already runs with a mismatch can still replace its masters.
   if (endpoints.every((url) => familyOf(hostOf(url)) !== familyOf(base.address)))
     assertFamilyFits(command.settings, { ...base, shared });
   return {
     record: { ...base, state: 'joining', others: endpoints, shared, predecessor, tokenCaHash: target.token.caHash },
     authorities: () => authorities,
+    cluster,
   };
 }
 
@@ -171,7 +198,7 @@ async function planRestart(
     throw new UsageError(
       `--data-dir: ${paths.root} belongs to the master ${known.name}, not ${name}; to rename a master, remove it and join again`,
     );
-  const record = { ...known, ...to, name, shared: { ...known.shared, ...givenShared(settings) } };
+  const record = { ...known, ...to, name };
   await checkPorts(command, record);
   if (familyOf(address) !== familyOf(known.address)) assertFamilyFits(settings, record);
   return mayVote ? { ...record, ...(await planMove(known, { to, paths, joinUrls: urls })) } : record;

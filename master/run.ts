@@ -1,6 +1,5 @@
 import { hostname } from 'node:os';
-import type { KvClient } from '../client/kv-client.ts';
-import { type ApiServerSettings, apiServerSettings } from '../config/apiserver/options.ts';
+import { apiServerSettings } from '../config/apiserver/options.ts';
 import type { LogOptions } from '../config/member/log-options.ts';
 import { memberOptions } from '../config/member/options.ts';
 import type { Notice } from '../config/member/sources.ts';
@@ -10,7 +9,6 @@ import { nodeDisk } from '../io/node/disk.ts';
 import { MasterApiServer } from './api-server.ts';
 import { servingHosts } from './apiserver/serving-hosts.ts';
 import { auditOwn } from './audit/queue.ts';
-import { writeClusterSettings } from './cluster-settings.ts';
 import { completeStart } from './complete-start.ts';
 import { checkManaged, deriveApiServerSettings, hostOf, URL_SETTINGS } from './derived-settings.ts';
 import { assertNotForeign, pathsOf, readRecord, writeRecord } from './directory.ts';
@@ -25,8 +23,13 @@ import { lockedDirectory } from './process/locked-directory.ts';
 import { createLogger, logNotices } from './process/log.ts';
 import { checkDirectory } from './process/preflight.ts';
 import type { Service } from './process/shutdown.ts';
+import { initialSettings } from './settings/convert.ts';
+import { readCopy } from './settings/copy.ts';
+import { LocalSettings } from './settings/local.ts';
+import { startSettings } from './settings/part.ts';
+import { withoutBackup } from './settings/start-check.ts';
 import type { Placement } from './start.ts';
-import { startUpkeep } from './upkeep.ts';
+import { startUpkeep, type Upkeep } from './upkeep.ts';
 import { type Master, startVoter, updateRecord } from './voter.ts';
 
 /** What a master takes from the command that runs it. */
@@ -48,17 +51,23 @@ export function masterPlacement({ environment, notices, print }: Invocation): Pl
     // The flags for URLs need certificates, which do not exist yet; `checkManaged` has checked them.
     const { log } = memberOptions(settings.without(URL_SETTINGS));
     const command = { settings, paths: pathsOf(settings.get('data-dir')), environment };
-    const { master, leaves } = await openDirectory(command, { log, parts });
+    const { master, leaves, local } = await openDirectory(command, { log, parts });
     logNotices(master.logger, notices);
     const member = await startVoter(master, { names: namesOf(settings, master.record), parts });
+    const tasksOf = await startSettings(master, { local, member, issueLeaves: () => ensureLeaves(leavesOf(master)) });
     const server = new MasterApiServer(master, { kv: member.kv, log });
+    const tasks = tasksOf(server);
     member.addMetrics(() => partMetrics(server));
     parts.defer(() => server.close());
     parts.add(() => startRenewal(master, leaves));
-    const ready = server.ready.then(async () => print(await completeStart(master, member.kv)));
+    const ready = server.ready.then(async () => {
+      // The founder's flags become the cluster's before any master can join.
+      if (master.record.state === 'founding') for (const task of tasks) await task.run();
+      print(await completeStart(master, member.kv));
+    });
     // The upkeep needs no API server. A founder waits, because a restored store may hold an outdated rotation.
     const upkeep = (master.record.state === 'founding' ? ready : member.ready).then(() =>
-      parts.add(() => startTasks(master, { kv: member.kv, server, leaves })),
+      parts.add(() => startTasks(master, { kv: member.kv, server, leaves, tasks })),
     );
     const failed = Promise.all([ready, upkeep]).then(
       () => member.ended,
@@ -79,7 +88,7 @@ export function masterPlacement({ environment, notices, print }: Invocation): Pl
 async function openDirectory(
   command: MasterCommand,
   { log, parts }: { readonly log: LogOptions; readonly parts: Parts },
-): Promise<{ readonly master: Master; readonly leaves: readonly Leaf[] }> {
+): Promise<{ readonly master: Master; readonly leaves: readonly Leaf[]; readonly local: LocalSettings }> {
   const { paths, settings } = command;
   assertNotForeign(paths);
   checkDirectory('data-dir', paths.root);
@@ -97,24 +106,26 @@ async function openDirectory(
   if (plan.authorities !== undefined) await placeAuthorities(paths, plan.authorities);
   await finishReplacing(paths);
   readAuthorities(paths);
+  const copy = plan.cluster ?? readCopy(paths)?.settings ?? initialSettings(plan.record.shared);
+  const local = new LocalSettings(settings, {
+    paths,
+    copy: plan.record.state === 'founding' ? withoutBackup(copy) : copy,
+  });
+  if (plan.cluster !== undefined) await local.keep(plan.cluster);
   const master: Master = {
     paths,
+    settings: await local.resolve(local.copy),
     record: await writeRecord(paths, plan.record),
-    settings,
     logger,
     preshared: plan.preshared,
   };
-  await writeClusterSettings(command, master.record);
-  const leaves = leavesOf(master, apiServerSettings(deriveApiServerSettings(settings, master)));
+  const leaves = leavesOf(master);
   const { issued } = await ensureLeaves(leaves);
   if (known !== undefined && issued.length > 0) await auditOwn(master, { verb: 'post', path: 'certificates/rotate' });
-  return { master, leaves };
+  return { master, leaves, local };
 }
 
-function startTasks(
-  master: Master,
-  running: { readonly kv: KvClient; readonly server: MasterApiServer; readonly leaves: readonly Leaf[] },
-): Stop {
+function startTasks(master: Master, running: Pick<Upkeep, 'kv' | 'server' | 'leaves' | 'tasks'>): Stop {
   return startUpkeep({
     ...running,
     clock: nodeClock,
@@ -127,7 +138,8 @@ function startTasks(
   });
 }
 
-function leavesOf({ paths, record, settings: given }: Master, settings: ApiServerSettings): readonly Leaf[] {
+function leavesOf({ paths, record, settings: given }: Master): readonly Leaf[] {
+  const settings = apiServerSettings(deriveApiServerSettings(given, { paths, record }));
   const urls = [record.clientUrl, record.peerUrl, ...given.get('advertise-client-urls')];
   const ownName = /^[a-z0-9-]+(?:\.[a-z0-9-]+)*$/i.test(hostname()) ? [hostname()] : [];
   return masterLeaves(paths, {

@@ -21,8 +21,8 @@ export interface Master {
   readonly paths: MasterPaths;
   /** The contents of the record file. Change it with `updateRecord`. */
   record: MasterRecord;
-  /** The settings that the user gave. */
-  readonly settings: Settings;
+  /** The user's settings with the cluster's, which may change while the master runs. */
+  settings: Settings;
   readonly logger: Logger;
   readonly preshared?: PresharedToken | undefined;
 }

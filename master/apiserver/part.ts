@@ -19,6 +19,7 @@ import { causeOf } from '../process/ending.ts';
 import { createLogger, type Logger } from '../process/log.ts';
 import { attachToParent, FIRST_PIPE, sendHeartbeats } from '../process/part-process.ts';
 import { reread } from '../process/reread.ts';
+import { readCopy } from '../settings/copy.ts';
 import { connectStore } from '../store-link/client.ts';
 import { repeatTasks } from '../upkeep.ts';
 import type { Assignment, Report } from './part-messages.ts';
@@ -50,13 +51,13 @@ async function serve({ settings: json, paths, record, log }: Assignment, parts: 
   const kv = connectStore(new Socket({ fd: FIRST_PIPE }).once('close', () => process.exit(EXIT.failure)));
   const authorities = readAuthorities(paths);
   const { peerUrl, shared } = record;
-  const encrypts = settings.encryption !== undefined;
+  const readSettings = () => readCopy(paths) ?? { shared, encrypts: settings.encryption !== undefined };
   const trusted = pemBlocks(authorities['sa.pub']).map(({ pem }) => pem);
   const serviceAccountKeys = [...trusted, ...(settings.serviceAccountKeys ?? [])];
   const kubelets = followKubeletCertificate(settings.kubelets, { pki: paths.pki, logger });
   const options = {
     keys: await clusterKeys(paths),
-    ownRoutes: joinRoutes({ kv, authorities, peerUrl, shared, encrypts, wallMs: Date.now, logger }),
+    ownRoutes: joinRoutes({ kv, authorities, peerUrl, readSettings, wallMs: Date.now, logger }),
     archive: archiveSettings(given, process.env),
     wrapAudit: withoutNodeTokens,
     onControllersExit: (reason: string) => report({ type: 'controllersExited', reason }),

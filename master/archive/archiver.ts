@@ -1,19 +1,70 @@
-import type { Registry } from 'prom-client';
+import { isDeepStrictEqual } from 'node:util';
 import { Archiver } from '../../backup/write/archiver.ts';
 import { archiverMetrics } from '../../backup/write/status.ts';
 import type { ArchiveSettings } from '../../config/backup-options.ts';
+import { sleep } from '../../io/timers.ts';
 import type { Member } from '../../member/member.ts';
-import { exportMemberMetrics } from '../member/metrics.ts';
+import type { MetricSample } from '../../member/observer.ts';
+import { MASTER_LIMITS } from '../limits.ts';
 import type { Logger } from '../process/log.ts';
+import { SETTINGS_LIMITS } from '../settings/limits.ts';
 import { readCertificates } from './certificates.ts';
 import { openArchive } from './open.ts';
 
-/** Starts continuous backup of a member and exports its metrics. */
-export function startArchiver(
-  member: Member,
-  settings: ArchiveSettings,
-  { registry, logger }: { readonly registry: Registry; readonly logger: Logger },
-): Archiver {
+/** The continuous backup of a member, whose archive can change while the member runs. */
+export class MemberBackup {
+  readonly #member: Member;
+  readonly #logger: Logger;
+  #identity: unknown;
+  #archiver: Archiver | undefined;
+
+  constructor(member: Member, settings: ArchiveSettings | undefined, logger: Logger) {
+    this.#member = member;
+    this.#logger = logger;
+    this.#start(settings);
+  }
+
+  /** Switches to another archive or to none, and reports whether that is a change. */
+  async use(settings: ArchiveSettings | undefined): Promise<boolean> {
+    if (isDeepStrictEqual(identityOf(settings), this.#identity) || !this.#member.isRunning) return false;
+    const old = this.#archiver;
+    this.#start(settings);
+    await old?.close();
+    return true;
+  }
+
+  /** Resolves when the archiver has worked for a while, or has a restorable point. Errors: Error if it fails. */
+  async watchForFailure(): Promise<void> {
+    const { clock } = this.#member.io;
+    const { least, most } = SETTINGS_LIMITS.archiveTrialMs;
+    await sleep(clock, least);
+    for (const untilMs = clock.nowMs() + most; clock.nowMs() < untilMs; await sleep(clock, MASTER_LIMITS.retryMs)) {
+      const status = this.#archiver?.status();
+      if (status?.isFailing === true) throw new Error("it cannot use the backup's archive; its log has the cause");
+      if (status?.isLeader !== true || status.revision > 0) return;
+    }
+  }
+
+  async metrics(): Promise<readonly MetricSample[]> {
+    return this.#archiver === undefined ? [] : archiverMetrics(this.#archiver.status());
+  }
+
+  /** Uploads the last entries. Call it after the member has stopped. */
+  async close(): Promise<void> {
+    await this.#archiver?.close();
+  }
+
+  #start(settings: ArchiveSettings | undefined): void {
+    this.#identity = identityOf(settings);
+    this.#member.replica.follow(undefined);
+    this.#archiver = settings && startArchiver(this.#member, settings, this.#logger);
+  }
+}
+
+const identityOf = (settings: ArchiveSettings | undefined): unknown =>
+  settings && [JSON.stringify(settings.target), settings.keys];
+
+function startArchiver(member: Member, settings: ArchiveSettings, logger: Logger): Archiver {
   const { target, certificates } = settings;
   const archive = openArchive(settings);
   const location = target.type === 'file' ? target.path : `${target.s3.bucketUrl}${target.s3.prefix}`;
@@ -21,7 +72,5 @@ export function startArchiver(
   if (certificates !== undefined && !archive.isEncrypted)
     logger.warn({}, 'without --backup-key-file the archive is not encrypted and omits the certificates and keys');
   const files = certificates && (() => readCertificates(certificates));
-  const archiver = new Archiver(member, { archive, logger, files });
-  exportMemberMetrics(registry, { metrics: async () => archiverMetrics(archiver.status()) });
-  return archiver;
+  return new Archiver(member, { archive, logger, files });
 }

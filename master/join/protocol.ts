@@ -1,5 +1,6 @@
 import type { Member } from '../../proto/gen/etcd.ts';
 import type { Authorities } from '../pki/authorities.ts';
+import type { ClusterSettings } from '../settings/values.ts';
 
 /** GET, without credentials: returns a `Greeting`. */
 export const GREETING_PATH = '/keelson/v1/ca';
@@ -21,11 +22,15 @@ export interface JoinRequest {
   readonly shared: Readonly<Record<string, string>>;
   /** Whether it has --encryption-provider-config. */
   readonly encrypts: boolean;
+  /** Whether it uses the settings in the grant. Absent in version 0.2.0. */
+  readonly takesSettings?: boolean;
 }
 
 /** Everything that a joining master needs to add itself to the store. */
 export interface JoinGrant {
   readonly authorities: Authorities;
+  /** Absent until all masters are newer than 0.2.0. */
+  readonly settings?: ClusterSettings | undefined;
   /** The client URLs of the voters. */
   readonly endpoints: readonly string[];
   /** The hexadecimal id of the stopped member at the joining master's address, which that master removes first. */

@@ -11,6 +11,7 @@ import { type Operation, recordOperation, redact, stamp } from '../audit/events.
 import { MASTER_LIMITS } from '../limits.ts';
 import type { Authorities } from '../pki/authorities.ts';
 import type { Logger } from '../process/log.ts';
+import type { SettingsCopy } from '../settings/copy.ts';
 import { answerChallenge, DISCOVERY_PATH, tokenIdOf } from './discovery.ts';
 import { findPredecessor } from './predecessor.ts';
 import { openProofKey } from './preshared-token.ts';
@@ -22,8 +23,7 @@ export interface JoinHost {
   readonly kv: KvClient;
   readonly authorities: Authorities;
   readonly peerUrl: string;
-  readonly shared: JoinRequest['shared'];
-  readonly encrypts: boolean;
+  readonly readSettings: () => SettingsCopy;
   readonly wallMs: () => number;
   readonly logger: Pick<Logger, 'info' | 'warn'>;
 }
@@ -127,7 +127,8 @@ async function join(host: JoinHost, attempt: Attempt): Promise<Outcome> {
   const probe = { peerUrl: joiner.peerUrl, network: nodeNetwork, clock: nodeClock };
   const old = isPreshared ? await findPredecessor(all, probe) : undefined;
   const members = all.filter((member) => member !== old);
-  const conflict = mismatchOf(host, joiner) ?? conflictOf(members, joiner);
+  const cluster = host.readSettings();
+  const conflict = mismatchOf({ ...cluster, peerUrl: host.peerUrl }, joiner) ?? conflictOf(members, joiner);
   if (conflict !== undefined) return reject(409, conflict);
   logger.info({ from: request.clientAddress, peerUrl: joiner.peerUrl, tokenId: token.id }, 'admitted a joining master');
   const endpoints = members.filter(({ isLearner }) => !isLearner).flatMap(({ clientURLs }) => clientURLs);
@@ -137,7 +138,8 @@ async function join(host: JoinHost, attempt: Attempt): Promise<Outcome> {
       authorities: host.authorities,
       endpoints,
       ...(old && { predecessor: old.ID.toString(16) }),
-      shared: host.shared,
+      shared: cluster.shared,
+      settings: cluster.settings,
     },
   };
 }
@@ -159,13 +161,16 @@ async function readJoinRequest(request: ApiRequest): Promise<JoinRequest | undef
 }
 
 /** Returns the first setting in which the joining master contradicts the cluster. */
-function mismatchOf(host: JoinHost, joiner: JoinRequest): string | undefined {
+function mismatchOf(host: SettingsCopy & Pick<JoinHost, 'peerUrl'>, joiner: JoinRequest): string | undefined {
   for (const [name, value] of Object.entries(host.shared)) {
     const given = joiner.shared[name];
     if (given !== undefined && given !== value)
       return `--${name} is ${given}, but ${value} in the cluster; omit the flag to use the cluster's value`;
   }
-  if (joiner.encrypts !== host.encrypts)
+  if (!joiner.takesSettings && (host.settings?.keys.all.length ?? 0) > 0)
+    return 'the cluster uses --secrets-encryption; upgrade Keelson on this machine';
+  // A master that takes the settings compares the keys itself.
+  if (joiner.encrypts !== host.encrypts && !(joiner.takesSettings && host.settings))
     return `the cluster runs ${host.encrypts ? 'with' : 'without'} --encryption-provider-config, and all masters must agree`;
   const isLocal = (url: string): boolean => isLoopback(new URL(url).hostname.replace(/^\[|\]$/g, ''));
   if (isLocal(joiner.peerUrl) === isLocal(host.peerUrl)) return undefined;

@@ -25,7 +25,7 @@ import { MemberRemovedError } from '../../member/start/removed.ts';
 import { type EtcdServer, type EtcdServerOptions, serveEtcd } from '../../rpc/server.ts';
 import { rocksStore } from '../../storage/backend/rocks.ts';
 import { WalError } from '../../storage/wal/wal-error.ts';
-import { startArchiver } from '../archive/archiver.ts';
+import { MemberBackup } from '../archive/archiver.ts';
 import type { Logger } from '../process/log.ts';
 import { collectProcessMetrics } from '../process/process-metrics.ts';
 import type { Ending } from '../process/shutdown.ts';
@@ -36,6 +36,7 @@ import { openTls } from './tls.ts';
 /** A running member with its servers. */
 export interface RunningMember {
   readonly kv: KvClient;
+  readonly backup: MemberBackup;
   readonly clientUrls: readonly string[];
   /** Resolves when the member has joined its cluster and serves clients. */
   readonly ready: Promise<void>;
@@ -97,7 +98,8 @@ export async function runMember(
     ...io,
   });
   // Nothing is awaited before this, so the archiver sees the first entry that the member applies.
-  const archiver = options.backup && startArchiver(member, options.backup, { registry, logger });
+  const backup = new MemberBackup(member, options.backup, logger);
+  exportMemberMetrics(registry, backup);
   const kv = localClient(member);
   exportMemberMetrics(registry, member);
   exportPollingMetric(registry, polling);
@@ -106,11 +108,12 @@ export async function runMember(
     const server = await serveEtcd(edge);
     const servers = [server];
     let closed: Promise<void> | undefined;
-    const close = (): Promise<void> => (closed ??= closeAll(servers, kv, member).finally(() => archiver?.close()));
+    const close = (): Promise<void> => (closed ??= closeAll(servers, kv, member).finally(() => backup.close()));
     logger.info({ clientUrls: server.urls, dataDir }, 'serving the etcd API');
     void published.then(() => logReady(logger, options, server));
     return {
       kv,
+      backup,
       clientUrls: server.urls,
       ready: published,
       ended: member.ended.then(endingOf),
@@ -126,7 +129,7 @@ export async function runMember(
     };
   } catch (error) {
     await member.stop();
-    await archiver?.close();
+    await backup.close();
     throw error;
   }
 }

@@ -53,6 +53,10 @@ export class SettingsFollower {
     this.#running = start.running;
   }
 
+  get running(): ClusterSettings {
+    return this.#running;
+  }
+
   /**
    * Does one round, and returns the state that it ends with. It must not overlap other work under the masters' lock.
    * An idle round reads only the member's memory. Errors: StoreError, DiskError.
@@ -131,8 +135,8 @@ export class SettingsFollower {
 
   /** Updates this master's report, and reports whether that was necessary. */
   async #report({ state, sealKey }: View): Promise<boolean> {
-    const { kv, peerUrl, logger } = this.#host;
-    const own = state.masters.find((master) => master.peerUrl === peerUrl);
+    const { kv, logger } = this.#host;
+    const own = state.masters.find(({ isOwn }) => isOwn);
     if (own === undefined) return false;
     const overrides = this.#host.overrides();
     const values = effectiveValues(this.#running.values, overrides);

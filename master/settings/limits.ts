@@ -14,6 +14,8 @@ export const SETTINGS_LIMITS = {
   archiveTrialMs: { least: 1_000, most: 15_000 },
   /** Secrets that are read and rewritten at once. */
   rewriteBatch: 32,
+  /** How long a command waits for one master to respond. */
+  respondMs: 5_000,
   /** How long a command waits without progress. The masters continue without it. */
   commandMs: 600_000,
 } as const;

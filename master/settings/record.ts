@@ -39,7 +39,8 @@ export interface Report {
 /** A voter, and its report unless it has never run a version that writes one. */
 export interface ReportingMaster {
   readonly name: string;
-  readonly peerUrl: string;
+  /** Whether it is the member that was asked. */
+  readonly isOwn: boolean;
   readonly clientUrls: readonly string[];
   readonly report: Report | undefined;
 }
@@ -63,7 +64,7 @@ export async function readState(
 ): Promise<SettingsState> {
   const range = { ...EMPTY_RANGE_REQUEST, key: PREFIX, rangeEnd: prefixEnd(PREFIX), serializable };
   const rows = (await kv.range(range, { timeoutMs })).kvs.map(decodeKeyValue);
-  const { members } = await kv.memberList({ linearizable: !serializable }, { timeoutMs });
+  const { header, members } = await kv.memberList({ linearizable: !serializable }, { timeoutMs });
   const parse = <T>(wanted: string): T | undefined => {
     const row = rows.find(({ key }) => key === wanted);
     return row && (JSON.parse(utf8Text(row.value)) as T);
@@ -73,9 +74,9 @@ export async function readState(
     revision: rows.find(({ key }) => key === RECORD_KEY)?.modRevision ?? 0,
     masters: members
       .filter(({ isLearner }) => !isLearner)
-      .map(({ ID, name, peerURLs: [peerUrl = ''], clientURLs }) => ({
+      .map(({ ID, name, clientURLs }) => ({
         name,
-        peerUrl,
+        isOwn: ID === header?.memberId,
         clientUrls: clientURLs,
         report: parse(reportKey(ID)),
       })),

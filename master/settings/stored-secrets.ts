@@ -30,11 +30,18 @@ export async function rewriteSecrets(kv: KvClient, settings: Encrypting): Promis
   for await (const page of readSecrets(kv, settings)) await Promise.all(page.map(rewrite));
 }
 
-/** Returns the key in the store of the first Secret that the settings cannot decrypt. Errors: StoreError. */
-export async function findUnreadableSecret(kv: KvClient, settings: Encrypting): Promise<string | undefined> {
-  const transformer = transformersOf(settings)(SECRETS);
+/**
+ * Returns the store's key of the first Secret that `settings` cannot decrypt, unless `before` could not either.
+ * Errors: StoreError.
+ */
+export async function findUnreadableSecret(
+  kv: KvClient,
+  settings: Encrypting,
+  before?: Encrypting,
+): Promise<string | undefined> {
+  const [now, old] = [transformersOf(settings)(SECRETS), before && transformersOf(before)(SECRETS)];
   for await (const page of readSecrets(kv, settings)) {
-    const found = page.find(({ key, value }) => reveal(transformer, value, key) === undefined);
+    const found = page.find(({ key, value }) => !reveal(now, value, key) && (!old || reveal(old, value, key)));
     if (found !== undefined) return found.key;
   }
   return undefined;

@@ -66,7 +66,7 @@ export class Replica {
   }
 
   /** Sets the one follower, which sees every change from now on. */
-  follow(follower: ReplicaFollower): void {
+  follow(follower: ReplicaFollower | undefined): void {
     this.#follower = follower;
   }
 

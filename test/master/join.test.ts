@@ -77,7 +77,7 @@ describe('obtaining the credentials', () => {
   /** Returns the grant or the error message, and whether the server received a token. */
   async function attempt(how: Attempt): Promise<readonly [outcome: JoinGrant | string, wasSent: boolean]> {
     const { serving = servingAs('kube-apiserver', ca), caPem = ca.certificatePem, skewMs = 0 } = how;
-    const host = { kv, peerUrl: firstPeer, shared, encrypts: false, logger };
+    const host = { kv, peerUrl: firstPeer, readSettings: () => ({ shared, encrypts: false }), logger };
     const routes = joinRoutes({
       ...host,
       authorities: { ...authorities, 'ca.crt': caPem },

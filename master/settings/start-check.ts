@@ -1,0 +1,102 @@
+import { join } from 'node:path';
+import type { KvClient } from '../../client/kv-client.ts';
+import { UsageError } from '../../config/usage-error.ts';
+import type { Clock } from '../../io/interfaces.ts';
+import { sleep } from '../../io/timers.ts';
+import { MASTER_LIMITS } from '../limits.ts';
+import { createFailure } from '../membership/steps.ts';
+import { COPY_FILE } from './copy.ts';
+import { findHarm, type Harm } from './harm.ts';
+import { SETTINGS_LIMITS } from './limits.ts';
+import { nextVersion, openRecord, readState, writeVersions } from './record.ts';
+import { addKey, encryptionConfigOf, nextKeys, PROVIDER_CONFIG, SECRETS_ENCRYPTION } from './secret-keys.ts';
+import { findUnreadableSecret } from './stored-secrets.ts';
+import { effectiveValues, guardsData, topicOf } from './topics.ts';
+import { applyChanges, type ClusterSettings, type Overrides, pick } from './values.ts';
+
+/** A master whose member runs, and whose API server has not started yet. */
+export interface StartingMaster {
+  readonly kv: KvClient;
+  readonly clock: Clock;
+  readonly sealKey: string;
+  readonly copy: ClusterSettings;
+  readonly overrides: Overrides;
+}
+
+/** The newest settings of the cluster, and those to start with. */
+export interface StartSettings {
+  readonly copy: ClusterSettings;
+  readonly running: ClusterSettings;
+}
+
+/** Reads the cluster's settings, or uses the copy without a quorum. Errors: UsageError if the master's own do harm. */
+export async function fetchSettings({ kv, clock, sealKey, copy, overrides }: StartingMaster): Promise<StartSettings> {
+  // The record may be about to adopt a flag with which the previous master has just restarted.
+  for (const untilMs = clock.nowMs() + SETTINGS_LIMITS.startMs; ; await sleep(clock, MASTER_LIMITS.retryMs)) {
+    const state = await readState(kv, { timeoutMs: SETTINGS_LIMITS.startMs }).catch(() => undefined);
+    const { current = copy, change } = openRecord(state?.record, sealKey) ?? {};
+    // The others may already rely on this master's report that it runs the change.
+    const reported = state?.masters.find(({ isOwn }) => isOwn)?.report?.version;
+    const running = change !== undefined && change.version === reported ? change : current;
+    const harm = findOwnHarm(running, overrides, { isAlone: state?.masters.length === 1 });
+    if ((state === undefined || harm !== undefined) && clock.nowMs() < untilMs) continue;
+    if (harm !== undefined) throw new UsageError(describeHarm(harm));
+    const own = { ...running, values: effectiveValues(running.values, overrides) };
+    if (state?.record !== undefined && encryptionConfigOf(own) !== encryptionConfigOf(running)) {
+      const lost = await findUnreadableSecret(kv, own, running);
+      if (lost !== undefined)
+        throw new UsageError(
+          `--${PROVIDER_CONFIG} lacks the key of ${lost}; rewrite the objects before you remove a key`,
+        );
+    }
+    return { copy: current, running };
+  }
+}
+
+/** Returns the harm that a master's own settings would do. Without a record, there is nothing to compare them with. */
+export function findOwnHarm(
+  cluster: ClusterSettings,
+  overrides: Overrides,
+  options?: Parameters<typeof findHarm>[2],
+): Harm | undefined {
+  return cluster.version === 0 ? undefined : findHarm(cluster, effectiveValues(cluster.values, overrides), options);
+}
+
+export const describeHarm = ({ name, effect }: Harm): string =>
+  `--${name} differs from the cluster's: ${effect}. Omit it to use the cluster's value, which keelson config set changes`;
+
+/**
+ * Writes the first record of a new or restored cluster. It takes from the founder only what data depends on; the other
+ * flags are adopted when they have worked. Errors: UsageError if restored Secrets are unreadable; StoreError.
+ */
+export async function foundSettings(
+  { kv, sealKey, copy, overrides }: StartingMaster,
+  pki: string,
+): Promise<StartSettings> {
+  const state = await readState(kv);
+  const stored = openRecord(state.record, sealKey)?.current;
+  const base =
+    stored !== undefined && stored.version > copy.version && stored.keys.all.length >= copy.keys.all.length
+      ? stored
+      : copy;
+  const values = applyChanges(withoutBackup(base).values, pick(overrides.values, guardsData));
+  const lost = state.record?.encrypts === true ? await findUnreadableSecret(kv, { ...base, values }) : undefined;
+  if (lost !== undefined && overrides.values[SECRETS_ENCRYPTION] !== null)
+    throw new UsageError(
+      `the restored Secrets are encrypted, and no key opens ${lost}. Copy pki/${COPY_FILE} of the old cluster to ${join(pki, COPY_FILE)}, or add its --${PROVIDER_CONFIG}. If the keys are lost, add --${SECRETS_ENCRYPTION}=false`,
+    );
+  // No other master has to learn the first key, so it encrypts at once.
+  const known = values[SECRETS_ENCRYPTION] === 'true' && base.keys.all.length === 0 ? addKey(base.keys) : base.keys;
+  // The data may be older than the keys.
+  const keys = { ...(nextKeys({ values, keys: known }) ?? known), isRewritten: known.all.length === 0 };
+  const current = { ...base, version: Math.max(nextVersion(state), copy.version + 1), values, keys };
+  if (!(await writeVersions(kv, { current }, { seen: state, sealKey })))
+    throw createFailure('the settings changed during the start');
+  return { copy: current, running: current };
+}
+
+/** A trial restore must not write to the archive of the cluster that it copies, unless its own flags say so. */
+export const withoutBackup = (settings: ClusterSettings): ClusterSettings => ({
+  ...settings,
+  values: pick(settings.values, (name) => topicOf(name) !== 'backup'),
+});

@@ -1,0 +1,145 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { client, temporaryFolder } from '../kit/cluster.ts';
+import { eventually } from '../kit/process.ts';
+import { createNetwork } from './hosts.ts';
+import { joinArgs, Machine, output, WAIT } from './masters-kit.ts';
+
+function runEtcdctl({ host, dataDir }: Machine, ...args: readonly string[]): Promise<string> {
+  const pki = join(dataDir, 'pki');
+  const tls = [`--cacert=${pki}/store-ca.crt`, `--cert=${pki}/store-client.crt`, `--key=${pki}/store-client.key`];
+  return output(host.run(client('ETCDCTL'), [`--endpoints=https://${host.address}:2379`, ...tls, ...args]));
+}
+
+const readStored = (machine: Machine): Promise<string> =>
+  runEtcdctl(machine, 'get', '--print-value-only', '/registry/secrets/default/db');
+
+const readSecret = async (machine: Machine): Promise<string> =>
+  atob(await output(machine.kubectl('get secret db -o jsonpath={.data.a}')));
+
+/** Reports whether the plugin AlwaysPullImages is on. */
+const pullsAlways = async (machine: Machine): Promise<boolean> =>
+  (await output(machine.kubectl('run p --image=a:1 --dry-run=server -o jsonpath={..imagePullPolicy}'))) === 'Always';
+
+test('masters share their settings, change them together, and are restored with them', async (t) => {
+  const folder = await temporaryFolder();
+  const network = await createNetwork(4);
+  t.after(async () => {
+    await network.close();
+    await folder.remove();
+  });
+  const at = (name: string): string => join(folder.path, name);
+  const machines = network.hosts.map((host) => new Machine(host, { folder: folder.path, clients: network.outside }));
+  for (const { home } of machines) await mkdir(home);
+  const [first, second, third, blank] = machines as [Machine, Machine, Machine, Machine];
+  const masters = [first, second, third];
+  const restart = async (machine: Machine, ...flags: readonly string[]): Promise<void> => {
+    await machine.server?.stop();
+    await machine.start(['server', ...flags]);
+  };
+  const untilEqual = (): Promise<unknown> =>
+    eventually('equal settings', async () => (await first.keelson('config', 'diff')).code === 0 || undefined, WAIT);
+  const whoIs = (machine: Machine): Promise<string> =>
+    output(
+      machine.kubectl(`--server=${machine.url} --insecure-skip-tls-verify --token=open-sesame auth whoami`, {
+        kubeconfig: '/dev/null',
+      }),
+    );
+  await writeFile(at('key'), randomBytes(32).toString('base64'));
+  const backup = [`backup-url=file://${at('archive')}`, `backup-key-file=${at('key')}`];
+
+  await t.test("a joining master receives the founder's settings and files", async () => {
+    await writeFile(at('tokens.csv'), '\ufeffopen-sesame,ali,1\r\n');
+    const founded = await first.start(['server', '--init', `--token-auth-file=${at('tokens.csv')}`]);
+    await rm(at('tokens.csv'));
+    await Promise.all([second, third].map((machine) => machine.start(joinArgs(founded))));
+    assert.match(await whoIs(third), /ali/);
+    assert.match(
+      await output(third.keelson('config', 'get')),
+      /token-auth-file +file \w+ +cluster\n +on \S+ +file \w+ +flag/,
+    );
+    assert.doesNotMatch(await runEtcdctl(first, 'get', '--prefix', '/keelson/'), /open-sesame/);
+  });
+
+  await t.test('a flag is added and removed by restarting the masters in turn', async () => {
+    const flag = '--enable-admission-plugins=AlwaysPullImages';
+    await restart(first, flag);
+    const differs = async (): Promise<true | undefined> =>
+      /AlwaysPullImages +flag/.test((await third.keelson('config', 'diff')).stdout) || undefined;
+    await eventually('the difference', differs, WAIT);
+    for (const machine of [second, third]) await restart(machine, flag);
+    await untilEqual();
+    for (const machine of masters) await restart(machine);
+    await untilEqual();
+    assert.deepEqual(await Promise.all(masters.map(pullsAlways)), [false, false, false]);
+    assert.match(await whoIs(first), /ali/, 'a flag that only the founder had stays');
+  });
+
+  await t.test('a harmful flag stops the start, and no change begins while a master is down', async () => {
+    await third.server?.stop();
+    const { code, stderr } = await third.keelson('server', '--service-account-issuer=https://other.test');
+    assert.equal(code, 2);
+    assert.match(stderr, /--service-account-issuer differs .* keelson config set/);
+    assert.match((await first.keelson('config', 'set', 'anonymous-auth=false')).stderr, /does not respond/);
+    await third.start();
+  });
+
+  await t.test('a change that a master cannot start with is reverted', async () => {
+    await writeFile(at('policy.yaml'), 'apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [{level: None}]\n');
+    for (const change of [
+      [`audit-policy-file=${at('policy.yaml')}`, `audit-log-path=${folder.path}`],
+      [`backup-url=file://${at('key')}/below`],
+    ]) {
+      const { code, stderr } = await first.keelson('config', 'set', ...change);
+      assert.equal(code, 1, stderr);
+      assert.match(stderr, /was reverted: .*(audit-log-path|archive)/);
+      for (const machine of masters) await output(machine.kubectl('get --raw /readyz'));
+    }
+    assert.doesNotMatch(await output(first.keelson('config', 'get')), /audit|backup/);
+  });
+
+  await t.test('one change starts the backup and encrypts the existing Secrets, whose key then rotates', async () => {
+    await output(first.kubectl('create secret generic db --from-literal=a=hidden'));
+    await output(
+      second.keelson(
+        'config',
+        'set',
+        'secrets-encryption=true',
+        'enable-admission-plugins=AlwaysPullImages',
+        ...backup,
+      ),
+    );
+    assert.match(await readStored(first), /^k8s:enc:aesgcm:v1:key1:/);
+    await output(third.keelson('secrets', 'rotate'));
+    assert.match(await readStored(first), /^k8s:enc:aesgcm:v1:key2:/);
+    for (const machine of masters)
+      assert.deepEqual([await readSecret(machine), await pullsAlways(machine)], ['hidden', true]);
+    const { settings } = JSON.parse(await readFile(join(first.dataDir, 'pki', 'cluster.json'), 'utf8'));
+    for (const { server } of masters) assert.ok(!server?.errors().includes(settings.keys.all[1].secret));
+  });
+
+  await t.test('a snapshot needs the file that is named when it is saved', async () => {
+    assert.match(
+      (await first.keelson('snapshot', 'save', at('snapshot.db'), `--data-dir=${first.dataDir}`)).stderr,
+      /pki\/cluster\.json/,
+    );
+    await Promise.all(masters.map(({ server }) => server?.stop()));
+    await output(blank.keelson('snapshot', 'restore', at('snapshot.db'), '--data-dir=keelson-server/store'));
+    assert.match((await blank.keelson('server', '--init', '--secrets-encryption')).stderr, /Copy pki\/cluster\.json/);
+    await copyFile(join(first.dataDir, 'pki', 'cluster.json'), join(blank.dataDir, 'pki', 'cluster.json'));
+    await blank.start(['server', '--init']);
+    assert.equal(await readSecret(blank), 'hidden');
+    assert.doesNotMatch(await output(blank.keelson('config', 'get')), /backup/);
+    await blank.server?.stop();
+    await rm(blank.dataDir, { recursive: true });
+  });
+
+  await t.test('an archive needs only its own key', async () => {
+    await blank.start(['server', '--restore=latest', ...backup.map((each) => `--${each}`)]);
+    assert.deepEqual([await readSecret(blank), await pullsAlways(blank)], ['hidden', true]);
+    assert.match(await whoIs(blank), /ali/);
+  });
+});
