@@ -52,7 +52,7 @@ Examples:
     serverCommand(exit),
     balanceCommand(exit),
     consoleCommand(exit),
-    statusCommand(),
+    statusCommand(exit),
     snapshotCommand(),
     backupCommand(exit),
     historyCommand(),

@@ -48,7 +48,7 @@ export async function untilReady(url: string, signal: AbortSignal, via: Access |
 }
 
 /** Returns '' if the address accepts connections, and the system's error otherwise. */
-function knock(url: string): Promise<string> {
+export function knock(url: string): Promise<string> {
   const { hostname, port } = new URL(url);
   return new Promise((resolve) => {
     const socket = connect({ host: hostname.replace(/^\[|\]$/g, ''), port: Number(port) });

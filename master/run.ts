@@ -29,6 +29,8 @@ import { LocalSettings } from './settings/local.ts';
 import { startSettings } from './settings/part.ts';
 import { withoutBackup } from './settings/start-check.ts';
 import type { Placement } from './start.ts';
+import { collectMasterMetrics } from './status/metrics.ts';
+import { registerApiServer } from './status/registration.ts';
 import { startUpkeep, type Upkeep } from './upkeep.ts';
 import { type Master, startVoter, updateRecord } from './voter.ts';
 
@@ -58,6 +60,7 @@ export function masterPlacement({ environment, notices, print }: Invocation): Pl
     const server = new MasterApiServer(master, { kv: member.kv, log });
     const tasks = tasksOf(server);
     member.addMetrics(() => partMetrics(server));
+    member.addMetrics(() => collectMasterMetrics(member.kv, { paths: master.paths, apiUrl: master.record.apiUrl }));
     parts.defer(() => server.close());
     parts.add(() => startRenewal(master, leaves));
     const ready = server.ready.then(async () => {
@@ -126,8 +129,10 @@ async function openDirectory(
 }
 
 function startTasks(master: Master, running: Pick<Upkeep, 'kv' | 'server' | 'leaves' | 'tasks'>): Stop {
+  const register = { failure: 'cannot register the API server', run: () => registerApiServer(running.kv, master.record) };
   return startUpkeep({
     ...running,
+    tasks: [register, ...(running.tasks ?? [])],
     clock: nodeClock,
     disk: nodeDisk,
     logger: master.logger,

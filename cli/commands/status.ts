@@ -1,13 +1,15 @@
 import { Command } from 'commander';
+import { EXIT } from '../../config/usage-error.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { STATUS_FLAGS, statusSettings } from '../flags/status-options.ts';
+import { addOutput } from './output.ts';
 
 /** `keelson status`: a one-screen summary of a cluster. */
-export function statusCommand(): Command {
+export function statusCommand(exit: (code: number) => void): Command {
   const command = new Command('status')
-    .summary('show members, leader, sizes, alarms and API servers')
+    .summary('show the control plane, and each problem with its remedy')
     .description(
-      'Queries every member of a Keelson or etcd cluster, and the API servers of a local cluster. An unreachable server is shown as down; the exit code is 1 only if no member is reachable. Connection flags can come from the environment as for etcdctl (ETCDCTL_ENDPOINTS, ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY, ETCDCTL_USER).',
+      'Queries every member of a Keelson or etcd cluster, and the API servers of masters or of a local cluster. Without --check, the exit code is 1 only if no member is reachable. Connection flags can come from the environment as for etcdctl (ETCDCTL_ENDPOINTS, ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY, ETCDCTL_USER).',
     );
   const given = addSettings(command, STATUS_FLAGS);
   command.addHelpText(
@@ -15,13 +17,21 @@ export function statusCommand(): Command {
     `
 Examples:
   keelson status
-  keelson status --data-dir /tmp/demo
-  keelson status --endpoints https://10.0.0.1:2379 --cacert ca.crt --cert client.crt --key client.key --json`,
+  keelson status --data-dir /tmp/demo --check
+  keelson status --endpoints https://10.0.0.1:2379 --cacert ca.crt --cert client.crt --key client.key -o json`,
   );
+  const print = addOutput(command);
   return command.allowExcessArguments(false).action(async () => {
     const settings = statusSettings(given, process.env);
-    const { clusterStatus, statusText } = await import('../run/status.ts');
-    const status = await clusterStatus(settings);
-    process.stdout.write(settings.json ? `${JSON.stringify(status, undefined, 2)}\n` : statusText(status));
+    const [{ observeCluster }, { findProblems }, { formatStatus }] = await Promise.all([
+      import('../../master/status/gather.ts'),
+      import('../../master/status/judge.ts'),
+      import('../status/text.ts'),
+    ]);
+    const cluster = await observeCluster(settings);
+    const problems = findProblems(cluster, Date.now());
+    if (settings.json) command.setOptionValue('output', 'json');
+    print({ ...cluster, problems }, formatStatus(cluster, problems));
+    if (settings.check && problems.length > 0) exit(EXIT.failure);
   });
 }

@@ -1,15 +1,15 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import type { KvClientOptions } from '../../client/grpc-client.ts';
 import { readText } from '../../config/files.ts';
 import type { Given } from '../../config/flag.ts';
 import { defaultMasterDirectory } from '../../config/master-flags.ts';
-import { CREDENTIAL_FLAGS, SAVE_FLAGS } from '../../config/snapshot-flags.ts';
+import { CREDENTIAL_FLAGS } from '../../config/snapshot-flags.ts';
 import { tlsOf, userOf } from '../../config/snapshot-options.ts';
 import { UsageError } from '../../config/usage-error.ts';
-import { type Flags, parseFlags } from '../../config/values.ts';
+import { parseFlags } from '../../config/values.ts';
 import type { Access } from '../../kube/access.ts';
 import { pathsOf, readRecord, storeAccess } from '../../master/directory.ts';
+import type { StatusTarget } from '../../master/status/gather.ts';
 
 const DEFAULT_ENDPOINT = 'http://127.0.0.1:2379';
 
@@ -22,19 +22,16 @@ export const STATUS_FLAGS = {
   },
   'data-dir': {
     type: 'directory',
-    help: 'the data directory of `keelson up` or of a master (default: ./keelson-data, then ./keelson-server, if it exists)',
+    help: 'the data directory of `keelson up` or of a master (default: ./keelson-data, then that of the master on this machine)',
   },
   ...CREDENTIAL_FLAGS,
   timeout: { type: 'duration', help: "timeout for each server's response", default: '3s' },
-  json: { type: 'switch', help: 'print JSON' },
+  json: { type: 'switch', help: 'the same as -o json' },
+  check: { type: 'switch', help: 'exit with 1 if there is a problem' },
 } as const;
 
-export interface StatusSettings {
-  readonly connection: KvClientOptions;
-  readonly apiServers: readonly string[];
-  /** The CA of the API servers' certificates, and the administrator's own. */
-  readonly apiServerTls?: Access;
-  readonly timeoutMs: number;
+export interface StatusSettings extends StatusTarget {
+  readonly check: boolean;
   readonly json: boolean;
 }
 
@@ -46,21 +43,29 @@ type Environment = Readonly<Record<string, string | undefined>>;
  */
 export function statusSettings(given: Given, environment: Environment): StatusSettings {
   const all = new Map(given);
-  for (const name of Object.keys(SAVE_FLAGS)) {
+  for (const name of ['endpoints', ...Object.keys(CREDENTIAL_FLAGS)]) {
     const value = environment[`ETCDCTL_${name.toUpperCase().replaceAll('-', '_')}`] ?? '';
     if (value !== '' && !all.has(name) && !(name === 'endpoints' && given.has('data-dir'))) all.set(name, value);
   }
   const flags = parseFlags(STATUS_FLAGS, all);
   if (flags.has('cert') !== flags.has('key')) throw new UsageError('--cert and --key must be specified together');
-  const local = localCluster(flags);
-  const [tls, user] = [tlsOf(flags) ?? local?.storeTls, userOf(flags)];
-  const endpoints = flags.has('endpoints') ? flags.get('endpoints') : (local?.members ?? [DEFAULT_ENDPOINT]);
-  if (endpoints.length === 0) throw new UsageError('--endpoints needs at least one URL');
-  for (const endpoint of endpoints) checkEndpoint(endpoint);
+  const named = flags.given('endpoints');
+  if (named?.length === 0) throw new UsageError('--endpoints needs at least one URL');
+  named?.forEach(checkEndpoint);
+  const isExact = given.has('endpoints');
+  const local = flags.has('data-dir')
+    ? readCluster(flags.get('data-dir'))
+    : isExact
+      ? undefined
+      : findCluster(environment, named);
+  const [tls, user] = [tlsOf(flags) ?? local?.connection.tls, userOf(flags)];
+  // The variable often names only this machine's member, which may be down.
+  const known = new Set([...(named ?? []), ...(isExact ? [] : (local?.connection.endpoints ?? []))]);
+  const endpoints = known.size > 0 ? [...known] : [DEFAULT_ENDPOINT];
   return {
+    ...local,
     connection: { endpoints, ...(tls !== undefined && { tls }), ...(user !== undefined && { user }) },
-    apiServers: local?.apiServers ?? [],
-    ...(local?.tls !== undefined && { apiServerTls: local.tls }),
+    check: flags.get('check'),
     timeoutMs: flags.get('timeout'),
     json: flags.get('json'),
   };
@@ -74,35 +79,44 @@ function checkEndpoint(endpoint: string): void {
     );
 }
 
-interface LocalEndpoints {
-  readonly members: readonly string[];
-  readonly apiServers: readonly string[];
-  readonly tls: Access | undefined;
-  readonly storeTls?: KvClientOptions['tls'];
+type LocalCluster = Omit<StatusTarget, 'timeoutMs'>;
+
+/** Returns the cluster of a default directory. If a variable names endpoints, the cluster must have all of them. */
+function findCluster(environment: Environment, named: readonly string[] | undefined): LocalCluster | undefined {
+  const ca = environment['ETCDCTL_CACERT'];
+  const roots = [() => resolve('keelson-data'), () => defaultMasterDirectory(environment)];
+  if (ca && named !== undefined) roots.push(() => resolve(ca, '..', '..'));
+  for (const root of roots) {
+    try {
+      if (!existsSync(pathsOf(root()).record) && !existsSync(join(root(), 'endpoints.json'))) continue;
+      const cluster = readCluster(root());
+      if (
+        (named ?? []).every((endpoint) =>
+          hasEndpoint(cluster, endpoint.includes('://') ? endpoint : `${ca ? 'https' : 'http'}://${endpoint}`),
+        )
+      )
+        return cluster;
+    } catch (error) {
+      if (named === undefined) throw error;
+    }
+  }
+  return undefined;
 }
 
-/**
- * Reads endpoints.json of a local cluster, or the record of a master. The default directories are used only when no
- * flag or variable names a cluster.
- */
-function localCluster(flags: Flags<typeof STATUS_FLAGS>): LocalEndpoints | undefined {
-  if (!flags.has('data-dir') && flags.has('endpoints')) return undefined;
-  const usual = (): string =>
-    existsSync(join('keelson-data', 'endpoints.json')) ? 'keelson-data' : defaultMasterDirectory();
-  const paths = pathsOf(resolve(flags.has('data-dir') ? flags.get('data-dir') : usual()));
-  const record = readRecord(paths);
-  if (record !== undefined) {
-    const { endpoints: members, tls: storeTls } = storeAccess(paths, record);
-    return { members, apiServers: [record.apiUrl], tls: tlsBeside(join(paths.pki, 'ca.crt')), storeTls };
-  }
-  const path = join(paths.root, 'endpoints.json');
-  let text: string;
-  try {
-    text = readText(path, '--data-dir');
-  } catch (error) {
-    if (!flags.has('data-dir')) return undefined;
-    throw error;
-  }
+function hasEndpoint({ connection, master }: LocalCluster, endpoint: string): boolean {
+  const wanted = endpoint.replace(/\/$/, '').replace(/\blocalhost:|\[::1\]:/, '127.0.0.1:');
+  const loopback = master === undefined ? [] : [`https://127.0.0.1:${new URL(master.clientUrl).port}`];
+  return [...connection.endpoints, ...loopback].includes(wanted);
+}
+
+/** Reads the record of a master, or endpoints.json of `keelson up`. Errors: UsageError. */
+function readCluster(root: string): LocalCluster {
+  const paths = pathsOf(root);
+  const master = readRecord(paths);
+  if (master !== undefined)
+    return { master, connection: storeAccess(paths, master), apiAccess: tlsBeside(join(paths.pki, 'ca.crt')) };
+  const path = join(root, 'endpoints.json');
+  const text = readText(path, '--data-dir');
   try {
     const { members, apiservers, ca } = JSON.parse(text) as {
       readonly members: readonly { readonly client: string }[];
@@ -110,9 +124,9 @@ function localCluster(flags: Flags<typeof STATUS_FLAGS>): LocalEndpoints | undef
       readonly ca: string | null;
     };
     return {
-      members: members.map(({ client }) => client),
+      connection: { endpoints: members.map(({ client }) => client) },
       apiServers: apiservers.map(({ url }) => url),
-      tls: ca === null ? undefined : tlsBeside(ca),
+      apiAccess: ca === null ? {} : tlsBeside(ca),
     };
   } catch (error) {
     if (error instanceof UsageError) throw error;
@@ -120,7 +134,7 @@ function localCluster(flags: Flags<typeof STATUS_FLAGS>): LocalEndpoints | undef
   }
 }
 
-/** Reads the TLS files of `keelson up`: its CA and, if this user may read it, the administrator's certificate. */
+/** Reads the API's CA and, if this user may read it, the administrator's certificate. */
 function tlsBeside(ca: string): Access {
   const text = readText(ca, '--data-dir');
   try {

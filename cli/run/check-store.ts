@@ -6,11 +6,11 @@ import { connectKvClient, type KvClientOptions } from '../../client/grpc-client.
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
 import { DiskError } from '../../io/interfaces.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
+import { reasonOf } from '../../master/process/connection.ts';
 import type { KeyValue } from '../../proto/gen/etcd.ts';
 import { currentValues } from '../../storage/etcd-file/current-values.ts';
 import { EtcdFileError } from '../../storage/etcd-file/etcd-file-error.ts';
 import type { CheckStoreSettings } from '../flags/check-store-options.ts';
-import { reasonOf } from './connection.ts';
 
 /** The output of `keelson check-store -o json`. */
 export interface CheckReport extends StoreCheck {

@@ -40,6 +40,83 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations: { summary: '{{ $labels.instance }} cannot use its archive, or shares it with another cluster' }
+      - alert: KeelsonBackupMissing
+        expr: (keelson_fenced{job="etcd"} unless keelson_backup_timeline) and on (job) keelson_backup_timeline
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: 'Nothing is archived while {{ $labels.instance }} is the leader' }
+      - alert: KeelsonMemberLagging
+        expr: >-
+          keelson_follower_lag_entries{job="etcd"} > 5000
+          or increase(etcd_server_read_indexes_failed_total{job="etcd"}[2m]) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: '{{ $labels.instance }} or one of its followers cannot serve current data' }
+      - alert: KeelsonLearnerLeft
+        expr: keelson_master_learners > 0 or etcd_server_is_learner{job="etcd"} == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations: { summary: 'The cluster of {{ $labels.instance }} has a learner that was not promoted' }
+      - alert: KeelsonNoSpace
+        expr: etcd_debugging_server_alarms{job="etcd",alarm_type="NOSPACE"} == 1 or keelson_space_shortage == 1
+        labels: { severity: critical }
+        annotations: { summary: '{{ $labels.instance }} has the alarm NOSPACE, or is running out of space' }
+      - alert: KeelsonClockSkew
+        expr: abs(keelson_time_seconds{job="etcd"} - timestamp(keelson_time_seconds{job="etcd"})) > 10
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: 'The clock of {{ $labels.instance }} is off by {{ $value }} s' }
+      - alert: KeelsonMixedVersions
+        expr: count(count by (version) (keelson_build_info{job="etcd"} or on (instance) keelson_fenced{job="etcd"})) > 1
+        for: 4h
+        labels: { severity: warning }
+        annotations: { summary: 'The members run {{ $value }} versions' }
+      - alert: KeelsonMetricsMissing
+        expr: absent(etcd_server_has_leader{job="etcd"})
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: 'No member is scraped, so the other rules check nothing' }
+  - name: masters
+    rules:
+      - alert: ApiServerNotReady
+        expr: keelson_master_apiserver_ready == 0
+        for: 3m
+        labels: { severity: critical }
+        annotations: { summary: 'The API server of {{ $labels.instance }} is not ready' }
+      - alert: KeelsonPartRestarting
+        expr: time() - keelson_master_part_last_exit_timestamp_seconds < 600
+        labels: { severity: warning }
+        annotations: { summary: 'The {{ $labels.part }} process of {{ $labels.instance }} has exited' }
+      - alert: KeelsonCertificateExpiring
+        expr: keelson_master_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: '{{ $labels.file }} of {{ $labels.instance }} expires within 30 days' }
+      - alert: KeelsonRotationUnfinished
+        expr: max(keelson_master_ca_rotation_step) > 0
+        for: 1d
+        labels: { severity: warning }
+        annotations: { summary: 'The rotation of the CAs is unfinished' }
+      - alert: KeelsonSettingsDiffer
+        expr: keelson_master_settings_problems > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations: { summary: '{{ $labels.instance }} reports masters with different settings' }
+  - name: controllers
+    rules:
+      - alert: KeelsonNoControllers
+        expr: max(keelson_controller_leader) == 0
+        for: 3m
+        labels: { severity: critical }
+        annotations: { summary: 'No API server runs the controllers' }
+      - alert: KeelsonControllersFailing
+        expr: keelson_controller_failing == 1
+        labels: { severity: warning }
+        annotations: { summary: 'The controllers of {{ $labels.instance }} keep failing' }
+      - alert: KeelsonSkippedObjects
+        expr: keelson_controller_skipped_objects > 0
+        labels: { severity: warning }
+        annotations: { summary: 'The controllers of {{ $labels.instance }} skip {{ $value }} objects' }
   - name: api-server
     rules:
       - alert: ApiServerDown

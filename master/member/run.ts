@@ -45,7 +45,7 @@ export interface RunningMember {
   /** Serves the etcd API at one more URL, with every method wrapped, until the member stops. Returns the bound URL. */
   serveAlso(url: string, intercept: NonNullable<EtcdServerOptions['intercept']>): Promise<string>;
   /** Adds samples to the member's /metrics. */
-  addMetrics(collect: () => readonly MetricSample[]): void;
+  addMetrics(collect: () => readonly MetricSample[] | Promise<readonly MetricSample[]>): void;
   /** Stops the member. Further calls wait for the first. */
   close(): Promise<void>;
   /** Stops as much like a crash as a live process can. The member does nothing more from the moment of the call. */

@@ -1,4 +1,5 @@
 import { collectDefaultMetrics, Gauge, Registry } from 'prom-client';
+import { VERSION } from '../../base/version.ts';
 
 /**
  * The interval at which the event loop is sampled. Each sample wakes an otherwise idle process, so this is longer than
@@ -36,5 +37,18 @@ function observeProcess(): Registry {
     // The first argument is always an empty set of labels.
     gauge.set = (_: unknown, seconds?: number) => set(Math.max(0, (seconds ?? 0) - (LOOK_MS - USUAL_LOOK_MS) / 1000));
   }
+  const registers = [registry];
+  new Gauge({ name: 'keelson_build_info', help: "Keelson's version.", labelNames: ['version'], registers }).set(
+    { version: VERSION },
+    1,
+  );
+  new Gauge({
+    name: 'keelson_time_seconds',
+    help: "The time on this machine's clock.",
+    registers,
+    collect() {
+      this.setToCurrentTime();
+    },
+  });
   return registry;
 }

@@ -117,7 +117,7 @@ test('status shows the data that an API server cannot read', SLOW, async (t) => 
   const unreadable = () => [{ key: SECRET, reason: 'the value cannot be decrypted' }];
   const onFailure = (what: string): void => t.diagnostic(what);
   void keepReporting({ kv, clock: machineClock, identity: 'one', unreadable, signal: t.signal, onFailure });
-  const shown = async () => /Unreadable objects: [\s\S]*/.exec((await keelson('status', endpoints)).stdout)?.[0];
+  const shown = async () => /Unreadable objects: (?:.+\n)+/.exec((await keelson('status', endpoints)).stdout)?.[0];
   const text = await eventually('the report', shown, { timeoutMs: 60_000 });
   assert.match(
     text,

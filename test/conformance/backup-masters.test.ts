@@ -3,15 +3,15 @@ import { randomBytes } from 'node:crypto';
 import { copyFile, mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import type { ClusterStatus } from '../../cli/run/status.ts';
+import type { Observation } from '../../master/status/observation.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 import { eventually } from '../kit/process.ts';
 import { createNetwork } from './hosts.ts';
 import { joinArgs, Load, Machine, output, WAIT } from './masters-kit.ts';
 import { S3_SECRET, startMinio } from './minio.ts';
 
-const statusOn = async (machine: Machine): Promise<ClusterStatus> =>
-  JSON.parse((await machine.keelson('status', '--json')).stdout) as ClusterStatus;
+const statusOn = async (machine: Machine): Promise<Observation> =>
+  JSON.parse((await machine.keelson('status', '--json')).stdout) as Observation;
 
 /** Waits until the archive has everything that the cluster has acknowledged so far, and returns its timeline. */
 async function archived(machine: Machine): Promise<number> {

@@ -97,9 +97,11 @@ test('every alerting rule is evaluated, and reads metrics that exist', async () 
   assert.ok(rules.length > 10);
   const scraped = await api<readonly string[]>('label/__name__/values');
   const read = rules.flatMap(({ query }) => query.match(/\b(?:apiserver|etcd|keelson)_\w+/g) ?? []);
-  // These have samples only with a backup, and with an unreadable object.
+  // These have samples only with a backup, an unreadable object, an alarm or a follower, or on masters (status.test.ts).
   assert.deepEqual(
-    read.filter((name) => !scraped.includes(name) && !/^keelson_backup_|_unreadable_/.test(name)),
+    read.filter(
+      (name) => !scraped.includes(name) && !/^keelson_(?:backup|master|follower)_|_unreadable_|_alarms$/.test(name),
+    ),
     [],
   );
 });

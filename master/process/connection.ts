@@ -2,17 +2,20 @@ import { StoreError } from '../../base/store-error.ts';
 import { Endpoints } from '../../client/endpoints.ts';
 import type { KvClientOptions } from '../../client/grpc-client.ts';
 import { statusOf } from '../../client/status.ts';
-import { type ConnectionProblem, problemIn } from '../../master/process/connection-problem.ts';
+import { type ConnectionProblem, problemIn } from './connection-problem.ts';
 
 /** The deadline of the connection that shows why a server did not answer. */
 const CONNECT_MS = 1_000;
+
+/** The reason for a call that timed out. */
+export const NO_ANSWER = 'no answer';
 
 /** Returns why a server did not answer: there is no connection, it rejected the call, or the call timed out. */
 export async function reasonOf(error: unknown, connection: KvClientOptions, endpoint: string): Promise<string> {
   if (!(error instanceof StoreError)) return error instanceof Error ? error.message : String(error);
   const problem = problemIn(error.message) ?? (await tryConnection(endpoint, connection, CONNECT_MS));
   if (problem !== undefined) return [problem.cause, problem.advice ?? []].flat().join(': ');
-  return /^(?:TIMEOUT|DEADLINE)/.test(error.code) ? 'no answer' : statusOf(error).text;
+  return /^(?:TIMEOUT|DEADLINE)/.test(error.code) ? NO_ANSWER : statusOf(error).text;
 }
 
 /**

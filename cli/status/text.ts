@@ -1,0 +1,83 @@
+import type { UnreadableReport } from '../../apiserver/store/unreadable-report.ts';
+import { sizeText } from '../../base/size-text.ts';
+import type { BackupStatus, MemberStatus, Observation, OtherStoreStatus } from '../../master/status/observation.ts';
+import type { Problem } from '../../master/status/problems.ts';
+import { columns } from '../run/columns.ts';
+
+/** Formats the status to fit one screen, with the problems last. */
+export function formatStatus(cluster: Observation, problems: readonly Problem[]): string {
+  const lines = problems.flatMap(({ problem, remedy }) => [`- ${problem}`, `  Remedy: ${remedy}.`]);
+  const verdict = problems.length === 0 ? 'No problems found.' : [`Problems: ${problems.length}`, ...lines].join('\n');
+  // Names and reasons come from servers, and must not control the terminal.
+  return `${formatCluster(cluster)}\n\n${verdict}`.replace(/(?!\n)\p{Cc}/gu, '?');
+}
+
+function formatCluster(cluster: Observation): string {
+  const { members, leader, revision, apiServers, unreadable, otherStores = [] } = cluster;
+  const up = members.filter(({ role }) => role !== 'down').length;
+  const expiry = members.some(({ certificate }) => certificate) ? ['CERTS EXPIRE'] : [];
+  return [
+    `${up} of ${members.length} members are reachable, ${leader === null ? 'there is no leader' : `${leader} is the leader`}, revision ${revision}.`,
+    columns([
+      ['MEMBER', 'ID', 'CLIENT URL', 'ROLE', 'VERSION', 'REVISION', 'RAFT INDEX', 'SIZE', 'IN USE', ...expiry],
+      ...members.map(memberRow),
+    ]),
+    apiServers.length > 0 &&
+      columns([
+        ['API SERVER', 'STATE'],
+        ...apiServers.map(({ url, error }) => [url, error === undefined ? 'ready' : `not ready: ${error}`]),
+      ]),
+    [...summaryLines(cluster)].join('\n'),
+    unreadable && formatUnreadable(unreadable),
+    ...otherStores.map((other) => formatOtherStore(other, cluster)),
+  ]
+    .filter(Boolean)
+    .join('\n\n');
+}
+
+function memberRow(member: MemberStatus): readonly string[] {
+  const { name, id, clientUrls, role, error, certificate, sizeBytes = 0, inUseBytes = 0 } = member;
+  const who = [name || '(new)', id, clientUrls[0] ?? ''];
+  if (role === 'down') return [...who, `down: ${error ?? ''}`];
+  const version = member.metricsError === undefined ? (member.keelsonVersion ?? member.version) : '?';
+  const cells = [version, member.revision, member.raftIndex].map((value) => String(value ?? ''));
+  const expiry = certificate === undefined ? [] : [certificate.expires.slice(0, 10)];
+  return [...who, role, ...cells, sizeText(sizeBytes), sizeText(inUseBytes), ...expiry];
+}
+
+function* summaryLines({ members, alarms, controllers, backup, notChecked }: Observation): Iterable<string> {
+  if (alarms.length > 0) yield `Alarms: ${alarms.map(({ member, alarm }) => `${alarm} of ${member}`).join(', ')}.`;
+  else if (!notChecked.some(({ subject }) => subject === 'alarms')) yield 'No alarms.';
+  if (controllers !== undefined)
+    yield `Controllers: ${controllers.leader === null ? 'there is no leader' : `${controllers.leader} is the leader`}.`;
+  if (backup !== undefined) yield formatBackup(backup);
+  else if (members.some((member) => member.backup)) yield 'Backup: no leader reports one.';
+  else if (members.every(({ keelsonVersion }) => keelsonVersion)) yield 'No member has a --backup-url.';
+  for (const reason of new Set(notChecked.map((gap) => gap.reason))) {
+    const subjects = notChecked.filter((gap) => gap.reason === reason).map(({ subject }) => subject);
+    yield `Not checked: ${subjects.join(', ')} (${reason}).`;
+  }
+}
+
+function formatBackup({ timeline, revision, lagSeconds, failing, conflict }: BackupStatus): string {
+  const reach =
+    revision === 0 ? 'nothing is archived yet' : `archived up to revision ${revision} in timeline ${timeline}`;
+  const state = `${reach}, ${lagSeconds.toFixed(1)} s behind`;
+  if (conflict) return `Backup: CONFLICT, another cluster uses the same --backup-url; ${state}.`;
+  return failing ? `Backup: FAILING, see the leader's log; ${state}.` : `Backup: ${state}.`;
+}
+
+function formatUnreadable({ count, objects }: UnreadableReport): string {
+  return [
+    `Unreadable objects: ${count}. Lists that include them fail; \`keelson check-store\` finds all of them.`,
+    ...objects.map(({ key, reason }) => `  ${JSON.stringify(key)}: ${reason}`),
+  ].join('\n');
+}
+
+function formatOtherStore({ resources, status, error }: OtherStoreStatus, main: Observation): string {
+  const title = `Store for ${resources.join(', ')}:`;
+  if (status === undefined) return `${title} ${error}.`;
+  const isOmitted = main.backup !== undefined && status.backup === undefined;
+  const note = isOmitted ? '\n\nBackup: NONE reported; the archive of the main store lacks these resources.' : '';
+  return `${title} ${formatCluster(status)}${note}`;
+}

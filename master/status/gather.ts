@@ -1,0 +1,167 @@
+import type { Candidate } from '../../apiserver/controllers/leadership.ts';
+import { readControllers } from '../../apiserver/controllers/report.ts';
+import { readReports } from '../../apiserver/store/unreadable-report.ts';
+import { StoreError } from '../../base/store-error.ts';
+import { connectKvClient } from '../../client/grpc-client.ts';
+import type { CallOptions, KvClient } from '../../client/kv-client.ts';
+import { statusOf } from '../../client/status.ts';
+import type { Access } from '../../kube/access.ts';
+import { AlarmAction, AlarmType, type Member } from '../../proto/gen/etcd.ts';
+import { type RecordedStore, recordedStores } from '../apiserver/store-record.ts';
+import type { MasterRecord } from '../directory.ts';
+import { readSettingsProblems } from '../settings/report.ts';
+import { using } from '../store-client.ts';
+import { locateApiServers, probeApiServer } from './api-servers.ts';
+import { listMembers, probeMember, type StoreTarget } from './members.ts';
+import { readRotationStep } from './metrics.ts';
+import {
+  type ApiServerStatus,
+  type ControllersStatus,
+  type MemberStatus,
+  type NotChecked,
+  nameOf,
+  type Observation,
+  type OtherStoreStatus,
+} from './observation.ts';
+import { readRegistrations, registrationOf } from './registration.ts';
+import { UNREPORTED_VERSION } from './scrape.ts';
+
+/** A cluster, with what a data directory on this machine says about it. */
+export interface StatusTarget extends StoreTarget {
+  readonly master?: MasterRecord;
+  /** The API servers of `keelson up`. */
+  readonly apiServers?: readonly string[];
+  /** Without it, probes are anonymous and do not verify certificates; they send nothing secret. */
+  readonly apiAccess?: Access;
+}
+
+/** The reads of one store. */
+interface Survey {
+  readonly listed: readonly Member[];
+  readonly notChecked: NotChecked[];
+  /** Returns the result, or adds the subject to `notChecked`. */
+  read<T>(subject: string, work: (kv: KvClient, call: CallOptions) => Promise<T>): Promise<T | undefined>;
+}
+
+/** Probes every member and API server, and reads the cluster's records. Errors: ExitError if no member is reachable. */
+export const observeCluster = (target: StatusTarget): Promise<Observation> =>
+  observeStore(target, async (survey) => {
+    const [controlPlane, otherStores] = await Promise.all([
+      observeControlPlane(target, survey),
+      survey
+        .read('other stores', recordedStores)
+        .then((stores = []) => Promise.all(stores.map((store) => observeOtherStore(target, store)))),
+    ]);
+    return { ...controlPlane, ...(otherStores.length > 0 && { otherStores }) };
+  });
+
+async function observeStore(
+  target: StoreTarget,
+  observeMore?: (survey: Survey) => Promise<Partial<Observation>>,
+): Promise<Observation> {
+  const { header, members: unsorted } = await listMembers(target);
+  const listed = unsorted.toSorted((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
+  const members = await Promise.all(listed.map((member) => probeMember(target, member)));
+  const [newest] = members.filter(({ leaderId }) => leaderId).sort((a, b) => (b.raftTerm ?? 0) - (a.raftTerm ?? 0));
+  const leader = members.find(({ id }) => id === newest?.leaderId);
+  const notChecked = members.flatMap(gapsOf);
+  const endpoints = bestEndpoints(members) ?? target.connection.endpoints;
+  return using(connectKvClient({ ...target.connection, endpoints }), async (kv) => {
+    const read: Survey['read'] = (subject, work) =>
+      work(kv, { timeoutMs: target.timeoutMs }).catch((error: Error) => {
+        const cause = error instanceof StoreError ? statusOf(error).text : error.message;
+        notChecked.push({ subject, reason: leader === undefined ? 'there is no leader' : cause, failed: true });
+        return undefined;
+      });
+    const [alarms = [], unreadable, more] = await Promise.all([
+      read('alarms', (_, call) => readAlarms(kv, members, call)),
+      read('unreadable objects', readReports),
+      observeMore?.({ listed, notChecked, read }),
+    ]);
+    return {
+      clusterId: (header?.clusterId ?? 0n).toString(16),
+      leader: leader === undefined ? null : nameOf(leader),
+      revision: Math.max(0, ...members.map(({ revision = 0 }) => revision)),
+      ...{ members, alarms, apiServers: [], backup: leader?.backup },
+      unreadable: unreadable?.count ? unreadable : undefined,
+      ...more,
+      notChecked: notChecked.sort((a, b) => a.subject.localeCompare(b.subject)),
+    };
+  });
+}
+
+function gapsOf({ name, metricsError, keelsonVersion, certificate }: MemberStatus): readonly NotChecked[] {
+  if (metricsError !== undefined) return [{ subject: `the metrics of ${name}`, reason: metricsError, failed: true }];
+  if (keelsonVersion !== UNREPORTED_VERSION || certificate === undefined) return [];
+  return [{ subject: `most certificates of ${name}`, reason: 'this version does not report them', failed: false }];
+}
+
+/** Returns the members that served a read, or else all that respond, so that a frozen member fails no check. */
+function bestEndpoints(members: readonly MemberStatus[]): readonly string[] | undefined {
+  const voters = members.filter(({ role }) => role === 'leader' || role === 'follower');
+  return [voters.filter(({ leaderId, readError }) => leaderId && readError === undefined), voters]
+    .map((group) => group.flatMap(({ clientUrls }) => clientUrls))
+    .find((urls) => urls.length > 0);
+}
+
+async function readAlarms(
+  kv: KvClient,
+  members: readonly MemberStatus[],
+  call: CallOptions,
+): Promise<Observation['alarms']> {
+  const { alarms } = await kv.alarm({ action: AlarmAction.GET, memberID: 0n, alarm: AlarmType.NONE }, call);
+  return alarms.map(({ memberID, alarm }) => ({
+    member: members.find(({ id }) => id === memberID.toString(16))?.name || memberID.toString(16),
+    alarm: Object.entries(AlarmType).find(([, value]) => value === alarm)?.[0] ?? String(alarm),
+  }));
+}
+
+async function observeControlPlane(
+  target: StatusTarget,
+  { listed, notChecked, read }: Survey,
+): Promise<Partial<Observation>> {
+  const { master, timeoutMs, apiAccess: access = { isInsecure: true } } = target;
+  const registrations = new Map(await read('the list of API servers', readRegistrations));
+  if (master !== undefined) registrations.set(master.peerUrl, registrationOf(master));
+  const { servers: ofMasters, unknown } = locateApiServers(listed, registrations);
+  for (const name of unknown)
+    notChecked.push({ subject: `the API server of ${name}`, reason: 'its port is not recorded', failed: true });
+  const servers = target.apiServers?.map((url) => ({ url })) ?? ofMasters;
+  if (servers.length === 0) {
+    notChecked.push({ subject: 'API servers and controllers', reason: 'none is known', failed: false });
+    return {};
+  }
+  const hasMasters = servers === ofMasters;
+  const prefix =
+    listed.map(({ peerURLs: [url = ''] }) => registrations.get(url)).find(Boolean)?.storePrefix ?? '/registry';
+  const [apiServers, controllers, step, settingsProblems] = await Promise.all([
+    Promise.all(servers.map((server) => probeApiServer(server, { access, timeoutMs }))),
+    read('controllers', (kv, call) => readControllers(kv, prefix, call)),
+    hasMasters ? read('the rotation of the CAs', readRotationStep) : undefined,
+    hasMasters ? read('settings', (kv) => readSettingsProblems(kv)) : undefined,
+  ]);
+  return {
+    apiServers,
+    controllers: controllers && nameServers(controllers, apiServers),
+    rotationStep: step || undefined,
+    settingsProblems,
+  };
+}
+
+function nameServers(
+  { leader, reports }: Awaited<ReturnType<typeof readControllers>>,
+  servers: readonly ApiServerStatus[],
+): ControllersStatus {
+  const serverOf = ({ identity, address }: Candidate): string =>
+    servers.find(({ url }) => url === `https://${address}`)?.master ?? address ?? identity;
+  return {
+    leader: leader === undefined ? null : serverOf(leader),
+    failures: reports.map((report) => ({ ...report, server: serverOf(report) })),
+  };
+}
+
+const observeOtherStore = ({ connection, timeoutMs }: StoreTarget, store: RecordedStore): Promise<OtherStoreStatus> =>
+  observeStore({ connection: { ...connection, endpoints: store.endpoints }, timeoutMs }).then(
+    (status) => ({ ...store, status }),
+    (error: Error) => ({ ...store, error: error.message }),
+  );

@@ -1,0 +1,17 @@
+/** The thresholds of problems, which docs/operating/prometheus-rules.yml repeats, and the limits of probes. */
+export const STATUS_LIMITS = {
+  /** A follower may lack this many entries of its leader. */
+  lagEntries: 5_000,
+  quotaShare: 0.8,
+  backupLagSeconds: 60,
+  /** Masters renew their certificates 36 days before they expire. */
+  certificateMs: 30 * 86_400_000,
+  /** Clocks are read from the Date header, which has whole seconds. */
+  clockSkewSeconds: 10,
+  /** How long an unplanned exit of a part counts as a problem. */
+  recentExitSeconds: 600,
+  /** How long a scrape of a master waits for its API server. */
+  scrapeProbeMs: 1_000,
+  maxMetricsBytes: 8 * 1024 * 1024,
+  maxReasonChars: 200,
+} as const;

@@ -1,0 +1,72 @@
+/** Every kind of problem, with its alert in docs/operating/prometheus-rules.yml and its usual remedy. */
+export const PROBLEMS = {
+  'member-down': {
+    alert: 'EtcdMemberDown',
+    remedy: 'start it, or check the network; if it is gone for good, run keelson cluster remove',
+  },
+  'member-frozen': { alert: 'EtcdMemberDown', remedy: "check its machine's memory, CPU and disk, and restart it" },
+  'no-quorum': {
+    alert: 'EtcdNoLeader',
+    remedy:
+      'start and connect a majority of the members; if most masters are lost for good, run keelson cluster recover',
+  },
+  'member-leaderless': { alert: 'EtcdNoLeader', remedy: 'check the peer port in both directions, and read its log' },
+  'member-lagging': {
+    alert: 'KeelsonMemberLagging',
+    remedy: 'check its disk, network and log; restart it if it does not catch up',
+  },
+  'slow-disk': { alert: 'EtcdSlowDisk', remedy: 'stop other users of the disk, or use a faster one' },
+  learner: { alert: 'KeelsonLearnerLeft', remedy: 'finish its join, or run keelson cluster remove' },
+  'no-space': {
+    alert: 'KeelsonNoSpace',
+    remedy: 'free disk space, delete data or raise --quota-backend-bytes; on etcd, then run etcdctl alarm disarm',
+  },
+  corrupt: { alert: 'KeelsonMemberFenced', remedy: 'read its log, and restart it to repair it from the other members' },
+  quota: { alert: 'EtcdQuotaLow', remedy: 'delete data, or raise --quota-backend-bytes' },
+  'clock-skew': { alert: 'KeelsonClockSkew', remedy: 'synchronize the clocks' },
+  'mixed-versions': { alert: 'KeelsonMixedVersions', remedy: 'finish the upgrade, one member at a time' },
+  'backup-failing': {
+    alert: 'KeelsonBackupFailing',
+    remedy: 'read its log, and check --backup-url and the credentials',
+  },
+  'backup-stale': { alert: 'KeelsonBackupBehind', remedy: "read the leader's log, and check the speed of the archive" },
+  'backup-missing': { alert: 'KeelsonBackupMissing', remedy: 'give every member a --backup-url' },
+  'apiserver-down': {
+    alert: 'ApiServerDown',
+    remedy: 'check that it runs and that its port is open, and read its log',
+  },
+  'apiserver-not-ready': {
+    alert: 'ApiServerNotReady',
+    remedy: 'fix any problem of the store first, then read its log',
+  },
+  'part-restarting': {
+    alert: 'KeelsonPartRestarting',
+    remedy: "read the cause in the master's log, and check its memory",
+  },
+  'no-controllers': { alert: 'KeelsonNoControllers', remedy: 'get an API server ready, and read its log' },
+  'controllers-failing': { alert: 'KeelsonControllersFailing', remedy: 'read its log, and check its memory' },
+  'skipped-object': { alert: 'KeelsonSkippedObjects', remedy: 'change or delete the object' },
+  'unreadable-objects': {
+    alert: 'ApiServerUnreadableObjects',
+    remedy: 'run keelson check-store, and repair or delete them',
+  },
+  certificate: {
+    alert: 'KeelsonCertificateExpiring',
+    remedy: 'run keelson certs rotate on that master; add --ca if keelson certs list shows that a CA expires',
+  },
+  'ca-rotation': {
+    alert: 'KeelsonRotationUnfinished',
+    remedy: 'when all clients have new credentials, run keelson certs rotate --ca --finish',
+  },
+  settings: { alert: 'KeelsonSettingsDiffer', remedy: 'run keelson config diff' },
+  'check-failed': { alert: 'KeelsonMetricsMissing', remedy: 'check the credentials, or raise --timeout' },
+} as const satisfies Record<string, { readonly alert: string; readonly remedy: string }>;
+
+export type ProblemKind = keyof typeof PROBLEMS;
+
+/** One finding. `kind` is stable for scripts; the texts are not. */
+export interface Problem {
+  readonly kind: ProblemKind;
+  readonly problem: string;
+  readonly remedy: string;
+}
