@@ -50,6 +50,7 @@ export const NEW_MEMBER_FLAGS = {
 /** The flags of `keelson snapshot restore`, with etcdutl's names. */
 export const RESTORE_FLAGS = {
   ...NEW_MEMBER_FLAGS,
+  pki: { type: 'directory', help: "a copy of a master's pki/; creates the directory of a master, not of a member" },
   'skip-hash-check': {
     type: 'switch',
     help: 'accept a file without a SHA-256, such as a database copied from a data directory',

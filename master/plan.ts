@@ -187,7 +187,7 @@ async function planRestart(
   if (token?.caHash !== known.tokenCaHash) assertSameCluster(paths, token);
   if (!hasStore(paths) && (known.state === 'member' || known.state === 'promoting'))
     throw new UsageError(
-      `--data-dir: the data of this master, ${paths.store}, is missing. Put it back; or run keelson cluster remove ${known.name} on another master, delete ${paths.root} and join again`,
+      `--data-dir: the data of this master, ${paths.store}, is missing. Put it back; or run keelson cluster rebuild --data-dir ${paths.root}`,
     );
   const address =
     givenAddress(settings) ?? (bindsOwnAddress(settings) ? await findOwnAddress(known, urls) : known.address);

@@ -4,7 +4,7 @@ import { restoreSettings } from '../config/snapshot-options.ts';
 import { UsageError } from '../config/usage-error.ts';
 import { withArchive } from './archive/open.ts';
 import { restoreReport } from './archive/restore.ts';
-import { hasStore } from './directory.ts';
+import { hasStore, readRecord } from './directory.ts';
 import { type MasterCommand, planMaster } from './plan.ts';
 
 /**
@@ -16,6 +16,8 @@ export async function restoreMaster(command: MasterCommand, say: (line: string) 
   const target = restorePoint(command.settings.get('restore'), Date.now());
   const source = archiveSettings(command.settings, environment);
   if (source === undefined) throw new UsageError('--restore needs --backup-url and --backup-key-file');
+  // After `cluster rebuild`, the data comes from the other masters.
+  if (readRecord(paths)?.state === 'joining') return;
   if (hasStore(paths)) {
     process.stderr.write(`keelson: warning: ${paths.root} has data already, so --restore restores nothing\n`);
     return;

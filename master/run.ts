@@ -129,7 +129,10 @@ async function openDirectory(
 }
 
 function startTasks(master: Master, running: Pick<Upkeep, 'kv' | 'server' | 'leaves' | 'tasks'>): Stop {
-  const register = { failure: 'cannot register the API server', run: () => registerApiServer(running.kv, master.record) };
+  const register = {
+    failure: 'cannot register the API server',
+    run: () => registerApiServer(running.kv, master.record),
+  };
   return startUpkeep({
     ...running,
     tasks: [register, ...(running.tasks ?? [])],

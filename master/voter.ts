@@ -104,14 +104,14 @@ export function startMember(master: Master, more: Partial<SettingValues> = {}): 
 }
 
 /** Replaces an error's advice for a standalone member with advice for a master. */
-function explain({ paths, record }: Master, error: unknown): never {
+function explain({ paths }: Master, error: unknown): never {
   const again = `move ${paths.root} away and start this machine with --join and a valid token`;
   if (error instanceof ExitError && error.code === EXIT.removed)
     throw new ExitError(EXIT.removed, `this master was removed from its cluster; to add it again, ${again}`);
   if (error instanceof ExitError && error.cause instanceof WalError) {
     throw new ExitError(
       EXIT.corrupt,
-      `${error.cause.message} Run keelson cluster remove ${record.name} on another master, then ${again}`,
+      `${error.cause.message} On this machine: keelson cluster rebuild --data-dir ${paths.root}`,
     );
   }
   throw error;

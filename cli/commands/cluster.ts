@@ -1,8 +1,15 @@
 import { Command } from 'commander';
 import { nodeClock } from '../../io/node/clock.ts';
 import { addSettings } from '../flags/add-flags.ts';
-import { REBUILD_FLAGS, REPLACE_FLAGS, rebuildSettings, replaceSettings } from '../flags/cluster-flags.ts';
+import {
+  masterToRebuild,
+  REBUILD_FLAGS,
+  REPLACE_FLAGS,
+  rebuildSettings,
+  replaceSettings,
+} from '../flags/cluster-flags.ts';
 import { recoverCommand, removeCommand } from './cluster-masters.ts';
+import { say } from './output.ts';
 
 /** `keelson cluster`: operations on a cluster as a whole. */
 export function clusterCommand(): Command {
@@ -41,7 +48,7 @@ Example:
         cluster,
         clock: nodeClock,
         connect: (...endpoints) => connectKvClient({ ...connection, endpoints }),
-        say: (line) => void process.stdout.write(`${line}\n`),
+        say,
       });
     } finally {
       await cluster.close();
@@ -59,11 +66,19 @@ function rebuildCommand(): Command {
   command.addHelpText(
     'after',
     `
-Example:
+A master needs only its directory. The command then does not wait: the master joins again at its next start.
+
+Examples:
+  keelson cluster rebuild --data-dir keelson-server
   keelson cluster rebuild --endpoints http://10.0.0.1:2379,http://10.0.0.2:2379 \\
     --name m3 --peer-url http://10.0.0.3:2380 --data-dir /var/lib/keelson`,
   );
   return command.allowExcessArguments(false).action(async () => {
+    const master = masterToRebuild(given);
+    if (master !== undefined) {
+      const { rebuildMaster } = await import('../../master/rebuild.ts');
+      return rebuildMaster(master.paths, { endpoints: master.endpoints, say });
+    }
     const { connection, ...settings } = rebuildSettings(given);
     const [{ connectKvClient }, { rebuildMember }, { nodeDisk }] = await Promise.all([
       import('../../client/grpc-client.ts'),
@@ -78,7 +93,7 @@ Example:
         disk: nodeDisk,
         clock: nodeClock,
         connect: (...endpoints) => connectKvClient({ ...connection, endpoints }),
-        say: (line) => void process.stdout.write(`${line}\n`),
+        say,
       });
     } finally {
       await cluster.close();

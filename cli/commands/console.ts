@@ -1,4 +1,5 @@
 import { Command } from 'commander';
+import type { KvClientOptions } from '../../client/grpc-client.ts';
 import type { StoreSettings } from '../../config/apiserver/options.ts';
 import { logLevelOf } from '../../config/log-level.ts';
 import { PORT } from '../../config/setting.ts';
@@ -6,6 +7,7 @@ import { STORE_CONNECTION } from '../../config/table/apiserver.ts';
 import { CONSOLE_PORT } from '../../config/table/up.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { type Flags, parseFlags } from '../../config/values.ts';
+import { type MasterPaths, readRecord, storeAccess } from '../../master/directory.ts';
 import { addSettings } from '../flags/add-flags.ts';
 
 const CONSOLE_FLAGS = {
@@ -14,6 +16,10 @@ const CONSOLE_FLAGS = {
     help: 'kubeconfig with the cluster and the user that the printed link signs in as (default: KUBECONFIG, then ~/.kube/config)',
   },
   context: { type: 'text', value: 'NAME', help: 'the context of the kubeconfig (default: its current context)' },
+  'data-dir': {
+    type: 'directory',
+    help: "a master's directory, for its kubeconfig and its store (default: this machine's, if there is no kubeconfig)",
+  },
   port: { ...PORT, help: 'port on 127.0.0.1; 0 picks a free one', default: CONSOLE_PORT },
   'log-level': { type: 'text', value: 'LEVEL', help: 'minimum level of the log on standard error', default: 'info' },
   ...STORE_CONNECTION,
@@ -24,7 +30,7 @@ export function consoleCommand(exit: (code: number) => void): Command {
   const command = new Command('console')
     .summary('serve the web console for a cluster (included in `keelson up`)')
     .description(
-      'Serves a web page on 127.0.0.1 that shows the objects of a cluster, their events and their history, and the members of its store if --etcd-servers is set.\nOn a terminal it prints a link that signs one browser in.',
+      'Serves a web page on 127.0.0.1 that shows the objects of a cluster, their events and their history, and the members of its store with --etcd-servers or a master directory.\nOn a terminal it prints a link that signs one browser in.',
     );
   const given = addSettings(command, CONSOLE_FLAGS);
   command.addHelpText(
@@ -38,9 +44,14 @@ Examples:
     const flags = parseFlags(CONSOLE_FLAGS, given);
     const level = logLevelOf(flags.get('log-level'));
     const port = flags.get('port');
-    const store = flags.has('etcd-servers') ? await storeOf(flags) : undefined;
-    const { readKubeconfig } = await import('../flags/kubeconfig.ts');
-    const context = readKubeconfig({ kubeconfig: flags.get('kubeconfig'), context: flags.get('context') });
+    const { findDataDirectory, readKubeconfig } = await import('../flags/kubeconfig.ts');
+    const choice = {
+      kubeconfig: flags.get('kubeconfig'),
+      context: flags.get('context'),
+      dataDir: flags.given('data-dir'),
+    };
+    const store = flags.has('etcd-servers') ? await storeOf(flags) : storeOfMaster(findDataDirectory(choice));
+    const context = readKubeconfig(choice);
     const [{ startConsole }, { createLogger }, { runUntilStopped }] = await Promise.all([
       import('../../console/server.ts'),
       import('../../master/process/log.ts'),
@@ -71,4 +82,9 @@ Examples:
 async function storeOf(flags: Flags<typeof STORE_CONNECTION>): Promise<StoreSettings> {
   const { storeSettings } = await import('../../config/apiserver/options.ts');
   return storeSettings(flags);
+}
+
+function storeOfMaster(paths: MasterPaths | undefined): KvClientOptions | undefined {
+  const record = paths && readRecord(paths);
+  return paths && record && storeAccess(paths, record);
 }

@@ -11,6 +11,7 @@ const clusterCommand = (name: string): Command =>
   new Command(name)
     .option('--kubeconfig <FILE>', 'the cluster and the user (default: KUBECONFIG, then ~/.kube/config)')
     .option('--context <NAME>', 'the context of the kubeconfig (default: its current context)')
+    .option('--data-dir <DIR>', "use the administrator's kubeconfig of this master or local cluster")
     .allowExcessArguments(false);
 
 /** `keelson history`: the versions of one object. */

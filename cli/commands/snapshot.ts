@@ -1,8 +1,11 @@
 import { resolve } from 'node:path';
 import { Command, Option } from 'commander';
+import type { Given } from '../../config/flag.ts';
+import { MASTER_DIRECTORY_FLAG, masterDirectory } from '../../config/master-flags.ts';
 import { IMPORT_FLAGS, RESTORE_FLAGS, SAVE_FLAGS } from '../../config/snapshot-flags.ts';
-import { importSettings, restoreSettings, saveSettings } from '../../config/snapshot-options.ts';
+import { importSettings, restoreSettings } from '../../config/snapshot-options.ts';
 import { UsageError } from '../../config/usage-error.ts';
+import { parseFlags } from '../../config/values.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { inspectCommand } from './snapshot-inspect.ts';
 
@@ -26,11 +29,11 @@ function saveCommand(): Command {
     .summary('save a snapshot of a running member to a file')
     .description('Saves a snapshot of one running Keelson or etcd member to a file.')
     .argument('[file]', 'file to write; must not exist');
-  const given = addSettings(command, SAVE_FLAGS);
+  const given = addSettings(command, { ...SAVE_FLAGS, ...MASTER_DIRECTORY_FLAG });
   command.addHelpText('after', '\nExample:\n  keelson snapshot save backup.db --endpoints http://127.0.0.1:2379');
   return command.allowExcessArguments(false).action(async (argument?: string) => {
     const file = requireFile(argument);
-    const settings = saveSettings(given);
+    const settings = await (await import('../flags/snapshot-source.ts')).findSnapshotSource(given);
     const { saveSnapshot } = await import('../run/snapshot-save.ts');
     await saveSnapshot(file, settings);
     process.stdout.write(`Snapshot saved at ${file}\n`);
@@ -70,16 +73,28 @@ function restoreCommand(): Command {
     'after',
     `
 Examples:
+  keelson snapshot restore backup.db --pki saved/pki
   keelson snapshot restore backup.db --data-dir ./m1
   keelson snapshot restore backup.db --name m1 --data-dir ./m1 --initial-advertise-peer-urls http://127.0.0.1:2380 \\
     --initial-cluster m1=http://127.0.0.1:2380,m2=http://127.0.0.1:2390,m3=http://127.0.0.1:2400`,
   );
   return command.allowExcessArguments(false).action(async (argument?: string) => {
     const file = requireFile(argument);
+    if (given.has('pki')) return restoreAsMaster(resolve(file), given);
     const settings = restoreSettings(given);
     const { restoreSnapshot, restoredText } = await import('../../master/archive/snapshot-restore.ts');
     process.stdout.write(restoredText(settings, await restoreSnapshot(resolve(file), settings)));
   });
+}
+
+async function restoreAsMaster(file: string, given: Given): Promise<void> {
+  const [dataDir, pki] = [masterDirectory(given), parseFlags(RESTORE_FLAGS, given).get('pki')];
+  const { restoreMasterSnapshot } = await import('../../master/restore-snapshot.ts');
+  const revision = await restoreMasterSnapshot(file, { ...restoreSettings(given), dataDir, pki });
+  process.stdout.write(`Restored into ${dataDir}: revision ${revision}.
+Start it, and join the other masters with empty directories:
+  keelson server --init --data-dir ${dataDir}
+`);
 }
 
 function importCommand(): Command {

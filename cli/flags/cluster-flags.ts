@@ -1,9 +1,11 @@
 import type { KvClientOptions } from '../../client/grpc-client.ts';
 import { type Given, urlFault } from '../../config/flag.ts';
+import { masterDirectory } from '../../config/master-flags.ts';
 import { CREDENTIAL_FLAGS } from '../../config/snapshot-flags.ts';
 import { tlsOf, userOf } from '../../config/snapshot-options.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { type Flags, parseFlags } from '../../config/values.ts';
+import { type MasterPaths, pathsOf, readRecord } from '../../master/directory.ts';
 
 /** The flags of `keelson cluster replace`. */
 export const REPLACE_FLAGS = {
@@ -39,7 +41,7 @@ export const REBUILD_FLAGS = {
   ...CREDENTIAL_FLAGS,
   name: { type: 'text', value: 'NAME', help: 'name of the damaged member' },
   'peer-url': { type: 'text', value: 'URL', help: 'peer URL of the damaged member' },
-  'data-dir': { type: 'directory', help: "the member's data directory on this machine" },
+  'data-dir': { type: 'directory', help: "the directory of the member or master (default: this machine's master)" },
   'wal-dir': { type: 'directory', help: "the member's log directory, if it was started with --wal-dir" },
   timeout: { type: 'duration', help: 'how long to wait for the member to start and catch up', default: '10m' },
 } as const;
@@ -47,6 +49,19 @@ export const REBUILD_FLAGS = {
 export interface RebuildSettings extends Omit<ReplaceSettings, 'dead'> {
   readonly dataDir: string;
   readonly walDir?: string;
+}
+
+/** Returns the master that `keelson cluster rebuild` is run for, or undefined for a member. Errors: UsageError. */
+export function masterToRebuild(
+  given: Given,
+): { readonly paths: MasterPaths; readonly endpoints: readonly string[] | undefined } | undefined {
+  const flags = parseFlags(REBUILD_FLAGS, given);
+  const other = flags.names().find((name) => name !== 'data-dir' && name !== 'endpoints');
+  if (other !== undefined && !flags.has('data-dir')) return undefined;
+  const paths = pathsOf(masterDirectory(given));
+  if (readRecord(paths) === undefined) return undefined;
+  if (other !== undefined) throw new UsageError(`--${other} cannot be used with the directory of a master`);
+  return { paths, endpoints: flags.given('endpoints') };
 }
 
 /** Reads and checks the flags of `keelson cluster rebuild`. Errors: UsageError. */

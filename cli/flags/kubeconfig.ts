@@ -1,11 +1,38 @@
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { defaultMasterDirectory } from '../../config/master-flags.ts';
 import { UsageError } from '../../config/usage-error.ts';
-import { type KubeContext, type KubeconfigChoice, KubeconfigError, loadKubeconfig } from '../../kube/kubeconfig.ts';
+import {
+  type KubeContext,
+  type KubeconfigChoice,
+  KubeconfigError,
+  kubeconfigPaths,
+  loadKubeconfig,
+} from '../../kube/kubeconfig.ts';
+import { type MasterPaths, pathsOf } from '../../master/directory.ts';
 
-/** Reads the context that --kubeconfig and --context select. Errors: UsageError. */
-export function readKubeconfig(choice: KubeconfigChoice): KubeContext {
+/** The flags that select a cluster. */
+export interface ClusterChoice extends KubeconfigChoice {
+  readonly dataDir?: string | undefined;
+}
+
+/** Returns the given data directory; or this machine's master, if kubectl would find no kubeconfig. */
+export function findDataDirectory(choice: ClusterChoice): MasterPaths | undefined {
+  if (choice.dataDir === '') throw new UsageError('--data-dir must not be empty');
+  if (choice.dataDir !== undefined) return pathsOf(resolve(choice.dataDir));
+  if (choice.kubeconfig || process.env['KUBECONFIG'] || kubeconfigPaths({}).some(existsSync)) return undefined;
+  const paths = pathsOf(defaultMasterDirectory());
+  return existsSync(paths.record) ? paths : undefined;
+}
+
+/** Reads the selected context. Errors: UsageError. */
+export function readKubeconfig(choice: ClusterChoice): KubeContext {
+  const inDirectory = choice.kubeconfig ? undefined : findDataDirectory(choice)?.kubeconfig;
   try {
-    return loadKubeconfig(choice);
+    return loadKubeconfig({ kubeconfig: inDirectory ?? choice.kubeconfig, context: choice.context });
   } catch (error) {
-    throw error instanceof KubeconfigError ? new UsageError(`--kubeconfig: ${error.message}`) : error;
+    throw error instanceof KubeconfigError
+      ? new UsageError(`${inDirectory ? '--data-dir' : '--kubeconfig'}: ${error.message}`)
+      : error;
   }
 }

@@ -6,14 +6,12 @@ import { readKinds } from '../../kube/kinds.ts';
 import { isRecord } from '../../kube/objects/writers.ts';
 import { askPast } from '../../kube/past.ts';
 import { StatusError } from '../../kube/status-error.ts';
-import { readKubeconfig } from '../flags/kubeconfig.ts';
+import { type ClusterChoice, readKubeconfig } from '../flags/kubeconfig.ts';
 import { printable } from '../run/check-store.ts';
 import { findKind, type KindNames, parseKind, splitName } from './names.ts';
 
 /** The options that `history`, `diff` and `undelete` share. */
-export interface ClusterOptions {
-  readonly kubeconfig?: string;
-  readonly context?: string;
+export interface ClusterOptions extends ClusterChoice {
   readonly namespace?: string;
 }
 

@@ -13,7 +13,7 @@ import { createSealKey } from './sealing.ts';
 const CAS = ['ca', 'store-ca', 'front-proxy-ca'] as const;
 
 /** The files that all masters share. Each master issues all its other files from them. */
-const SHARED_FILES = [
+export const SHARED_FILES = [
   // Each `.crt` contains all trusted CAs. The first one signs, with the `.key`.
   ...CAS.flatMap((name) => [`${name}.crt`, `${name}.key`] as const),
   // During a rotation, the new CA signed by the old one; otherwise empty.

@@ -45,7 +45,8 @@ function* judgeMember(member: MemberStatus, cluster: Observation): Iterable<Prob
     yield problemOf('member-lagging', `${name} cannot serve current data: ${readError}`);
   else if (lag > STATUS_LIMITS.lagEntries)
     yield problemOf('member-lagging', `${name} is ${lag} entries behind the leader`);
-  if (member.hasShortage) yield problemOf('no-space', `${name} is running out of space`, 'read its log, and free disk space or memory');
+  if (member.hasShortage)
+    yield problemOf('no-space', `${name} is running out of space`, 'read its log, and free disk space or memory');
   if (member.isDiskSlow) yield problemOf('slow-disk', `the disk of ${name} is too slow for a leader`);
   if (quotaShare > STATUS_LIMITS.quotaShare)
     yield problemOf('quota', `${name} uses ${Math.round(quotaShare * 100)} % of its quota`);

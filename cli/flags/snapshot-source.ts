@@ -1,0 +1,32 @@
+import { existsSync } from 'node:fs';
+import type { KvClientOptions } from '../../client/grpc-client.ts';
+import type { Given } from '../../config/flag.ts';
+import { masterDirectory } from '../../config/master-flags.ts';
+import { saveSettings } from '../../config/snapshot-options.ts';
+import { sendOnce } from '../../kube/connections.ts';
+import { pathsOf, requireRecord, storeAccess } from '../../master/directory.ts';
+import { MASTER_REQUEST } from '../../master/limits.ts';
+
+/**
+ * Returns the member that `snapshot save` reads. Without any flag, a member at the default endpoint takes precedence
+ * over this machine's master. Errors: UsageError.
+ */
+export async function findSnapshotSource(given: Given): Promise<KvClientOptions> {
+  const flagged = saveSettings(new Map([...given].filter(([name]) => name !== 'data-dir')));
+  const isNamed = given.has('data-dir');
+  if (!isNamed && given.size > 0) return flagged;
+  const paths = pathsOf(masterDirectory(given));
+  if (!isNamed && (!existsSync(paths.record) || (await isServing(flagged)))) return flagged;
+  const record = requireRecord(paths);
+  return {
+    ...storeAccess(paths, record),
+    ...flagged,
+    ...(!given.has('endpoints') && { endpoints: [record.clientUrl] }),
+  };
+}
+
+const isServing = ({ endpoints }: KvClientOptions): Promise<boolean> =>
+  sendOnce({}, { ...MASTER_REQUEST, url: `${endpoints[0]}/version` }).then(
+    ({ status }) => status === 200,
+    () => false,
+  );

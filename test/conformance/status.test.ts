@@ -1,0 +1,97 @@
+import assert from 'node:assert/strict';
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { VERSION } from '../../base/version.ts';
+import type { Observation } from '../../master/status/observation.ts';
+import type { Problem } from '../../master/status/problems.ts';
+import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
+import { eventually } from '../kit/process.ts';
+import { createNetwork } from './hosts.ts';
+import { joinArgs, Machine, output, WAIT } from './masters-kit.ts';
+
+const RULES = join(import.meta.dirname, '../../../docs/operating/prometheus-rules.yml');
+
+/** Waits until the kinds of the problems match, and checks the exit code. */
+async function waitForProblems({ host, home }: Machine, kinds: RegExp, env = {}): Promise<Observation> {
+  let printed = '';
+  const probe = async (): Promise<Observation | undefined> => {
+    const args = [KEELSON, 'status', '--check', '-o', 'json', '--timeout=1500ms'];
+    const { code, stdout, stderr } = await host.run(process.execPath, args, { cwd: home, env, ...WAIT });
+    printed = stdout + stderr;
+    const { problems, ...cluster } = JSON.parse(stdout) as Observation & { readonly problems: readonly Problem[] };
+    assert.equal(code, Math.min(1, problems.length));
+    return kinds.test(problems.map(({ kind }) => kind).join(' ')) ? cluster : undefined;
+  };
+  return eventually(`the problems ${kinds}`, probe, { ...WAIT, about: () => printed });
+}
+
+test('masters are inspected, repaired and restored from their directories', async (t) => {
+  const folder = await temporaryFolder();
+  const network = await createNetwork(4);
+  t.after(async () => {
+    await network.close();
+    await folder.remove();
+  });
+  const machines = network.hosts.map((host) => new Machine(host, { folder: folder.path, clients: network.outside }));
+  for (const { home } of machines) await mkdir(home);
+  const [m1, m2, m3, blank] = machines as [Machine, Machine, Machine, Machine];
+  const metricsUrl = 'http://127.0.0.1:2381';
+  const joining = joinArgs(
+    await m1.start(['server', '--init', '--name=m1', '--secrets-encryption', `--listen-metrics-urls=${metricsUrl}`]),
+  );
+  await m2.start([...joining, '--name=m2']);
+  await m3.start([...joining, '--name=m3', '--secure-port=7443']);
+  const urls = [m1.url, m2.url, m3.url.replace('6443', '7443')];
+  const snapshot = join(folder.path, 'backup.db');
+
+  await t.test('a healthy cluster', async () => {
+    const { apiServers, members, controllers, notChecked } = await waitForProblems(m2, /^$/);
+    assert.deepEqual([apiServers.map(({ url }) => url), notChecked], [urls, []]);
+    assert.ok(members.every(({ keelsonVersion, certificate }) => keelsonVersion === VERSION && certificate));
+    assert.match(controllers?.leader ?? '', /^m\d$/);
+    const metrics = await output(m1.host.run('curl', ['-s', '--noproxy', '*', `${metricsUrl}/metrics`]));
+    for (const [name] of (await readFile(RULES, 'utf8')).matchAll(/keelson_master_\w+/g))
+      assert.ok(metrics.includes(`\n${name}`), name);
+    await output(m1.kubectl('create secret generic kept --from-literal=a=b'));
+    const env = { HOME: m1.home, KUBECONFIG: '' };
+    await output(m1.host.run(process.execPath, [KEELSON, 'history', 'secret/kept'], { cwd: m1.home, env, ...WAIT }));
+    await output(m1.keelson('snapshot', 'save', snapshot));
+  });
+
+  await t.test('a master with a damaged log sees the others, and is rebuilt', async () => {
+    assert.match((await m1.keelson('cluster', 'rebuild')).stderr, /stop this master first/);
+    await m1.server?.stop('SIGKILL');
+    const wal = join(m1.dataDir, 'store', 'wal');
+    for (const name of (await readdir(wal)).filter((each) => each.endsWith('.wal')))
+      await writeFile(join(wal, name), (await readFile(join(wal, name))).fill(0xff, 2_000, 2_100));
+    const { code, stderr } = await m1.keelson(...m1.args);
+    assert.equal(code, 5, stderr);
+    await waitForProblems(m1, /^member-down apiserver-down$/, { ETCDCTL_ENDPOINTS: 'https://127.0.0.1:2379' });
+    await output(m1.keelson(...(/cluster rebuild --data-dir \S+/.exec(stderr)?.[0].split(' ') ?? [stderr])));
+    await m1.start();
+    assert.equal((await waitForProblems(m1, /^$/)).members.length, 3);
+  });
+
+  await t.test('without a quorum, dead API servers stay in the list', async () => {
+    await Promise.all([m1, m3].map(({ server }) => server?.stop('SIGKILL')));
+    const { apiServers, notChecked } = await waitForProblems(m2, /^no-quorum member-down member-down apiserver-down/);
+    assert.deepEqual(
+      apiServers.map(({ url }) => url),
+      urls,
+    );
+    assert.ok(notChecked.some(({ subject }) => subject === 'controllers'));
+  });
+
+  await t.test('a snapshot and pki/ restore the cluster on another machine', async () => {
+    await m2.server?.stop('SIGKILL');
+    await output(blank.keelson('snapshot', 'restore', snapshot, '--pki', join(m2.dataDir, 'pki')));
+    await blank.start(['server', '--init', '--name=m4']);
+    const kubeconfig = join(m1.dataDir, 'kubeconfig');
+    assert.match(
+      await output(blank.kubectl(`--server=${blank.url} get secret kept -o yaml`, { kubeconfig })),
+      /a: Yg==/,
+    );
+    assert.equal((await waitForProblems(blank, /^$/)).leader, 'm4');
+  });
+});
