@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Document } from 'yaml';
 import { yaml } from '../scheme/yaml-library.ts';
+import { parseYaml } from '../scheme/yaml-text.ts';
 
 interface Named {
   readonly name?: unknown;
@@ -15,9 +16,10 @@ type Config = Readonly<Record<string, unknown>>;
 export function keptKubeconfig(old: string, fresh: string): string {
   // Skip the slow YAML library in the common cases: an unmodified file, and a server on another port.
   if (withoutServer(old) === withoutServer(fresh)) return fresh;
+  // The library's own document keeps the user's comments when it is written back.
   const document = yaml().parseDocument(old);
   if (document.errors.length > 0 || !yaml().isMap(document.contents)) return fresh;
-  const ours = yaml().parse(fresh) as Config;
+  const ours = parseYaml(fresh).value as Config;
   const changes = [put(document, 'clusters', ours), put(document, 'users', ours), putContext(document, ours)];
   return changes.includes(true) ? document.toString({ lineWidth: 0 }) : old;
 }
