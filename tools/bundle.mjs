@@ -44,6 +44,7 @@ const PACKAGE_EDITS = [
   {
     // Finds the native binary next to the package or, failing that, where tools/prepare.mjs copied it.
     file: /\/@harperfast\/rocksdb-js\/dist\/index\.mjs$/,
+    /** @param {string} code */
     edit: (code) =>
       replaced(
         replaced(code, 'import.meta.url', "urlOfPackage('@harperfast/rocksdb-js')"),
@@ -53,7 +54,10 @@ const PACKAGE_EDITS = [
   },
 ];
 
-/** Replaces every occurrence of `text`. Throws when there is none. */
+/**
+ * Replaces every occurrence of `text`. Throws when there is none.
+ * @param {string} code @param {string} text @param {string} replacement
+ */
 export function replaced(code, text, replacement) {
   if (!code.includes(text)) throw new Error(`tools/bundle.mjs: found nothing to replace for ${text}`);
   return code.replaceAll(text, () => replacement);
@@ -63,6 +67,7 @@ export function replaced(code, text, replacement) {
  * Writes `dist/bundle/<name>.cjs` for each program, and the license notices of the packages in them. A bundle is an
  * expression whose value is a function of (module, require, directory, globals). Its first line is a comment with the
  * digest of the rest. It is ASCII, so that it can be read without decoding, and keeps all names, for stack traces.
+ * @param {string} root
  */
 export async function bundle(root) {
   const directory = join(root, 'dist', 'bundle');
@@ -75,7 +80,10 @@ export async function bundle(root) {
   removeOldCaches(join(directory, 'caches'), bundles);
 }
 
-/** Writes one bundle. Returns the start of its digest and the paths of the files in it. */
+/**
+ * Writes one bundle. Returns the start of its digest and the paths of the files in it.
+ * @param {string} directory @param {{ name: string, entry: string }} options @param {Set<object>} unusedEdits
+ */
 async function bundleProgram(directory, { name, entry }, unusedEdits) {
   const { outputFiles, metafile, warnings } = await build({
     entryPoints: [join(directory, '..', entry)],
@@ -97,7 +105,7 @@ async function bundleProgram(directory, { name, entry }, unusedEdits) {
   });
   // One such warning is a use of `import.meta` that was not replaced, and would be undefined at run time.
   if (warnings.length > 0) throw new Error(`tools/bundle.mjs: esbuild reported warnings for ${name}`);
-  const [{ text }] = outputFiles;
+  const text = outputFiles.map((file) => file.text).join('');
   // A member's request rates showed no gain.
   const body = name === 'member-program' ? text : withSharedClasses(text);
   const code = `(function(module,require,directory,globals){${PROLOGUE}${URL_HELPERS}${toAscii(body)}\n})`;
@@ -115,17 +123,24 @@ async function bundleProgram(directory, { name, entry }, unusedEdits) {
  * On Node 20, every result of `{ ...a, b }` gets a hidden class of its own. A literal that begins by spreading null has
  * the same value, and shares its class (docs/decisions/hidden-classes.md). test/cli/bundle.test.ts checks that no
  * string is affected. `{...rest}=` is a pattern, not a literal.
+ * @param {string} code
  */
 const withSharedClasses = (code) => code.replaceAll(/\{\.\.\.(?![\w$]+\}=)/g, '{...null,...');
 
-/** master/process/bundle.ts reads one byte per character, and esbuild leaves non-ASCII characters in regular expressions. */
+/**
+ * master/process/bundle.ts reads one byte per character, and esbuild leaves non-ASCII characters in regular expressions.
+ * @param {string} code
+ */
 const toAscii = (code) =>
   code.replace(/[\u0080-\uffff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
 
-/** Reports whether a path relative to dist/bundle is outside dist/. */
+/** Reports whether a path relative to dist/bundle is outside dist/. @param {string} path */
 const isOfPackage = (path) => path.startsWith('../../');
 
-/** Applies PACKAGE_EDITS, and lets our own modules find the files next to them, such as a worker. */
+/**
+ * Applies PACKAGE_EDITS, and lets our own modules find the files next to them, such as a worker.
+ * @param {string} directory @param {Set<object>} unusedEdits @returns {import('esbuild').Plugin}
+ */
 function editing(directory, unusedEdits) {
   return {
     name: 'edits',
@@ -144,7 +159,10 @@ function editing(directory, unusedEdits) {
   };
 }
 
-/** Removes the code caches (master/process/bundle.ts) of earlier bundles. */
+/**
+ * Removes the code caches (master/process/bundle.ts) of earlier bundles.
+ * @param {string} directory @param {{ digest: string }[]} bundles
+ */
 function removeOldCaches(directory, bundles) {
   if (!existsSync(directory)) return;
   for (const name of readdirSync(directory))

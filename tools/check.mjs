@@ -1,5 +1,6 @@
 // Runs all checks: types, pure modules, format and lint, layers, generated files. Read-only, unless `--fix` is given.
 import { spawnSync } from 'node:child_process';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
 import { checkLayers } from './layers.mjs';
@@ -7,23 +8,40 @@ import { checkTypedReads } from './typed-reads.mjs';
 
 const root = join(import.meta.dirname, '..');
 const fix = process.argv.includes('--fix');
+/** @param {string} name */
 const bin = (name) => join(root, 'node_modules', '.bin', name);
 
+/** @param {string} name @param {() => boolean} action */
 function step(name, action) {
   const started = Date.now();
   const ok = action();
   process.stderr.write(`keelson: ${ok ? 'ok  ' : 'FAIL'} ${name} (${((Date.now() - started) / 1000).toFixed(1)} s)\n`);
   return ok;
 }
+/** @param {string} command @param {string[]} args */
 const run = (command, ...args) => spawnSync(command, args, { cwd: root, stdio: ['ignore', 2, 2] }).status === 0;
 
-/** Results are cached in .build/, so a second check covers only the changed files. */
+/** Results are cached in .build/, so a second check covers only the changed files. @param {string} project */
 const typesOf = (project) =>
   run(bin('tsc'), '-p', project, '--incremental', '--tsBuildInfoFile', join(root, '.build', `${project}.tsbuildinfo`));
 
+/** @param {string[]} problems */
 function report(problems) {
   for (const problem of problems) process.stderr.write(`  ${problem}\n`);
   return problems.length === 0;
+}
+
+/** Without shellcheck, the step fails in CI and is skipped with a message elsewhere. */
+function lintShellScripts() {
+  if (spawnSync('shellcheck', ['--version']).status !== 0) {
+    report(['the shell scripts were not checked: install shellcheck']);
+    return !process.env.CI;
+  }
+  const scripts = readdirSync(root, { withFileTypes: true })
+    .filter((entry) => entry.isDirectory() && !/^(\.|dist$|node_modules$)/.test(entry.name))
+    .flatMap(({ name }) => readdirSync(join(root, name), { recursive: true }).map((path) => `${name}/${path}`))
+    .filter((path) => path.endsWith('.sh'));
+  return run('shellcheck', '.ci/run', ...scripts);
 }
 
 const results = [
@@ -36,6 +54,8 @@ const results = [
   ),
   step('types', () => typesOf('tsconfig.json')),
   step('types of the page', () => typesOf('tsconfig.page.json')),
+  step('types of the scripts', () => typesOf('tsconfig.scripts.json')),
+  step('shell scripts', lintShellScripts),
   step('pure modules', () => typesOf('tsconfig.pure.json')),
   step('layers', () => report(checkLayers(root))),
   step('typed reads', () => report(checkTypedReads(root))),

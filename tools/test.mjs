@@ -2,8 +2,8 @@
 // files (`npm test -- raft storage/wal`). `--conformance` runs the tests that need real programs or recorded data. In
 // CI it fails when one of them is skipped.
 import { spawnSync } from 'node:child_process';
-import { existsSync, readdirSync } from 'node:fs';
-import { join, relative } from 'node:path';
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
 import process from 'node:process';
 
 const root = join(import.meta.dirname, '..');
@@ -12,19 +12,12 @@ const args = process.argv.slice(2);
 const conformance = args.includes('--conformance');
 const wanted = args.filter((arg) => !arg.startsWith('--'));
 
-function find(folder) {
-  if (!existsSync(folder)) return [];
-  return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
-    const path = join(folder, entry.name);
-    if (entry.isDirectory()) return find(path);
-    return entry.name.endsWith('.test.js') ? [path] : [];
-  });
-}
-
+/** @param {string} path */
 const isConformance = (path) => path.startsWith(join('dist', 'test', 'conformance'));
 
-const files = find(tests)
-  .map((path) => relative(root, path))
+const files = readdirSync(tests, { recursive: true, encoding: 'utf8' })
+  .filter((path) => path.endsWith('.test.js'))
+  .map((path) => join('dist', 'test', path))
   .filter((path) => isConformance(path) === conformance)
   .filter((path) => wanted.length === 0 || wanted.some((part) => path.slice('dist/test/'.length).startsWith(part)))
   .sort();
@@ -35,6 +28,7 @@ if (files.length === 0) {
 
 // A configuration file of this machine must not reach the servers that tests start.
 process.env['KEELSON_CONFIG_FILE'] = 'none';
+/** @type {NodeJS.ProcessEnv} */
 const env = { ...process.env };
 if (conformance) {
   const clients = spawnSync('bash', [join(root, 'test', 'conformance', 'clients.sh'), '--env'], {
@@ -43,7 +37,7 @@ if (conformance) {
   });
   if (clients.status !== 0) process.exit(1);
   for (const line of clients.stdout.trim().split('\n')) {
-    const [name, value] = line.split('=');
+    const [name = '', value] = line.split('=');
     env[name] = value;
   }
 }
