@@ -7,7 +7,13 @@ import { HubStream, type Watcher } from './hub-stream.ts';
 import { checkedWatchLimits, WATCH_LIMITS, type WatchLimits } from './limits.ts';
 import { RecentEvents } from './recent-events.ts';
 import { eventsResponse, NO_WATCH_ID, type ResponseFields, response } from './responses.ts';
-import { type PreparedEvent, preparedEvent, type RevisionEvents, type WatchEvent } from './watch-event.ts';
+import {
+  type PreparedEvent,
+  preparedEvent,
+  type RevisionEvents,
+  type WatchEvent,
+  withoutPrevKv,
+} from './watch-event.ts';
 import { newWatcher } from './watcher.ts';
 
 /** The driver's next step for the watchers that are behind. */
@@ -348,7 +354,9 @@ export class WatchHub {
       ({ next, shape }) => next <= through && next >= from && (prevKv || !shape.prevKv),
     );
     for (const watcher of offered) groups.add(watcher);
-    const deliveries = groups.match(events, this.#limits.fragmentBytes);
+    // The value before an event at the compact revision is compacted, even if memory still has it.
+    const visible = events.map((event) => (event.revision > this.#compactRevision ? event : withoutPrevKv(event)));
+    const deliveries = groups.match(visible, this.#limits.fragmentBytes);
     for (const watcher of offered) {
       if (!watcher.stream.hasRoom) {
         this.#stall(watcher);

@@ -37,3 +37,8 @@ export function preparedEvent(revision: number, watched: WatchEvent): PreparedEv
   const bare = event.prevKv === undefined ? event : { type: event.type, kv: event.kv, prevKv: undefined };
   return { key, revision, withPrevKv: event, bare, sizeBytes: sizeOfEvent(watched) };
 }
+
+/** Returns the event as if it had no previous value. */
+export function withoutPrevKv({ key, revision, bare }: PreparedEvent): PreparedEvent {
+  return preparedEvent(revision, { key, event: bare });
+}
