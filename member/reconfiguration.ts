@@ -20,14 +20,19 @@ export interface ClusterView {
 const READY_SHARE = 0.9;
 
 /**
- * Rejects adding a member if that would lose the quorum or a voter is disconnected.
+ * Rejects adding a member unless the connected voters are still a quorum once it votes. A single member may add one.
  * Errors: NOT_ENOUGH_STARTED_MEMBERS, UNHEALTHY.
  * Source: etcd server.go, mayAddMember.
  */
 export function checkAdd(view: ClusterView, { isLearner }: { readonly isLearner: boolean }): void {
   const voters = votersOf(view);
   if (!isLearner) assertStartedQuorum(voters, { joining: 1, isAlone: voters.length === 1 });
-  if (connectedVoters(view) < voters.length) throw new StoreError('UNHEALTHY');
+  if (connectedVoters(view) < votersNeededToAdd(voters.length)) throw new StoreError('UNHEALTHY');
+}
+
+/** Returns how many of the voters must be connected while a member is added. */
+export function votersNeededToAdd(voters: number): number {
+  return Math.min(voters, majorityOf(voters + 1));
 }
 
 /**

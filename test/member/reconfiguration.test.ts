@@ -56,6 +56,9 @@ suite('adding a member', () => {
     ['a learner does no harm there, but the other is away', 'Su', 'learner', 'UNHEALTHY'],
     ['one is down', 'SSd', 'voter', 'UNHEALTHY'],
     ['one is down, for a learner, too', 'SSd', 'learner', 'UNHEALTHY'],
+    ['one of five is down', 'SSSSd', 'learner', 'fine'],
+    ['one of four is down', 'SSSd', 'voter', 'fine'],
+    ['two of five are down', 'SSSdd', 'learner', 'UNHEALTHY'],
     ['one was away a moment ago', 'SSy', 'voter', 'UNHEALTHY'],
   ];
   for (const [name, members, as, code] of rows) {
