@@ -18,6 +18,7 @@ import {
   makeReclaimer,
   makeReplica,
   makeSlowDisk,
+  makeSlowness,
   makeSnapshots,
   makeStartElection,
   makeTokens,
@@ -39,6 +40,7 @@ import { makeFounding } from './start/founding-calls.ts';
 import type { StartElection } from './start/start-election.ts';
 import type { OpenedMember } from './start/startup.ts';
 import type { LeaseKeeper } from './upkeep/lease-keeper.ts';
+import type { Slowness } from './upkeep/slowness.ts';
 import type { SpaceReclaimer } from './upkeep/space-reclaimer.ts';
 import { Upkeep } from './upkeep/upkeep.ts';
 
@@ -66,6 +68,7 @@ export class MemberAssembly implements MemberContext {
   readonly slowDisk: SlowDisk;
   readonly leases: LeaseKeeper;
   readonly reclaimer: SpaceReclaimer;
+  readonly slowness: Slowness;
   readonly upkeep: Upkeep;
 
   /**
@@ -95,6 +98,7 @@ export class MemberAssembly implements MemberContext {
     this.driver = makeDriver(this);
     this.slowDisk = makeSlowDisk(this);
     this.startElection = makeStartElection(this);
+    this.slowness = makeSlowness(this);
     this.upkeep = new Upkeep(this);
   }
 }

@@ -1,4 +1,4 @@
-import type { Index, MemberId } from '../base/brand.ts';
+import { type Index, type MemberId, NO_MEMBER } from '../base/brand.ts';
 import { sealCommand } from '../proto/command.ts';
 import { RAFT_DEFAULTS } from '../raft/limits.ts';
 import { createRaft } from '../raft/node.ts';
@@ -16,6 +16,7 @@ import { WatchService } from './clients/watch-service.ts';
 import { DEFAULT_AUTH, peerAddressOf } from './config.ts';
 import type { MemberContext } from './context.ts';
 import { Driver } from './driver.ts';
+import { MEMBER_LIMITS } from './limits.ts';
 import type { LocalMember } from './local-member.ts';
 import { SlowDisk } from './log/disk-watch.ts';
 import { LogCompactor } from './log/log-compactor.ts';
@@ -27,6 +28,7 @@ import { answerFounding } from './start/founding-calls.ts';
 import { StartElection } from './start/start-election.ts';
 import { LeaseCheckpoints } from './upkeep/lease-checkpoints.ts';
 import { LeaseKeeper } from './upkeep/lease-keeper.ts';
+import { Slowness } from './upkeep/slowness.ts';
 import { SpaceReclaimer } from './upkeep/space-reclaimer.ts';
 
 /**
@@ -284,6 +286,23 @@ export function makeSlowDisk(context: MemberContext): SlowDisk {
     electionMs: member.times.electionMs,
     status: () => context.raft.status(),
     stepDown: (waitedMs) => events.stepDown('slow-disk', waitedMs),
+  });
+}
+
+export function makeSlowness({ member, events, proposals, reads, disk, replica }: MemberContext): Slowness {
+  return new Slowness({
+    clock: member.io.clock,
+    tickMs: member.times.tickMs,
+    slowMs: MEMBER_LIMITS.slowMs,
+    waits: () => ({
+      writeSinceMs: proposals.waitingSinceMs,
+      readSinceMs: reads.waitingSinceMs,
+      diskMs: disk.waitedMs,
+      hasLeader: member.leader !== NO_MEMBER,
+      isLeader: member.isLeader,
+      isBackendBehind: replica.writer.isFull,
+    }),
+    onFact: (fact) => events.fact(fact),
   });
 }
 

@@ -159,6 +159,9 @@ export const MEMBER_LIMITS = {
    * After stepping down for a slow disk, a re-elected leader does not step down again for this many election timeouts.
    */
   slowDiskRestElectionTimeouts: 20,
+  /** A longer wait is logged, once per cause in `slowRepeatMs`. Source: etcd --warning-unary-request-duration. */
+  slowMs: 300,
+  slowRepeatMs: 30_000,
   /** The interval between state hash comparisons, if the state has changed. */
   stateHashMs: 10_000,
   /** The interval between checks of the quota and free disk space. */

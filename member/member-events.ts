@@ -175,6 +175,7 @@ export class MemberEvents {
     if (count > 0) this.fact({ type: 'leasesExpired', count });
     upkeep.tick();
     this.#leaveLeadership();
+    this.#context.slowness.tick();
     slowDisk.tick();
     startElection?.tick();
   }

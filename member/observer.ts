@@ -51,6 +51,11 @@ export type MemberFact =
   | { readonly type: 'forgotten'; readonly reason: string }
   /** The member is running out of a resource, or has enough of it again. */
   | { readonly type: 'shortage' | 'shortageOver'; readonly resource: Shortage; readonly freeBytes: number }
+  | {
+      readonly type: 'slowWrite' | 'slowRead' | 'slowDisk' | 'slowProcess';
+      readonly waitedMs: number;
+      readonly cause: string;
+    }
   | { readonly type: 'removed' }
   | { readonly type: 'failed'; readonly reason: string }
   /** The log or the backend could not be written because the disk is full. The member has stopped. */

@@ -17,6 +17,7 @@ import type { Founding } from './start/founding.ts';
 import type { StartElection } from './start/start-election.ts';
 import type { OpenedMember } from './start/startup.ts';
 import type { LeaseKeeper } from './upkeep/lease-keeper.ts';
+import type { Slowness } from './upkeep/slowness.ts';
 import type { SpaceReclaimer } from './upkeep/space-reclaimer.ts';
 import type { Upkeep } from './upkeep/upkeep.ts';
 
@@ -57,5 +58,6 @@ export interface MemberParts extends MemberFoundation {
 
   readonly leases: LeaseKeeper;
   readonly reclaimer: SpaceReclaimer;
+  readonly slowness: Slowness;
   readonly upkeep: Upkeep;
 }

@@ -14,6 +14,8 @@ class Waiter {
   /** Called when the caller cancels. */
   readonly canceled = (): void => this.end(new StoreError('REQUEST_CANCELED'));
   isOver = false;
+  /** When its first round began. */
+  askedMs: number | undefined;
 
   constructor(deadline: Deadline, resolve: Waiter['resolve'], reject: Waiter['reject']) {
     this.deadline = deadline;
@@ -100,6 +102,11 @@ export class LinearizableReads {
     return { slow: this.#slow, failed: this.#failed };
   }
 
+  /** When the first round of the oldest unconfirmed read began. */
+  get waitingSinceMs(): number | undefined {
+    return (this.#round?.waiters ?? this.#waiting)[0]?.askedMs;
+  }
+
   /**
    * Resolves when this member's state is at least as new as the cluster's was at the call.
    * Errors: TIMEOUT, TOO_MANY_REQUESTS, those of the deadline.
@@ -173,7 +180,9 @@ export class LinearizableReads {
     this.#waiting = [];
     if (waiters.length === 0) return;
     const context = ++this.#context;
-    this.#round = { context, waiters, deadlineMs: clock.nowMs() + MEMBER_LIMITS.readRetryMs };
+    const nowMs = clock.nowMs();
+    for (const waiter of waiters) waiter.askedMs ??= nowMs;
+    this.#round = { context, waiters, deadlineMs: nowMs + MEMBER_LIMITS.readRetryMs };
     this.#roundExpiry.began(this.#round);
     ask(context);
     if (waiters.length === 1) this.#options.onLoneRead?.();

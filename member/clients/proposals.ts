@@ -94,6 +94,11 @@ export class Proposals {
     return { pending: this.#pending.size, failed: this.#failedCount };
   }
 
+  /** When the oldest pending command began. */
+  get waitingSinceMs(): number | undefined {
+    return this.#pending.size === 0 ? undefined : this.#pending.values().next().value?.startMs;
+  }
+
   /**
    * Proposes a command and resolves with its result.
    * Errors: REQUEST_TOO_LARGE, TOO_MANY_REQUESTS, TIMEOUT*, STOPPED, those of the deadline.
