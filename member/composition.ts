@@ -351,6 +351,8 @@ export function makeSnapshots(context: MemberContext): SnapshotTransfer {
     format: member.format,
     backends: opened.backends,
     replica: context.replica,
+    twoStatesBytes: member.limits.twoStatesBytes,
+    collectGarbage: io.collectGarbage,
     isInLog: (index) => context.raft.termOf(index) !== undefined,
     onRefused: (error) => events.fact({ type: 'snapshotRefused', reason: error.message }),
   });

@@ -128,6 +128,7 @@ export interface MemberLimits {
   readonly stateHashMs: number;
   readonly sweepRows: number;
   readonly copyFromBytes: number;
+  readonly twoStatesBytes: number;
   readonly clearAlarmMs: number;
   readonly minFreeDiskBytes: number;
   readonly foundingListenMs: number;

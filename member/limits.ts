@@ -75,6 +75,8 @@ export const MEMBER_LIMITS = {
    */
   leastAfterSnapshotBytes: 128 * 1024 * 1024,
   mostAfterSnapshotBytes: 1024 * 1024 * 1024,
+  /** A follower with more live data frees its values before it loads those of a snapshot. Reads wait meanwhile. */
+  twoStatesBytes: 64 * 1024 * 1024,
   /** A snapshot that no follower has read for this long is removed. */
   snapshotIdleMs: 10_000,
   /**

@@ -15,6 +15,8 @@ export interface MemberIo {
   readonly observer?: MemberObserver;
   /** Returns the free bytes on the disk that holds `path`. If unset, a full disk is noticed only when a write fails. */
   readonly freeDiskBytes?: (path: string) => Promise<number | undefined>;
+  /** Frees unreachable memory at once. */
+  readonly collectGarbage?: () => void;
   /**
    * Schedules `run` after the inputs that are already available have been processed, so that they share one Ready and
    * one log append. A real process uses `setImmediate`; the default is `queueMicrotask`.

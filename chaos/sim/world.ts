@@ -304,6 +304,7 @@ export class World {
         foundingListenMs,
         patientWatchers: 1, // the recorder of all events does not depend on when they arrive
         sweepRows: 3,
+        twoStatesBytes: this.plan.seed % 4 < 2 ? 0 : Number.POSITIVE_INFINITY,
         copyFromBytes: this.plan.seed % 2 === 0 ? 0 : Number.POSITIVE_INFINITY,
       },
       watchLimits: { ...watchLimits, fragmentBytes: FRAGMENT_BYTES },

@@ -95,6 +95,12 @@ export class Replica {
     this.compact();
   }
 
+  /** Resolves when a machine without values has been replaced, which advances the applied index. Errors: STOPPED. */
+  async untilReplaced(): Promise<void> {
+    if (this.#stopped) throw new StoreError('STOPPED');
+    await this.applied.reached((this.#machine.applied + 1) as Index);
+  }
+
   /** Deletes superseded revisions in small steps until none remain. */
   compact(): void {
     if (!this.#compacting && !this.#stopped) void this.#compactAll();

@@ -95,6 +95,7 @@ class LocalClient implements KvClient {
     else if (!this.#member.isFounded) await this.#member.untilFounded(this.#member.deadline(options));
     const known = this.#access.identify(options);
     const caller = known instanceof Promise ? await known : known;
+    while (!this.#member.machine.hasValues) await this.#untilReplaced(options);
     this.#member.assertServing();
     this.#assertMay(caller, (rights) => checkRange(rights, request));
     this.#member.countRange();
@@ -276,6 +277,7 @@ class LocalClient implements KvClient {
     if (!isSerializableTxn(request)) await this.#barrier(options);
     else if (!this.#member.isFounded) await this.#member.untilFounded(this.#member.deadline(options));
     const caller = await this.#access.identify(options);
+    while (!this.#member.machine.hasValues) await this.#untilReplaced(options);
     this.#member.assertServing();
     const leases = { get: (id: bigint) => this.#member.machine.lease(id) };
     this.#assertMay(caller, (rights) => checkTxn(rights, leases, request));
@@ -326,6 +328,11 @@ class LocalClient implements KvClient {
   #barrier(options: CallOptions | undefined): Promise<void> {
     this.#assertVoter();
     return this.#member.readBarrier(this.#member.deadline(options));
+  }
+
+  #untilReplaced(options: CallOptions | undefined): Promise<void> {
+    const { io, replica } = this.#member;
+    return withDeadline(io.clock, this.#member.deadline(options), replica.untilReplaced());
   }
 
   #fetch(

@@ -141,8 +141,10 @@ export class WatchService {
 
   async #serve(step: Extract<CatchUp, { type: 'read' }>): Promise<void> {
     const { machine } = this.#options.replica;
-    const rows = machine.history(step.from as Revision, step.to as Revision, step.maxRevisions);
     try {
+      // The hub asks again, for the history of the new machine.
+      if (!machine.hasValues) return await this.#options.replica.untilReplaced();
+      const rows = machine.history(step.from as Revision, step.to as Revision, step.maxRevisions);
       const { batches, through } = await this.#readHistory(rows, step);
       this.#hub.compacted(this.#options.replica.machine.compactRevision);
       this.#hub.supply(batches, { from: step.from, through, prevKv: step.prevKv });

@@ -6,32 +6,40 @@ import type { BackendDirectory } from '../../storage/snapshots/backend-directory
 import type { IncomingBackend } from '../../storage/snapshots/incoming-backend.ts';
 import type { SnapshotTarget } from '../../storage/snapshots/sink.ts';
 import type { MemberConfig } from '../config.ts';
-import { machineOptions } from '../start/restore-machine.ts';
+import { machineOptions, restoreMachine } from '../start/restore-machine.ts';
 
 type Put = Extract<BackendOp, { op: 'put' }>;
 
 /** The large keyspaces, which come last in a snapshot. */
 const LAST_SPACES: readonly Keyspace[] = ['revision', 'auth'];
 
-/** Builds the backend and machine of a snapshot while it arrives, so that nothing is read twice. */
+export interface IncomingStateOptions extends Pick<MemberConfig, 'format'> {
+  /** Frees the memory of the current machine. If set, the new machine is built only after that, from the backend. */
+  readonly freeMemory: (() => void) | undefined;
+}
+
+/** Builds the backend of a snapshot while it arrives and, if memory allows, its machine, so that nothing is read twice. */
 export class IncomingState implements SnapshotTarget {
   readonly #backend: IncomingBackend;
   readonly #restore: MachineRestore;
+  readonly #options: IncomingStateOptions;
   /** Rows buffered because the machine needs them in a different order than the snapshot's. */
   #first: Put[] | undefined = [];
 
-  private constructor(backend: IncomingBackend, restore: MachineRestore) {
+  private constructor(backend: IncomingBackend, options: IncomingStateOptions) {
     this.#backend = backend;
-    this.#restore = restore;
+    this.#options = options;
+    this.#restore = beginRestore(machineOptions(options));
   }
 
-  static async begin(backends: BackendDirectory, config: Pick<MemberConfig, 'format'>): Promise<IncomingState> {
-    return new IncomingState(await backends.beginIncoming(), beginRestore(machineOptions(config)));
+  static async begin(backends: BackendDirectory, options: IncomingStateOptions): Promise<IncomingState> {
+    return new IncomingState(await backends.beginIncoming(), options);
   }
 
   /** Errors: StoreError CORRUPT for a row that this version does not know; DiskError. */
   async write(rows: readonly BackendOp[]): Promise<void> {
     const written = this.#backend.write(rows);
+    if (this.#options.freeMemory !== undefined) return written;
     try {
       for (const row of rows) if (row.op === 'put') this.#take(row);
     } finally {
@@ -45,7 +53,13 @@ export class IncomingState implements SnapshotTarget {
 
   /** Makes the new backend current and returns it with its machine. */
   async install(backends: BackendDirectory): Promise<{ readonly machine: Machine; readonly backend: Backend }> {
+    const { freeMemory } = this.#options;
     try {
+      if (freeMemory !== undefined) {
+        const backend = await backends.install(this.#backend);
+        freeMemory();
+        return { machine: (await restoreMachine(backend, this.#options)).machine, backend };
+      }
       this.#takeFirst();
       const machine = this.#restore.finish();
       return { machine, backend: await backends.install(this.#backend) };

@@ -23,6 +23,9 @@ export interface SnapshotTransferOptions {
   readonly format: number;
   readonly backends: BackendDirectory;
   readonly replica: Replica;
+  /** See MEMBER_LIMITS. */
+  readonly twoStatesBytes: number;
+  readonly collectGarbage: (() => void) | undefined;
   /** Reports whether the log continues from this index. */
   readonly isInLog: (index: Index) => boolean;
   /** Called when a received snapshot is rejected. */
@@ -60,9 +63,19 @@ export class SnapshotTransfer {
 
   constructor(options: SnapshotTransferOptions) {
     this.#options = options;
-    const { disk, dir, clusterId, backends } = options;
+    const { disk, dir, clusterId } = options;
     this.#outgoing = removeStaleSnapshots(disk, dir).catch(() => undefined); // left by a killed process
-    this.#sink = new SnapshotSink({ clusterId, begin: () => IncomingState.begin(backends, options) });
+    this.#sink = new SnapshotSink({ clusterId, begin: () => this.#beginIncoming() });
+  }
+
+  #beginIncoming(): Promise<IncomingState> {
+    const { backends, format, replica, twoStatesBytes, collectGarbage } = this.#options;
+    const freeMemory = (): void => {
+      replica.machine.discardValues();
+      collectGarbage?.();
+    };
+    const isLarge = replica.machine.size().liveBytes > twoStatesBytes;
+    return IncomingState.begin(backends, { format, freeMemory: isLarge ? freeMemory : undefined });
   }
 
   /** Stores received chunks, and verifies the snapshot after the last one. Errors: DiskError. */

@@ -66,6 +66,7 @@ export class ReplicatedMachine implements Machine {
   /** Where the rows of the last entry begin, and whether they were hashed. */
   #firstRow = 0;
   #isHashed = false;
+  #hasValues = true;
 
   constructor(state: State, { format = COMMAND_FORMAT }: Pick<MachineOptions, 'format'>) {
     this.#state = state;
@@ -151,10 +152,12 @@ export class ReplicatedMachine implements Machine {
   }
 
   range(request: RangeRequest): RangePlan {
+    if (!this.#hasValues) return { type: 'error', error: new StoreError('TIMEOUT_WAIT_APPLIED') };
     return planRange(this.#state.store, request);
   }
 
   readTxn(request: TxnRequest): TxnPlan {
+    if (!this.#hasValues) return { type: 'error', error: new StoreError('TIMEOUT_WAIT_APPLIED') };
     return planTxn(this.#state.store, this.#state.lessor, request);
   }
 
@@ -218,13 +221,22 @@ export class ReplicatedMachine implements Machine {
 
   checkpoint(): Checkpoint | undefined {
     const { store, compaction, applied, appliedTerm, rows } = this.#state;
-    if (rows.length > 0 || !compaction.isDone) return undefined;
+    if (rows.length > 0 || !compaction.isDone || !this.#hasValues) return undefined;
     const { revision, compactRevision } = store;
     return { applied, appliedTerm, revision, compactRevision, blocks: checkpointBlocks(store) };
   }
 
+  discardValues(): void {
+    this.#hasValues = false;
+    this.#state.store.slabs.discard();
+  }
+
+  get hasValues(): boolean {
+    return this.#hasValues;
+  }
+
   check(): void {
-    this.#state.store.check();
+    if (this.#hasValues) this.#state.store.check();
   }
 
   size(): { readonly keys: number; readonly liveBytes: number; readonly usedBytes: number } {

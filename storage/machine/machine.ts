@@ -188,6 +188,13 @@ export interface Machine {
    */
   checkpoint(): Checkpoint | undefined;
 
+  /**
+   * Frees the values of a machine that is being replaced. Afterwards `range` and `readTxn` return an error, and
+   * `apply` and `history` must not be called.
+   */
+  discardValues(): void;
+  readonly hasValues: boolean;
+
   /** Asserts the invariants of the in-memory state. It visits every key, so it is meant for tests and the simulator. */
   check(): void;
 

@@ -152,6 +152,13 @@ export class Slabs {
     if (this.#usedBytes - this.#liveBytes > this.#reclaimAt) this.#reclaim();
   }
 
+  /** Frees all bytes, but keeps their counts. Any later access to an owner's bytes fails an assertion. */
+  discard(): void {
+    for (const slab of this.#slabs) slab?.drop();
+    this.#slabs.fill(undefined);
+    this.#current = undefined;
+  }
+
   /** Asserts that the byte counts are correct and that no two owners overlap. */
   check(): void {
     let usedBytes = 0;

@@ -42,6 +42,7 @@ async function memberWith(puts: number) {
   };
   const refused: string[] = [];
   const replica = {
+    machine: world.machine,
     writer: { backend: backends.backend },
     replace: async (load: () => Promise<typeof state>) => {
       state = await load();
@@ -55,6 +56,8 @@ async function memberWith(puts: number) {
     format: 1000,
     backends,
     replica,
+    twoStatesBytes: 0,
+    collectGarbage: undefined,
     isInLog: () => true,
     onRefused: ({ message }) => refused.push(message),
   });
@@ -131,4 +134,16 @@ test('only the first fault of a damaged snapshot is reported, once', async () =>
   assert.equal(follower.refused.length, 1);
   assert.match(follower.refused[0] ?? '', /is damaged/);
   assert.equal((await send(leader, follower))?.isWhole, true, 'the next one counts');
+});
+
+test('a large state keeps its values until a snapshot is installed, and frees them then', async () => {
+  const [leader, follower] = [await memberWith(100), await memberWith(20)];
+  const old = follower.machine();
+  const checked = await send(leader, follower);
+  assert.ok(checked?.isWhole === true);
+  assert.equal(old.hasValues, true, 'the log may still overtake the snapshot');
+  await follower.transfer.install(checked.meta);
+  assert.deepEqual([old.hasValues, old.checkpoint()], [false, undefined]);
+  const [there, here] = [leader.world.machine, follower.machine()];
+  assert.deepEqual([here.applied, here.size(), here.lease(7n)], [there.applied, there.size(), there.lease(7n)]);
 });
