@@ -223,6 +223,19 @@ export const MEMBER_LIMITS = {
   transferLookMs: 5,
 } as const;
 
+/** The estimate of a member's memory (docs/operating/limits.md). Unlike its resident size, it falls with a deletion. */
+export const MEMORY_LIMITS = {
+  /** The memory for the process and its load, which is at most `mostReservedShare` of the limit. The rest is for data. */
+  reservedBytes: 320 * 1024 * 1024,
+  mostReservedShare: 0.75,
+  indexBytesPerKey: 200,
+  /** The free part of the memory for data below which a member warns, and below which it has a shortage. */
+  lowShare: 0.3,
+  shortShare: 0.1,
+  /** The interval at which the warning is repeated. */
+  repeatMs: 600_000,
+} as const;
+
 /** Limits on tokens and passwords. */
 export const TOKEN_LIMITS = {
   /** Maximum valid simple tokens. Beyond it, the least recently used is evicted. */

@@ -15,6 +15,8 @@ export interface MemberIo {
   readonly observer?: MemberObserver;
   /** Returns the free bytes on the disk that holds `path`. If unset, a full disk is noticed only when a write fails. */
   readonly freeDiskBytes?: (path: string) => Promise<number | undefined>;
+  /** The memory that this process may use. If unset, it is unlimited. */
+  readonly memoryLimitBytes?: number;
   /** Frees unreachable memory at once. */
   readonly collectGarbage?: () => void;
   /**

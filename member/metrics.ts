@@ -173,7 +173,7 @@ export class MemberMetrics {
       ...Object.entries(this.#stepDowns).map(([reason, count]) =>
         counter('keelson_leader_gave_up_total', 'Times that this member stepped down voluntarily.', count, { reason }),
       ),
-      gauge('keelson_space_shortage', 'Whether this member is running out of space.', hasShortage ? 1 : 0),
+      gauge('keelson_space_shortage', 'Whether this member is short of disk space or memory.', hasShortage ? 1 : 0),
       gauge('keelson_disk_slow', 'Whether the log is too slow for a leader.', isDiskSlow ? 1 : 0),
       gauge('keelson_disk_write_waiting_seconds', 'Elapsed time of the WAL write in progress.', diskWaitedMs / 1000),
     ];

@@ -56,6 +56,8 @@ export type MemberFact =
       readonly waitedMs: number;
       readonly cause: string;
     }
+  /** The live data needs most of the memory that is available for it. */
+  | { readonly type: 'memoryLow'; readonly neededBytes: number; readonly availableBytes: number }
   | { readonly type: 'removed' }
   | { readonly type: 'failed'; readonly reason: string }
   /** The log or the backend could not be written because the disk is full. The member has stopped. */
@@ -63,7 +65,7 @@ export type MemberFact =
   | { readonly type: 'stopped' };
 
 /** The resource that a member is running out of. */
-export type Shortage = 'disk space';
+export type Shortage = 'disk space' | 'memory';
 
 /** The reason why a leader stepped down. */
 export type StepDownReason = 'corrupt' | 'slow-disk';

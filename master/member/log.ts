@@ -16,6 +16,7 @@ const WARNINGS: ReadonlySet<string> = new Set([
   'steppedDown',
   'diskFull',
   'shortage',
+  'memoryLow',
   'slowWrite',
   'slowRead',
   'slowDisk',

@@ -6,6 +6,7 @@ import { EXIT, ExitError } from '../../config/usage-error.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import { freeDiskBytes } from '../../io/node/free-space.ts';
+import { collectGarbage, memoryLimitBytes } from '../../io/node/memory.ts';
 import { createNodeNetwork } from '../../io/node/network.ts';
 import { createNodePasswords } from '../../io/node/passwords.ts';
 import { pollingOfThisThread } from '../../io/node/polling.ts';
@@ -87,6 +88,8 @@ export async function runMember(
     backends: rocksStore(disk),
     passwords: createNodePasswords(),
     freeDiskBytes,
+    collectGarbage,
+    memoryLimitBytes: memoryLimitBytes(),
     observer: {
       fact: (fact) => {
         logFact(fact);

@@ -1,16 +1,22 @@
+import { MVCC_LIMITS } from '../../storage/mvcc/limits.ts';
+import { MEMORY_LIMITS } from '../limits.ts';
 import type { MemberFact, Shortage } from '../observer.ts';
 
 export interface ShortageWatchOptions {
   readonly minFreeDiskBytes: number;
   /** Returns the free disk space, or undefined if the system does not report it. */
   readonly freeDiskBytes: () => Promise<number | undefined>;
+  readonly memoryLimitBytes: number | undefined;
+  readonly size: () => { readonly keys: number; readonly liveBytes: number };
   readonly onFact: (fact: MemberFact) => void;
 }
 
-/** Measures whether this member is running out of space. `SpaceGuard` decides what follows for the cluster. */
+/** Measures whether this member is running out of disk space or memory. `SpaceGuard` decides what follows. */
 export class ShortageWatch {
   readonly #options: ShortageWatchOptions;
   readonly #shortages = new Set<Shortage>();
+  #isMemoryLow = false;
+  #nextWarningMs = 0;
 
   constructor(options: ShortageWatchOptions) {
     this.#options = options;
@@ -21,10 +27,29 @@ export class ShortageWatch {
     return [...this.#shortages][0];
   }
 
-  async measure(): Promise<void> {
+  get isMemoryLow(): boolean {
+    return this.#isMemoryLow;
+  }
+
+  async measureDisk(): Promise<void> {
     const { freeDiskBytes, minFreeDiskBytes } = this.#options;
     const freeBytes = await freeDiskBytes().catch(() => undefined);
     this.#update('disk space', freeBytes ?? Number.POSITIVE_INFINITY, minFreeDiskBytes);
+  }
+
+  measureMemory(nowMs: number): void {
+    const { memoryLimitBytes: limitBytes, size, onFact } = this.#options;
+    if (limitBytes === undefined) return;
+    const { reservedBytes, mostReservedShare, indexBytesPerKey, lowShare, shortShare, repeatMs } = MEMORY_LIMITS;
+    const { keys, liveBytes } = size();
+    const availableBytes = limitBytes - Math.min(reservedBytes, Math.round(mostReservedShare * limitBytes));
+    const neededBytes = Math.round(liveBytes * (1 + MVCC_LIMITS.maxDeadShare)) + keys * indexBytesPerKey;
+    this.#isMemoryLow = availableBytes - neededBytes < lowShare * availableBytes;
+    if (this.#isMemoryLow && nowMs >= this.#nextWarningMs) {
+      this.#nextWarningMs = nowMs + repeatMs;
+      onFact({ type: 'memoryLow', neededBytes, availableBytes });
+    }
+    this.#update('memory', availableBytes - neededBytes, shortShare * availableBytes);
   }
 
   /** A shortage begins below `minBytes`, and ends at twice as much. */

@@ -54,8 +54,10 @@ export class SpaceGuard {
   }
 
   tick(): void {
-    const { clock, limits } = this.#options;
-    if (this.#isChecking || clock.nowMs() < this.#nextCheckMs) return;
+    const { clock, limits, watch } = this.#options;
+    watch.measureMemory(clock.nowMs());
+    // Writes can use up the rest of the memory within one interval.
+    if (this.#isChecking || (clock.nowMs() < this.#nextCheckMs && !watch.isMemoryLow)) return;
     this.#nextCheckMs = clock.nowMs() + limits.spaceCheckMs;
     this.#isChecking = true;
     void this.#check().finally(() => {
@@ -65,7 +67,7 @@ export class SpaceGuard {
 
   async #check(): Promise<void> {
     const { watch, isLeader } = this.#options;
-    await watch.measure();
+    await watch.measureDisk();
     await this.#clearOwn();
     await this.#clearOfStrangers();
     if (isLeader()) await this.#checkCluster();

@@ -50,6 +50,8 @@ export class Upkeep {
     this.#watch = new ShortageWatch({
       minFreeDiskBytes: limits.minFreeDiskBytes,
       freeDiskBytes: async () => freeDiskBytes && leastFreeBytes(config, freeDiskBytes),
+      memoryLimitBytes: io.memoryLimitBytes,
+      size: () => member.machine.size(),
       onFact: (fact) => context.events.fact(fact),
     });
     this.#space = new SpaceGuard({

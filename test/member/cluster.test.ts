@@ -5,6 +5,7 @@ import { StoreError } from '../../base/store-error.ts';
 import { DiskError, type DiskFile } from '../../io/interfaces.ts';
 import { healthClient } from '../../member/clients/local-client.ts';
 import { startMember } from '../../member/member.ts';
+import type { MemberFact } from '../../member/observer.ts';
 import { addedMemberId } from '../../member/start/identity.ts';
 import { MemberRemovedError } from '../../member/start/removed.ts';
 import {
@@ -219,6 +220,24 @@ test('a leader with a nearly full disk hands over, is unhealthy alone, and recov
   await cluster.client(first).put({ ...EMPTY_PUT_REQUEST, key: 'a' });
   full.clear();
   await until(async () => (await health(first)) === undefined);
+});
+
+test('near the memory limit a member warns, then rejects writes until data is deleted', TIMEOUT, async () => {
+  const cluster = await RealCluster.create(1, { limits: { spaceCheckMs: 20, clearAlarmMs: 0 } });
+  const facts: MemberFact[] = [];
+  const member = await startMember(cluster.config('m1'), { ...realIo(facts), memoryLimitBytes: 480_000 });
+  cluster.members.set('m1', member);
+  const client = cluster.client('m1');
+  const put = (key: string, size: number) => client.put({ ...EMPTY_PUT_REQUEST, key, value: new Uint8Array(size) });
+  await put('a', 75_000);
+  await until(() => facts.some(({ type }) => type === 'memoryLow'));
+  await put('b', 20_000);
+  await until(() => member.machine.alarms(AlarmType.NOSPACE).length === 1);
+  await assert.rejects(put('c', 1), { code: 'NO_SPACE' });
+  assert.equal((await client.range({ ...EMPTY_RANGE_REQUEST, key: 'b' })).count, 1);
+  await client.deleteRange({ key: 'b', rangeEnd: '', prevKv: false });
+  await until(() => member.machine.alarms(AlarmType.NOSPACE).length === 0);
+  await put('c', 1);
 });
 
 test('an alarm that a client raised stays until a client clears it, also through a restart', TIMEOUT, async () => {

@@ -38,6 +38,8 @@ class Fake {
     },
     watch: new ShortageWatch({
       minFreeDiskBytes: 500,
+      memoryLimitBytes: undefined,
+      size: () => ({ keys: 0, liveBytes: 0 }),
       freeDiskBytes: async () => this.freeBytes,
       onFact: () => undefined,
     }),
