@@ -1,6 +1,7 @@
 import type { KvClient } from '../../client/kv-client.ts';
 import { EXIT, ExitError } from '../../config/usage-error.ts';
 import { every, sleep } from '../../io/timers.ts';
+import { votersNeededToAdd } from '../../member/reconfiguration.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
 import type { MasterRecord } from '../directory.ts';
 import { conflictOf, freeName, type JoinRequest } from '../join/protocol.ts';
@@ -106,14 +107,15 @@ async function addSelf(joiner: Joiner, lock: JoinLock): Promise<{ readonly ID: b
   return { ID, cluster: initialCluster(members, ID, name) };
 }
 
-/** The store adds a member only while all voters are connected. */
+/** The store adds a member only while enough voters are connected. */
 async function assertVotersRespond(joiner: Joiner, members: readonly Member[]): Promise<void> {
   const { clock } = joiner;
   const voters = members.filter(({ isLearner }) => !isLearner);
   for (const untilMs = clock.nowMs() + MASTER_LIMITS.callMs; ; await sleep(clock, MASTER_LIMITS.retryMs)) {
     const leaders = await Promise.all(voters.map((voter) => leaderAsSeenBy(joiner, voter)));
     const silent = voters.find((_, i) => leaders[i] === undefined);
-    if (silent === undefined) return;
+    const responding = leaders.filter((leader) => leader !== undefined).length;
+    if (silent === undefined || responding >= votersNeededToAdd(voters.length)) return;
     if (clock.nowMs() > untilMs)
       throw createFailure(
         `cannot join: the master ${silent.name} does not respond at ${silent.clientURLs.join(', ')}; start it, or run on another master: keelson cluster remove ${silent.name}`,
