@@ -3,7 +3,7 @@ import type { Settings } from '../settings.ts';
 import { invalidValue, type UsageError } from '../usage-error.ts';
 
 /** The implemented gates. Each is an alias of an older flag. */
-export const SERVED_GATES: readonly string[] = ['CompactHashCheck', 'InitialCorruptCheck'];
+export const SERVED_GATES: readonly string[] = ['CompactHashCheck', 'InitialCorruptCheck', 'LeaseCheckpoint'];
 
 /**
  * The gates of etcd 3.6 and 3.7. Only `SERVED_GATES` have an effect;

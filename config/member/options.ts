@@ -161,6 +161,8 @@ function configOf(settings: Settings, urls: MemberUrls): MemberConfig {
     watchProgressIntervalMs: progressInterval(settings),
     ...autoCompaction(settings),
     ...corruptChecks(settings),
+    checkpointsLeases:
+      settings.get('enable-lease-checkpoint') || enabledFeatureGates(settings).includes('LeaseCheckpoint'),
     strictReconfigCheck: settings.get('strict-reconfig-check'),
     maxTxnOps: settings.get('max-txn-ops'),
     limits: {

@@ -116,6 +116,7 @@ const MEMBER = section(
       help: 'how long to wait for a ping response before closing the connection',
       default: '20s',
     },
+    'enable-lease-checkpoint': { type: 'switch', help: 'let a new leader continue with the remaining TTLs of leases' },
     'watch-progress-notify-interval': {
       type: 'duration',
       help: 'interval between progress notifications to idle watchers',
@@ -249,7 +250,7 @@ const OTHER = section(
     'feature-gates': {
       type: 'map',
       value: 'NAME=BOOL,...',
-      help: "etcd's feature gates; InitialCorruptCheck and CompactHashCheck are equivalent to the flags of the same names",
+      help: "etcd's feature gates; InitialCorruptCheck, CompactHashCheck and LeaseCheckpoint are equivalent to their flags",
     },
     'force-new-cluster': { type: 'switch', help: 'UNSAFE: start a new single-member cluster from the existing data' },
     'unsafe-no-fsync': { type: 'switch', help: 'UNSAFE: disable fsync; a machine crash loses data' },

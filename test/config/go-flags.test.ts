@@ -77,12 +77,12 @@ describe('settings have one source', () => {
   });
 
   it('a flag without effect is reported with the reason', () => {
-    const gates = '--feature-gates=InitialCorruptCheck=true,LeaseCheckpoint=true,CompactHashCheck=false';
+    const gates = '--feature-gates=InitialCorruptCheck=true,PriorityRequest=true,CompactHashCheck=false';
     const args = ['--enable-pprof', '--max-wals=9', gates];
     const { notices } = memberOptions(settingsOf(args).settings);
     assert.deepEqual(
       notices.map(({ fields }) => fields['flag'] ?? fields['gates']),
-      ['enable-pprof', 'max-wals', ['LeaseCheckpoint']],
+      ['enable-pprof', 'max-wals', ['PriorityRequest']],
     );
     assert.match(String(notices[0]?.fields['why']), /--cpu-prof/);
   });
