@@ -1,5 +1,6 @@
 import { ARCHIVE_MUTATIONS } from './archive.ts';
 import { CONSENSUS_MUTATIONS } from './consensus.ts';
+import { CONTROLLER_MUTATIONS } from './controllers.ts';
 import { DURABILITY_MUTATIONS } from './durability.ts';
 import { LEASE_MUTATIONS } from './leases.ts';
 import type { Mutation } from './mutation.ts';
@@ -14,6 +15,7 @@ export const MUTATIONS: readonly Mutation[] = [
   ...WATCH_MUTATIONS,
   ...LEASE_MUTATIONS,
   ...ARCHIVE_MUTATIONS,
+  ...CONTROLLER_MUTATIONS,
 ];
 
 /** Returns the mutations of which the name contains one of `names`; all when there are none. */

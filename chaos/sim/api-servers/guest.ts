@@ -11,6 +11,7 @@ import type { Guest } from '../guest.ts';
 import type { SimMember } from '../sim-member.ts';
 import type { World } from '../world.ts';
 import { AppsWorkload } from './apps.ts';
+import { LeaderWrites } from './leader-writes.ts';
 import { type SimApiServer, startApiServer } from './server.ts';
 import { SimTransport, type Station } from './transport.ts';
 
@@ -32,6 +33,7 @@ export class ApiServers implements Guest {
   readonly #over = new AbortController();
   readonly #running: Promise<unknown>;
   readonly #runsWorkloads: boolean;
+  readonly #leaderWrites = new LeaderWrites();
   #isClosed = false;
 
   /** With `runsWorkloads`, the servers run the workload controllers, and the only client is theirs. */
@@ -77,7 +79,7 @@ export class ApiServers implements Guest {
     }
     this.#isClosed = true;
     await Promise.all([...this.#servers.values()].filter(({ run }) => !run.isOver).map(stop));
-    return violations;
+    return [...this.#leaderWrites.check(this.#world.log), ...violations];
   }
 
   /** Starts an API server whenever the process of its member has begun. */
@@ -89,6 +91,7 @@ export class ApiServers implements Guest {
       const prng = new Prng(this.#prng.uint32());
       const server = startApiServer(member, run, prng, {
         runsWorkloads: this.#runsWorkloads,
+        leaderWrites: this.#leaderWrites,
         isFaulty: () => !this.#world.isOver,
         onLog: (name, message, fields) => this.#world.note(() => `${name}: API server: ${message} ${errorIn(fields)}`),
       });

@@ -9,6 +9,7 @@ import { WORKLOAD_CONTROLLERS } from '../../../workloads/names.ts';
 import { workloads } from '../../../workloads/workloads.ts';
 import type { ActiveRun, SimMember } from '../sim-member.ts';
 import { NODES } from './apps.ts';
+import { createFalsePresence, type LeaderWrites } from './leader-writes.ts';
 import { unsureStore } from './unsure-store.ts';
 
 /** An API server in the process of a member: it starts, pauses and crashes with that process. */
@@ -31,6 +32,7 @@ export interface SimApiServerOptions {
   /** Whether it runs the workload controllers, on a store whose writes time out while `isFaulty`. */
   readonly runsWorkloads: boolean;
   readonly isFaulty: () => boolean;
+  readonly leaderWrites: LeaderWrites;
 }
 
 /** Starts one on the current run of a member. */
@@ -38,21 +40,24 @@ export function startApiServer(
   member: SimMember,
   run: ActiveRun,
   prng: Prng,
-  { onLog, runsWorkloads, isFaulty }: SimApiServerOptions,
+  { onLog, runsWorkloads, isFaulty, leaderWrites }: SimApiServerOptions,
 ): SimApiServer {
   const log = (fields: object, message: string): void => onLog(member.name, message, fields);
+  const faults = { prng, clock: run.clock, isFaulty };
   const core = buildServerCore({
     ...SETTINGS,
     ...(runsWorkloads && { controllers: ALL, extension: workloads({ controllers: ALL, simulatedNodes: NODES }) }),
     clock: run.clock,
     random: prng,
     identity: member.name,
-    kv: runsWorkloads ? unsureStore(run.client, { prng, clock: run.clock, isFaulty }) : run.client,
+    kv: runsWorkloads ? unsureStore(leaderWrites.observe(run.client, member.name), faults) : run.client,
     serviceAccounts: serviceAccounts(),
     logger: { info: () => undefined, warn: log, error: log },
   });
   // The server retries until the store is available. Requests before that get a corresponding error.
-  core.start(6443).catch((error: unknown) => onLog(member.name, 'cannot become ready', { err: error }));
+  core
+    .start(6443, runsWorkloads ? createFalsePresence(member.name, faults) : undefined)
+    .catch((error: unknown) => onLog(member.name, 'cannot become ready', { err: error }));
   return { run, core };
 }
 

@@ -22,6 +22,11 @@ export function unsureStore(
     if (fate === 'applied later') clock.after(prng.unit() * LATE_MS, () => void kv.txn(request).catch(() => undefined));
     throw new StoreError('TIMEOUT');
   };
+  return replaceTxn(kv, txn);
+}
+
+/** Returns `kv` with another `txn`. */
+export function replaceTxn(kv: KvClient, txn: KvClient['txn']): KvClient {
   return new Proxy(kv, {
     get: (target, name) => {
       const member: unknown = name === 'txn' ? txn : Reflect.get(target, name, target);

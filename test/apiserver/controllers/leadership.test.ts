@@ -115,3 +115,20 @@ test('a standby takes over when the process of the leader exits, and only then',
   assert.deepEqual([leader.isLeader, standby.isLeader], [false, true]);
   await Promise.all([leader.close(), standby.close()]);
 });
+
+test('a server whose controllers cannot run leads only while no other does', async () => {
+  const [kv, clock] = [new MemoryKv(), new ManualClock(0)];
+  const shared = { kv, clock, key: '/k', onError: (_: string, error: unknown) => assert.ifError(error) };
+  const unfit = new Leadership({ ...shared, identity: 'a', isFit: () => false });
+  const fit = new Leadership({ ...shared, identity: 'b' });
+  const patienceMs = CONTROLLER_LIMITS.unfitVacancies * CONTROLLER_LIMITS.leadershipAskMs;
+  for (const each of [unfit, fit]) {
+    await each.start(async () => async () => undefined);
+    await clock.advance(patienceMs);
+  }
+  assert.deepEqual([unfit.isLeader, fit.isLeader], [true, false]);
+  unfit.stepDown();
+  await clock.advance(patienceMs);
+  assert.deepEqual([unfit.isLeader, fit.isLeader], [false, true]);
+  await Promise.all([unfit.close(), fit.close()]);
+});
