@@ -6,8 +6,9 @@ import type { ApiRequest } from './handlers/api-request.ts';
 import type { Reply } from './handlers/reply.ts';
 import { serveApi } from './http/serve.ts';
 import type { ServingTls } from './http/serving-tls.ts';
+import { QuorumMonitor } from './store/quorum-monitor.ts';
 
-export interface ApiServerOptions extends Omit<ServerSettings, 'clientCaPem'> {
+export interface ApiServerOptions extends Omit<ServerSettings, 'clientCaPem' | 'quorum'> {
   readonly bindAddress: string;
   /** The port to listen on. With 0, a free port is chosen. */
   readonly port: number;
@@ -20,6 +21,8 @@ export interface ApiServerOptions extends Omit<ServerSettings, 'clientCaPem'> {
    * other requests, and never rejects.
    */
   readonly ownRoutes?: (request: ApiRequest, audit: ServerCore['audit']) => Promise<Reply> | undefined;
+  /** Whether the server ends watches and connections while it cannot reach a majority of the store. */
+  readonly monitorsQuorum?: boolean;
   /** Adds the metrics of the process. If absent, /metrics omits them. */
   readonly collectProcess?: (metrics: Registry) => void;
 }
@@ -53,7 +56,11 @@ export interface ApiServer {
  */
 export async function startApiServer(options: ApiServerOptions): Promise<ApiServer> {
   const { bindAddress, port, tls, logger, ownRoutes } = options;
-  const core = buildServerCore({ ...options, clientCaPem: tls.clientCa });
+  const clock = options.storeClock ?? options.clock;
+  const quorum = options.monitorsQuorum
+    ? new QuorumMonitor({ ...options, clock, readyMs: options.tuning?.storeReadyMs })
+    : undefined;
+  const core = buildServerCore({ ...options, quorum, clientCaPem: tls.clientCa });
   options.collectProcess?.(core.metrics);
   const socket = await serveApi({
     ...options.tuning,
@@ -63,11 +70,15 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
     port,
     tls,
     logger,
-    clock: options.storeClock ?? options.clock,
-    stop: () => core.stop(),
+    clock,
+    stop: () => {
+      core.stop();
+      quorum?.stop();
+    },
   });
   const ready = core.start(socket.port, options.presence?.(socket.port));
-  ready.catch(() => undefined); // Callers that do not wait for it can poll /readyz.
+  // Callers that do not wait for it can poll /readyz.
+  ready.then(() => quorum?.start(socket.dismissClients)).catch(() => undefined);
   return {
     url: `https://${bindAddress.includes(':') ? `[${bindAddress}]` : bindAddress}:${socket.port}`,
     ready,

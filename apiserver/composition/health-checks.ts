@@ -1,7 +1,9 @@
+import { whenAborted } from '../../base/cancel.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import type { HealthCheck, HealthChecks } from '../endpoints/health.ts';
 import type { OtherStore } from '../store/other-stores.ts';
+import { NO_QUORUM, type QuorumMonitor } from '../store/quorum-monitor.ts';
 import { rangeOf } from '../store/range-request.ts';
 import type { Tuning } from './options.ts';
 
@@ -41,6 +43,7 @@ interface HealthParts {
   readonly storePrefix: string;
   readonly clock: Clock;
   readonly tuning?: Tuning;
+  readonly quorum?: QuorumMonitor | undefined;
   /** Aborted when the shutdown begins, before its delay. */
   readonly stopping: AbortSignal;
   /** Returns why the server should not be given requests; undefined when it should. */
@@ -56,7 +59,8 @@ export function healthChecks(parts: HealthParts): HealthChecks {
   const startedInTime: HealthCheck['check'] = async () => (clock.nowMs() < graceEndMs ? undefined : started());
   const key = `${storePrefix}/health`;
   const { storeHealthMs = STORE_TIMEOUT_MS, storeReadyMs = STORE_TIMEOUT_MS } = tuning;
-  const store = storeCheck(kv, key, storeHealthMs);
+  const mainStore = (timeoutMs: number) => failWithoutQuorum(storeCheck(kv, key, timeoutMs), parts.quorum);
+  const store = mainStore(storeHealthMs);
   const others = (group: string, name: string, timeoutMs: number): readonly HealthCheck[] =>
     otherStores.map((other, i) => ({ name: `${name}-${i}`, group, check: storeCheck(other.kv, key, timeoutMs) }));
   return {
@@ -69,12 +73,28 @@ export function healthChecks(parts: HealthParts): HealthChecks {
       ...START_UP.map((name) => ({ name, check: startedInTime })),
     ],
     ready: [
-      { name: 'etcd-readiness', check: storeReadyMs === storeHealthMs ? store : storeCheck(kv, key, storeReadyMs) },
+      { name: 'etcd-readiness', check: storeReadyMs === storeHealthMs ? store : mainStore(storeReadyMs) },
       ...others('etcd-readiness', 'etcd-override-readiness', storeReadyMs),
       { name: 'informer-sync', check: started },
       { name: 'shutdown', check: async () => (stopping.aborted ? 'process is shutting down' : undefined) },
     ],
   };
+}
+
+/** Makes a check fail as soon as the quorum counts as lost, so that balancers need not wait for its timeout. */
+function failWithoutQuorum(check: HealthCheck['check'], quorum: QuorumMonitor | undefined): HealthCheck['check'] {
+  if (quorum === undefined) return check;
+  return () =>
+    new Promise((resolve, reject) => {
+      const { signal } = quorum;
+      const fail = (): void => {
+        if (quorum.isLost) resolve(NO_QUORUM);
+      };
+      whenAborted(signal, fail);
+      void check()
+        .then(resolve, reject)
+        .finally(() => signal.removeEventListener('abort', fail));
+    });
 }
 
 /**

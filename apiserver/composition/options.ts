@@ -20,6 +20,7 @@ import type { PastArchive } from '../past/span.ts';
 import type { KeyPair } from '../pki/certificate.ts';
 import type { TransformerOf } from '../store/encryption/encryption.ts';
 import type { OtherStore } from '../store/other-stores.ts';
+import type { QuorumMonitor } from '../store/quorum-monitor.ts';
 import type { AuthorizationMode, AuthorizationWebhook } from './authorization.ts';
 import type { RemoteIdentitySettings } from './remote-identity.ts';
 
@@ -133,6 +134,8 @@ export interface ServerSettings {
   readonly interceptor?: Filter | undefined;
   /** Reports how close the process is to its memory limit. Default: no load is shed. */
   readonly memoryPressure?: (() => MemoryPressure) | undefined;
+  /** Ends the watches while the store has no quorum. Default: they stay open. */
+  readonly quorum?: QuorumMonitor | undefined;
   readonly tuning?: Tuning;
   readonly logger: Logger;
 }

@@ -78,6 +78,7 @@ export function buildRequestHandler(
     ...(kubelets === undefined ? {} : { kubelets }),
     podLog: settings.extension?.podLog,
     stopping: endOfWatches,
+    quorum: settings.quorum,
     countWatchEvents: (definition, events) => metrics.watchEvents(definition, events),
     ...(audit === undefined ? {} : { audit }),
     authenticator,

@@ -9,6 +9,7 @@ import type { StoreRegistry } from '../registry/store-registry.ts';
 import type { PodLog, Subresource } from '../registry/subresource.ts';
 import type { RequestContext } from '../request.ts';
 import type { Schema } from '../scheme/schema.ts';
+import type { QuorumMonitor } from '../store/quorum-monitor.ts';
 import type { Layout } from './encode.ts';
 import { negotiateOutput, type OutputChoice, type OutputForm } from './negotiation.ts';
 import { isPretty } from './pretty.ts';
@@ -34,6 +35,8 @@ export interface HandlerDeps {
   readonly random: Random;
   /** Aborted when the server begins to stop: watches end. */
   readonly stopping: CancelSignal;
+  /** Its signal also ends the watches when the store is out of reach. */
+  readonly quorum?: QuorumMonitor | undefined;
   /** The value of --min-request-timeout. */
   readonly minWatchSeconds?: number;
   readonly disabledGates?: readonly Gate[];

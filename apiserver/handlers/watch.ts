@@ -1,5 +1,7 @@
 import { badRequest } from '../errors.ts';
 import { parseFieldSelector, requiredValue } from '../selectors/field-selector.ts';
+import { NO_QUORUM } from '../store/quorum-monitor.ts';
+import { reinitializing } from '../store/store-failure.ts';
 import { formFor, tableForm } from './forms.ts';
 import { HANDLER_LIMITS } from './limits.ts';
 import { freshen } from './list.ts';
@@ -23,6 +25,7 @@ export async function watch(call: ResourceCall): Promise<Reply> {
   const parsed = parseListOptions(context.query, { watch: true, withoutWatchList });
   const options = { ...parsed, fieldSelector: withName(parsed.fieldSelector, context.info.name) };
   validateListOptions(options, { withoutWatchList });
+  if (deps.quorum?.isLost) throw reinitializing(NO_QUORUM);
   const start = watchStart(options);
   const selection = select(definition, placeOf(call).namespace, options);
   const isTable = output.as === 'Table';
@@ -53,7 +56,7 @@ export async function watch(call: ResourceCall): Promise<Reply> {
           start: past?.start ?? start,
           bookmarks: options.allowWatchBookmarks,
           timeoutMs: watchSeconds(options.timeoutSeconds, deps) * 1000,
-          signal: deps.stopping,
+          signal: deps.quorum?.signal ?? deps.stopping,
           ...(onBegun === undefined ? {} : { onBegun }),
           onSent: (events) => deps.countWatchEvents(definition, events),
         },

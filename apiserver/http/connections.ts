@@ -5,6 +5,7 @@ interface Connection {
   /** The responses in progress; the socket itself stands for a request that took over the connection. */
   readonly busy: Set<ServerResponse | Socket>;
   idleSinceMs: number;
+  isDismissed: boolean;
 }
 
 /**
@@ -38,7 +39,7 @@ export class Connections {
 
   /** Adds an HTTP/1.1 connection. */
   add(socket: Socket): void {
-    const connection: Connection = { busy: new Set(), idleSinceMs: performance.now() };
+    const connection: Connection = { busy: new Set(), idleSinceMs: performance.now(), isDismissed: false };
     this.#open.set(socket, connection);
     socket.on('close', () => this.#open.delete(socket));
     if (this.#draining) this.#closeWhenIdle(socket, connection);
@@ -49,11 +50,12 @@ export class Connections {
     const connection = this.#open.get(socket);
     if (connection === undefined) return;
     connection.busy.add(response);
-    if (!this.#keepsAlive) closeAfter(response);
+    if (!this.#keepsAlive || connection.isDismissed) closeAfter(response);
     response.on('close', () => {
       connection.busy.delete(response);
       connection.idleSinceMs = performance.now();
-      if (this.#draining) this.#closeWhenIdle(socket, connection);
+      if (connection.isDismissed && connection.busy.size === 0) socket.destroySoon();
+      else if (this.#draining) this.#closeWhenIdle(socket, connection);
     });
   }
 
@@ -61,6 +63,15 @@ export class Connections {
   stopKeepingAlive(): void {
     this.#keepsAlive = false;
     for (const { busy } of this.#open.values()) busy.forEach(closeAfter);
+  }
+
+  /** Ends the open connections, each after its response. New ones are not affected. */
+  dismiss(): void {
+    for (const [socket, connection] of this.#open) {
+      connection.isDismissed = true;
+      connection.busy.forEach(closeAfter);
+      this.#closeWhenIdle(socket, connection);
+    }
   }
 
   drain(): void {

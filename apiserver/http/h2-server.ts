@@ -65,10 +65,15 @@ export class H2Server {
     if (this.#isDraining) session.drain();
   }
 
-  /** Sends GOAWAY to all clients, and resolves when the last connection has closed. */
+  /** Sends GOAWAY on the open connections. */
+  dismiss(): void {
+    for (const session of this.#sessions) session.drain();
+  }
+
+  /** Sends GOAWAY to all present and future clients, and resolves when the last connection has closed. */
   drain(): Promise<void> {
     this.#isDraining = true;
-    for (const session of this.#sessions) session.drain();
+    this.dismiss();
     if (this.#sessions.size === 0) return Promise.resolve();
     return new Promise((resolve) => {
       this.#onEmpty = resolve;

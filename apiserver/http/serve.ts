@@ -62,6 +62,8 @@ export interface ApiServer {
    * changes.
    */
   useTls(tls: ServingTls): void;
+  /** Ends the open connections after their requests in flight, so that clients connect again. */
+  readonly dismissClients: () => void;
   /** Stops accepting connections, lets requests in flight finish for a bounded time, and closes. */
   close(): Promise<void>;
 }
@@ -105,7 +107,11 @@ export async function serveApi(options: ServeOptions): Promise<ApiServer> {
   };
   const open = (): Promise<number> =>
     new Promise((resolve) => server.getConnections((error, count) => resolve(error === null ? count : 0)));
-  return { host: options.host, port, connections: open, useTls, close: () => (closing ??= close()) };
+  const dismissClients = (): void => {
+    h2.dismiss();
+    connections.dismiss();
+  };
+  return { host: options.host, port, dismissClients, connections: open, useTls, close: () => (closing ??= close()) };
 }
 
 function listening(server: Server, { host, port }: ServeOptions): Promise<void> {

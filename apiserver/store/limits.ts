@@ -9,6 +9,9 @@ export const STORE_LIMITS = {
   fenceSeconds: 3_600,
   /** A single-key read that takes longer is retried on another member, because this one may be hung. */
   attemptTimeoutMs: 1_000,
+  /** How often a server probes the quorum, and when it counts as lost. An election takes up to 2 s. */
+  quorumProbeMs: 500,
+  quorumLostMs: 3_000,
   /** Objects fetched in one Range at most. Memory per page is bounded by it. */
   pageObjects: 1_000,
   /**

@@ -18,14 +18,24 @@ export interface MonitorOptions {
   readonly onLearnFailure?: (problem: string) => void;
 }
 
+interface CheckState {
+  isChecking: boolean;
+  silent: number;
+  problem: string | undefined;
+  /** The start of the first of the consecutive checks in which the server could not read its store. */
+  storeFailedMs?: number | undefined;
+}
+
 /** Keeps the list of servers and their readiness up to date. */
 export class Monitor {
   readonly #servers: Servers;
   readonly #options: MonitorOptions;
   readonly #given: readonly string[];
   readonly #connections: Connections;
-  readonly #states = new WeakMap<Backend, { isChecking: boolean; silent: number; problem: string | undefined }>();
+  readonly #states = new WeakMap<Backend, CheckState>();
   readonly #timer = setInterval(() => this.#tick(), BALANCE_LIMITS.checkIntervalMs);
+  /** The start of the last check that found a server ready. */
+  #readyMs = 0;
   #learnAtMs = 0;
   #learnProblem: string | undefined;
   #isClosed = false;
@@ -58,8 +68,16 @@ export class Monitor {
     if (state.isChecking) return;
     state.isChecking = true;
     let problem: string | undefined;
+    const startMs = performance.now();
+    // During an election no server is ready, and a check that starts after it succeeds.
+    const othersHaveQuorum = this.#readyMs > (state.storeFailedMs ?? startMs);
+    let isCutOff = false;
     try {
-      const { status } = await this.#get(backend, '/readyz');
+      const { status, text } = await this.#get(backend, '/readyz');
+      const lacksStore = text.includes('[-]etcd failed');
+      isCutOff = lacksStore && othersHaveQuorum;
+      state.storeFailedMs = lacksStore ? (state.storeFailedMs ?? startMs) : undefined;
+      if (status === 200) this.#readyMs = startMs;
       state.silent = 0;
       // A server that hides its readiness from the balancer is used as long as it answers.
       if (![200, 401, 403].includes(status)) problem = `/readyz returned ${status}`;
@@ -73,8 +91,9 @@ export class Monitor {
     backend.isReady = problem === undefined;
     if (problem !== state.problem) this.#options.onChange?.(backend.url, problem);
     state.problem = problem;
-    // Watches on a frozen or unplugged server would otherwise stay silent until their clients give up.
-    if (state.silent >= BALANCE_LIMITS.silentChecks && this.#servers.all.some(({ isReady }) => isReady))
+    // Watches on a frozen or unplugged server would otherwise stay silent until their clients give up, and requests
+    // on one that is cut off from the store would wait for their timeout.
+    if ((isCutOff || state.silent >= BALANCE_LIMITS.silentChecks) && this.#servers.all.some(({ isReady }) => isReady))
       for (const socket of backend.sockets) socket.destroy();
   }
 

@@ -56,6 +56,24 @@ it('moves on from servers that refuse the connection or close it without an answ
   await assert.rejects(ask(), { code: 'ECONNRESET' });
 });
 
+it('ends the requests on a server without its store once another is ready', { timeout: 60_000 }, async (t) => {
+  let checks = 0;
+  const cutOff = createServer({ cert, key }, (request, response) => {
+    if (request.url === '/readyz') response.writeHead(500).end('[-]etcd failed: reason withheld\n', () => checks++);
+  });
+  const [url, other] = [await listening(t, cutOff), { readyz: 500 }];
+  const servers = new Servers([url, await backend(t, 'other', other)]);
+  servers.setReady(url, true);
+  const ask = await balancing(t, servers);
+  const ended = ask().catch(() => other.readyz);
+  await once(cutOff, 'request');
+  const monitor = new Monitor(servers, {});
+  t.after(() => monitor.close());
+  await eventually('several checks have failed', () => checks > 2 || undefined, WAIT);
+  other.readyz = 200;
+  assert.deepEqual([await ended, await ask()], [200, 'other']);
+});
+
 it('uses only ready servers while there are any', async (t) => {
   const [a, b] = [{ readyz: 500 }, { readyz: 401 }];
   const servers = new Servers([await backend(t, 'a', a), await backend(t, 'b', b)]);

@@ -46,6 +46,8 @@ export async function startWholeServer(
       | 'thread'
       | 'memoryPressure'
       | 'logger'
+      | 'monitorsQuorum'
+      | 'storeClock'
       | 'runtimeConfig'
       | 'kv'
       | 'otherStores'
@@ -117,6 +119,8 @@ export async function startWholeServer(
     thread: wanted.thread,
     memoryPressure: wanted.memoryPressure,
     logger: wanted.logger ?? quiet,
+    monitorsQuorum: wanted.monitorsQuorum ?? false,
+    storeClock: wanted.storeClock ?? machineClock,
   });
   await server.ready;
   const agent = new Agent({

@@ -1,0 +1,55 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { connect } from 'node:http2';
+import { test } from 'node:test';
+import { STORE_LIMITS } from '../../apiserver/store/limits.ts';
+import { StoreError } from '../../base/store-error.ts';
+import { machineClock } from '../../master/process/machine.ts';
+import type { RangeRequest, RangeResponse } from '../../proto/gen/etcd.ts';
+import { ManualClock } from './kit/manual-clock.ts';
+import { MemoryKv } from './kit/memory-kv.ts';
+import { startWholeServer } from './kit/server.ts';
+
+const WATCH = '/api/v1/namespaces?watch=1&resourceVersion=0';
+const ELECTION_MS = 2_500;
+
+class LeaderlessKv extends MemoryKv {
+  hasLeader = true;
+
+  override range(request: RangeRequest): Promise<RangeResponse> {
+    return this.hasLeader ? super.range(request) : Promise.reject(new StoreError('NO_LEADER'));
+  }
+}
+
+test('a server without a quorum ends watches and connections, but not in an election', {
+  timeout: 60_000,
+}, async (t) => {
+  const [kv, clock] = [new LeaderlessKv(), new ManualClock(0)];
+  const after: ManualClock['after'] = (ms, fire) =>
+    (ms === STORE_LIMITS.quorumProbeMs ? clock : machineClock).after(ms, fire);
+  const server = await startWholeServer({ kv, monitorsQuorum: true, storeClock: { ...machineClock, after } });
+  t.after(() => server.close());
+  const pass = (ms: number, state: { readonly hasLeader: boolean }) => {
+    kv.hasLeader = state.hasLeader;
+    return clock.advance(ms);
+  };
+  const open = async () => {
+    const session = connect(server.url, server.tls);
+    const watch = session.request({ ':path': WATCH }).resume();
+    const [{ ':status': code }] = await once(watch, 'response');
+    return { session, watch, code };
+  };
+  const { session, watch } = await open();
+  await pass(ELECTION_MS, { hasLeader: false });
+  await pass(STORE_LIMITS.quorumProbeMs, { hasLeader: true });
+  await new Promise((done) => session.ping(done));
+  assert.deepEqual([session.closed, watch.closed], [false, false]);
+
+  await Promise.all([once(watch, 'end'), once(session, 'close'), pass(4_000, { hasLeader: false })]);
+  assert.equal((await open()).code, 429);
+  assert.match((await server.send('GET', '/readyz/etcd')).body, /cannot reach a majority/);
+  assert.equal((await server.send('GET', '/api/v1/namespaces?resourceVersion=0')).code, 200);
+
+  await pass(STORE_LIMITS.quorumProbeMs, { hasLeader: true });
+  assert.equal((await open()).code, 200);
+});
