@@ -96,7 +96,7 @@ export interface Tools {
 /** A new object: the server adds kind, version, identity and defaults. */
 export type New<T extends Stored> = { readonly metadata: T['metadata'] } & { readonly [K in keyof T]?: Partial<T[K]> };
 
-/** Asks for a `Written` instead of the whole object, which is then not copied to the controllers' thread. */
+/** Asks for a `Written` instead of the whole object, which is then not copied to the controllers' process. */
 export interface Brief {
   readonly isBrief: true;
 }

@@ -7,21 +7,22 @@ import { BOOTSTRAP } from '../controllers/identities.ts';
 import { KubernetesService } from '../controllers/kubernetes-service.ts';
 import { Leadership, leaderKey, type Presence } from '../controllers/leadership.ts';
 import { fenceAccess } from '../controllers/local-client.ts';
+import { ControllerHost } from '../controllers/process/host.ts';
+import { createControllersReport } from '../controllers/report.ts';
 import { startControllers, untilDone } from '../controllers/run.ts';
 import { type RecordServices, servicesOf } from '../controllers/runner.ts';
-import { ControllerThread } from '../controllers/thread/host.ts';
-import { THREAD_LIMITS } from '../controllers/thread/limits.ts';
-import { Placement } from '../controllers/thread/placement.ts';
 import { copyEarlierCrds } from '../crd/earlier-place.ts';
 import type { Fairness } from '../filters/fairness/fairness.ts';
 import { followFlowControl } from '../filters/fairness/follow.ts';
 import { keepCompacting } from '../store/compactor.ts';
 import type { LeaderFence } from '../store/leader-fence.ts';
 import { STORE_LIMITS } from '../store/limits.ts';
+import { keepPublishing } from '../store/server-report.ts';
 import { isStoreFull } from '../store/store-failure.ts';
 import { keepReporting } from '../store/unreadable-report.ts';
 import { type Aggregation, followApiServices } from './aggregation.ts';
 import type { Authorization } from './authorization.ts';
+import { exportControllers } from './controller-metrics.ts';
 import { controllersOf, type ServicePools } from './controllers.ts';
 import type { ServerSettings } from './options.ts';
 import type { Storage } from './storage.ts';
@@ -57,15 +58,19 @@ export function startBackground(
   signal: AbortSignal,
 ): Background {
   const { settings, storage, services, authorization, aggregation, pools } = parts;
-  const leadership = new Leadership({
-    kv: settings.kv,
-    clock: settings.storeClock ?? settings.clock,
+  const { kv, storeClock: clock = settings.clock } = settings;
+  const identity = `${settings.identity}-${port}`;
+  const host = startHost(parts, () => leadership.stepDown());
+  const leadership: Leadership = new Leadership({
+    kv,
+    clock,
     key: leaderKey(settings.storePrefix),
-    identity: `${settings.identity}-${port}`,
+    identity,
     presence,
+    isFit: () => host?.isFailing !== true,
     onError: services.onError,
   });
-  const placement = placementOf(parts);
+  exportControllers(parts.metrics, { leadership, host });
   const serving = crdServing(services, aggregation.objects);
   const ownService = kubernetesService(parts, port);
   const stops: (() => Promise<void>)[] = [];
@@ -103,10 +108,7 @@ export function startBackground(
     await persist('reading the roles of the controllers', async () => authorization.policies?.waitFresh());
     if (signal.aborted) return async () => undefined;
     void service();
-    const access = fenceAccess(parts, fence);
-    return startControllers(
-      controllersOf(settings, access.services, { ...pools, aggregation, client: access.client, placement }),
-    );
+    return startControllers(controllersOf(settings, fenceAccess(parts, fence), { ...pools, aggregation, host }));
   };
   // Start as much as possible concurrently.
   const start = async (): Promise<void> => {
@@ -126,14 +128,10 @@ export function startBackground(
     await service();
   };
   compact(settings, services, signal);
-  void keepReporting({
-    kv: settings.kv,
-    clock: settings.storeClock ?? settings.clock,
-    identity: `${settings.identity}-${port}`,
-    unreadable: () => storage.caches.unreadable(),
-    signal,
-    onFailure: services.onError,
-  });
+  const reporter = { kv, clock, identity, signal, onFailure: services.onError };
+  void keepReporting({ ...reporter, unreadable: () => storage.caches.unreadable() });
+  const report = host && createControllersReport({ identity, address: presence?.address }, () => host.failures);
+  if (report !== undefined) void keepPublishing(report, reporter);
   return {
     ready: start(),
     leave,
@@ -141,7 +139,7 @@ export function startBackground(
       await leave();
       aggregation.apis.close();
       await leadership.close();
-      await placement?.close();
+      await host?.close();
       await Promise.all(stops.map((stop) => stop()));
     },
   };
@@ -156,14 +154,16 @@ function once(work: () => Promise<void>): () => Promise<void> {
   };
 }
 
-function placementOf({ settings, storage, services, client, metrics }: BackgroundParts): Placement | undefined {
-  const { extension, thread: wanted, storePrefix, logger } = settings;
-  if (extension === undefined || wanted === undefined) return undefined;
-  const { caches } = storage;
-  const feeds = { storePrefix, unreadable: () => caches.unreadable() };
-  const thread = new ControllerThread(wanted.spawn, { services: { ...services, ...feeds }, client, metrics, logger });
-  const largeObjects = wanted.isAlwaysUsed ? 0 : THREAD_LIMITS.largeObjects;
-  return new Placement({ extension, thread, largeObjects, caches, services, client, logger });
+function startHost(
+  { settings, storage, services, client }: BackgroundParts,
+  onFailing: () => void,
+): ControllerHost | undefined {
+  const { controllersProcess, storePrefix, logger } = settings;
+  if (controllersProcess === undefined) return undefined;
+  const feeds = { ...services, storePrefix, unreadable: () => storage.caches.unreadable() };
+  const host = new ControllerHost(controllersProcess, { access: { services, client }, feeds, logger, onFailing });
+  services.queues?.include(() => host.samples());
+  return host;
 }
 
 function kubernetesService({ settings, storage, services, network }: BackgroundParts, port: number): KubernetesService {

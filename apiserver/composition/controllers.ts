@@ -2,7 +2,6 @@ import type { Clock } from '../../io/interfaces.ts';
 import { RemoteContent } from '../aggregation/remote-content.ts';
 import { ClusterIps } from '../allocation/cluster-ips.ts';
 import type { NodePorts } from '../allocation/node-ports.ts';
-import type { ApiClient } from '../client/api-client.ts';
 import { apiAvailability } from '../controllers/api-availability.ts';
 import { apiServiceRegistration } from '../controllers/api-services.ts';
 import type { Controller } from '../controllers/controller.ts';
@@ -10,10 +9,12 @@ import { crdLifecycle } from '../controllers/crd-lifecycle.ts';
 import { flowControl } from '../controllers/flow-control.ts';
 import { garbageCollection } from '../controllers/garbage-collection/collector.ts';
 import { API_SERVER, identityOf } from '../controllers/identities.ts';
+import type { Access } from '../controllers/local-client.ts';
 import { namespaceDefaults } from '../controllers/namespace-defaults.ts';
 import { NAMESPACE_CONTROLLER, namespaceDeletion } from '../controllers/namespace-deletion.ts';
+import type { ControllerHost } from '../controllers/process/host.ts';
 import { roleAggregation } from '../controllers/role-aggregation.ts';
-import { controllerOf, type RecordServices, servicesOf } from '../controllers/runner.ts';
+import { controllerOf, servicesOf } from '../controllers/runner.ts';
 import { ServiceRepair, serviceRepair } from '../controllers/service-repair.ts';
 import { extensionController, standIn } from '../controllers/stand-in.ts';
 import type { Aggregation } from './aggregation.ts';
@@ -29,18 +30,12 @@ export interface ServicePools {
 /** Returns the controllers of the API server that leads. */
 export function controllersOf(
   { controllers, rootCaPem, isRootCaFallback, extension }: ServerSettings,
-  services: RecordServices,
+  { services, client }: Access,
   {
     aggregation,
-    client,
-    placement,
+    host,
     ...pools
-  }: ServicePools & {
-    readonly aggregation: Aggregation;
-    readonly client: ApiClient;
-    /** Runs the extension's controllers, if they may move to another thread. */
-    readonly placement: Controller | undefined;
-  },
+  }: ServicePools & { readonly aggregation: Aggregation; readonly host: ControllerHost | undefined },
 ): readonly Controller[] {
   const own = servicesOf(API_SERVER, services);
   const repair = new ServiceRepair(own, { ...pools, ips: new ClusterIps(own.registry, own.random) });
@@ -56,11 +51,11 @@ export function controllersOf(
     standIn(services, garbageCollection(servicesOf('garbage-collector-controller', services))),
     controllerOf(namespaceDeletion(servicesOf(NAMESPACE_CONTROLLER, services), remoteContent), services),
     standIn(services, controllerOf(namespaceDefaults(services, { rootCaPem, isRootCaFallback }), services)),
-    controllerOf(roleAggregation, services),
+    ...(host === undefined ? [controllerOf(roleAggregation, services)] : []),
   ];
   const added =
-    placement === undefined
+    host === undefined
       ? (extension?.controllers(client) ?? []).map((one) => extensionController(one, services))
-      : [placement];
+      : [{ name: 'process', start: async () => host.lead({ services, client }) }];
   return [...always, ...switchable.filter(({ name }) => controllers.includes(name)), ...added];
 }

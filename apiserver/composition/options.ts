@@ -11,7 +11,7 @@ import type { AuditSettings } from '../audit/audit-log.ts';
 import type { RequestHeaders } from '../authn/front-proxy.ts';
 import type { VerifyingKey } from '../authn/token-keys.ts';
 import type { Extension } from '../client/api-client.ts';
-import type { Thread } from '../controllers/thread/session.ts';
+import type { GuestLauncher } from '../controllers/process/host.ts';
 import type { Filter } from '../filters/exchange.ts';
 import type { MemoryPressure } from '../filters/memory.ts';
 import type { IdentityHeaders } from '../handlers/forwarded-headers.ts';
@@ -128,8 +128,8 @@ export interface ServerSettings {
   readonly controllers: readonly string[];
   /** Additional controllers and kinds: the workloads. */
   readonly extension?: Extension;
-  /** The thread that runs the extension's controllers in a large cluster. Default: they stay on this thread. */
-  readonly thread?: { readonly spawn: () => Thread; readonly isAlwaysUsed: boolean } | undefined;
+  /** The process that runs the extension's controllers and role aggregation. Default: they run in this one. */
+  readonly controllersProcess?: GuestLauncher | undefined;
   /** Sees every authenticated request before limits and authorization, for fault injection. */
   readonly interceptor?: Filter | undefined;
   /** Reports how close the process is to its memory limit. Default: no load is shed. */

@@ -51,7 +51,7 @@ export interface ObjectCalls {
   ): Promise<string | undefined>;
 }
 
-/** The calls on the serving thread. */
+/** The calls in the API server's process. */
 export interface LocalCalls extends ObjectCalls {
   /**
    * Like `update`, but `replace` leaves the stored object as it is. It returns one that shares the unchanged fields, which

@@ -6,7 +6,7 @@ type Label = (typeof LABELS)[number];
 /** Source: component-base/metrics/prometheus/workqueue, ExponentialBuckets(10e-9, 10, 10). */
 const BUCKETS = [1e-8, 1e-7, 1e-6, 1e-5, 1e-4, 1e-3, 0.01, 0.1, 1, 10];
 
-/** The samples of all queues of one thread, by metric name. */
+/** The samples of all queues of one process, by metric name. */
 export type QueueSamples = Readonly<Record<string, readonly MetricValue<string>[]>>;
 
 /** The metrics of the controllers' queues, with the names of client-go's workqueue. */
@@ -65,12 +65,12 @@ export class QueueMetrics {
     }
   }
 
-  /** Returns the samples of the queues on this thread. */
+  /** Returns the samples of the queues in this process. */
   async samples(): Promise<QueueSamples> {
     return Object.fromEntries((await this.#own.getMetricsAsJSON()).map(({ name, values }) => [name, values]));
   }
 
-  /** Also exports the queues of another thread. `samples` is called once for each metric of a scrape. */
+  /** Also exports the queues of another process. `samples` is called once for each metric of a scrape. */
   include(samples: () => Promise<QueueSamples>): void {
     this.#others = samples;
   }

@@ -52,7 +52,7 @@ export function controllerOf(
       } finally {
         prepared.end();
       }
-      return run(record, prepared.sources, services);
+      return run(record, prepared, services);
     },
   };
 }
@@ -85,9 +85,15 @@ async function prepare(record: ControllerRecord, { caches }: RunnerServices): Pr
 }
 
 /** Starts the sources and their queue. Returns a function that stops them. */
-function run(record: ControllerRecord, sources: readonly Source[], services: RunnerServices): () => Promise<void> {
+function run(record: ControllerRecord, { sources, watched }: Prepared, services: RunnerServices): () => Promise<void> {
   const { name, gatherMs, concurrency } = record;
-  const queue: WorkQueue = new WorkQueue((text) => reconcileOnce(record, text, { services, queue }), {
+  const work = (key: string): Promise<void> => {
+    const reconcile = (): Promise<void> => reconcileOnce(record, key, { services, queue });
+    return (
+      services.guard?.({ controller: name, key, watched, run: reconcile, requeue: () => queue.add(key) }) ?? reconcile()
+    );
+  };
+  const queue: WorkQueue = new WorkQueue(work, {
     counts: services.queues?.of(name),
     clock: services.clock,
     namespaceOf: (text) => textKey(text).namespace,

@@ -5,27 +5,25 @@ import type { Registry } from '../registry/registry.ts';
 import type { Shape } from '../scheme/shapes.ts';
 import type { ResourceName } from './object-calls.ts';
 
-/** The objects of one resource: its watch cache, or a mirror of that on another thread. */
+/** The objects of one resource: its watch cache, or a mirror of that in another process. */
 export interface ObjectSource
   extends EncodedObjects,
     Pick<ResourceCache, 'revision' | 'checkReadable' | 'waitFor' | 'waitFresh'> {
   get(namespace: string, name: string): EncodedObject | undefined;
 }
 
-/** One kind as all controllers of a thread see it: its objects, with indexes. Objects are frozen. */
+/** One kind as all controllers of a process see it: its objects, with indexes. Objects are frozen. */
 export class SharedCache<T extends Stored> implements Informer<T> {
   readonly resource: ResourceName;
   readonly cache: ObjectSource;
   readonly #indexes = new Map<Index<T>, Map<string, Set<EncodedObject>>>();
   readonly #listeners = new Set<(change: Change<T>) => void>();
-  /** Stops following the source. */
-  readonly close: () => void;
 
   constructor({ group, version, plural }: ResourceName, cache: ObjectSource) {
     this.resource = { group, version, plural };
     this.cache = cache;
     // Update the indexes before notifying listeners, so that controllers always see them consistent with the cache.
-    this.close = cache.subscribe((events) => {
+    cache.subscribe((events) => {
       for (const [index, groups] of this.#indexes)
         for (const { type, object, previous } of events) {
           if (previous !== undefined) leave(groups, index(as<T>(previous)), previous);
@@ -113,9 +111,9 @@ type OpenKind = (
   kind: string,
 ) => { readonly resource: ResourceName; readonly source: ObjectSource } | undefined;
 
-/** The shared caches of one thread, by kind. */
+/** The shared caches of one process, by kind. */
 export class SharedCaches implements Informers {
-  #open: OpenKind;
+  readonly #open: OpenKind;
   readonly #caches = new Map<Shape<unknown>, SharedCache<Stored>>();
 
   constructor(open: OpenKind) {
@@ -133,16 +131,9 @@ export class SharedCaches implements Informers {
     this.#caches.set(shape, cache as unknown as SharedCache<Stored>);
     return cache;
   }
-
-  /** From now on no kind is served, so every read and write of a controller fails. */
-  close(): void {
-    for (const cache of this.#caches.values()) cache.close();
-    this.#caches.clear();
-    this.#open = () => undefined;
-  }
 }
 
-/** Returns the shared caches of the serving thread, which are views of its watch caches. */
+/** Returns the shared caches of the API server, which are views of its watch caches. */
 export const localCaches = (registry: Registry, catalog: Catalog): SharedCaches =>
   new SharedCaches((group, version, kind) => {
     const resource = catalog.lookupKind(group, version, kind);

@@ -14,11 +14,24 @@ import { CONTROLLER_LIMITS } from './limits.ts';
 import type { ObjectCalls, ObjectWrite, Writer } from './object-calls.ts';
 import type { ObjectSource, SharedCache, SharedCaches } from './shared-cache.ts';
 
-/** The services that a controller record runs with, on any thread. */
+/** The services that a controller record runs with, in any process. */
 export interface RunnerServices extends Omit<ControllerServices, 'registry' | 'catalog'> {
   readonly caches: SharedCaches;
   readonly calls: ObjectCalls;
   readonly events: Pick<EventRecorder, 'record'>;
+  /** Decides whether and how each call of `reconcile` runs. Default: it runs directly. */
+  readonly guard?: (call: GuardedCall) => Promise<void>;
+}
+
+/** One call of `reconcile`. */
+export interface GuardedCall {
+  readonly controller: string;
+  readonly key: string;
+  /** The kinds that the controller watches, starting with its own. */
+  readonly watched: readonly SharedCache<Stored>[];
+  run(): Promise<void>;
+  /** Queues the key again. */
+  requeue(): void;
 }
 
 /** The tools of one call. It remembers its writes, so that the caches can catch up before the next call. */

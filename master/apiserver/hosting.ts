@@ -1,7 +1,7 @@
 import type { ApiServerOptions } from '../../apiserver/server.ts';
 import type { ApiServerSettings } from '../../config/apiserver/options.ts';
 import { workloads } from '../../workloads/workloads.ts';
-import { hasWorkloads, workloadsThread } from '../controllers/workloads-thread.ts';
+import { hasWorkloads, placeControllers } from '../controllers/placement.ts';
 import type { Logger } from '../process/log.ts';
 import { collectProcessMetrics } from '../process/process-metrics.ts';
 import { servingMemory } from './serving-memory.ts';
@@ -10,7 +10,7 @@ import { servingMemory } from './serving-memory.ts';
 export interface Hosting {
   readonly options: Pick<
     ApiServerOptions,
-    'extension' | 'thread' | 'memoryPressure' | 'collectProcess' | 'revisionSampleMs'
+    'extension' | 'controllersProcess' | 'monitorsQuorum' | 'memoryPressure' | 'collectProcess' | 'revisionSampleMs'
   >;
   /** Whether it connects to the stores of --etcd-servers-overrides, and records them. */
   readonly usesOtherStores: boolean;
@@ -29,13 +29,14 @@ export function hostEmbedded(settings: ApiServerSettings): Hosting {
 /** Hosts a server in one of Keelson's own processes. */
 export function hostInOwnProcess(
   settings: ApiServerSettings,
-  { logger }: { readonly logger: Logger; readonly onControllersExit?: (reason: string) => void },
+  { logger, onControllersExit }: { readonly logger: Logger; readonly onControllersExit?: (reason: string) => void },
 ): Hosting {
   const memory = servingMemory(logger);
   return {
     options: {
       ...(hasWorkloads(settings) && { extension: workloads(settings) }),
-      thread: workloadsThread(settings, memory.usage),
+      controllersProcess: placeControllers(settings, memory.monitor, onControllersExit),
+      monitorsQuorum: true,
       memoryPressure: memory.pressure,
       revisionSampleMs: 1_000,
       collectProcess: (metrics) => {

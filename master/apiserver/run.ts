@@ -38,7 +38,7 @@ export interface RunOptions {
   readonly interceptor?: ApiServerOptions['interceptor'];
   /** The archive that history, diff and undelete read. */
   readonly archive?: ArchiveSettings | undefined;
-  /** The server shares its process with the caller, so it starts no thread and does not manage the memory. */
+  /** The server shares its process with the caller, so it starts no process and does not manage the memory. */
   readonly isEmbedded?: boolean;
   /** Called when the controllers' process exits unexpectedly. */
   readonly onControllersExit?: (reason: string) => void;

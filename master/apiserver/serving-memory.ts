@@ -1,19 +1,17 @@
 import { Gauge, type Registry } from 'prom-client';
 import type { MemoryPressure } from '../../apiserver/filters/memory.ts';
 import type { Logger } from '../process/log.ts';
-import { MemoryMonitor, sharedUsage } from '../process/memory-monitor.ts';
+import { MemoryMonitor } from '../process/memory-monitor.ts';
 
 export interface ServingMemory {
-  /** For the thread of the workloads. */
-  readonly usage: Float64Array;
+  readonly monitor: MemoryMonitor;
   readonly pressure: () => MemoryPressure;
   exportTo(metrics: Registry): void;
 }
 
-/** Monitors an API server's memory from its serving thread, and logs each change of the pressure. */
+/** Monitors an API server's memory, and logs each change of the pressure. */
 export function servingMemory(logger: Logger): ServingMemory {
-  const usage = sharedUsage();
-  const monitor = new MemoryMonitor(usage, 'serving');
+  const monitor = new MemoryMonitor();
   let logged: MemoryPressure = 'none';
   const pressure = (): MemoryPressure => {
     const now = monitor.pressure();
@@ -28,7 +26,7 @@ export function servingMemory(logger: Logger): ServingMemory {
   const exportTo = (metrics: Registry): void => {
     const gauge: Gauge = new Gauge({
       name: 'keelson_apiserver_memory_used_ratio',
-      help: "Used share of the tightest memory limit: a thread's heap, the cgroup or the machine.",
+      help: 'Used share of the tightest memory limit: a heap, the cgroup or the machine.',
       registers: [metrics],
       collect() {
         pressure();
@@ -36,5 +34,5 @@ export function servingMemory(logger: Logger): ServingMemory {
       },
     });
   };
-  return { usage, pressure, exportTo };
+  return { monitor, pressure, exportTo };
 }

@@ -8,52 +8,60 @@ const FRESH_MS = 50;
 /** The pause between forced collections, as a multiple of the duration of the last one. */
 const PAUSE_FACTOR = 10;
 
-const THREADS = { serving: 0, workloads: 2 } as const;
+/** The memory of one process. */
+export interface MemoryUsage {
+  readonly sizeBytes: number;
+  /** The used part of its heap's limit. */
+  readonly heapShare: number;
+}
 
-/** Returns the memory in which the threads of an API server publish their usage: two numbers each. */
-export const sharedUsage = (): Float64Array =>
-  new Float64Array(new SharedArrayBuffer(4 * Float64Array.BYTES_PER_ELEMENT));
+const UNUSED: MemoryUsage = { sizeBytes: 0, heapShare: 0 };
 
-/** Compares the heap of each thread with its limit, and their total memory with that of the machine or cgroup. */
+/**
+ * Compares the heaps of an API server and of its controllers with their limits, and their total memory with that of the
+ * machine or cgroup. Each of the two processes has a monitor.
+ */
 export class MemoryMonitor {
-  readonly #usage: Float64Array;
-  readonly #slot: number;
+  /** The last report of the other process, while that runs. */
+  other: MemoryUsage | undefined;
   readonly #limitBytes = memoryLimitBytes();
-  #pressure: MemoryPressure = 'none';
+  #own = UNUSED;
   #measureAtMs = 0;
   #collectAtMs = 0;
 
-  constructor(usage: Float64Array, thread: keyof typeof THREADS) {
-    this.#usage = usage;
-    this.#slot = THREADS[thread];
-  }
-
-  /** The used share of the tightest limit, as last measured. It may include garbage. */
+  /** The used share of the tightest limit, as last measured. */
   get usedShare(): number {
-    const [servingBytes = 0, servingShare = 0, workloadBytes = 0, workloadShare = 0] = this.#usage;
-    return Math.max(servingShare, workloadShare, (servingBytes + workloadBytes) / this.#limitBytes);
+    return this.#shareOf(this.#own, this.other);
   }
 
-  /** Measures this thread. Near a limit, it collects garbage first, so that garbage does not count as pressure. */
+  /** The other process can stop the growth of the cluster, but never the requests that find and remove the cause. */
   pressure(): MemoryPressure {
+    if (this.#shareOf(this.measure()) >= SHARES.critical) return 'critical';
+    return this.usedShare >= SHARES.high ? 'high' : 'none';
+  }
+
+  /** Measures this process. Near a limit, it collects garbage first, so that garbage does not count as pressure. */
+  measure(): MemoryUsage {
     const nowMs = performance.now();
-    if (nowMs < this.#measureAtMs) return this.#pressure;
-    if (this.#measure() >= SHARES.collect) {
-      if (nowMs < this.#collectAtMs) return this.#pressure;
+    if (nowMs < this.#measureAtMs) return this.#own;
+    const usage = readUsage();
+    if (this.#shareOf(usage, this.other && { ...this.other, heapShare: 0 }) < SHARES.collect) this.#own = usage;
+    else if (nowMs >= this.#collectAtMs) {
       collectGarbage();
       this.#collectAtMs = nowMs + PAUSE_FACTOR * (performance.now() - nowMs);
+      this.#own = readUsage();
     }
-    const share = this.#measure();
-    this.#pressure = share >= SHARES.critical ? 'critical' : share >= SHARES.high ? 'high' : 'none';
-    return this.#pressure;
+    this.#measureAtMs = performance.now() + FRESH_MS;
+    return this.#own;
   }
 
-  /** Publishes this thread's usage, and returns `usedShare`. */
-  #measure(): number {
-    const { heapBytes, bufferBytes, heapShare } = threadMemory();
-    limitHeapGrowth(heapBytes);
-    this.#usage.set([heapBytes + bufferBytes, heapShare], this.#slot);
-    this.#measureAtMs = performance.now() + FRESH_MS;
-    return this.usedShare;
+  #shareOf(own: MemoryUsage, other = UNUSED): number {
+    return Math.max(own.heapShare, other.heapShare, (own.sizeBytes + other.sizeBytes) / this.#limitBytes);
   }
+}
+
+function readUsage(): MemoryUsage {
+  const { heapBytes, bufferBytes, heapShare } = threadMemory();
+  limitHeapGrowth(heapBytes);
+  return { sizeBytes: heapBytes + bufferBytes, heapShare };
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { MemoryPressure } from '../../apiserver/filters/memory.ts';
 import { memoryLimitBytes } from '../../io/node/memory.ts';
-import { MemoryMonitor, sharedUsage } from '../../master/process/memory-monitor.ts';
+import { MemoryMonitor } from '../../master/process/memory-monitor.ts';
 import { startWholeServer, type WholeServer } from './kit/server.ts';
 
 const MAPS = '/api/v1/namespaces/default/configmaps';
@@ -46,16 +46,16 @@ for (const [column, level] of (['high', 'critical'] as const).entries())
     }
   });
 
-test("the pressure follows the other thread's heap, and the total of both threads", () => {
+test("the controllers' memory stops only the growth of the cluster", () => {
   const rows: readonly [bytes: number, heapShare: number, MemoryPressure][] = [
     [0, 0.5, 'none'],
     [0, 0.72, 'high'],
-    [0, 0.8, 'critical'],
-    [0.8 * memoryLimitBytes(), 0, 'critical'],
+    [0, 0.99, 'high'],
+    [0.8 * memoryLimitBytes(), 0, 'high'],
   ];
   for (const [bytes, heapShare, expected] of rows) {
-    const usage = sharedUsage();
-    usage.set([bytes, heapShare], 2);
-    assert.equal(new MemoryMonitor(usage, 'serving').pressure(), expected);
+    const monitor = new MemoryMonitor();
+    monitor.other = { sizeBytes: bytes, heapShare };
+    assert.equal(monitor.pressure(), expected);
   }
 });

@@ -24,7 +24,7 @@ before(async () => {
   await mkdir(join(folder, 'dist', 'cli'), { recursive: true });
   for (const file of [
     'package.json',
-    ...['cli/main', 'cli/launch', 'cli/bundle', 'cli/workloads-worker', 'io/node/collector'].map(
+    ...['cli/main', 'cli/launch', 'master/process/bundle', 'master/controllers/main', 'io/node/collector'].map(
       (name) => `dist/${name}.js`,
     ),
   ])

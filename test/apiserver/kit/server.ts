@@ -43,7 +43,7 @@ export async function startWholeServer(
     Pick<
       ApiServerOptions,
       | 'controllers'
-      | 'thread'
+      | 'controllersProcess'
       | 'memoryPressure'
       | 'logger'
       | 'monitorsQuorum'
@@ -116,7 +116,7 @@ export async function startWholeServer(
     ...(wanted.tuning === undefined ? {} : { tuning: wanted.tuning }),
     controllers: wanted.controllers ?? [],
     extension: workloads({ controllers: wanted.controllers ?? [], simulatedNodes: wanted.simulatedNodes ?? 0 }),
-    thread: wanted.thread,
+    controllersProcess: wanted.controllersProcess,
     memoryPressure: wanted.memoryPressure,
     logger: wanted.logger ?? quiet,
     monitorsQuorum: wanted.monitorsQuorum ?? false,

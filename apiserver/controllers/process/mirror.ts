@@ -9,7 +9,7 @@ import { reinitializing } from '../../store/store-failure.ts';
 import { unreadableObject } from '../../store/unreadable.ts';
 import type { ResourceName } from '../object-calls.ts';
 import type { ObjectSource } from '../shared-cache.ts';
-import { THREAD_LIMITS } from './limits.ts';
+import { GUEST_LIMITS } from './limits.ts';
 import type { CallHost, FeedMessage, UnreadableObject } from './protocol.ts';
 import { shareValues } from './shared-values.ts';
 
@@ -21,7 +21,7 @@ export interface MirrorOptions {
   readonly onError: (what: string, error: unknown) => void;
 }
 
-/** A copy of one watch cache on the controllers' thread. Its objects are decoded, and have no managedFields. */
+/** A copy of one watch cache in the guest. Its objects are decoded, and have no managedFields. */
 export class Mirror implements ObjectSource {
   readonly #options: MirrorOptions;
   #objects = new ObjectsByPath<MirroredObject>();
@@ -95,7 +95,7 @@ export class Mirror implements ObjectSource {
     await this.#options.call('waitFresh', { feed: this.#options.feed });
   }
 
-  /** The revision is usually that of a write whose change is on its way, so the serving thread is asked only later. */
+  /** The revision is usually that of a write whose change is on its way, so the host is asked only later. */
   async waitFor(revision: number, timeoutMs: number): Promise<void> {
     if (this.#revision >= revision) return;
     const { call, clock, feed } = this.#options;
@@ -106,7 +106,7 @@ export class Mirror implements ObjectSource {
         resolve();
       };
       const waiter = { revision, done };
-      const cancel = clock.after(THREAD_LIMITS.progressMs, done);
+      const cancel = clock.after(GUEST_LIMITS.progressMs, done);
       this.#waiters.add(waiter);
     });
     if (this.#revision >= revision) return;
@@ -142,7 +142,7 @@ export class Mirror implements ObjectSource {
     const owner = ownerReferences?.[0]?.uid ?? '';
     const shared = shareValues(decoded, this.#models.get(owner) ?? this.#latest, previous?.object()) as KubeObject;
     const object = new MirroredObject(previous?.path ?? path, shared);
-    if (this.#models.size >= THREAD_LIMITS.models) this.#models.clear();
+    if (this.#models.size >= GUEST_LIMITS.models) this.#models.clear();
     this.#models.set(owner, shared);
     this.#latest = shared;
     if (type === 'delete') this.#objects.delete(path);

@@ -1,6 +1,8 @@
-// The entry point of the thread that `run/workloads-thread.ts` starts.
+// The entry point of the process that `spawn.ts` starts.
+import { clearHeapFlag } from '../../io/node/collector.ts';
 import { openBundle } from '../process/bundle.ts';
 
+clearHeapFlag();
 const program =
   openBundle<{ main(): void }>('workloads-program', undefined) ?? (await import('./workloads-program.ts'));
 program.main();

@@ -1,6 +1,6 @@
 import type { Clock } from '../../../io/interfaces.ts';
 import { writeJson } from '../../scheme/exact-json.ts';
-import { THREAD_LIMITS } from './limits.ts';
+import { GUEST_LIMITS } from './limits.ts';
 import type { GuestBatch, HostBatch, HostMessage, Port } from './protocol.ts';
 
 export interface Outgoing {
@@ -9,7 +9,7 @@ export interface Outgoing {
 }
 
 /**
- * The messages for the controllers' thread, in order. They are sent in batches, of which only a few may be
+ * The messages for the guest, in order. They are sent in batches, of which only a few may be
  * unacknowledged. Answers wait behind changes, so controllers cannot write faster than they process changes.
  */
 export class Outbox {
@@ -42,7 +42,7 @@ export class Outbox {
     this.#schedule();
   }
 
-  /** Sends a sequence that is produced only as fast as the other thread processes it. */
+  /** Sends a sequence that is produced only as fast as the guest processes it. */
   sendAll(messages: Iterator<Outgoing>): void {
     if (this.#isClosed) return;
     this.#waiting.push(messages);
@@ -61,7 +61,7 @@ export class Outbox {
   }
 
   get #maySend(): boolean {
-    return this.#waiting.length > 0 && this.#openBatches < THREAD_LIMITS.openBatches;
+    return this.#waiting.length > 0 && this.#openBatches < GUEST_LIMITS.openBatches;
   }
 
   #schedule(): void {
@@ -83,7 +83,7 @@ export class Outbox {
       parts.push(body);
       batchBytes += text.length + (body?.length ?? 0);
     };
-    while (batchBytes < THREAD_LIMITS.batchBytes) {
+    while (batchBytes < GUEST_LIMITS.batchBytes) {
       const first = this.#waiting[finished];
       if (first === undefined) break;
       if ('message' in first) {
@@ -98,9 +98,8 @@ export class Outbox {
     }
     this.#waiting.splice(0, finished);
     const sizes = parts.map((body) => body?.length ?? 0);
-    const bodies = new Uint8Array(sizes.reduce((sum, size) => sum + size, 0));
-    parts.reduce((offset, body) => offset + (body?.copy(bodies, offset) ?? 0), 0);
+    const bodies = Buffer.concat(parts.filter((body) => body !== undefined));
     this.#openBatches++;
-    this.#port.postMessage({ messages, sizes, bodies: bodies.buffer }, [bodies.buffer]);
+    this.#port.send({ messages, sizes, bodies });
   }
 }

@@ -11,7 +11,7 @@ import { startControllers, untilDone } from '../run.ts';
 import { SharedCaches } from '../shared-cache.ts';
 import { extensionController } from '../stand-in.ts';
 import type { RunnerServices } from '../workbench.ts';
-import { THREAD_LIMITS } from './limits.ts';
+import { GUEST_LIMITS } from './limits.ts';
 import { Mirror } from './mirror.ts';
 import {
   type CallHost,
@@ -27,27 +27,30 @@ import {
 } from './protocol.ts';
 import { remoteCalls } from './remote-calls.ts';
 import { RemoteCatalog } from './remote-catalog.ts';
+import { TaskGuard, type Tracer } from './task-guard.ts';
 
 export interface GuestOptions {
   readonly extension: Pick<Extension, 'controllers'>;
   readonly clock: Clock;
   readonly random: Random;
+  readonly tracer: Tracer;
 }
 
-/** Runs an extension's controllers on this thread while the server at the other end of `port` leads. */
+/** Runs an extension's controllers in this process while the server at the other end of `port` leads. */
 export function runGuest(port: Port<HostBatch, GuestBatch>, options: GuestOptions): void {
   const guest = new Guest(port, options);
-  port.on('message', (batch) => guest.receive(batch));
+  port.listen((batch) => guest.receive(batch));
 }
 
 class Guest {
   readonly #port: Port<HostBatch, GuestBatch>;
   readonly #extension: GuestOptions['extension'];
   readonly #services: RunnerServices & { readonly queues: QueueMetrics };
+  readonly #guard: TaskGuard;
   readonly #catalog = new RemoteCatalog();
   readonly #mirrors = new Map<string, Mirror>();
   readonly #feeds = new Map<number, Mirror>();
-  /** Calls have no deadline here: the serving thread answers each one, or terminates this thread. */
+  /** Calls have no deadline here: the host answers each one, or terminates this process. */
   readonly #calls = new Map<number, { resolve(value: unknown): void; reject(error: Error): void }>();
   #lastId = 0;
   #outgoing: string[] = [];
@@ -61,10 +64,12 @@ class Guest {
   /** The controllers that are prepared for the next time that the server leads. */
   #standby: { readonly controllers: readonly Controller[]; readonly discard: () => void } | undefined;
 
-  constructor(port: Port<HostBatch, GuestBatch>, { extension, clock, random }: GuestOptions) {
+  constructor(port: Port<HostBatch, GuestBatch>, { extension, clock, random, tracer }: GuestOptions) {
     this.#port = port;
     this.#extension = extension;
+    this.#guard = new TaskGuard(tracer);
     this.#services = {
+      guard: (call) => this.#guard.run(call),
       clock,
       random,
       onError: (what, error) => this.#send({ type: 'error', what, failure: failureFrom(error) }),
@@ -85,7 +90,7 @@ class Guest {
   receive({ messages, sizes, bodies }: HostBatch): void {
     let offset = 0;
     for (const [i, text] of messages.entries()) {
-      const body = Buffer.from(bodies, offset, sizes[i]);
+      const body = bodies.subarray(offset, offset + (sizes[i] ?? 0));
       offset += body.length;
       this.#handle(readJson(text) as unknown as HostMessage, body);
     }
@@ -113,6 +118,8 @@ class Guest {
       case 'start':
         this.#client = this.#load().then(() => this.#clientWith(message.credentials));
         return void this.#standBy();
+      case 'precautions':
+        return void this.#guard.apply(message);
       case 'lead':
         return void this.#lead();
       case 'resign':
@@ -169,7 +176,7 @@ class Guest {
       await starting;
       await stop?.();
       standby?.discard();
-      clock.after(THREAD_LIMITS.standbyMs, () => this.#standBy());
+      clock.after(GUEST_LIMITS.standbyMs, () => this.#standBy());
     };
   }
 
@@ -225,7 +232,7 @@ class Guest {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
     void this.#services.clock.turn().then(() => {
-      this.#port.postMessage({ messages: this.#outgoing, acknowledged: this.#acknowledged });
+      this.#port.send({ messages: this.#outgoing, acknowledged: this.#acknowledged });
       this.#outgoing = [];
       this.#acknowledged = 0;
       this.#isScheduled = false;

@@ -7,7 +7,7 @@ import { parseObjectPath, resourcePrefix } from '../../store/keys.ts';
 import type { Unreadable } from '../../store/unreadable.ts';
 import type { ControllerServices } from '../controller.ts';
 import type { ResourceName } from '../object-calls.ts';
-import { THREAD_LIMITS } from './limits.ts';
+import { GUEST_LIMITS } from './limits.ts';
 import type { Outbox, Outgoing } from './outbox.ts';
 import { type KindFacts, pathOfResource, type UnreadableObject } from './protocol.ts';
 
@@ -17,7 +17,7 @@ export interface FeedServices extends ControllerServices {
   readonly unreadable: () => readonly Unreadable[];
 }
 
-/** Sends the catalog, and the watch caches that the controllers' thread asks for, with all later changes. */
+/** Sends the catalog, and the watch caches that the guest asks for, with all later changes. */
 export class Feeds {
   readonly #services: FeedServices;
   readonly #outbox: Outbox;
@@ -52,7 +52,7 @@ export class Feeds {
       outbox.send({ type: 'state', feed, revision: cache.revision, unreadable });
       // The deletion of an unreadable object is neither an event nor a gap.
       cancelRepeat?.();
-      if (unreadable.length > 0) cancelRepeat = clock.after(THREAD_LIMITS.unreadableMs, sendState);
+      if (unreadable.length > 0) cancelRepeat = clock.after(GUEST_LIMITS.unreadableMs, sendState);
     };
     sendState();
     const stopChanges = cache.subscribe((events) => {
@@ -86,7 +86,7 @@ export class Feeds {
   }
 
   /**
-   * Lets the other thread decode the objects while this one reads them from the store, however long that takes. Returns
+   * Lets the guest decode the objects while the host reads them from the store, however long that takes. Returns
    * their revision if they were the whole state. Errors: those of `ready`, once no more objects arrive.
    */
   async #sendWhileFilling(feed: number, cache: ResourceCache): Promise<number | undefined> {

@@ -8,11 +8,11 @@ import type { ApiClient } from '../../../apiserver/client/api-client.ts';
 import { isAlreadyThere } from '../../../apiserver/client/calls.ts';
 import { defineController, type Tools } from '../../../apiserver/client/record.ts';
 import { atStart, prepared } from '../../../apiserver/client/watches.ts';
-import { THREAD_LIMITS } from '../../../apiserver/controllers/thread/limits.ts';
-import { Outbox } from '../../../apiserver/controllers/thread/outbox.ts';
-import type { HostBatch } from '../../../apiserver/controllers/thread/protocol.ts';
-import type { Thread } from '../../../apiserver/controllers/thread/session.ts';
-import { shareValues } from '../../../apiserver/controllers/thread/shared-values.ts';
+import { GUEST_LIMITS } from '../../../apiserver/controllers/process/limits.ts';
+import { Outbox } from '../../../apiserver/controllers/process/outbox.ts';
+import type { HostBatch } from '../../../apiserver/controllers/process/protocol.ts';
+import type { GuestProcess } from '../../../apiserver/controllers/process/session.ts';
+import { shareValues } from '../../../apiserver/controllers/process/shared-values.ts';
 import { at, type Json } from '../../../apiserver/scheme/json.ts';
 import { machineClock } from '../../../master/process/machine.ts';
 import {
@@ -22,21 +22,21 @@ import {
   EMPTY_RANGE_REQUEST,
 } from '../../../proto/gen/etcd.ts';
 import { eventually } from '../../kit/process.ts';
+import { startLocalGuest } from '../kit/guest.ts';
 import { MemoryKv } from '../kit/memory-kv.ts';
 import { startWholeServer, type WholeServer } from '../kit/server.ts';
-import { sharedThread } from '../kit/thread.ts';
 
 const MAPS = '/api/v1/namespaces/default/configmaps';
 const WAIT = { timeoutMs: 60_000, everyMs: 10 };
 
-/** One run of the controllers' thread. It shares this thread, so that the test can use a controller's tools. */
+/** One run of the guest. It shares this process, so that the test can use a controller's tools. */
 interface Run {
   readonly client: ApiClient;
   readonly tools: Tools;
   crash(): void;
 }
 
-describe('controllers on another thread', () => {
+describe('controllers in a guest', () => {
   const kv = new MemoryKv();
   const runs: Run[] = [];
   const errors: string[] = [];
@@ -44,22 +44,23 @@ describe('controllers on another thread', () => {
   let run: Run;
   let preparations = 0;
 
-  function spawnThread(): Thread {
+  function spawnGuest(): GuestProcess {
     const controllers = (client: ApiClient) => {
-      const crash = (): void => thread.exit(new Error('crashed'));
+      const crash = (): void => guest.exit({ reason: 'crashed' });
       const reconcile = async (_: unknown, tools: Tools): Promise<void> => void runs.push({ client, tools, crash });
       const watches = [prepared(atStart, namespace, () => void preparations++)];
       return [{ record: defineController({ name: 'probe', watches, reconcile }) }];
     };
-    const thread = sharedThread({ controllers });
-    return thread;
+    const guest = startLocalGuest({ controllers });
+    return guest;
   }
 
   before(async () => {
-    const error = ({ err }: { err?: unknown }, message: string): void => void errors.push(`${message}: ${err}`);
+    const error = ({ reason }: { reason?: unknown }, message: string): void =>
+      void errors.push(`${message}: ${reason}`);
     server = await startWholeServer({
       kv,
-      thread: { spawn: spawnThread, isAlwaysUsed: true },
+      controllersProcess: { spawn: spawnGuest },
       logger: { info() {}, warn() {}, error },
     });
     run = await eventually('the controller runs', async () => runs[0], WAIT);
@@ -165,12 +166,12 @@ describe('controllers on another thread', () => {
     run.crash();
     const next = await eventually('the controller runs again', async () => runs[1], WAIT);
     assert.equal(next.tools.get(configMap, 'default', 'count')?.data?.['n'], '6');
-    assert.deepEqual(errors, ['the thread of the workload controllers failed: Error: crashed']);
+    assert.deepEqual(errors, ['the process of the controllers failed: crashed']);
     const scrape = async (): Promise<string | undefined> => {
       const { body } = await server.send('GET', '/metrics');
       return body.includes('workqueue_work_duration_seconds_count{name="probe"} 1') ? body : undefined;
     };
-    const metrics = await eventually("the thread's queue is exported", scrape, WAIT);
+    const metrics = await eventually("the guest's queue is exported", scrape, WAIT);
     assert.match(metrics, /^keelson_controller_thread_restarts_total 1$/m);
     assert.match(metrics, /^workqueue_depth\{name="crd-lifecycle"\}/m);
     assert.equal(metrics.match(/^# TYPE workqueue_depth gauge$/gm)?.length, 1);
@@ -195,8 +196,8 @@ describe('controllers on another thread', () => {
 
 it('the outbox sends a bounded number of batches until they are acknowledged', async () => {
   const batches: HostBatch[] = [];
-  const outbox = new Outbox({ postMessage: (batch) => void batches.push(batch), on() {} }, machineClock);
-  const { batchBytes, openBatches } = THREAD_LIMITS;
+  const outbox = new Outbox({ send: (batch) => void batches.push(batch), listen() {} }, machineClock);
+  const { batchBytes, openBatches } = GUEST_LIMITS;
   for (let revision = 0; revision < openBatches + 2; revision++)
     outbox.send({ type: 'put', feed: 1, revision }, Buffer.alloc(batchBytes, revision));
   const settle = async (): Promise<readonly number[]> => {
@@ -206,7 +207,7 @@ it('the outbox sends a bounded number of batches until they are acknowledged', a
   assert.deepEqual(await settle(), [openBatches, 2 * batchBytes]);
   outbox.acknowledge(1);
   assert.deepEqual(await settle(), [openBatches + 1, batchBytes]);
-  for (const [i, { bodies }] of batches.entries()) assert.equal(new Uint8Array(bodies).at(-1), i);
+  for (const [i, { bodies }] of batches.entries()) assert.equal(bodies.at(-1), i);
 });
 
 it('sharing values changes no value, and keeps one copy of equal parts', () => {

@@ -1,12 +1,11 @@
-import type { ApiClient } from '../../client/api-client.ts';
 import { ApiError } from '../../errors.ts';
 import { assignOwn, type KubeObject } from '../../scheme/json.ts';
-import type { LocalCalls } from '../object-calls.ts';
+import type { Access } from '../local-client.ts';
 import type { Feeds } from './feeds.ts';
 import type { Edit, HostCalls } from './protocol.ts';
 
-/** Returns the answers to the requests of the controllers' thread. They use the serving thread's own client. */
-export function hostCalls(calls: LocalCalls, { client, feeds }: { client: ApiClient; feeds: Feeds }): HostCalls {
+/** Returns the answers to the requests of the guest. They use the host's own client. */
+export function hostCalls({ services: { calls }, client }: Access, feeds: Feeds): HostCalls {
   return {
     follow: ({ feed, resource }) => feeds.follow(feed, resource),
     waitFor: ({ feed, revision, timeoutMs }) => feeds.cacheOf(feed).waitFor(revision, timeoutMs),

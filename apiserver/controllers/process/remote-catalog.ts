@@ -5,7 +5,7 @@ import { type KindFacts, pathOfResource } from './protocol.ts';
 
 export type RemoteKind = KindFacts & ServedKind;
 
-/** A copy of the catalog on the controllers' thread. */
+/** A copy of the catalog in the guest. */
 export class RemoteCatalog implements Discovery {
   readonly #kinds = new Map<string, RemoteKind>();
 

@@ -7,8 +7,8 @@ import type { ObjectCalls, ObjectName } from '../object-calls.ts';
 import type { CallHost, Edit } from './protocol.ts';
 
 /**
- * Returns the calls of controllers on their own thread. A `change` cannot be sent, so it is applied here, first to the
- * mirrored object and then to each newer version that the serving thread reports.
+ * Returns the calls of controllers in the guest. A `change` cannot be sent, so it is applied here, first to the
+ * mirrored object and then to each newer version that the host reports.
  */
 export function remoteCalls(call: CallHost, mirrored: (object: ObjectName) => KubeObject | undefined): ObjectCalls {
   return {

@@ -8,20 +8,20 @@ import type { Unreadable } from '../../store/unreadable.ts';
 import type { ObjectCalls, ObjectWrite, ResourceName } from '../object-calls.ts';
 import type { QueueSamples } from '../queue-metrics.ts';
 
-/** One end of the channel between the threads. A `Worker` and a `MessagePort` are both one. */
+/** One end of the channel between the API server (the host) and the controllers' process (the guest). */
 export interface Port<In, Out> {
-  postMessage(batch: Out, transfer?: readonly ArrayBuffer[]): void;
-  on(event: 'message', listener: (batch: In) => void): unknown;
+  send(batch: Out): void;
+  listen(listener: (batch: In) => void): void;
 }
 
-/** Messages of the serving thread as JSON. The bodies follow each other in `bodies`; 0 in `sizes` means none. */
+/** Messages of the host as JSON. The bodies follow each other in `bodies`; 0 in `sizes` means none. */
 export interface HostBatch {
   readonly messages: readonly string[];
   readonly sizes: readonly number[];
-  readonly bodies: ArrayBuffer;
+  readonly bodies: Buffer;
 }
 
-/** Messages of the controllers' thread as JSON, and the number of batches that it has processed since the last. */
+/** Messages of the guest as JSON, and the number of batches that it has processed since the last. */
 export interface GuestBatch {
   readonly messages: readonly string[];
   readonly acknowledged: number;
@@ -34,7 +34,34 @@ export type HostMessage =
   | { readonly type: 'start'; readonly credentials: Omit<Credentials, 'issueLegacyToken'> }
   | { readonly type: 'lead' | 'resign' | 'metrics' }
   | { readonly type: 'answer'; readonly id: number; readonly value?: unknown; readonly failure?: Failure }
+  | ({ readonly type: 'precautions' } & Precautions)
   | FeedMessage;
+
+/** The work of one controller on one key. */
+export interface Task {
+  readonly controller: string;
+  readonly key: string;
+  /** The resource of the object that the key names, if there is one. */
+  readonly resource?: ResourceName | undefined;
+}
+
+export const idOfTask = ({ controller, key }: Task): string => `${controller} ${key}`;
+
+/** The consequences of earlier failures. They are sent with every check, which also tests that the guest responds. */
+export interface Precautions {
+  /** The ids of the tasks that must not run. */
+  readonly skipped: readonly string[];
+  readonly isTraced: boolean;
+}
+
+/** The end of a guest. */
+export interface Exit {
+  readonly reason: string;
+  /** The task whose code was running, if the guest was traced. */
+  readonly task?: Task | undefined;
+  /** Whether the cause may be unrelated to that task, as a signal from outside is. */
+  readonly isExternal?: boolean;
+}
 
 /** The messages that keep one mirror equal to its watch cache. */
 export type FeedMessage = { readonly feed: number } & (
@@ -58,7 +85,7 @@ export type GuestMessage =
   | { readonly type: 'metrics'; readonly samples: QueueSamples }
   | { readonly type: 'resigned' };
 
-/** A served kind. The schema is omitted if the other thread has it among its built-in kinds. */
+/** A served kind. The schema is omitted if the guest has it among its built-in kinds. */
 export interface KindFacts extends Omit<ServedKind, 'schema'> {
   readonly schema: ServedKind['schema'] | undefined;
   readonly isNamespaced: boolean;
@@ -73,7 +100,7 @@ export interface Edit {
   readonly removed: readonly string[];
 }
 
-/** The requests that the serving thread answers. Objects in the answers have no managedFields. */
+/** The requests that the host answers. Objects in the answers have no managedFields. */
 export interface HostCalls extends Omit<ObjectCalls, 'update'> {
   /** Starts a feed. Its initial state precedes the answer. */
   follow(call: { readonly feed: number; readonly resource: ResourceName }): Promise<void>;
@@ -93,7 +120,7 @@ export interface HostCalls extends Omit<ObjectCalls, 'update'> {
   issueLegacyToken: Credentials['issueLegacyToken'];
 }
 
-/** Sends a request to the serving thread. Errors: those of the call. */
+/** Sends a request to the host. Errors: those of the call. */
 export type CallHost = <N extends keyof HostCalls>(
   name: N,
   argument: Parameters<HostCalls[N]>[0],

@@ -1,0 +1,25 @@
+import { Counter, Gauge, type Registry } from 'prom-client';
+import type { Leadership } from '../controllers/leadership.ts';
+import type { ControllerHost } from '../controllers/process/host.ts';
+
+/** Exports the state of the leadership and of the controllers' process. */
+export function exportControllers(
+  metrics: Registry,
+  { leadership, host }: { readonly leadership: Leadership; readonly host: ControllerHost | undefined },
+): void {
+  const add = (name: string, help: string, measure: () => number | boolean | undefined): void => {
+    const collect = (): void => {
+      metric.reset();
+      metric.inc(Number(measure() ?? 0));
+    };
+    const options = { name, help, registers: [metrics], collect };
+    const metric = name.endsWith('_total') ? new Counter(options) : new Gauge(options);
+  };
+  add('keelson_controller_leader', 'Whether this server leads the controllers.', () => leadership.isLeader);
+  add('keelson_controller_failing', "Whether the controllers' process keeps failing.", () => host?.isFailing);
+  add('keelson_controller_skipped_objects', 'Objects that a controller skips.', () => host?.failures?.skipped.length);
+  for (const name of ['keelson_controller_restarts_total', 'keelson_controller_thread_restarts_total'])
+    add(name, "Failures of the controllers' process.", () => host?.failures?.restarts);
+  for (const name of ['keelson_controller_backlog_bytes', 'keelson_controller_thread_backlog_bytes'])
+    add(name, "Size of the changes that wait for the controllers' process.", () => host?.backlogBytes);
+}
