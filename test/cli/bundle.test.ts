@@ -11,7 +11,7 @@ import { freePorts } from '../../io/node/free-ports.ts';
 import { startKeelson } from '../kit/etcd.ts';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
-const SERVERS = ['member-program', 'apiserver-program', 'workloads-program', 'embed-program'];
+const SERVERS = ['member-program', 'apiserver-program', 'apiserver-part', 'workloads-program', 'embed-program'];
 const BUNDLES = ['program', ...SERVERS];
 const TIMEOUT = { timeout: 60_000 };
 /** A package with only the bundles and their launcher, so that everything there runs from the bundles. */
@@ -172,7 +172,7 @@ test('a bundle that cannot be read counts as missing', TIMEOUT, async () => {
   const script = join(dist, 'open.mjs');
   await writeFile(
     script,
-    `import { openBundle } from './cli/bundle.js';\nconsole.log(typeof openBundle('program'));\n`,
+    `import { openBundle } from './master/process/bundle.js';\nconsole.log(typeof openBundle('program'));\n`,
   );
   assert.equal(await run(script, []), 'undefined\nexit code 0');
 });
