@@ -1,7 +1,7 @@
 import type { ApiServerOptions } from '../../apiserver/server.ts';
 import type { ApiServerSettings } from '../../config/apiserver/options.ts';
 import { workloads } from '../../workloads/workloads.ts';
-import { hasWorkloads, placeControllers } from '../controllers/placement.ts';
+import { placeControllers } from '../controllers/placement.ts';
 import type { Logger } from '../process/log.ts';
 import { collectProcessMetrics } from '../process/process-metrics.ts';
 import { servingMemory } from './serving-memory.ts';
@@ -19,9 +19,9 @@ export interface Hosting {
 /** Hosts a server in a test's process. It leaves the memory alone, and stays idle between the test's requests. */
 export function hostEmbedded(settings: ApiServerSettings): Hosting {
   // Tests that advance the clock rely on a Job's documented second.
-  const extension = hasWorkloads(settings) && { extension: workloads({ ...settings, entryPointMs: 1_000 }) };
+  const extension = workloads({ ...settings, entryPointMs: 1_000 });
   return {
-    options: { ...extension, collectProcess: collectProcessMetrics },
+    options: { extension, collectProcess: collectProcessMetrics },
     usesOtherStores: settings.overrides.stores.length > 0,
   };
 }
@@ -34,7 +34,7 @@ export function hostInOwnProcess(
   const memory = servingMemory(logger);
   return {
     options: {
-      ...(hasWorkloads(settings) && { extension: workloads(settings) }),
+      extension: workloads(settings),
       controllersProcess: placeControllers(settings, memory.monitor, onControllersExit),
       monitorsQuorum: true,
       memoryPressure: memory.pressure,

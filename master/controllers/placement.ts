@@ -8,7 +8,7 @@ import { spawnControllers } from './spawn.ts';
 /** `keelson up` with fewer simulated nodes, which hold about 1,000 Pods, saves the process's start time and memory. */
 const LARGE_SIMULATION_NODES = 10;
 
-export const hasWorkloads = ({ controllers, simulatedNodes }: WorkloadSettings): boolean =>
+const hasWorkloads = ({ controllers, simulatedNodes }: WorkloadSettings): boolean =>
   simulatedNodes > 0 || WORKLOAD_CONTROLLERS.some((name) => controllers.includes(name));
 
 /** Returns the launcher of the controllers' process, or undefined if they run in the API server's own. */
