@@ -10,6 +10,7 @@ import type { RuntimeConfig } from '../api/runtime-config.ts';
 import type { AuditSettings } from '../audit/audit-log.ts';
 import type { RequestHeaders } from '../authn/front-proxy.ts';
 import type { VerifyingKey } from '../authn/token-keys.ts';
+import type { PackingLimits } from '../cache/packer.ts';
 import type { Extension } from '../client/api-client.ts';
 import type { GuestLauncher } from '../controllers/process/host.ts';
 import type { Filter } from '../filters/exchange.ts';
@@ -137,5 +138,6 @@ export interface ServerSettings {
   /** Ends the watches while the store has no quorum. Default: they stay open. */
   readonly quorum?: QuorumMonitor | undefined;
   readonly tuning?: Tuning;
+  readonly packing?: PackingLimits;
   readonly logger: Logger;
 }

@@ -64,6 +64,7 @@ export function startApiServer(
 const SETTINGS = {
   storePrefix: '/registry',
   compactionIntervalMs: COMPACTION_MS,
+  packing: { wholeBytes: 1024, minPackedBytes: 0, maxDeltaShare: 1 },
   clientCaPem: 'the CA of clients',
   rootCaPem: 'the CA of the cluster',
   anonymous: false,
