@@ -47,7 +47,7 @@ export interface PeersOptions {
   readonly random: Random;
   readonly electionMs: number;
   readonly self: PeerIdentity;
-  /** See `MemberConfig`. IPv6 addresses are in brackets. */
+  /** See `MemberConfig`. */
   readonly movedPeerHosts?: readonly string[] | undefined;
   readonly isRemoved: (member: bigint) => boolean;
   readonly onMessage: (message: Message) => void;
@@ -329,9 +329,11 @@ export class Peers {
   }
 }
 
-function nextAddress(route: Route, otherHosts: readonly string[] = []): string | undefined {
+/** Returns the address of the next connection attempt. */
+export function nextAddress(route: Route, otherHosts: readonly string[] = []): string | undefined {
   const { announced, addresses } = route;
-  const guesses = otherHosts.flatMap((host) => addresses.map((each) => host + each.slice(each.lastIndexOf(':'))));
+  const hosts = otherHosts.map((host) => (host.includes(':') ? `[${host}]` : host));
+  const guesses = hosts.flatMap((host) => addresses.map((each) => host + each.slice(each.lastIndexOf(':'))));
   const candidates = announced ?? [...guesses, ...addresses];
   return candidates[route.attempt++ % candidates.length];
 }

@@ -7,6 +7,7 @@ import { Prng } from '../../base/prng.ts';
 import { AppendEncoder } from '../../member/peers/append-encoder.ts';
 import { FrameError, FrameReader, framed } from '../../member/peers/frames.ts';
 import { fromWire, keptData, toWire } from '../../member/peers/message-codec.ts';
+import { nextAddress } from '../../member/peers/peers.ts';
 import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
 import { decodePeerFrame, encodePeerFrame, type PeerFrame } from '../../proto/gen/peer.ts';
 import type { Entry, Message } from '../../raft/types.ts';
@@ -32,6 +33,16 @@ test('frames round-trip, however the stream is split', () => {
     out.map((bytes) => [...bytes]),
     payloads.map((bytes) => [...bytes]),
   );
+});
+
+test('a peer that may have moved is sought on the given hosts, until it announces its address', () => {
+  const route = { addresses: ['[fd00::1]:7'], announced: undefined, attempt: 0 };
+  const hosts = ['fd01::1', '192.0.2.1'];
+  assert.deepEqual(
+    [1, 2, 3].map(() => nextAddress(route, hosts)),
+    ['[fd01::1]:7', '192.0.2.1:7', '[fd00::1]:7'],
+  );
+  assert.equal(nextAddress({ ...route, announced: ['m1:8'] }, hosts), 'm1:8');
 });
 
 test('a frame that is too long or damaged is rejected', () => {
