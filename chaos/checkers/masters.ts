@@ -14,6 +14,10 @@ export type MasterEvent = { readonly master: string } & (
   /** It had completed its join, and has learned that it is no longer a member. */
   | { readonly type: 'removed'; readonly wasRequested: boolean }
   | { readonly type: 'removalReported'; readonly isMember: boolean }
+  /** It stored a version of the settings as final. `unable` are the voters that cannot start with it. */
+  | { readonly type: 'adopted'; readonly version: number; readonly value: string; readonly unable: readonly string[] }
+  /** A command reported that every master runs with this value. */
+  | { readonly type: 'changeReported'; readonly value: string }
   | ({ readonly type: 'serving' } & KeyUse)
   /** Its API server stops for a change. `expired` are the masters whose lease ran out before they released it. */
   | { readonly type: 'restarting'; readonly expired: readonly string[] }
@@ -29,6 +33,8 @@ export interface MastersOutcome {
   readonly voters: readonly string[];
   /** Each machine that is switched on, with a description of its API server's keys and settings if it serves. */
   readonly machines: readonly { readonly master: string; readonly runs: string | undefined }[];
+  /** The Secrets that are unreadable, or not encrypted with the current key. */
+  readonly staleSecrets: readonly string[];
 }
 
 /** Checks that there is one cluster, and that a voter keeps its data and leaves exactly when it is asked to. */
@@ -76,8 +82,24 @@ export function checkRestarts(events: readonly MasterEvent[]): Violations {
   return violations;
 }
 
+/** Checks that a version has one value, which every master can start with, and that a reported change took effect. */
+export function checkSettings(events: readonly MasterEvent[]): Violations {
+  const adopted = events.filter((event) => event.type === 'adopted');
+  const reported = events.filter((event) => event.type === 'changeReported');
+  return [
+    ...adopted.flatMap(({ master, version, value, unable }) => {
+      if (unable.length > 0) return `${master} adopted ${value}, with which ${unable.join(', ')} cannot start`;
+      const first = adopted.find((other) => other.version === version);
+      return first?.value === value ? [] : `version ${version} is ${value} on ${master}, but was ${first?.value}`;
+    }),
+    ...reported
+      .filter(({ value }) => !adopted.some((event) => event.value === value))
+      .map(({ value }) => `${value} was reported as set, but no master adopted it`),
+  ];
+}
+
 /** Checks that everything has finished or been undone, and that all masters vote and run alike. */
-export function checkOutcome({ unfinished, learners, voters, machines }: MastersOutcome): Violations {
+export function checkOutcome({ unfinished, learners, voters, machines, staleSecrets }: MastersOutcome): Violations {
   const serving = machines.filter(({ runs }) => runs !== undefined);
   const names = serving.map(({ master }) => master);
   const expected = new Set([...voters, ...machines.map(({ master }) => master)]);
@@ -87,6 +109,7 @@ export function checkOutcome({ unfinished, learners, voters, machines }: Masters
     ...[...expected].filter((master) => !names.includes(master)).map((master) => `${master} does not serve`),
     ...names.filter((master) => !voters.includes(master)).map((master) => `${master} serves, but is not a voter`),
     ...(areAlike ? [] : [`the masters differ: ${serving.map(({ master, runs }) => `${master} ${runs}`).join('; ')}`]),
+    ...staleSecrets.slice(0, 1).map((key) => `${key} is not stored with the current key`),
     ...unfinished.map((task) => `${task} has not finished`),
   ];
 }

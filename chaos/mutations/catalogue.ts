@@ -3,6 +3,7 @@ import { CONSENSUS_MUTATIONS } from './consensus.ts';
 import { CONTROLLER_MUTATIONS } from './controllers.ts';
 import { DURABILITY_MUTATIONS } from './durability.ts';
 import { LEASE_MUTATIONS } from './leases.ts';
+import { MASTER_MUTATIONS } from './masters.ts';
 import type { Mutation } from './mutation.ts';
 import { STORE_MUTATIONS } from './store.ts';
 import { WATCH_MUTATIONS } from './watch.ts';
@@ -15,6 +16,7 @@ export const MUTATIONS: readonly Mutation[] = [
   ...WATCH_MUTATIONS,
   ...LEASE_MUTATIONS,
   ...ARCHIVE_MUTATIONS,
+  ...MASTER_MUTATIONS,
   ...CONTROLLER_MUTATIONS,
 ];
 

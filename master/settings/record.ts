@@ -53,7 +53,7 @@ export interface SettingsState {
 }
 
 const PREFIX = '/keelson/masters/settings/';
-const RECORD_KEY = `${PREFIX}record`;
+export const RECORD_KEY = `${PREFIX}record`;
 const reportKey = (memberId: bigint): string => `${PREFIX}reports/${memberId.toString(16)}`;
 const CALL = { timeoutMs: MASTER_LIMITS.callMs };
 

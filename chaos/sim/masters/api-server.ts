@@ -1,9 +1,12 @@
 import type { KvClient } from '../../../client/kv-client.ts';
 import { sleep } from '../../../io/timers.ts';
 import { retry } from '../../../master/membership/changes.ts';
+import { createFailure } from '../../../master/membership/steps.ts';
 import { digestOf, loadAuthorities } from '../../../master/pki/authorities.ts';
 import { masterLeaves } from '../../../master/pki/credentials.ts';
+import { type ClusterSettings, textIn } from '../../../master/settings/values.ts';
 import type { Credentials } from './keys.ts';
+import { SETTING } from './settings.ts';
 import { type MasterProcess, PATHS, type Site } from './site.ts';
 
 /** One certificate of each CA, because issuing takes much of a run's time. */
@@ -17,30 +20,38 @@ export class ModelApiServer {
   readonly #site: Site;
   readonly #process: MasterProcess;
   readonly #kv: KvClient;
+  #settings: ClusterSettings;
 
-  constructor(site: Site, process: MasterProcess, kv: KvClient) {
+  constructor(site: Site, process: MasterProcess, kv: KvClient, settings: ClusterSettings) {
+    this.#settings = settings;
     this.#site = site;
     this.#process = process;
     this.#kv = kv;
   }
 
   async start(): Promise<void> {
-    const [site, process] = [this.#site, this.#process];
+    const [site, process, settings] = [this.#site, this.#process, this.#settings];
     const { clock, machine } = process;
     const credentials = await loadCredentials(site, process);
     this.digest = digestOf(credentials.authorities);
     await sleep(clock, START_MS * site.prng.unit());
+    if (textIn(settings.values, SETTING).endsWith(`-${site.memberIds.get(machine.name)}`))
+      throw createFailure(`--${SETTING} is unusable`);
     await retry(clock, () => this.#kv.memberList({ linearizable: true }), { timeoutMs: Number.POSITIVE_INFINITY });
-    process.serving = credentials;
+    const { all, writing } = settings.keys;
+    const nameOf = ({ secret }: (typeof all)[number]): string => site.keyNames.nameOf('secrets', secret);
+    const uses = [...credentials.uses, ...all.filter(({ name }) => name === writing).map(nameOf)];
+    const accepts = [...credentials.accepts, ...all.map(nameOf)];
+    process.serving = { ...credentials, uses, accepts, settings };
     // A removed master may run for a while, and nothing is promised about it.
     for (const other of site.processes.values())
       if (other.serving !== undefined && !site.isVoter(other.machine))
         site.record({ type: 'stopped', master: other.machine.name });
-    const { uses, accepts } = credentials;
     if (site.isVoter(machine)) site.record({ type: 'serving', master: machine.name, uses, accepts });
   }
 
-  restart(): Promise<void> {
+  restart(settings = this.#settings): Promise<void> {
+    this.#settings = settings;
     const site = this.#site;
     const leases = new Set<bigint>(site.store?.leaseIds());
     const expired = [...site.processes].flatMap(([name, { lease }]) =>

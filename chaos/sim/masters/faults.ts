@@ -42,6 +42,10 @@ export function disturbStep(
       machine.pause();
       undoLater(() => machine.resume());
     },
+    'isolate and kill': () => {
+      faults.isolate();
+      faults.kill();
+    },
     isolate: () => {
       world.network.partition(
         [machine.name],

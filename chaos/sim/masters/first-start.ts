@@ -6,8 +6,10 @@ import { conflictOf, type JoinGrant } from '../../../master/join/protocol.ts';
 import { MASTER_LIMITS } from '../../../master/limits.ts';
 import { CALL, createFailure } from '../../../master/membership/steps.ts';
 import { createAuthorities, replaceAuthorities } from '../../../master/pki/authorities.ts';
+import type { ClusterSettings } from '../../../master/settings/values.ts';
 import type { Member } from '../../../proto/gen/etcd.ts';
 import { reach } from './clients.ts';
+import { copyOf, writeCopy } from './settings.ts';
 import { type MasterProcess, PATHS, type Site } from './site.ts';
 
 /** The --join of every machine. Further machines are not listed. */
@@ -32,6 +34,7 @@ export async function prepareBlank(site: Site, process: MasterProcess): Promise<
     formation.action === 'join' ? await requestGrant(site, process, site.prng.pick(formation.urls)) : undefined;
   await disk.makeDirectory(PATHS.pki);
   await replaceAuthorities(PATHS, grant?.authorities ?? createAuthorities(clock.wallMs()), disk);
+  if (grant !== undefined) await writeCopy(process, grant.settings);
   const record: MasterRecord = {
     formatVersion: 1,
     state: grant === undefined ? 'founding' : 'joining',
@@ -60,7 +63,7 @@ async function requestGrant(
   site: Site,
   from: MasterProcess,
   url: string,
-): Promise<Pick<JoinGrant, 'authorities' | 'endpoints' | 'predecessor'>> {
+): Promise<Pick<JoinGrant, 'authorities' | 'endpoints' | 'predecessor'> & { readonly settings: ClusterSettings }> {
   const { name } = from.machine;
   const host = reach(site, from, url);
   const all = await listMembers(from, host);
@@ -71,7 +74,12 @@ async function requestGrant(
   const conflict = conflictOf(members, { names: [name], peerUrl: peerUrlOf(name) });
   if (conflict !== undefined) throw createFailure(conflict);
   const endpoints = members.filter(({ isLearner }) => !isLearner).flatMap(({ clientURLs }) => clientURLs);
-  return { authorities: serving.authorities, endpoints, ...(old && { predecessor: old.ID.toString(16) }) };
+  return {
+    authorities: serving.authorities,
+    settings: copyOf(host.machine),
+    endpoints,
+    ...(old && { predecessor: old.ID.toString(16) }),
+  };
 }
 
 /** Returns the members if `host` serves and has a quorum. */

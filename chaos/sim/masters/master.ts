@@ -5,6 +5,10 @@ import { removePredecessor } from '../../../master/join/predecessor.ts';
 import { type Joiner, joinStore, type StartedMember } from '../../../master/membership/join-store.ts';
 import { finishReplacing } from '../../../master/pki/authorities.ts';
 import { ensureLeaves } from '../../../master/pki/leaves.ts';
+import { SettingsFollower } from '../../../master/settings/follower.ts';
+import { SECRETS_ENCRYPTION } from '../../../master/settings/secret-keys.ts';
+import { fetchSettings, foundSettings } from '../../../master/settings/start-check.ts';
+import { type ClusterSettings, textIn } from '../../../master/settings/values.ts';
 import { startUpkeep, type Upkeep } from '../../../master/upkeep.ts';
 import { MemberRemovedError } from '../../../member/start/removed.ts';
 import type { SimProcess } from '../sim-member.ts';
@@ -12,6 +16,7 @@ import { LEAVES, loadCredentials, ModelApiServer } from './api-server.ts';
 import { connect, connectLocally } from './clients.ts';
 import { disturbStep } from './faults.ts';
 import { prepareBlank } from './first-start.ts';
+import { copyOf, SETTING, sealKeyOf, writeCopy } from './settings.ts';
 import { type MasterProcess, PATHS, recordOf, type Site } from './site.ts';
 
 interface Master {
@@ -19,6 +24,9 @@ interface Master {
   readonly process: MasterProcess;
   record: MasterRecord;
 }
+
+/** The configuration file of every master in half of the runs. */
+const ENCRYPTING = { values: { [SECRETS_ENCRYPTION]: 'true' }, sources: { [SECRETS_ENCRYPTION]: 'file' } };
 
 /** The service manager restarts a master after some time in this range. */
 const RESTART_MS = { min: 500, max: 25_000 };
@@ -56,22 +64,51 @@ async function serve(site: Site, process: SimProcess): Promise<never> {
 
 async function startParts(master: Master, { kv }: StartedMember): Promise<void> {
   const { site, process } = master;
-  const { clock, disk } = process;
-  const server = new ModelApiServer(site, process, kv);
+  const { clock, disk, machine } = process;
+  const { name, peerUrl, state } = master.record;
+  const logger = createLogger(master);
+  const overrides = site.world.plan.seed % 2 === 0 ? ENCRYPTING : { values: {}, sources: {} };
+  const starting = { kv, clock, overrides, sealKey: sealKeyOf(machine), copy: copyOf(machine) };
+  const start = await (state === 'founding' ? foundSettings(starting, PATHS.pki) : fetchSettings(starting));
+  await keepSettings(master, start.copy);
+  const server = new ModelApiServer(site, process, kv, start.running);
   await server.start();
   await updateRecord(master, { state: 'member' });
+  const follower = new SettingsFollower(
+    {
+      kv,
+      clock,
+      logger,
+      name,
+      peerUrl,
+      sealKey: () => sealKeyOf(machine),
+      overrides: () => overrides,
+      isProven: () => true,
+      keep: (settings) => keepSettings(master, settings),
+      apply: (settings) => server.restart(settings),
+    },
+    start,
+  );
   startUpkeep({
     clock,
     disk,
     kv,
     server,
-    logger: createLogger(master),
+    logger,
+    tasks: [{ failure: 'cannot follow the settings', run: async () => void (await follower.follow()) }],
     paths: PATHS,
     leaves: LEAVES,
     record: () => master.record,
     updateRecord: (change) => updateRecord(master, change),
     audit: async () => undefined,
   });
+}
+
+function keepSettings({ site, process, record }: Master, settings: ClusterSettings): Promise<void> {
+  const value = textIn(settings.values, SETTING);
+  const unable = site.voters.filter(({ ID }) => value.endsWith(`-${ID.toString(16)}`)).map(({ name }) => name);
+  site.record({ type: 'adopted', master: record.name, version: settings.version, value, unable });
+  return writeCopy(process, settings);
 }
 
 async function startVoter(master: Master): Promise<StartedMember> {

@@ -4,6 +4,7 @@ import {
   checkMembership,
   checkOutcome,
   checkRestarts,
+  checkSettings,
   type MastersOutcome,
 } from '../../checkers/masters.ts';
 import { runRegisterClient } from '../../workloads/registers.ts';
@@ -11,6 +12,7 @@ import type { World } from '../world.ts';
 import { LONGEST_FAULT_MS, runFaults } from './faults.ts';
 import { runMasterProcess } from './master.ts';
 import { abandonJoin, replaceMasters, restartOvertakenJoins, rotateCas } from './operator.ts';
+import { areSettingsAtRest, changeValues, findStaleSecrets, rotateSecrets, writeSecrets } from './settings.ts';
 import { machineOf, Site } from './site.ts';
 
 /** The operator's tasks. A seed selects some, which run at the same time. */
@@ -18,6 +20,8 @@ const TASKS = {
   'the replacement of a master': replaceMasters,
   'an abandoned join': abandonJoin,
   'the rotation of the CAs': rotateCas,
+  'a change of settings': changeValues,
+  "the rotation of the Secrets' key": rotateSecrets,
 };
 
 /** How long a healed cluster may take to finish everything. */
@@ -40,6 +44,7 @@ export async function runMasters(world: World): Promise<void> {
     ['membership', checkMembership(site.events)],
     ['keys', checkKeys(site.events)],
     ['restarts', checkRestarts(site.events)],
+    ['settings', checkSettings(site.events)],
     ['outcome', findUnsettled()],
   );
 }
@@ -57,18 +62,24 @@ function begin(site: Site): ReadonlySet<string> {
     ...tasks.map(([name, run]) => run(site).then(() => unfinished.delete(name))),
     ...Array.from({ length: world.plan.clients }, (_, i) => runRegisterClient(world, i, new Prng(prng.uint32()))),
     restartOvertakenJoins(site),
+    writeSecrets(site),
     runFaults(site),
   ];
   Promise.all(workers).catch((error: Error) => world.violations.push(`the run broke: ${error.stack}`));
   return unfinished;
 }
 
-const outcomeOf = ({ members, voters, world, processes }: Site, unfinished: readonly string[]): MastersOutcome => ({
-  unfinished,
-  learners: members.filter(({ isLearner }) => isLearner).map(machineOf),
-  voters: voters.map(machineOf),
-  machines: world.present.map(({ name }) => {
-    const { serving } = processes.get(name) ?? {};
-    return { master: name, runs: serving && `uses ${serving.uses} and accepts ${serving.accepts}` };
+const outcomeOf = (site: Site, unfinished: readonly string[]): MastersOutcome => ({
+  unfinished: [...unfinished, ...(areSettingsAtRest(site) ? [] : ['the record of the settings'])],
+  learners: site.members.filter(({ isLearner }) => isLearner).map(machineOf),
+  voters: site.voters.map(machineOf),
+  machines: site.world.present.map(({ name }) => {
+    const { serving } = site.processes.get(name) ?? {};
+    const runs =
+      serving && `has ${JSON.stringify(serving.settings.values)}, uses ${serving.uses} and accepts ${serving.accepts}`;
+    return { master: name, runs };
   }),
+  staleSecrets: site.serving
+    .slice(0, 1)
+    .flatMap(({ serving }) => (serving ? findStaleSecrets(site, serving.settings) : [])),
 });

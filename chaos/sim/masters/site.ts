@@ -1,6 +1,7 @@
 import { utf8Text } from '../../../base/bytes.ts';
 import { Prng } from '../../../base/prng.ts';
 import { type MasterRecord, pathsOf } from '../../../master/directory.ts';
+import type { ClusterSettings } from '../../../master/settings/values.ts';
 import type { Member } from '../../../proto/gen/etcd.ts';
 import type { Machine } from '../../../storage/machine/machine.ts';
 import type { KeyUse, MasterEvent } from '../../checkers/masters.ts';
@@ -18,7 +19,7 @@ export interface MasterProcess extends SimProcess {
   /** The certificates of its member and of its clients of the store. */
   tls?: KeyUse;
   /** What its API server runs with, while that is ready. */
-  serving?: Credentials | undefined;
+  serving?: (Credentials & { readonly settings: ClusterSettings }) | undefined;
   /** The lease of its lock, until it releases that. */
   lease?: bigint | undefined;
 }
