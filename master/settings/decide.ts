@@ -24,11 +24,20 @@ export function decideUpdate(view: View, copy: ClusterSettings): RecordUpdate | 
   if (versions?.change !== undefined) return concludeChange(view, versions.current, versions.change);
   const running = state.masters.map(({ report }) => openReport(report, sealKey)).filter((each) => each !== undefined);
   // A master is of an older version, or at another stage of a CA rotation.
-  if (running.length < state.masters.length || (state.record?.version ?? 0) !== copy.version) return undefined;
-  if (state.record !== undefined && versions === undefined)
-    return { current: copy, revertReason: 'the CAs were rotated at the same time' };
+  if (running.length < state.masters.length) return undefined;
+  if (state.record !== undefined && versions === undefined) return reseal(state, copy);
+  if ((state.record?.version ?? 0) !== copy.version) return undefined;
   if (!state.masters.every(({ report }) => report?.version === copy.version && report.isProven)) return undefined;
   return adoptAgreed(state, copy, running) ?? (versions && advanceEncryption(view, copy, running));
+}
+
+/** Writes the record again from a master's copy, after a rotation of the CAs has replaced the key that opens it. */
+function reseal(state: SettingsState, copy: ClusterSettings): RecordUpdate | undefined {
+  const revertReason = 'the CAs were rotated at the same time';
+  if (state.record?.version === copy.version) return { current: copy, revertReason };
+  // A version that no master has run records only what they agree on or have rewritten, which they determine again.
+  const isNewest = state.masters.every(({ report }) => (report?.version ?? 0) <= copy.version);
+  return isNewest ? { current: { ...copy, version: nextVersion(state) }, revertReason } : undefined;
 }
 
 function concludeChange(

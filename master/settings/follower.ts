@@ -5,6 +5,7 @@ import { tryJoinLock } from '../membership/lock.ts';
 import { seal } from '../pki/sealing.ts';
 import { decideUpdate, type View } from './decide.ts';
 import {
+  isFinal,
   nextVersion,
   openRecord,
   openReport,
@@ -17,7 +18,14 @@ import {
 import { encryptionConfigOf } from './secret-keys.ts';
 import { rewriteSecrets } from './stored-secrets.ts';
 import { effectiveValues, inheritedValues, mustAgree } from './topics.ts';
-import { type ClusterSettings, differingNames, type Overrides } from './values.ts';
+import {
+  type ClusterSettings,
+  differingNames,
+  type KeptSettings,
+  keptSettingsOf,
+  type Overrides,
+  withoutApplied,
+} from './values.ts';
 
 /** The master that follows the cluster's settings. */
 export interface SettingsHost {
@@ -32,7 +40,7 @@ export interface SettingsHost {
   /** Reports whether the API server has been ready since the master started. */
   isProven(): boolean;
   /** Stores the master's copy durably. */
-  keep(settings: ClusterSettings): Promise<void>;
+  keep(settings: KeptSettings): Promise<void>;
   /** Restarts with the settings, and resolves when ready. Errors: the cause, without secrets. */
   apply(settings: ClusterSettings): Promise<void>;
 }
@@ -40,16 +48,16 @@ export interface SettingsHost {
 /** Applies new versions of the cluster's settings on one master, reports what it runs, and advances the record. */
 export class SettingsFollower {
   readonly #host: SettingsHost;
-  #copy: ClusterSettings;
+  #kept: KeptSettings;
   #running: ClusterSettings;
   /** Set while the parts may run with other settings than `#running`. */
   #isUncertain = false;
   #progress = { mark: '', atMs: 0 };
 
   /** `copy` is on the master's disk, and `running` is what it has started with. */
-  constructor(host: SettingsHost, start: { readonly copy: ClusterSettings; readonly running: ClusterSettings }) {
+  constructor(host: SettingsHost, start: { readonly copy: KeptSettings; readonly running: ClusterSettings }) {
     this.#host = host;
-    this.#copy = start.copy;
+    this.#kept = start.copy;
     this.#running = start.running;
   }
 
@@ -70,6 +78,9 @@ export class SettingsFollower {
       if (this.#needsRestart(change ?? current)) await this.#whileLocked(view, () => this.#restart(view, change));
       else this.#running = change ?? current;
     }
+    // During a rotation of the CAs, the version number may be all that this master can read.
+    const isNewer = this.#running.version > this.#kept.version;
+    await this.#keep(isNewer && isFinal(this.#running, view.state) ? this.#running : this.#copy);
     const newest = (await this.#report(view)) ? await this.#read() : view;
     if (await this.#advance(newest)) return this.follow();
     return newest.state;
@@ -84,10 +95,16 @@ export class SettingsFollower {
     return { state, sealKey, versions: openRecord(state.record, sealKey), idleMs: clock.nowMs() - this.#progress.atMs };
   }
 
-  async #keep(settings: ClusterSettings): Promise<void> {
-    if (settings.version <= this.#copy.version) return;
-    await this.#host.keep(settings);
-    this.#copy = settings;
+  /** Stores a final version and the change that this master runs, unless they are on its disk. */
+  async #keep(current: ClusterSettings): Promise<void> {
+    const kept = keptSettingsOf(current, this.#running);
+    if (kept.version === this.#kept.version && kept.applied?.version === this.#kept.applied?.version) return;
+    await this.#host.keep(kept);
+    this.#kept = kept;
+  }
+
+  get #copy(): ClusterSettings {
+    return withoutApplied(this.#kept);
   }
 
   #needsRestart(wanted: ClusterSettings): boolean {

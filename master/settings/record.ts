@@ -95,6 +95,10 @@ function open<T>(holder: { readonly sealed: string } | undefined, sealKey: strin
   return text === undefined ? undefined : (JSON.parse(text) as T);
 }
 
+/** Reports whether the record proves, without being opened, that a change has become final. */
+export const isFinal = ({ version }: ClusterSettings, { record }: SettingsState): boolean =>
+  version === record?.version || (version < (record?.version ?? 0) && version > (record?.reverted?.version ?? 0));
+
 /** Returns a version number that no master has run, so that no old report can confirm it. */
 export const nextVersion = ({ record }: SettingsState): number =>
   Math.max(record?.version ?? 0, record?.changeVersion ?? 0, record?.reverted?.version ?? 0) + 1;

@@ -8,24 +8,32 @@ import { createFailure } from '../membership/steps.ts';
 import { COPY_FILE } from './copy.ts';
 import { findHarm, type Harm } from './harm.ts';
 import { SETTINGS_LIMITS } from './limits.ts';
-import { nextVersion, openRecord, readState, writeVersions } from './record.ts';
+import { nextVersion, openRecord, readState, type Versions, writeVersions } from './record.ts';
 import { addKey, encryptionConfigOf, nextKeys, PROVIDER_CONFIG, SECRETS_ENCRYPTION } from './secret-keys.ts';
 import { findUnreadableSecret } from './stored-secrets.ts';
 import { effectiveValues, guardsData, topicOf } from './topics.ts';
-import { applyChanges, type ClusterSettings, type Overrides, pick } from './values.ts';
+import {
+  applyChanges,
+  type ClusterSettings,
+  type KeptSettings,
+  keptSettingsOf,
+  type Overrides,
+  pick,
+  withoutApplied,
+} from './values.ts';
 
 /** A master whose member runs, and whose API server has not started yet. */
 export interface StartingMaster {
   readonly kv: KvClient;
   readonly clock: Clock;
   readonly sealKey: string;
-  readonly copy: ClusterSettings;
+  readonly copy: KeptSettings;
   readonly overrides: Overrides;
 }
 
 /** The newest settings of the cluster, and those to start with. */
 export interface StartSettings {
-  readonly copy: ClusterSettings;
+  readonly copy: KeptSettings;
   readonly running: ClusterSettings;
 }
 
@@ -34,10 +42,11 @@ export async function fetchSettings({ kv, clock, sealKey, copy, overrides }: Sta
   // The record may be about to adopt a flag with which the previous master has just restarted.
   for (const untilMs = clock.nowMs() + SETTINGS_LIMITS.startMs; ; await sleep(clock, MASTER_LIMITS.retryMs)) {
     const state = await readState(kv, { timeoutMs: SETTINGS_LIMITS.startMs }).catch(() => undefined);
-    const { current = copy, change } = openRecord(state?.record, sealKey) ?? {};
-    // The others may already rely on this master's report that it runs the change.
-    const reported = state?.masters.find(({ isOwn }) => isOwn)?.report?.version;
-    const running = change !== undefined && change.version === reported ? change : current;
+    // A master that has just joined may have a newer record than its copy.
+    const known = state ?? (await readState(kv, { serializable: true }).catch(() => undefined));
+    const { current, running } = chooseVersions(copy, openRecord(known?.record, sealKey), {
+      isFresh: state !== undefined,
+    });
     const harm = findOwnHarm(running, overrides, { isAlone: state?.masters.length === 1 });
     if ((state === undefined || harm !== undefined) && clock.nowMs() < untilMs) continue;
     if (harm !== undefined) throw new UsageError(describeHarm(harm));
@@ -49,8 +58,22 @@ export async function fetchSettings({ kv, clock, sealKey, copy, overrides }: Sta
           `--${PROVIDER_CONFIG} lacks the key of ${lost}; rewrite the objects before you remove a key`,
         );
     }
-    return { copy: current, running };
+    return { copy: keptSettingsOf(current, running), running };
   }
+}
+
+/** The others may rely on this master's report of a change, so it runs that unless the record shows it to be over. */
+function chooseVersions(
+  copy: KeptSettings,
+  stored: Versions | undefined,
+  { isFresh }: { readonly isFresh: boolean },
+): { readonly current: ClusterSettings; readonly running: ClusterSettings } {
+  const isKnown = isFresh && stored !== undefined;
+  const current =
+    stored !== undefined && (isKnown || stored.current.version > copy.version) ? stored.current : withoutApplied(copy);
+  const { applied = current } = copy;
+  const isOver = isKnown ? stored.change?.version !== applied.version : applied.version <= current.version;
+  return { current, running: isOver ? current : applied };
 }
 
 /** Returns the harm that a master's own settings would do. Without a record, there is nothing to compare them with. */
@@ -78,7 +101,7 @@ export async function foundSettings(
   const base =
     stored !== undefined && stored.version > copy.version && stored.keys.all.length >= copy.keys.all.length
       ? stored
-      : copy;
+      : withoutApplied(copy);
   const values = applyChanges(withoutBackup(base).values, pick(overrides.values, guardsData));
   const lost = state.record?.encrypts === true ? await findUnreadableSecret(kv, { ...base, values }) : undefined;
   if (lost !== undefined && overrides.values[SECRETS_ENCRYPTION] !== null)

@@ -35,6 +35,12 @@ export interface ClusterSettings {
   readonly keys: SecretKeys;
 }
 
+/** A master's copy of the newest final version that it knows. */
+export interface KeptSettings extends ClusterSettings {
+  /** The change that it runs. Once reported, that can become final while this master cannot read the record. */
+  readonly applied?: ClusterSettings | undefined;
+}
+
 /** The settings of the cluster that one master gives itself. */
 export interface Overrides {
   readonly values: Changes;
@@ -43,6 +49,13 @@ export interface Overrides {
 }
 
 export const NO_KEYS: SecretKeys = { all: [], writing: '', isRewritten: true };
+
+/** Returns what a master stores while it runs with `running`. */
+export const keptSettingsOf = (current: ClusterSettings, running: ClusterSettings): KeptSettings =>
+  running.version > current.version ? { ...current, applied: running } : current;
+
+/** Returns the final version in a master's copy. */
+export const withoutApplied = ({ applied: _, ...current }: KeptSettings): ClusterSettings => current;
 
 /** Returns the entries whose names pass a test. */
 export const pick = <T>(entries: Readonly<Record<string, T>>, isKept: (name: string) => boolean): Record<string, T> =>
