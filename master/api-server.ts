@@ -6,12 +6,13 @@ import type { LogOptions } from '../config/member/log-options.ts';
 import type { Settings } from '../config/settings.ts';
 import { ExitError } from '../config/usage-error.ts';
 import { formatAddress } from '../io/node/address.ts';
-import type { Assignment, Report } from './apiserver/part-messages.ts';
+import type { Assignment, MemberUsage, Report } from './apiserver/part-messages.ts';
 import { deriveApiServerSettings } from './derived-settings.ts';
 import type { Exits, PartName } from './part-metrics.ts';
 import { digestOf, readAuthorities } from './pki/authorities.ts';
 import { writeAdminKubeconfig } from './pki/credentials.ts';
 import { PROCESS_LIMITS } from './process/limits.ts';
+import { MemoryMonitor } from './process/memory-monitor.ts';
 import { FIRST_PIPE, HEARTBEAT, killIfHung, spawnPart } from './process/part-process.ts';
 import { type ChildExit, SupervisedChild } from './process/supervisor.ts';
 import { serveStore } from './store-link/server.ts';
@@ -34,6 +35,7 @@ export class MasterApiServer {
   readonly #master: Master;
   readonly #child: SupervisedChild;
   readonly #events = new EventEmitter<{ listening: []; ready: []; rejected: [Error]; down: [Error] }>();
+  readonly #memory = new MemoryMonitor();
   #settings: Settings;
   #digest: string;
   /** The port of the first process, which later ones keep even with --secure-port 0. */
@@ -123,7 +125,8 @@ export class MasterApiServer {
     // In order, so that the kubeconfig exists when the server counts as ready.
     let handled: Promise<unknown> = Promise.resolve();
     child.on('message', (report: Report | typeof HEARTBEAT) => {
-      if (report !== HEARTBEAT) handled = handled.then(() => this.#child.pid === child.pid && this.#onReport(report));
+      if (report === HEARTBEAT) child.send({ memberBytes: this.#memory.measure().sizeBytes } satisfies MemberUsage);
+      else handled = handled.then(() => this.#child.pid === child.pid && this.#onReport(report));
     });
     child.send({ settings: settings.toJSON(), paths, record, log } satisfies Assignment);
   }

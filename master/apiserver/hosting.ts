@@ -16,6 +16,14 @@ export interface Hosting {
   readonly usesOtherStores: boolean;
 }
 
+/** What an API server exchanges with the master that supervises it. */
+export interface Supervision {
+  /** Called when the controllers' process exits unexpectedly. */
+  readonly onControllersExit?: (reason: string) => void;
+  /** Returns the memory of the member's process. */
+  readonly memberBytes?: () => number;
+}
+
 /** Hosts a server in a test's process. It leaves the memory alone, and stays idle between the test's requests. */
 export function hostEmbedded(settings: ApiServerSettings): Hosting {
   // Tests that advance the clock rely on a Job's documented second.
@@ -29,9 +37,10 @@ export function hostEmbedded(settings: ApiServerSettings): Hosting {
 /** Hosts a server in one of Keelson's own processes. */
 export function hostInOwnProcess(
   settings: ApiServerSettings,
-  { logger, onControllersExit }: { readonly logger: Logger; readonly onControllersExit?: (reason: string) => void },
+  { logger, onControllersExit, memberBytes }: Supervision & { readonly logger: Logger },
 ): Hosting {
   const memory = servingMemory(logger);
+  memory.monitor.memberBytes = memberBytes;
   return {
     options: {
       extension: workloads(settings),

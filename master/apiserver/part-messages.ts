@@ -2,13 +2,18 @@ import type { LogOptions } from '../../config/member/log-options.ts';
 import type { SettingsJson } from '../../config/settings.ts';
 import type { MasterPaths, MasterRecord } from '../directory.ts';
 
-/** The one message from a master to its API server's process. SIGTERM stops that process. */
+/** The first message from a master to its API server's process. SIGTERM stops that process. */
 export interface Assignment {
   /** With the values that the master derives. */
   readonly settings: SettingsJson;
   readonly paths: MasterPaths;
   readonly record: MasterRecord;
   readonly log: LogOptions;
+}
+
+/** The master's answer to each heartbeat. */
+export interface MemberUsage {
+  readonly memberBytes: number;
 }
 
 /** A message from the API server's process to its master. */

@@ -22,7 +22,7 @@ import { reread } from '../process/reread.ts';
 import { readCopy } from '../settings/copy.ts';
 import { connectStore } from '../store-link/client.ts';
 import { repeatTasks } from '../upkeep.ts';
-import type { Assignment, Report } from './part-messages.ts';
+import type { Assignment, MemberUsage, Report } from './part-messages.ts';
 import { runApiServer } from './run.ts';
 
 /** Runs a master's API server in this process, and resolves when it has drained after SIGTERM. */
@@ -59,6 +59,7 @@ async function serve({ settings: json, paths, record, log }: Assignment, parts: 
     keys: await clusterKeys(paths),
     ownRoutes: joinRoutes({ kv, authorities, peerUrl, readSettings, wallMs: Date.now, logger }),
     archive: archiveSettings(given, process.env),
+    memberBytes: followMemberUsage(),
     wrapAudit: withoutNodeTokens,
     onControllersExit: (reason: string) => report({ type: 'controllersExited', reason }),
   };
@@ -80,6 +81,14 @@ async function serve({ settings: json, paths, record, log }: Assignment, parts: 
     };
   });
   report({ type: 'ready' });
+}
+
+function followMemberUsage(): () => number {
+  let sizeBytes = 0;
+  process.on('message', ({ memberBytes }: MemberUsage) => {
+    sizeBytes = memberBytes;
+  });
+  return () => sizeBytes;
 }
 
 /** The API server reads the returned object for each connection, so it uses a renewed certificate. */

@@ -18,11 +18,11 @@ import { reread } from '../process/reread.ts';
 import { openAudit } from './audit.ts';
 import { compareCredentials, credentialsOf } from './compare-credentials.ts';
 import { type ClusterKeys, type Credentials, keysIn, loadCredentials } from './credentials.ts';
-import { hostEmbedded, hostInOwnProcess } from './hosting.ts';
+import { hostEmbedded, hostInOwnProcess, type Supervision } from './hosting.ts';
 import { connectOtherStores } from './other-stores.ts';
 import { presenceOf } from './presence.ts';
 
-export interface RunOptions {
+export interface RunOptions extends Supervision {
   /** A client for each server of the store, for /healthz and ComponentStatus. */
   readonly storeServers?: readonly (() => KvClient)[];
   /** Defaults to the system clock. */
@@ -40,8 +40,6 @@ export interface RunOptions {
   readonly archive?: ArchiveSettings | undefined;
   /** The server shares its process with the caller, so it starts no process and does not manage the memory. */
   readonly isEmbedded?: boolean;
-  /** Called when the controllers' process exits unexpectedly. */
-  readonly onControllersExit?: (reason: string) => void;
 }
 
 /**

@@ -24,6 +24,8 @@ const UNUSED: MemoryUsage = { sizeBytes: 0, heapShare: 0 };
 export class MemoryMonitor {
   /** The last report of the other process, while that runs. */
   other: MemoryUsage | undefined;
+  /** Returns the memory of the master's member, if that has a process of its own. */
+  memberBytes: (() => number) | undefined;
   readonly #limitBytes = memoryLimitBytes();
   #own = UNUSED;
   #measureAtMs = 0;
@@ -56,7 +58,8 @@ export class MemoryMonitor {
   }
 
   #shareOf(own: MemoryUsage, other = UNUSED): number {
-    return Math.max(own.heapShare, other.heapShare, (own.sizeBytes + other.sizeBytes) / this.#limitBytes);
+    const sizeBytes = own.sizeBytes + other.sizeBytes + (this.memberBytes?.() ?? 0);
+    return Math.max(own.heapShare, other.heapShare, sizeBytes / this.#limitBytes);
   }
 }
 
