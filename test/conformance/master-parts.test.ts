@@ -1,0 +1,174 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { mkdir, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { freePorts } from '../../io/node/free-ports.ts';
+import { onStore } from '../../master/store-client.ts';
+import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
+import { client, temporaryFolder } from '../kit/cluster.ts';
+import { eventually, run } from '../kit/process.ts';
+import { LocalMaster, WAIT } from './local-master.ts';
+import { joinArgs, output } from './masters-kit.ts';
+
+const MAPS = '/api/v1/namespaces/default/configmaps';
+/** Makes any process of a master fill its heap on a signal. */
+const EXHAUST = "process.on('SIGUSR2', () => { for (const all = []; ; ) all.push(new Array(1e6).fill(0.5)); });";
+
+function readProc(pid: number, file: string): string {
+  try {
+    return readFileSync(`/proc/${pid}/${file}`, 'utf8');
+  } catch {
+    return '';
+  }
+}
+
+function findPart(parent: number, name: string): Promise<number> {
+  const children = (): readonly number[] => readProc(parent, `task/${parent}/children`).split(' ').map(Number);
+  return eventually(
+    name,
+    () => children().find((pid) => readProc(pid, 'cmdline').startsWith(`keelson: ${name}`)),
+    WAIT,
+  );
+}
+
+const untilGone = (pid: number): Promise<true> =>
+  eventually(`the exit of ${pid}`, () => readProc(pid, 'cmdline') === '' || undefined, WAIT);
+
+// A sole master has no quorum to hide behind: any restart of its member would begin a new term.
+describe('the parts of a master', { timeout: 600_000 }, () => {
+  let folder: Awaited<ReturnType<typeof temporaryFolder>>;
+  let master: LocalMaster;
+  let term = 0;
+  let joinCommand: readonly string[] = [];
+  const at = (name: string): string => join(folder.path, name);
+  const pid = (): number => master.process?.pid ?? Number.NaN;
+  const apiServer = (): Promise<number> => findPart(pid(), 'apiserver');
+  const restarts = (part: string): Promise<number> =>
+    master.metric(`keelson_master_part_restarts_total{part="${part}"}`);
+
+  /** Asserts that the store takes a write in its first term, and archives it. */
+  async function assertStoreUnaffected(): Promise<void> {
+    const { header } = await onStore(master.dataDir, 'put', (kv) => kv.put({ ...EMPTY_PUT_REQUEST, key: 'probe' }));
+    term ||= Number(header?.raftTerm);
+    assert.equal(header?.raftTerm, term);
+    const isArchived = async (): Promise<true | undefined> =>
+      (await master.metric('keelson_backup_revision')) >= Number(header?.revision) || undefined;
+    await eventually('the upload', isArchived, WAIT);
+  }
+
+  async function assertApiWorks(): Promise<void> {
+    await master.untilReady();
+    assert.equal((await master.send('POST', MAPS, { metadata: { generateName: 'a-' } })).code, 201);
+  }
+
+  before(async () => {
+    folder = await temporaryFolder();
+    await writeFile(at('exhaust.cjs'), EXHAUST);
+    await writeFile(at('policy.yaml'), 'apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [{ level: None }]\n');
+    // The path is too long for a Unix socket.
+    master = await LocalMaster.create(at('m'.repeat(120)), [
+      ...['server', '--init', '--secure-port=0', '--max-concurrent-streams=2', '--shutdown-delay-duration=3s'],
+      ...[
+        `--backup-url=file://${at('archive')}`,
+        `--audit-policy-file=${at('policy.yaml')}`,
+        `--audit-log-path=${at('audit')}`,
+      ],
+    ]);
+    const running = await master.start({
+      env: { NODE_OPTIONS: `--max-old-space-size=192 --require=${at('exhaust.cjs')}` },
+    });
+    joinCommand = joinArgs(running.output());
+    await assertStoreUnaffected();
+  });
+  after(async () => {
+    await master?.process?.stop('SIGKILL');
+    await folder?.remove();
+  });
+
+  it('the kernel prefers to kill the children', async () => {
+    const scoreOf = (of: number): number => Number(readProc(of, 'oom_score_adj'));
+    assert.equal(scoreOf(await apiServer()), Math.min(1000, scoreOf(pid()) + 500));
+  });
+
+  it("the API server keeps its rights when the store's authentication is enabled", async () => {
+    const pki = join(master.dataDir, 'pki');
+    const tls = [`--cacert=${pki}/store-ca.crt`, `--cert=${pki}/store-client.crt`, `--key=${pki}/store-client.key`];
+    for (const command of ['user add root --no-password', 'auth enable'])
+      await output(run(client('ETCDCTL'), [`--endpoints=${master.clientUrl}`, ...tls, ...command.split(' ')]));
+    await assertApiWorks();
+  });
+
+  it('killed controllers are counted, and leave the API server running', async () => {
+    const server = await apiServer();
+    process.kill(await findPart(server, 'controllers'), 'SIGKILL');
+    await eventually('the count', async () => (await restarts('controllers')) === 1 || undefined, WAIT);
+    await assertApiWorks();
+    assert.equal(await apiServer(), server);
+  });
+
+  for (const [fate, signal] of [
+    ['killed', 'SIGKILL'],
+    ['out of memory', 'SIGUSR2'],
+  ] as const) {
+    it(`an API server that is ${fate} restarts on its port, and costs neither a term nor an upload`, async () => {
+      const [server, count] = [await apiServer(), await restarts('apiserver')];
+      process.kill(server, signal);
+      await untilGone(server);
+      await assertStoreUnaffected();
+      await assertApiWorks();
+      assert.equal(await restarts('apiserver'), count + 1);
+      if (signal === 'SIGUSR2') assert.match(master.process?.errors() ?? '', /heap out of memory/);
+    });
+  }
+
+  it('an API server that cannot start again is retried until it can', async () => {
+    await rm(at('audit'));
+    await mkdir(at('audit'));
+    process.kill(await apiServer(), 'SIGKILL');
+    await master.process?.waitFor(/--audit-log-path: cannot write/, WAIT.timeoutMs);
+    await assertStoreUnaffected();
+    assert.equal(await master.metric('keelson_master_part_up{part="apiserver"}'), 0);
+    await rm(at('audit'), { recursive: true });
+    await assertApiWorks();
+  });
+
+  it('a frozen API server does not hold up the store, and ends with a killed master', async () => {
+    const server = await apiServer();
+    const controllers = await findPart(server, 'controllers');
+    process.kill(server, 'SIGSTOP');
+    await assertStoreUnaffected();
+    await master.process?.stop('SIGKILL');
+    await Promise.all([server, controllers].map(untilGone));
+    await master.start();
+  });
+
+  it('a signal to the process group drains the API server before the member stops', async () => {
+    assert.ok(master.process !== undefined);
+    // Until it has its name, a new process does not ignore the signal.
+    await findPart(await apiServer(), 'controllers');
+    const exited = once(master.process.child, 'exit');
+    process.kill(-pid(), 'SIGINT');
+    await eventually('the drain', async () => (await master.send('GET', '/readyz')).code !== 200 || undefined, WAIT);
+    assert.equal((await master.send('POST', MAPS, { metadata: { name: 'last' } })).code, 201);
+    assert.deepEqual(await exited, [0, null]);
+    assert.doesNotMatch(master.process.errors(), /"level":"error"/);
+  });
+
+  it('a first start that the API server rejects ends the master with its message', async () => {
+    await rm(at('audit'));
+    await mkdir(at('audit'));
+    const running = master.launch();
+    assert.deepEqual(await once(running.child, 'close'), [2, null]);
+    assert.match(running.errors(), /\nkeelson: --audit-log-path: cannot write \S+: EISDIR\n$/);
+  });
+
+  it('a signal ends a start that is waiting for its cluster', async () => {
+    const nobody = `https://127.0.0.1:${await freePorts(1)}`;
+    master = await LocalMaster.create(at('joiner'), joinCommand.with(2, nobody));
+    const running = master.launch();
+    await running.waitFor(/waiting for/, WAIT.timeoutMs);
+    assert.equal(await running.stop(), 0);
+  });
+});
