@@ -54,7 +54,7 @@ export async function changeSettings(io: ChangeIo, changes: Changes, options: Ch
     throw new UsageError(
       `${harm.name}: ${harm.effect}${harm.name === PROVIDER_CONFIG ? '' : '; --force accepts that'}`,
     );
-  const lost = PROVIDER_CONFIG in changes ? await findUnreadableSecret(io.kv, next) : undefined;
+  const lost = PROVIDER_CONFIG in changes ? await findUnreadableSecret(io.kv, next, current) : undefined;
   if (lost !== undefined)
     throw new UsageError(`${PROVIDER_CONFIG}: ${lost} would be unreadable; rewrite the objects first`);
   for (const name of names) checkOverrides(io, state, { name, value: next.values[name] });

@@ -127,7 +127,7 @@ export class SettingsFollower {
     }
   }
 
-  /** A master that fails with a change is ready again before it releases the lock. */
+  /** A master that fails with a change is ready again before it reverts the record and releases the lock. */
   async #restart(view: View, change: ClusterSettings | undefined): Promise<void> {
     const { logger, name } = this.#host;
     const current = this.#copy;
@@ -137,7 +137,7 @@ export class SettingsFollower {
       if (change === undefined) throw error;
       const revertReason = `${name} did not become ready: ${error instanceof Error ? error.message : String(error)}`;
       logger.error({ version: change.version, reason: revertReason }, "reverting a change of the cluster's settings");
-      await Promise.all([this.#write(view, { current, revertReason }).catch(() => false), this.#apply(current)]);
+      await this.#apply(current).finally(() => this.#write(view, { current, revertReason }));
     }
   }
 
