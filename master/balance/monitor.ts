@@ -2,6 +2,7 @@ import { isIP } from 'node:net';
 import type { Access } from '../../kube/access.ts';
 import { Connections, type HttpResponse, NoResponse } from '../../kube/connections.ts';
 import { BALANCE_LIMITS } from './limits.ts';
+import { type CheckResult, Readiness } from './readiness.ts';
 import type { Backend, Servers } from './servers.ts';
 
 export interface MonitorOptions {
@@ -18,24 +19,14 @@ export interface MonitorOptions {
   readonly onLearnFailure?: (problem: string) => void;
 }
 
-interface CheckState {
-  isChecking: boolean;
-  silent: number;
-  problem: string | undefined;
-  /** The start of the first of the consecutive checks in which the server could not read its store. */
-  storeFailedMs?: number | undefined;
-}
-
 /** Keeps the list of servers and their readiness up to date. */
 export class Monitor {
   readonly #servers: Servers;
   readonly #options: MonitorOptions;
   readonly #given: readonly string[];
   readonly #connections: Connections;
-  readonly #states = new WeakMap<Backend, CheckState>();
+  readonly #readiness: Readiness;
   readonly #timer = setInterval(() => this.#tick(), BALANCE_LIMITS.checkIntervalMs);
-  /** The start of the last check that found a server ready. */
-  #readyMs = 0;
   #learnAtMs = 0;
   #learnProblem: string | undefined;
   #isClosed = false;
@@ -45,56 +36,36 @@ export class Monitor {
     this.#options = options;
     this.#connections = new Connections(options.access ?? { isInsecure: true });
     this.#given = servers.all.map(({ url }) => url);
+    this.#readiness = new Readiness(servers, {
+      nowMs: () => performance.now(),
+      request: (backend) => this.#check(backend),
+      onChange: options.onChange,
+    });
     this.#tick();
   }
 
   close(): void {
     this.#isClosed = true;
+    this.#readiness.close();
     clearInterval(this.#timer);
     this.#connections.close();
   }
 
   #tick(): void {
-    for (const backend of this.#servers.all) void this.#check(backend);
+    this.#readiness.checkAll();
     const source = this.#servers.all.find(({ isReady }) => isReady);
     if (this.#options.learns !== true || source === undefined || performance.now() < this.#learnAtMs) return;
     this.#learnAtMs = performance.now() + BALANCE_LIMITS.learnIntervalMs;
     void this.#learn(source);
   }
 
-  async #check(backend: Backend): Promise<void> {
-    const state = this.#states.get(backend) ?? { isChecking: false, silent: 0, problem: 'not checked yet' };
-    this.#states.set(backend, state);
-    if (state.isChecking) return;
-    state.isChecking = true;
-    let problem: string | undefined;
-    const startMs = performance.now();
-    // During an election no server is ready, and a check that starts after it succeeds.
-    const othersHaveQuorum = this.#readyMs > (state.storeFailedMs ?? startMs);
-    let isCutOff = false;
+  async #check(backend: Backend): Promise<CheckResult> {
     try {
-      const { status, text } = await this.#get(backend, '/readyz');
-      const lacksStore = text.includes('[-]etcd failed');
-      isCutOff = lacksStore && othersHaveQuorum;
-      state.storeFailedMs = lacksStore ? (state.storeFailedMs ?? startMs) : undefined;
-      if (status === 200) this.#readyMs = startMs;
-      state.silent = 0;
-      // A server that hides its readiness from the balancer is used as long as it answers.
-      if (![200, 401, 403].includes(status)) problem = `/readyz returned ${status}`;
+      return await this.#get(backend, '/readyz');
     } catch (error) {
-      // A refused connection is not silence: a server that is shutting down still finishes its requests.
-      state.silent = error instanceof NoResponse && error.code === 'ETIMEDOUT' ? state.silent + 1 : 0;
-      problem = state.silent > 0 ? 'no answer' : textOf(error);
+      // A server that refuses connections may be shutting down, and still finishes its requests.
+      return { failure: textOf(error), isSilent: error instanceof NoResponse && error.code === 'ETIMEDOUT' };
     }
-    state.isChecking = false;
-    if (this.#isClosed) return;
-    backend.isReady = problem === undefined;
-    if (problem !== state.problem) this.#options.onChange?.(backend.url, problem);
-    state.problem = problem;
-    // Watches on a frozen or unplugged server would otherwise stay silent until their clients give up, and requests
-    // on one that is cut off from the store would wait for their timeout.
-    if ((isCutOff || state.silent >= BALANCE_LIMITS.silentChecks) && this.#servers.all.some(({ isReady }) => isReady))
-      for (const socket of backend.sockets) socket.destroy();
   }
 
   async #learn(source: Backend): Promise<void> {

@@ -1,5 +1,3 @@
-import type { Socket } from 'node:net';
-
 /** One API server behind the balancer. */
 export interface Backend {
   /** `https://HOST:PORT`. */
@@ -7,7 +5,7 @@ export interface Backend {
   readonly host: string;
   readonly port: number;
   /** The balancer's connections to it. */
-  readonly sockets: Set<Socket>;
+  readonly sockets: Set<{ destroy(): void }>;
   isReady: boolean;
 }
 

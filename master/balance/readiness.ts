@@ -1,0 +1,81 @@
+import { BALANCE_LIMITS } from './limits.ts';
+import type { Backend, Servers } from './servers.ts';
+
+/** A response to `/readyz`, or why there is none. A refused connection is not silence. */
+export type CheckResult =
+  | { readonly status: number; readonly text: string }
+  | { readonly failure: string; readonly isSilent: boolean };
+
+export interface ReadinessOptions {
+  readonly nowMs: () => number;
+  readonly request: (backend: Backend) => Promise<CheckResult>;
+  /** Called when a server becomes ready (`problem` is undefined) or has a new problem. */
+  readonly onChange?: ((url: string, problem: string | undefined) => void) | undefined;
+}
+
+interface CheckState {
+  isChecking: boolean;
+  silent: number;
+  problem: string | undefined;
+  /** The start of the first of the consecutive checks in which the server could not read its store. */
+  storeFailedMs?: number | undefined;
+}
+
+/** Decides from their checks which servers are ready, and whose connections to close. */
+export class Readiness {
+  readonly #servers: Servers;
+  readonly #options: ReadinessOptions;
+  readonly #states = new WeakMap<Backend, CheckState>();
+  /** The start of the last check that found a server ready. */
+  #readyMs = 0;
+  #isClosed = false;
+
+  constructor(servers: Servers, options: ReadinessOptions) {
+    this.#servers = servers;
+    this.#options = options;
+  }
+
+  /** Starts a check of each server that has none in progress. */
+  checkAll(): void {
+    for (const backend of this.#servers.all) void this.#check(backend);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  async #check(backend: Backend): Promise<void> {
+    const state = this.#states.get(backend) ?? { isChecking: false, silent: 0, problem: 'not checked yet' };
+    this.#states.set(backend, state);
+    if (state.isChecking) return;
+    state.isChecking = true;
+    const startMs = this.#options.nowMs();
+    // During an election no server is ready, and a check that starts after it succeeds.
+    const othersHaveQuorum = this.#readyMs > (state.storeFailedMs ?? startMs);
+    const result = await this.#options.request(backend);
+    state.isChecking = false;
+    if (this.#isClosed) return;
+    let isCutOff = false;
+    if ('status' in result) {
+      const lacksStore = result.text.includes('[-]etcd failed');
+      isCutOff = lacksStore && othersHaveQuorum;
+      state.storeFailedMs = lacksStore ? (state.storeFailedMs ?? startMs) : undefined;
+      if (result.status === 200) this.#readyMs = startMs;
+    }
+    state.silent = 'failure' in result && result.isSilent ? state.silent + 1 : 0;
+    const problem = problemOf(result);
+    backend.isReady = problem === undefined;
+    if (problem !== state.problem) this.#options.onChange?.(backend.url, problem);
+    state.problem = problem;
+    // Watches on a frozen or unplugged server would otherwise stay silent until their clients give up, and requests
+    // on one that is cut off from the store would wait for their timeout.
+    if ((isCutOff || state.silent >= BALANCE_LIMITS.silentChecks) && this.#servers.all.some(({ isReady }) => isReady))
+      for (const socket of backend.sockets) socket.destroy();
+  }
+}
+
+function problemOf(result: CheckResult): string | undefined {
+  if ('failure' in result) return result.isSilent ? 'no answer' : result.failure;
+  // A server that hides its readiness from the balancer is used as long as it answers.
+  return [200, 401, 403].includes(result.status) ? undefined : `/readyz returned ${result.status}`;
+}
