@@ -15,6 +15,7 @@ import type { ProfileName } from './names.ts';
 import type { Profile } from './profile.ts';
 import { reconfigured } from './reconfigured.ts';
 import { rot } from './rot.ts';
+import { sickMaster, sickMasters } from './sick-masters.ts';
 import { slowDisks } from './slow-disks.ts';
 import { slowWatchers } from './slow-watchers.ts';
 import { snapshots } from './snapshots.ts';
@@ -40,6 +41,8 @@ export const PROFILES = {
   minority,
   reconfigured,
   rot,
+  'sick-master': sickMaster,
+  'sick-masters': sickMasters,
   'slow-disks': slowDisks,
   'slow-watchers': slowWatchers,
   snapshots,

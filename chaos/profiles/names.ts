@@ -22,6 +22,8 @@ export const PROFILE_NAMES = [
   'archive-leaders',
   'workloads',
   'masters',
+  'sick-master',
+  'sick-masters',
 ] as const;
 
 export type ProfileName = (typeof PROFILE_NAMES)[number];

@@ -45,6 +45,8 @@ interface Direction {
   readonly queue: { readonly chunk: Uint8Array; readonly arrived: () => void; readonly dueMs: number }[];
   isMoving: boolean;
   lastDueMs: number;
+  /** How often the first chunk has been sent in vain. */
+  retransmits: number;
 }
 
 interface Link {
@@ -52,6 +54,8 @@ interface Link {
   readonly ends: [SimConnection, SimConnection];
   readonly directions: readonly [Direction, Direction];
   isOver: boolean;
+  /** Whether a firewall drops all its packets. */
+  isForgotten: boolean;
 }
 
 /**
@@ -60,6 +64,11 @@ interface Link {
  * heals or the connection is reset, and new connections time out. All randomness comes from the seed.
  */
 export class SimNetwork {
+  /**
+   * Whether held bytes wait for TCP's next retransmission, which can be minutes after a link has healed. Otherwise
+   * they move at once, which fits more faults into a short run.
+   */
+  backsOff = false;
   readonly #clock: SimClock;
   readonly #prng: Prng;
   readonly #listeners = new Map<string, Listener>();
@@ -68,6 +77,10 @@ export class SimNetwork {
   readonly #cuts = new Set<string>();
   /** Pairs of hosts between which a firewall refuses connections, `from>to`. */
   readonly #refusing = new Set<string>();
+  /** Ways on which a firewall drops attempts to connect, `from>to`. */
+  readonly #filtered = new Set<string>();
+  /** The share of its packets that a host loses. */
+  readonly #packetLoss = new Map<string, number>();
   readonly #paused = new Set<string>();
   /** Milliseconds that a way takes longer, by `from>to`. */
   readonly #slow = new Map<string, number>();
@@ -121,6 +134,12 @@ export class SimNetwork {
     this.cut(rest, group);
   }
 
+  /** Ends the cuts from and to a host. */
+  reconnect(host: string): void {
+    for (const way of this.#cuts) if (way.split('>').includes(host)) this.#cuts.delete(way);
+    this.#moveAll();
+  }
+
   /** Resets the connections between two hosts. New ones succeed. */
   resetBetween(a: string, b: string): void {
     for (const link of [...this.#links])
@@ -133,6 +152,22 @@ export class SimNetwork {
     this.resetBetween(a, b);
   }
 
+  /** Silently drops all packets of the open connections that `from` made to `to`. New ones succeed. */
+  forget(from: string, to: string): void {
+    for (const link of this.#links) if (link.hosts[0] === from && link.hosts[1] === to) link.isForgotten = true;
+  }
+
+  /** Silently drops all connections that `from` makes to `to`. Those that `to` makes work in both directions. */
+  filter(from: string, to: string): void {
+    this.#filtered.add(`${from}>${to}`);
+    this.forget(from, to);
+  }
+
+  /** Loses a share of the packets from and to a host. Each loss holds up its connection until the retransmission. */
+  setPacketLoss(host: string, share: number): void {
+    this.#packetLoss.set(host, share);
+  }
+
   /** Applies to later traffic. */
   setMessageFaults(faults: MessageFaults): void {
     this.#messageFaults = faults;
@@ -143,6 +178,8 @@ export class SimNetwork {
     this.#messageFaults = NO_MESSAGE_FAULTS;
     this.#cuts.clear();
     this.#refusing.clear();
+    this.#filtered.clear();
+    this.#packetLoss.clear();
     this.#slow.clear();
     this.#moveAll();
   }
@@ -205,11 +242,14 @@ export class SimNetwork {
   async #connect(host: string, address: string, timeoutMs: number): Promise<Connection> {
     const startMs = this.#clock.nowMs();
     const crashes = this.#crashes.get(host);
-    await this.#clock.sleep(Math.min(this.#delayMs() + this.#delayMs(), timeoutMs));
+    const named = address.slice(0, address.lastIndexOf(':'));
+    const lostMs = this.#drawLossMs({ from: host, to: named }, SIM_NETWORK_LIMITS.firstSynRetransmitMs);
+    await this.#clock.sleep(Math.min(this.#delayMs() + this.#delayMs() + lostMs, timeoutMs));
     if (crashes !== this.#crashes.get(host)) throw new NetworkError('IO', address, 'the process was killed');
     const listener = this.#listeners.get(address);
-    const target = listener?.host ?? address.slice(0, address.lastIndexOf(':'));
-    if (this.#isCut(host, target) || this.#isCut(target, host) || this.#paused.has(target)) {
+    const target = listener?.host ?? named;
+    const isDropped = lostMs > timeoutMs || this.#filtered.has(`${host}>${target}`);
+    if (isDropped || this.#isCut(host, target) || this.#isCut(target, host) || this.#paused.has(target)) {
       await this.#clock.sleep(timeoutMs - (this.#clock.nowMs() - startMs));
       throw new NetworkError('TIMEOUT', address, `no connection within ${timeoutMs} ms`);
     }
@@ -228,6 +268,7 @@ export class SimNetwork {
       queue: [],
       isMoving: false,
       lastDueMs: 0,
+      retransmits: 0,
     });
     const directions = [direction(from, to), direction(to, from)] as const;
     const wire = (side: 0 | 1): ConstructorParameters<typeof SimConnection>[1] => ({
@@ -238,7 +279,7 @@ export class SimNetwork {
       new SimConnection(address, wire(0)),
       new SimConnection(`${from}:${this.#nextPort++}`, wire(1)),
     ];
-    const link: Link = { hosts: [from, to], ends, directions, isOver: false };
+    const link: Link = { hosts: [from, to], ends, directions, isOver: false, isForgotten: false };
     this.#links.add(link);
     return link;
   }
@@ -250,7 +291,8 @@ export class SimNetwork {
       return;
     }
     const fate = this.#messageFaults === NO_MESSAGE_FAULTS ? 'whole' : this.#fateOf(chunk);
-    const delayMs = this.#delayMs() + (this.#slow.get(direction.way) ?? 0);
+    const lostMs = this.#drawLossMs(direction, SIM_NETWORK_LIMITS.firstRetransmitMs);
+    const delayMs = this.#delayMs() + (this.#slow.get(direction.way) ?? 0) + lostMs;
     if (fate !== 'whole') this.#carryLater(link, direction, { chunk, fate, delayMs });
     if (fate === 'lost' || fate === 'overtaken') {
       this.#clock.after(delayMs, arrived); // the sender's window advances
@@ -260,6 +302,15 @@ export class SimNetwork {
     direction.lastDueMs = dueMs;
     direction.queue.push({ chunk, arrived, dueMs });
     this.#move(link, direction);
+  }
+
+  /** Draws how long retransmissions delay a packet. */
+  #drawLossMs({ from, to }: Pick<Direction, 'from' | 'to'>, firstMs: number): number {
+    const share = this.#packetLoss.get(from) ?? this.#packetLoss.get(to);
+    if (share === undefined) return 0;
+    let lostMs = 0;
+    while (lostMs < SIM_NETWORK_LIMITS.lastRetransmitMs && this.#prng.chance(share)) lostMs = 2 * lostMs + firstMs;
+    return lostMs;
   }
 
   #fateOf(chunk: Uint8Array): 'whole' | 'lost' | 'doubled' | 'overtaken' {
@@ -296,7 +347,9 @@ export class SimNetwork {
       direction.isMoving = false;
       if (link.isOver) return;
       if (this.#paused.has(direction.to)) return; // its kernel keeps it
-      if (this.#cuts.has(direction.way)) return this.#stall(link, direction);
+      if (link.isForgotten || this.#cuts.has(direction.way))
+        return this.backsOff ? this.#retransmit(link, direction) : this.#stall(link, direction);
+      direction.retransmits = 0;
       direction.queue.shift();
       link.ends[link.directions[0] === direction ? 1 : 0].receive(next.chunk);
       next.arrived();
@@ -306,6 +359,16 @@ export class SimNetwork {
 
   #moveAll(): void {
     for (const link of this.#links) for (const direction of link.directions) this.#move(link, direction);
+  }
+
+  #retransmit(link: Link, direction: Direction): void {
+    const { firstRetransmitMs, lastRetransmitMs, maxRetransmits } = SIM_NETWORK_LIMITS;
+    direction.isMoving = true;
+    this.#clock.after(Math.min(firstRetransmitMs * 2 ** direction.retransmits, lastRetransmitMs), () => {
+      direction.isMoving = false;
+      if (++direction.retransmits > maxRetransmits) this.#reset(link, 'connection timed out');
+      else this.#move(link, direction);
+    });
   }
 
   #stall(link: Link, direction: Direction): void {

@@ -90,6 +90,8 @@ export class SimMember {
   wallOffsetMs = 0;
   /** How many times longer than usual its disk takes. */
   diskSlowness = 1;
+  /** The free space that its file system reports, if any. */
+  freeDiskBytes: number | undefined;
   /** The version of its code: the newest format of commands that its next run understands. */
   format = COMMAND_FORMAT;
   /** Whether the disk has lost data that the member wrote. It may then refuse to start, and must be rebuilt. */
@@ -354,19 +356,30 @@ export class SimMember {
   /** Returns its own clock, which runs at `clockRate` from an arbitrary origin, like the time since boot. */
   #clock(run: MemberRun): Clock {
     const { clock } = this.#options;
-    const startMs = clock.nowMs();
-    const rate = this.clockRate;
-    const bootMs = this.#prng.unit() * 1e6;
+    let startMs = clock.nowMs();
+    let rate = this.clockRate;
+    let bootMs = this.#prng.unit() * 1e6;
     const own: Clock = {
-      nowMs: () => bootMs + (clock.nowMs() - startMs) * rate,
+      nowMs: () => {
+        const nowMs = bootMs + (clock.nowMs() - startMs) * rate;
+        if (rate !== this.clockRate) [bootMs, startMs, rate] = [nowMs, clock.nowMs(), this.clockRate];
+        return nowMs;
+      },
       wallMs: () => clock.wallMs() + this.wallOffsetMs,
-      after: (delayMs, fire) =>
-        clock.after(delayMs / rate, () => {
+      after: (delayMs, fire) => {
+        // A timer that came due during a pause can still be canceled by an earlier one.
+        let isCanceled = false;
+        const cancel = clock.after(delayMs / rate, () => {
           if (!run.isOver)
             this.#whenAwake(() => {
-              if (!run.isOver) fire();
+              if (!run.isOver && !isCanceled) fire();
             });
-        }),
+        });
+        return () => {
+          isCanceled = true;
+          cancel();
+        };
+      },
       turn: () => new Promise((resolve) => own.after(0, resolve)),
     };
     return own;
@@ -380,6 +393,7 @@ export class SimMember {
       clock,
       random: new Prng(this.#prng.uint32()),
       disk: this.disk.mount(),
+      freeDiskBytes: async () => this.freeDiskBytes,
       network: network.hostNamed(this.name),
       backends: this.#backends,
       soon: (run) => void SETTLED.then(run),

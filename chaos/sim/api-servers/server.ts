@@ -61,7 +61,8 @@ export function startApiServer(
   return { run, core };
 }
 
-const SETTINGS = {
+/** The settings that all simulated API servers share. */
+export const SETTINGS = {
   storePrefix: '/registry',
   compactionIntervalMs: COMPACTION_MS,
   packing: { wholeBytes: 1024, minPackedBytes: 0, maxDeltaShare: 1 },
@@ -82,7 +83,7 @@ let known: ServerSettings['serviceAccounts'] | undefined;
 /**
  * No client requests a token in a simulation, which cannot wait for an asynchronous signature: one key serves all runs.
  */
-function serviceAccounts(): ServerSettings['serviceAccounts'] {
+export function serviceAccounts(): ServerSettings['serviceAccounts'] {
   if (known !== undefined) return known;
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const signing = signingKey(privateKey.export({ type: 'pkcs8', format: 'pem' }).toString());

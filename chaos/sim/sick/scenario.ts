@@ -1,0 +1,93 @@
+import { assert } from '../../../base/assert.ts';
+import { every } from '../../../io/timers.ts';
+import {
+  checkProgress,
+  findLongestStall,
+  lengthOf,
+  PROGRESS_BOUNDS_MS,
+  type ProgressHistory,
+} from '../../checkers/progress.ts';
+import { LASTING_FAULTS } from '../../faults/lasting.ts';
+import type { SimMember } from '../sim-member.ts';
+import type { World } from '../world.ts';
+import { SimAddress } from './address.ts';
+import { SimMaster } from './master.ts';
+import { checkSteady, findControllersLeader, findNewestState } from './steady.ts';
+import { type HeldLease, startClients } from './workloads.ts';
+
+const START_MS = 30_000;
+const WARM_UP_MS = 5000;
+const LOOK_MS = 250;
+const ROUND_TRIPS_MS = [0.4, 2, 20];
+const FAULTS = Object.entries(LASTING_FAULTS);
+const ROLES = Object.entries({
+  'the leader': (world) => world.leader,
+  "the controllers' leader": findControllersLeader,
+  'a follower': (world) => world.members.find((each) => each !== world.leader && each !== findControllersLeader(world)),
+} satisfies Record<string, (world: World) => SimMember | undefined>);
+
+/** Gives a minority of the masters faults that are never healed, and checks the progress of all clients. */
+export async function runSickMasters(world: World): Promise<void> {
+  const { clock, network, prng, members, plan } = world;
+  const roundTripMs = prng.pick(ROUND_TRIPS_MS);
+  network.backsOff = true;
+  network.setDelay(0.4 * roundTripMs, 0.6 * roundTripMs);
+  const masters = members.map((member) => new SimMaster(world, member));
+  const address = new SimAddress(world, masters);
+  assert(await world.until(() => address.areAllReady, START_MS), 'all masters become ready');
+  const leases: HeldLease[] = [];
+  const clients = members.flatMap(({ name }) => startClients({ world, address, host: name }, leases));
+  every(clock, LOOK_MS, () => recordExpiries(world, leases));
+  await moveLeaderAtRandom(world);
+  await world.run(WARM_UP_MS * (1 + prng.unit()));
+
+  const startMs = clock.nowMs();
+  const healthy = injectFaults(world);
+  await world.run(PROGRESS_BOUNDS_MS.controller);
+  const unsteady = await checkSteady(world, healthy, plan.durationMs - PROGRESS_BOUNDS_MS.controller);
+  world.isOver = true;
+  if (world.isBroken) return;
+  const history = { periods: [{ startMs, endMs: clock.nowMs() }], clients, leases };
+  noteStalls(world, history);
+  world.verdicts.push(['progress', checkProgress(history)], ['steady state', unsteady]);
+}
+
+/** The first leader usually wins the controllers too, which would make two roles one. */
+async function moveLeaderAtRandom(world: World): Promise<void> {
+  await world.run(LOOK_MS);
+  const [from, to] = [world.leader, world.prng.pick(world.members)].map((machine) => machine?.running?.member);
+  if (to !== undefined) void from?.moveLeader(to.id, from.deadline());
+}
+
+/** Consecutive seeds go through every fault in every role. Further victims are random. Returns the healthy machines. */
+function injectFaults(world: World): readonly SimMember[] {
+  const { prng, members, plan } = world;
+  const position = plan.seed - 1;
+  let fault = FAULTS[Math.floor(position / ROLES.length) % FAULTS.length] ?? prng.pick(FAULTS);
+  let role = ROLES[position % ROLES.length] ?? prng.pick(ROLES);
+  let healthy = members;
+  while (healthy.length - 1 > members.length / 2) {
+    const [[faultName, inject], [roleName, find]] = [fault, role];
+    const holder = healthy.find((each) => each === find(world));
+    const machine = holder ?? prng.pick(healthy);
+    const others = members.filter((each) => each !== machine).map(({ name }) => name);
+    world.noteFault(`${machine.name}${holder === undefined ? '' : `, ${roleName},`} has ${faultName}`);
+    inject({ world, prng, machine, others });
+    healthy = healthy.filter((each) => each !== machine);
+    [fault, role] = [prng.pick(FAULTS), prng.pick(ROLES)];
+  }
+  return healthy;
+}
+
+function recordExpiries(world: World, leases: readonly HeldLease[]): void {
+  const state = findNewestState(world);
+  for (const lease of leases)
+    if (lease.id !== undefined && state?.lease(lease.id) === undefined) lease.goneMs ??= world.clock.nowMs();
+}
+
+function noteStalls(world: World, { periods, clients }: ProgressHistory): void {
+  for (const { kind, name, successes } of clients) {
+    const stallsMs = periods.map((period) => Math.round(lengthOf(findLongestStall(successes, period))));
+    world.note(() => `longest stall of ${kind} client ${name}: ${stallsMs} ms`);
+  }
+}
