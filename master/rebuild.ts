@@ -17,7 +17,7 @@ interface RebuildOptions {
 
 /**
  * Prepares a stopped master whose store is damaged or missing to join again, with its keys and under a new member ID.
- * It can be repeated after an interruption. Errors: UsageError; ExitError, before any change, unless all others are well.
+ * It can be repeated after an interruption. Errors: UsageError; ExitError unless all other masters are healthy.
  */
 export async function rebuildMaster(paths: MasterPaths, options: RebuildOptions): Promise<void> {
   requireRecord(paths);

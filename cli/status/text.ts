@@ -51,8 +51,8 @@ function* summaryLines({ members, alarms, controllers, backup, notChecked }: Obs
   if (controllers !== undefined)
     yield `Controllers: ${controllers.leader === null ? 'there is no leader' : `${controllers.leader} is the leader`}.`;
   if (backup !== undefined) yield formatBackup(backup);
-  else if (members.some((member) => member.backup)) yield 'Backup: no leader reports one.';
-  else if (members.every(({ keelsonVersion }) => keelsonVersion)) yield 'No member has a --backup-url.';
+  else if (members.every((member) => member.keelsonVersion && !member.backup)) yield 'No member has a --backup-url.';
+  else if (members.some(({ keelsonVersion }) => keelsonVersion)) yield 'Backup: no leader reports one.';
   for (const reason of new Set(notChecked.map((gap) => gap.reason))) {
     const subjects = notChecked.filter((gap) => gap.reason === reason).map(({ subject }) => subject);
     yield `Not checked: ${subjects.join(', ')} (${reason}).`;

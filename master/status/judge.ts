@@ -90,7 +90,7 @@ function* judgeBackup({ members, backup: ofLeader }: Observation): Iterable<Prob
       );
     else if (backup?.failing) yield problemOf('backup-failing', `${name} cannot use the archive`);
     else if (backup === undefined && keelsonVersion !== undefined)
-      yield problemOf('backup-missing', `nothing is archived while ${name} is the leader`);
+      yield problemOf('backup-missing', `${name} has no backup, so nothing is archived whenever it leads`);
   }
   if (ofLeader?.revision === 0) yield problemOf('backup-stale', 'nothing is archived yet');
   else if (ofLeader !== undefined && ofLeader.lagSeconds > STATUS_LIMITS.backupLagSeconds)

@@ -20,21 +20,16 @@ const callAt = <T>({ connection }: StoreTarget, url: string, call: (kv: KvClient
     throw new Error(await reasonOf(error, connection, url));
   });
 
-/** Returns the newest member list that any endpoint has, which needs no leader. Errors: ExitError if none responds. */
-export async function listMembers(target: StoreTarget): Promise<MemberListResponse> {
+/** Returns the member list of the first endpoint that responds, which needs no leader. Errors: ExitError. */
+export function listMembers(target: StoreTarget): Promise<MemberListResponse> {
   const { connection, timeoutMs } = target;
-  const results = await Promise.allSettled(
-    connection.endpoints.map((url) =>
-      callAt(target, url, (kv) => kv.memberList({ linearizable: false }, { timeoutMs })),
-    ),
+  const list = (kv: KvClient): Promise<MemberListResponse> => kv.memberList({ linearizable: false }, { timeoutMs });
+  return Promise.any(connection.endpoints.map((url) => callAt(target, url, list))).catch(
+    ({ errors }: AggregateError) => {
+      const reasons = errors.map(({ message }: Error, i) => `${connection.endpoints[i]}: ${message}`);
+      throw new ExitError(EXIT.failure, `no member is reachable (${reasons.join('; ')})`);
+    },
   );
-  const lists = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
-  const [newest] = lists.sort((a, b) => (b.header?.revision ?? 0) - (a.header?.revision ?? 0));
-  if (newest !== undefined) return newest;
-  const reasons = results.flatMap((result, i) =>
-    result.status === 'rejected' ? `${connection.endpoints[i]}: ${result.reason.message}` : [],
-  );
-  throw new ExitError(EXIT.failure, `no member is reachable (${reasons.join('; ')})`);
 }
 
 /** Probes a member. One that has not joined yet has no client URL, but may be at one of the given endpoints. */

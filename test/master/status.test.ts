@@ -52,7 +52,7 @@ const CASES: readonly (readonly [Partial<Observation>, ProblemKind, string])[] =
   [member({ keelsonVersion: '1.1.0' }), 'mixed-versions', '1.0.0 and 1.1.0'],
   [member({ backup: { ...backup, failing: true } }), 'backup-failing', 'm2 cannot use the archive'],
   [member({ backup: { ...backup, conflict: true } }), 'backup-failing', 'm2 shares its archive'],
-  [member({ backup: undefined }), 'backup-missing', 'while m2 is the leader'],
+  [member({ backup: undefined }), 'backup-missing', 'm2 has no backup'],
   [{ backup: { ...backup, lagSeconds: 61 } }, 'backup-stale', 'the last 61 s'],
   [{ backup: { ...backup, revision: 0 } }, 'backup-stale', 'nothing is archived yet'],
   [{ apiServers: [{ ...api, ready: false, responds: false }] }, 'apiserver-down', 'of m1 is unreachable'],
