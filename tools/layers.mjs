@@ -71,7 +71,7 @@ const MAY_IMPORT = {
   'chaos/checkers': ['base', 'backup', 'proto', 'storage', 'chaos/models'],
   'chaos/models': ['base', 'proto', 'chaos/checkers'],
   'test/kit': ['base', 'io', 'proto', 'client', 'kube'],
-  bench: ['base', 'io', 'proto', 'http2', 'client', 'rpc', 'kube', 'test/kit'],
+  bench: ['base', 'io', 'proto', 'http2', 'client', 'rpc', 'kube', 'test/kit', 'chaos/checkers'],
   test: [
     ...CORE,
     'test/kit',

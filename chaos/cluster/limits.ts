@@ -50,7 +50,6 @@ export const CLUSTER_LIMITS = {
    * The size of a member's own file system in runs that fill disks: enough for its log, its backend and the writes of a
    * run.
    */
-  smallDiskBytes: 512 * 1024 * 1024,
   /** The last lines of a member's log that are shown when it ended by itself. */
   logTailLines: 8,
   /** Steps after which the search for an order is broken off. */

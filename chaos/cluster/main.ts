@@ -1,7 +1,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { SmallDiskError } from './harness/small-disk.ts';
+import { SmallDiskError } from '../../test/kit/small-disk.ts';
 import { CLUSTER_LIMITS } from './limits.ts';
 import { optionsOf, USAGE } from './options.ts';
 import { figuresOf, type Gap } from './probe.ts';

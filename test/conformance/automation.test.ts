@@ -4,8 +4,8 @@ import { cp, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { temporaryFolder } from '../kit/cluster.ts';
+import { createNetwork } from '../kit/hosts.ts';
 import { eventually } from '../kit/process.ts';
-import { createNetwork } from './hosts.ts';
 import { Load, Machine, output, WAIT } from './masters-kit.ts';
 
 /** docs/operating/automation.md, and the moves of masters.md, with the shipped file. The tests build on each other. */

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import type { Observation } from '../../master/status/observation.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
+import { createNetwork } from '../kit/hosts.ts';
 import { eventually } from '../kit/process.ts';
-import { createNetwork } from './hosts.ts';
 import { joinArgs, Load, Machine, output, WAIT } from './masters-kit.ts';
 import { S3_SECRET, startMinio } from './minio.ts';
 

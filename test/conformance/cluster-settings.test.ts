@@ -4,8 +4,8 @@ import { copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { client, temporaryFolder } from '../kit/cluster.ts';
+import { createNetwork } from '../kit/hosts.ts';
 import { eventually } from '../kit/process.ts';
-import { createNetwork } from './hosts.ts';
 import { joinArgs, Machine, output, WAIT } from './masters-kit.ts';
 
 function runEtcdctl({ host, dataDir }: Machine, ...args: readonly string[]): Promise<string> {

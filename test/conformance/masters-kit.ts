@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { cp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { client, clientAt, KEELSON } from '../kit/cluster.ts';
+import type { Host } from '../kit/hosts.ts';
 import { eventually, type Running, type RunResult } from '../kit/process.ts';
-import type { Host } from './hosts.ts';
 import { librariesIn } from './trial-node.ts';
 
 export const WAIT = { timeoutMs: 120_000, everyMs: 500 };

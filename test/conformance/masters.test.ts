@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import type { Pod } from '../../apiserver/api/core/pod.ts';
 import { KEELSON, temporaryFolder, useControllerThread } from '../kit/cluster.ts';
+import { createNetwork, type Host, type Network } from '../kit/hosts.ts';
 import { eventually, type RunResult } from '../kit/process.ts';
-import { createNetwork, type Host, type Network } from './hosts.ts';
 import { joinArgs, Load, Machine, output, startHaproxy, WAIT } from './masters-kit.ts';
 import { startTrialNode, type TrialNode } from './trial-node.ts';
 

@@ -6,8 +6,8 @@ import { VERSION } from '../../base/version.ts';
 import type { Observation } from '../../master/status/observation.ts';
 import type { Problem } from '../../master/status/problems.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
+import { createNetwork } from '../kit/hosts.ts';
 import { eventually } from '../kit/process.ts';
-import { createNetwork } from './hosts.ts';
 import { joinArgs, Machine, output, WAIT } from './masters-kit.ts';
 
 const RULES = join(import.meta.dirname, '../../../docs/operating/prometheus-rules.yml');

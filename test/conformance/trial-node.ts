@@ -1,8 +1,8 @@
 import { chmod, mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { clientAt } from '../kit/cluster.ts';
+import type { Host, Network } from '../kit/hosts.ts';
 import { run } from '../kit/process.ts';
-import type { Host, Network } from './hosts.ts';
 
 const SCRIPT = join(import.meta.dirname, '../../../docs/operating/trial-node.sh');
 const ADDRESS = '192.0.2.100';

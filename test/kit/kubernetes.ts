@@ -7,25 +7,29 @@ import { type Running, start } from './process.ts';
 type Program = 'kube-apiserver' | 'kube-controller-manager' | 'kube-scheduler';
 
 /** Starts a real program of Kubernetes, whose path `KEELSON_TEST_KUBE_APISERVER` and the like may override. */
-export function spawnKubeProgram(name: Program, flags: readonly string[]): Running {
+export function spawnKubeProgram(name: Program, flags: readonly string[], spawn = start): Running {
   const path = process.env[`KEELSON_TEST_${name.toUpperCase().replaceAll('-', '_')}`] ?? clientAt(`conda/bin/${name}`);
   if (!existsSync(path)) throw new Error(`no ${name} at ${path}: test/conformance/clients.sh fetches one`);
-  return start(path, flags);
+  return spawn(path, flags);
 }
 
 /** Starts a kube-apiserver with the flags that it requires. Servers of one folder share their service account key. */
-export function spawnKubeApiserver(folder: string, flags: readonly string[]): Running {
+export function spawnKubeApiserver(folder: string, flags: readonly string[], spawn = start): Running {
   const key = join(folder, 'sa.key');
   if (!existsSync(key)) {
     const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
     writeFileSync(key, privateKey.export({ type: 'pkcs1', format: 'pem' }), { mode: 0o600 });
   }
-  return spawnKubeProgram('kube-apiserver', [
-    ...['--advertise-address=192.0.2.10', '--service-cluster-ip-range=10.0.0.0/24'],
-    ...['--service-account-issuer=https://kubernetes.default.svc', `--service-account-signing-key-file=${key}`],
-    `--service-account-key-file=${key}`,
-    ...flags,
-  ]);
+  return spawnKubeProgram(
+    'kube-apiserver',
+    [
+      ...['--advertise-address=192.0.2.10', '--service-cluster-ip-range=10.0.0.0/24'],
+      ...['--service-account-issuer=https://kubernetes.default.svc', `--service-account-signing-key-file=${key}`],
+      `--service-account-key-file=${key}`,
+      ...flags,
+    ],
+    spawn,
+  );
 }
 
 /** Writes a kubeconfig for a server on loopback with a self-signed certificate, and returns its path. */

@@ -7,9 +7,9 @@ import type { KvClient } from '../../../client/kv-client.ts';
 import type { PeerNetwork } from '../../../inject/peer-network.ts';
 import { freePorts } from '../../../io/node/free-ports.ts';
 import type { StatusResponse } from '../../../proto/gen/etcd.ts';
+import { SmallDisk } from '../../../test/kit/small-disk.ts';
 import { CLUSTER_LIMITS } from '../limits.ts';
 import { ChaosProcess } from './process.ts';
-import { SmallDisk } from './small-disk.ts';
 
 /** A member of the cluster under test: its process, where it is, and a connection of the harness to it. */
 export interface ChaosMember {

@@ -2,10 +2,10 @@ import { execFile } from 'node:child_process';
 import { mkdir, open, rm, statfs, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { CLUSTER_LIMITS } from '../limits.ts';
 
 const execute = promisify(execFile);
 
+const DISK_BYTES = 512 * 1024 * 1024;
 /** The smallest unit that can be allocated to a file. */
 const BLOCK_BYTES = 4096;
 
@@ -42,7 +42,7 @@ export class SmallDisk {
     try {
       await mkdir(path, { mode: 0o700 });
       await (await open(image, 'wx', 0o600)).close();
-      await truncate(image, CLUSTER_LIMITS.smallDiskBytes);
+      await truncate(image, DISK_BYTES);
       // Without blocks reserved for root and without a journal, all of it can be filled.
       await execute('mkfs.ext4', ['-q', '-m', '0', '-O', '^has_journal', image]);
       await execute('mount', ['-o', 'loop', image, path]);

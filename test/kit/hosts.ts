@@ -1,4 +1,5 @@
-import { eventually, type Running, type RunOptions, type RunResult, run, start } from '../kit/process.ts';
+import { networkInterfaces } from 'node:os';
+import { eventually, type Running, type RunOptions, type RunResult, run, start } from './process.ts';
 
 /** A network namespace with one address, which exists as long as its holder process does. */
 export interface Host {
@@ -18,8 +19,13 @@ export interface Network {
   close(): Promise<void>;
 }
 
-/** Creates hosts with the addresses 192.0.2.1, 192.0.2.2 and so on. */
-export async function createNetwork(count: number): Promise<Network> {
+/**
+ * Creates hosts with the addresses 192.0.2.1, 192.0.2.2 and so on. With `includesSelf`, this process is on the host
+ * `outside`, and must have been started by `unshare --net`.
+ */
+export async function createNetwork(count: number, { includesSelf = false } = {}): Promise<Network> {
+  if (includesSelf && Object.keys(networkInterfaces()).length > 0)
+    throw new Error('this process is not in a new network namespace');
   const processes: Running[] = [];
   const enter = (pid: number, address: string): Host => {
     const namespace = `--net=/proc/${pid}/ns/net`;
@@ -41,7 +47,7 @@ export async function createNetwork(count: number): Promise<Network> {
     await holder.waitFor(/ready/, 60_000);
     return { ...enter(holder.pid, `192.0.2.${last}`), pid: holder.pid };
   };
-  const outside = await create(254);
+  const outside = includesSelf ? enter(process.pid, '192.0.2.254') : await create(254);
   await ip(outside, ['link add hub type bridge', `addr add ${outside.address}/24 dev hub`, 'link set hub up']);
   const hosts = await Promise.all(Array.from({ length: count }, (_, i) => create(i + 1)));
   for (const [i, host] of hosts.entries()) {
