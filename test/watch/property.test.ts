@@ -57,6 +57,7 @@ interface Subject {
 
 class Model {
   readonly prng: Prng;
+  readonly compactions = new Set<number>();
   readonly hub: WatchHub;
   readonly history: RevisionEvents[] = [];
   readonly live = new Map<string, string>();
@@ -181,6 +182,7 @@ class Model {
 
   compactAt(revision: number): void {
     this.compact = revision;
+    this.compactions.add(revision);
     this.hub.compacted(revision);
   }
 
@@ -226,7 +228,9 @@ class Model {
       for (const { key, event } of batch.events) {
         if (key < subject.start || key >= subject.end) continue;
         if (subject.noPut && event.type === 0) continue;
-        expected.push(subject.prevKv ? event : { ...event, prevKv: undefined });
+        // The event may have been queued before or after the compaction at its revision.
+        const isCompacted = this.compactions.has(batch.revision) && subject.got[expected.length]?.prevKv === undefined;
+        expected.push(subject.prevKv && !isCompacted ? event : { ...event, prevKv: undefined });
       }
     }
     assert.deepEqual(subject.got, expected);
