@@ -1,6 +1,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
 import type { Duplex } from 'node:stream';
+import { VERSION } from '../base/version.ts';
 import type { KvClient } from '../client/kv-client.ts';
 import type { LogOptions } from '../config/member/log-options.ts';
 import type { Settings } from '../config/settings.ts';
@@ -128,7 +129,7 @@ export class MasterApiServer {
       if (report === HEARTBEAT) child.send({ memberBytes: this.#memory.measure().sizeBytes } satisfies MemberUsage);
       else handled = handled.then(() => this.#child.pid === child.pid && this.#onReport(report));
     });
-    child.send({ settings: settings.toJSON(), paths, record, log } satisfies Assignment);
+    child.send({ version: VERSION, settings: settings.toJSON(), paths, record, log } satisfies Assignment);
   }
 
   #onReport(report: Report): unknown {

@@ -4,6 +4,8 @@ import type { MasterPaths, MasterRecord } from '../directory.ts';
 
 /** The first message from a master to its API server's process. SIGTERM stops that process. */
 export interface Assignment {
+  /** The master's version. The installed files may have been replaced since it started. */
+  readonly version: string;
   /** With the values that the master derives. */
   readonly settings: SettingsJson;
   readonly paths: MasterPaths;

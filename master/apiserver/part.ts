@@ -3,11 +3,12 @@ import { Socket } from 'node:net';
 import { join } from 'node:path';
 import { checkKeyPair } from '../../apiserver/pki/pem.ts';
 import { pemBlocks } from '../../base/pem.ts';
+import { VERSION } from '../../base/version.ts';
 import { type ApiServerSettings, apiServerSettings } from '../../config/apiserver/options.ts';
 import { archiveSettings } from '../../config/backup-options.ts';
 import { readPem } from '../../config/files.ts';
 import { Settings } from '../../config/settings.ts';
-import { EXIT } from '../../config/usage-error.ts';
+import { EXIT, ExitError } from '../../config/usage-error.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { withoutNodeTokens } from '../audit/events.ts';
 import { recordQueued } from '../audit/queue.ts';
@@ -43,7 +44,9 @@ function report(message: Report): void {
   process.send?.(message, () => undefined);
 }
 
-async function serve({ settings: json, paths, record, log }: Assignment, parts: Parts): Promise<void> {
+async function serve({ version, settings: json, paths, record, log }: Assignment, parts: Parts): Promise<void> {
+  if (version !== VERSION)
+    throw new ExitError(EXIT.failure, `Keelson ${VERSION} is installed, but ${version} runs: restart this master`);
   const logger = createLogger(log, { server: record.address });
   const given = Settings.fromJSON(json);
   const settings = apiServerSettings(given);
