@@ -4,7 +4,7 @@ import { readText } from '../../config/files.ts';
 import { urlFault, withoutSlash } from '../../config/flag.ts';
 import type { Settings } from '../../config/settings.ts';
 import { UsageError } from '../../config/usage-error.ts';
-import { type PresharedToken, parsePresharedToken } from './preshared-token.ts';
+import { hasTokenPrefix, type PresharedToken, parsePresharedToken } from './preshared-token.ts';
 import { type JoinToken, parseToken, requireToken } from './token.ts';
 
 /** The settings with which a master finds its cluster. It has at most one kind of token. */
@@ -32,13 +32,16 @@ export function readJoinInput(
       ? (settings.given('token') ?? environment['KEELSON_TOKEN'] ?? '')
       : readText(file, '--token-file');
   const source = file === undefined ? (flag ? '--token' : 'KEELSON_TOKEN') : `--token-file: ${file}`;
-  const preshared = parsePresharedToken(text, source);
+  if (!flag && text === '') return { urls };
+  // A stray variable, or a placeholder that is left after a join, must not become a credential.
+  const mayBeStray = settings.has('join') ? hasStarted && urls.length <= 1 : !flag;
+  const preshared = mayBeStray && !hasTokenPrefix(text) ? undefined : parsePresharedToken(text, source);
   if (preshared !== undefined) return { urls, preshared };
   if (!settings.has('join')) {
     if (flag) throw new UsageError(`--${flag} needs --join, or a token from keelson token generate`);
     return { urls };
   }
-  return { urls, token: hasStarted || (!flag && text === '') ? parseToken(text) : requireToken(text, source) };
+  return { urls, token: hasStarted ? parseToken(text) : requireToken(text, source) };
 }
 
 function assertCompatible(settings: Settings): void {

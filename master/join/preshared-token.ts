@@ -4,7 +4,7 @@ import { UsageError } from '../../config/usage-error.ts';
 import { MASTER_LIMITS } from '../limits.ts';
 import { seal, unseal } from '../pki/sealing.ts';
 import { put, unchangedSince } from '../requests.ts';
-import { NEVER_MS, readToken, type StoredToken, tokenKey } from './token.ts';
+import { NEVER_MS, readToken, resemblesIssuedToken, type StoredToken, tokenKey } from './token.ts';
 
 /** The values that derive from a token which was chosen before its cluster existed. None reveals another. */
 export interface PresharedToken {
@@ -18,23 +18,28 @@ export interface PresharedToken {
 const PREFIX = 'keelson2.';
 /** Marks each id that was ever registered, so that a restart does not bring a deleted token back. */
 const REGISTERED = '/keelson/masters/registered-tokens/';
-const [MIN_CHARS, MIN_DISTINCT_CHARS] = [32, 8];
+/** The minimum length: 128 bits in hexadecimal. */
+export const MIN_CHARS = 32;
+const MIN_DISTINCT_CHARS = 8;
 /** Each guess costs 32 MiB. Machines share nothing but the token, so the salt is fixed. */
 const SCRYPT = { N: 2 ** 15, r: 8, p: 3, maxmem: 64 * 1024 * 1024 };
 
 /** Returns the text of a new token with 192 random bits. */
 export const generateToken = (): string => PREFIX + randomBytes(24).toString('hex');
 
+/** Reports whether a text has the optional prefix, with which it cannot be meant as anything but a pre-shared token. */
+export const hasTokenPrefix = (text: string): boolean => text.trim().startsWith(PREFIX);
+
 /**
- * Returns the pre-shared token in `text`, or undefined if the text lacks the prefix. It is deliberately slow.
+ * Returns the pre-shared token in `text`, or undefined for another kind of token. It is deliberately slow.
  * Errors: UsageError for a weak token, which names the `source` and never repeats the text.
  */
 export function parsePresharedToken(text: string, source: string): PresharedToken | undefined {
-  if (!text.trim().startsWith(PREFIX)) return undefined;
-  const chosen = text.trim().slice(PREFIX.length);
+  if (resemblesIssuedToken(text)) return undefined;
+  const chosen = text.trim().slice(hasTokenPrefix(text) ? PREFIX.length : 0);
   if (!/^[!-~]*$/.test(chosen) || chosen.length < MIN_CHARS || new Set(chosen).size < MIN_DISTINCT_CHARS)
     throw new UsageError(
-      `${source} must have at least ${MIN_CHARS} random ASCII characters without spaces after "${PREFIX}"; run keelson token generate to get one`,
+      `${source} must have at least ${MIN_CHARS} random ASCII characters without spaces; run keelson token generate, or keelson token create on a master`,
     );
   const keys = scryptSync(chosen, 'keelson pre-shared token', 52, SCRYPT).toString('hex');
   return { id: keys.slice(0, 8), secret: keys.slice(8, 40), proofKey: keys.slice(40) };

@@ -5,7 +5,7 @@ import { createFailure } from '../membership/steps.ts';
 import { readAuthorities } from '../pki/authorities.ts';
 import { onStore } from '../store-client.ts';
 import { createNodeToken, deleteNodeToken, listNodeTokens } from './node-token.ts';
-import { parsePresharedToken } from './preshared-token.ts';
+import { MIN_CHARS, parsePresharedToken } from './preshared-token.ts';
 import { createToken, deleteToken, joinCommand, listTokens, NEVER_MS, parseToken, tokenText } from './token.ts';
 
 /** A token as `keelson token list` shows it. */
@@ -63,7 +63,8 @@ export async function listFor(root: string): Promise<readonly ListedToken[]> {
 /** Deletes the token with this id or text, and returns its id. Errors: UsageError, ExitError. */
 export async function deleteFor(root: string, which: string): Promise<string> {
   const [, nodeId] = /^([a-z0-9]{6})(?:\.[a-z0-9]{16})?$/.exec(which) ?? [];
-  const id = nodeId ?? (parseToken(which) ?? parsePresharedToken(which, 'the token'))?.id ?? which;
+  const preshared = which.length >= MIN_CHARS ? parsePresharedToken(which, 'the token') : undefined;
+  const id = nodeId ?? (parseToken(which) ?? preshared)?.id ?? which;
   if (nodeId === undefined && !/^[0-9a-f]{8}$/.test(id))
     throw new UsageError('name a token, or its id as keelson token list shows it');
   const details = { joins: nodeId === undefined ? 'master' : 'node', 'token-id': id };

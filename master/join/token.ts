@@ -50,14 +50,15 @@ export function parseToken(text: string): JoinToken | undefined {
   return caHash === undefined || id === undefined || secret === undefined ? undefined : { caHash, id, secret };
 }
 
+/** Reports whether a text is a node's token, or a possibly damaged token of `keelson token create`. */
+export const resemblesIssuedToken = (text: string): boolean => /keelson1\./i.test(text) || NODE_TOKEN.test(text.trim());
+
 /** Like `parseToken`. Errors: UsageError that names the `source` and never repeats the text. */
 export function requireToken(text: string, source: string): JoinToken {
   const token = parseToken(text);
   if (token !== undefined) return token;
   const what = NODE_TOKEN.test(text.trim()) ? "is a node's bootstrap token" : 'is incomplete or not a join token';
-  throw new UsageError(
-    `${source} ${what}; run keelson token create on a master to get one, or keelson token generate before the cluster exists`,
-  );
+  throw new UsageError(`${source} ${what}; run keelson token create on a master to get one`);
 }
 
 /** Returns the hash by which a token pins a CA. It equals kubeadm's --discovery-token-ca-cert-hash. */

@@ -89,10 +89,10 @@ it('a state is given only for a proof of the token, and is believed only with on
     assert.equal(verifyAnswer(challenge, 'key', text), undefined);
 });
 
-it('--init ignores a KEELSON_TOKEN that is not pre-shared, and --join takes names and addresses', () => {
+it('--init ignores a KEELSON_TOKEN without the prefix, and --join takes names and addresses', () => {
   const read = (flags: Readonly<Record<string, string>>, KEELSON_TOKEN = '') =>
     readJoinInput(Settings.of('master', flags), { environment: { KEELSON_TOKEN }, hasStarted: false });
-  for (const text of ['x', `keelson1.${'a'.repeat(64)}.0a1b2c3d.${'b'.repeat(32)}`])
+  for (const text of ['x', '0123456789abcdef'.repeat(2), `keelson1.${'a'.repeat(64)}.0a1b2c3d.${'b'.repeat(32)}`])
     assert.deepEqual(read({ init: 'true' }, text), { urls: [] });
   assert.deepEqual(read({ join: 'm1,fd00::1,[fd00::2]:1,https://m1:6443/' }).urls, [
     'https://m1:6443',
@@ -100,6 +100,13 @@ it('--init ignores a KEELSON_TOKEN that is not pre-shared, and --join takes name
     'https://[fd00::2]:1',
   ]);
   assert.throws(() => read({ token: 'x' }), /--token needs --join or --init/);
+});
+
+it('a token needs no prefix, except where it may be a placeholder', () => {
+  const settings = Settings.of('master', { join: 'm1', token: '0123456789abcdef'.repeat(2) });
+  const isPreshared = (hasStarted: boolean): boolean =>
+    'preshared' in readJoinInput(settings, { environment: {}, hasStarted });
+  assert.deepEqual([false, true].map(isPreshared), [true, false]);
 });
 
 it('a weak token is rejected, and a strong one has the same id in every version', () => {
