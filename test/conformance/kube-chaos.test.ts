@@ -11,9 +11,9 @@ import { ObjectsWorkload } from '../../chaos/kubernetes/objects.ts';
 import type { ClusterUnderTest } from '../../chaos/kubernetes/workload.ts';
 import { connectKvClient } from '../../client/grpc-client.ts';
 import { untilReady } from '../../kube/ready.ts';
-import { Cluster, temporaryFolder, useControllerThread } from '../kit/cluster.ts';
+import { Cluster, temporaryFolder, useControllersProcess } from '../kit/cluster.ts';
 
-useControllerThread();
+useControllersProcess();
 
 /**
  * Kubernetes clients at work while API servers and members are killed: no acknowledged write is lost, no cache is

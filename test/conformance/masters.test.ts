@@ -5,13 +5,11 @@ import { cp, mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import type { Pod } from '../../apiserver/api/core/pod.ts';
-import { KEELSON, temporaryFolder, useControllerThread } from '../kit/cluster.ts';
+import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { createNetwork, type Host, type Network } from '../kit/hosts.ts';
 import { eventually, type RunResult } from '../kit/process.ts';
 import { joinArgs, Load, Machine, output, startHaproxy, WAIT } from './masters-kit.ts';
 import { startTrialNode, type TrialNode } from './trial-node.ts';
-
-useControllerThread();
 
 /**
  * masters.md, nodes.md and one-address.md of docs/operating, on three hosts and a node with real containers. The tests

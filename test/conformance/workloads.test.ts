@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { Cluster, client, Kubectl, temporaryFolder, useControllerThread } from '../kit/cluster.ts';
+import { Cluster, client, Kubectl, temporaryFolder, useControllersProcess } from '../kit/cluster.ts';
 import { soon } from '../kit/process.ts';
 
-useControllerThread();
+useControllersProcess();
 
 /**
  * kubectl runs a Deployment on the simulated nodes of `keelson up`, from its creation to its end; the store's leader is

@@ -192,7 +192,7 @@ export class Kubectl {
   }
 }
 
-/** Makes the servers that this test file starts run their workloads as in a large cluster, on a thread of their own. */
-export function useControllerThread(): void {
+/** Makes the servers that this test file starts run their workloads as a master does, in a process of their own. */
+export function useControllersProcess(): void {
   process.env['KEELSON_CONTROLLER_THREAD'] = 'always';
 }

@@ -3,13 +3,13 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import type { Webhook } from '../../apiserver/kit/webhook.ts';
-import { Cluster, client, Kubectl, temporaryFolder, useControllerThread } from '../../kit/cluster.ts';
+import { Cluster, client, Kubectl, temporaryFolder, useControllersProcess } from '../../kit/cluster.ts';
 import { eventually, type Running } from '../../kit/process.ts';
 import { OTHER_WORK, SCENARIOS, type Scenario } from './compared-scenarios.ts';
 import { leaderOf, SKIP, startControllerManager, startScheduler } from './kit.ts';
 import { EXPECTED_WRITES, recordWrites, writesOf } from './recorded-writes.ts';
 
-useControllerThread();
+useControllersProcess();
 
 /**
  * The same workflows on two clusters: one with Keelson's own controllers and scheduler, one with the unmodified
