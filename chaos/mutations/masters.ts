@@ -14,7 +14,7 @@ export const MASTER_MUTATIONS: readonly Mutation[] = [
   plant('join-forgets-promotion', {
     story: 'a joining master requests its promotion without recording that it may vote',
     file: 'master/membership/join-store.js',
-    find: "await joiner.record({ state: 'promoting' });",
+    find: 'await joiner.record({ state: "promoting" });',
     replace: '',
   }),
   plant('join-discards-voter', {
@@ -44,7 +44,7 @@ export const MASTER_MUTATIONS: readonly Mutation[] = [
   plant('remove-failure-counts', {
     story: 'a removal that failed is reported as done',
     file: 'master/membership/changes.js',
-    find: "ignore('MEMBER_NOT_FOUND')",
+    find: 'ignore("MEMBER_NOT_FOUND")',
     replace: '() => undefined',
   }),
   plant('rotate-signs-at-once', {
@@ -81,8 +81,8 @@ export const MASTER_MUTATIONS: readonly Mutation[] = [
   plant('settings-without-lock', {
     story: 'a master applies a change while another one restarts',
     file: 'master/settings/follower.js',
-    find: "if ('holder' in lock) return undefined;",
-    replace: "if ('holder' in lock) return work();",
+    find: 'if ("holder" in lock)',
+    replace: "if ('holder' in lock) return work(); if (false)",
   }),
   plant('secrets-key-encrypts-at-once', {
     story: 'a new key encrypts Secrets before every master has it',

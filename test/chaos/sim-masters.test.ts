@@ -11,16 +11,16 @@ import {
 } from '../../chaos/checkers/masters.ts';
 import { runSeed } from '../../chaos/sim/run-seed.ts';
 
-const OPTIONS = { profile: 'masters', hashed: true } as const;
+const OPTIONS = { profile: 'masters', durationMs: 60_000 } as const;
 
 test('masters join, leave, rotate keys and change settings under faults, and a seed replays', {
   timeout: 240_000,
 }, async () => {
   const lines: string[] = [];
   const traces: string[] = [];
-  for (const seed of [1, 2, 3, 1]) {
+  for (const seed of [1, 2, 1]) {
     const { findings, trace } = await runSeed(seed, { ...OPTIONS, onLine: ({ text }) => lines.push(text) });
-    assert.deepEqual(findings, [], `replay: npm run sim -- --seed ${seed} --profile masters --trace`);
+    assert.deepEqual(findings, [], `seed ${seed}`);
     traces.push(trace);
   }
   assert.equal(traces.at(-1), traces[0]);

@@ -21,6 +21,15 @@ export async function runFaults(site: Site): Promise<void> {
   }
 }
 
+/** Cuts a machine off for a while. */
+export function isolate({ world, prng }: Site, machine: SimMember): void {
+  world.network.partition(
+    [machine.name],
+    world.members.map(({ name }) => name),
+  );
+  world.clock.after(LONGEST_FAULT_MS * prng.unit(), () => world.network.heal());
+}
+
 /** Decides whether a step of a protocol meets a fault. */
 export const drawStepFault = ({ world, prng, stepFaults }: Site, weight = 1): boolean =>
   !world.isOver && prng.chance(stepFaults * weight);
@@ -33,26 +42,19 @@ export function disturbStep(
 ): void {
   if (!drawStepFault(site, step.weight)) return;
   const { world, prng } = site;
-  const undoLater = (undo: () => void): void => void world.clock.after(LONGEST_FAULT_MS * prng.unit(), undo);
   const faults = {
     kill: () => machine.crash('process'),
     'cut the power of': () => machine.crash('power'),
     'soon cut the power of': () => machine.disk.tripIn(prng.between(1, 80), () => machine.crash('power')),
     pause: () => {
       machine.pause();
-      undoLater(() => machine.resume());
+      world.clock.after(LONGEST_FAULT_MS * prng.unit(), () => machine.resume());
     },
     'isolate and kill': () => {
       faults.isolate();
       faults.kill();
     },
-    isolate: () => {
-      world.network.partition(
-        [machine.name],
-        world.members.map(({ name }) => name),
-      );
-      undoLater(() => world.network.heal());
-    },
+    isolate: () => isolate(site, machine),
   };
   const [what, inject] = prng.pick(Object.entries(faults));
   world.noteFault(`${what} ${machine.name} at ${step.name}`);

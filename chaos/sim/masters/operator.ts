@@ -6,6 +6,7 @@ import { loadAuthorities } from '../../../master/pki/authorities.ts';
 import { type RotationHost, rotate } from '../../../master/pki/rotate.ts';
 import type { SimMember } from '../sim-member.ts';
 import { connect } from './clients.ts';
+import { isolate } from './faults.ts';
 import { canShakeHands } from './keys.ts';
 import { type MasterProcess, machineOf, PATHS, recordOf, type Site } from './site.ts';
 
@@ -104,8 +105,11 @@ export function endpointsOf({ machine }: MasterProcess): readonly string[] {
   return record === undefined ? [] : [record.clientUrl, ...record.others];
 }
 
-function reinstall({ world, memberIds }: Site, machine: SimMember): void {
-  world.noteFault(`reinstall ${machine.name}`);
+function reinstall(site: Site, machine: SimMember): void {
+  const { world, memberIds, prng } = site;
+  const isCutOff = !world.isOver && prng.chance(0.3);
+  world.noteFault(`reinstall ${machine.name}${isCutOff ? ' without a network' : ''}`);
+  if (isCutOff) isolate(site, machine);
   machine.crash('power');
   machine.eraseDisk();
   machine.isLeaving = false;
