@@ -10,12 +10,21 @@ export interface Usage {
 /** Kernel clock ticks a second: USER_HZ, which is 100 on every Linux that Node runs on. */
 export const TICKS_PER_SECOND = 100;
 
-/** Returns the sum over `pids`; a process that is gone counts nothing. Linux only: elsewhere everything is 0. */
+/** Returns the sum over `pids` and their running descendants. Linux only: elsewhere everything is 0. */
 export function usageOf(pids: readonly number[]): Usage {
-  return pids.map(one).reduce((sum, { cpuSeconds, residentBytes }) => ({
+  return [...new Set(pids.flatMap(withDescendants))].map(one).reduce((sum, { cpuSeconds, residentBytes }) => ({
     cpuSeconds: sum.cpuSeconds + cpuSeconds,
     residentBytes: sum.residentBytes + residentBytes,
   }));
+}
+
+function withDescendants(pid: number): readonly number[] {
+  try {
+    const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean);
+    return [pid, ...children.map(Number).flatMap(withDescendants)];
+  } catch {
+    return [pid];
+  }
 }
 
 function one(pid: number): Usage {
@@ -54,10 +63,6 @@ export function stolenCpuSeconds(): number {
 export function stolenSecondsIn(stat: string): number {
   return Number(/^cpu +(?:\d+ ){7}(\d+)/.exec(stat)?.[1] ?? 0) / TICKS_PER_SECOND;
 }
-
-/**
- * Returns one process's CPU time by thread. A thread that ended is not counted. Linux only: elsewhere everything is 0.
- */
 
 /** Returns the CPU time of this process's children that have exited. Linux only. Source: proc(5), 16 and 17. */
 export function childrenCpuSeconds(): number {
