@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { isatty } from 'node:tty';
 import { type Json, textAt } from '../apiserver/scheme/json.ts';
+import { parseYamlDocuments } from '../apiserver/scheme/yaml-text.ts';
 import { readBody } from '../client/http-response.ts';
 import { KUBE_CLIENT_LIMITS } from './limits.ts';
 import { StatusError } from './status-error.ts';
@@ -81,8 +82,7 @@ async function runPlugin(plugin: ExecPlugin): Promise<string> {
 }
 
 /** Parses an ExecCredential. Errors never quote the output, which may hold a secret. */
-async function parseOutput(output: string, { apiVersion }: ExecPlugin): Promise<ExecCredentials> {
-  const { parseYamlDocuments } = await import('../apiserver/scheme/yaml-text.ts');
+function parseOutput(output: string, { apiVersion }: ExecPlugin): ExecCredentials {
   let value: Json | undefined;
   try {
     [value] = parseYamlDocuments(output);
