@@ -10,6 +10,7 @@ import { benchFailover, FAILOVER_HELP } from './failover/main.ts';
 import { UsageError } from './flags.ts';
 import { GROWTH_PARTS, measureGrowth } from './growth/growth.ts';
 import { benchKube, KUBE_HELP } from './kube/main.ts';
+import { benchLatency, LATENCY_HELP } from './latency/main.ts';
 import { measureLoads } from './loads.ts';
 import { help, type Options, optionsOf } from './options.ts';
 import { explanations } from './report/explain.ts';
@@ -95,6 +96,7 @@ const COMMANDS = new Map([
   ['envelope', { help: ENVELOPE_HELP, run: benchEnvelope }],
   ['failover', { help: FAILOVER_HELP, run: benchFailover }],
   ['kube', { help: KUBE_HELP, run: benchKube }],
+  ['latency', { help: LATENCY_HELP, run: benchLatency }],
   ['request-cost', { help: REQUEST_COST_HELP, run: benchRequestCost }],
 ]);
 

@@ -12,6 +12,8 @@ const HELP = `keelson bench: the same loads against Keelson and Debian's etcd, t
   npm run bench -- growth-puts --keys 10000000         one part of that, up to ten million
   npm run bench -- range --against none --save none    Keelson alone, nothing written
   npm run bench -- kube                                the API servers: see npm run bench -- kube --help
+  npm run bench -- latency                             members 2 and 20 ms apart: see npm run bench -- latency --help
+  npm run bench -- failover                            each kind of fault: see npm run bench -- failover --help
   npm run bench -- envelope                            a master at full size: see npm run bench -- envelope --help
   npm run bench -- baseline CHECKOUT                   this build beside another: see npm run bench -- baseline --help
   npm run bench -- put --profile profiles              write a CPU profile of each member to that folder

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { PROCESS_SETTINGS } from '../io/node/process-settings.ts';
 import { temporaryFolder } from '../test/kit/cluster.ts';
-import { leaderOf, type Store, startKeelson, startRealEtcd } from '../test/kit/etcd.ts';
+import { leaderOf, type PeerRelay, type Store, startKeelson, startRealEtcd } from '../test/kit/etcd.ts';
 import { installClients } from './clients.ts';
 import { type DiskUse, diskUseOf } from './metrics.ts';
 import { type Usage, usageOf } from './usage.ts';
@@ -27,6 +27,7 @@ export function sidesAgainst(against: 'etcd' | 'none'): readonly Side['name'][] 
 
 export interface KeelsonOptions {
   readonly members: number;
+  readonly relay?: PeerRelay;
   /** The command line of another build of Keelson, which takes etcd's place. */
   readonly baseline?: string;
   /** The directory in which Keelson's members leave CPU profiles when they stop. */
@@ -79,9 +80,9 @@ export async function withSides<T>(
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 
-async function startOurs(folder: string, { members, profileFolder }: KeelsonOptions): Promise<Side> {
+async function startOurs(folder: string, { members, profileFolder, relay }: KeelsonOptions): Promise<Side> {
   const nodeArgs = profileArgs(profileFolder);
-  return sideOf('keelson', await startKeelson(folder, members, QUOTA, { nodeArgs, env: PROCESS_SETTINGS }));
+  return sideOf('keelson', await startKeelson(folder, members, QUOTA, { nodeArgs, relay, env: PROCESS_SETTINGS }));
 }
 
 /** Returns the flags with which Node writes a CPU profile to `folder` on exit. */
@@ -89,11 +90,14 @@ export const profileArgs = (folder: string | undefined): readonly string[] =>
   folder === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${folder}`];
 
 /** Starts the same number of members of the other side, with the same flags. */
-async function startTheirs(folder: string, { members, baseline }: KeelsonOptions): Promise<Side> {
+async function startTheirs(folder: string, { members, baseline, relay }: KeelsonOptions): Promise<Side> {
   if (baseline !== undefined)
-    return sideOf('etcd', await startKeelson(folder, members, QUOTA, { program: baseline, env: PROCESS_SETTINGS }));
+    return sideOf(
+      'etcd',
+      await startKeelson(folder, members, QUOTA, { program: baseline, relay, env: PROCESS_SETTINGS }),
+    );
   installClients();
-  return sideOf('etcd', await startRealEtcd(folder, members, { args: QUOTA }));
+  return sideOf('etcd', await startRealEtcd(folder, members, { args: QUOTA, relay }));
 }
 
 /** Enough for ten million keys. etcd's default is 2 GiB. */

@@ -3,11 +3,17 @@ import { join } from 'node:path';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { Connections } from '../../kube/connections.ts';
 import { client, KEELSON } from '../../test/kit/cluster.ts';
+import type { PeerRelay } from '../../test/kit/etcd.ts';
 import { spawnKubeApiserver, spawnKubeProgram, writeKubeconfig } from '../../test/kit/kubernetes.ts';
 import { eventually, type Running, start } from '../../test/kit/process.ts';
-import type { SideName } from '../kube/servers.ts';
+import { type SideName, TOKEN } from '../kube/servers.ts';
 
-const TOKEN = 'a-token-of-the-benchmark';
+interface PlaneOptions {
+  readonly folder: string;
+  readonly relay?: PeerRelay;
+  /** Runs Kubernetes' controllers and scheduler at their best: on the same master, and without rate limits. */
+  readonly isTuned?: boolean;
+}
 
 export const MASTERS = [0, 1, 2] as const;
 const WAIT = { timeoutMs: 180_000, everyMs: 100 };
@@ -26,22 +32,30 @@ export class ControlPlane {
     );
   readonly #name: SideName;
   readonly #folder: string;
+  readonly #isTuned: boolean;
+  #peerHost = '127.0.0.1';
   readonly #ports: readonly number[];
   /** The processes of each master, in the order of their start. */
   readonly #processes: Running[][] = [[], [], []];
   #balancer: Running | undefined;
 
-  constructor(name: SideName, { folder, ports }: { readonly folder: string; readonly ports: readonly number[] }) {
+  constructor(
+    name: SideName,
+    { folder, ports, isTuned = false }: PlaneOptions & { readonly ports: readonly number[] },
+  ) {
     this.#name = name;
     this.#folder = folder;
+    this.#isTuned = isTuned;
     this.#ports = ports;
   }
 
   /** Starts a control plane, calls `use` and stops it. */
-  static async use<T>(name: SideName, folder: string, use: (plane: ControlPlane) => Promise<T>): Promise<T> {
+  static async use<T>(name: SideName, options: PlaneOptions, use: (plane: ControlPlane) => Promise<T>): Promise<T> {
+    const { folder, relay } = options;
     await mkdir(folder, { recursive: true });
     await writeFile(join(folder, 'tokens'), `${TOKEN},admin,admin,system:masters\n`, { mode: 0o600 });
-    const plane = new ControlPlane(name, { folder, ports: await freePorts(10) });
+    const plane = new ControlPlane(name, { ...options, ports: await freePorts(10) });
+    if (relay !== undefined) plane.#peerHost = await relay(plane.#ports.slice(7));
     try {
       await Promise.all(MASTERS.map((i) => plane.start(i)));
       const flags = [`--listen=${new URL(plane.url).host}`, `--servers=${MASTERS.map((i) => plane.apiUrl(i)).join()}`];
@@ -82,9 +96,10 @@ export class ControlPlane {
     const isReady = async (): Promise<true | undefined> =>
       (await this.send('GET', `${this.apiUrl(i)}/readyz`)).status === 200 || undefined;
     await eventually(`master ${i} is ready`, isReady, { ...WAIT, about });
-    if (this.#name === 'keelson') return;
+    if (this.#name === 'keelson' || (this.#isTuned && i > 0)) return;
     const kubeconfig = writeKubeconfig(join(this.#folder, `kubeconfig${i}`), { server: this.apiUrl(i), token: TOKEN });
     const flags = [`--kubeconfig=${kubeconfig}`, '--secure-port=0'];
+    if (this.#isTuned) flags.push('--kube-api-qps=10000', '--kube-api-burst=10000');
     processes.push(spawnKubeProgram('kube-controller-manager', flags), spawnKubeProgram('kube-scheduler', flags));
   }
 
@@ -131,11 +146,11 @@ export class ControlPlane {
   }
 
   #storeFlags(i: number): readonly string[] {
-    const peerUrl = (m: number): string => `http://127.0.0.1:${this.#ports[7 + m]}`;
+    const peerUrl = (m: number, host = this.#peerHost): string => `http://${host}:${this.#ports[7 + m]}`;
     return [
       ...[`--name=m${i}`, `--data-dir=${join(this.#folder, `m${i}`)}`],
       ...[`--listen-client-urls=${this.#storeUrl(i)}`, `--advertise-client-urls=${this.#storeUrl(i)}`],
-      ...[`--listen-peer-urls=${peerUrl(i)}`, `--initial-advertise-peer-urls=${peerUrl(i)}`],
+      ...[`--listen-peer-urls=${peerUrl(i, '127.0.0.1')}`, `--initial-advertise-peer-urls=${peerUrl(i)}`],
       `--initial-cluster=${MASTERS.map((m) => `m${m}=${peerUrl(m)}`).join()}`,
     ];
   }

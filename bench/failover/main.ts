@@ -2,7 +2,9 @@ import { join } from 'node:path';
 import { temporaryFolder } from '../../test/kit/cluster.ts';
 import { type Store, startKeelson, startRealEtcd } from '../../test/kit/etcd.ts';
 import { installClients } from '../clients.ts';
-import { oneOf, parseFlags, positive } from '../flags.ts';
+import { FAULTS } from '../faults/catalogue.ts';
+import { compareFaults } from '../faults/compare.ts';
+import { anyText, oneOf, parseFlags, positives, UsageError } from '../flags.ts';
 import { machineText, thisMachine } from '../report/machine.ts';
 import { median } from '../report.ts';
 import { ControlPlane } from './control-plane.ts';
@@ -11,14 +13,24 @@ import { measureOutage, type Outage } from './writes.ts';
 
 export const FAILOVER_HELP = `keelson bench failover: what clients see when one of three fails or restarts
 
-  npm run bench -- failover [--rounds N (1)] [--only stores|masters]
+  npm run bench -- failover [FAULT...] [--rounds N (1)]
+
+  How long each fault disturbs the clients of one address, beside etcd and kube-apiserver. Needs root.
+
+${FAULTS.map(({ name, text }) => `  ${name.padEnd(15)}${text}`).join('\n')}
+
+  --seconds S    how long the clients are observed (25)
+  --jobs N       faults that are measured at the same time (3)
+  --logs FOLDER  keep the servers' logs
+
+  npm run bench -- failover --only stores|masters|both [--rounds N (1)]
 
   stores    how long writes stop when the leader is killed, frozen or stopped, beside etcd; 35 s a round
   masters   writes and scheduling when a master is killed or stopped, and a rolling restart under load, beside etcd,
             kube-apiserver, kube-controller-manager and kube-scheduler; 3 minutes a round
 `;
 
-const FAULTS = [
+const SIGNALS = [
   ['killed', 'SIGKILL'],
   ['frozen', 'SIGSTOP'],
   ['stopped', 'SIGTERM'],
@@ -28,12 +40,27 @@ const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
 /** Runs the failover benchmark and returns the exit code. `args` is the command line from `failover` on. */
 export async function benchFailover(args: readonly string[]): Promise<number> {
-  const flags = { rounds: positive(1), only: oneOf('both', 'stores', 'masters') };
-  const { rounds, only } = parseFlags(args.slice(1), flags).values;
+  const flags = {
+    ...positives({ rounds: 1, seconds: 25, jobs: 3 }),
+    only: oneOf('faults', 'both', 'stores', 'masters'),
+    logs: anyText,
+  };
+  const { values, positionals } = parseFlags(
+    args.slice(1),
+    flags,
+    FAULTS.map(({ name }) => name),
+  );
+  const { rounds, only } = values;
+  if (only !== 'faults' && positionals.length > 0) throw new UsageError(`--only ${only} takes no names of faults`);
   installClients();
+  print(`${machineText(thisMachine())}\n`);
+  if (only === 'faults') {
+    const chosen = FAULTS.filter(({ name }) => positionals.length === 0 || positionals.includes(name));
+    for await (const line of compareFaults(chosen, values)) print(line);
+    return 0;
+  }
   const folder = await temporaryFolder();
   try {
-    print(`${machineText(thisMachine())}\n`);
     if (only !== 'masters') await compareStores(folder.path, rounds);
     if (only !== 'stores') await compareMasters(folder.path, rounds);
     return 0;
@@ -48,7 +75,7 @@ async function compareStores(folder: string, rounds: number): Promise<void> {
     stores.push(await startKeelson(join(folder, 'keelson'), 3));
     stores.push(await startRealEtcd(join(folder, 'etcd'), 3));
     print('| leader | Keelson | etcd | ratio | failed writes: Keelson | etcd |\n|---|--:|--:|--:|--:|--:|');
-    for (const [name, signal] of FAULTS) {
+    for (const [name, signal] of SIGNALS) {
       const outages = stores.map((): Outage[] => []);
       for (let round = 0; round < rounds; round++)
         for (const [side, store] of stores.entries()) outages[side]?.push(await measureOutage(store, signal));
@@ -87,7 +114,7 @@ async function compareMasters(folder: string, rounds: number): Promise<void> {
       }
       return measured;
     };
-    sides.push(await ControlPlane.use(name, join(folder, `masters-${name}`), measure));
+    sides.push(await ControlPlane.use(name, { folder: join(folder, `masters-${name}`) }, measure));
   }
   const row = (what: string, cell: (side: readonly Round[]) => string): void =>
     print(`| ${[what, ...sides.map(cell)].join(' | ')} |`);

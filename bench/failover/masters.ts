@@ -29,7 +29,7 @@ export interface Restart extends Outage {
 
 /** Registers a node, and waits until the controllers and the scheduler work. */
 export async function prepare(plane: ControlPlane): Promise<void> {
-  const amounts = { cpu: '32', memory: '256Gi', pods: '1000' };
+  const amounts = { cpu: '32', memory: '256Gi', pods: '100000' };
   const node = { metadata: { name: 'bench' }, status: { capacity: amounts, allocatable: amounts } };
   await plane.send('POST', `${plane.url}/api/v1/nodes`, node);
   await schedulePod(plane, plane.url);
@@ -81,13 +81,7 @@ const createConfigMap = async ({ send }: ControlPlane, url: string): Promise<boo
 async function schedulePod({ send }: ControlPlane, url: string): Promise<number> {
   const startMs = performance.now();
   const name = `app-${randomUUID()}`;
-  const labels = { app: name };
-  // The node has no kubelet, so it is tainted.
-  const spec = { containers: [{ name: 'main', image: 'nginx' }], tolerations: [{ operator: 'Exists' }] };
-  const deployment = {
-    metadata: { name },
-    spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec } },
-  };
+  const deployment = deploymentOf(name);
   const wait = { timeoutMs: 120_000, everyMs: 20 };
   const exists = async (): Promise<true | undefined> =>
     [201, 409].includes(
@@ -98,6 +92,17 @@ async function schedulePod({ send }: ControlPlane, url: string): Promise<number>
     (await send('GET', `${url}${DEFAULT}/pods?labelSelector=app%3D${name}`)).body.includes('"nodeName"') || undefined;
   await eventually(`a Pod of ${name} has a node`, isScheduled, wait);
   return performance.now() - startMs;
+}
+
+/** Returns a Deployment whose Pods fit the node of `prepare`, and have the labels `app` and `run`. */
+export function deploymentOf(name: string, { replicas = 1, run = '' } = {}): object {
+  const labels = { app: name, run };
+  // The node has no kubelet, so it is tainted.
+  const spec = { containers: [{ name: 'main', image: 'nginx' }], tolerations: [{ operator: 'Exists' }] };
+  return {
+    metadata: { name },
+    spec: { replicas, selector: { matchLabels: labels }, template: { metadata: { labels }, spec } },
+  };
 }
 
 interface Versioned {

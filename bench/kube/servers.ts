@@ -98,7 +98,8 @@ export class Side {
   }
 }
 
-const TOKEN = 'a-token-of-the-benchmark';
+/** The token of a member of system:masters. */
+export const TOKEN = 'a-token-of-the-benchmark';
 const READY_MS = 120_000;
 
 async function untilReady(target: ApiTarget, process: Running): Promise<void> {

@@ -46,10 +46,6 @@ export const CLUSTER_LIMITS = {
   printedFindings: 20,
   /** The interval at which a condition is checked while the harness waits for it. */
   pollMs: 200,
-  /**
-   * The size of a member's own file system in runs that fill disks: enough for its log, its backend and the writes of a
-   * run.
-   */
   /** The last lines of a member's log that are shown when it ended by itself. */
   logTailLines: 8,
   /** Steps after which the search for an order is broken off. */

@@ -15,13 +15,16 @@ export interface Store {
 
 export type RealEtcd = Store;
 
+/** Starts relaying to the members' peer ports, and returns the address at which it offers the same ports. */
+export type PeerRelay = (ports: readonly number[]) => Promise<string>;
+
 /** Debian's etcd (trixie's, or another `binary`). */
 export function startRealEtcd(
   folder: string,
   members = 1,
-  options: { readonly binary?: string; readonly args?: readonly string[] } = {},
+  options: { readonly binary?: string; readonly args?: readonly string[]; readonly relay?: PeerRelay | undefined } = {},
 ): Promise<Store> {
-  return startMembers(folder, members, (args) =>
+  return startMembers(folder, { members, relay: options.relay }, (args) =>
     start(options.binary ?? client('ETCD'), [...args, '--log-level', 'error', ...(options.args ?? [])]),
   );
 }
@@ -32,6 +35,7 @@ interface KeelsonOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** The command line of another build. */
   readonly program?: string | undefined;
+  readonly relay?: PeerRelay | undefined;
 }
 
 /** Starts Keelson members without API servers, on their own ports. */
@@ -39,30 +43,32 @@ export function startKeelson(
   folder: string,
   members: number,
   args: readonly string[] = [],
-  { nodeArgs = [], env = {}, program = KEELSON }: KeelsonOptions = {},
+  { nodeArgs = [], env = {}, program = KEELSON, relay }: KeelsonOptions = {},
 ): Promise<Store> {
-  return startMembers(folder, members, (common) =>
+  return startMembers(folder, { members, relay }, (common) =>
     start(process.execPath, [...nodeArgs, program, 'member', ...common, '--log-level', 'error', ...args], { env }),
   );
 }
 
 async function startMembers(
   folder: string,
-  members: number,
+  { members, relay }: { readonly members: number; readonly relay: PeerRelay | undefined },
   spawn: (args: readonly string[]) => Running,
 ): Promise<Store> {
   const ports = await freePorts(2 * members);
+  const peerHost = (await relay?.(ports.filter((_, i) => i % 2 === 1))) ?? '127.0.0.1';
   const names = Array.from({ length: members }, (_, i) => ({
     name: `m${i}`,
     client: `http://127.0.0.1:${ports[2 * i]}`,
-    peer: `http://127.0.0.1:${ports[2 * i + 1]}`,
+    peer: `http://${peerHost}:${ports[2 * i + 1]}`,
+    listenPeer: `http://127.0.0.1:${ports[2 * i + 1]}`,
   }));
   const initialCluster = names.map((n) => `${n.name}=${n.peer}`).join(',');
   const started = (m: (typeof names)[number]): Running =>
     spawn([
       ...['--name', m.name, '--data-dir', join(folder, m.name), '--initial-cluster', initialCluster],
       ...['--listen-client-urls', m.client, '--advertise-client-urls', m.client],
-      ...['--listen-peer-urls', m.peer, '--initial-advertise-peer-urls', m.peer],
+      ...['--listen-peer-urls', m.listenPeer, '--initial-advertise-peer-urls', m.peer],
     ]);
   const healthy = (m: (typeof names)[number]): Promise<true> =>
     eventually(

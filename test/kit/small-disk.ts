@@ -5,6 +5,7 @@ import { promisify } from 'node:util';
 
 const execute = promisify(execFile);
 
+/** Enough for a member's log, its backend and the writes of a run. */
 const DISK_BYTES = 512 * 1024 * 1024;
 /** The smallest unit that can be allocated to a file. */
 const BLOCK_BYTES = 4096;
@@ -74,9 +75,9 @@ export class SmallDisk {
     return bavail * bsize;
   }
 
-  /** Unmounts the disk. All processes with open files on it must have exited. */
+  /** Unmounts the disk. It is released when the last process with an open file on it has exited. */
   async unmount(): Promise<void> {
-    await execute('umount', [this.path]);
+    await execute('umount', ['--lazy', this.path]);
   }
 
   get #ballast(): string {

@@ -1,0 +1,93 @@
+// The process that measures one fault on one side, in new network and mount namespaces. It sends 'ready', waits for a
+// message, sends its Stalls, and cleans up when its parent disconnects.
+import { once } from 'node:events';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { temporaryFolder } from '../../test/kit/cluster.ts';
+import { createNetwork } from '../../test/kit/hosts.ts';
+import { type Heal, listProcessTree } from '../../test/kit/machine-faults.ts';
+import { eventually } from '../../test/kit/process.ts';
+import { SmallDisk } from '../../test/kit/small-disk.ts';
+import type { SideName } from '../kube/servers.ts';
+import { FAULTS } from './catalogue.ts';
+import { Client, KINDS, type Kind } from './client.ts';
+import { findLeader, type Master, type Site, startSite } from './masters.ts';
+import { type Stalls, worstStallMs } from './report.ts';
+
+/** The argument of the process, as JSON. */
+export interface Trial {
+  readonly side: SideName;
+  readonly fault: string;
+  readonly seconds: number;
+  /** The folder for the servers' logs. */
+  readonly logs: string | undefined;
+}
+
+const WARM_UP_MS = 3000;
+
+const trial = JSON.parse(process.argv[2] ?? '') as Trial;
+const disconnected = once(process, 'disconnect');
+const network = await createNetwork(3, { includesSelf: true });
+const folder = await temporaryFolder();
+const masters: Master[] = [];
+let heal: Heal | undefined;
+try {
+  for (const host of network.hosts)
+    masters.push({ host, disk: await SmallDisk.make(folder.path, host.address), processes: [] });
+  const site = { side: trial.side, folder: folder.path, masters, outside: network.outside };
+  await Promise.race([measure(site).then((stalls) => process.send?.(stalls)), disconnected]);
+  await disconnected;
+} finally {
+  await heal?.();
+  await network.close();
+  if (trial.logs !== undefined) await saveLogs(trial.logs);
+  for (const { disk } of masters) await disk.unmount();
+  await folder.remove();
+}
+process.exit();
+
+async function measure(site: Site): Promise<Stalls> {
+  const url = await startSite(site);
+  process.send?.('ready');
+  await once(process, 'message');
+  const clients = await eventually('a working client on each master', () => startClients(url), { timeoutMs: 60_000 });
+  const leader = await findLeader(site);
+  const pids = await listProcessTree(leader.processes.map(({ pid }) => pid));
+  const peers = network.hosts.filter((host) => host !== leader.host);
+  heal = await FAULTS.find(({ name }) => name === trial.fault)?.inject({
+    ...leader,
+    pids,
+    peers,
+    outside: site.outside,
+  });
+  const startMs = performance.now();
+  await pause(trial.seconds * 1000);
+  const period = { startMs, endMs: performance.now() };
+  for (const client of clients) client.stop();
+  const worst = (kind: Kind): number =>
+    worstStallMs(
+      clients.map(({ successes }) => successes[kind]),
+      period,
+    );
+  return { writes: worst('writes'), reads: worst('reads'), watches: worst('watches') };
+}
+
+/** Returns undefined unless the balancer gave each master one client, and all of them work. */
+async function startClients(url: string): Promise<readonly Client[] | undefined> {
+  const clients = masters.map(() => new Client(url));
+  for (const client of clients) client.start();
+  await pause(WARM_UP_MS);
+  const working = clients.filter(({ successes }) => KINDS.every((kind) => successes[kind].length > 0));
+  if (new Set(working.map(({ server }) => server)).size === masters.length) return clients;
+  for (const client of clients) client.stop();
+  return undefined;
+}
+
+async function saveLogs(logs: string): Promise<void> {
+  for (const [i, { processes }] of masters.entries())
+    await writeFile(
+      join(logs, `${trial.fault}-${trial.side}-m${i}.log`),
+      processes.map((each) => each.errors()),
+    );
+}
