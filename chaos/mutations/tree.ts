@@ -1,37 +1,18 @@
-import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Edit, Mutation } from './mutation.ts';
 
-/** The folders of the compiled tree that the simulator needs. */
-const MODULES = [
-  'base',
-  'io',
-  'proto',
-  'http2',
-  'websocket',
-  'raft',
-  'storage',
-  'watch',
-  'client',
-  'member',
-  'backup',
-  'apiserver',
-  'workloads',
-  'kube',
-  'config',
-  'master',
-  'inject',
-  'explore',
-  'chaos',
-];
+/** The large folders of the compiled tree that the simulator does not need. */
+const OMITTED = ['test', 'bench'];
 
 /** The compiled tree again, elsewhere, where files can be changed. */
 export class MutableTree {
   readonly #root = mkdtempSync(join(tmpdir(), 'keelson-mutations-'));
 
   constructor(compiled: string) {
-    for (const module of MODULES) cpSync(join(compiled, module), join(this.#root, module), { recursive: true });
+    for (const module of readdirSync(compiled))
+      if (!OMITTED.includes(module)) cpSync(join(compiled, module), join(this.#root, module), { recursive: true });
     writeFileSync(join(this.#root, 'package.json'), '{"type":"module"}\n');
     symlinkSync(join(process.cwd(), 'node_modules'), join(this.#root, 'node_modules'));
   }
