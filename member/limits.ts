@@ -140,8 +140,6 @@ export const MEMBER_LIMITS = {
   longReadRestMs: 50,
   /** Maximum concurrent etcd snapshots, each of which pins old data on disk. More fail with TOO_MANY_REQUESTS. */
   maxEtcdSnapshots: 4,
-  /** The interval between round-trip probes of each peer. Source: etcd's ConnReadTimeout-bound prober, less often. */
-  probeMs: 3000,
   /** The chunk size and per-chunk timeout when a member with a damaged backend fetches another member's state. */
   rebuildChunkBytes: 512 * 1024,
   rebuildCallTimeoutMs: 30_000,
@@ -221,6 +219,27 @@ export const MEMBER_LIMITS = {
   transferElectionTimeouts: 2,
   /** The polling interval during a leadership transfer. */
   transferLookMs: 5,
+} as const;
+
+/** How a member compares itself with its peers (`upkeep/fitness.ts`). */
+export const FITNESS_LIMITS = {
+  /** The length of a round, in which each peer is probed once, and the timeout of a probe. */
+  probeMs: 1000,
+  probeTimeoutMs: 3000,
+  /** A delay is slow from this fraction of the election timeout, but not below `leastSlowMs`. */
+  slowShare: 0.1,
+  leastSlowMs: 100,
+  /** A leader hands over if `slowRounds` of the last `rounds` were slow, and `slowFactor` times a peer's slowest. */
+  rounds: 10,
+  slowRounds: 4,
+  slowFactor: 4,
+  /** How long it then counts as that slow. The time doubles with each hand-over. */
+  firstHandicapMs: 600_000,
+  /** The time between attempts to hand over. One that fails holds up writes for an election timeout. */
+  retryElectionTimeouts: 4,
+  /** A clock is wrong if its rate or its date differs by more. NTP daemons change the rate by up to a tenth. */
+  clockRateFactor: 1.25,
+  clockOffsetMs: 10_000,
 } as const;
 
 /** The estimate of a member's memory (docs/operating/limits.md). Unlike its resident size, it falls with a deletion. */

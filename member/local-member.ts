@@ -13,6 +13,7 @@ import type { MemberIo } from './member-io.ts';
 import type { Shortage } from './observer.ts';
 import type { PeerQuestion, PeerResult } from './peers/calls.ts';
 import type { ClusterView } from './reconfiguration.ts';
+import type { Fitness } from './upkeep/fitness.ts';
 import type { LeaseKeeper } from './upkeep/lease-keeper.ts';
 
 /** The member as its own parts see it. `Member` implements it and documents each property. */
@@ -27,6 +28,7 @@ export interface LocalMember {
 
   readonly machine: Machine;
   readonly replica: Replica;
+  readonly fitness: Fitness;
   readonly leases: LeaseKeeper;
 
   readonly leader: MemberId;

@@ -34,6 +34,7 @@ import type { ClusterView } from './reconfiguration.ts';
 import { takeDirectories } from './start/data-directory.ts';
 import { keepCheckpoint, settleForCheckpoint } from './start/keep-checkpoint.ts';
 import { openMember } from './start/startup.ts';
+import type { Fitness } from './upkeep/fitness.ts';
 import type { LeaseKeeper } from './upkeep/lease-keeper.ts';
 
 /**
@@ -175,6 +176,17 @@ export class Member implements LocalMember {
   /** The resource that this member is running out of, if any. It still votes and serves clients, but avoids leading. */
   get shortage(): Shortage | undefined {
     return this.#context.upkeep.shortage;
+  }
+
+  /** How this member compares with its peers. */
+  get fitness(): Fitness {
+    return this.#context.upkeep.fitness;
+  }
+
+  /** Whether this member leads, or has a leader that it can reach and whose entries it can apply. */
+  get keepsUp(): boolean {
+    const { peers, upkeep } = this.#context;
+    return this.isLeader || (peers.connectedSinceMs(this.leader) !== undefined && !upkeep.isStuck);
   }
 
   /** Whether the cluster is founded. Until then, the member takes no part in consensus and has nothing to serve. */

@@ -57,7 +57,7 @@ export class MemberMetrics {
   #snapshots = 0;
   #refusedSnapshots = 0;
   #rebuilt = 0;
-  readonly #stepDowns: Record<StepDownReason, number> = { corrupt: 0, 'slow-disk': 0 };
+  readonly #stepDowns: Record<StepDownReason, number> = { corrupt: 0, 'slow-disk': 0, slow: 0, 'wrong-clock': 0 };
 
   fact(fact: MemberFact): void {
     if (fact.type === 'connected') this.roundTrip(fact.peer, fact.roundTripMs);

@@ -1,5 +1,6 @@
 import type { HistogramSample } from '../base/histogram.ts';
 import type { PeerFact } from './peers/peers.ts';
+import type { ClockFault } from './upkeep/clock-comparison.ts';
 
 /** An event in a member, for its log. Ids are 64 bits; the observer decides how to print them. */
 export type MemberFact =
@@ -43,12 +44,15 @@ export type MemberFact =
   | { readonly type: 'hashesDiffer'; readonly revision: number; readonly agreeing: number; readonly members: string }
   /** The member no longer trusts its own state and serves no clients. */
   | { readonly type: 'fenced'; readonly reason: string }
-  /** The member was the leader and handed over to the most up-to-date follower. */
+  /** The member was the leader and handed over to a follower. */
   | { readonly type: 'steppedDown'; readonly reason: StepDownReason; readonly waitedMs: number }
   /** The cluster cannot be founded until the `missing` founders confirm that they have no data. */
   | { readonly type: 'waitingForFounders'; readonly missing: string; readonly reason: string }
   /** The cluster knows this member, but its data directory is new. It must not rejoin under its old id. */
   | { readonly type: 'forgotten'; readonly reason: string }
+  /** The member's clock differs from those of a majority, or no longer does. */
+  | { readonly type: 'wrongClock'; readonly fault: ClockFault }
+  | { readonly type: 'wrongClockOver' }
   /** The member is running out of a resource, or has enough of it again. */
   | { readonly type: 'shortage' | 'shortageOver'; readonly resource: Shortage; readonly freeBytes: number }
   | {
@@ -68,7 +72,7 @@ export type MemberFact =
 export type Shortage = 'disk space' | 'memory';
 
 /** The reason why a leader stepped down. */
-export type StepDownReason = 'corrupt' | 'slow-disk';
+export type StepDownReason = 'corrupt' | 'slow-disk' | 'slow' | 'wrong-clock';
 
 /** Receives a member's events as they happen. */
 export interface MemberObserver {

@@ -124,5 +124,6 @@ function statusOf(member: LocalMember): Extract<PeerResult, { case: 'memberStatu
     isLearner: member.isLearner,
     commandFormat: member.format,
     hasShortage: member.shortage !== undefined,
+    fitness: member.fitness.report(),
   };
 }

@@ -16,6 +16,7 @@ const WARNINGS: ReadonlySet<string> = new Set([
   'steppedDown',
   'diskFull',
   'shortage',
+  'wrongClock',
   'memoryLow',
   'slowWrite',
   'slowRead',

@@ -2,6 +2,7 @@ import { StoreError } from '../../base/store-error.ts';
 import type { ClusterClient } from '../../client/cluster-client.ts';
 import type { CallCredentials, CallOptions, KvClient, WatchStream } from '../../client/kv-client.ts';
 import { formatShortage } from '../../client/shortage.ts';
+import { WRONG_CLOCK } from '../../client/wrong-clock.ts';
 import type { CommandBody } from '../../proto/command.ts';
 import type { Identity } from '../../proto/gen/command.ts';
 import {
@@ -245,6 +246,7 @@ class LocalClient implements KvClient {
         ...(leader === 0n ? ['etcdserver: no leader'] : []),
         ...member.machine.alarms(AlarmType.NONE).filter(isOurs).map(alarmText),
         ...(member.shortage === undefined ? [] : [formatShortage(member.shortage)]),
+        ...(member.fitness.clockFault === undefined ? [] : [WRONG_CLOCK]),
       ],
       isLearner: member.isLearner,
       downgradeInfo: { enabled: false, targetVersion: '' },

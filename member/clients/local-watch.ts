@@ -166,7 +166,7 @@ export class LocalWatchStream implements WatchStream {
     wake?.();
   }
 
-  /** Checks for a leader on every tick. Returns a function that stops the checks. */
+  /** Checks on every tick that the member keeps up with a leader. Returns a function that stops the checks. */
   #guardLeader(): () => void {
     const { clock } = this.#member.io;
     const { tickMs, electionMs } = this.#member.times;
@@ -174,7 +174,7 @@ export class LocalWatchStream implements WatchStream {
     let cancel = (): void => undefined;
     const look = (): void => {
       if (this.#isOver) return;
-      if (this.#member.leader !== 0n) lostMs = undefined;
+      if (this.#member.keepsUp) lostMs = undefined;
       else lostMs ??= clock.nowMs();
       if (lostMs !== undefined && clock.nowMs() - lostMs >= LEADERLESS_ELECTIONS * electionMs) {
         this.#failure = new StoreError('NO_LEADER');

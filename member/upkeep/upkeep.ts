@@ -5,7 +5,7 @@ import type { PeerMemberStatus } from '../../proto/gen/peer.ts';
 import { ALL_MEMBERS } from '../../storage/machine/commands/state-hash.ts';
 import type { ActiveAlarm } from '../../storage/machine/machine.ts';
 import type { MemberConfig } from '../config.ts';
-import { MEMBER_LIMITS } from '../limits.ts';
+import { FITNESS_LIMITS, MEMBER_LIMITS } from '../limits.ts';
 import type { LocalMember } from '../local-member.ts';
 import type { MemberIo } from '../member-io.ts';
 import type { MemberMetrics } from '../metrics.ts';
@@ -15,13 +15,17 @@ import { walPath } from '../start/wal-place.ts';
 import { type AutoCompactor, autoCompactorOf } from './auto-compactor.ts';
 import { ClusterFormat } from './cluster-format.ts';
 import { CorruptCheck } from './corrupt-check.ts';
+import { Fitness } from './fitness.ts';
 import { ShortageWatch } from './shortage-watch.ts';
 import { SpaceGuard } from './space-guard.ts';
+import { StallMeter } from './stall-meter.ts';
 import { StateCheck } from './state-check.ts';
 
 export interface UpkeepOptions {
   readonly member: LocalMember;
   readonly metrics: MemberMetrics;
+  readonly raft: { readonly commit: number };
+  readonly disk: { readonly waitedMs: number };
   readonly events: { fact(fact: MemberFact): void; fence(reason: string): void };
 }
 
@@ -30,6 +34,9 @@ export interface UpkeepOptions {
  * peers.
  */
 export class Upkeep {
+  readonly fitness: Fitness;
+  readonly #context: UpkeepOptions;
+  readonly #stalls: StallMeter;
   readonly #member: LocalMember;
   readonly #watch: ShortageWatch;
   readonly #space: SpaceGuard;
@@ -37,15 +44,16 @@ export class Upkeep {
   readonly #format: ClusterFormat;
   readonly #stateCheck: StateCheck;
   readonly #corruptCheck: CorruptCheck | undefined;
-  readonly #metrics: MemberMetrics;
   #nextProbeMs = 0;
 
   constructor(context: UpkeepOptions) {
-    const { member, metrics } = context;
+    const { member } = context;
     const { config, io, limits, id } = member;
     const { freeDiskBytes } = io;
     this.#member = member;
-    this.#metrics = metrics;
+    this.#context = context;
+    this.#stalls = new StallMeter(member.times.tickMs);
+    this.fitness = createFitness(context);
     this.#autoCompactor = autoCompactorOf(config.autoCompaction);
     this.#watch = new ShortageWatch({
       minFreeDiskBytes: limits.minFreeDiskBytes,
@@ -86,6 +94,11 @@ export class Upkeep {
     return this.#watch.shortage;
   }
 
+  /** Whether this member has stopped applying entries while its leader goes on. */
+  get isStuck(): boolean {
+    return this.#stalls.stuckMs >= FITNESS_LIMITS.probeMs && !this.fitness.isStalled(this.#member.leader);
+  }
+
   tick(): void {
     this.#space.tick();
     this.#format.tick();
@@ -117,15 +130,23 @@ export class Upkeep {
   #probe(): void {
     const { clock } = this.#member.io;
     const startMs = clock.nowMs();
+    const { raft, disk, metrics } = this.#context;
+    const { applied } = this.#member.machine;
+    this.#stalls.tick({ nowMs: startMs, diskMs: disk.waitedMs, commit: raft.commit, applied });
     if (startMs < this.#nextProbeMs) return;
-    this.#nextProbeMs = startMs + MEMBER_LIMITS.probeMs;
+    this.#nextProbeMs = startMs + FITNESS_LIMITS.probeMs;
+    const sent = this.fitness.startRound(this.#stalls.take());
     for (const { ID } of this.#member.otherMembers()) {
       this.#askStatus(ID)
         .then((status) => {
-          this.#metrics.roundTrip(ID, clock.nowMs() - startMs);
+          metrics.roundTrip(ID, clock.nowMs() - startMs);
           this.#format.heard(ID, status);
+          this.fitness.heard(ID, { sent, report: status.fitness });
         })
-        .catch(() => this.#format.lost(ID));
+        .catch(() => {
+          this.#format.lost(ID);
+          this.fitness.lost(ID);
+        });
     }
   }
 
@@ -135,7 +156,11 @@ export class Upkeep {
   }
 
   async #askStatus(to: MemberId): Promise<PeerMemberStatus> {
-    const answer = await this.#member.ask(to, { case: 'memberStatus', memberStatus: {} }, MEMBER_LIMITS.probeMs);
+    const answer = await this.#member.ask(
+      to,
+      { case: 'memberStatus', memberStatus: {} },
+      FITNESS_LIMITS.probeTimeoutMs,
+    );
     return resultOf(answer, 'memberStatus').memberStatus;
   }
 }
@@ -149,6 +174,20 @@ async function leastFreeBytes(
 ): Promise<number | undefined> {
   const [data, log] = await Promise.all([freeDiskBytes(config.dataDir), freeDiskBytes(walPath(config))]);
   return data === undefined || log === undefined ? (data ?? log) : Math.min(data, log);
+}
+
+function createFitness({ member, events }: UpkeepOptions): Fitness {
+  const { electionMs } = member.times;
+  const timeoutMs = MEMBER_LIMITS.transferElectionTimeouts * electionMs;
+  return new Fitness({
+    clock: member.io.clock,
+    electionMs,
+    voters: () => member.machine.conf().voters,
+    isLeader: () => member.isLeader,
+    avoidsLeading: () => member.isStopping || member.fenced !== undefined || member.shortage !== undefined,
+    moveLeader: (to) => member.moveLeader(to, member.deadline({ timeoutMs })),
+    onFact: (fact) => events.fact(fact),
+  });
 }
 
 function corruptCheckOf({ member, events }: UpkeepOptions): CorruptCheck | undefined {

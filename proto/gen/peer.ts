@@ -2096,8 +2096,9 @@ export interface PeerMemberStatus {
   readonly isLearner: boolean;
   readonly commandFormat: number;
   readonly hasShortage: boolean;
+  readonly fitness: PeerFitness | undefined;
 }
-export const EMPTY_PEER_MEMBER_STATUS: PeerMemberStatus = { memberId: 0n, leader: 0n, term: 0, commitIndex: 0, appliedIndex: 0, revision: 0, compactRevision: 0, serverVersion: '', isLearner: false, commandFormat: 0, hasShortage: false };
+export const EMPTY_PEER_MEMBER_STATUS: PeerMemberStatus = { memberId: 0n, leader: 0n, term: 0, commitIndex: 0, appliedIndex: 0, revision: 0, compactRevision: 0, serverVersion: '', isLearner: false, commandFormat: 0, hasShortage: false, fitness: undefined };
 export function encodePeerMemberStatus(message: PeerMemberStatus): Uint8Array {
   return encode(message, writePeerMemberStatus);
 }
@@ -2116,8 +2117,13 @@ export function writePeerMemberStatus(w: Writer, m: PeerMemberStatus): void {
   if (m.isLearner) w.bool(72, m.isLearner);
   if (m.commandFormat !== 0) w.uint32(80, m.commandFormat);
   if (m.hasShortage) w.bool(88, m.hasShortage);
+  if (m.fitness !== undefined) {
+    const start = w.open(98);
+    writePeerFitness(w, m.fitness);
+    w.close(start);
+  }
 }
-const KNOWN_PEER_MEMBER_STATUS: ReadonlySet<number> = new Set([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11]);
+const KNOWN_PEER_MEMBER_STATUS: ReadonlySet<number> = new Set([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12]);
 export function readPeerMemberStatus(r: Reader): PeerMemberStatus {
   let memberId = 0n;
   let leader = 0n;
@@ -2130,6 +2136,7 @@ export function readPeerMemberStatus(r: Reader): PeerMemberStatus {
   let isLearner = false;
   let commandFormat = 0;
   let hasShortage = false;
+  let fitness: PeerFitness | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 8:
@@ -2165,9 +2172,73 @@ export function readPeerMemberStatus(r: Reader): PeerMemberStatus {
       case 88:
         hasShortage = r.bool();
         break;
+      case 98: {
+        const outer = r.enter();
+        fitness = readPeerFitness(r);
+        r.leave(outer);
+        break;
+      }
       default:
         r.skip(tag, 'PeerMemberStatus', KNOWN_PEER_MEMBER_STATUS);
     }
   }
-  return { memberId, leader, term, commitIndex, appliedIndex, revision, compactRevision, serverVersion, isLearner, commandFormat, hasShortage };
+  return { memberId, leader, term, commitIndex, appliedIndex, revision, compactRevision, serverVersion, isLearner, commandFormat, hasShortage, fitness };
+}
+
+export interface PeerFitness {
+  readonly nowMs: number;
+  readonly wallMs: number;
+  readonly stallMs: number;
+  readonly delayMs: number;
+  readonly handicapMs: number;
+  readonly canLead: boolean;
+}
+export const EMPTY_PEER_FITNESS: PeerFitness = { nowMs: 0, wallMs: 0, stallMs: 0, delayMs: 0, handicapMs: 0, canLead: false };
+export function encodePeerFitness(message: PeerFitness): Uint8Array {
+  return encode(message, writePeerFitness);
+}
+export function decodePeerFitness(bytes: Uint8Array): PeerFitness {
+  return decode(bytes, readPeerFitness);
+}
+export function writePeerFitness(w: Writer, m: PeerFitness): void {
+  if (m.nowMs !== 0) w.int64(8, m.nowMs);
+  if (m.wallMs !== 0) w.int64(16, m.wallMs);
+  if (m.stallMs !== 0) w.uint64(24, m.stallMs);
+  if (m.delayMs !== 0) w.uint64(32, m.delayMs);
+  if (m.handicapMs !== 0) w.uint64(40, m.handicapMs);
+  if (m.canLead) w.bool(48, m.canLead);
+}
+const KNOWN_PEER_FITNESS: ReadonlySet<number> = new Set([1, 2, 3, 4, 5, 6]);
+export function readPeerFitness(r: Reader): PeerFitness {
+  let nowMs = 0;
+  let wallMs = 0;
+  let stallMs = 0;
+  let delayMs = 0;
+  let handicapMs = 0;
+  let canLead = false;
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 8:
+        nowMs = r.int64();
+        break;
+      case 16:
+        wallMs = r.int64();
+        break;
+      case 24:
+        stallMs = r.uint64();
+        break;
+      case 32:
+        delayMs = r.uint64();
+        break;
+      case 40:
+        handicapMs = r.uint64();
+        break;
+      case 48:
+        canLead = r.bool();
+        break;
+      default:
+        r.skip(tag, 'PeerFitness', KNOWN_PEER_FITNESS);
+    }
+  }
+  return { nowMs, wallMs, stallMs, delayMs, handicapMs, canLead };
 }
