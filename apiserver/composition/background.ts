@@ -67,6 +67,8 @@ export function startBackground(
     key: leaderKey(settings.storePrefix),
     identity,
     presence,
+    quorum: settings.quorum,
+    hasOwnMember: settings.hasOwnMember,
     isFit: () => host?.isFailing !== true,
     onError: services.onError,
   });

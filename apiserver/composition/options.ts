@@ -135,6 +135,8 @@ export interface ServerSettings {
   readonly interceptor?: Filter | undefined;
   /** Reports how close the process is to its memory limit. Default: no load is shed. */
   readonly memoryPressure?: (() => MemoryPressure) | undefined;
+  /** Whether `kv` is one member on this machine, so that its verdict on its clock holds for this server too. */
+  readonly hasOwnMember?: boolean;
   /** Ends the watches while the store has no quorum. Default: they stay open. */
   readonly quorum?: QuorumMonitor | undefined;
   readonly tuning?: Tuning;

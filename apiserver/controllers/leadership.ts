@@ -1,5 +1,7 @@
 import { utf8Bytes, utf8Text } from '../../base/bytes.ts';
+import { StoreError } from '../../base/store-error.ts';
 import type { CallOptions, KvClient } from '../../client/kv-client.ts';
+import { WRONG_CLOCK } from '../../client/wrong-clock.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import {
   CompareResult,
@@ -11,6 +13,7 @@ import {
   type TxnRequest,
 } from '../../proto/gen/etcd.ts';
 import type { LeaderFence } from '../store/leader-fence.ts';
+import { NO_QUORUM } from '../store/quorum-monitor.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
 
 /** How API servers notice each other's exit. */
@@ -51,6 +54,10 @@ export class Leadership {
   readonly #identity: string;
   readonly #onError: (what: string, error: unknown) => void;
   readonly #isFit: () => boolean;
+  readonly #quorum: { readonly isLost: boolean } | undefined;
+  readonly #hasOwnMember: boolean;
+  /** Whether it leads in spite of its wrong clock, because no other server did. */
+  #isLastResort = false;
   /** Number of consecutive campaigns that found no leader. */
   #vacancies = 0;
   #lead: Lead | undefined;
@@ -75,6 +82,9 @@ export class Leadership {
     readonly presence?: Presence | undefined;
     /** Reports whether all controllers can run here. If not, the server leads only when no other does. */
     readonly isFit?: () => boolean;
+    readonly quorum?: { readonly isLost: boolean } | undefined;
+    /** See `ServerSettings`. */
+    readonly hasOwnMember?: boolean | undefined;
     readonly onError: (what: string, error: unknown) => void;
   }) {
     this.#kv = options.kv;
@@ -83,6 +93,8 @@ export class Leadership {
     this.#identity = options.identity;
     this.#presence = options.presence;
     this.#isFit = options.isFit ?? (() => true);
+    this.#quorum = options.quorum;
+    this.#hasOwnMember = options.hasOwnMember === true;
     this.#onError = options.onError;
   }
 
@@ -161,6 +173,8 @@ export class Leadership {
       this.#vacancies = holder === undefined ? this.#vacancies + 1 : 0;
       if (holder !== undefined) return this.#watch(decodeKeyValue(holder));
       if (!this.#isFit() && this.#vacancies < CONTROLLER_LIMITS.unfitVacancies) return;
+      this.#isLastResort = await this.#hasWrongClock();
+      if (this.#isLastResort && this.#vacancies < CONTROLLER_LIMITS.wrongClockVacancies) return;
       this.#vacancies = 0;
       granted = (await this.#kv.leaseGrant({ ID: 0n, TTL: CONTROLLER_LIMITS.leadershipTtlSeconds }, CALL)).ID;
       const value = [this.#identity, this.#presence?.address].filter((part) => part !== undefined).join(' ');
@@ -209,10 +223,13 @@ export class Leadership {
 
   async #renew(): Promise<void> {
     try {
+      // A member that cannot apply entries still forwards renewals, which would keep idle controllers in charge.
+      if (this.#quorum?.isLost) throw new StoreError('TIMEOUT', NO_QUORUM);
       const { TTL } = await this.#kv.leaseKeepAlive(this.#lease, CALL);
       this.#reported = '';
       if (TTL > 0) {
         this.#renewedMs = this.#clock.nowMs();
+        void this.#checkClock();
         return;
       }
     } catch (error) {
@@ -220,6 +237,16 @@ export class Leadership {
       if (this.#clock.nowMs() - this.#renewedMs < CONTROLLER_LIMITS.leadershipTtlSeconds * 1000) return;
     }
     await this.#resign();
+  }
+
+  /** Steps down with a wrong clock, on which controllers would give up Nodes and delete objects too early. */
+  async #checkClock(): Promise<void> {
+    if (!this.#isLastResort && (await this.#hasWrongClock())) this.stepDown();
+  }
+
+  async #hasWrongClock(): Promise<boolean> {
+    const status = this.#hasOwnMember ? await this.#kv.status(CALL).catch(() => undefined) : undefined;
+    return status?.errors.includes(WRONG_CLOCK) === true;
   }
 
   async #resign(): Promise<void> {

@@ -39,6 +39,8 @@ export const CONTROLLER_LIMITS = {
   leadershipAskMs: 1_000,
   /** A server whose controllers keep failing leads only after this many campaigns have found no leader. */
   unfitVacancies: 3,
+  /** The same for a server with a wrong clock, whose campaigns may follow each other many times faster. */
+  wrongClockVacancies: 20,
   /** The repair ignores younger addresses, because their Service may be about to be written. */
   claimGraceMs: 60_000,
   /** A node port without a Service is freed after this many consecutive repair runs have found it. */

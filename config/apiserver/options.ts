@@ -85,6 +85,8 @@ export interface ApiServerSettings {
   readonly simulationFile: string | undefined;
   readonly frontProxy: FrontProxySettings;
   readonly storePrefix: string;
+  /** Whether the store is the member that the same command runs. */
+  readonly hasOwnMember: boolean;
   readonly overrides: StoreOverrides;
   /** Reads the certificates for connections to stores. Errors: UsageError. */
   readonly rereadStoreTls: () => ClientTls;
@@ -154,6 +156,7 @@ function readSettings(settings: Settings): ApiServerSettings {
     kubelets: kubelets(settings),
     frontProxy: frontProxySettings(settings),
     storePrefix: storePrefix(settings.get('etcd-prefix')),
+    hasOwnMember: takesBothHalves(settings.mode),
     overrides: storeOverrides(settings),
     rereadStoreTls: () => storeTls(settings),
     ...encryptionSettings(settings),

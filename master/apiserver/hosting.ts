@@ -10,7 +10,13 @@ import { servingMemory } from './serving-memory.ts';
 export interface Hosting {
   readonly options: Pick<
     ApiServerOptions,
-    'extension' | 'controllersProcess' | 'monitorsQuorum' | 'memoryPressure' | 'collectProcess' | 'revisionSampleMs'
+    | 'extension'
+    | 'controllersProcess'
+    | 'monitorsQuorum'
+    | 'hasOwnMember'
+    | 'memoryPressure'
+    | 'collectProcess'
+    | 'revisionSampleMs'
   >;
   /** Whether it connects to the stores of --etcd-servers-overrides, and records them. */
   readonly usesOtherStores: boolean;
@@ -46,6 +52,7 @@ export function hostInOwnProcess(
       extension: workloads(settings),
       controllersProcess: placeControllers(settings, memory.monitor, onControllersExit),
       monitorsQuorum: true,
+      hasOwnMember: settings.hasOwnMember,
       memoryPressure: memory.pressure,
       revisionSampleMs: 1_000,
       collectProcess: (metrics) => {

@@ -35,6 +35,7 @@ export class SimMaster implements Station {
     const core = buildServerCore({
       ...common,
       quorum,
+      hasOwnMember: true,
       compactionIntervalMs: 0,
       controllers: CONTROLLERS,
       extension: workloads({ controllers: CONTROLLERS, simulatedNodes: 0 }),
