@@ -17,6 +17,8 @@ const DAY_MS = 86_400_000;
 export const LASTING_FAULTS: Readonly<Record<string, (victim: Victim) => unknown>> = {
   'a hung disk': ({ machine }) => (machine.diskSlowness = 1e12),
   'a fast clock': ({ machine, prng }) => (machine.clockRate = prng.pick([8, 10])),
+  'a frozen process': ({ machine }) => machine.pause(),
+  'a wrong date': ({ machine, prng }) => (machine.wallOffsetMs = prng.pick([-DAY_MS, 60_000, DAY_MS])),
   'a starved CPU': (victim) => starve(victim, victim.prng.pick([300, 600, 900])),
   'forgotten connections': ({ world }) => {
     for (const from of world.members) for (const to of world.members) world.network.forget(from.name, to.name);
@@ -25,8 +27,6 @@ export const LASTING_FAULTS: Readonly<Record<string, (victim: Victim) => unknown
   // Stands for the minutes of writes after which the queue of a hung database is full.
   'a hung database': ({ machine }) =>
     Object.defineProperty(machine.running?.member.replica.writer, 'isFull', { value: true }),
-  'a frozen process': ({ machine }) => machine.pause(),
-  'a wrong date': ({ machine, prng }) => (machine.wallOffsetMs = prng.pick([-DAY_MS, 60_000, DAY_MS])),
   'a slow disk': ({ machine, prng }) => (machine.diskSlowness = prng.pick([250, 500, 1000, 2000, 5000])),
   'a nearly full disk': ({ machine }) => (machine.freeDiskBytes = 1024),
   'a full disk': ({ machine }) => {

@@ -5,6 +5,7 @@ import { DURABILITY_MUTATIONS } from './durability.ts';
 import { LEASE_MUTATIONS } from './leases.ts';
 import { MASTER_MUTATIONS } from './masters.ts';
 import type { Mutation } from './mutation.ts';
+import { PROGRESS_MUTATIONS } from './progress.ts';
 import { STORE_MUTATIONS } from './store.ts';
 import { WATCH_MUTATIONS } from './watch.ts';
 
@@ -18,6 +19,7 @@ export const MUTATIONS: readonly Mutation[] = [
   ...ARCHIVE_MUTATIONS,
   ...MASTER_MUTATIONS,
   ...CONTROLLER_MUTATIONS,
+  ...PROGRESS_MUTATIONS,
 ];
 
 /** Returns the mutations of which the name contains one of `names`; all when there are none. */

@@ -21,8 +21,8 @@ const LOOK_MS = 250;
 const ROUND_TRIPS_MS = [0.4, 2, 20];
 const FAULTS = Object.entries(LASTING_FAULTS);
 const ROLES = Object.entries({
-  'the leader': (world) => world.leader,
   "the controllers' leader": findControllersLeader,
+  'the leader': (world) => world.leader,
   'a follower': (world) => world.members.find((each) => each !== world.leader && each !== findControllersLeader(world)),
 } satisfies Record<string, (world: World) => SimMember | undefined>);
 
@@ -62,9 +62,9 @@ async function moveLeaderAtRandom(world: World): Promise<void> {
 /** Consecutive seeds go through every fault in every role. Further victims are random. Returns the healthy machines. */
 function injectFaults(world: World): readonly SimMember[] {
   const { prng, members, plan } = world;
-  const position = plan.seed - 1;
-  let fault = FAULTS[Math.floor(position / ROLES.length) % FAULTS.length] ?? prng.pick(FAULTS);
-  let role = ROLES[position % ROLES.length] ?? prng.pick(ROLES);
+  const [lap, position] = [Math.floor((plan.seed - 1) / FAULTS.length), (plan.seed - 1) % FAULTS.length];
+  let fault = FAULTS[position] ?? prng.pick(FAULTS);
+  let role = ROLES[(lap + position) % ROLES.length] ?? prng.pick(ROLES);
   let healthy = members;
   while (healthy.length - 1 > members.length / 2) {
     const [[faultName, inject], [roleName, find]] = [fault, role];

@@ -1,0 +1,73 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { MemberId } from '../../base/brand.ts';
+import { Prng } from '../../base/prng.ts';
+import { Fitness } from '../../member/upkeep/fitness.ts';
+
+/** The conditions of the members 0, 1 and 2. Member 0 leads at first. */
+interface Conditions {
+  readonly stallMs?: (member: number, now: { readonly leader: number; readonly round: number }) => number;
+  readonly rates?: readonly number[];
+  readonly offsetsMs?: readonly number[];
+  readonly roundTripMs?: () => number;
+  readonly old?: readonly number[];
+  readonly avoiding?: readonly number[];
+}
+
+/** Runs rounds of probes. Returns the successive leaders and the clock faults at the end. */
+async function run(conditions: Conditions, rounds = 100): Promise<string> {
+  const { stallMs, rates, offsetsMs, roundTripMs, old, avoiding } = conditions;
+  const voters = [0n, 1n, 2n] as MemberId[];
+  let [nowMs, leader, leaders] = [0, 0, '0'];
+  const members = voters.map(
+    (_, i) =>
+      new Fitness({
+        clock: { nowMs: () => nowMs * (rates?.[i] ?? 1), wallMs: () => nowMs + (offsetsMs?.[i] ?? 0) },
+        electionMs: 1000,
+        voters: () => voters,
+        isLeader: () => leader === i,
+        avoidsLeading: () => avoiding?.includes(i) === true,
+        moveLeader: async (to) => {
+          leader = Number(to);
+          leaders += to;
+        },
+        onFact: () => undefined,
+      }),
+  );
+  for (let round = 0; round < rounds; round++) {
+    nowMs += 1000;
+    const probes = members.map((own, i) => ({ own, sent: own.startRound(stallMs?.(i, { leader, round }) ?? 0) }));
+    const reports = members.map((member, i) => (old?.includes(i) ? undefined : member.report()));
+    nowMs += roundTripMs?.() ?? 1;
+    for (const { own, sent } of probes)
+      for (const [i, id] of voters.entries()) if (members[i] !== own) own.heard(id, { sent, report: reports[i] });
+    await Promise.resolve();
+  }
+  return [leaders, ...members.flatMap(({ clockFault }, i) => (clockFault ? `${i} ${clockFault}` : []))].join(', ');
+}
+
+const prng = new Prng(1);
+const SICK: Conditions = { stallMs: (member) => (member === 0 ? 300 : 0) };
+const BUSY: Conditions = { stallMs: (member, { leader }) => (member === leader ? 300 : 0) };
+
+const CASES: readonly (readonly [string, Conditions, string])[] = [
+  ['a slow leader hands over', SICK, '01'],
+  ['not to an older version', { ...SICK, old: [1] }, '02'],
+  ['not to members that avoid leading', { ...SICK, avoiding: [1, 2] }, '0'],
+  ['not for rare stalls', { stallMs: (member, { round }) => (member === 0 && round % 5 === 0 ? 900 : 0) }, '0'],
+  ['not if all are slow', { stallMs: () => 2000 * prng.unit() ** 3 }, '0'],
+  ['not back, if leading is what makes a member slow', BUSY, '012'],
+  ['a fast clock hands over', { rates: [2, 1, 1] }, '01, 0 fast'],
+  ['a slow clock hands over', { rates: [0.5, 1, 1] }, '01, 0 slow'],
+  ["a follower's clock is no verdict on the leader", { rates: [1, 0.5, 1] }, '0, 1 slow'],
+  ['one witness is not enough', { rates: [1, 0.5, 1], old: [2] }, '0'],
+  ['a wrong date does not matter to the store', { offsetsMs: [60_000, 0, -60_000] }, '0, 0 ahead, 2 behind'],
+  ['delays do not look like a wrong clock', { roundTripMs: () => 30_000 * prng.unit() }, '0'],
+];
+
+for (const [name, conditions, expected] of CASES)
+  test(`fitness: ${name}`, async () => assert.equal(await run(conditions), expected));
+
+test('fitness: hand-overs that do not help become ever rarer', async () => {
+  assert.equal(await run(BUSY, 3600), '0120101');
+});
