@@ -285,6 +285,7 @@ export function makeSlowDisk(context: MemberContext): SlowDisk {
     self: member.id,
     electionMs: member.times.electionMs,
     status: () => context.raft.status(),
+    diskMsOf: (peer) => member.fitness.diskMsOf(peer),
     stepDown: (waitedMs) => events.stepDown('slow-disk', waitedMs),
   });
 }

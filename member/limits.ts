@@ -153,6 +153,10 @@ export const MEMBER_LIMITS = {
   slowDiskShare: 0.25,
   /** The disk is healthy again below this fraction of the election timeout. */
   goodDiskShare: 0.1,
+  /** A leader steps down for a slow disk only if a follower's is this many times faster. */
+  fasterDiskFactor: 5,
+  /** The part of the longest write that still counts after each further one. */
+  diskPeakDecay: 0.98,
   /** The weight of the latest write in the moving average. */
   diskAverageShare: 0.2,
   /**

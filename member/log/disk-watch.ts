@@ -11,6 +11,7 @@ export class DiskWatch {
   readonly #clock: Clock;
   #sinceMs: number | undefined;
   #averageMs = 0;
+  #peakMs = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -23,12 +24,23 @@ export class DiskWatch {
 
   ended(): void {
     this.#averageMs += (this.waitedMs - this.#averageMs) * MEMBER_LIMITS.diskAverageShare;
+    this.#peakMs = this.peakMs * MEMBER_LIMITS.diskPeakDecay;
     this.#sinceMs = undefined;
   }
 
   /** The elapsed time of the write in progress, or 0. */
   get waitedMs(): number {
     return this.#sinceMs === undefined ? 0 : this.#clock.nowMs() - this.#sinceMs;
+  }
+
+  /** The longer of the average and the write in progress. */
+  get writeMs(): number {
+    return Math.max(this.waitedMs, this.#averageMs);
+  }
+
+  /** About the longest of the last writes, including the one in progress. */
+  get peakMs(): number {
+    return Math.max(this.waitedMs, this.#peakMs);
   }
 
   /** A moving average over the last writes. */
@@ -43,14 +55,16 @@ export interface SlowDiskOptions {
   readonly self: MemberId;
   readonly electionMs: number;
   readonly status: () => RaftStatus;
+  /** Returns how long a write to a peer's log can take, or 0 if that is not known. */
+  readonly diskMsOf: (peer: MemberId) => number;
   /** Steps down in favour of the most up-to-date follower. */
   readonly stepDown: (waitedMs: number) => void;
 }
 
 /**
  * Makes a leader with a stalled or slow disk step down, because it delays every write in the cluster. It does so only
- * if a follower has persisted more than the leader: if all disks are slow, another leader would be no better. A leader
- * that is re-elected anyway is exempt for several election timeouts.
+ * if a follower with a much faster disk has persisted more than the leader: if all disks are slow, another leader would
+ * be no better. A leader that is re-elected anyway is exempt for several election timeouts.
  */
 export class SlowDisk {
   readonly #options: SlowDiskOptions;
@@ -71,7 +85,7 @@ export class SlowDisk {
     this.#look();
     if (!this.#isSlow || clock.nowMs() < this.#restUntilMs || !this.#hasSuccessor()) return;
     this.#restUntilMs = clock.nowMs() + MEMBER_LIMITS.slowDiskRestElectionTimeouts * this.#options.electionMs;
-    stepDown(Math.max(watch.waitedMs, watch.averageMs));
+    stepDown(watch.writeMs);
   }
 
   #look(): void {
@@ -79,15 +93,15 @@ export class SlowDisk {
     const { stalledDiskShare, slowDiskShare, goodDiskShare } = MEMBER_LIMITS;
     const { waitedMs, averageMs } = watch;
     if (waitedMs >= stalledDiskShare * electionMs || averageMs >= slowDiskShare * electionMs) this.#isSlow = true;
-    else if (Math.max(waitedMs, averageMs) < goodDiskShare * electionMs) this.#isSlow = false;
+    else if (watch.writeMs < goodDiskShare * electionMs) this.#isSlow = false;
   }
 
   #hasSuccessor(): boolean {
-    const { self, status } = this.#options;
+    const { self, status, watch, diskMsOf } = this.#options;
     const { role, progress } = status();
     if (role !== 'leader') return false;
     const own = progress.find(({ member }) => member === self)?.match ?? 0;
-    return progress.some(
+    return progress.filter(({ member }) => MEMBER_LIMITS.fasterDiskFactor * diskMsOf(member) <= watch.writeMs).some(
       ({ member, learner, recentActive, match }) => member !== self && !learner && recentActive && match > own,
     );
   }

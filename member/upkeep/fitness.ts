@@ -14,6 +14,8 @@ import {
 export interface FitnessOptions {
   readonly clock: Pick<Clock, 'nowMs' | 'wallMs'>;
   readonly electionMs: number;
+  /** Returns how long a write to the log can take. */
+  readonly diskMs: () => number;
   readonly voters: () => readonly MemberId[];
   readonly isLeader: () => boolean;
   /** Reports whether this member would give up leadership for another reason. */
@@ -71,8 +73,14 @@ export class Fitness {
       stallMs: Math.round(this.#stallMs),
       delayMs: Math.round(Math.max(0, ...this.#delaysMs)),
       handicapMs: Math.round(handicapMs),
+      diskMs: Math.round(this.#options.diskMs()),
       canLead: this.#delaysMs.length > 0 && !this.#hasWrongRate && !this.#options.avoidsLeading(),
     };
+  }
+
+  /** Returns how long a write to a voter's log can take, or 0 if it has not said. */
+  diskMsOf(voter: MemberId): number {
+    return this.#answers.get(voter)?.report?.diskMs ?? 0;
   }
 
   /** Reports whether a voter said that it waits for its own CPU or disk. */

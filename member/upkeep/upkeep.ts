@@ -7,6 +7,7 @@ import type { ActiveAlarm } from '../../storage/machine/machine.ts';
 import type { MemberConfig } from '../config.ts';
 import { FITNESS_LIMITS, MEMBER_LIMITS } from '../limits.ts';
 import type { LocalMember } from '../local-member.ts';
+import type { DiskWatch } from '../log/disk-watch.ts';
 import type { MemberIo } from '../member-io.ts';
 import type { MemberMetrics } from '../metrics.ts';
 import type { MemberFact, Shortage } from '../observer.ts';
@@ -25,7 +26,7 @@ export interface UpkeepOptions {
   readonly member: LocalMember;
   readonly metrics: MemberMetrics;
   readonly raft: { readonly commit: number };
-  readonly disk: { readonly waitedMs: number };
+  readonly disk: DiskWatch;
   readonly events: { fact(fact: MemberFact): void; fence(reason: string): void };
 }
 
@@ -176,12 +177,13 @@ async function leastFreeBytes(
   return data === undefined || log === undefined ? (data ?? log) : Math.min(data, log);
 }
 
-function createFitness({ member, events }: UpkeepOptions): Fitness {
+function createFitness({ member, events, disk }: UpkeepOptions): Fitness {
   const { electionMs } = member.times;
   const timeoutMs = MEMBER_LIMITS.transferElectionTimeouts * electionMs;
   return new Fitness({
     clock: member.io.clock,
     electionMs,
+    diskMs: () => disk.peakMs,
     voters: () => member.machine.conf().voters,
     isLeader: () => member.isLeader,
     avoidsLeading: () => member.isStopping || member.fenced !== undefined || member.shortage !== undefined,

@@ -2192,8 +2192,9 @@ export interface PeerFitness {
   readonly delayMs: number;
   readonly handicapMs: number;
   readonly canLead: boolean;
+  readonly diskMs: number;
 }
-export const EMPTY_PEER_FITNESS: PeerFitness = { nowMs: 0, wallMs: 0, stallMs: 0, delayMs: 0, handicapMs: 0, canLead: false };
+export const EMPTY_PEER_FITNESS: PeerFitness = { nowMs: 0, wallMs: 0, stallMs: 0, delayMs: 0, handicapMs: 0, canLead: false, diskMs: 0 };
 export function encodePeerFitness(message: PeerFitness): Uint8Array {
   return encode(message, writePeerFitness);
 }
@@ -2207,8 +2208,9 @@ export function writePeerFitness(w: Writer, m: PeerFitness): void {
   if (m.delayMs !== 0) w.uint64(32, m.delayMs);
   if (m.handicapMs !== 0) w.uint64(40, m.handicapMs);
   if (m.canLead) w.bool(48, m.canLead);
+  if (m.diskMs !== 0) w.uint64(56, m.diskMs);
 }
-const KNOWN_PEER_FITNESS: ReadonlySet<number> = new Set([1, 2, 3, 4, 5, 6]);
+const KNOWN_PEER_FITNESS: ReadonlySet<number> = new Set([1, 2, 3, 4, 5, 6, 7]);
 export function readPeerFitness(r: Reader): PeerFitness {
   let nowMs = 0;
   let wallMs = 0;
@@ -2216,6 +2218,7 @@ export function readPeerFitness(r: Reader): PeerFitness {
   let delayMs = 0;
   let handicapMs = 0;
   let canLead = false;
+  let diskMs = 0;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 8:
@@ -2236,9 +2239,12 @@ export function readPeerFitness(r: Reader): PeerFitness {
       case 48:
         canLead = r.bool();
         break;
+      case 56:
+        diskMs = r.uint64();
+        break;
       default:
         r.skip(tag, 'PeerFitness', KNOWN_PEER_FITNESS);
     }
   }
-  return { nowMs, wallMs, stallMs, delayMs, handicapMs, canLead };
+  return { nowMs, wallMs, stallMs, delayMs, handicapMs, canLead, diskMs };
 }
