@@ -101,8 +101,8 @@ export class SlowDisk {
     const { role, progress } = status();
     if (role !== 'leader') return false;
     const own = progress.find(({ member }) => member === self)?.match ?? 0;
-    return progress.filter(({ member }) => MEMBER_LIMITS.fasterDiskFactor * diskMsOf(member) <= watch.writeMs).some(
-      ({ member, learner, recentActive, match }) => member !== self && !learner && recentActive && match > own,
-    );
+    return progress
+      .filter(({ member }) => MEMBER_LIMITS.fasterDiskFactor * diskMsOf(member) <= watch.writeMs)
+      .some(({ member, learner, recentActive, match }) => member !== self && !learner && recentActive && match > own);
   }
 }
