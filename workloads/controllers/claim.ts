@@ -1,3 +1,5 @@
+import { forEachBounded } from '../../apiserver/client/calls.ts';
+import { WORKLOAD_LIMITS } from '../limits.ts';
 import { selects } from '../../apiserver/api/meta/label-selector.ts';
 import { isNotFound, unless } from '../../apiserver/client/calls.ts';
 import type { Stored } from '../../apiserver/client/informer.ts';
@@ -43,15 +45,13 @@ export async function claim<O extends Stored, D extends Stored>(
   const matches = (object: D): boolean => selects(selector, object.metadata.labels) && isMember(object);
   const { namespace = '', name = '', uid, deletionTimestamp } = owner.metadata;
   const claimed: D[] = [];
-  for (const object of tools.controlledBy(shape, owner)) {
-    if (matches(object)) claimed.push(object);
-    else if (!deletionTimestamp)
-      await unless(
-        tools.update<D>(shape, object, (draft) => release(draft, owner)),
-        isNotFound,
-      );
-  }
+  const strays: D[] = [];
+  for (const object of tools.controlledBy(shape, owner)) (matches(object) ? claimed : strays).push(object);
   if (deletionTimestamp) return claimed;
+  if (strays.length > 0)
+    await forEachBounded(strays, WORKLOAD_LIMITS.podConcurrency, (stray) =>
+      unless(tools.update<D>(shape, stray, (draft) => release(draft, owner)), isNotFound),
+    );
   const orphans = tools
     .orphans(shape, namespace)
     .filter((object) => matches(object) && !object.metadata.deletionTimestamp && mayAdopt(object));
@@ -59,13 +59,13 @@ export async function claim<O extends Stored, D extends Stored>(
   // The cache may not show yet that the owner is being deleted, in which case adopted objects would be deleted with it.
   const live = await tools.live(ownerShape, namespace, name);
   if (live === undefined || live.metadata.uid !== uid || live.metadata.deletionTimestamp) return claimed;
-  for (const orphan of orphans) {
+  await forEachBounded(orphans, WORKLOAD_LIMITS.podConcurrency, async (orphan) => {
     const adopted = await unless(
       tools.update<D>(shape, orphan, (draft) => adopt(draft, controllerReference(ownerShape, owner))),
       isNotFound,
     );
     if (adopted !== undefined && isControlledBy(adopted, owner)) claimed.push(adopted);
-  }
+  });
   return claimed;
 }
 
