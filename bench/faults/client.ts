@@ -55,7 +55,7 @@ export class Client {
     const data = { sentMs: String(performance.now()), padding: 'x'.repeat(1000) };
     this.#send('writes', `${NAMESPACE}/configmaps`, { metadata: { name: randomUUID() }, data });
     this.#send('reads', NAMESPACE);
-    if (this.#watch?.destroyed !== false) this.#resumeWatch();
+    if (this.#watch === undefined || this.#watch.closed || this.#watch.readableEnded) this.#resumeWatch();
   }
 
   #send(kind: Kind, path: string, body?: object): void {
@@ -70,13 +70,10 @@ export class Client {
   #resumeWatch(): void {
     let rest = '';
     this.#watch = this.#request(`${NAMESPACE}/configmaps?watch=1&resourceVersion=${this.#resourceVersion}`);
-    this.#watch.on('response', (headers) => {
-      if (headers[':status'] !== 200) return void this.#watch?.resume();
-      this.#watch?.setEncoding('utf8').on('data', (text: string) => {
-        const lines = (rest + text).split('\n');
-        rest = lines.pop() ?? '';
-        for (const line of lines) this.#onEvent(JSON.parse(line) as WatchEvent);
-      });
+    this.#watch.setEncoding('utf8').on('data', (text: string) => {
+      const lines = (rest + text).split('\n');
+      rest = lines.pop() ?? '';
+      for (const line of lines) if (line.startsWith('{"type"')) this.#onEvent(JSON.parse(line) as WatchEvent);
     });
   }
 

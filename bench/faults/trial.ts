@@ -1,10 +1,9 @@
 // The process that measures one fault on one side, in new network and mount namespaces. It sends 'ready', waits for a
 // message, sends its Stalls, and cleans up when its parent disconnects.
 import { once } from 'node:events';
-import { writeFile } from 'node:fs/promises';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { temporaryFolder } from '../../test/kit/cluster.ts';
 import { createNetwork } from '../../test/kit/hosts.ts';
 import { type Heal, listProcessTree } from '../../test/kit/machine-faults.ts';
 import { eventually } from '../../test/kit/process.ts';
@@ -29,13 +28,14 @@ const WARM_UP_MS = 3000;
 const trial = JSON.parse(process.argv[2] ?? '') as Trial;
 const disconnected = once(process, 'disconnect');
 const network = await createNetwork(3, { includesSelf: true });
-const folder = await temporaryFolder();
+// The disks' images are in memory, because the syncs of all masters would otherwise wait for one shared disk.
+const folder = await mkdtemp('/dev/shm/keelson-bench-');
 const masters: Master[] = [];
 let heal: Heal | undefined;
 try {
   for (const host of network.hosts)
-    masters.push({ host, disk: await SmallDisk.make(folder.path, host.address), processes: [] });
-  const site = { side: trial.side, folder: folder.path, masters, outside: network.outside };
+    masters.push({ host, disk: await SmallDisk.make(folder, host.address), processes: [] });
+  const site = { side: trial.side, folder, masters, outside: network.outside };
   await Promise.race([measure(site).then((stalls) => process.send?.(stalls)), disconnected]);
   await disconnected;
 } finally {
@@ -43,7 +43,7 @@ try {
   await network.close();
   if (trial.logs !== undefined) await saveLogs(trial.logs);
   for (const { disk } of masters) await disk.unmount();
-  await folder.remove();
+  await rm(folder, { recursive: true });
 }
 process.exit();
 

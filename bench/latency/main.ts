@@ -1,6 +1,5 @@
 import { join } from 'node:path';
 import { temporaryFolder } from '../../test/kit/cluster.ts';
-import type { PeerRelay } from '../../test/kit/etcd.ts';
 import { installClients } from '../clients.ts';
 import { ControlPlane } from '../failover/control-plane.ts';
 import { prepare } from '../failover/masters.ts';
@@ -12,9 +11,10 @@ import { median } from '../report.ts';
 import { orderIn } from '../rounds.ts';
 import { withSides } from '../servers.ts';
 import { POD_LOADS } from './pod-loads.ts';
-import { withRelay } from './relay.ts';
+import { Relay } from './relay.ts';
 import { STORE_LOADS, type TimedLoad } from './store-loads.ts';
 
+const WARM_UP_SECONDS = 4;
 const NAMES = [...new Set([...STORE_LOADS, ...POD_LOADS].map(({ name }) => name))];
 
 export const LATENCY_HELP = `keelson bench latency: three members that are far apart, beside etcd and Kubernetes
@@ -30,8 +30,8 @@ interface Plan {
   readonly names: readonly string[];
   readonly rounds: number;
   readonly seconds: number;
-  readonly roundTripMs: number;
-  readonly relay: PeerRelay;
+  readonly roundTripsMs: readonly number[];
+  readonly relay: Relay;
 }
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
@@ -45,18 +45,23 @@ export async function benchLatency(args: readonly string[]): Promise<number> {
   print(`${machineText(thisMachine())}\n`);
   print('| round trip | operation | Keelson | etcd | ratio of times (range) | in round trips: Keelson | etcd |');
   print('|--:|---|--:|--:|--:|--:|--:|');
-  for (const roundTripMs of values['round-trip'] === undefined ? [2, 20] : [values['round-trip']])
-    for (const compare of [compareStores, comparePods])
-      await withRelay(roundTripMs, (relay) => compare({ ...values, names, roundTripMs, relay }));
+  const roundTripsMs = values['round-trip'] === undefined ? [2, 20] : [values['round-trip']];
+  for (const compare of [compareStores, comparePods]) {
+    const relay = new Relay();
+    await compare({ ...values, names, roundTripsMs, relay }).finally(() => relay.close());
+  }
   return 0;
 }
 
 async function compareStores(plan: Plan): Promise<void> {
   const loads = STORE_LOADS.filter(({ name }) => plan.names.includes(name));
   if (loads.length === 0) return;
-  await withSides({ sides: ['keelson', 'etcd'], members: 3, relay: plan.relay }, async (sides) => {
+  await withSides({ sides: ['keelson', 'etcd'], members: 3, relay: plan.relay.listen }, async (sides) => {
     const targets = sides.map(({ urls }) => ({ urls, seconds: plan.seconds }));
-    for (const load of loads) await compareLoad(load, targets, plan);
+    // One client would take minutes to get V8 to compile all code.
+    for (const load of loads.filter(({ isHeavy }) => isHeavy))
+      for (const { urls } of sides) await load.run({ urls, seconds: WARM_UP_SECONDS });
+    await compareLoads(loads, targets, plan);
   });
 }
 
@@ -64,19 +69,36 @@ async function comparePods(plan: Plan): Promise<void> {
   if (!plan.names.includes('pods')) return;
   const folder = await temporaryFolder();
   const withPlane = (side: SideName, use: (url: string) => Promise<void>): Promise<void> =>
-    ControlPlane.use(side, { folder: join(folder.path, side), relay: plan.relay, isTuned: true }, async (plane) => {
-      await prepare(plane);
-      await use(plane.apiUrl(await plane.leadingMaster()));
-    });
+    ControlPlane.use(
+      side,
+      { folder: join(folder.path, side), relay: plan.relay.listen, isTuned: true },
+      async (plane) => {
+        await prepare(plane);
+        await use(plane.apiUrl(await plane.leadingMaster()));
+      },
+    );
   await withPlane('kubernetes', (theirs) =>
-    withPlane('keelson', async (ours) => {
-      for (const load of POD_LOADS) await compareLoad(load, [ours, theirs], plan);
-    }),
+    withPlane('keelson', (ours) => compareLoads(POD_LOADS, [ours, theirs], plan)),
   ).finally(folder.remove);
 }
 
+async function compareLoads<Target>(
+  loads: readonly TimedLoad<Target>[],
+  targets: readonly Target[],
+  { roundTripsMs, relay, rounds }: Plan,
+): Promise<void> {
+  for (const roundTripMs of roundTripsMs) {
+    relay.setRoundTrip(roundTripMs);
+    for (const load of loads) await compareLoad(load, targets, { rounds, roundTripMs });
+  }
+}
+
 /** Runs a load on Keelson's target and the other in turn, and prints its row. */
-async function compareLoad<Target>(load: TimedLoad<Target>, targets: readonly Target[], plan: Plan): Promise<void> {
+async function compareLoad<Target>(
+  load: TimedLoad<Target>,
+  targets: readonly Target[],
+  plan: Record<'rounds' | 'roundTripMs', number>,
+): Promise<void> {
   await Promise.all(targets.map((target) => load.run(target)));
   const sides = targets.map((target) => ({ target, timesMs: [] as number[] }));
   for (let round = 1; round <= Math.ceil(plan.rounds); round++)

@@ -2,7 +2,7 @@
 import { connect, createServer, type Socket } from 'node:net';
 import { parentPort, workerData } from 'node:worker_threads';
 
-const { delayMs, host } = workerData as { readonly delayMs: number; readonly host: string };
+const { delayMs, host } = workerData as { readonly delayMs: Float64Array; readonly host: string };
 const SOCKET = { noDelay: true, allowHalfOpen: true };
 /** Timers are accurate to this time, so the end of a delay is spent in short sleeps, between which sockets are read. */
 const TIMER_MS = 1.5;
@@ -28,7 +28,7 @@ function forward(from: Socket, to: Socket): void {
 }
 
 function delay(deliver: () => void): void {
-  if (queue.push({ dueMs: performance.now() + delayMs, deliver }) === 1) setImmediate(deliverDue);
+  if (queue.push({ dueMs: performance.now() + (delayMs[0] ?? 0), deliver }) === 1) setImmediate(deliverDue);
 }
 
 function deliverDue(): void {

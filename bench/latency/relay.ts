@@ -4,19 +4,27 @@ import type { PeerRelay } from '../../test/kit/etcd.ts';
 
 const HOST = '127.0.0.2';
 
-/** Calls `use` with a relay that adds half of `roundTripMs` in each direction, without limiting the bandwidth. */
-export async function withRelay<T>(roundTripMs: number, use: (relay: PeerRelay) => Promise<T>): Promise<T> {
-  const workerData = { delayMs: roundTripMs / 2, host: HOST };
-  const worker = new Worker(new URL('./relay-worker.js', import.meta.url), { workerData });
-  try {
-    return await use(async (ports) => {
-      for (const port of ports) {
-        worker.postMessage(port);
-        await once(worker, 'message');
-      }
-      return HOST;
-    });
-  } finally {
-    await worker.terminate();
+/** Relays the connections between members. It starts without a delay, because kube-apiserver starts slowly with one. */
+export class Relay {
+  readonly #delayMs = new Float64Array(new SharedArrayBuffer(8));
+  readonly #worker = new Worker(new URL('./relay-worker.js', import.meta.url), {
+    workerData: { delayMs: this.#delayMs, host: HOST },
+  });
+
+  readonly listen: PeerRelay = async (ports) => {
+    for (const port of ports) {
+      this.#worker.postMessage(port);
+      await once(this.#worker, 'message');
+    }
+    return HOST;
+  };
+
+  /** Delays each direction by half of `roundTripMs`. */
+  setRoundTrip(roundTripMs: number): void {
+    this.#delayMs[0] = roundTripMs / 2;
+  }
+
+  async close(): Promise<void> {
+    await this.#worker.terminate();
   }
 }

@@ -13,6 +13,7 @@ export interface TimedLoad<Target> {
   /** Selects it on the command line, together with the other loads of that name. */
   readonly name: string;
   readonly text: string;
+  readonly isHeavy?: boolean;
   /** Returns the time of one operation in milliseconds. */
   run(target: Target): Promise<number>;
 }
@@ -64,6 +65,7 @@ function closedLoops(name: string, what: string): readonly TimedLoad<Members>[] 
     variants.map(({ who, first, ...size }) => ({
       name,
       text: `${what}, ${who}`,
+      isHeavy: size.clients > 1,
       run: async ({ urls, seconds }) => {
         const { errors, perSecond } = await workload.run(urls.slice(first), size, seconds);
         if (errors > 0) throw new Error(`${errors} requests of the load ${name} failed`);

@@ -1,11 +1,10 @@
-import { forEachBounded } from '../../apiserver/client/calls.ts';
-import { WORKLOAD_LIMITS } from '../limits.ts';
 import { selects } from '../../apiserver/api/meta/label-selector.ts';
-import { isNotFound, unless } from '../../apiserver/client/calls.ts';
+import { forEachBounded, isNotFound, unless } from '../../apiserver/client/calls.ts';
 import type { Stored } from '../../apiserver/client/informer.ts';
 import type { Tools } from '../../apiserver/client/record.ts';
 import type { LabelSelector, OwnerReference } from '../../apiserver/scheme/meta-v1.ts';
 import type { Shape } from '../../apiserver/scheme/shapes.ts';
+import { WORKLOAD_LIMITS } from '../limits.ts';
 
 /** Returns the reference by which `owner` controls an object. */
 export function controllerReference<O extends Stored>(shape: Shape<O>, { metadata }: O): OwnerReference {
@@ -50,7 +49,10 @@ export async function claim<O extends Stored, D extends Stored>(
   if (deletionTimestamp) return claimed;
   if (strays.length > 0)
     await forEachBounded(strays, WORKLOAD_LIMITS.podConcurrency, (stray) =>
-      unless(tools.update<D>(shape, stray, (draft) => release(draft, owner)), isNotFound),
+      unless(
+        tools.update<D>(shape, stray, (draft) => release(draft, owner)),
+        isNotFound,
+      ),
     );
   const orphans = tools
     .orphans(shape, namespace)
