@@ -58,7 +58,11 @@ export class SteeredClock implements Clock {
     const dueMs = this.nowMs() + Math.max(0, delayMs);
     const cancel = this.#timers.add(dueMs, fire);
     if (this.#timers.firstMs === dueMs) this.#arm();
-    return cancel;
+    return () => {
+      cancel();
+      // The system timer would keep a stopped cluster in memory until it fires.
+      if (this.#timers.firstMs === undefined) this.#cancelNext();
+    };
   }
 
   /** Advances the clock by `ms`. Concurrent calls are serialized. */
