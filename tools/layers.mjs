@@ -67,11 +67,13 @@ const MAY_IMPORT = {
   chaos: [...CORE, 'kube', 'config', 'master', 'inject', 'explore', 'chaos', 'test/kit'],
   // An entry point: the `member` command with a faulty disk.
   'chaos/cluster/test-build': [...CORE, 'config', 'master', 'cli', 'chaos'],
+  // Whole masters with their clients and faults, which the benchmarks use too.
+  'chaos/cluster/site': ['base', 'kube', 'test/kit', 'chaos/checkers'],
   // Checkers take plain data, so that any history can be checked.
   'chaos/checkers': ['base', 'backup', 'proto', 'storage', 'chaos/models'],
   'chaos/models': ['base', 'proto', 'chaos/checkers'],
   'test/kit': ['base', 'io', 'proto', 'client', 'kube'],
-  bench: ['base', 'io', 'proto', 'http2', 'client', 'rpc', 'kube', 'test/kit', 'chaos/checkers'],
+  bench: ['base', 'io', 'proto', 'http2', 'client', 'rpc', 'kube', 'test/kit', 'chaos/checkers', 'chaos/cluster/site'],
   test: [
     ...CORE,
     'test/kit',

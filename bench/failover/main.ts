@@ -1,8 +1,8 @@
 import { join } from 'node:path';
+import { FAULTS } from '../../chaos/cluster/site/faults.ts';
 import { temporaryFolder } from '../../test/kit/cluster.ts';
 import { type Store, startKeelson, startRealEtcd } from '../../test/kit/etcd.ts';
 import { installClients } from '../clients.ts';
-import { FAULTS } from '../faults/catalogue.ts';
 import { compareFaults } from '../faults/compare.ts';
 import { anyText, oneOf, parseFlags, positives, UsageError } from '../flags.ts';
 import { machineText, thisMachine } from '../report/machine.ts';

@@ -2,8 +2,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { Fault } from '../../chaos/cluster/site/faults.ts';
 import { UsageError } from '../flags.ts';
-import type { Fault } from './catalogue.ts';
 import { formatRow, type Stalls, TABLE_HEAD } from './report.ts';
 import type { Trial } from './trial.ts';
 

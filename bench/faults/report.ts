@@ -1,6 +1,6 @@
 import { findLongestStall, lengthOf, type Span } from '../../chaos/checkers/progress.ts';
+import { KINDS, type Kind } from '../../chaos/cluster/site/client.ts';
 import { median } from '../report.ts';
-import { KINDS, type Kind } from './client.ts';
 
 /** The longest stall of any client in milliseconds; infinite if a client did not recover. */
 export type Stalls = Readonly<Record<Kind, number>>;

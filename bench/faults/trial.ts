@@ -4,14 +4,13 @@ import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { type Kind, startClients } from '../../chaos/cluster/site/client.ts';
+import { FAULTS } from '../../chaos/cluster/site/faults.ts';
+import { findLeader, type Master, type Site, startSite } from '../../chaos/cluster/site/masters.ts';
 import { createNetwork } from '../../test/kit/hosts.ts';
 import { type Heal, listProcessTree } from '../../test/kit/machine-faults.ts';
-import { eventually } from '../../test/kit/process.ts';
 import { SmallDisk } from '../../test/kit/small-disk.ts';
 import type { SideName } from '../kube/servers.ts';
-import { FAULTS } from './catalogue.ts';
-import { Client, KINDS, type Kind } from './client.ts';
-import { findLeader, type Master, type Site, startSite } from './masters.ts';
 import { type Stalls, worstStallMs } from './report.ts';
 
 /** The argument of the process, as JSON. */
@@ -23,14 +22,12 @@ export interface Trial {
   readonly logs: string | undefined;
 }
 
-const WARM_UP_MS = 3000;
-
 const trial = JSON.parse(process.argv[2] ?? '') as Trial;
 const disconnected = once(process, 'disconnect');
 const network = await createNetwork(3, { includesSelf: true });
 // The disks' images are in memory, because the syncs of all masters would otherwise wait for one shared disk.
 const folder = await mkdtemp('/dev/shm/keelson-bench-');
-const masters: Master[] = [];
+const masters: Master<SmallDisk>[] = [];
 let heal: Heal | undefined;
 try {
   for (const host of network.hosts)
@@ -51,7 +48,7 @@ async function measure(site: Site): Promise<Stalls> {
   const url = await startSite(site);
   process.send?.('ready');
   await once(process, 'message');
-  const clients = await eventually('a working client on each master', () => startClients(url), { timeoutMs: 60_000 });
+  const clients = await startClients(url, masters);
   const leader = await findLeader(site);
   const pids = await listProcessTree(leader.processes.map(({ pid }) => pid));
   const peers = network.hosts.filter((host) => host !== leader.host);
@@ -71,17 +68,6 @@ async function measure(site: Site): Promise<Stalls> {
       period,
     );
   return { writes: worst('writes'), reads: worst('reads'), watches: worst('watches') };
-}
-
-/** Returns undefined unless the balancer gave each master one client, and all of them work. */
-async function startClients(url: string): Promise<readonly Client[] | undefined> {
-  const clients = masters.map(() => new Client(url));
-  for (const client of clients) client.start();
-  await pause(WARM_UP_MS);
-  const working = clients.filter(({ successes }) => KINDS.every((kind) => successes[kind].length > 0));
-  if (new Set(working.map(({ server }) => server)).size === masters.length) return clients;
-  for (const client of clients) client.stop();
-  return undefined;
 }
 
 async function saveLogs(logs: string): Promise<void> {

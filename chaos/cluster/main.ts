@@ -6,6 +6,7 @@ import { CLUSTER_LIMITS } from './limits.ts';
 import { optionsOf, USAGE } from './options.ts';
 import { figuresOf, type Gap } from './probe.ts';
 import { type RunReport, runChaos } from './run.ts';
+import { runMastersCommand } from './sick/command.ts';
 import { timelineHtml } from './timeline.ts';
 
 /** Runs a chaos test. Exit code 1 when a checker found a violation, 2 when the arguments are wrong. */
@@ -76,4 +77,5 @@ function jsonOf({ journal, ...report }: RunReport): object {
   return { ...report, startMs: journal.startMs, journal: journal.lines };
 }
 
-process.exitCode = await main(process.argv.slice(2));
+const args = process.argv.slice(2);
+process.exitCode = await (args[0] === 'masters' ? runMastersCommand(args.slice(1)) : main(args));

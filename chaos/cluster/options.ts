@@ -27,7 +27,8 @@ const FLAGS = {
   help: { type: 'boolean', short: 'h', default: false },
 } as const;
 
-const listed = (all: readonly { readonly name: string; readonly summary: string }[]): string =>
+/** Formats a catalogue for the help. */
+export const listed = (all: readonly { readonly name: string; readonly summary: string }[]): string =>
   all.map(({ name, summary }) => `    ${name.padEnd(14)} ${summary}`).join('\n');
 
 export const USAGE = `Runs a cluster of real processes with gRPC or Kubernetes API clients, injects faults, and checks the results.
@@ -37,6 +38,7 @@ export const USAGE = `Runs a cluster of real processes with gRPC or Kubernetes A
   npm run chaos -- --fault kill,pause --members 5 --seed 7  five members, seed 7
   npm run chaos -- --fault kill-master,pause-api --workload objects,informers,leader-election
                                                             Kubernetes clients; an API server beside each member
+  npm run chaos -- masters --help                           whole masters, one of which stays sick
 
   --fault LIST      faults to inject, separated by commas (${FLAGS.fault.default})
 ${listed(FAULTS)}
@@ -88,7 +90,12 @@ class BadFlag extends Error {
   override readonly name = 'BadFlag';
 }
 
-function chosen<T extends { readonly name: string }>(flag: string, all: readonly T[], list: string): readonly T[] {
+/** Returns the entries that a flag names, separated by commas. Errors: BadFlag. */
+export function chosen<T extends { readonly name: string }>(
+  flag: string,
+  all: readonly T[],
+  list: string,
+): readonly T[] {
   return list.split(',').map((name) => {
     const found = all.find((each) => each.name === name);
     if (found !== undefined) return found;
@@ -96,7 +103,8 @@ function chosen<T extends { readonly name: string }>(flag: string, all: readonly
   });
 }
 
-function numberOf(flag: string, text: string, lowest: number, highest: number): number {
+/** Parses a flag's number. Errors: BadFlag. */
+export function numberOf(flag: string, text: string, lowest: number, highest: number): number {
   const value = Number(text);
   if (text.trim() !== '' && value >= lowest && value <= highest) return value;
   throw new BadFlag(`--${flag} ${text}: must be a number from ${lowest} to ${highest}`);

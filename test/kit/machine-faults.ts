@@ -46,6 +46,17 @@ export const hangDisk = (disk: SmallDisk): Promise<Heal> =>
   // On a plain directory, fsfreeze would freeze the machine's own file system.
   hold({ apply: 'mountpoint "$1" && fsfreeze -f "$1"', undo: 'mountpoint "$1" && fsfreeze -u "$1"' }, [disk.path]);
 
+/**
+ * Fails every write to a disk. Linux remounts it read-only only when no file is open for writing, so until then its
+ * files are immutable. Needs root.
+ */
+export function makeReadOnly(disk: SmallDisk): Promise<Heal> {
+  const change = (flag: string): string => `find "$1" -xdev -type f,d -exec chattr ${flag} {} +`;
+  const remount = 'for try in $(seq 100); do mount -o remount,ro "$1" && break; sleep 0.2; done';
+  const apply = `mountpoint "$1" && { ${change('+i')}; ${remount} & }`;
+  return hold({ apply, undo: `wait; mountpoint "$1" && mount -o remount,rw "$1" && ${change('-i')}` }, [disk.path]);
+}
+
 /** One limit in both versions of Linux's control groups. */
 interface Limit {
   readonly v1: readonly [controller: string, file: string, value: string];

@@ -1,18 +1,20 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Host } from '../../test/kit/hosts.ts';
-import { freeze, type Heal, hangDisk, slowDisk, starveCpu } from '../../test/kit/machine-faults.ts';
-import { dropFrom, forgetConnections, partition, separate } from '../../test/kit/network-faults.ts';
+import { assert } from '../../../base/assert.ts';
+import type { Host } from '../../../test/kit/hosts.ts';
+import { freeze, type Heal, hangDisk, slowDisk, starveCpu } from '../../../test/kit/machine-faults.ts';
+import { dropFrom, forgetConnections, partition, separate } from '../../../test/kit/network-faults.ts';
+import { SmallDisk } from '../../../test/kit/small-disk.ts';
 import type { Master } from './masters.ts';
 
-/** The master that leads the store, and its surroundings. */
-interface Victim extends Master {
+/** The master that gets a fault, and its surroundings. */
+export interface Victim extends Master {
   /** All its processes, including their children. */
   readonly pids: readonly number[];
   readonly peers: readonly Host[];
   readonly outside: Host;
 }
 
-/** One row of the table. */
+/** A fault of one master. `text` is its row in the benchmark, whose victim is the store's leader. */
 export interface Fault {
   readonly name: string;
   readonly text: string;
@@ -38,11 +40,14 @@ export const FAULTS: readonly Fault[] = [
   fault('forgotten', 'a firewall forgets all peer connections', ({ host, peers }) =>
     forgetConnections([host, ...peers]),
   ),
-  fault('full-disk', "leader's disk is full", async ({ disk }) => void (await disk.fill(0))),
-  fault('slow-disk', "leader's disk takes 2 writes a second", ({ disk, pids }) =>
-    slowDisk(disk, { pids, writesPerSecond: 2 }),
+  fault('full-disk', "leader's disk is full", async (victim) => {
+    await diskOf(victim).fill(0);
+    return () => diskOf(victim).empty();
+  }),
+  fault('slow-disk', "leader's disk takes 2 writes a second", (victim) =>
+    slowDisk(diskOf(victim), { pids: victim.pids, writesPerSecond: 2 }),
   ),
-  fault('hung-disk', "leader's disk hangs", ({ disk }) => hangDisk(disk)),
+  fault('hung-disk', "leader's disk hangs", (victim) => hangDisk(diskOf(victim))),
   fault('starved', 'leader gets 1 % of a core', ({ pids }) => starveCpu(pids, 1)),
   fault('returns', 'the peer network returns after a minute', async ({ host, peers }) => {
     const heal = await separate([host, ...peers]);
@@ -51,6 +56,12 @@ export const FAULTS: readonly Fault[] = [
     return undefined;
   }),
 ];
+
+/** Returns the master's own file system. */
+export function diskOf({ disk }: Master): SmallDisk {
+  assert(disk instanceof SmallDisk, 'a disk fault needs a file system of its own');
+  return disk;
+}
 
 async function stopInTurn({ processes }: Master): Promise<void> {
   for (const each of processes.toReversed()) await each.stop();

@@ -1,40 +1,47 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { sendOnce } from '../../kube/connections.ts';
-import { client, KEELSON } from '../../test/kit/cluster.ts';
-import type { Host } from '../../test/kit/hosts.ts';
-import { spawnKubeApiserver } from '../../test/kit/kubernetes.ts';
-import { eventually, type Running } from '../../test/kit/process.ts';
-import type { SmallDisk } from '../../test/kit/small-disk.ts';
-import { type SideName, TOKEN } from '../kube/servers.ts';
+import { sendOnce } from '../../../kube/connections.ts';
+import { client, KEELSON } from '../../../test/kit/cluster.ts';
+import type { Host } from '../../../test/kit/hosts.ts';
+import { spawnKubeApiserver } from '../../../test/kit/kubernetes.ts';
+import { eventually, type Running } from '../../../test/kit/process.ts';
+import type { SmallDisk } from '../../../test/kit/small-disk.ts';
 
+/** The administrator's static token. */
+export const TOKEN = 'a-token-of-the-site';
 const WAIT = { timeoutMs: 240_000, everyMs: 250 };
 
 /** One master's machine. */
-export interface Master {
+export interface Master<Disk = Pick<SmallDisk, 'path'>> {
   readonly host: Host;
-  readonly disk: SmallDisk;
+  /** A plain directory serves where no disk gets a fault. */
+  readonly disk: Disk;
+  /** Additional variables for Keelson. */
+  readonly env?: NodeJS.ProcessEnv;
   /** In the order of their start. */
   readonly processes: Running[];
 }
 
 /** The machines of one cluster. */
 export interface Site {
-  readonly side: SideName;
+  readonly side: 'keelson' | 'kubernetes';
   readonly folder: string;
   readonly masters: readonly Master[];
   /** The host of the balancer and the clients. */
   readonly outside: Host;
 }
 
-const apiUrl = ({ host }: Master): string => `https://${host.address}:6443`;
+export const dataDir = ({ disk }: Master): string => join(disk.path, 'keelson');
+export const apiUrl = ({ host }: Master): string => `https://${host.address}:6443`;
 const metricsUrl = ({ host }: Master): string => `http://${host.address}:2381`;
 const peerUrl = ({ host }: Master): string => `http://${host.address}:2380`;
 
 /** Starts the masters and `keelson balance`, and returns the balancer's URL. Closing the network stops them. */
 export async function startSite(site: Site): Promise<string> {
   await writeFile(join(site.folder, 'tokens'), `${TOKEN},admin,admin,system:masters\n`, { mode: 0o600 });
-  if (site.side === 'keelson') for (const master of site.masters) await startKeelson(site, master);
+  if (site.side === 'keelson')
+    for (const master of site.masters)
+      await spawnKeelson(site, master).waitFor(/The master \S+ is ready/, WAIT.timeoutMs);
   else await Promise.all(site.masters.map((master) => startKubernetes(site, master)));
   const flags = ['--listen=127.0.0.1:0', `--servers=${site.masters.map(apiUrl).join()}`];
   const balancer = site.outside.start(process.execPath, [KEELSON, 'balance', ...flags]);
@@ -51,17 +58,18 @@ export function findLeader({ masters }: Site): Promise<Master> {
   return eventually('a leader', probe, WAIT);
 }
 
-async function startKeelson(site: Site, master: Master): Promise<void> {
+/** Starts `keelson server`, with the same command line every time. */
+export function spawnKeelson(site: Site, master: Master): Running {
   const [founder = master] = site.masters;
-  const dataDir = ({ disk }: Master): string => join(disk.path, 'keelson');
   const joining = [`--join=${apiUrl(founder)}`, `--token-file=${join(dataDir(founder), 'token')}`];
-  const server = master.host.start(process.execPath, [
+  const args = [
     ...[KEELSON, 'server', ...(master === founder ? ['--init'] : joining), ...apiFlags(site, master)],
     ...[`--name=m${site.masters.indexOf(master)}`, `--data-dir=${dataDir(master)}`],
     `--listen-metrics-urls=${metricsUrl(master)}`,
-  ]);
+  ];
+  const server = master.host.start(process.execPath, args, { env: master.env ?? {} });
   master.processes.push(server);
-  await server.waitFor(/The master \S+ is ready/, WAIT.timeoutMs);
+  return server;
 }
 
 /** Each API server uses only the member on its own machine, as kubeadm arranges them. */

@@ -1,0 +1,24 @@
+import { readFileSync } from 'node:fs';
+import { assert } from '../../../base/assert.ts';
+import { freeze, type Heal, makeReadOnly } from '../../../test/kit/machine-faults.ts';
+import { diskOf, FAULTS, type Fault, type Victim } from '../site/faults.ts';
+import { shiftClock } from './wrong-clock.ts';
+
+/** The faults that leave a healthy majority, and from which a master returns without an operator. */
+export const SICK_FAULTS: readonly Fault[] = [
+  ...FAULTS.filter(({ name }) => !['none', 'stopped', 'returns'].includes(name)),
+  { name: 'read-only-disk', text: "leader's disk becomes read-only", inject: (victim) => makeReadOnly(diskOf(victim)) },
+  { name: 'clock-ahead', text: "leader's clock is a day ahead", inject: (victim) => shiftClock(victim, '+1d') },
+  { name: 'clock-behind', text: "leader's clock is a day behind", inject: (victim) => shiftClock(victim, '-1d') },
+  { name: 'frozen-member', text: "leader's member alone is frozen", inject: ({ pids }) => freeze(pids.slice(0, 1)) },
+  { name: 'frozen-api', text: "leader's API server alone is frozen", inject: freezeApiServer },
+];
+
+export const needsDisks = ({ name }: Fault): boolean => name.endsWith('-disk');
+export const needsClocks = ({ name }: Fault): boolean => name.startsWith('clock-');
+
+function freezeApiServer({ pids }: Victim): Promise<Heal> {
+  const pid = pids.find((each) => readFileSync(`/proc/${each}/cmdline`, 'utf8').startsWith('keelson: apiserver'));
+  assert(pid !== undefined, 'a ready master has an API server');
+  return freeze([pid]);
+}

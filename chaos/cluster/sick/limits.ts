@@ -1,0 +1,17 @@
+/** Limits of chaos on whole masters. */
+export const SICK_LIMITS = {
+  /** The interval of each client's operations. */
+  everyMs: 250,
+  leaseEveryMs: 1_000,
+  /** Source: the kubelet's timeout for its heartbeats. */
+  callMs: 10_000,
+  abandonedTtlSeconds: 2,
+  /** A fault, and the TTL of a renewed lease, exceed their bounds by at least this. */
+  marginSeconds: 3,
+  /** How long a healed master may take to return, and the harness to prepare a fault. */
+  returnMs: 60_000,
+} as const;
+
+/** The options of the harness's waits and calls. */
+export const WAIT = { timeoutMs: SICK_LIMITS.returnMs, everyMs: SICK_LIMITS.everyMs } as const;
+export const CALL = { timeoutMs: SICK_LIMITS.callMs } as const;
