@@ -23,7 +23,7 @@ export async function createSubresource(
   body: KubeObject,
   options: WriteOptions & { readonly context: RequestContext; readonly cluster: Cluster },
 ): Promise<KubeObject> {
-  const { registry } = parts;
+  const { registry, reads } = parts;
   const object = copyJson(body);
   takeNamespace(definition, object, namespace);
   const requested =
@@ -35,7 +35,8 @@ export async function createSubresource(
     await recordManagers(parts, target, object, undefined);
   }
   await admitSubresourceBody(parts, target, object, 'mutate');
-  const parent = await registry.get(definition, namespace, name);
+  const cached = subresource.acceptsStaleParent === true ? reads.cached(definition, namespace, name) : undefined;
+  const parent = await (cached ? reads.decode(definition, cached) : registry.get(definition, namespace, name));
   subresource.prepare?.(object, parent);
   await admitSubresourceBody(parts, target, object, 'validate');
   const changeParent: Action['changeParent'] = async (change) => {

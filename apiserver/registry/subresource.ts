@@ -56,6 +56,8 @@ export interface ActionSubresource extends Named {
   readonly kind: SubresourceKind;
   /** The response is the body, so it gets managers like a created object. */
   readonly returnsBody?: boolean;
+  /** The result depends only on `changeParent`, so a cached parent serves, which saves a round trip between members. */
+  readonly acceptsStaleParent?: boolean;
   /** Fills in the defaults that are part of decoding the body. */
   readonly defaults?: (body: KubeObject) => void;
   /** Checks the body and fills in its defaults, between mutating and validating admission. Errors: ApiError. */

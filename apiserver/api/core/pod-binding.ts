@@ -11,6 +11,7 @@ export const bindingOf = (): Subresource => ({
   name: 'binding',
   verbs: ['create'],
   kind: { group: '', version: 'v1', kind: 'Binding', schema: binding },
+  acceptsStaleParent: true,
   create: async (body, _parent, { changeParent, cluster }) => {
     await changeParent((current) => {
       const next = copyJson(current);

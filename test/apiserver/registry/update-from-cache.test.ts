@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { configMaps } from '../../../apiserver/api/core/config-map.ts';
+import { pods } from '../../../apiserver/api/core/pod-kind.ts';
 import type { KubeObject } from '../../../apiserver/scheme/json.ts';
-import { makeRegistry } from '../kit/api.ts';
+import { makeRegistry, startApi } from '../kit/api.ts';
 import { MemoryKv } from '../kit/memory-kv.ts';
 
 /** A registry whose cache holds the object `a` with `round: 0`, and another one that writes to the same store. */
@@ -81,4 +82,24 @@ it('a rejection and a no-op update are final when the store has the same object'
   await assert.rejects(ours.update(configMaps, 'ns', 'a', refusing), RangeError);
   assert.equal(calls, 1);
   close();
+});
+
+it('a binding does not read the store, and fails if the cached Pod is gone', async (t) => {
+  const kv = new MemoryKv();
+  const { catalog, registry, call, close } = await startApi(kv);
+  t.after(close);
+  catalog.replace([], [pods]);
+  const path = '/api/v1/namespaces/ns/pods';
+  const bind = async (name: string): Promise<number> =>
+    (await call('POST', `${path}/${name}/binding`, { metadata: { name }, target: { name: 'node' } })).status;
+  for (const name of ['a', 'b'])
+    await call('POST', path, { metadata: { name }, spec: { containers: [{ name: 'main', image: 'x' }] } });
+  await registry.cache(pods).waitFresh();
+  kv.stallWatches();
+  const before = kv.ranges;
+  assert.equal(await bind('a'), 201);
+  assert.equal(kv.ranges, before);
+  assert.equal(await bind('a'), 409);
+  await call('DELETE', `${path}/b`);
+  assert.equal(await bind('b'), 404);
 });
