@@ -19,8 +19,8 @@ export const FAILOVER_HELP = `keelson bench failover: what clients see when one 
 
 ${FAULTS.map(({ name, text }) => `  ${name.padEnd(15)}${text}`).join('\n')}
 
-  --seconds S    how long the clients are observed (25)
-  --jobs N       faults that are measured at the same time (3)
+  --seconds S    how long the clients are observed (20)
+  --jobs N       faults that are measured at the same time (2)
   --logs FOLDER  keep the servers' logs
 
   npm run bench -- failover --only stores|masters|both [--rounds N (1)]
@@ -41,7 +41,7 @@ const print = (line: string): void => void process.stdout.write(`${line}\n`);
 /** Runs the failover benchmark and returns the exit code. `args` is the command line from `failover` on. */
 export async function benchFailover(args: readonly string[]): Promise<number> {
   const flags = {
-    ...positives({ rounds: 1, seconds: 25, jobs: 3 }),
+    ...positives({ rounds: 1, seconds: 20, jobs: 2 }),
     only: oneOf('faults', 'both', 'stores', 'masters'),
     logs: anyText,
   };

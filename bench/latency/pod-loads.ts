@@ -56,18 +56,23 @@ async function startPods(
 function runPods(kubelet: ApiConnection, run: string, count: number): Promise<void> {
   const watch = `${PODS}?watch=1&resourceVersion=0&labelSelector=run%3D${run}&fieldSelector=spec.nodeName%3Dbench`;
   return new Promise((resolve, reject) => {
+    const seen = new Set<string>();
     let [rest, left] = ['', count];
     const onData = (bytes: Buffer): void => {
       const lines = (rest + bytes.toString('latin1')).split('\n');
       rest = lines.pop() ?? '';
       for (const line of lines) {
         const { type, object } = JSON.parse(line) as { type: string; object: { metadata: { name: string } } };
-        if (type !== 'ADDED') continue;
+        if (type !== 'ADDED' || seen.has(object.metadata.name)) continue;
+        seen.add(object.metadata.name);
         const path = `${PODS}/${object.metadata.name}/status`;
         send(kubelet, ['PATCH', path, { status: { phase: 'Running' } }]).then(() => --left === 0 && resolve(), reject);
       }
     };
-    kubelet.request('GET', watch, undefined, { onData, onEnd: () => reject(new Error(`${left} Pods did not start`)) });
+    // kube-apiserver ends a node's watch when a burst overflows its small buffer.
+    const onEnd = (status: number): void => (status === 200 ? open() : reject(new Error(`${left} Pods did not start`)));
+    const open = (): void => void kubelet.request('GET', watch, undefined, { onData, onEnd });
+    open();
   });
 }
 

@@ -9,7 +9,7 @@ import { type Master, TOKEN } from './masters.ts';
 export const KINDS = ['writes', 'reads', 'watches'] as const;
 export type Kind = (typeof KINDS)[number];
 
-const DEFAULTS = { token: TOKEN, namespace: 'default', everyMs: 100 };
+const DEFAULTS = { token: TOKEN, namespace: 'default', everyMs: 200 };
 const WARM_UP_MS = 3000;
 /** The timeout of a kubelet's heartbeats. */
 const TIMEOUT_MS = 10_000;
