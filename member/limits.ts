@@ -244,6 +244,8 @@ export const FITNESS_LIMITS = {
   /** A clock is wrong if its rate or its date differs by more. NTP daemons change the rate by up to a tenth. */
   clockRateFactor: 1.25,
   clockOffsetMs: 10_000,
+  /** With a larger offset, an API server rejects valid tokens. Source: go-jose, jwt.DefaultLeeway. */
+  dateOffsetMs: 60_000,
 } as const;
 
 /** The estimate of a member's memory (docs/operating/limits.md). Unlike its resident size, it falls with a deletion. */

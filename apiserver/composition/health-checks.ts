@@ -1,5 +1,6 @@
 import { whenAborted } from '../../base/cancel.ts';
 import type { KvClient } from '../../client/kv-client.ts';
+import { WRONG_DATE } from '../../client/wrong-clock.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import type { HealthCheck, HealthChecks } from '../endpoints/health.ts';
 import type { OtherStore } from '../store/other-stores.ts';
@@ -44,13 +45,14 @@ interface HealthParts {
   readonly clock: Clock;
   readonly tuning?: Tuning;
   readonly quorum?: QuorumMonitor | undefined;
+  readonly hasOwnMember?: boolean;
   /** Aborted when the shutdown begins, before its delay. */
   readonly stopping: AbortSignal;
   /** Returns why the server should not be given requests; undefined when it should. */
   readonly problem: () => string | undefined;
 }
 
-/** Returns the health checks of an API server, with kube-apiserver's names. */
+/** Returns the health checks of an API server, with kube-apiserver's names. Only `clock` is Keelson's own. */
 export function healthChecks(parts: HealthParts): HealthChecks {
   const { kv, otherStores = [], storePrefix, clock, tuning = {}, stopping, problem } = parts;
   const answers: HealthCheck['check'] = async () => undefined;
@@ -63,6 +65,7 @@ export function healthChecks(parts: HealthParts): HealthChecks {
   const store = mainStore(storeHealthMs);
   const others = (group: string, name: string, timeoutMs: number): readonly HealthCheck[] =>
     otherStores.map((other, i) => ({ name: `${name}-${i}`, group, check: storeCheck(other.kv, key, timeoutMs) }));
+  const date: HealthCheck = { name: 'clock', check: async () => (parts.quorum?.hasWrongDate ? WRONG_DATE : undefined) };
   return {
     live: [
       { name: 'ping', check: answers },
@@ -75,6 +78,7 @@ export function healthChecks(parts: HealthParts): HealthChecks {
     ready: [
       { name: 'etcd-readiness', check: storeReadyMs === storeHealthMs ? store : mainStore(storeReadyMs) },
       ...others('etcd-readiness', 'etcd-override-readiness', storeReadyMs),
+      ...(parts.hasOwnMember ? [date] : []),
       { name: 'informer-sync', check: started },
       { name: 'shutdown', check: async () => (stopping.aborted ? 'process is shutting down' : undefined) },
     ],

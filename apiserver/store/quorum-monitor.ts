@@ -1,5 +1,6 @@
 import { Cancellation, type CancelSignal } from '../../base/cancel.ts';
 import type { KvClient } from '../../client/kv-client.ts';
+import { WRONG_DATE } from '../../client/wrong-clock.ts';
 import type { Clock, Logger } from '../../io/interfaces.ts';
 import { every } from '../../io/timers.ts';
 import { STORE_LIMITS } from './limits.ts';
@@ -14,11 +15,14 @@ export interface QuorumOptions {
   readonly logger: Logger;
   /** The timeout of the readiness check. A longer one than the default also delays the verdict. */
   readonly readyMs?: number | undefined;
+  /** See `ServerSettings`. */
+  readonly hasOwnMember?: boolean;
 }
 
 /**
  * Notices that no linearizable read has succeeded for longer than an election takes, whether the server's member is
- * cut off, hung or gone. It counts probes instead of time, so a pause of this process counts as one.
+ * cut off, hung or gone. It counts probes instead of time, so a pause of this process counts as one. It also
+ * asks a member on the same machine whether the majority has another date.
  */
 export class QuorumMonitor {
   readonly #options: QuorumOptions;
@@ -26,6 +30,7 @@ export class QuorumMonitor {
   readonly #stopping = new Cancellation();
   #contact = new Cancellation();
   #unanswered = 0;
+  #hasWrongDate = false;
 
   constructor(options: QuorumOptions) {
     this.#options = options;
@@ -36,22 +41,29 @@ export class QuorumMonitor {
     return this.#unanswered * STORE_LIMITS.quorumProbeMs > this.#timeoutMs;
   }
 
+  /** Whether this machine's date is so far from the majority's that the server rejects valid credentials. */
+  get hasWrongDate(): boolean {
+    return this.#hasWrongDate;
+  }
+
   /** Aborted when the quorum is lost or the monitor stops. There is a new signal when the quorum returns. */
   get signal(): CancelSignal {
     return this.#contact;
   }
 
-  /** Calls `whileLost` at each probe without a quorum. */
-  start(whileLost: () => void): void {
+  /** Calls `dismissClients` at each probe without a quorum or with a wrong date. */
+  start(dismissClients: () => void): void {
     if (this.#stopping.aborted) return;
     const { clock, logger } = this.#options;
     const cancel = every(clock, STORE_LIMITS.quorumProbeMs, () => {
       this.#unanswered++;
       this.#probe().catch(() => undefined);
+      if (this.#options.hasOwnMember) void this.#checkDate();
+      if (this.#hasWrongDate) dismissClients();
       if (!this.isLost) return;
       if (!this.#contact.aborted) logger.warn({}, `${NO_QUORUM}: ending watches and connections`);
       // Connections first, so that no client repeats its watch on the same one.
-      whileLost();
+      dismissClients();
       this.#contact.abort();
     });
     this.#stopping.addEventListener('abort', cancel);
@@ -60,6 +72,12 @@ export class QuorumMonitor {
   stop(): void {
     this.#stopping.abort();
     this.#contact.abort();
+  }
+
+  async #checkDate(): Promise<void> {
+    const call = { timeoutMs: this.#timeoutMs, signal: this.#stopping };
+    const status = await this.#options.kv.status(call).catch(() => undefined);
+    this.#hasWrongDate = status?.errors.includes(WRONG_DATE) === true;
   }
 
   async #probe(): Promise<void> {

@@ -2,7 +2,7 @@ import { StoreError } from '../../base/store-error.ts';
 import type { ClusterClient } from '../../client/cluster-client.ts';
 import type { CallCredentials, CallOptions, KvClient, WatchStream } from '../../client/kv-client.ts';
 import { formatShortage } from '../../client/shortage.ts';
-import { WRONG_CLOCK } from '../../client/wrong-clock.ts';
+import { WRONG_CLOCK, WRONG_DATE } from '../../client/wrong-clock.ts';
 import type { CommandBody } from '../../proto/command.ts';
 import type { Identity } from '../../proto/gen/command.ts';
 import {
@@ -247,6 +247,7 @@ class LocalClient implements KvClient {
         ...member.machine.alarms(AlarmType.NONE).filter(isOurs).map(alarmText),
         ...(member.shortage === undefined ? [] : [formatShortage(member.shortage)]),
         ...(member.fitness.clockFault === undefined ? [] : [WRONG_CLOCK]),
+        ...(member.fitness.hasWrongDate ? [WRONG_DATE] : []),
       ],
       isLearner: member.isLearner,
       downgradeInfo: { enabled: false, targetVersion: '' },

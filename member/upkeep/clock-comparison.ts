@@ -27,6 +27,11 @@ export function* compareClocks(before: ClockSample, { sent, peer, received }: Cl
   // In a short interval, the rounding of the peer's readings would count.
   if (leastMs > probeMs / 2 && leastMs > peerMs * clockRateFactor) yield 'fast';
   if (mostMs * clockRateFactor < peerMs) yield 'slow';
-  if (Math.min(sent.wallMs, received.wallMs) > peer.wallMs + clockOffsetMs) yield 'ahead';
-  if (Math.max(sent.wallMs, received.wallMs) < peer.wallMs - clockOffsetMs) yield 'behind';
+  yield* compareDates({ sent, peer, received }, clockOffsetMs);
+}
+
+/** Yields the direction in which this member's date is more than `offsetMs` from a peer's. */
+export function* compareDates({ sent, peer, received }: ClockSample, offsetMs: number): Generator<ClockFault> {
+  if (Math.min(sent.wallMs, received.wallMs) > peer.wallMs + offsetMs) yield 'ahead';
+  if (Math.max(sent.wallMs, received.wallMs) < peer.wallMs - offsetMs) yield 'behind';
 }

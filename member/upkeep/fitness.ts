@@ -9,6 +9,7 @@ import {
   type ClockReading,
   type ClockSample,
   compareClocks,
+  compareDates,
 } from './clock-comparison.ts';
 
 export interface FitnessOptions {
@@ -61,6 +62,13 @@ export class Fitness {
   /** How this member's clock differs from those of a majority, if it does. */
   get clockFault(): ClockFault | undefined {
     return this.#clockFault;
+  }
+
+  /** Whether its date is far ahead of a majority's, or far behind. The member with the median date never is. */
+  get hasWrongDate(): boolean {
+    const samples = [...this.#answers.values()].flatMap((answer) => sampleOf(answer) ?? []);
+    const found = samples.flatMap((sample) => [...compareDates(sample, FITNESS_LIMITS.dateOffsetMs)]);
+    return this.#findMajority(found) !== undefined;
   }
 
   /** Returns the response to a peer's probe. */
@@ -136,12 +144,16 @@ export class Fitness {
   }
 
   #judgeClock(): void {
-    const { voters, onFact } = this.#options;
+    const { onFact } = this.#options;
     const found = [...this.#answers.values()].flatMap(({ clockFaults }) => clockFaults);
-    const fault = CLOCK_FAULTS.find((one) => found.filter((each) => each === one).length > voters().length / 2);
+    const fault = this.#findMajority(found);
     if (fault === this.#clockFault) return;
     this.#clockFault = fault;
     onFact(fault === undefined ? { type: 'wrongClockOver' } : { type: 'wrongClock', fault });
+  }
+
+  #findMajority(found: readonly ClockFault[]): ClockFault | undefined {
+    return CLOCK_FAULTS.find((one) => found.filter((each) => each === one).length > this.#options.voters().length / 2);
   }
 
   /** Holds this member's usual delay against a peer's worst, so that equally slow members never qualify. */

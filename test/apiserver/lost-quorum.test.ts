@@ -4,8 +4,10 @@ import { connect } from 'node:http2';
 import { test } from 'node:test';
 import { STORE_LIMITS } from '../../apiserver/store/limits.ts';
 import { StoreError } from '../../base/store-error.ts';
+import { WRONG_CLOCK, WRONG_DATE } from '../../client/wrong-clock.ts';
 import { machineClock } from '../../master/process/machine.ts';
-import type { RangeRequest, RangeResponse } from '../../proto/gen/etcd.ts';
+import { decodeStatusResponse, type RangeRequest, type RangeResponse } from '../../proto/gen/etcd.ts';
+import { soon } from '../kit/process.ts';
 import { ManualClock } from './kit/manual-clock.ts';
 import { MemoryKv } from './kit/memory-kv.ts';
 import { startWholeServer } from './kit/server.ts';
@@ -52,4 +54,20 @@ test('a server without a quorum ends watches and connections, but not in an elec
 
   await pass(STORE_LIMITS.quorumProbeMs, { hasLeader: true });
   assert.equal((await open()).code, 200);
+});
+
+test('a server with a wrong date is alive but not ready, and ends connections', { timeout: 120_000 }, async (t) => {
+  let errors = [WRONG_CLOCK, WRONG_DATE];
+  const kv = Object.assign(new MemoryKv(), {
+    status: async () => ({ ...decodeStatusResponse(new Uint8Array()), errors }),
+  });
+  const server = await startWholeServer({ kv, monitorsQuorum: true, hasOwnMember: true });
+  t.after(() => server.close());
+  const expect = (path: string, body: RegExp) =>
+    soon(path, async () => assert.match((await server.send('GET', path)).body, body));
+  await once(connect(server.url, server.tls), 'goaway');
+  await expect('/readyz', /\[-\]clock failed/);
+  await expect('/livez', /^ok$/);
+  errors = [WRONG_CLOCK];
+  await expect('/readyz', /^ok$/);
 });

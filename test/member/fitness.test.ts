@@ -44,7 +44,10 @@ async function run(conditions: Conditions, rounds = 100): Promise<string> {
       for (const [i, id] of voters.entries()) if (members[i] !== own) own.heard(id, { sent, report: reports[i] });
     await Promise.resolve();
   }
-  return [leaders, ...members.flatMap(({ clockFault }, i) => (clockFault ? `${i} ${clockFault}` : []))].join(', ');
+  const faults = members.flatMap(({ clockFault, hasWrongDate }, i) =>
+    clockFault ? `${i} ${hasWrongDate ? 'far ' : ''}${clockFault}` : [],
+  );
+  return [leaders, ...faults].join(', ');
 }
 
 const prng = new Prng(1);
@@ -63,6 +66,7 @@ const CASES: readonly (readonly [string, Conditions, string])[] = [
   ["a follower's clock is no verdict on the leader", { rates: [1, 0.5, 1] }, '0, 1 slow'],
   ['one witness is not enough', { rates: [1, 0.5, 1], old: [2] }, '0'],
   ['a wrong date does not matter to the store', { offsetsMs: [60_000, 0, -60_000] }, '0, 0 ahead, 2 behind'],
+  ['the median date is never far off', { offsetsMs: [61_000, 0, -61_000] }, '0, 0 far ahead, 2 far behind'],
   ['delays do not look like a wrong clock', { roundTripMs: () => 30_000 * prng.unit() }, '0'],
 ];
 

@@ -47,6 +47,7 @@ export async function startWholeServer(
       | 'memoryPressure'
       | 'logger'
       | 'monitorsQuorum'
+      | 'hasOwnMember'
       | 'storeClock'
       | 'runtimeConfig'
       | 'kv'
@@ -120,6 +121,7 @@ export async function startWholeServer(
     memoryPressure: wanted.memoryPressure,
     logger: wanted.logger ?? quiet,
     monitorsQuorum: wanted.monitorsQuorum ?? false,
+    hasOwnMember: wanted.hasOwnMember ?? false,
     storeClock: wanted.storeClock ?? machineClock,
   });
   await server.ready;
