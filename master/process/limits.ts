@@ -16,4 +16,6 @@ export const PROCESS_LIMITS = {
   /** What a part adds to its parent's `oom_score_adj`, in thousandths of the machine's memory. */
   oomScoreStep: 500,
   maxOomScore: 1_000,
+  /** Log lines wait up to this size while their output fails, as on a full disk. Further ones are dropped. */
+  unwrittenLogBytes: 4 * 1024 * 1024,
 } as const;

@@ -2,6 +2,7 @@ import { destination, multistream, type Logger as Pino, pino } from 'pino';
 import type { LogOptions } from '../../config/member/log-options.ts';
 import type { Notice } from '../../config/member/sources.ts';
 import { UsageError } from '../../config/usage-error.ts';
+import { PROCESS_LIMITS } from './limits.ts';
 
 export type Logger = Pick<Pino, 'debug' | 'info' | 'warn' | 'error' | 'fatal'>;
 
@@ -36,13 +37,20 @@ export function logNotices(logger: Logger, notices: readonly Notice[]): void {
 }
 
 function streamOf(output: LogOptions['outputs'][number]): { write(text: string): unknown } {
-  if (output === 'stderr' || output === 'stdout') return destination({ fd: output === 'stderr' ? 2 : 1, sync: true });
+  if (output === 'stderr' || output === 'stdout') return openOutput(output === 'stderr' ? 2 : 1);
   try {
-    return destination({ dest: output.path, append: true, sync: true });
+    return openOutput(output.path);
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code ?? 'unknown error';
     throw new UsageError(`--log-outputs: cannot write ${output.path}: ${code}`);
   }
+}
+
+/** Opens a file or a descriptor. A failed write does not end the process, and is retried with the next line. */
+function openOutput(dest: string | number): { write(text: string): unknown } {
+  const stream = destination({ dest, append: true, sync: true, maxLength: PROCESS_LIMITS.unwrittenLogBytes });
+  // A full buffer would otherwise never be written.
+  return stream.on('error', () => undefined).on('drop', () => stream.write(''));
 }
 
 /** Formats a line with the time, level and message in columns and the remaining fields as JSON. */
