@@ -1,12 +1,17 @@
 import { readFileSync } from 'node:fs';
+import { setTimeout as pause } from 'node:timers/promises';
 import { assert } from '../../../base/assert.ts';
+import { sendOnce } from '../../../kube/connections.ts';
 import { freeze, type Heal, makeReadOnly } from '../../../test/kit/machine-faults.ts';
 import { diskOf, FAULTS, type Fault, type Victim } from '../site/faults.ts';
+import { apiUrl, TOKEN } from '../site/masters.ts';
+import { CALL, SICK_LIMITS } from './limits.ts';
 import { shiftClock } from './wrong-clock.ts';
 
 /** The faults that leave a healthy majority, and from which a master returns without an operator. */
 export const SICK_FAULTS: readonly Fault[] = [
   ...FAULTS.filter(({ name }) => !['none', 'stopped', 'returns'].includes(name)),
+  { name: 'exhausted-disk', text: "leader's disk is full, and so are its preallocated files", inject: exhaustDisk },
   { name: 'read-only-disk', text: "leader's disk becomes read-only", inject: (victim) => makeReadOnly(diskOf(victim)) },
   { name: 'clock-ahead', text: "leader's clock is a day ahead", inject: (victim) => shiftClock(victim, '+1d') },
   { name: 'clock-behind', text: "leader's clock is a day behind", inject: (victim) => shiftClock(victim, '-1d') },
@@ -16,6 +21,25 @@ export const SICK_FAULTS: readonly Fault[] = [
 
 export const needsDisks = ({ name }: Fault): boolean => name.endsWith('-disk');
 export const needsClocks = ({ name }: Fault): boolean => name.startsWith('clock-');
+
+/** Keeps the disk full, and writes large objects through the master for as long as it accepts them. */
+async function exhaustDisk(victim: Victim): Promise<Heal> {
+  const url = `${apiUrl(victim)}/api/v1/namespaces/default/configmaps`;
+  const body = { metadata: { generateName: 'large-' }, data: { text: 'x'.repeat(SICK_LIMITS.largeObjectBytes) } };
+  let isHealed = false;
+  const exhaust = async (): Promise<void> => {
+    for (; !isHealed; await pause(SICK_LIMITS.everyMs)) {
+      await diskOf(victim).fill(0);
+      await sendOnce({ token: TOKEN, isInsecure: true }, { url, method: 'POST', body, ...CALL }).catch(() => undefined);
+    }
+  };
+  const exhausting = exhaust();
+  return async () => {
+    isHealed = true;
+    await exhausting;
+    await diskOf(victim).empty();
+  };
+}
 
 function freezeApiServer({ pids }: Victim): Promise<Heal> {
   const pid = pids.find((each) => readFileSync(`/proc/${each}/cmdline`, 'utf8').startsWith('keelson: apiserver'));

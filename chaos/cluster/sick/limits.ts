@@ -5,6 +5,7 @@ export const SICK_LIMITS = {
   leaseEveryMs: 1_000,
   /** Source: the kubelet's timeout for its heartbeats. */
   callMs: 10_000,
+  largeObjectBytes: 1_000_000,
   abandonedTtlSeconds: 2,
   /** A fault, and the TTL of a renewed lease, exceed their bounds by at least this. */
   marginSeconds: 3,
