@@ -83,7 +83,8 @@ async function removeStale(path: string, stale: Owner | 'unreadable', aside: str
 async function release(path: string, token: string): Promise<void> {
   heldHere.delete(token);
   const holder = await ownerIn(path);
-  if (typeof holder === 'object' && holder.token === token) await rm(path, { force: true });
+  // On a failed disk the file stays, as after a crash.
+  if (typeof holder === 'object' && holder.token === token) await rm(path).catch(() => undefined);
 }
 
 async function linked(from: string, to: string): Promise<boolean> {

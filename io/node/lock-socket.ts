@@ -141,7 +141,8 @@ class OwnSocket {
     const server = this.#server;
     if (server === undefined) return;
     this.#server = undefined;
-    await rm(join(this.#directory, this.name), { force: true });
+    // On a failed disk the file stays, as after a crash.
+    await rm(join(this.#directory, this.name)).catch(() => undefined);
     await new Promise<void>((resolve) => server.close(() => resolve()));
   }
 }

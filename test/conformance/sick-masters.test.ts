@@ -51,3 +51,17 @@ test('a log on a full disk ends no process, and continues when there is space', 
     stderr: '',
   });
 });
+
+test('a lock is released on a disk that has become read-only, and can be taken again', async () => {
+  const program = `
+    import { execFileSync } from 'node:child_process';
+    import { lockDirectory } from '${new URL('../../io/node/lock.js', import.meta.url)}';
+    const [, path] = process.argv;
+    const lock = await lockDirectory(path);
+    execFileSync('mount', ['-o', 'remount,ro', path]);
+    await lock.release();
+    execFileSync('mount', ['-o', 'remount,rw', path]);
+    await (await lockDirectory(path)).release();`;
+  const result = await runWithDisk('"$2" --input-type=module -e "$3" "$1"', [process.execPath, program]);
+  assert.deepEqual(result, { code: 0, stdout: '', stderr: '' });
+});

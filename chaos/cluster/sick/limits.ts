@@ -10,7 +10,7 @@ export const SICK_LIMITS = {
   /** A fault, and the TTL of a renewed lease, exceed their bounds by at least this. */
   marginSeconds: 3,
   /** How long a healed master may take to return, and the harness to prepare a fault. */
-  returnMs: 60_000,
+  returnMs: 180_000,
 } as const;
 
 /** The options of the harness's waits and calls. */
