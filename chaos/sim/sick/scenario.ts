@@ -52,10 +52,11 @@ export async function runSickMasters(world: World): Promise<void> {
   world.verdicts.push(['progress', checkProgress(history)], ['steady state', unsteady]);
 }
 
-/** The first leader usually wins the controllers too, which would make two roles one. */
+/** The first leader usually wins the controllers too, which makes two roles one. Odd seeds always separate them. */
 async function moveLeaderAtRandom(world: World): Promise<void> {
   await world.run(LOOK_MS);
-  const [from, to] = [world.leader, world.prng.pick(world.members)].map((machine) => machine?.running?.member);
+  const candidates = world.members.filter((each) => world.plan.seed % 2 === 0 || each !== findControllersLeader(world));
+  const [from, to] = [world.leader, world.prng.pick(candidates)].map((machine) => machine?.running?.member);
   if (to !== undefined) void from?.moveLeader(to.id, from.deadline());
 }
 
