@@ -19,6 +19,8 @@ interface CheckState {
   problem: string | undefined;
   /** The start of the first of the consecutive checks in which the server could not read its store. */
   storeFailedMs?: number | undefined;
+  /** The start of the last such check during which another server was found ready. */
+  failedAloneMs?: number;
 }
 
 /** Decides from their checks which servers are ready, and whose connections to close. */
@@ -58,7 +60,11 @@ export class Readiness {
     let isCutOff = false;
     if ('status' in result) {
       const lacksStore = result.text.includes('[-]etcd failed');
-      isCutOff = lacksStore && othersHaveQuorum;
+      const failsAlone = lacksStore && this.#readyMs > startMs;
+      // A server whose network comes and goes passes every other check, but loses its clients' writes.
+      const flaps = failsAlone && startMs - (state.failedAloneMs ?? Number.NEGATIVE_INFINITY) < BALANCE_LIMITS.flapMs;
+      if (failsAlone) state.failedAloneMs = startMs;
+      isCutOff = flaps || (lacksStore && othersHaveQuorum);
       state.storeFailedMs = lacksStore ? (state.storeFailedMs ?? startMs) : undefined;
       if (result.status === 200) this.#readyMs = startMs;
     }
