@@ -1,7 +1,9 @@
 import { connectKvClient } from '../client/grpc-client.ts';
 import type { KvClient } from '../client/kv-client.ts';
+import type { MasterPaths } from './directory.ts';
 import { pathsOf, requireRecord, storeAccess } from './directory.ts';
 import { explainErrors } from './membership/steps.ts';
+import { SETTINGS_LIMITS } from './settings/limits.ts';
 
 /** Runs `work` and closes the client. */
 export const using = <T>(client: KvClient, work: (client: KvClient) => Promise<T>): Promise<T> =>
@@ -11,4 +13,13 @@ export const using = <T>(client: KvClient, work: (client: KvClient) => Promise<T
 export async function onStore<T>(root: string, what: string, work: (kv: KvClient) => Promise<T>): Promise<T> {
   const paths = pathsOf(root);
   return explainErrors(using(connectKvClient(storeAccess(paths, requireRecord(paths))), work), what);
+}
+
+/** Reports whether a member responds at its client URLs. Errors: UsageError. */
+export function memberResponds(paths: MasterPaths, endpoints: readonly string[]): Promise<boolean> {
+  const member = connectKvClient({ ...storeAccess(paths, requireRecord(paths)), endpoints });
+  return using(member, (kv) => kv.status({ timeoutMs: SETTINGS_LIMITS.respondMs })).then(
+    () => true,
+    () => false,
+  );
 }

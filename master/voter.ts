@@ -14,7 +14,11 @@ import type { PresharedToken } from './join/preshared-token.ts';
 import { type RunningMember, runMember } from './member/run.ts';
 import { joinStore } from './membership/join-store.ts';
 import type { Parts } from './parts.ts';
+import { readAuthorities } from './pki/authorities.ts';
 import { type Logger, logNotices } from './process/log.ts';
+import { initialSettings } from './settings/convert.ts';
+import { readCopy } from './settings/copy.ts';
+import { assertCanFollow } from './settings/start-check.ts';
 
 /** A master whose directory is locked. */
 export interface Master {
@@ -79,6 +83,12 @@ export async function startVoter(
     return await joinStore({
       ...joiner,
       names,
+      check: (kv) =>
+        assertCanFollow({
+          kv,
+          sealKey: readAuthorities(paths)['seal.key'],
+          copy: readCopy(paths)?.settings ?? initialSettings(record.shared),
+        }),
       mayVote: record.state === 'promoting',
       record: (change) => updateRecord(master, change),
       start: async (initialCluster) => {

@@ -251,8 +251,7 @@ const P256_SIGNATURE_BYTES = 71;
 function signWithFixedSize(body: Buffer, key: KeyObject): Buffer {
   for (;;) {
     const signature = sign('sha256', body, key);
-    // Other kinds of keys have much longer or shorter signatures.
-    if (signature.length === P256_SIGNATURE_BYTES || Math.abs(signature.length - P256_SIGNATURE_BYTES) > 4)
+    if (signature.length === P256_SIGNATURE_BYTES || key.asymmetricKeyDetails?.namedCurve !== 'prime256v1')
       return signature;
   }
 }

@@ -22,6 +22,8 @@ export interface Joiner<M extends StartedMember = StartedMember>
   readonly connect: (url: string) => KvClient;
   /** Whether an earlier start recorded the state `promoting`. */
   readonly mayVote: boolean;
+  /** Called under the lock, before the master is added. Errors: ExitError if it must not join; StoreError. */
+  readonly check?: (cluster: KvClient) => Promise<void>;
   /** Updates the master's record durably. */
   readonly record: (change: Partial<Pick<MasterRecord, 'state' | 'name'>>) => Promise<void>;
   /** Starts the member. With `initialCluster`, it first discards the member's data. */
@@ -95,6 +97,7 @@ async function addSelf(joiner: Joiner, lock: JoinLock): Promise<{ readonly ID: b
   const name = freeName(before, joiner) ?? '';
   await joiner.record({ name });
   await assertVotersRespond(joiner, before);
+  await retryStep(joiner, 'cannot join', async () => joiner.check?.(joiner.cluster));
   joiner.say(`joining as ${name}`);
   const { member, members } = await retryStep(joiner, 'cannot add this master', async () => {
     await lock.settle(); // An attempt whose response was lost may have added the learner.

@@ -117,6 +117,7 @@ async function propose(io: ChangeIo, { state, current }: Settled, next: ClusterS
   const change = { ...next, version: nextVersion(state) };
   if (!(await writeVersions(io.kv, { current, change }, { seen: state, sealKey: io.sealKey })))
     throw createFailure('the settings were changed at the same time; run this command again');
+  io.say('the masters finish this change even if you interrupt the command');
   const revertedIn = ({ record }: SettingsState): string | undefined =>
     (record?.reverted?.version ?? 0) >= change.version ? record?.reverted?.reason : undefined;
   const end = await waitUntil(io, ({ state: now, current: settings }) => {

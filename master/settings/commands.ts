@@ -1,6 +1,5 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { connectKvClient } from '../../client/grpc-client.ts';
 import { encryptionSettings } from '../../config/apiserver/encryption-options.ts';
 import { rowOf } from '../../config/setting.ts';
 import { SETTINGS, type SettingName, Settings } from '../../config/settings.ts';
@@ -8,9 +7,9 @@ import { suggestion } from '../../config/suggest.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { runAudited } from '../audit/queue.ts';
-import { pathsOf, requireRecord, storeAccess } from '../directory.ts';
+import { pathsOf, requireRecord } from '../directory.ts';
 import { readAuthorities } from '../pki/authorities.ts';
-import { onStore, using } from '../store-client.ts';
+import { memberResponds, onStore } from '../store-client.ts';
 import { type ChangeIo, type ChangeOptions, changeSettings, rotateSecretKey } from './change.ts';
 import { captureValue, isShareable, resolveSettings } from './convert.ts';
 import { SETTINGS_LIMITS } from './limits.ts';
@@ -64,14 +63,8 @@ export const rotateSecrets = (root: string, say: Say): Promise<string> =>
 
 function withIo<T>(root: string, say: Say, work: (io: ChangeIo) => Promise<T>): Promise<T> {
   const paths = pathsOf(root);
-  const access = storeAccess(paths, requireRecord(paths));
-  const responds = (endpoints: readonly string[]): Promise<boolean> =>
-    using(connectKvClient({ ...access, endpoints }), (member) =>
-      member.status({ timeoutMs: SETTINGS_LIMITS.respondMs }),
-    ).then(
-      () => true,
-      () => false,
-    );
+  const responds = (urls: readonly string[]): Promise<boolean> => memberResponds(paths, urls);
+  requireRecord(paths);
   const sealKey = readAuthorities(paths)['seal.key'];
   return onStore(root, "cannot change the cluster's settings", (kv) =>
     work({ kv, clock: nodeClock, sealKey, responds, say }),

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { type SettingName, Settings } from '../../config/settings.ts';
 import { pathsOf, requireRecord } from '../directory.ts';
 import { readAuthorities } from '../pki/authorities.ts';
-import { onStore } from '../store-client.ts';
+import { memberResponds, onStore } from '../store-client.ts';
 import { initialSettings } from './convert.ts';
 import { readCopy } from './copy.ts';
 import { digestOfFile } from './files.ts';
@@ -58,7 +58,10 @@ export async function listSettings(root: string): Promise<Listing> {
       ];
     }),
   }));
+  const responses = await Promise.all(masters.map(({ clientUrls }) => memberResponds(paths, clientUrls)));
   const warnings = [
+    ...(state?.record?.changeVersion === undefined ? [] : [`version ${state.record.changeVersion} is being applied`]),
+    ...masters.filter((_, i) => !responses[i]).map(({ name }) => `${name} does not respond; this is its last report`),
     ...(state === undefined ? ["no majority of the masters responds; this is this master's copy"] : []),
     ...masters
       .filter(({ running }) => !running)

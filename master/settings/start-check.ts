@@ -8,7 +8,7 @@ import { createFailure } from '../membership/steps.ts';
 import { COPY_FILE } from './copy.ts';
 import { findHarm, type Harm } from './harm.ts';
 import { SETTINGS_LIMITS } from './limits.ts';
-import { nextVersion, openRecord, readState, type Versions, writeVersions } from './record.ts';
+import { nextVersion, openRecord, openReport, readState, type Versions, writeVersions } from './record.ts';
 import { addKey, encryptionConfigOf, nextKeys, PROVIDER_CONFIG, SECRETS_ENCRYPTION } from './secret-keys.ts';
 import { findUnreadableSecret } from './stored-secrets.ts';
 import { effectiveValues, guardsData, topicOf } from './topics.ts';
@@ -74,6 +74,24 @@ function chooseVersions(
   const { applied = current } = copy;
   const isOver = isKnown ? stored.change?.version !== applied.version : applied.version <= current.version;
   return { current, running: isOver ? current : applied };
+}
+
+/**
+ * Checks that a joining master, which holds the masters' lock, can learn the current settings before it serves.
+ * Errors: ExitError; StoreError.
+ */
+export async function assertCanFollow({
+  kv,
+  sealKey,
+  copy,
+}: Pick<StartingMaster, 'kv' | 'sealKey' | 'copy'>): Promise<void> {
+  const { record, masters } = await readState(kv);
+  if (record === undefined || (record.changeVersion ?? record.version) === copy.version) return;
+  // The record keeps its key while any master still has that key.
+  if (openRecord(record, sealKey) && masters.some(({ report }) => openReport(report, sealKey))) return;
+  throw createFailure(
+    "cannot join: the cluster's CAs and settings have changed since this join began; empty the directory and use a new token",
+  );
 }
 
 /** Returns the harm that a master's own settings would do. Without a record, there is nothing to compare them with. */

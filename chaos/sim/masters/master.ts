@@ -7,7 +7,7 @@ import { finishReplacing } from '../../../master/pki/authorities.ts';
 import { ensureLeaves } from '../../../master/pki/leaves.ts';
 import { SettingsFollower } from '../../../master/settings/follower.ts';
 import { SECRETS_ENCRYPTION } from '../../../master/settings/secret-keys.ts';
-import { fetchSettings, foundSettings } from '../../../master/settings/start-check.ts';
+import { assertCanFollow, fetchSettings, foundSettings } from '../../../master/settings/start-check.ts';
 import { type ClusterSettings, textIn } from '../../../master/settings/values.ts';
 import { startUpkeep, type Upkeep } from '../../../master/upkeep.ts';
 import { MemberRemovedError } from '../../../member/start/removed.ts';
@@ -46,6 +46,7 @@ export async function runMasterProcess(site: Site, process: SimProcess): Promise
   if (run.isOver) return;
   if (!(error instanceof ExitError || error instanceof StoreError)) throw error;
   site.say(master, `exits: ${error.message}`);
+  if (error.message.includes('empty the directory')) site.overtaken.add(master);
   if (error.code === EXIT.removed) site.record({ type: 'removed', master, wasRequested: machine.isLeaving });
   machine.crash('process');
 }
@@ -120,6 +121,8 @@ async function startVoter(master: Master): Promise<StartedMember> {
     connect: (...urls) => connect(site, process, urls),
     names: [record.name],
     peerUrl: record.peerUrl,
+    check: (kv) =>
+      assertCanFollow({ kv, sealKey: sealKeyOf(master.process.machine), copy: copyOf(master.process.machine) }),
     mayVote: record.state === 'promoting',
     record: (change) => updateRecord(master, change),
     start: async (initialCluster) => {

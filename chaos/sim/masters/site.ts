@@ -32,6 +32,8 @@ export class Site {
   readonly events: MasterEvent[] = [];
   /** The running processes, by machine. */
   readonly processes = new Map<string, MasterProcess>();
+  /** The machines that have asked the operator to empty their directory. */
+  readonly overtaken = new Set<string>();
   /** The ID of the member whose data each machine has. */
   readonly memberIds = new Map<string, string>();
   /** The probability of a fault at each step of a protocol. */
