@@ -55,5 +55,6 @@ function failedCommand(error: unknown): number {
   if (!(error instanceof CommanderError)) return failed(error);
   if (error.exitCode === 0) return EXIT.ok; // --help and --version
   if (error.code === 'commander.help') return EXIT.usage;
-  return reportError(error.message.replace(/^error: /, ''), EXIT.usage);
+  // The value of a misspelled flag may be a secret.
+  return reportError(error.message.replace(/^error: /, '').replace(/^(unknown option '[^=']*)=.*'/, "$1'"), EXIT.usage);
 }

@@ -64,7 +64,7 @@ export async function planMaster(command: MasterCommand, say: (line: string) => 
     throw new UsageError(`invalid value "${name}" for --name: must consist of letters, digits and . : - _`);
   checkEncryption(applyChanges({}, captureOverrides(settings).values));
   const known = readRecord(command.paths);
-  const input = readJoinInput(settings, { environment, hasStarted: known !== undefined });
+  const input = settings.check(() => readJoinInput(settings, { environment, hasStarted: known !== undefined }));
   const plan = known ? { record: await planRestart(command, known, input) } : await planFirstStart(command, input, say);
   return { ...plan, preshared: input.preshared };
 }
@@ -85,7 +85,7 @@ async function planFirstStart(
   const { settings, paths } = command;
   const { urls, token, preshared } = input;
   const given = givenAddress(settings);
-  if (urls.length === 0 || settings.has('restore'))
+  if (urls.length === 0 || settings.has('restore') || settings.get('init'))
     return planFounding(command, given ?? (await findListedAddress(urls)) ?? defaultAddress(settings));
   if (existsSync(paths.store))
     throw new UsageError(`--data-dir: ${paths.store} exists already; a master joins with an empty directory`);

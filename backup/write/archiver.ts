@@ -80,6 +80,12 @@ export class Archiver {
     this.#running = this.#run();
   }
 
+  /** The cause of a current failure, if there is one. */
+  get failure(): string | undefined {
+    const failed = Object.values(this.#jobs).find(({ error }) => error !== undefined);
+    return failed && messageOf(failed.error);
+  }
+
   status(): ArchiverStatus {
     this.#measure(); // the loop may be waiting for a store that does not respond
     const position = this.#position;

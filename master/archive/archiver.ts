@@ -40,7 +40,7 @@ export class MemberBackup {
     await sleep(clock, least);
     for (const untilMs = clock.nowMs() + most; clock.nowMs() < untilMs; await sleep(clock, MASTER_LIMITS.retryMs)) {
       const status = this.#archiver?.status();
-      if (status?.isFailing === true) throw new Error("it cannot use the backup's archive; its log has the cause");
+      if (status?.isFailing === true) throw new Error(`it cannot use the archive: ${this.#archiver?.failure}`);
       if (status?.isLeader !== true || status.revision > 0) return;
     }
   }

@@ -4,6 +4,7 @@ import { readText } from '../../config/files.ts';
 import { urlFault, withoutSlash } from '../../config/flag.ts';
 import type { Settings } from '../../config/settings.ts';
 import { UsageError } from '../../config/usage-error.ts';
+import { hasStore, pathsOf } from '../directory.ts';
 import { hasTokenPrefix, type PresharedToken, parsePresharedToken } from './preshared-token.ts';
 import { type JoinToken, parseToken, requireToken } from './token.ts';
 
@@ -48,10 +49,15 @@ function assertCompatible(settings: Settings): void {
   if (settings.has('token') && settings.has('token-file'))
     throw new UsageError('--token and --token-file exclude each other');
   if (!settings.has('join')) return;
-  if (settings.get('init')) throw new UsageError('--init and --join exclude each other');
   // One machine may restore while it keeps the file that all masters share.
-  const overridesFile = settings.sourceOf('restore').kind === 'flag' && settings.sourceOf('join').kind === 'file';
-  if (settings.has('restore') && !overridesFile) throw new UsageError('--restore and --join exclude each other');
+  const { kind, place } = settings.sourceOf('join');
+  const where = place === undefined ? '' : ` (${place})`;
+  const overridesFile = (name: 'init' | 'restore'): boolean =>
+    settings.sourceOf(name).kind === 'flag' && kind === 'file';
+  if (settings.get('init') && !(overridesFile('init') && hasStore(pathsOf(settings.get('data-dir')))))
+    throw new UsageError(`--init and --join exclude each other${where}`);
+  if (settings.has('restore') && !overridesFile('restore'))
+    throw new UsageError(`--restore and --join exclude each other${where}`);
 }
 
 function urlOf(entry: string): string | undefined {
@@ -62,5 +68,5 @@ function urlOf(entry: string): string | undefined {
 }
 
 function rejectUrl(text: string): never {
-  throw new UsageError(`invalid value "${text}" for --join: must be like https://10.0.0.1:6443`);
+  throw new UsageError(`invalid value "${text}" for --join: must be like https://10.0.0.1:6443`, 'join');
 }

@@ -45,6 +45,8 @@ function isDiskFull(error: unknown): boolean {
 }
 
 export function reportError(message: string, code: number): number {
-  process.stderr.write(`keelson: ${message.replaceAll(/\s*\n\s*/g, ' ')}\n`);
+  // A message may quote a token that was given in the wrong place.
+  const line = message.replaceAll(/\s*\n\s*/g, ' ').replaceAll(/(keelson[12]\.)[\w.+=-]{32,}/g, '$1[redacted]');
+  process.stderr.write(`keelson: ${line}\n`);
   return code;
 }

@@ -69,7 +69,8 @@ export async function restartOvertakenJoins(site: Site): Promise<void> {
       if (tls === undefined || site.members.some((member) => machineOf(member) === machine.name)) continue;
       const { state, others = [] } = recordOf(machine) ?? {};
       const isKnown = site.voters.some(({ clientURLs }) => clientURLs.some((url) => others.includes(url)));
-      const isTrusted = site.serving.every((master) => canShakeHands(master.tls, tls)) && !site.overtaken.delete(machine.name);
+      const isTrusted =
+        site.serving.every((master) => canShakeHands(master.tls, tls)) && !site.overtaken.delete(machine.name);
       if ((state === 'joining' || state === 'promoting') && !(isKnown && isTrusted)) reinstall(site, machine);
     }
 }
