@@ -80,6 +80,8 @@ export class Client {
 
   stop(): void {
     clearInterval(this.#timer);
+    // After GOAWAY, the watch may still be on an earlier connection.
+    this.#watch?.session?.destroy();
     this.#session?.destroy();
   }
 
