@@ -6,9 +6,9 @@ import { type RunResult, run } from '../kit/process.ts';
 
 const CHAOS = join(import.meta.dirname, '../../chaos/cluster/main.js');
 
-// Clients stall for about a third of the bound, and one that stays on the sick master exceeds any bound.
+// Timeouts stall clients for about 4 s and controllers for 10 s. A client that stays on the master exceeds any bound.
 test('clients make progress while a master is cut off or its member is frozen, and the master returns', async (t) => {
-  const flags = ['--fault=cut-off,frozen-member', '--victim=controllers', '--bound=23'];
+  const flags = ['--fault=cut-off,frozen-member', '--victim=controllers', '--bound=21'];
   const { code, stdout, stderr } = await run(process.execPath, [CHAOS, 'masters', ...flags], { timeoutMs: 480_000 });
   t.diagnostic(stdout);
   assert.equal(code, 0, stdout + stderr);
