@@ -88,7 +88,9 @@ async function planFirstStart(
   if (urls.length === 0 || settings.has('restore') || settings.get('init'))
     return planFounding(command, given ?? (await findListedAddress(urls)) ?? defaultAddress(settings));
   if (existsSync(paths.store))
-    throw new UsageError(`--data-dir: ${paths.store} exists already. If you have restored it, start once with --init; a master joins with an empty directory`);
+    throw new UsageError(
+      `--data-dir: ${paths.store} exists already. If you have restored it, start once with --init; a master joins with an empty directory`,
+    );
   const onWaiting = (awaited: string): void => say(`waiting for ${awaited}`);
   if (token !== undefined) return planJoining(command, { urls, token, onWaiting }, given);
   if (preshared === undefined) throw new UsageError('--join needs --token, --token-file or KEELSON_TOKEN');

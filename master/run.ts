@@ -114,6 +114,11 @@ async function openDirectory(
     paths,
     copy: plan.record.state === 'founding' ? withoutBackup(copy) : copy,
   });
+  if ('backup-url' in copy.values && plan.record.state === 'founding' && !settings.has('backup-url'))
+    logger.warn(
+      {},
+      'the restored cluster makes no backup until you run keelson config set backup-url=... backup-key-file=...',
+    );
   if (plan.cluster !== undefined) await local.keep(plan.cluster);
   const master: Master = {
     paths,

@@ -88,7 +88,8 @@ async function prepare(io: ChangeIo): Promise<Settled> {
       throw createFailure(
         `the master ${name} does not respond; start it, or run keelson cluster remove ${name}. Nothing was changed`,
       );
-    if (report === undefined) throw createFailure(`the master ${name} must be upgraded first. Nothing was changed`);
+    if (report === undefined)
+      throw createFailure(`the master ${name} is still starting, or must be upgraded first. Nothing was changed`);
   }
   if (record === undefined)
     throw createFailure('the masters have not agreed on their settings yet; see keelson config diff');

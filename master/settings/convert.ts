@@ -16,9 +16,19 @@ import { type ClusterSettings, NO_KEYS, type Overrides, pick, textIn, type Value
 /** The EncryptionConfiguration that a master's API server runs with. */
 export const ENCRYPTION_FILE = 'encryption.json';
 
+/** The lists whose order has no meaning. */
+const UNORDERED: readonly SettingName[] = [
+  'enable-admission-plugins',
+  'disable-admission-plugins',
+  'oidc-signing-algs',
+  'requestheader-allowed-names',
+];
+
 /** Returns a setting's value for the cluster, or null for the default. Errors: UsageError. */
 export function captureValue(settings: Settings, name: SettingName): Value | null {
-  const text = settings.textOf(name);
+  const text = UNORDERED.includes(name)
+    ? [...new Set(settings.textOf(name).split(','))].sort().join()
+    : settings.textOf(name);
   // The defaults that data depends on are recorded, so that a later release may change them.
   if (text === Settings.of('master').textOf(name) && !defaultShared()[name]) return null;
   if (SETTINGS[name].type === 'file' || SETTINGS[name].type === 'files')

@@ -27,7 +27,11 @@ export function findHarm(
   const next = { values, keys: cluster.keys };
   if (encryptionConfigOf(cluster) === encryptionConfigOf(next)) return undefined;
   if (!canRead(next, cluster))
-    return { name: PROVIDER_CONFIG, effect: 'it lacks the key or provider with which the cluster writes its objects' };
+    return {
+      name: PROVIDER_CONFIG,
+      effect:
+        'the stored objects would be unreadable without the key or provider that writes them now; keep that until all are rewritten',
+    };
   if (isAlone || canRead(cluster, next)) return undefined;
   const effect = 'masters without its first key could not read new objects; first add that key in second place';
   return { name: PROVIDER_CONFIG, effect };

@@ -65,7 +65,7 @@ export async function listSettings(root: string): Promise<Listing> {
     ...(state === undefined ? ["no majority of the masters responds; this is this master's copy"] : []),
     ...masters
       .filter(({ running }) => !running)
-      .map(({ name }) => `${name} has not reported its settings; it may not be upgraded`),
+      .map(({ name }) => `${name} has not reported its settings; it is starting, or is not upgraded`),
   ];
   return { version, settings, warnings };
 }

@@ -5,8 +5,17 @@ import { applyChanges, type Overrides, pick, type Values } from './values.ts';
 /** The names of the settings that belong to the cluster. */
 export const CLUSTER_NAMES = settingNames(({ cluster, renamed }) => cluster !== undefined && renamed === undefined);
 
-/** Reports whether a difference between masters is a problem. Each may write its audit log to a file of its own. */
-export const mustAgree = (name: string): boolean => name !== 'audit-log-path';
+/** The place and size of the audit log depend on a machine's disks. */
+const MAY_DIFFER = [
+  'audit-log-path',
+  'audit-log-maxsize',
+  'audit-log-maxbackup',
+  'audit-log-maxage',
+  'audit-log-compress',
+];
+
+/** Reports whether a difference between masters is a problem. */
+export const mustAgree = (name: string): boolean => !MAY_DIFFER.includes(name);
 
 /** Returns the group of settings that a setting is valid with. */
 export const topicOf = (name: string): string => (mustAgree(name) && rowOf(SETTINGS, name)?.cluster) || name;

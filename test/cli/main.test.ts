@@ -43,7 +43,8 @@ function keelson(
 describe('an error is one line with exit code 2, and nothing is written', () => {
   const rows: readonly (readonly [readonly string[], RegExp])[] = [
     [['frobnicate'], /unknown command 'frobnicate'/],
-    [['up', '--bogus'], /unknown option '--bogus'/],
+    [['up', '--bogus=secret'], /unknown option '--bogus'/],
+    [['server', '--init', `--token-file=keelson2.${'ab'.repeat(24)}`], /keelson2\.\[redacted\]:/],
     [['up', '--members', 'many'], /invalid value "many" for --members/],
     [['up', '--members', '10'], /invalid value "10" for --members: must be from 1 to 9/],
     [

@@ -61,6 +61,15 @@ test('only differences that damage data or lock clients out are harmful', () => 
   assert.equal(findHarm(clusterWith({}), clusterWith(keys('a-')).values, { isAlone: true }), undefined);
 });
 
+test('masters agree whatever the order of their plugins, and whether or not they name a default', () => {
+  const valuesOf = (flags: Record<string, string>): Values =>
+    applyChanges({}, captureOverrides(Settings.of('master', flags)).values);
+  assert.deepEqual(
+    valuesOf({ 'enable-admission-plugins': 'A,B', 'anonymous-auth': 'true' }),
+    valuesOf({ 'enable-admission-plugins': 'B,A,B' }),
+  );
+});
+
 test('a file reaches another machine with the files that it names', async (t) => {
   const folder = await temporaryFolder();
   t.after(folder.remove);
