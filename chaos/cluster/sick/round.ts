@@ -36,7 +36,7 @@ export async function* runRound(admin: Admin, round: Round): AsyncGenerator<stri
   const roles = await admin.findRoles();
   const victim = roles[role];
   const starts = masters.map(({ processes }) => processes.length);
-  await workload.observeLeases(role === 'follower' ? roles.leader : roles.follower);
+  await workload.observeLeases(victim);
   journal.say(`${fault.name} on ${victim.host.address} (${ROLES.filter((each) => roles[each] === victim).join(', ')})`);
   const period = await holdFault(admin, victim, round);
   journal.say(`longest stalls: ${formatStalls(workload.clients, period)}`);

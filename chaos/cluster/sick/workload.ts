@@ -50,14 +50,15 @@ export class Workload {
     }
   }
 
-  /** Abandons a lease, and from then on asks a healthy master which leases have expired. */
-  async observeLeases(witness: Master): Promise<void> {
-    this.leases.push({ ...(await this.#grant(witness, SICK_LIMITS.abandonedTtlSeconds)), isAbandoned: true });
-    this.#repeat(async () => {
-      const { leases } = await this.#admin.storeOf(witness).leaseLeases(CALL);
-      for (const lease of this.leases)
-        if (!leases.some(({ ID }) => ID === lease.id)) lease.goneMs ??= performance.now();
-    });
+  /** Abandons a lease, and from then on asks the other masters which leases have expired. One may be cut off too. */
+  async observeLeases(victim: Master): Promise<void> {
+    this.leases.push({ ...(await this.#grant(victim, SICK_LIMITS.abandonedTtlSeconds)), isAbandoned: true });
+    for (const witness of this.#admin.site.masters.filter((master) => master !== victim))
+      this.#repeat(async () => {
+        const { leases } = await this.#admin.storeOf(witness).leaseLeases(CALL);
+        for (const lease of this.leases)
+          if (!leases.some(({ ID }) => ID === lease.id)) lease.goneMs ??= performance.now();
+      });
   }
 
   stop(): void {
