@@ -31,13 +31,8 @@ export class LocalSettings {
     this.#pki = paths.pki;
     this.#directory = join(paths.root, 'settings');
     this.#copy = copy;
-    const { values, sources } = captureOverrides(given);
-    const common = readJson<readonly string[]>(join(this.#directory, COMMON_FILE)) ?? [];
-    const removed = common.filter((name) => !(name in values));
-    this.#overrides = {
-      values: { ...values, ...Object.fromEntries(removed.map((name) => [name, null])) },
-      sources: { ...sources, ...Object.fromEntries(removed.map((name) => [name, REMOVED])) },
-    };
+    this.#overrides = captureOverrides(given);
+    this.#resetRemoved(readJson<readonly string[]>(join(this.#directory, COMMON_FILE)) ?? []);
   }
 
   get copy(): ClusterSettings {
@@ -77,17 +72,16 @@ export class LocalSettings {
     this.#copy = settings;
   }
 
+  /** Finds further removed flags in the reports from before this start, which are newer than the master's own list. */
+  recallCommon(state: SettingsState): void {
+    this.#resetRemoved(this.#commonIn(state));
+  }
+
   /** Records the settings that every master was given, and forgets a removed flag once the cluster has dropped it. */
-  async noteCommon({ masters, record }: SettingsState): Promise<void> {
-    const { values, pinned, version } = this.#copy;
-    if (record?.version !== version || record.changeVersion !== undefined) return;
-    const common = Object.keys(values).filter(
-      (name) =>
-        !pinned.includes(name) &&
-        !outlastsFlags(name) &&
-        masters.every(({ report }) => report?.sources[name] !== undefined),
-    );
-    await placeFile({ content: JSON.stringify(common) }, this.#directory, COMMON_FILE);
+  async noteCommon(state: SettingsState): Promise<void> {
+    const { values, version } = this.#copy;
+    if (state.record?.version !== version || state.record.changeVersion !== undefined) return;
+    await placeFile({ content: JSON.stringify(this.#commonIn(state)) }, this.#directory, COMMON_FILE);
     const own = this.#overrides;
     const isKept = (name: string): boolean => own.sources[name] !== REMOVED || name in values;
     this.#overrides = { values: pick(own.values, isKept), sources: pick(own.sources, isKept) };
@@ -113,6 +107,20 @@ export class LocalSettings {
       this.#overrides = overrides;
       await this.resolve(running);
     }
+  }
+
+  #commonIn({ masters }: SettingsState): readonly string[] {
+    return Object.keys(masters[0]?.report?.sources ?? {})
+      .filter((name) => !this.#copy.pinned.includes(name) && !outlastsFlags(name))
+      .filter((name) => masters.every(({ report }) => report?.sources[name] !== undefined));
+  }
+
+  #resetRemoved(common: readonly string[]): void {
+    const { values, sources } = this.#overrides;
+    this.#overrides = {
+      values: { ...Object.fromEntries(common.map((name) => [name, null])), ...values },
+      sources: { ...Object.fromEntries(common.map((name) => [name, REMOVED])), ...sources },
+    };
   }
 }
 

@@ -9,7 +9,7 @@ import { type Master, updateRecord } from '../voter.ts';
 import { sharedOf } from './convert.ts';
 import { SettingsFollower } from './follower.ts';
 import type { LocalSettings } from './local.ts';
-import type { SettingsState } from './record.ts';
+import { readState, type SettingsState } from './record.ts';
 import { problemsOf } from './report.ts';
 import { fetchSettings, foundSettings } from './start-check.ts';
 import { inheritedValues } from './topics.ts';
@@ -54,6 +54,11 @@ export async function startSettings(
     return member.backup.use(archive && { ...archive, certificates: { layout: 'master', path: paths.pki } });
   };
   await keep(start.copy);
+  if (master.record.state !== 'founding')
+    await readState(kv, { serializable: true }).then(
+      (state) => local.recallCommon(state),
+      () => undefined,
+    );
   await use(start.running);
   const inherited = Object.keys(inheritedValues(start.running.values, local.overrides));
   logger.info(
