@@ -3,6 +3,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { temporaryFolder } from '../../../test/kit/cluster.ts';
 import { createNetwork, type Host } from '../../../test/kit/hosts.ts';
+import { run } from '../../../test/kit/process.ts';
 import { SmallDisk } from '../../../test/kit/small-disk.ts';
 import { Journal } from '../journal.ts';
 import { type Master, type Site, startSite } from '../site/masters.ts';
@@ -19,6 +20,8 @@ process.once('disconnect', () => stopped.abort());
 process.stdout.on('error', () => stopped.abort());
 const journal = new Journal((line) => process.stdout.write(`${line}\n`));
 const network = await createNetwork(3, { includesSelf: true });
+// libfaketime leaves files there when its process is killed.
+if (rounds.some(({ fault }) => needsClocks(fault))) await run('mount', ['-t', 'tmpfs', 'tmpfs', '/dev/shm']);
 const folder = await temporaryFolder();
 const masters: Master[] = [];
 try {
