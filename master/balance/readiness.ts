@@ -16,6 +16,8 @@ export interface ReadinessOptions {
 interface CheckState {
   isChecking: boolean;
   silent: number;
+  /** Whether the last check returned 200. */
+  isConfirmed?: boolean;
   problem: string | undefined;
   /** The start of the first of the consecutive checks in which the server could not read its store. */
   storeFailedMs?: number | undefined;
@@ -69,7 +71,9 @@ export class Readiness {
       if (result.status === 200) this.#readyMs = startMs;
     }
     state.silent = 'failure' in result && result.isSilent ? state.silent + 1 : 0;
-    const problem = problemOf(result);
+    state.isConfirmed = 'status' in result && result.status === 200;
+    const isAnyConfirmed = this.#servers.all.some((server) => this.#states.get(server)?.isConfirmed);
+    const problem = problemOf(result, { isAnyConfirmed });
     backend.isReady = problem === undefined;
     if (problem !== state.problem) this.#options.onChange?.(backend.url, problem);
     state.problem = problem;
@@ -80,8 +84,11 @@ export class Readiness {
   }
 }
 
-function problemOf(result: CheckResult): string | undefined {
+function problemOf(result: CheckResult, { isAnyConfirmed }: { readonly isAnyConfirmed: boolean }): string | undefined {
   if ('failure' in result) return result.isSilent ? 'no answer' : result.failure;
-  // A server that hides its readiness from the balancer is used as long as it answers.
-  return [200, 401, 403].includes(result.status) ? undefined : `/readyz returned ${result.status}`;
+  // Servers that hide their readiness are used as long as they answer. One that alone denies the check has probably
+  // started without its store, and so knows no roles.
+  return [200, ...(isAnyConfirmed ? [] : [401, 403])].includes(result.status)
+    ? undefined
+    : `/readyz returned ${result.status}`;
 }

@@ -84,10 +84,10 @@ it('uses only ready servers while there are any', async (t) => {
     eventually(wanted, () => servers.all.map((s) => s.isReady).join() === wanted || undefined, WAIT);
   await until('false,true');
   assert.deepEqual([await ask(), await ask()], ['b', 'b']);
-  [a.readyz, b.readyz] = [200, 500];
+  a.readyz = 200; // A server that denies the check has then probably started without its store.
   await until('true,false');
   assert.deepEqual([await ask(), await ask()], ['a', 'a']);
-  a.readyz = 500;
+  [a.readyz, b.readyz] = [500, 500];
   await until('false,false');
   assert.match(await ask(), /^[ab]$/);
 });
