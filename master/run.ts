@@ -1,4 +1,6 @@
 import { hostname } from 'node:os';
+import type { KvClient } from '../client/kv-client.ts';
+import { WRONG_DATE } from '../client/wrong-clock.ts';
 import { apiServerSettings } from '../config/apiserver/options.ts';
 import type { LogOptions } from '../config/member/log-options.ts';
 import { memberOptions } from '../config/member/options.ts';
@@ -62,7 +64,7 @@ export function masterPlacement({ environment, notices, print }: Invocation): Pl
     member.addMetrics(() => partMetrics(server));
     member.addMetrics(() => collectMasterMetrics(member.kv, { paths: master.paths, apiUrl: master.record.apiUrl }));
     parts.defer(() => server.close());
-    parts.add(() => startRenewal(master, leaves));
+    parts.add(() => startRenewal(master, leaves, member.kv));
     const ready = server.ready.then(async () => {
       // The founder's flags become the cluster's before any master can join.
       if (master.record.state === 'founding') for (const task of tasks) await task.run();
@@ -161,9 +163,10 @@ function leavesOf({ paths, record, settings: given }: Master): readonly Leaf[] {
   });
 }
 
-function startRenewal(master: Master, leaves: readonly Leaf[]): Stop {
+function startRenewal(master: Master, leaves: readonly Leaf[], kv: KvClient): Stop {
   const { paths, logger } = master;
   return keepRenewed(leaves, {
+    isDateWrong: async () => (await kv.status().catch(() => undefined))?.errors.includes(WRONG_DATE) === true,
     onRenewed: async (renewed) => {
       await writeAdminKubeconfig(paths, master.record.apiUrl);
       logger.info({ files: renewed.map(({ path }) => `${path}.crt`) }, 'renewed certificates');

@@ -55,7 +55,9 @@ it('a running process renews when the clock jumps', async () => {
   const leaf = leafOf('running');
   await isIssued(leaf, 0);
   let outcome: unknown;
+  let dateChecks = 0;
   const stop = keepRenewed([leaf], {
+    isDateWrong: async () => ++dateChecks === 2,
     wallMs: () => START_MS + 400 * DAY_MS,
     onRenewed: async (leaves) => {
       outcome = leaves;
@@ -66,6 +68,7 @@ it('a running process renews when the clock jumps', async () => {
   });
   await eventually('a renewal', () => outcome, { timeoutMs: 60_000 }).finally(stop);
   assert.deepEqual(outcome, [leaf]);
+  assert.equal(dateChecks, 7, 'it waits until the date has been right five times in a row');
   const { validTo } = new X509Certificate((await readPair(leaf.path)).certificatePem);
   assert.equal(Date.parse(validTo), START_MS + 765 * DAY_MS);
 });
