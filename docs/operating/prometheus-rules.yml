@@ -52,6 +52,11 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations: { summary: '{{ $labels.instance }} or one of its followers cannot serve current data' }
+      - alert: KeelsonPeerDisconnected
+        expr: etcd_network_active_peers{job="etcd"} == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: '{{ $labels.instance }} has no connection to the member {{ $labels.Remote }}' }
       - alert: KeelsonLearnerLeft
         expr: keelson_master_learners > 0 or etcd_server_is_learner{job="etcd"} == 1
         for: 15m

@@ -26,7 +26,7 @@ const problemOf = (kind: ProblemKind, problem: string, remedy: string = PROBLEMS
 });
 
 function* judgeStore({ leader, alarms }: Observation): Iterable<Problem> {
-  if (leader === null) yield problemOf('no-quorum', 'the store has no leader, so it accepts no writes');
+  if (leader === null) yield problemOf('no-quorum', 'the reachable members have no leader, so they accept no writes');
   for (const { member, alarm } of alarms)
     yield problemOf(alarm === 'NOSPACE' ? 'no-space' : 'corrupt', `${member} has the alarm ${alarm}`);
 }
@@ -45,6 +45,8 @@ function* judgeMember(member: MemberStatus, cluster: Observation): Iterable<Prob
     yield problemOf('member-lagging', `${name} cannot serve current data: ${readError}`);
   else if (lag > STATUS_LIMITS.lagEntries)
     yield problemOf('member-lagging', `${name} is ${lag} entries behind the leader`);
+  for (const peer of cluster.members.filter(({ id, role }) => role !== 'down' && member.disconnected?.includes(id)))
+    yield problemOf('peer-disconnected', `${name} has no connection to ${nameOf(peer)}`);
   if (member.hasShortage)
     yield problemOf('no-space', `${name} is running out of space`, 'read its log, and free disk space or memory');
   if (member.isDiskSlow) yield problemOf('slow-disk', `the disk of ${name} is too slow for a leader`);

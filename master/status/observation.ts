@@ -76,6 +76,8 @@ export interface MemberMetrics {
   readonly quotaShare?: number | undefined;
   /** Whether its disk or memory is nearly full. */
   readonly hasShortage?: boolean;
+  /** The IDs of the members to which it has no connection. */
+  readonly disconnected?: readonly string[];
   readonly isDiskSlow?: boolean;
   /** On the leader, the entries that each follower lacks, by ID. */
   readonly followerLag?: Readonly<Record<string, number>>;

@@ -2,15 +2,20 @@
 export const PROBLEMS = {
   'member-down': {
     alert: 'EtcdMemberDown',
-    remedy: 'start it, or check the network; if it is gone for good, run keelson cluster remove',
+    remedy:
+      'start it, read its log (a full disk, a wrong date), or open its client port; if it is gone for good, run keelson cluster remove',
   },
   'member-frozen': { alert: 'EtcdMemberDown', remedy: "check its machine's memory, CPU and disk, and restart it" },
   'no-quorum': {
     alert: 'EtcdNoLeader',
     remedy:
-      'start and connect a majority of the members; if most masters are lost for good, run keelson cluster recover',
+      'run keelson status on another machine, in case this one is cut off; then start and connect a majority of the members; if most masters are lost for good, run keelson cluster recover',
   },
   'member-leaderless': { alert: 'EtcdNoLeader', remedy: 'check the peer port in both directions, and read its log' },
+  'peer-disconnected': {
+    alert: 'KeelsonPeerDisconnected',
+    remedy: 'open the peer port between them, in both directions',
+  },
   'member-lagging': {
     alert: 'KeelsonMemberLagging',
     remedy: 'check its disk, network and log; restart it if it does not catch up',
@@ -19,7 +24,8 @@ export const PROBLEMS = {
   learner: { alert: 'KeelsonLearnerLeft', remedy: 'finish its join, or run keelson cluster remove' },
   'no-space': {
     alert: 'KeelsonNoSpace',
-    remedy: 'free disk space, delete data or raise --quota-backend-bytes; on etcd, then run etcdctl alarm disarm',
+    remedy:
+      'free disk space or memory, delete data, or raise --quota-backend-bytes; on etcd, then run etcdctl alarm disarm',
   },
   corrupt: { alert: 'KeelsonMemberFenced', remedy: 'read its log, and restart it to repair it from the other members' },
   quota: { alert: 'EtcdQuotaLow', remedy: 'delete data, or raise --quota-backend-bytes' },

@@ -58,6 +58,10 @@ function parseMetrics(text: string, clockMs: number): MemberMetrics {
       samplesOf(text, 'keelson_build_info')[0]?.[0] ?? (liveBytes === undefined ? undefined : UNREPORTED_VERSION),
     quotaShare: quotaBytes > 0 ? usedBytes / quotaBytes : undefined,
     hasShortage: numberOf(text, 'keelson_space_shortage') === 1,
+    disconnected: Array.from(
+      text.matchAll(/^etcd_network_active_peers\{.*Remote="(\w+)".*\} 0$/gm),
+      ([, id = '']) => id,
+    ),
     isDiskSlow: numberOf(text, 'keelson_disk_slow') === 1,
     followerLag: Object.fromEntries(samplesOf(text, 'keelson_follower_lag_entries')),
     backup: parseBackup(text),

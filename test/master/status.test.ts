@@ -38,8 +38,9 @@ const controllers = (change: object): Partial<Observation> => ({
 const CASES: readonly (readonly [Partial<Observation>, ProblemKind, string])[] = [
   [member({ role: 'down', error: 'refused' }), 'member-down', 'm2 is unreachable: refused'],
   [member({ role: 'down', isFrozen: true }), 'member-frozen', 'm2 accepts connections, but does not respond'],
-  [{ ...member({ leaderId: null }), leader: null, notChecked: [gap] }, 'no-quorum', 'the store has no leader'],
+  [{ ...member({ leaderId: null }), leader: null, notChecked: [gap] }, 'no-quorum', 'members have no leader'],
   [member({ leaderId: null }), 'member-leaderless', 'm2 knows no leader'],
+  [member({ disconnected: ['3'] }), 'peer-disconnected', 'm2 has no connection to m3'],
   [member({ readError: 'no answer' }), 'member-lagging', 'm2 cannot serve current data: no answer'],
   [member({ followerLag: { 3: 5_001 } }, 'm1'), 'member-lagging', 'm3 is 5001 entries behind'],
   [member({ hasShortage: true }), 'no-space', 'm2 is running out of space'],
