@@ -57,7 +57,8 @@ export class ModelApiServer {
     const expired = [...site.processes].flatMap(([name, { lease }]) =>
       lease === undefined || leases.has(lease) ? [] : name,
     );
-    site.record({ type: 'restarting', master: this.#process.machine.name, expired });
+    // A crash fails the restart in progress, and the dead process's handler would begin another.
+    if (!this.#process.run.isOver) site.record({ type: 'restarting', master: this.#process.machine.name, expired });
     this.#process.serving = undefined;
     return this.start();
   }
