@@ -20,8 +20,7 @@ test('kills find a member that loses an entry when it starts again', async (t) =
   try {
     const tree = join(folder.path, 'dist');
     // Leave out the bundle, which does not have the bug.
-    const left = ['test', 'bundle'].map((name) => join(COMPILED, name));
-    cpSync(COMPILED, tree, { recursive: true, filter: (path) => !left.some((place) => path.startsWith(place)) });
+    cpSync(COMPILED, tree, { recursive: true, filter: (path) => path !== join(COMPILED, 'bundle') });
     symlinkSync(join(COMPILED, '..', 'node_modules'), join(folder.path, 'node_modules'));
     writeFileSync(join(folder.path, 'package.json'), '{"type":"module"}');
     for (const edit of mutation.edits) {
