@@ -27,7 +27,9 @@ const READY_SHARE = 0.9;
 export function checkAdd(view: ClusterView, { isLearner }: { readonly isLearner: boolean }): void {
   const voters = votersOf(view);
   if (!isLearner) assertStartedQuorum(voters, { joining: 1, isAlone: voters.length === 1 });
-  if (connectedVoters(view) < votersNeededToAdd(voters.length)) throw new StoreError('UNHEALTHY');
+  // A voter that has never started is an unfinished addition, on which a second one would stack.
+  const needed = voters.every(isStarted) ? votersNeededToAdd(voters.length) : voters.length;
+  if (connectedVoters(view) < needed) throw new StoreError('UNHEALTHY');
 }
 
 /** Returns how many of the voters must be connected while a member is added. */

@@ -58,6 +58,7 @@ suite('adding a member', () => {
     ['one is down, for a learner, too', 'SSd', 'learner', 'UNHEALTHY'],
     ['one of five is down', 'SSSSd', 'learner', 'fine'],
     ['one of four is down', 'SSSd', 'voter', 'fine'],
+    ['one of four has never started', 'SSSu', 'voter', 'UNHEALTHY'],
     ['two of five are down', 'SSSdd', 'learner', 'UNHEALTHY'],
     ['one was away a moment ago', 'SSy', 'voter', 'UNHEALTHY'],
   ];
