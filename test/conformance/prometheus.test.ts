@@ -100,7 +100,8 @@ test('every alerting rule is evaluated, and reads metrics that exist', async () 
   // These have samples only with a backup, an unreadable object, an alarm or a follower, or on masters (status.test.ts).
   assert.deepEqual(
     read.filter(
-      (name) => !scraped.includes(name) && !/^keelson_(?:backup|master|follower)_|_unreadable_|_alarms$/.test(name),
+      (name) =>
+        !scraped.includes(name) && !/^keelson_(?:backup|master|follower)_|_unreadable_|_(?:alarms|peers)$/.test(name),
     ),
     [],
   );
