@@ -41,6 +41,8 @@ export interface Setting {
   readonly type: keyof ValueTypes;
   /** Absent for a setting that exists only so that upstream's command lines work. */
   readonly help?: string;
+  /** Replaces a long `help` in a command's brief help. */
+  readonly summary?: string;
   /** The placeholder in --help, if the type's own does not fit. */
   readonly value?: string;
   /** The heading under which it is listed. */

@@ -27,7 +27,10 @@ const BRIEF: Readonly<Record<'server' | 'up', { readonly own: Table; readonly co
       'log-level',
     ],
   },
-  up: { own: UP_SETTINGS, common: ['data-dir', 'simulation-file', 'backup-url', 'backup-key-file', 'log-level'] },
+  up: {
+    own: UP_SETTINGS,
+    common: ['data-dir', 'controllers', 'simulation-file', 'backup-url', 'backup-key-file', 'log-level'],
+  },
 };
 
 /** Limits a command's --help to its main flags, and adds --help-all for the rest. */
@@ -38,7 +41,9 @@ export function useBriefHelp(command: Command, table: Table, mode: keyof typeof 
   const sections = (rows: Table): readonly string[] =>
     groupsOf(rows).map(([title, group]) => listFlags(title, group, mode));
   command.helpInformation = () => {
-    const rows = common.flatMap((name) => namedRows(table).filter((row) => row.name === name));
+    const rows = common
+      .flatMap((name) => namedRows(table).filter((row) => row.name === name))
+      .map((row) => ({ ...row, help: row.summary ?? row.help ?? '' }));
     const more = `keelson ${command.name()} --help-all lists every flag, including those for authentication and audit.`;
     return page(...sections(own), listFlags('Common settings', rows, mode), more);
   };

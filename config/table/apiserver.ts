@@ -131,6 +131,7 @@ const OTHER = section(
     controllers: {
       type: 'list',
       help: `controllers to run; * stands for ${API_CONTROLLERS.join(', ')}; ${WORKLOADS} for ${WORKLOAD_CONTROLLERS.join(', ')}; -NAME disables one`,
+      summary: 'controllers to run; -NAME disables one',
       default: '*',
       defaults: inClusters(`*,${WORKLOADS}`),
     },
