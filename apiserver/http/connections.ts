@@ -1,5 +1,13 @@
-import { ServerResponse } from 'node:http';
+import { ServerResponse, STATUS_CODES } from 'node:http';
 import type { Socket } from 'node:net';
+import { HTTP_LIMITS } from './limits.ts';
+
+/** The statuses that Node gives the errors of its parser. Any other is 400. */
+const PARSER_STATUSES: Readonly<Record<string, number>> = {
+  HPE_HEADER_OVERFLOW: 431,
+  HPE_CHUNK_EXTENSIONS_OVERFLOW: 413,
+  ERR_HTTP_REQUEST_TIMEOUT: 408,
+};
 
 interface Connection {
   /** The responses in progress; the socket itself stands for a request that took over the connection. */
@@ -57,6 +65,23 @@ export class Connections {
       if (connection.isDismissed && connection.busy.size === 0) socket.destroySoon();
       else if (this.#draining) this.#closeWhenIdle(socket, connection);
     });
+  }
+
+  /**
+   * Responds to a request that cannot be parsed, and ends the connection. Node would close the socket at once, and
+   * unread input then causes a reset that discards the response.
+   */
+  reject(socket: Socket, { code = '' }: NodeJS.ErrnoException): void {
+    if (socket.writableEnded && code.startsWith('HPE_')) return; // The parser fails again for the remaining input.
+    const busy = [...(this.#open.get(socket)?.busy ?? [])];
+    const status = PARSER_STATUSES[code] ?? 400;
+    const response = `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nConnection: close\r\n\r\n`;
+    const isResponding = busy.some((each) => !(each instanceof ServerResponse) || each.headersSent);
+    if (!socket.writable || isResponding) socket.destroy();
+    else {
+      socket.end(response);
+      setTimeout(() => socket.destroy(), HTTP_LIMITS.lingerMs).unref();
+    }
   }
 
   /** From now on, every response ends its connection. */

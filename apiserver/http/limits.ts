@@ -23,6 +23,8 @@ export const HTTP_LIMITS = {
   sendTimeoutMs: 60_000,
   /** The time to send a response that is ready just before its deadline. */
   minSendMs: 1_000,
+  /** How long the rest of a malformed request is discarded before its socket is closed. Source: Go's net/http. */
+  lingerMs: 500,
   /** The idle time after which an HTTP/1.1 connection is closed. */
   keepAliveTimeoutMs: 90_000,
   /** How long a client may take to send its first bytes, and again to complete its TLS handshake. */

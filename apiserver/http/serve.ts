@@ -147,6 +147,7 @@ function http1Server(given: ServeOptions, connections: Connections): HttpServer 
     serveInOrder(request, response, () => void exchange(options, request, response));
   });
   server.maxHeadersCount = HTTP_LIMITS.maxHeaders;
+  server.on('clientError', (error, socket) => connections.reject(socket as Socket, error));
   const onUpgrade = (socket: Socket): void => connections.count(socket, socket);
   acceptUpgrades(server, { ...options, toApiRequest: apiRequest, onUpgrade });
   return server;

@@ -168,11 +168,11 @@ suite('large headers', { timeout: 120_000 }, () => {
   test('are all read on HTTP/1.1, or rejected', async (t) => {
     for (const [count, status] of [
       [5_000, 406],
-      // Newer versions of Node close the connection at the limit, and many unread headers would then reset it.
       [32_768, 431],
+      [60_000, 431],
     ]) {
-      const socket = sendHttp1(t, get(MAPS, ...Array(count).fill('A: b'), 'Accept: text/html'));
-      assert.equal(String(await once(socket, 'data')).slice(0, 12), `HTTP/1.1 ${status}`);
+      const socket = sendHttp1(t, get(MAPS, ...Array(count).fill('A: b'), 'Accept: text/html', 'Connection: close'));
+      assert.equal(String(Buffer.concat(await socket.toArray())).slice(0, 12), `HTTP/1.1 ${status}`);
     }
   });
 
