@@ -74,7 +74,8 @@ export class SettingsFollower {
     if (view.versions !== undefined) {
       const { current, change } = view.versions;
       if (current.version < this.#copy.version) return view.state; // The member is still replaying its log.
-      await this.#keep(current);
+      // A revert needs no write, so that a master with a full disk follows it too.
+      if (current.version > this.#kept.version) await this.#keep(current);
       if (this.#needsRestart(change ?? current)) await this.#whileLocked(view, () => this.#restart(view, change));
       else this.#running = change ?? current;
     }
@@ -127,12 +128,13 @@ export class SettingsFollower {
     }
   }
 
-  /** A master that fails with a change is ready again before it reverts the record and releases the lock. */
+  /** A master that cannot run or store a change is ready again before it reverts the record and releases the lock. */
   async #restart(view: View, change: ClusterSettings | undefined): Promise<void> {
     const { logger, name } = this.#host;
     const current = this.#copy;
     try {
       await this.#apply(change ?? current);
+      await this.#keep(current);
     } catch (error) {
       if (change === undefined) throw error;
       const revertReason = `${name} did not become ready: ${error instanceof Error ? error.message : String(error)}`;
