@@ -55,8 +55,20 @@ export const ARCHIVE_LIMITS = {
 export const S3_LIMITS = {
   /** Larger objects are uploaded in parts of this size. With S3's 10,000 parts, a base may have 156 GiB. */
   partBytes: 16 * MIB,
+  /** After this long without progress, a request is sent again on a new connection while the first one continues. */
+  stallMs: 2000,
   /** A connection that transfers nothing for this long fails. */
   idleMs: 10_000,
+  /** Sent bytes that may wait in buffers, where their progress is invisible, and the slowest rate at which they leave. */
+  bufferedBytes: 4 * MIB,
+  slowestBytesPerMs: 64,
+  /** The unit in which a body is written. Each counts as progress. */
+  sliceBytes: 64 * 1024,
+  /** The unit in which a body is hashed between other work, and the smallest upload that measures the link. */
+  stepBytes: MIB,
+  /** The limit for obtaining a role's credentials, and how long a failure to do so is remembered. */
+  credentialsMs: 30_000,
+  credentialsRetryMs: 5000,
   /** The limit of one attempt, however steadily bytes arrive. The body of a download is exempt. */
   attemptMs: 600_000,
   /** A member soon starts over, so it makes few attempts. A command makes more, once the server has responded. */

@@ -3,7 +3,7 @@ import { Agent as HttpsAgent } from 'node:https';
 import { isIP } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { type ConnectionOptions, checkServerIdentity, connect, createSecureContext } from 'node:tls';
-import { openTunnel } from '../apiserver/webhooks/proxy.ts';
+import { openTunnel } from '../client/proxy.ts';
 import { trustOptions } from '../client/trust.ts';
 import type { Access } from './access.ts';
 import { KUBE_CLIENT_LIMITS } from './limits.ts';

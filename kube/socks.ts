@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { unescape as decodeLossy } from 'node:querystring';
-import { hostOf } from '../apiserver/webhooks/proxy.ts';
+import { hostOf } from '../client/proxy.ts';
 import { KUBE_CLIENT_LIMITS } from './limits.ts';
 
 const VERSION = 5;

@@ -16,6 +16,13 @@ const PROGRAMS = [
   { name: 'workloads-program', entry: 'master/controllers/workloads-program.js' },
 ];
 
+/**
+ * The providers of AWS's SDK that backup/stores/s3-credentials.ts loads for a role. They are a file of their own, so
+ * that no other process reads them, and users get the locked versions (docs/decisions/s3.md).
+ */
+const AWS_PROVIDERS =
+  "export { fromHttp, fromIni, fromInstanceMetadata, fromTokenFile } from '@aws-sdk/credential-providers';";
+
 /** Packages that are loaded from node_modules: two that few processes need, and the optional add-ons of `ws`. */
 const EXTERNAL = ['fastify', '@grpc/grpc-js', 'bufferutil', 'utf-8-validate'];
 
@@ -52,6 +59,23 @@ const PACKAGE_EDITS = [
         "return require('node:path').join(directory,'..','native',process.platform+'-'+process.arch+runtime+'.node');",
       ),
   },
+  {
+    // A program that hangs would stay for good, once for every attempt. The limit is below S3_LIMITS.credentialsMs.
+    file: /\/credential-provider-process\/dist-es\/resolveProcessCredentials\.js$/,
+    /** @param {string} code */
+    edit: (code) =>
+      replaced(
+        code,
+        'execPromise(credentialProcess)',
+        "execPromise(credentialProcess,{timeout:25000,killSignal:'SIGKILL'})",
+      ),
+  },
+  {
+    // With NODE_USE_ENV_PROXY, Node's global agent would send requests for instance metadata to a proxy.
+    file: /\/credential-provider-imds\/dist-es\/remoteProvider\/httpRequest\.js$/,
+    /** @param {string} code */
+    edit: (code) => replaced(code, '...options,', '...options,agent:false,'),
+  },
 ];
 
 /**
@@ -73,10 +97,14 @@ export async function bundle(root) {
   const directory = join(root, 'dist', 'bundle');
   mkdirSync(directory, { recursive: true });
   const unusedEdits = new Set(PACKAGE_EDITS);
-  const bundles = await Promise.all(PROGRAMS.map((program) => bundleProgram(directory, program, unusedEdits)));
+  const [awsInputs, bundles] = await Promise.all([
+    bundleAwsProviders(directory, unusedEdits),
+    Promise.all(PROGRAMS.map((program) => bundleProgram(directory, program, unusedEdits))),
+  ]);
   await stop(); // Otherwise esbuild's process would run for as long as the cluster of `npm start`.
   for (const { file } of unusedEdits) throw new Error(`tools/bundle.mjs: no bundled file matches ${file}`);
-  writeFileSync(join(directory, 'THIRD-PARTY-NOTICES.txt'), licenseNotices(bundles.flatMap(({ inputs }) => inputs)));
+  const files = [...awsInputs, ...bundles.flatMap(({ inputs }) => inputs)];
+  writeFileSync(join(directory, 'THIRD-PARTY-NOTICES.txt'), licenseNotices(files));
   removeOldCaches(join(directory, 'caches'), bundles);
 }
 
@@ -117,6 +145,36 @@ async function bundleProgram(directory, { name, entry }, unusedEdits) {
       .filter(isOfPackage)
       .map((path) => resolve(directory, path)),
   };
+}
+
+/**
+ * Writes AWS_PROVIDERS as an ordinary CommonJS module. Returns the paths of the files in it.
+ * @param {string} directory @param {Set<object>} unusedEdits
+ */
+async function bundleAwsProviders(directory, unusedEdits) {
+  const { metafile } = await build({
+    stdin: { contents: AWS_PROVIDERS, resolveDir: directory },
+    absWorkingDir: directory,
+    outfile: 'aws-credentials.cjs',
+    bundle: true,
+    metafile: true,
+    format: 'cjs',
+    platform: 'node',
+    target: 'node20',
+    mainFields: ['module', 'main'], // Unused code can be left out only of ES modules.
+    conditions: ['module'],
+    // The warning concerns later versions of the SDK, and would interrupt the JSON log.
+    define: { 'process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED': '"true"' },
+    minifyWhitespace: true,
+    minifySyntax: true,
+    legalComments: 'none',
+    logLevel: 'warning',
+    plugins: [editing(directory, unusedEdits)],
+  });
+  return Object.values(metafile.outputs)
+    .flatMap(({ inputs }) => Object.keys(inputs))
+    .filter(isOfPackage)
+    .map((path) => resolve(directory, path));
 }
 
 /**

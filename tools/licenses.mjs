@@ -18,11 +18,19 @@ export function licenseNotices(files) {
 
 /** @param {string} folder */
 function noticeOf(folder) {
-  /** @param {string} name */
-  const read = (name) => readFileSync(join(folder, name), 'utf8');
-  const { name, version, license } = JSON.parse(read('package.json'));
-  const files = readdirSync(folder).filter((file) => NOTICE_FILE.test(file));
+  const { name, version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
+  // Some packages of AWS's SDK omit the license file of their common repository.
+  const isOmitted = name.startsWith('@aws-sdk/') && license === 'Apache-2.0' && noticesIn(folder).length === 0;
+  const files = noticesIn(isOmitted ? join(folder, '..', 'core') : folder);
   if (files.length === 0) throw new Error(`${name} is bundled, but has no license file`);
   const title = `${name} ${version}${typeof license === 'string' ? ` (${license})` : ''}`;
-  return [`${RULE}\n${title}\n${RULE}`, ...files.sort().map((file) => `${read(file).trim()}\n`)].join('\n\n');
+  return [`${RULE}\n${title}\n${RULE}`, ...files.sort().map((file) => `${readFileSync(file, 'utf8').trim()}\n`)].join(
+    '\n\n',
+  );
 }
+
+/** @param {string} folder */
+const noticesIn = (folder) =>
+  readdirSync(folder)
+    .filter((file) => NOTICE_FILE.test(file))
+    .map((file) => join(folder, file));

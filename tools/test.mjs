@@ -28,6 +28,9 @@ if (files.length === 0) {
 
 // A configuration file of this machine must not reach the servers that tests start.
 process.env['KEELSON_CONFIG_FILE'] = 'none';
+// Neither must its AWS identity. Without any, S3's credential chain would contact the instance metadata service.
+for (const name of Object.keys(process.env)) if (name.startsWith('AWS_')) delete process.env[name];
+process.env['AWS_EC2_METADATA_DISABLED'] = 'true';
 /** @type {NodeJS.ProcessEnv} */
 const env = { ...process.env };
 if (conformance) {

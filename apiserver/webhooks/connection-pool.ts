@@ -3,9 +3,9 @@ import { Agent as HttpsAgent } from 'node:https';
 import { isIP } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { type ConnectionOptions, checkServerIdentity, connect, createSecureContext } from 'node:tls';
+import { openTunnel } from '../../client/proxy.ts';
 import { trustOptions } from '../../client/trust.ts';
 import { OUTBOUND_LIMITS } from './limits.ts';
-import { openTunnel } from './proxy.ts';
 
 /** How a server is verified, and how this server identifies itself to it. Certificates and keys are PEM. */
 export interface TlsSettings {

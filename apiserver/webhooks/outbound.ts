@@ -9,9 +9,9 @@ import { createGunzip } from 'node:zlib';
 import { Cancellation } from '../../base/cancel.ts';
 import { type Received, type ReceiveOptions, readBody, receiveResponse } from '../../client/http-response.ts';
 import { RESPONSE_LIMITS } from '../../client/limits.ts';
+import { hostOf, portOf, proxyFor, proxyHeaders } from '../../client/proxy.ts';
 import { plainPool, securePool, type TlsSettings } from './connection-pool.ts';
 import { networkErrorText } from './network-error.ts';
-import { hostOf, portOf, proxyFor, proxyHeaders } from './proxy.ts';
 
 /** Another server, and how to connect to it. */
 export interface Peer extends TlsSettings {

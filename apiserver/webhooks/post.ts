@@ -1,8 +1,8 @@
 import { setTimeout as pause } from 'node:timers/promises';
+import { basicCredentials } from '../../client/proxy.ts';
 import { retryAfterSeconds } from './answer-status.ts';
 import { OUTBOUND_LIMITS } from './limits.ts';
 import { type Answer, type Call, CallFailure, call, type Peer } from './outbound.ts';
-import { basicCredentials } from './webhook-url.ts';
 
 /** A webhook, and how to connect to it. */
 export interface PostTarget extends Peer {

@@ -13,11 +13,5 @@ export function webhookUrl(written: string): URL {
   return Object.assign(new URL(written), { pathname, hash: '' });
 }
 
-/** Returns the credentials in a URL as the value of an authorization header, or undefined if it has none. */
-export function basicCredentials({ username, password }: URL): string | undefined {
-  if (username === '' && password === '') return undefined;
-  return `Basic ${Buffer.from(`${decodeLossy(username)}:${decodeLossy(password)}`).toString('base64')}`;
-}
-
 /** Returns a URL that may be malformed as an error can quote it. */
 export const withoutCredentials = (written: string): string => written.replace(/^(\w+:\/\/)?.*@/s, '$1');

@@ -1,16 +1,19 @@
-import { createHash } from 'node:crypto';
-import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from 'node:http';
-import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
+import { createHash, getFips } from 'node:crypto';
+import type { IncomingMessage } from 'node:http';
+import type { XmlElement } from '@rgrove/parse-xml';
 import { AwsV4Signer } from 'aws4fetch';
-import { Cancellation, type CancelSignal } from '../../base/cancel.ts';
+import { Cancellation } from '../../base/cancel.ts';
 import type { Random } from '../../base/random.ts';
-import { BodyTooLarge, readBody, receiveResponse } from '../../client/http-response.ts';
-import { trustOptions } from '../../client/trust.ts';
+import { readBody } from '../../client/http-response.ts';
 import type { Clock } from '../../io/interfaces.ts';
-import { sleep } from '../../io/timers.ts';
 import { ArchiveError, messageOf } from '../archive-error.ts';
 import { S3_LIMITS } from '../limits.ts';
+import { type Attempt, runAttempts } from './s3-attempts.ts';
+import { S3CredentialSource } from './s3-credentials.ts';
+import { S3Error } from './s3-error.ts';
 import type { S3Settings } from './s3-settings.ts';
+import { S3Transport, slicesOf } from './s3-transport.ts';
+import { parseDocument } from './s3-xml.ts';
 
 export interface S3Request {
   readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE';
@@ -19,30 +22,17 @@ export interface S3Request {
   readonly query?: Readonly<Record<string, string>>;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: readonly Uint8Array[];
+  /** Starts no second attempt beside a stalled one. A POST never does, because it is not idempotent. */
+  readonly isExclusive?: boolean;
 }
 
-const ADVICE: ReadonlyMap<string, string> = new Map([
-  ['PermanentRedirect', 'check AWS_REGION'],
-  ['AuthorizationHeaderMalformed', 'check AWS_REGION'],
-  ['RequestTimeTooSkewed', 'check the clock of this machine'],
-]);
-
-/** An error response. Only its status and code are kept, because S3's messages can quote credentials. */
-export class S3Error extends ArchiveError {
-  readonly status: number;
-  readonly s3Code: string;
-
-  constructor(what: string, status: number, document: string) {
-    const code = /^\w{1,64}$/.exec(elementsOf(document, 'Code')[0] ?? '')?.[0] ?? '';
-    const advice = ADVICE.get(status === 301 ? 'PermanentRedirect' : code);
-    super('UNAVAILABLE', `${`${what}: S3 responded with ${status} ${code}`.trim()}${advice ? ` (${advice})` : ''}`);
-    this.status = status;
-    this.s3Code = code;
-  }
+export interface S3Result {
+  /** Undefined unless the body is XML. */
+  readonly document: XmlElement | undefined;
+  readonly etag: string;
+  /** Whether two attempts ran at once. */
+  readonly hasOverlapped: boolean;
 }
-
-const TOO_SLOW = 'the server did not respond in time';
-const RETRIED_CODES = ['SlowDown', 'InternalError', 'RequestTimeout', 'ConditionalRequestConflict', 'OperationAborted'];
 
 export interface S3Options {
   readonly clock: Clock;
@@ -51,99 +41,135 @@ export interface S3Options {
   readonly attempts?: number | undefined;
 }
 
-/** Sends signed requests to one bucket, and retries those that fail temporarily. It follows no redirects. */
+const EXPIRED_CODES = ['ExpiredToken', 'InvalidToken', 'TokenRefreshRequired', 'InvalidAccessKeyId'];
+
+/**
+ * Sends signed requests to one bucket, and retries those that fail temporarily or stall. A redirect changes only the
+ * region: the address follows from the settings, so no response can send credentials or data to another server.
+ */
 export class S3Client {
   readonly #settings: S3Settings;
   readonly #io: S3Options;
-  readonly #agent: HttpAgent;
-  readonly #closed = new AbortController();
+  readonly #transport: S3Transport;
+  readonly #credentials: S3CredentialSource;
+  readonly #closed = new Cancellation();
   #attempts: number = S3_LIMITS.attempts;
+  #region: string;
 
   constructor(settings: S3Settings, io: S3Options) {
     this.#settings = settings;
     this.#io = io;
-    this.#agent = settings.bucketUrl.startsWith('https:')
-      ? new HttpsAgent({ keepAlive: true, ...trustOptions(settings.ca) })
-      : new HttpAgent({ keepAlive: true });
+    this.#region = settings.region;
+    this.#transport = new S3Transport(settings, io.clock);
+    this.#credentials = new S3CredentialSource(settings, { transport: this.#transport, clock: io.clock });
   }
 
   /** Returns a successful response whose body the caller must consume or destroy. Errors: ArchiveError. */
-  stream(request: S3Request): Promise<IncomingMessage> {
-    return this.#retrying(request, (signal) => this.#send(request, signal));
+  async stream(request: S3Request): Promise<IncomingMessage> {
+    return (await this.#perform(request, async (response) => ({ response }))).response;
   }
 
-  /** Returns the body and ETag of a successful response. Errors: ArchiveError. */
-  call(request: S3Request): Promise<{ readonly document: string; readonly etag: string }> {
-    return this.#retrying(request, async (signal) => {
-      const response = await this.#send(request, signal);
-      const document = await textOf(response);
+  /** Returns the content of a successful response. Errors: ArchiveError. */
+  call(request: S3Request): Promise<S3Result> {
+    return this.#perform(request, async (response) => {
+      const text = await textOf(response);
+      const document = await parseDocument(text);
       // CompleteMultipartUpload can fail after it has sent the status 200.
-      if (document.includes('<Error>')) throw new S3Error(this.#describe(request), 200, document);
+      if (document?.name === 'Error' || text.includes('<Error>'))
+        throw new S3Error(this.#describe(request), response, document);
       return { document, etag: response.headers.etag ?? '' };
     });
   }
 
   close(): void {
     this.#closed.abort();
-    this.#agent.destroy();
+    this.#credentials.close();
+    this.#transport.close();
   }
 
-  async #retrying<T>(request: S3Request, attempt: (signal: CancelSignal) => Promise<T>): Promise<T> {
+  /** Makes the attempts of a request. It starts over once for another region, and once for new credentials. */
+  async #perform<T>(
+    request: S3Request,
+    read: (response: IncomingMessage) => Promise<T>,
+  ): Promise<T & { hasOverlapped: boolean }> {
     const { clock, random } = this.#io;
-    for (let count = 1; ; count++) {
-      const overdue = new Cancellation();
+    const hashed = { ...request, headers: { ...request.headers, ...(await checksumsOf(request, clock)) } };
+    const mayOverlap = request.method !== 'POST' && request.isExclusive !== true;
+    const options = { clock, random, mayOverlap, closed: this.#closed, limit: () => this.#attempts };
+    let [hasOverlapped, isRedirected, isRenewed] = [false, false, false];
+    for (;;) {
+      const region = this.#region;
+      const send = async (attempt: Attempt): Promise<T> => {
+        hasOverlapped ||= attempt.isOverlapping;
+        return read(await this.#send(hashed, { region, attempt }));
+      };
       try {
-        return await attempt(overdue).finally(clock.after(S3_LIMITS.attemptMs, () => overdue.abort()));
+        return { ...(await runAttempts(send, options)), hasOverlapped };
       } catch (error) {
-        if (count >= this.#attempts || this.#closed.signal.aborted || !isTemporary(error)) {
-          if (error instanceof ArchiveError) throw error;
-          const advice = /self.signed|unable to (?:verify|get)/.test(messageOf(error)) ? ' (set AWS_CA_BUNDLE)' : '';
-          const why = overdue.aborted ? TOO_SLOW : messageOf(error).trim();
-          throw new ArchiveError('UNAVAILABLE', `${this.#describe(request)}: ${why}${advice}`);
-        }
+        if (!(error instanceof S3Error))
+          throw error instanceof ArchiveError ? error : this.#unreachable(request, error);
+        if (!isRedirected && error.region !== undefined && error.region !== region)
+          [this.#region, isRedirected] = [error.region, true];
+        else if (!isRenewed && EXPIRED_CODES.includes(error.s3Code) && this.#credentials.forget()) isRenewed = true;
+        else throw error;
       }
-      await sleep(clock, S3_LIMITS.firstRetryMs * 2 ** count * random.unit(), this.#closed.signal);
     }
   }
 
-  async #send(request: S3Request, signal: CancelSignal): Promise<IncomingMessage> {
-    const { method, key, query = {}, body = [] } = request;
-    const { bucketUrl, region, credentials } = this.#settings;
+  async #send(
+    request: S3Request,
+    { region, attempt }: { readonly region: string; readonly attempt: Attempt },
+  ): Promise<IncomingMessage> {
+    const { method, key, query = {}, headers = {}, body = [] } = request;
     const search = Object.entries(query).map(([name, value]) => `${name}=${escaped(value)}`);
-    const url = `${bucketUrl}${key.split('/').map(escaped).join('/')}${search.length > 0 ? '?' : ''}${search.join('&')}`;
-    // The server checks this hash, so an object that was damaged on the way is not stored.
-    const hash = body.reduce((all, piece) => all.update(piece), createHash('sha256')).digest('hex');
+    const path = `${key.split('/').map(escaped).join('/')}${search.length > 0 ? '?' : ''}${search.join('&')}`;
+    const url = this.#settings.bucketUrlIn(region) + path;
     const signed = await new AwsV4Signer({
-      ...credentials(),
+      ...(await this.#credentials.get()),
       method,
       url,
       region,
       service: 's3',
-      headers: { ...request.headers, 'x-amz-content-sha256': hash },
+      headers,
       datetime: new Date(this.#io.clock.wallMs()).toISOString().replaceAll(/[:-]|\.\d{3}/g, ''),
     }).sign();
-    if (this.#closed.signal.aborted) throw new ArchiveError('UNAVAILABLE', 'the archive is closed');
-    const sizeBytes = body.reduce((sum, piece) => sum + piece.length, 0);
-    const headers = { ...Object.fromEntries(signed.headers), ...(method !== 'GET' && { 'content-length': sizeBytes }) };
-    const options = { method, headers, agent: this.#agent, timeout: S3_LIMITS.idleMs };
-    const sent = (url.startsWith('https:') ? httpsRequest : httpRequest)(url, options);
-    sent.on('timeout', () => sent.destroy(new Error(TOO_SLOW)));
-    for (const piece of body) sent.write(piece);
-    const { response } = await receiveResponse(sent.end(), { signal });
+    const sent = { method, url: new URL(url), headers: Object.fromEntries(signed.headers), body };
+    const response = await this.#transport.send(sent, attempt);
     this.#attempts = this.#io.attempts ?? S3_LIMITS.attempts;
     const status = response.statusCode ?? 0;
     if (status >= 200 && status < 300) return response;
-    throw new S3Error(this.#describe(request), status, await textOf(response));
+    throw new S3Error(this.#describe(request), response, await parseDocument(await textOf(response)));
+  }
+
+  #unreachable(request: S3Request, error: unknown): ArchiveError {
+    const advice = /self.signed|unable to (?:verify|get)/.test(messageOf(error)) ? ' (set AWS_CA_BUNDLE)' : '';
+    return new ArchiveError('UNAVAILABLE', `${this.#describe(request)}: ${messageOf(error).trim()}${advice}`);
   }
 
   #describe({ method, key }: S3Request): string {
-    return `${method} ${this.#settings.bucketUrl}${key}`;
+    return `${method} ${this.#settings.bucketUrlIn(this.#region)}${key}`;
   }
 }
 
-function isTemporary(error: unknown): boolean {
-  if (!(error instanceof S3Error)) return !(error instanceof ArchiveError || error instanceof BodyTooLarge);
-  return (error.status >= 500 && error.status !== 501) || error.status === 429 || RETRIED_CODES.includes(error.s3Code);
+/**
+ * Returns the headers with which the server rejects a body that was damaged on the way. A bucket with Object Lock
+ * requires a checksum besides that of the signature, and MD5 is the one that every server accepts.
+ */
+async function checksumsOf({ method, body = [] }: S3Request, clock: Clock): Promise<Record<string, string>> {
+  const sha256 = createHash('sha256');
+  // OpenSSL has no MD5 in FIPS mode.
+  const md5 = method === 'PUT' && getFips() === 0 ? createHash('md5') : undefined;
+  let sinceTurnBytes = 0;
+  for (const slice of slicesOf(body, S3_LIMITS.stepBytes)) {
+    if (sinceTurnBytes >= S3_LIMITS.stepBytes) {
+      await clock.turn();
+      sinceTurnBytes = 0;
+    }
+    sha256.update(slice);
+    md5?.update(slice);
+    sinceTurnBytes += slice.length;
+  }
+  return { 'x-amz-content-sha256': sha256.digest('hex'), ...(md5 && { 'content-md5': md5.digest('base64') }) };
 }
 
 async function textOf(response: IncomingMessage): Promise<string> {
@@ -153,23 +179,4 @@ async function textOf(response: IncomingMessage): Promise<string> {
 /** Percent-encodes all but the unreserved characters of RFC 3986, as the signature does. */
 function escaped(text: string): string {
   return encodeURIComponent(text).replaceAll(/[!'()*]/g, (c) => `%${c.charCodeAt(0).toString(16).toUpperCase()}`);
-}
-
-/** Returns the raw content of each element with this name. S3's documents do not nest an element in itself. */
-export function elementsOf(document: string, name: string): readonly string[] {
-  return document
-    .split(`<${name}>`)
-    .slice(1)
-    .map((rest) => rest.slice(0, rest.indexOf(`</${name}>`)));
-}
-
-const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" };
-
-/** Returns the text of the first element with this name, if any. */
-export function textIn(document: string, name: string): string | undefined {
-  return elementsOf(document, name)[0]?.replaceAll(/&(#?)(\w+);/g, (all, isNumber: string, entity: string) => {
-    if (isNumber === '') return ENTITIES[entity] ?? all;
-    const codePoint = Number(`0${entity}`);
-    return codePoint <= 0x10ffff ? String.fromCodePoint(codePoint) : all;
-  });
 }

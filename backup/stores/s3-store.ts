@@ -1,20 +1,26 @@
 import { ArchiveError, messageOf } from '../archive-error.ts';
 import { S3_LIMITS } from '../limits.ts';
 import type { ObjectStore, Pieces, StoredObject } from '../object-store.ts';
-import { elementsOf, S3Client, S3Error, type S3Options, type S3Request, textIn } from './s3-client.ts';
+import { S3Client, type S3Options, type S3Request } from './s3-client.ts';
+import { S3Error } from './s3-error.ts';
 import type { S3Settings } from './s3-settings.ts';
+import { childrenOf, textIn } from './s3-xml.ts';
 
 /** Objects below a prefix of an S3 bucket. */
 export class S3Store implements ObjectStore {
   readonly #client: S3Client;
   readonly #prefix: string;
   readonly #pageKeys: string;
+  readonly #encryption: S3Settings['encryption'];
   #hasConditions = true;
+  /** Whether the server was seen to reject a write to an existing object. */
+  #keepsObjects = false;
 
   constructor(settings: S3Settings, options: S3Options & { readonly pageKeys?: number }) {
     this.#client = new S3Client(settings, options);
     this.#pageKeys = String(options.pageKeys ?? S3_LIMITS.pageKeys);
     this.#prefix = settings.prefix;
+    this.#encryption = settings.encryption;
   }
 
   async put(name: string, content: Pieces): Promise<void> {
@@ -43,7 +49,7 @@ export class S3Store implements ObjectStore {
         }
       }
       if (uploadId === undefined) {
-        await this.#create({ method: 'PUT', key, body });
+        await this.#create({ method: 'PUT', key, headers: this.#encryption, body });
         return;
       }
       await sendPart();
@@ -72,6 +78,8 @@ export class S3Store implements ObjectStore {
       } catch (error) {
         if (error instanceof S3Error && error.s3Code === 'NoSuchKey')
           throw new ArchiveError('MISSING', `${name} is missing`);
+        if (error instanceof S3Error && error.s3Code === 'InvalidObjectState')
+          throw new ArchiveError('MISSING', `${name} is in cold storage; restore it in S3 before it can be read`);
         if (error instanceof ArchiveError) throw error;
         if (failures >= S3_LIMITS.attempts) throw new ArchiveError('UNAVAILABLE', `${name}: ${messageOf(error)}`);
       }
@@ -85,8 +93,8 @@ export class S3Store implements ObjectStore {
       const known = found.size;
       const query = { 'list-type': '2', 'max-keys': this.#pageKeys, prefix: this.#prefix + prefix, ...position };
       const { document } = await this.#client.call({ method: 'GET', key: '', query });
-      if (!document.includes('<ListBucketResult')) throw new ArchiveError('UNAVAILABLE', 'the endpoint is not S3');
-      const objects = elementsOf(document, 'Contents');
+      if (document?.name !== 'ListBucketResult') throw new ArchiveError('UNAVAILABLE', 'the endpoint is not S3');
+      const objects = childrenOf(document, 'Contents');
       for (const object of objects) {
         const name = textIn(object, 'Key')?.slice(this.#prefix.length) ?? '';
         found.set(name, { name, sizeBytes: Number(textIn(object, 'Size')) });
@@ -115,7 +123,12 @@ export class S3Store implements ObjectStore {
   }
 
   async #beginUpload(key: string): Promise<string> {
-    const { document } = await this.#client.call({ method: 'POST', key, query: { uploads: '' } });
+    const { document } = await this.#client.call({
+      method: 'POST',
+      key,
+      query: { uploads: '' },
+      headers: this.#encryption,
+    });
     const uploadId = textIn(document, 'UploadId');
     if (uploadId === undefined) throw new ArchiveError('UNAVAILABLE', 'the S3 server did not start an upload');
     return uploadId;
@@ -124,12 +137,18 @@ export class S3Store implements ObjectStore {
   /** Sends the request that creates an object, unless the object exists. Reports whether it did. */
   async #create(request: S3Request): Promise<boolean> {
     const isConditional = this.#hasConditions;
+    const sent = isConditional ? { ...request, headers: { ...request.headers, 'if-none-match': '*' } } : request;
     try {
-      await this.#client.call(isConditional ? { ...request, headers: { 'if-none-match': '*' } } : request);
+      const { hasOverlapped } = await this.#client.call(sent);
+      // A server that writes in place, such as `rclone serve s3`, removes the object when the other attempt breaks off.
+      if (hasOverlapped && !this.#keepsObjects) await this.#client.call({ ...sent, isExclusive: true });
       return true;
     } catch (error) {
       if (!(error instanceof S3Error)) throw error;
-      if (error.status === 412 || error.s3Code === 'PreconditionFailed') return false;
+      if (error.status === 412 || error.s3Code === 'PreconditionFailed') {
+        this.#keepsObjects = true;
+        return false;
+      }
       if (error.status !== 501 || !isConditional) throw error;
       this.#hasConditions = false;
       return this.#create(request);

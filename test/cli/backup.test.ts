@@ -30,7 +30,7 @@ test('a wrong URL or key is a usage error that quotes no credential', () => {
   ];
   for (const [given, message] of cases) {
     assert.throws(
-      () => archiveSettings(Settings.of('member', given), { HOME: folder.path }),
+      () => archiveSettings(Settings.of('member', given), { HOME: folder.path, AWS_EC2_METADATA_DISABLED: 'true' }),
       (error) => error instanceof UsageError && message.test(error.message) && !error.message.includes('hunter2'),
       JSON.stringify(given),
     );

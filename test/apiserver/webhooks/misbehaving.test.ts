@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:http2';
 import { Agent, request } from 'node:https';
+import { devNull } from 'node:os';
 import type { Readable } from 'node:stream';
 import { after, before, describe, it } from 'node:test';
 import { callWebhook } from '../../../apiserver/admission/extensions/webhook-client.ts';
@@ -25,10 +26,11 @@ import { tunnel } from '../../../apiserver/handlers/tunnel.ts';
 import { type ApiServer, serveApi } from '../../../apiserver/http/serve.ts';
 import { createCa, issueServing } from '../../../apiserver/pki/certificate.ts';
 import { askReview } from '../../../apiserver/webhooks/ask.ts';
-import { openTunnel } from '../../../apiserver/webhooks/proxy.ts';
 import { WebhookServer } from '../../../apiserver/webhooks/webhook-server.ts';
 import { S3_LIMITS } from '../../../backup/limits.ts';
+import { s3Settings } from '../../../backup/stores/s3-settings.ts';
 import { S3Store } from '../../../backup/stores/s3-store.ts';
+import { openTunnel } from '../../../client/proxy.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { nodeRandom } from '../../../io/node/random.ts';
 import { machineClock } from '../../../master/process/machine.ts';
@@ -229,18 +231,15 @@ describe('a call to a misbehaving server', { timeout: 120_000 }, () => {
   }
 
   function listBucket(timeoutMs: number): Promise<unknown> {
+    const shortened = (ms: number): number =>
+      ms < S3_LIMITS.stallMs ? 0 : ms === S3_LIMITS.attemptMs ? timeoutMs : 60_000;
     const clock = {
+      nowMs: Date.now,
       wallMs: Date.now,
-      after: (delayMs, run) => machineClock.after(delayMs === S3_LIMITS.attemptMs ? timeoutMs : 0, run),
+      after: (delayMs, run) => machineClock.after(shortened(delayMs), run),
     } as Clock;
-    const credentials = () => ({ accessKeyId: 'id', secretAccessKey: 'secret' });
-    const settings = {
-      bucketUrl: `http://127.0.0.1:${plain.port}/b/`,
-      prefix: '',
-      region: 'r',
-      ca: undefined,
-      credentials,
-    };
+    const environment = { AWS_CONFIG_FILE: devNull, AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret' };
+    const settings = s3Settings(new URL(`s3://b?endpoint=http://127.0.0.1:${plain.port}`), environment);
     return new S3Store(settings, { clock, random: nodeRandom, attempts: 1 }).list('');
   }
 
@@ -299,7 +298,7 @@ describe('a call to a misbehaving server', { timeout: 120_000 }, () => {
   it('ends an S3 listing that repeats itself under new tokens', async () => {
     plain.onAct = () => {
       const next = `<IsTruncated>true</IsTruncated><NextContinuationToken>${plain.requests.length}</NextContinuationToken>`;
-      plain.behaviour = answering(200, `<ListBucketResult><Contents><Key>&#x110000;</Key></Contents>${next}`);
+      plain.behaviour = answering(200, `<ListBucketResult><Contents><Key>a</Key></Contents>${next}</ListBucketResult>`);
     };
     plain.onAct();
     await assert.rejects(listBucket(600_000), /did not continue a listing/);

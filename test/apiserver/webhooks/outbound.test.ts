@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { call, type Peer } from '../../../apiserver/webhooks/outbound.ts';
-import { proxyFor } from '../../../apiserver/webhooks/proxy.ts';
+import { proxyFor } from '../../../client/proxy.ts';
 import { systemCertificates } from '../../../client/trust.ts';
 import { Authority } from '../../kit/authority.ts';
 

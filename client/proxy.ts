@@ -1,10 +1,10 @@
 import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { BlockList, isIP } from 'node:net';
+import { unescape as decodeLossy } from 'node:querystring';
 import type { Duplex } from 'node:stream';
-import { receiveResponse } from '../../client/http-response.ts';
-import { trustOptions } from '../../client/trust.ts';
-import { basicCredentials } from './webhook-url.ts';
+import { receiveResponse } from './http-response.ts';
+import { trustOptions } from './trust.ts';
 
 /**
  * Returns the proxy that `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY` (or their lower-case forms) choose for a URL, or
@@ -48,6 +48,12 @@ function isInNetwork(host: string, network: string, bits: number): boolean {
   const list = new BlockList();
   list.addSubnet(network, bits, family);
   return list.check(host, family);
+}
+
+/** Returns the credentials in a URL as the value of an authorization header, or undefined if it has none. */
+export function basicCredentials({ username, password }: URL): string | undefined {
+  if (username === '' && password === '') return undefined;
+  return `Basic ${Buffer.from(`${decodeLossy(username)}:${decodeLossy(password)}`).toString('base64')}`;
 }
 
 /** Returns the header with the credentials in a proxy's URL, if it has any. */

@@ -1,0 +1,39 @@
+import type { IncomingMessage } from 'node:http';
+import type { XmlElement } from '@rgrove/parse-xml';
+import { BodyTooLarge } from '../../client/http-response.ts';
+import { ArchiveError } from '../archive-error.ts';
+import { isRegion } from './s3-settings.ts';
+import { textIn } from './s3-xml.ts';
+
+const ADVICE: ReadonlyMap<string, string> = new Map([
+  ['PermanentRedirect', 'check AWS_REGION and the endpoint'],
+  ['AuthorizationHeaderMalformed', 'check AWS_REGION and the endpoint'],
+  ['RequestTimeTooSkewed', 'check the clock of this machine'],
+]);
+const RETRIED_CODES = ['SlowDown', 'InternalError', 'RequestTimeout', 'ConditionalRequestConflict', 'OperationAborted'];
+/** The statuses with which S3 rejects a request for the wrong region. */
+const REGION_STATUSES = [301, 307, 400];
+
+/** An error response. Its message is not kept, because S3's messages can quote credentials. */
+export class S3Error extends ArchiveError {
+  readonly status: number;
+  readonly s3Code: string;
+  /** The bucket's region, if the response may be about a wrong one. */
+  readonly region: string | undefined;
+
+  constructor(what: string, { statusCode: status = 0, headers }: IncomingMessage, document: XmlElement | undefined) {
+    const code = /^[\w.]{1,64}$/.exec(textIn(document, 'Code') ?? '')?.[0] ?? '';
+    const advice = ADVICE.get(status === 301 ? 'PermanentRedirect' : code);
+    super('UNAVAILABLE', `${`${what}: S3 responded with ${status} ${code}`.trim()}${advice ? ` (${advice})` : ''}`);
+    this.status = status;
+    this.s3Code = code;
+    const region = String(headers['x-amz-bucket-region'] ?? textIn(document, 'Region') ?? '');
+    this.region = REGION_STATUSES.includes(status) && isRegion(region) ? region : undefined;
+  }
+}
+
+/** Reports whether the same request may succeed if it is repeated. */
+export function isTemporary(error: unknown): boolean {
+  if (!(error instanceof S3Error)) return !(error instanceof ArchiveError || error instanceof BodyTooLarge);
+  return (error.status >= 500 && error.status !== 501) || error.status === 429 || RETRIED_CODES.includes(error.s3Code);
+}
