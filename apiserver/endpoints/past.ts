@@ -18,10 +18,12 @@ import { PastObjects } from '../past/objects.ts';
 import { type Moment, Past } from '../past/past.ts';
 import type { PastQuery } from '../past/query.ts';
 import type { PastArchive } from '../past/span.ts';
-import { type UndeleteParts, undelete } from '../past/undelete/undelete.ts';
+import type { Selection } from '../past/undelete/select.ts';
+import { type UndeleteParts, undelete, undeleteSelection } from '../past/undelete/undelete.ts';
 import type { UserInfo } from '../request.ts';
 import { writeJson } from '../scheme/exact-json.ts';
 import type { JsonObject } from '../scheme/json.ts';
+import { parseLabelSelector } from '../selectors/label-selector.ts';
 import { storeFailure } from '../store/store-failure.ts';
 
 export interface PastServices extends Pick<UndeleteParts, 'store' | 'catalog' | 'admission' | 'pools'> {
@@ -106,11 +108,11 @@ function run(operation: PastOperation, call: Call & { readonly query: PastQuery 
       if (since === undefined) throw badRequest('the parameter since is required');
       return diffSince(query, namespace, since);
     case 'deleted':
-      return deletedSince(query, { namespace, since, prefix: services.store.prefix });
+      return deletedSince(query, selectionOf(parameters));
     case 'undelete': {
       const userAgent = request.headers['user-agent'] ?? '';
       const warn = (text: string): void => warnings.add(text);
-      return undelete(query, info, {
+      const options = {
         ...services,
         signal,
         context: { info, user, query: parameters, userAgent, auditId, signal, audit, warn },
@@ -118,10 +120,21 @@ function run(operation: PastOperation, call: Call & { readonly query: PastQuery 
         dryRun: isSet(parameters, 'dryRun', 'All'),
         skipExisting: isSet(parameters, 'skipExisting', 'true'),
         skipAdmission: isSet(parameters, 'skipAdmission', 'true'),
-      });
+      };
+      if (!info.isResourceRequest) return undeleteSelection(query, selectionOf(parameters), options);
+      if (parameters.has('labelSelector') || parameters.has('until'))
+        throw badRequest('the parameters labelSelector and until cannot be combined with a name');
+      return undelete(query, info, options);
     }
   }
 }
+
+const selectionOf = (parameters: URLSearchParams): Selection => ({
+  namespace: parameters.get('namespace') ?? '',
+  labels: parseLabelSelector(parameters.get('labelSelector') ?? ''),
+  since: momentOf(parameters, 'since'),
+  until: momentOf(parameters, 'until'),
+});
 
 function momentOf(parameters: URLSearchParams, name: string): Moment | undefined {
   const text = parameters.get(name);

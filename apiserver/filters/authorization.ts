@@ -7,7 +7,7 @@ export const authorization =
   ({ authorizer }: { readonly authorizer: Authorizer }): Filter =>
   async (exchange, next) => {
     const { route, info, user, audit } = exchange;
-    // A diff and a list of deleted objects cover many resources, and their handler authorizes each.
+    // A diff, a list of deleted objects and a selection cover many resources, and their handler authorizes each.
     const isDeferred = route.type === 'past' && !info.isResourceRequest && user.groups.includes('system:authenticated');
     if (!isDeferred) await authorize(authorizer, info, user, audit);
     return next(exchange);

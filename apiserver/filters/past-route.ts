@@ -24,6 +24,9 @@ export function resolvePast(
   if ([group, resource, namespace, name].some((text) => /[/%]|^\.\.?$/.test(text)))
     return () => badRequest(`names may not be '.' or '..', or contain '/' or '%'`);
   if (operation === 'diff' || operation === 'deleted') return { info, operation };
+  // The handler authorizes each object of a selection. The verb is that of any undelete, for the audit policy.
+  if (operation === 'undelete' && group + resource + name === '' && (query.has('since') || query.has('labelSelector')))
+    return { info: { ...info, verb: 'undelete' }, operation };
   if (resource === '' || name === '') return () => badRequest('the parameters resource and name are required');
   const verb = operation === 'undelete' ? 'undelete' : 'list';
   const named = { isResourceRequest: true, verb, group, resource, namespace, name, parts: [resource, name] };

@@ -30,6 +30,8 @@ export const PAST_LIMITS = {
   examinedDeletions: 10_000,
   listedDeletions: 500,
 
+  /** Deletions in the period of a selection. More are rejected. */
+  selectedDeletions: 100_000,
   /** Objects in one undelete, and their stored size. More is rejected before anything is written. */
   undeleteObjects: 50_000,
   undeleteBytes: 256 * MIB,

@@ -27,6 +27,12 @@ export interface Located {
   readonly key: string;
 }
 
+/** The revision at which an object was gone. */
+export interface Deletion {
+  readonly place: Located;
+  readonly revision: number;
+}
+
 /** The object that a request names. */
 export type Named = GroupResource & { readonly namespace: string; readonly name: string };
 
@@ -114,6 +120,30 @@ export class PastObjects {
     return [...found.values()].filter((definition) => !expires(definition));
   }
 
+  /** Returns the resources that existed at any time from the start of a span until `end`, without Events. */
+  async resourcesUntil({ span, revision: end }: Point): Promise<readonly ResourceDefinition[]> {
+    const found = new Map((await this.resources({ span, revision: end })).map((one) => [one.storagePath, one]));
+    const crds = keysUnder(resourcePrefix(this.#store.prefix, this.#crds));
+    for await (const { key, revision } of span.changes(crds, { deletionsOnly: true })) {
+      const value = revision > end ? undefined : await valueAt({ span, revision: revision - 1 }, key);
+      const definition = value && this.#definedBy(value);
+      if (definition !== undefined && !found.has(definition.storagePath)) found.set(definition.storagePath, definition);
+    }
+    return [...found.values()];
+  }
+
+  /** Yields the deletions from the start of a span until `end`, oldest first, without those of Events. */
+  async *deletions(end: Point): AsyncGenerator<Deletion> {
+    const byPath = new Map((await this.resourcesUntil(end)).map((definition) => [definition.storagePath, definition]));
+    const prefix = `${this.#store.prefix}/`;
+    for await (const { key, revision } of end.span.changes(keysUnder(prefix), { deletionsOnly: true })) {
+      const [first = '', second = ''] = key.slice(prefix.length).split('/', 2);
+      const definition = byPath.get(`${first}/${second}`) ?? byPath.get(first);
+      if (definition !== undefined && revision <= end.revision)
+        yield { place: this.locateKey(definition, key), revision };
+    }
+  }
+
   /** Yields the objects of a resource at a point, in one namespace or in all. */
   async *list(
     definition: ResourceDefinition,
@@ -158,11 +188,11 @@ export class PastObjects {
 
   /** Reports whether the namespace of this name at a point is the one that exists now. */
   async isSameNamespace(name: string, point: Point): Promise<boolean> {
-    const [then, now] = await Promise.all([this.#namespaceUid(name, point), this.#namespaceUid(name, this.#past.now)]);
+    const [then, now] = await Promise.all([this.namespaceUid(name, point), this.namespaceUid(name, this.#past.now)]);
     return then !== undefined && then === now;
   }
 
-  #namespaceUid(name: string, point: Point): Promise<string | undefined> {
+  namespaceUid(name: string, point: Point): Promise<string | undefined> {
     const id = `${point.revision} ${name}`;
     const uid =
       this.#namespaceUids.get(id) ??

@@ -71,8 +71,7 @@ export class Past {
   async locate(moment: Moment): Promise<Point> {
     const { live } = this;
     const isTime = 'timeMs' in moment;
-    if (isTime ? moment.timeMs > this.#parts.clock.wallMs() + PAST_LIMITS.clockSkewMs : moment.revision > live.to)
-      throw badRequest(`${momentText(moment)} is in the future`);
+    this.rejectFuture(moment);
     const revision = isTime ? live.revisionAt(moment.timeMs) : moment.revision;
     if (revision !== undefined && revision >= live.from) return { span: live, revision: Math.min(revision, live.to) };
     const archived = await this.#archived();
@@ -86,6 +85,19 @@ export class Past {
     if (revision !== undefined && isTime && archived.some(({ from, to }) => from <= revision && revision <= to))
       return this.locate({ revision });
     throw expired(`${momentText(moment)} is not in the history: ${this.#rangeText(archived)}`);
+  }
+
+  /** Errors: ApiError 400. */
+  rejectFuture(moment: Moment): void {
+    const latestMs = this.#parts.clock.wallMs() + PAST_LIMITS.clockSkewMs;
+    if ('timeMs' in moment ? moment.timeMs > latestMs : moment.revision > this.live.to)
+      throw badRequest(`${momentText(moment)} is in the future`);
+  }
+
+  /** Reports whether a point is known to be no later than a moment, or without one than the live history's start. */
+  isUntil({ span, revision }: Point, moment: Moment | undefined): boolean {
+    if (moment === undefined) return revision <= this.live.from;
+    return revision <= ('revision' in moment ? moment.revision : (span.revisionAt(moment.timeMs) ?? 0));
   }
 
   /** Yields the spans that begin at or before `start`, newest first. */

@@ -52,7 +52,7 @@ export type DeletedReport = {
 export type Outcome = 'restored' | 'exists' | 'conflict' | 'skipped' | 'failed';
 
 export type UndeleteReport = {
-  /** The point whose state is restored. */
+  /** The point whose state is restored; for a selection the earliest one, or the present if nothing is selected. */
   readonly point: PointReport;
   readonly dryRun: boolean;
   /** Conflicts prevent the undelete, so nothing is written. */
@@ -63,6 +63,8 @@ export type UndeleteReport = {
     /** The reason for the outcome, and what had to be changed. */
     readonly notes: readonly string[];
   })[];
+  /** What a selection has left out, and what to do about conflicts. */
+  readonly notes: readonly string[];
 };
 
 /** Returns a resource's name as kubectl accepts it: `pods`, `deployments.apps`. */

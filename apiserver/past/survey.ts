@@ -42,6 +42,15 @@ export class Survey {
     return true;
   }
 
+  /** Returns the empty string if the caller may read a resource everywhere, or else its namespace if it may there. */
+  async widestScope(definition: ResourceDefinition, point: Point): Promise<string | undefined> {
+    if (!(await this.mayRead(definition, point))) return undefined;
+    for (const verb of verbsToRead(point))
+      if (!(await this.#query.access.allows(verb, { definition, namespace: '', name: '' })))
+        return (await this.reaches(definition, point)) ? this.#namespace : undefined;
+    return '';
+  }
+
   /** Reports whether the objects at a point are in a namespace that the caller's permissions cover. */
   async reaches(definition: ResourceDefinition, point: Point): Promise<boolean> {
     for (const verb of verbsToRead(point))

@@ -57,25 +57,29 @@ export function diffCommand(): Command {
 /** `keelson undelete`: brings back an object with everything that was deleted with it. */
 export function undeleteCommand(exit: (code: number) => void): Command {
   const command = clusterCommand('undelete')
-    .summary('bring back a deleted namespace or object, with its dependents')
+    .summary('bring back deleted objects by name, label or time, with their dependents')
     .description(
-      'Restores a deleted object and everything that was deleted with it, with the same UIDs, owners and status. It never changes an existing object, and can be repeated after an interruption.\nIt needs the verbs "undelete" and "create" for every object. The exit code is 1 if a name is taken or an object is rejected.',
+      'Restores a deleted object and everything that was deleted with it, with the same UIDs, owners and status. Without a name, it restores what --selector and --since select, except what controllers delete in the ordinary course. It never changes an existing object, and can be repeated after an interruption.\nIt needs the verbs "undelete" and "create" for every object. The exit code is 1 if a name is taken, an object is rejected or nothing is selected.',
     )
     .argument('[object...]', 'KIND/NAME, with any name of the kind that kubectl accepts')
-    .option('-n, --namespace <NAME>', OF_OBJECT)
+    .option('-n, --namespace <NAME>', `${OF_OBJECT}, or of a selection (default: the whole cluster)`)
+    .option('-l, --selector <LABELS>', 'select the deleted objects with these labels, as in kubectl')
+    .option('--since <TIME>', "select the objects deleted after this time (default: the store's own history)")
+    .option('--until <TIME>', 'leave out later deletions')
     .option('--at <TIME>', `restore the state at this time, instead of that before the last deletion: ${TIME}`)
     .option('--dry-run', 'report what would be restored, and write nothing')
     .option('--skip-existing', 'restore the other objects although some names are taken')
     .option('--skip-admission', 'do not run admission; needs all permissions in the cluster')
     .option('--list', 'list the deleted objects of --namespace, or of the whole cluster')
-    .option('--since <TIME>', "how far back --list looks (default: the store's own history)")
     .addHelpText(
       'after',
       `
 Examples:
   keelson undelete --list
   keelson undelete namespace/shop --dry-run
-  keelson undelete deploy/web -n shop --at "10m ago"`,
+  keelson undelete deploy/web -n shop --at "10m ago"
+  keelson undelete --since 10m --dry-run
+  keelson undelete -n shop -l owner=helm,name=web    # reverses helm uninstall web -n shop`,
     );
   const print = addOutput(command);
   return command.action(async (words: string[], options: UndeleteOptions) => {

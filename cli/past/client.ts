@@ -71,8 +71,18 @@ async function deletedKinds(api: KubeClient): Promise<readonly (KindNames & { re
 /** Converts a revision, a time or a duration before now to a parameter. Errors: UsageError. */
 export function momentParameter(flag: string, text: string | undefined, nowMs = Date.now()): string | undefined {
   if (text === undefined || /^[1-9]\d{0,14}$/.test(text)) return text;
-  const time = new Date(parseTime(text, nowMs) ?? nowMs - (parseDuration(text) ?? Number.NaN));
+  const time = new Date(parsedTime(flag, text, nowMs) ?? nowMs - (parseDuration(text) ?? Number.NaN));
   if (!Number.isNaN(time.getTime())) return time.toISOString();
   const forms = '2026-03-01T14:30:00Z, "2026-03-01 14:30" (local time), "10m ago", 10m or a revision';
   throw new UsageError(`invalid value "${text}" for --${flag}: expected ${forms}`);
+}
+
+/** Errors: UsageError for an ambiguous time. */
+function parsedTime(flag: string, text: string, nowMs: number): number | undefined {
+  try {
+    return parseTime(text, nowMs);
+  } catch (error) {
+    if (error instanceof UsageError || !(error instanceof Error)) throw error;
+    throw new UsageError(`invalid value "${text}" for --${flag}: ${error.message}`);
+  }
 }

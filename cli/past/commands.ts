@@ -17,6 +17,8 @@ export interface UndeleteOptions extends ClusterOptions {
   readonly skipExisting?: boolean;
   readonly skipAdmission?: boolean;
   readonly list?: boolean;
+  readonly selector?: string;
+  readonly until?: string;
   readonly since?: string;
 }
 
@@ -43,23 +45,26 @@ export function diff(options: ReadOptions): Promise<Output> {
   );
 }
 
-/** Runs `keelson undelete`. `isComplete` is false if an object is in conflict or has failed. */
+/** Runs `keelson undelete`. `isComplete` is false if an object is in conflict or has failed, or none is selected. */
 export async function undelete(
   words: readonly string[],
   options: UndeleteOptions,
 ): Promise<Output & { readonly isComplete: boolean }> {
-  const [at, since] = [momentParameter('at', options.at), momentParameter('since', options.since)];
-  const { list, dryRun, skipExisting, skipAdmission, namespace } = options;
-  if (list && (words.length > 0 || at !== undefined || dryRun || skipExisting || skipAdmission))
-    throw new UsageError('--list takes no object, and only --namespace and --since');
-  if (!list && since !== undefined) throw new UsageError('--since needs --list; to restore a certain state, use --at');
-  if (!list && words.length === 0)
-    throw new UsageError('name an object as KIND/NAME, or list deleted ones with --list');
+  const at = momentParameter('at', options.at);
+  const selection = selectionOf(options);
+  const { list, dryRun, skipExisting, skipAdmission } = options;
+  const isNamed = words.length > 0;
+  if (list && (isNamed || at !== undefined || dryRun || skipExisting || skipAdmission))
+    throw new UsageError('--list takes no object, and only --namespace, --selector, --since and --until');
+  if (isNamed && (selection.since ?? selection.until ?? selection.labelSelector) !== undefined)
+    throw new UsageError('--selector, --since and --until take no object; to restore a certain state of one, use --at');
+  if (!list && !isNamed && (selection.since ?? selection.labelSelector) === undefined)
+    throw new UsageError('name an object as KIND/NAME, select with --selector or --since, or list with --list');
+  if (!isNamed && at !== undefined) throw new UsageError('--at needs an object; to select by time, use --since');
   return withCluster(options, async ({ ask, resolve }) => {
-    if (list)
-      return { ...deletedOutput((await ask('deleted', { namespace, since })) as DeletedReport), isComplete: true };
+    if (list) return { ...deletedOutput((await ask('deleted', selection)) as DeletedReport), isComplete: true };
     const report = (await ask('undelete', {
-      ...(await resolve(words)),
+      ...(isNamed ? await resolve(words) : selection),
       at,
       dryRun: dryRun ? 'All' : undefined,
       skipExisting: skipExisting ? 'true' : undefined,
@@ -68,6 +73,15 @@ export async function undelete(
     const isBad = report.objects.some(
       ({ outcome }) => outcome === 'failed' || (outcome === 'conflict' && !skipExisting),
     );
-    return { ...undeleteOutput(report), isComplete: !isBad };
+    return { ...undeleteOutput(report, { isNamed }), isComplete: !isBad && report.objects.length > 0 };
   });
+}
+
+function selectionOf(
+  options: UndeleteOptions,
+): Record<'namespace' | 'labelSelector' | 'since' | 'until', string | undefined> {
+  // An unset shell variable must not select everything.
+  if (options.selector?.trim() === '') throw new UsageError('--selector must not be empty');
+  const [since, until] = [momentParameter('since', options.since), momentParameter('until', options.until)];
+  return { namespace: options.namespace, labelSelector: options.selector, since, until };
 }

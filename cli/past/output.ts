@@ -98,8 +98,13 @@ export function deletedOutput(report: DeletedReport): Output {
   return { data: report, text };
 }
 
-export function undeleteOutput(report: UndeleteReport): Output {
-  const { point, dryRun, blocked, objects } = report;
+export function undeleteOutput(report: UndeleteReport, { isNamed }: { readonly isNamed: boolean }): Output {
+  // A server of version 0.2.0 sends no notes.
+  const { point, dryRun, blocked, objects, notes = [] } = report;
+  if (objects.length === 0) {
+    const lines = ['No deleted objects match. --since sets how far back to search.', ...notes.map(noteText)];
+    return { data: report, text: lines.map(printable).join('\n') };
+  }
   const isPlan = dryRun || blocked;
   const rows = objects.map((object) => [
     isPlan && object.outcome === 'restored' ? 'to restore' : object.outcome,
@@ -111,11 +116,12 @@ export function undeleteOutput(report: UndeleteReport): Output {
   const others = (['exists', 'conflict', 'skipped', 'failed'] as const)
     .filter((outcome) => count(outcome) > 0)
     .map((outcome) => `${outcome}: ${count(outcome)}`);
-  const done = `${countText(count('restored'))} as of ${pointText(point)}${others.length === 0 ? '' : ` (${others.join(', ')})`}`;
+  const state = isNamed ? `as of ${pointText(point)}` : `deleted after ${pointText(point)}`;
+  const done = `${countText(count('restored'))} ${state}${others.length === 0 ? '' : ` (${others.join(', ')})`}`;
   const summary = blocked
-    ? 'Nothing was written, because names are taken. Try again when those objects are gone, or restore the others with --skip-existing.'
+    ? 'Nothing was written, because of the conflicts. --skip-existing restores the objects marked "to restore".'
     : `${dryRun ? 'Dry run: would restore' : 'Restored'} ${done}.`;
-  return { data: report, text: `${table(['RESULT', 'NAMESPACE', 'OBJECT', 'NOTES'], rows, [])}\n${summary}` };
+  return { data: report, text: `${table(['RESULT', 'NAMESPACE', 'OBJECT', 'NOTES'], rows, notes)}\n${summary}` };
 }
 
 function table(head: readonly string[], rows: readonly (readonly string[])[], notes: readonly string[]): string {

@@ -181,4 +181,6 @@ export interface Undeletion {
     readonly outcome: 'restored' | 'exists' | 'conflict' | 'skipped' | 'failed';
     readonly notes: readonly string[];
   })[];
+  /** What to do about conflicts. */
+  readonly notes?: readonly string[];
 }

@@ -74,11 +74,12 @@ function contents({ objects, notes }: DeletedObjects, undelete: (object: Deleted
     objects.length === 0
       ? h('p', {}, 'Nothing was deleted in this period.')
       : h('table', {}, h('thead', {}, h('tr', {}, ...head, action)), h('tbody', {}, ...objects.map(row))),
-    ...['objects that a controller owns come back with their owner', ...notes].map((note) =>
-      h('p', { class: 'hint' }, `${note.charAt(0).toUpperCase()}${note.slice(1)}.`),
-    ),
+    ...['objects that a controller owns come back with their owner', ...notes].map(hintOf),
   ];
 }
+
+const hintOf = (note: string): HTMLElement =>
+  h('p', { class: 'hint' }, `${note.charAt(0).toUpperCase()}${note.slice(1)}.`);
 
 const nameOf = ({ kind, name }: PastName): readonly (Node | string)[] => [
   h('span', { class: 'kind' }, `${kind} `),
@@ -101,6 +102,7 @@ async function offer(parent: HTMLElement, object: Deleted, refresh: () => Promis
     dialog.replaceChildren(
       h('h2', {}, title),
       h('p', { role: 'status' }, text),
+      ...(result.notes ?? []).map(hintOf),
       outcomes(result, result === plan),
       h('div', { class: 'tools' }, ...buttons),
     );

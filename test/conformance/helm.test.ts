@@ -5,6 +5,7 @@ import { startExtension } from '../apiserver/kit/extension-server.ts';
 import { ask } from '../embed/ask.ts';
 import { Cluster, client, clientAt, Kubectl, temporaryFolder } from '../kit/cluster.ts';
 import { eventually, run } from '../kit/process.ts';
+import { keelson, succeeds } from './undelete-kit.ts';
 
 /** Real Helm manages the chart in `chart/` on the simulated nodes of `keelson up`. The tests build on each other. */
 
@@ -26,11 +27,12 @@ after(async () => {
   await folder?.remove();
 });
 
-async function helm(...args: readonly string[]): Promise<void> {
+async function helm(...args: readonly string[]): Promise<string> {
   const env = { HOME: folder.path, KUBECONFIG: cluster.endpoints.kubeconfig };
   const options = { env, timeoutMs: 180_000 };
   const { code, stdout, stderr } = await run(clientAt('helm/bin/helm'), [...args, '--namespace=port'], options);
   assert.equal(code, 0, stdout + stderr);
+  return stdout;
 }
 
 const inPort = (...args: readonly string[]): Promise<string> => kubectl.ok(['--namespace=port', ...args]);
@@ -102,6 +104,22 @@ test('a Service that is routed to local ports leads to the real webhook and aggr
   await inPort('annotate', 'service/harbour', 'simulation.keelson/local-port-');
   await metricsAre(false);
   assert.match((await createBerth('skipped')).stderr, /was skipped/);
+});
+
+test('one undelete reverses an uninstall, after which Helm upgrades the release', async () => {
+  const objects = ['deployment/harbour', 'validatingwebhookconfiguration/harbour', 'apiservice/v1beta1.metrics.k8s.io'];
+  const uids = (): Promise<string> => inPort('get', ...objects, 'berth/first', '-o=jsonpath={.items[*].metadata.uid}');
+  const original = await uids();
+  await helm('uninstall', 'harbour', ...WAIT);
+  await eventually(
+    'the Pods are gone',
+    async () => (await inPort('get', 'pods', '-o=name')) === '' || undefined,
+    PATIENT,
+  );
+  await succeeds(keelson(cluster.endpoints.kubeconfig, 'undelete', '-n', 'port', '-l', 'owner=helm,name=harbour'));
+  assert.equal(await uids(), original);
+  assert.match(await helm('list'), /^harbour\s+port\s+2\s.*\sdeployed\s/m);
+  await helm('upgrade', 'harbour', CHART, '--set=tag=3', ...WAIT);
 });
 
 test('the release and its namespace can be deleted', async () => {

@@ -81,6 +81,8 @@ describe('a deleted namespace with a running application', { timeout: 600_000 },
   it('comes back identical from the archive after a compaction', async () => {
     await removeShop(kubectl);
     await compact();
+    const selected = await succeeds(admin('undelete', '--since', running, '--dry-run'));
+    assert.match(selected, /^to restore +shop +deployments.apps\/web$[\s\S]*, archive\)/m);
     const report = JSON.parse(await succeeds(admin('undelete', 'ns', 'shop', '-o', 'json')));
     assert.equal(report.point.source, 'archive');
     assert.deepEqual(await settledShop(kubectl), original);

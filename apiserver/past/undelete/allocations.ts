@@ -1,3 +1,4 @@
+import type { Clock } from '../../../io/interfaces.ts';
 import { belongsTo, type ClusterIps, NoAddress } from '../../allocation/cluster-ips.ts';
 import type { NodePorts } from '../../allocation/node-ports.ts';
 import { isWithin } from '../../allocation/port-range.ts';
@@ -13,6 +14,7 @@ import { copyObject } from '../../registry/object-meta.ts';
 import type { Registry } from '../../registry/registry.ts';
 import { isKind } from '../objects.ts';
 import type { Item } from './item.ts';
+import { PodAddresses } from './pod-addresses.ts';
 
 export interface Pools {
   readonly ips: ClusterIps;
@@ -20,18 +22,24 @@ export interface Pools {
   readonly registry: Registry;
 }
 
-/** Gives restored Services their cluster IPs and node ports where those are free, and others otherwise. */
+/**
+ * Gives restored Services their cluster IPs and node ports where those are free, and others otherwise. Pods keep their
+ * addresses where those are free.
+ */
 export class Allocations {
   readonly #pools: Pools;
+  readonly #podAddresses: PodAddresses;
   /** The ports of existing Services and of this undelete. Others that are marked as used have leaked. */
   #held: Set<number> | undefined;
 
-  constructor(pools: Pools) {
+  constructor(pools: Pools, clock: Clock) {
     this.#pools = pools;
+    this.#podAddresses = new PodAddresses(pools.registry, clock);
   }
 
-  /** Allocates for a Service, changes it and notes what changed. A dry run only notes. Errors: ApiError. */
+  /** Allocates for an item, changes it and notes what changed. A dry run allocates nothing. Errors: ApiError. */
   async reserve(item: Item, { dryRun }: { readonly dryRun: boolean }): Promise<Reservation | undefined> {
+    await this.#podAddresses.clearTaken(item);
     if (!isKind(item, 'Service')) return undefined;
     const service = item.object as Service;
     const before = copyObject(service) as Service;

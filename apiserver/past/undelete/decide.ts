@@ -1,5 +1,6 @@
 import type { PersistentVolume } from '../../api/core/persistent-volume.ts';
 import { forEachBounded } from '../../client/calls.ts';
+import { ApiError } from '../../errors.ts';
 import type { Catalog } from '../../registry/catalog.ts';
 import type { KubeObject } from '../../scheme/json.ts';
 import { groupBy } from '../../scheme/lists.ts';
@@ -7,34 +8,39 @@ import type { OwnerReference } from '../../scheme/meta-v1.ts';
 import { PAST_LIMITS } from '../limits.ts';
 import { isKind, type Located } from '../objects.ts';
 import type { PastQuery } from '../query.ts';
-import type { Point } from '../span.ts';
-import { type Item, isContainer, isTerminating, isUnfinished, settle } from './item.ts';
+import { accountOf, type Item, isContainer, isRoot, isTerminating, isUnfinished, settle } from './item.ts';
+import { skipDeletedAgain } from './repeat.ts';
 import { isEarly } from './waves.ts';
 
 export interface DecideOptions {
   readonly catalog: Catalog;
-  readonly point: Point;
+  /** The object that the client has named; undefined for a selection. */
+  readonly named: Item | undefined;
   /** Whether the client named the point. */
   readonly isExplicit: boolean;
+  /** Runs admission as a dry run. Errors: ApiError. */
+  readonly tryAdmission: (item: Item) => Promise<unknown>;
 }
 
-/** Compares the items, of which the root is first, with the present, and records what is to be done with each. */
-export async function decide(query: PastQuery, items: readonly Item[], options: DecideOptions): Promise<void> {
-  const [root] = items;
-  if (root === undefined) return;
+/** The items by key. */
+type Items = ReadonlyMap<string, Item>;
+
+/** Compares the items with the present, and records what is to be done with each. */
+export async function decide(query: PastQuery, items: Items, options: DecideOptions): Promise<void> {
+  const { catalog, named } = options;
   const present = new Present(query);
-  await forEachBounded(items, PAST_LIMITS.reads, async (item) => compare(item, await present.of(item)));
-  if (root.outcome === 'exists' && !options.isExplicit) {
-    // An earlier undelete has created everything. What is missing now was deleted after it.
-    for (const item of items) if (item.todo === 'create') settle(item, 'skipped', 'it was deleted after the undelete');
-  }
-  for (const item of items) {
-    if (item.todo === 'create') await checkContainers({ query, present, root, point: options.point }, item);
-    if (item.todo === 'create' && !fitsDefinition(options.catalog, item))
+  const all = [...items.values()];
+  await forEachBounded(all, PAST_LIMITS.reads, async (item) => compare(item, await present.of(item)));
+  if (!options.isExplicit) await skipDeletedAgain(query, items);
+  for (const item of all) {
+    if (item.todo === 'create') await checkContainers({ query, present, items, named }, item);
+    if (item.todo === 'create' && !fitsDefinition(catalog, item))
       settle(item, 'failed', `its CRD no longer defines ${item.object.apiVersion} ${item.object.kind} in this scope`);
     if (isKind(item, 'PersistentVolume')) noteVolume(item, await present.of(item));
   }
-  await checkOwners(items, (item, owner) => present.has(options.catalog, item, owner));
+  if (named === undefined) await checkAdmission({ query, present, items }, options);
+  await checkOwners(items, (item, owner) => present.has(catalog, item, owner));
+  for (const item of all) if (item.todo === 'create') await checkAccount({ query, present, items }, item);
 }
 
 /** The objects that exist now. */
@@ -74,24 +80,58 @@ function compare(item: Item, current: KubeObject | undefined): void {
   else settle(item, 'exists');
 }
 
+interface Context {
+  readonly query: PastQuery;
+  readonly present: Present;
+  readonly items: Items;
+}
+
 async function checkContainers(
-  { query, present, root, point }: { query: PastQuery; present: Present; root: Item; point: Point },
+  { query, present, items, named }: Context & Pick<DecideOptions, 'named'>,
   item: Item,
 ): Promise<void> {
   for (const container of query.objects.containersOf(item)) {
-    if (container.key === root.key) {
-      if (root.outcome === 'failed') settle(item, 'skipped', `its ${root.definition.kind} is not restored`);
-      continue;
-    }
     const title = `its ${container.definition.kind} "${container.name}"`;
-    const current = await present.of(container);
-    if (current === undefined || isTerminating(current)) return settle(item, 'skipped', `${title} is deleted`);
-    if (!isKind(container, 'Namespace') || (await query.objects.isSameNamespace(container.name, point))) continue;
+    const planned = items.get(container.key);
+    if (planned?.outcome === 'failed') return settle(item, 'skipped', `${title} is not restored`);
+    const home = planned?.todo === 'create' ? planned.object : await present.of(container);
+    if (home === undefined || isTerminating(home)) return settle(item, 'skipped', `${title} is deleted`);
+    if (!isKind(container, 'Namespace') || home.metadata?.uid === item.namespaceUid) continue;
     // The new namespace may belong to others, so objects move there only on request.
     const note = `${title} was deleted, and another one has that name now`;
-    if (root.namespace === item.namespace) item.notes.push(note);
+    if (named?.namespace === item.namespace || named?.key === container.key) item.notes.push(note);
     else return settle(item, 'skipped', note);
   }
+}
+
+/**
+ * An owner is written after its dependents, which its rejection would leave behind. Admission cannot judge an object
+ * whose Namespace or CRD is yet to be written.
+ */
+async function checkAdmission({ query, items }: Context, { tryAdmission }: DecideOptions): Promise<void> {
+  const owners = new Set([...items.values()].flatMap((item) => item.owners.map(({ uid }) => uid)));
+  for (const item of items.values()) {
+    if (item.todo !== 'create' || !isRoot(item) || isEarly(item) || !owners.has(item.uid)) continue;
+    if (query.objects.containersOf(item).some(({ key }) => items.get(key)?.todo === 'create')) continue;
+    try {
+      await tryAdmission(item);
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      settle(item, 'failed', error.message);
+    }
+  }
+}
+
+/** Skips a token Secret without its ServiceAccount, which would not last. */
+async function checkAccount({ query: { objects }, present, items }: Context, item: Item): Promise<void> {
+  const wanted = accountOf(item, item.object);
+  if (wanted === undefined) return;
+  const accounts = await objects.resource({ group: '', resource: 'serviceaccounts' });
+  const place = objects.locate(accounts, item.namespace, wanted.name);
+  const planned = items.get(place.key);
+  const { uid } = (planned?.todo === 'create' ? planned.object : await present.of(place))?.metadata ?? {};
+  if (uid === undefined || uid !== (wanted.uid ?? uid))
+    settle(item, 'skipped', `its ServiceAccount "${wanted.name}" is deleted`);
 }
 
 /** An object in a version that its present CRD lacks could not be converted, and would break every list. */
@@ -115,9 +155,10 @@ function noteVolume(item: Item, current: KubeObject | undefined): void {
  * has kept running has replaced those that it needs.
  */
 async function checkOwners(
-  items: readonly Item[],
+  byKey: Items,
   exists: (item: Item, owner: OwnerReference) => Promise<boolean>,
 ): Promise<void> {
+  const items = [...byKey.values()];
   const byUid = new Map(items.map((item) => [item.uid, item]));
   const links = items.flatMap((item) => item.owners.map(({ uid }) => ({ uid, item })));
   const dependents = groupBy(links, ({ uid }) => uid);
@@ -127,8 +168,10 @@ async function checkOwners(
     const controller = byUid.get(item.owners.find((owner) => owner.controller === true)?.uid ?? '');
     // An interrupted undelete may have written such an owner and not yet its dependents.
     const isPending =
-      controller !== undefined && isEarly(controller) && (isContainer(controller) || items[0]?.todo === 'finish');
-    const isReplaced = item !== items[0] && item.todo !== 'finish' && controller?.outcome === 'exists' && !isPending;
+      controller !== undefined &&
+      isEarly(controller) &&
+      (isContainer(controller) || byKey.get(item.rootKey)?.todo === 'finish');
+    const isReplaced = !isRoot(item) && item.todo !== 'finish' && controller?.outcome === 'exists' && !isPending;
     let isHeld = false;
     for (const owner of item.owners) {
       const outcome = byUid.get(owner.uid)?.outcome;

@@ -1,16 +1,22 @@
+import type { Pod } from '../../api/core/pod.ts';
+import type { Secret } from '../../api/core/secret.ts';
 import type { KubeObject } from '../../scheme/json.ts';
 import type { OwnerReference } from '../../scheme/meta-v1.ts';
 import { isKind, type Located } from '../objects.ts';
 import type { Outcome } from '../reports.ts';
 
 /**
- * The annotation of an object whose undelete is not finished: a dependent that waits for its owner references, or the
- * named object while others are yet to be written. A repeated undelete changes only objects that have it.
+ * The annotation of an object whose undelete is not finished: a dependent that waits for its owner references, or a
+ * root while others are yet to be written. A repeated undelete changes only objects that have it.
  */
 export const UNFINISHED = 'undelete.keelson/unfinished';
 
 export const isUnfinished = ({ metadata }: KubeObject): boolean => metadata?.annotations?.[UNFINISHED] !== undefined;
 export const isTerminating = ({ metadata }: KubeObject): boolean => metadata?.deletionTimestamp !== undefined;
+export const hasController = ({ metadata }: KubeObject): boolean =>
+  metadata?.ownerReferences?.some(({ controller }) => controller === true) === true;
+export const hasEnded = ({ status }: Pod): boolean => status.phase === 'Succeeded' || status.phase === 'Failed';
+export const isRoot = ({ key, rootKey }: Item): boolean => key === rootKey;
 export const isContainer = (place: Located): boolean => isKind(place, 'Namespace', 'CustomResourceDefinition');
 
 /** One object of an undelete. */
@@ -18,6 +24,11 @@ export interface Item extends Located {
   /** The state to restore. It comes from the store or the archive, never from the client. */
   readonly object: KubeObject;
   readonly uid: string;
+  /** The key of the named or selected object with which it comes back. */
+  readonly rootKey: string;
+  /** The revision of its root's state, and the UID that its namespace had then. */
+  readonly revision: number;
+  readonly namespaceUid: string | undefined;
   readonly owners: readonly OwnerReference[];
   /** Why the object cannot be written back, if so. */
   readonly fault: string | undefined;
@@ -25,6 +36,17 @@ export interface Item extends Located {
   todo: 'create' | 'finish' | 'nothing';
   outcome: Outcome;
   readonly notes: string[];
+}
+
+/** Returns the ServiceAccount of a token Secret. The token controller deletes the Secret without that account. */
+export function accountOf(
+  place: Located,
+  object: KubeObject,
+): { readonly name: string; readonly uid: string | undefined } | undefined {
+  if (!isKind(place, 'Secret') || (object as Secret).type !== 'kubernetes.io/service-account-token') return undefined;
+  const { 'kubernetes.io/service-account.name': name = '', 'kubernetes.io/service-account.uid': uid } =
+    object.metadata?.annotations ?? {};
+  return { name, uid };
 }
 
 /** Ends the work on an item. */

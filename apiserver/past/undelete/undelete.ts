@@ -8,13 +8,14 @@ import { PAST_LIMITS } from '../limits.ts';
 import { expires, type Named, objectName } from '../objects.ts';
 import { type Moment, pointReport } from '../past.ts';
 import { authorizedPlace, type PastQuery } from '../query.ts';
-import { resourceText, type UndeleteReport } from '../reports.ts';
-import type { Point } from '../span.ts';
+import { type PointReport, resourceText, type UndeleteReport } from '../reports.ts';
+import { conflictAdvice } from './advice.ts';
 import { Allocations, type Pools } from './allocations.ts';
-import { collect } from './collect.ts';
-import { decide } from './decide.ts';
+import { Collection, type Root } from './collect.ts';
+import { type DecideOptions, decide } from './decide.ts';
 import type { Item } from './item.ts';
 import { restorePoint } from './restore-point.ts';
+import { type Selection, select } from './select.ts';
 import { Writer, type WriterParts } from './writer.ts';
 
 export interface UndeleteOptions {
@@ -43,49 +44,105 @@ export async function undelete(
   named: Named,
   options: UndeleteOptions & UndeleteParts,
 ): Promise<UndeleteReport> {
-  const { past, access, objects } = query;
-  const { catalog, dryRun, context } = options;
+  const { past, access } = query;
   past.usesArchive = true;
-  const root = await authorizedPlace(query, named, 'undelete');
-  if (expires(root.definition)) throw badRequest(`${named.resource} expire and cannot be undeleted`);
-  await access.demand('create', { ...root, name: '' });
+  const place = await authorizedPlace(query, named, 'undelete');
+  if (expires(place.definition)) throw badRequest(`${named.resource} expire and cannot be undeleted`);
+  await access.demand('create', { ...place, name: '' });
   if (options.skipAdmission) await access.demand('*', EVERYTHING);
-  const point = await restorePoint(query, root, options.at);
-  const items = await collect(query, root, point);
-  await authorize(query, items, point);
-  await decide(query, items, { catalog, point, isExplicit: options.at !== undefined });
-  const [first] = items;
-  if (first?.outcome === 'skipped' || first?.outcome === 'failed')
-    throw new ApiError(409, 'Conflict', `cannot undelete ${titleOf(first)}: ${first.notes.join('; ')}`);
+  const point = await restorePoint(query, place, options.at);
+  const collection = new Collection(query, [place.key]);
+  await collection.add([{ place, point }]);
+  const root = collection.items.get(place.key);
+  await decide(query, collection.items, decideOptions(root, options));
+  if (root?.outcome === 'skipped' || root?.outcome === 'failed')
+    throw new ApiError(409, 'Conflict', `cannot undelete ${titleOf(root)}: ${root.notes.join('; ')}`);
   // The root is usually written last, so a rejection must be known now.
-  if (first?.todo === 'create') await admit(first, { ...options, dryRun: true });
+  if (root?.todo === 'create') await admit(root, { ...options, dryRun: true });
+  return restore(
+    query,
+    { items: [...collection.items.values()], named: root, point: pointReport(point), notes: [] },
+    options,
+  );
+}
+
+/**
+ * Restores the objects of a selection, each like a named one and with the same permissions. Only those that the caller
+ * may list are selected. Errors: ApiError.
+ */
+export async function undeleteSelection(
+  query: PastQuery,
+  selection: Selection,
+  options: UndeleteOptions & UndeleteParts,
+): Promise<UndeleteReport> {
+  const { past, access } = query;
+  if (options.at !== undefined) throw badRequest('the parameter at needs a resource and a name');
+  if (selection.labels.everything && selection.since === undefined)
+    throw badRequest('a selection needs the parameter since or labelSelector');
+  if (options.skipAdmission) await access.demand('*', EVERYTHING);
+  const { roots, notes } = await select(query, selection);
+  const collection = new Collection(
+    query,
+    roots.map(({ place }) => place.key),
+  );
+  let point: PointReport | undefined;
+  let batch: Root[] = [];
+  for (const { place, revision } of roots) {
+    let span = batch[0]?.point.span;
+    if (span === undefined || revision > span.to) {
+      await collection.add(batch);
+      batch = [];
+      ({ span } = await past.locate({ revision }));
+    }
+    point ??= pointReport({ span, revision });
+    batch.push({ place, point: { span, revision } });
+  }
+  await collection.add(batch);
+  await decide(query, collection.items, decideOptions(undefined, options));
+  const items = [...collection.items.values()];
+  return restore(query, { items, named: undefined, point: point ?? pointReport(past.now), notes }, options);
+}
+
+const decideOptions = (named: Item | undefined, options: UndeleteOptions & UndeleteParts): DecideOptions => ({
+  catalog: options.catalog,
+  named,
+  isExplicit: options.at !== undefined,
+  tryAdmission: (item) => admit(item, { ...options, dryRun: true }),
+});
+
+interface Plan extends Pick<UndeleteReport, 'point' | 'notes'> {
+  readonly items: readonly Item[];
+  readonly named: Item | undefined;
+}
+
+async function restore(
+  query: PastQuery,
+  plan: Plan,
+  options: UndeleteOptions & UndeleteParts,
+): Promise<UndeleteReport> {
+  const { items, named, point } = plan;
+  const { dryRun, context } = options;
   const blocked = !options.skipExisting && items.some(({ outcome }) => outcome === 'conflict');
-  const allocations = new Allocations(options.pools);
+  const advice = await conflictAdvice(query, items, { isBlocked: blocked });
+  const allocations = new Allocations(options.pools, options.clock);
   context.audit?.annotate('undelete.keelson/revision', String(point.revision));
   if (dryRun || blocked) {
     for (const item of items) if (item.todo === 'create') await allocations.reserve(item, { dryRun: true });
   } else {
+    const parts = { ...options, objects: query.objects, allocations, named };
     try {
-      await new Writer({ ...options, objects, allocations, admit: (item) => admit(item, options) }, items).run();
+      await new Writer({ ...parts, admit: (item) => admit(item, options) }, items).run();
     } finally {
       context.audit?.annotate('undelete.keelson/restored', restoredText(items));
     }
   }
   return {
-    point: pointReport(point),
+    point,
     dryRun,
     blocked,
     objects: items.map((item) => ({ ...objectName(item), uid: item.uid, outcome: item.outcome, notes: item.notes })),
+    notes: [...plan.notes, ...advice],
   };
-}
-
-/** Checks every object before anything is written or named. Errors: ApiError 403. */
-async function authorize({ access }: PastQuery, items: readonly Item[], point: Point): Promise<void> {
-  for (const item of items) {
-    const isCovered = await access.reaches('undelete', item, point);
-    await access.demand('undelete', isCovered ? item : { ...item, namespace: '' });
-    await access.demand('create', { ...item, name: '' });
-  }
 }
 
 /** Runs validating admission as for a POST by the caller. The object was mutated when it was first created. */
@@ -96,7 +153,8 @@ async function admit(item: Item, parts: UndeleteOptions & UndeleteParts): Promis
   const { group, plural: resource } = item.definition;
   const version = object.apiVersion?.split('/').at(-1) ?? '';
   const definition = catalog.lookup(group, version, resource) ?? { ...item.definition, version };
-  const info = { ...context.info, verb: 'create', group, version, resource, namespace, name: '', parts: [resource] };
+  const request = { isResourceRequest: true, verb: 'create', group, version, resource, namespace, name: '' };
+  const info = { ...context.info, ...request, parts: [resource] };
   const options = { dryRun, context: { ...context, info } };
   const target = { definition, namespace, name, subresource: '', options };
   return admitValidation(parts, target, { operation: 'CREATE', object: copyObject(object) });

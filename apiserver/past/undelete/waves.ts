@@ -6,10 +6,12 @@ import type { Item } from './item.ts';
 /** Objects that are written in one transaction. */
 export type Group = readonly Item[];
 
+const CLASSES = ['PriorityClass', 'RuntimeClass', 'StorageClass', 'VolumeAttributesClass', 'CSIDriver'];
+
 /** The kinds that others need, by wave. They do not wait for their dependents. */
 const EARLY: readonly (readonly string[])[] = [
   ['Namespace', 'CustomResourceDefinition'],
-  ['ServiceAccount', 'Role', 'ClusterRole', 'NetworkPolicy', 'LimitRange'],
+  ['ServiceAccount', 'Role', 'ClusterRole', 'NetworkPolicy', 'LimitRange', ...CLASSES],
   ['ConfigMap', 'Secret', 'RoleBinding', 'ClusterRoleBinding', 'PersistentVolumeClaim', 'PersistentVolume'],
   // Containers get the addresses of the Services that exist when they start.
   ['Service', 'Endpoints', 'EndpointSlice', 'Pod'],

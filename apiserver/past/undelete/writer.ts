@@ -6,11 +6,13 @@ import { encodeStored } from '../../store/served-bytes.ts';
 import { PAST_LIMITS } from '../limits.ts';
 import type { Allocations } from './allocations.ts';
 import { type BatchParts, type Write, writeBatch } from './batch.ts';
-import { type Item, isContainer, settle } from './item.ts';
+import { type Item, isContainer, isRoot, settle } from './item.ts';
 import { type Group, isEarly, wavesOf } from './waves.ts';
 
 export interface WriterParts extends BatchParts {
   readonly allocations: Allocations;
+  /** The object that the client has named. Its rejection ends the undelete. */
+  readonly named: Item | undefined;
   /** Runs admission for a new object. Errors: ApiError. */
   readonly admit: (item: Item) => Promise<Undo>;
   /** Aborted when the server stops or the time is up. A client that disconnects does not end the work. */
@@ -18,7 +20,7 @@ export interface WriterParts extends BatchParts {
 }
 
 /**
- * Writes the items of an undelete, of which the root is first. A dependent is stored without its owner references,
+ * Writes the items of an undelete. A dependent is stored without its owner references,
  * and gets them in the transaction that creates its last owner. The store is thus consistent after every transaction:
  * no owner lacks its dependents, and no dependent names an absent owner. Errors: ApiError.
  */
@@ -28,8 +30,8 @@ export class Writer {
   readonly #dependents: ReadonlyMap<string, readonly { readonly item: Item }[]>;
   /** The UIDs that are neither stored nor in the batch. */
   readonly #absent: Set<string>;
-  /** The root, if it may be written before others. It is finished last. */
-  #held: Item | undefined;
+  /** The roots that may be written before what comes back with them. They are finished last. */
+  readonly #held = new Set<Item>();
   #batch: Write[] = [];
   #batchBytes = 0;
   readonly #guards = new Set<string>();
@@ -46,10 +48,10 @@ export class Writer {
 
   async run(): Promise<void> {
     const { clock, signal } = this.#parts;
-    const [root] = this.#items;
     const waves = wavesOf(this.#items.filter(({ todo }) => todo === 'create'));
-    const isAlone = waves.flat().length <= 1;
-    if (root !== undefined && isEarly(root) && (root.todo === 'finish' || !isAlone)) this.#held = root;
+    const groups = groupBy(waves.flat(), ([leader]) => leader?.rootKey);
+    for (const root of this.#items.filter((item) => isRoot(item) && isEarly(item)))
+      if (root.todo === 'finish' || (groups.get(root.key)?.length ?? 0) > 1) this.#held.add(root);
     for (const [i, wave] of waves.entries()) {
       if (i > 0) await sleep(clock, PAST_LIMITS.settleMs, signal);
       for (const group of wave) await this.#create(group);
@@ -58,12 +60,13 @@ export class Writer {
     for (const item of this.#items) await this.#finish(item);
     await this.#flush();
     // While its content is incomplete, a Namespace or CRD keeps the annotation, so that a repetition continues.
-    const hasFailed = this.#items.some(({ outcome }) => outcome === 'failed');
-    if (root !== undefined && !(hasFailed && isContainer(root))) {
-      this.#held = undefined;
+    const incomplete = new Set(this.#items.filter(({ outcome }) => outcome === 'failed').map(({ rootKey }) => rootKey));
+    for (const root of this.#held) {
+      if (incomplete.has(root.key) && isContainer(root)) continue;
+      this.#held.delete(root);
       await this.#finish(root);
-      await this.#flush();
     }
+    await this.#flush();
     for (const item of this.#items)
       if (item.todo === 'finish' && this.#lacksOwner(item))
         item.notes.push('it has no owner, because that is not restored');
@@ -81,7 +84,7 @@ export class Writer {
     if (!this.#fits(admitted)) await this.#flush();
     for (const item of admitted) {
       this.#absent.delete(item.uid);
-      const waits = item === this.#held || this.#lacksOwner(item);
+      const waits = this.#held.has(item) || this.#lacksOwner(item);
       await this.#add({ type: waits ? 'unfinished' : 'whole', item });
       this.#undo.set(item, undo.get(item) ?? []);
     }
@@ -90,7 +93,7 @@ export class Writer {
 
   /**
    * Allocates for an item and admits it. The default objects of a Namespace are admitted with it, because admission
-   * needs the stored Namespace. Returns undefined if the item is rejected. Errors: the rejection of the root.
+   * needs the stored Namespace. Returns undefined if the item is rejected. Errors: that of the named one.
    */
   async #prepare(item: Item, { isAdmitted }: { readonly isAdmitted: boolean }): Promise<Undo[] | undefined> {
     const { allocations, admit, signal } = this.#parts;
@@ -105,7 +108,7 @@ export class Writer {
       for (const step of steps) await step();
       if (!(error instanceof ApiError)) throw error;
       settle(item, 'failed', error.message);
-      if (item === this.#items[0]) throw error;
+      if (item === this.#parts.named) throw error;
       return undefined;
     }
   }
@@ -117,7 +120,7 @@ export class Writer {
   async #finish(item: Item): Promise<void> {
     if (
       item.todo !== 'finish' ||
-      item === this.#held ||
+      this.#held.has(item) ||
       this.#lacksOwner(item) ||
       this.#batch.some((write) => write.item === item)
     )

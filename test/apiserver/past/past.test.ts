@@ -12,6 +12,7 @@ const apps = (namespace: string, plural: string): string => `/apis/apps/v1/names
 const ownedBy = ({ apiVersion, kind, metadata: { name, uid } }: Body) => [{ apiVersion, kind, name, uid }];
 const names = ({ objects }: Body): readonly string[] =>
   objects.map(({ resource, name }: Body) => `${resource}/${name}`);
+const changed = (lines: readonly string[]) => lines.filter((line) => !line.endsWith(' exists')).toSorted();
 
 let cluster: PastCluster;
 before(async () => {
@@ -99,9 +100,8 @@ describe('undelete of an application', () => {
     await cluster.remove(`/apis/${RBAC}/v1/namespaces/shop/rolebindings/clerk`);
     const pod = Object.keys(original).find((name) => name.startsWith('pods/web-')) ?? '';
     await cluster.remove(`/api/v1/namespaces/shop/${pod}`);
-    const changed = (lines: readonly string[]) => lines.filter((line) => !line.endsWith(' exists'));
     assert.ok(changed(await cluster.undelete(shop)).every((line) => line.endsWith('deleted after the undelete')));
-    const lines = changed(await cluster.undelete({ ...shop, at })).toSorted();
+    const lines = changed(await cluster.undelete({ ...shop, at }));
     assert.match(
       lines.join('\n'),
       /^pods\/web-\S+ skipped: its owner ReplicaSet .* manages it\nrolebindings\/clerk restored$/,
@@ -248,6 +248,213 @@ describe('undelete of single objects', () => {
   });
 });
 
+describe('undelete after the cluster has moved on', () => {
+  const named = (resource: string, name: string) => ({ resource, namespace: 'later', name });
+  const later = { resource: 'namespaces', name: 'later' };
+  const containers = [{ name: 'main', image: 'x' }];
+  before(() => cluster.namespace('later'));
+
+  it('restores on a repeat what it has skipped, but not what was deleted since', async () => {
+    const bins = '/apis/acme.io/v1/namespaces/later/bins';
+    await cluster.ok('POST', CRDS, crd('bins', 'Bin'));
+    await cluster.until(bins);
+    await cluster.ok('POST', bins, { apiVersion: 'acme.io/v1', kind: 'Bin', metadata: { name: 'one' } });
+    await cluster.ok('POST', core('later', 'configmaps'), { metadata: { name: 'spare' } });
+    await cluster.remove('/api/v1/namespaces/later');
+    await cluster.remove(`${CRDS}/bins.acme.io`);
+    assert.match((await cluster.undelete(later)).join('\n'), /^bins\/one skipped: its CustomResourceDefinition/m);
+    await cluster.remove(`${core('later', 'configmaps')}/spare`);
+    await cluster.ok('POST', CRDS, crd('bins', 'Bin'));
+    await cluster.until(bins);
+    assert.deepEqual(changed(await cluster.undelete(later)), [
+      'bins/one restored',
+      'configmaps/spare skipped: it was deleted after the undelete',
+    ]);
+  });
+
+  it("gives neither a Pod nor an endpoint another Pod's address", async () => {
+    const ip = '10.244.0.7';
+    const run = async (name: string): Promise<Body> => {
+      // No scheduler has this name, so no node changes the status.
+      await cluster.ok('POST', core('later', 'pods'), {
+        metadata: { name },
+        spec: { containers, schedulerName: 'no' },
+      });
+      const status = { phase: 'Running', podIP: ip, conditions: [{ type: 'Ready', status: 'True' }] };
+      return cluster.ok('PATCH', `${core('later', 'pods')}/${name}/status`, { status });
+    };
+    const targetRef = { kind: 'Pod', name: 'old', uid: (await run('old')).metadata.uid };
+    const [metadata, ports] = [{ name: 'door' }, [{ port: 80 }]];
+    await cluster.ok('POST', core('later', 'services'), { metadata, spec: { ports } });
+    const addresses = [{ ip, targetRef }, { ip: '10.244.0.8' }];
+    await cluster.ok('POST', core('later', 'endpoints'), { metadata, subsets: [{ addresses, ports }] });
+    await cluster.remove(`${core('later', 'services')}/door`);
+    await cluster.until(`${core('later', 'endpoints')}/door`, (body) => body === undefined);
+    await cluster.remove(`${core('later', 'pods')}/old`);
+    await run('new');
+    assert.match((await cluster.undelete(named('pods', 'old'))).join(), /another Pod has its address 10.244.0.7/);
+    const { status } = await cluster.ok('GET', `${core('later', 'pods')}/old`);
+    assert.deepEqual([status.podIP, status.podIPs, status.conditions[0].status], [undefined, undefined, 'False']);
+    await cluster.undelete(named('services', 'door'));
+    const { subsets } = await cluster.ok('GET', `${core('later', 'endpoints')}/door`);
+    assert.deepEqual(subsets[0].addresses, [{ ip: '10.244.0.8' }]);
+  });
+
+  it('brings back a ServiceAccount with its token Secrets, for a user who may undelete those', async () => {
+    const [account, secret] = [`${core('later', 'serviceaccounts')}/bot`, `${core('later', 'secrets')}/bot`];
+    await cluster.ok('POST', core('later', 'serviceaccounts'), { metadata: { name: 'bot' } });
+    await cluster.ok('POST', core('later', 'secrets'), {
+      metadata: { name: 'bot', annotations: { 'kubernetes.io/service-account.name': 'bot' } },
+      type: 'kubernetes.io/service-account-token',
+    });
+    const token = atob((await cluster.until(secret, (body) => body?.data?.token)).data.token);
+    await cluster.remove(account);
+    await cluster.until(secret, (body) => body === undefined);
+    await rejects(409, /its ServiceAccount "bot" is deleted/, 'undelete', named('secrets', 'bot'));
+    await cluster.grant('keeper', 'later', ['create', 'undelete'], ['serviceaccounts']);
+    const bot = named('serviceaccounts', 'bot');
+    assert.deepEqual(await cluster.undelete({ ...bot, dryRun: 'All' }, 'keeper'), ['serviceaccounts/bot restored']);
+    assert.deepEqual(await cluster.undelete(bot), ['serviceaccounts/bot restored', 'secrets/bot restored']);
+    const review = () => cluster.ok('POST', '/apis/authentication.k8s.io/v1/tokenreviews', { spec: { token } });
+    await eventually('the token works', async () => (await review()).status.authenticated || undefined, {
+      timeoutMs: 30_000,
+    });
+  });
+
+  it('advises to retain the volume of a terminating claim, which saves it', async () => {
+    const claim = `${core('later', 'persistentvolumeclaims')}/data`;
+    const since = await cluster.revision();
+    await cluster.ok('POST', core('later', 'persistentvolumeclaims'), {
+      metadata: { name: 'data', finalizers: ['acme.io/hold'] },
+      spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+    });
+    await cluster.until(claim, ({ status }) => status.phase === 'Bound');
+    await cluster.ok('DELETE', claim);
+    const data = named('persistentvolumeclaims', 'data');
+    const { message } = (await cluster.ask('undelete', data)).body;
+    const [, name, patch = ''] = /kubectl patch pv (\S+) -p '(.*?)'/.exec(message) ?? [];
+    const { blocked, notes } = (await cluster.ask('undelete', { namespace: 'later', since })).body;
+    assert.ok(blocked && notes.some((note: string) => note.includes(`patch pv ${name}`)));
+    await cluster.ok('PATCH', `/api/v1/persistentvolumes/${name}`, JSON.parse(patch));
+    await cluster.ok('PATCH', claim, { metadata: { finalizers: null } });
+    await cluster.until(`/api/v1/persistentvolumes/${name}`, ({ status }) => status.phase === 'Released');
+    assert.deepEqual(await cluster.undelete(data), [
+      'persistentvolumeclaims/data restored',
+      `persistentvolumes/${name} exists`,
+    ]);
+  });
+
+  it('advises a revision for a reused namespace name, which brings back the earlier namespace', async () => {
+    const twice = { resource: 'namespaces', name: 'twice' };
+    await cluster.namespace('twice');
+    await cluster.ok('POST', core('twice', 'secrets'), { metadata: { name: 'first' } });
+    await cluster.remove('/api/v1/namespaces/twice');
+    await cluster.namespace('twice');
+    const { notes } = (await cluster.ask('undelete', twice)).body;
+    const [, at = ''] = /deleting it destroys .* keelson undelete namespaces\/twice --at (\d+)$/.exec(notes[0]) ?? [];
+    const selected = await cluster.undelete({ namespace: 'twice', since: at, skipExisting: 'true' });
+    assert.match(selected.join('\n'), /^secrets\/first skipped: .* another one has that name now$/m);
+    await cluster.remove('/api/v1/namespaces/twice');
+    assert.ok((await cluster.undelete({ ...twice, at })).includes('secrets/first restored'));
+  });
+});
+
+describe('undelete of a selection', () => {
+  const maps = core('pick', 'configmaps');
+  const roles = `/apis/${RBAC}/v1/clusterroles`;
+  const plan = async (parameters: Record<string, string>, user?: string) =>
+    changed(await cluster.undelete({ ...parameters, dryRun: 'All' }, user)).map((line) => line.split(' ')[0]);
+  const createAndRemove = async (path: string, object: Body): Promise<void> =>
+    cluster.remove(`${path}/${(await cluster.ok('POST', path, object)).metadata.name}`);
+  let since: string;
+  before(async () => {
+    await cluster.namespace('pick');
+    since = await cluster.revision();
+  });
+
+  it('selects by label and by time, in a namespace or everywhere, and records it', async () => {
+    const labels = { set: 'a' };
+    await createAndRemove(maps, { metadata: { name: 'early', labels } });
+    const middle = await cluster.revision();
+    await createAndRemove(maps, { metadata: { name: 'plain' } });
+    await createAndRemove(roles, { metadata: { name: 'wide', labels } });
+    assert.deepEqual(await plan({ labelSelector: 'set=a' }), ['clusterroles/wide', 'configmaps/early']);
+    assert.deepEqual(await plan({ labelSelector: 'set=a', namespace: 'pick' }), ['configmaps/early']);
+    assert.deepEqual(await plan({ since: middle }), ['clusterroles/wide', 'configmaps/plain']);
+    assert.deepEqual(await plan({ since, until: middle }), ['configmaps/early']);
+    assert.deepEqual(names((await cluster.ask('deleted', { labelSelector: 'set=a', until: middle })).body), [
+      'configmaps/early',
+    ]);
+    await rejects(400, /needs the parameter since/, 'undelete', { labelSelector: '' });
+    await rejects(400, /in the future/, 'undelete', { since: '2999-01-01T00:00:00Z' });
+    await cluster.undelete({ since: middle });
+    assert.match(cluster.audited.at(-1)?.annotations?.['undelete.keelson/restored'] ?? '', /clusterroles\S+wide/);
+  });
+
+  it('selects only what the user may list, and restores only what it may undelete', async () => {
+    const all = { namespace: 'pick', since };
+    await createAndRemove(core('pick', 'secrets'), { metadata: { name: 'hidden' } });
+    await cluster.grant('picker', 'pick', ['create', 'undelete'], ['*']);
+    await rejects(403, /cannot list any resource/, 'undelete', all, 'picker');
+    await cluster.grant('picker', 'pick', ['list'], ['configmaps']);
+    assert.deepEqual(await plan(all, 'picker'), ['configmaps/early']);
+    await rejects(403, /cannot list any resource at the cluster scope/, 'undelete', { since }, 'picker');
+    await cluster.grant('viewer', 'pick', ['create', 'list'], ['configmaps']);
+    await rejects(403, /cannot undelete resource "configmaps"/, 'undelete', all, 'viewer');
+    await rejects(403, /forbidden/, 'undelete', all, 'system:anonymous');
+  });
+
+  it('leaves out what controllers delete in the ordinary course', async () => {
+    const since = await cluster.revision();
+    const pods = core('pick', 'pods');
+    await cluster.ok('POST', apps('pick', 'deployments'), deployment('web', 1));
+    const [old] = (await cluster.until(pods, ({ items }) => items.length === 1)).items;
+    await cluster.remove(`${pods}/${old.metadata.name}`);
+    const [{ metadata }] = (await cluster.until(pods, ({ items }) => items.length === 1)).items;
+    await createAndRemove(core('pick', 'events'), { metadata: { name: 'e' }, involvedObject: { namespace: 'pick' } });
+    await createAndRemove(maps, { metadata: { name: 'hook', annotations: { 'helm.sh/hook': 'pre-upgrade' } } });
+    const spec = { containers: [{ name: 'main', image: 'x' }], schedulerName: 'no' };
+    await cluster.ok('POST', pods, { metadata: { name: 'done' }, spec });
+    await cluster.ok('PATCH', `${pods}/done/status`, { status: { phase: 'Succeeded' } });
+    await cluster.remove(`${pods}/done`);
+    assert.deepEqual(await plan({ since }), []);
+    await cluster.remove(`${apps('pick', 'deployments')}/web`);
+    await cluster.until(pods, ({ items }) => items.length === 0);
+    await createAndRemove(maps, { metadata: { name: 'last' } });
+    const replicaSet = `replicasets/${metadata.ownerReferences[0].name}`;
+    assert.deepEqual(await plan({ since }), [
+      'configmaps/last',
+      'deployments/web',
+      `pods/${metadata.name}`,
+      replicaSet,
+    ]);
+  });
+
+  it('brings back the records of a Helm release only with all its objects', async () => {
+    const secrets = core('pick', 'secrets');
+    const annotations = { 'meta.helm.sh/release-name': 'r', 'meta.helm.sh/release-namespace': 'pick' };
+    const record = (version: number, status: string) => ({
+      metadata: { name: `sh.helm.release.v1.r.v${version}`, labels: { owner: 'helm', name: 'r', status } },
+    });
+    await createAndRemove(secrets, record(1, 'superseded'));
+    await cluster.ok('POST', secrets, record(2, 'deployed'));
+    await cluster.ok('POST', maps, { metadata: { name: 'r', annotations, labels: { part: 'map' } } });
+    await cluster.ok('POST', roles, { metadata: { name: 'r', annotations, labels: { part: 'role' } } });
+    const path = `${secrets}/sh.helm.release.v1.r.v2`;
+    await cluster.ok('PATCH', path, record(2, 'uninstalling'));
+    for (const one of [`${maps}/r`, `${roles}/r`, path]) await cluster.remove(one);
+    const whole = ['clusterroles/r', 'configmaps/r', 'secrets/sh.helm.release.v1.r.v2'];
+    assert.deepEqual(await plan({ labelSelector: 'part=map' }), ['configmaps/r']);
+    assert.deepEqual(await plan({ labelSelector: 'part' }), whole);
+    const release = { namespace: 'pick', labelSelector: 'owner=helm,name=r' };
+    assert.deepEqual(await plan(release), whole);
+    await cluster.grant('picker', 'pick', ['list'], ['*']);
+    assert.deepEqual(await plan(release, 'picker'), whole.slice(1));
+    await cluster.undelete(release);
+    assert.equal((await cluster.ok('GET', path)).metadata.labels.status, 'deployed');
+  });
+});
+
 describe('a user with few rights', () => {
   const named = (resource: string, name: string, group = '') => ({ group, resource, namespace: 'team', name });
   const secret = { metadata: { name: 'key' }, stringData: { word: 'first' } };
@@ -269,6 +476,7 @@ describe('a user with few rights', () => {
     await rejects(404, /did not exist/, 'undelete', { ...named('secrets', 'key'), at: since }, 'tenant');
     await rejects(403, /cluster scope/, 'undelete', named('namespaces', 'team'), 'tenant');
     await rejects(403, /cluster scope/, 'history', named('clusterroles', 'admin', RBAC), 'tenant');
+    assert.deepEqual(await cluster.undelete({ namespace: 'team', since }, 'tenant'), []);
     await cluster.ok('POST', core('team', 'secrets'), { ...secret, stringData: { word: 'second' } });
     const { versions } = (await cluster.ask('history', named('secrets', 'key'), 'tenant')).body;
     assert.deepEqual(
