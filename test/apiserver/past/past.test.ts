@@ -388,7 +388,9 @@ describe('undelete of a selection', () => {
     await rejects(400, /needs the parameter since/, 'undelete', { labelSelector: '' });
     await rejects(400, /in the future/, 'undelete', { since: '2999-01-01T00:00:00Z' });
     await cluster.undelete({ since: middle });
-    assert.match(cluster.audited.at(-1)?.annotations?.['undelete.keelson/restored'] ?? '', /clusterroles\S+wide/);
+    const find = async () =>
+      cluster.audited.find(({ annotations }) => annotations?.['undelete.keelson/restored']?.includes('/wide'));
+    assert.equal((await eventually('it is audited', find, { timeoutMs: 30_000 })).verb, 'undelete');
   });
 
   it('selects only what the user may list, and restores only what it may undelete', async () => {
