@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import { parseDuration } from '../backup/parse-time.ts';
+import { TimeError } from '../backup/time-error.ts';
 import { goDurationMs } from '../base/go-duration.ts';
 import { boolOf, urlFault, withoutSlash } from './flag.ts';
 import type { Setting, Value, ValueTypes } from './setting.ts';
@@ -24,12 +25,7 @@ export const VALUE_TYPES: { readonly [Type in keyof ValueTypes]: ValueType<Value
   text: { placeholder: 'TEXT', unset: '', parse: parseText },
   integer: { placeholder: 'N', unset: undefined, parse: parseInteger },
   duration: { placeholder: 'DURATION', unset: undefined, parse: (text, _, name) => parseDurationMs(text, name) },
-  period: {
-    placeholder: 'DURATION',
-    unset: undefined,
-    parse: (text, _, name) =>
-      goDurationMs(text) ?? parseDuration(text) ?? reject(name, text, 'a duration such as 7d or 12h'),
-  },
+  period: { placeholder: 'DURATION', unset: undefined, parse: (text, _, name) => parsePeriodMs(text, name) },
   list: { placeholder: 'NAMES', unset: [], parse: parseList },
   map: { placeholder: 'KEY=VALUE,...', unset: [], parse: parseList },
   urls: { placeholder: 'URLS', unset: [], parse: parseUrls },
@@ -82,6 +78,14 @@ export function parseInteger(text: string, { min, max }: Pick<Setting, 'min' | '
 /** Parses a Go duration. Errors: UsageError. */
 export function parseDurationMs(text: string, name: string): number {
   return goDurationMs(text) ?? reject(name, text, 'a duration such as 10s or 1m30s');
+}
+
+function parsePeriodMs(text: string, name: string): number {
+  try {
+    return goDurationMs(text) ?? parseDuration(text) ?? reject(name, text, 'a duration such as 7d or 12h');
+  } catch (error) {
+    throw error instanceof TimeError ? invalidValue(name, text, error.reason) : error;
+  }
 }
 
 function parseText(text: string, { choices, normalize }: Setting, name: string): string {

@@ -1,3 +1,4 @@
+import { TimeError } from '../../backup/time-error.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
 import { diskFull } from '../../member/failure.ts';
 import { problemIn } from './connection-problem.ts';
@@ -19,7 +20,7 @@ export function endingOf(error: unknown): { readonly message: string; readonly c
 
 /** Returns the cause and the exit code, without a remedy. */
 export function causeOf(error: unknown): { readonly message: string; readonly code: number } {
-  if (error instanceof UsageError) return { message: error.message, code: EXIT.usage };
+  if (error instanceof UsageError || error instanceof TimeError) return { message: error.message, code: EXIT.usage };
   if (error instanceof ExitError) return { message: error.message, code: error.code };
   const message = error instanceof Error ? error.message : String(error);
   if (isDiskFull(error)) return { message: `the disk is full: ${message}`, code: EXIT.diskFull };
