@@ -21,6 +21,8 @@ export interface ArchiverOptions {
   readonly files?: (() => Promise<Files>) | undefined;
   /** Identifies the cluster in the archive, if the member is only a copy of it. */
   readonly cluster?: string | undefined;
+  /** Reports whether uploads must wait, because the member is a copy that may not equal its source. */
+  readonly isPaused?: () => boolean;
   readonly limits?: Partial<ArchiverLimits>;
 }
 
@@ -34,6 +36,7 @@ export class Archiver {
   readonly #archive: Archive;
   readonly #logger: Logger;
   readonly #limits: ArchiverLimits;
+  readonly #isPaused: () => boolean;
   readonly #tail: Tail;
   readonly #locator: Locator;
   readonly #files: FileUploader | undefined;
@@ -52,13 +55,14 @@ export class Archiver {
   /** When this member first had an entry that is not archived; undefined if it has none. */
   #behindSinceMs: number | undefined;
 
-  constructor(member: Member, { archive, logger, files, cluster, limits }: ArchiverOptions) {
+  constructor(member: Member, { archive, logger, files, cluster, isPaused, limits }: ArchiverOptions) {
     const { clock } = member.io;
     this.#member = member;
     this.#clock = clock;
     this.#archive = archive;
     this.#logger = logger;
     this.#limits = { ...ARCHIVER_LIMITS, ...limits };
+    this.#isPaused = isPaused ?? (() => false);
     this.#tail = new Tail(this.#mark(0), this.#limits);
     const waiting = { claimMs: this.#limits.claimMs, signal: this.#closing.signal };
     this.#locator = new Locator(member, { archive, tail: this.#tail, cluster, logger, ...waiting });
@@ -116,7 +120,7 @@ export class Archiver {
   }
 
   async #flush(): Promise<void> {
-    if (this.#member.fenced !== undefined || !this.#member.isFounded) return;
+    if (this.#member.fenced !== undefined || !this.#member.isFounded || this.#isPaused()) return;
     try {
       const position = await this.#locator.asFollower();
       while (position !== undefined && this.#canExtend(position)) await this.#uploadSegment(position);
@@ -134,7 +138,7 @@ export class Archiver {
     const member = this.#member;
     while (!signal.aborted && member.isRunning) {
       // A fenced member does not trust its own state, so its hashes and rows must not reach the archive.
-      if (member.isFounded && member.isServing) {
+      if (member.isFounded && member.isServing && !this.#isPaused()) {
         await this.#jobs.log.run(() => (member.isLeader ? this.#lead() : this.#follow()));
         this.#tail.release(this.#position?.index ?? 0);
         this.#measure();
