@@ -88,9 +88,24 @@ export const MIRROR_LIMITS = {
   window: 500,
   callMs: 10_000,
   retryMs: 1000,
-  /** A watch is replaced after this long without a response, and after `streamMs` in any case. */
+  /** How often the store is asked for its revision, and how long the answer shows that the copy is current. */
+  probeMs: 1000,
+  freshMs: 5000,
+  /** A watch is replaced if the store is ahead and the copy has not moved for this long. */
   silenceMs: 15_000,
-  streamMs: 300_000,
+  /** The minimum time between two removals of leases without keys. */
+  sweepMs: 15_000,
+  /** The size of one request when the copy is compared with the store. */
+  pageKeys: 2000,
+  pageBytes: 4 * MIB,
+  /** The newest timelines in which the history of a new copy is looked for. */
+  timelinesTried: 3,
+  /** A greater lag is unhealthy, as in the alert KeelsonBackupBehind. */
+  healthyLagMs: 60_000,
+  /** How often the reason is logged while the backup is unhealthy. */
+  reminderMs: 60_000,
+  /** A connection to the metrics that is silent for this long is closed. */
+  httpIdleMs: 120_000,
   /** The history that the copy keeps, and so each base. The log has every revision regardless. */
   historyMs: 300_000,
 } as const;

@@ -1,136 +1,201 @@
 import type { KvClient, WatchStream } from '../client/kv-client.ts';
-import type { Logger } from '../io/interfaces.ts';
+import type { Clock } from '../io/interfaces.ts';
 import { sleep } from '../io/timers.ts';
 import type { Member } from '../member/member.ts';
 import type { CommandBody } from '../proto/command.ts';
 import {
+  type Compare,
+  CompareTarget,
   decodeKeyValue,
+  EMPTY_COMPARE,
   EMPTY_DELETE_RANGE_REQUEST,
   EMPTY_PUT_REQUEST,
   EMPTY_WATCH_CREATE_REQUEST,
   type Event,
   EventType,
+  type KeyValue,
   type RequestOp,
+  WatchFilter,
+  type WatchResponse,
 } from '../proto/gen/etcd.ts';
 import { messageOf } from './archive-error.ts';
 import { MIRROR_LIMITS } from './limits.ts';
+import { compareWithStore } from './mirror-compare.ts';
+import type { Contact, MirrorSource } from './mirror-source.ts';
 
 /** The copy cannot continue from its revision and must start again from a snapshot. */
 class OutOfStep extends Error {}
 
 export interface MirrorOptions {
-  readonly source: KvClient;
+  readonly source: MirrorSource;
   /** The id of the source's cluster when the copy was made. */
   readonly clusterId: bigint;
-  readonly logger: Logger;
+  /** A copy that is behind this revision comes from an outdated data directory. */
+  readonly archivedRevision: number;
   readonly signal: AbortSignal;
+}
+
+interface Change extends KeyValue {
+  readonly isDelete: boolean;
 }
 
 /**
  * Keeps a private member equal to another store, by turning each revision of a watch into one transaction. The member
- * must have been restored from a snapshot of that store, have no other writers, and not expire leases.
+ * must have been restored from a snapshot of that store, have no other writers, and not expire leases. Every revision
+ * that it reaches is a state that the store had.
  */
 export class Mirror {
   readonly #member: Member;
+  readonly #clock: Clock;
   readonly #options: MirrorOptions;
-  #isFailing = false;
+  #wasVerified = false;
 
   constructor(member: Member, options: MirrorOptions) {
     this.#member = member;
+    this.#clock = member.io.clock;
     this.#options = options;
+  }
+
+  /** Whether the copy has been found equal to the store at least once. */
+  get wasVerified(): boolean {
+    return this.#wasVerified;
   }
 
   /** Copies until the signal aborts or the member stops, or returns the reason why a new snapshot is needed. */
   async run(): Promise<string | undefined> {
-    const { logger, signal } = this.#options;
+    const { source, signal } = this.#options;
     while (!signal.aborted && this.#member.isRunning) {
       try {
-        await this.#watch();
+        await this.#follow();
       } catch (error) {
+        if (signal.aborted) break;
+        source.fail(error);
         if (error instanceof OutOfStep) return error.message;
-        if (!this.#isFailing && !signal.aborted) logger.error({ error: messageOf(error) }, 'cannot follow the store');
-        this.#isFailing = true;
-        await sleep(this.#member.io.clock, MIRROR_LIMITS.retryMs, signal);
+        await sleep(this.#clock, MIRROR_LIMITS.retryMs, signal);
       }
     }
     return undefined;
   }
 
-  /** Copies from one stream. A silent stream is replaced, because its connection may be dead. */
-  async #watch(): Promise<void> {
-    const { source, signal } = this.#options;
-    const member = this.#member;
-    await member.readBarrier(member.deadline());
-    await this.#checkSource();
-    await this.#dropUnusedLeases();
-    const stream = source.watch({ requireLeader: true });
-    const close = (): void => stream.close();
-    signal.addEventListener('abort', close);
+  /** Verifies the copy against one member of the store, and copies from that member until something fails. */
+  async #follow(): Promise<void> {
+    const { source, archivedRevision, signal } = this.#options;
+    await this.#member.readBarrier(this.#member.deadline());
+    if (this.#member.machine.revision < archivedRevision) throw new OutOfStep('the copy is older than the archive');
+    const { kv } = this.#check(await source.connect(signal), this.#member.machine.revision);
+    const stream = kv.watch({ requireLeader: true });
+    const ending = new AbortController();
+    const end = (): void => {
+      ending.abort();
+      stream.close();
+    };
+    signal.addEventListener('abort', end);
     try {
-      const startRevision = member.machine.revision + 1;
-      stream.create({ ...EMPTY_WATCH_CREATE_REQUEST, key: '\0', rangeEnd: '\0', startRevision });
-      const untilMs = member.io.clock.nowMs() + MIRROR_LIMITS.streamMs;
-      while (!signal.aborted && member.io.clock.nowMs() < untilMs && (await this.#copyNext(stream)));
-    } finally {
-      signal.removeEventListener('abort', close);
-      close();
-    }
-  }
-
-  async #checkSource(): Promise<void> {
-    const { source, clusterId } = this.#options;
-    // A linearizable call, so that a lagging member is not mistaken for a store that went back in time.
-    const request = { compare: [], success: [], failure: [] };
-    const { header } = await source.txn(request, { timeoutMs: MIRROR_LIMITS.callMs });
-    if (header?.clusterId !== clusterId) throw new OutOfStep('another cluster answers at the endpoints');
-    if (header.revision < this.#member.machine.revision)
-      throw new OutOfStep('the store went back to an older revision');
-  }
-
-  /** Reports whether the stream is still open. */
-  async #copyNext(stream: WatchStream): Promise<boolean> {
-    const cancel = this.#member.io.clock.after(MIRROR_LIMITS.silenceMs, () => stream.close());
-    const responses = await stream.next().finally(cancel);
-    for (const { compactRevision, canceled, cancelReason, events } of responses ?? []) {
-      if (compactRevision > 0) throw new OutOfStep(`the store was compacted at revision ${compactRevision}`);
-      if (canceled) throw new Error(`the watch was canceled: ${cancelReason}`);
-      if (this.#isFailing) this.#options.logger.info({}, 'following the store again');
-      this.#isFailing = false;
-      await this.#copy(events);
-    }
-    return responses !== undefined;
-  }
-
-  async #copy(events: readonly Event[]): Promise<void> {
-    const revisions = new Map<number, RequestOp[]>();
-    for (const event of events) {
-      const { key, value, lease, modRevision } = decodeKeyValue(event.kv ?? new Uint8Array(0));
-      if (lease !== 0n && this.#member.machine.lease(lease) === undefined) await this.#grant(lease);
-      const ops = revisions.get(modRevision) ?? [];
-      revisions.set(modRevision, ops);
-      ops.push({
-        request:
-          event.type === EventType.DELETE
-            ? { case: 'requestDeleteRange', requestDeleteRange: { ...EMPTY_DELETE_RANGE_REQUEST, key } }
-            : { case: 'requestPut', requestPut: { ...EMPTY_PUT_REQUEST, key, value, lease } },
+      await this.#verify(kv, stream);
+      const tasks = [this.#copyStream(kv, stream), this.#monitor(kv, ending.signal)];
+      await Promise.race(tasks).finally(() => {
+        end();
+        return Promise.allSettled(tasks);
       });
+    } finally {
+      signal.removeEventListener('abort', end);
+      end();
     }
-    const all = [...revisions];
-    for (let at = 0; at < all.length; at += MIRROR_LIMITS.window)
-      await Promise.all(all.slice(at, at + MIRROR_LIMITS.window).map(([revision, ops]) => this.#commit(revision, ops)));
   }
 
-  async #commit(revision: number, success: readonly RequestOp[]): Promise<void> {
-    const body = { case: 'txn', txn: { compare: [], success, failure: [] } } as const;
-    // After a failure, later revisions may have been applied without this one.
+  /** `revision` is one that the copy had before the store answered. */
+  #check(contact: Contact, revision: number): Contact {
+    if (contact.clusterId !== this.#options.clusterId) throw new OutOfStep('another cluster answers at the endpoints');
+    if (contact.revision < revision) throw new OutOfStep('the store went back to an older revision');
+    return contact;
+  }
+
+  /**
+   * Compares the copy with the store after the stream has answered once. A restore ends the stream, so any later event
+   * on it continues the history that was compared.
+   */
+  async #verify(kv: KvClient, stream: WatchStream): Promise<void> {
+    stream.create({ ...EMPTY_WATCH_CREATE_REQUEST, key: '\0', filters: [WatchFilter.NOPUT, WatchFilter.NODELETE] });
+    const cancel = this.#clock.after(MIRROR_LIMITS.callMs, () => stream.close());
+    eventsOf(await stream.next().finally(cancel));
+    const difference = await compareWithStore(this.#member.machine, kv, this.#options.signal);
+    if (difference !== undefined) throw new OutOfStep(difference);
+    this.#wasVerified = true;
+  }
+
+  /** Asks the store for its revision, to tell an idle store from a dead stream, and reports when the copy has it. */
+  async #monitor(kv: KvClient, signal: AbortSignal): Promise<void> {
+    const { source } = this.#options;
+    let goal: { readonly revision: number; readonly atMs: number } | undefined;
+    let moved = { revision: 0, atMs: 0 };
+    while (!signal.aborted && this.#member.isRunning) {
+      const before = { revision: this.#member.machine.revision, atMs: this.#clock.nowMs() };
+      const { revision } = this.#check(await source.probe(kv, signal), before.revision);
+      if (before.revision >= revision || before.revision > moved.revision) moved = before;
+      if (before.atMs - moved.atMs > MIRROR_LIMITS.silenceMs) throw new Error('the watch has stalled');
+      const now = { revision, atMs: before.atMs };
+      const reached = [now, goal].find((each) => each !== undefined && each.revision <= this.#member.machine.revision);
+      if (reached !== undefined) source.confirm(reached.atMs);
+      if (reached !== undefined || goal === undefined) goal = now;
+      await sleep(this.#clock, MIRROR_LIMITS.probeMs, signal);
+    }
+  }
+
+  async #copyStream(kv: KvClient, stream: WatchStream): Promise<void> {
+    // A watch that starts at the compact revision may lack its deletions, so this one starts a revision early.
+    const startRevision = this.#member.machine.revision;
+    stream.create({ ...EMPTY_WATCH_CREATE_REQUEST, key: '\0', rangeEnd: '\0', startRevision });
+    for (let sweepAtMs = 0; ; ) {
+      const revisions = new Map<number, Change[]>();
+      for (const event of eventsOf(await stream.next())) {
+        const change = { ...decodeKeyValue(event.kv ?? new Uint8Array(0)), isDelete: event.type === EventType.DELETE };
+        if (change.modRevision <= startRevision) continue;
+        if (change.lease !== 0n && this.#member.machine.lease(change.lease) === undefined)
+          await this.#grant(kv, change.lease);
+        const changes = revisions.get(change.modRevision) ?? [];
+        revisions.set(change.modRevision, changes);
+        changes.push(change);
+      }
+      await this.#copy(revisions);
+      if (this.#clock.nowMs() < sweepAtMs) continue;
+      await this.#dropUnusedLeases();
+      sweepAtMs = this.#clock.nowMs() + MIRROR_LIMITS.sweepMs;
+    }
+  }
+
+  /**
+   * Proposes many revisions at once. Each is conditional on the last change of the one before it, so that none is
+   * applied after another has failed.
+   */
+  async #copy(revisions: ReadonlyMap<number, readonly Change[]>): Promise<void> {
+    const first = this.#member.machine.revision + 1;
+    const skipped = [...revisions.keys()].findIndex((revision, i) => revision !== first + i);
+    if (skipped >= 0) throw new OutOfStep(`the watch skipped revision ${first + skipped}`);
+    const commits: Promise<void>[] = [];
+    const written = new Set<string>();
+    let previous: Change | undefined;
+    for (const [revision, changes] of revisions) {
+      commits.push(this.#commit(revision, { compare: previous ? [compareOf(previous)] : [], changes }));
+      for (const { key, isDelete } of changes) if (!isDelete) written.add(key);
+      previous = changes.at(-1);
+      // The absence of a key does not prove its deletion if its creation may have failed.
+      if (commits.length < MIRROR_LIMITS.window && !(previous?.isDelete && written.has(previous.key))) continue;
+      await Promise.all(commits.splice(0));
+      written.clear();
+      previous = undefined;
+    }
+    await Promise.all(commits);
+  }
+
+  async #commit(revision: number, txn: { compare: readonly Compare[]; changes: readonly Change[] }): Promise<void> {
+    const body = { case: 'txn', txn: { compare: txn.compare, success: txn.changes.map(opOf), failure: [] } } as const;
     const reached = await this.#propose(body).catch(messageOf);
     if (reached !== revision) throw new OutOfStep(`copying revision ${revision} gave ${reached}`);
   }
 
   /** A watch does not report leases, so the TTL is asked for. A lease that has already ended gets the shortest. */
-  async #grant(ID: bigint): Promise<void> {
-    const options = { timeoutMs: MIRROR_LIMITS.callMs };
-    const { grantedTTL } = await this.#options.source.leaseTimeToLive({ ID, keys: false }, options);
+  async #grant(kv: KvClient, ID: bigint): Promise<void> {
+    const { grantedTTL } = await kv.leaseTimeToLive({ ID, keys: false }, { timeoutMs: MIRROR_LIMITS.callMs });
     await this.#propose({ case: 'leaseGrant', leaseGrant: { ID, TTL: Math.max(1, grantedTTL) } });
   }
 
@@ -150,4 +215,28 @@ export class Mirror {
     if (outcome.type === 'error') throw outcome.error;
     return revision;
   }
+}
+
+/** Returns the events of a stream's responses, or throws why the watch has ended. */
+function eventsOf(responses: readonly WatchResponse[] | undefined): readonly Event[] {
+  if (responses === undefined) throw new Error('the watch has ended');
+  return responses.flatMap(({ compactRevision, canceled, cancelReason, events }) => {
+    if (compactRevision > 0) throw new OutOfStep(`the store was compacted at revision ${compactRevision}`);
+    if (canceled) throw new Error(`the watch was canceled: ${cancelReason}`);
+    return events;
+  });
+}
+
+function opOf({ key, value, lease, isDelete }: Change): RequestOp {
+  return {
+    request: isDelete
+      ? { case: 'requestDeleteRange', requestDeleteRange: { ...EMPTY_DELETE_RANGE_REQUEST, key } }
+      : { case: 'requestPut', requestPut: { ...EMPTY_PUT_REQUEST, key, value, lease } },
+  };
+}
+
+/** Returns the condition that a change has been applied. */
+function compareOf({ key, modRevision, isDelete }: Change): Compare {
+  const targetUnion = { case: 'modRevision', modRevision: isDelete ? 0 : modRevision } as const;
+  return { ...EMPTY_COMPARE, key, target: CompareTarget.MOD, targetUnion };
 }

@@ -23,6 +23,12 @@ export const BACKUP_FOLLOW_FLAGS = {
   endpoints: { type: 'list', value: 'URLS', help: 'members of the etcd cluster to back up' },
   ...CREDENTIAL_FLAGS,
   'data-dir': { type: 'directory', help: 'where a copy of the store is kept', default: './keelson-follow' },
+  'listen-metrics-urls': { type: 'urls', help: 'http URLs that serve /metrics and /health' },
+  'after-timeline': {
+    type: 'integer',
+    min: 1,
+    help: 'accept a store that shares no history with the archive, if this is its newest timeline',
+  },
 } as const;
 
 export const BACKUP_RESTORE_FLAGS = {

@@ -1,48 +1,52 @@
-import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { ArchiveError } from '../../backup/archive-error.ts';
 import { MIRROR_LIMITS } from '../../backup/limits.ts';
 import { Mirror } from '../../backup/mirror.ts';
+import { copyName } from '../../backup/mirror-lineage.ts';
+import { MirrorSource } from '../../backup/mirror-source.ts';
 import { Archiver } from '../../backup/write/archiver.ts';
-import { ETCD_SERVER_VERSION } from '../../client/etcd-version.ts';
+import { StoreError } from '../../base/store-error.ts';
 import { connectKvClient } from '../../client/grpc-client.ts';
-import type { KvClient } from '../../client/kv-client.ts';
 import { EXIT } from '../../config/usage-error.ts';
+import { nodeClock } from '../../io/node/clock.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
+import { every, sleep } from '../../io/timers.ts';
 import { openArchive, withArchive } from '../../master/archive/open.ts';
-import { restoreIo } from '../../master/archive/snapshot-restore.ts';
 import { createLogger, type Logger } from '../../master/process/log.ts';
 import { checkDirectory } from '../../master/process/preflight.ts';
 import { type Ending, runUntilStopped } from '../../master/process/shutdown.ts';
-import type { MemberConfig } from '../../member/config.ts';
-import { MEMBER_LIMITS } from '../../member/limits.ts';
-import { startMember } from '../../member/member.ts';
-import { restoreEtcdFile } from '../../member/start/restore-etcd-file.ts';
 import type { FollowSettings } from '../flags/follow-options.ts';
-import { saveSnapshot } from '../run/snapshot-save.ts';
+import { openCopy } from './follow-copy.ts';
+import { type FollowParts, problemOf, serveStatus } from './follow-status.ts';
 
-interface Following extends FollowSettings {
-  readonly source: KvClient;
+interface Following {
+  readonly settings: FollowSettings;
+  readonly parts: FollowParts;
   readonly logger: Logger;
   readonly signal: AbortSignal;
 }
 
 /** Runs `keelson backup follow` until it is stopped, and returns the exit code. */
 export async function follow(settings: FollowSettings): Promise<number> {
-  checkDirectory('data-dir', settings.dataDir);
+  const { connection, dataDir } = settings;
+  checkDirectory('data-dir', dataDir);
   await withArchive(settings.archive, (archive) => archive.timelines()); // a wrong key or bucket fails at once
-  await nodeDisk.makeDirectory(settings.dataDir);
-  const lock = await nodeDisk.lock(settings.dataDir);
   const logger = createLogger({ level: 'info', format: 'json', outputs: ['stderr'] }, {});
-  const source = connectKvClient(settings.connection);
-  const stopping = new AbortController();
+  const members = connection.endpoints.map((url) => connectKvClient({ ...connection, endpoints: [url] }));
+  const parts: FollowParts = { source: new MirrorSource(members, { clock: nodeClock, logger }), archiver: undefined };
+  const stopServing = await serveStatus(settings.metricsUrls, parts);
+  await nodeDisk.makeDirectory(dataDir);
+  const lock = await nodeDisk.lock(dataDir);
   logger.info(
     {},
     'a watch does not report changes of users and roles, leases without keys, or compactions: the archive lacks them',
   );
-  const running = (async () => {
-    while (!stopping.signal.aborted) await copyOnce({ ...settings, source, logger, signal: stopping.signal });
-  })();
+  const stopReminding = every(nodeClock, MIRROR_LIMITS.reminderMs, () => {
+    const reason = problemOf(parts);
+    if (reason !== undefined) logger.error({ reason }, 'the backup is unhealthy');
+  });
+  const stopping = new AbortController();
+  const running = copyUntilStopped({ settings, parts, logger, signal: stopping.signal });
   const ended = running.then((): Ending => ({ code: EXIT.ok, reason: 'stopped' }));
   try {
     const stop = (): Promise<void> => {
@@ -51,54 +55,59 @@ export async function follow(settings: FollowSettings): Promise<number> {
     };
     return await runUntilStopped(stop, { logger, ended });
   } finally {
-    await source.close();
+    stopReminding();
+    stopServing();
+    await parts.source.close();
     await lock.release();
   }
 }
 
-/** Archives a local copy of the store until it is stopped or the copy is out of step, which discards the copy. */
-async function copyOnce(following: Following): Promise<void> {
-  const { source, logger, signal } = following;
-  const { header } = await source.status({ timeoutMs: MIRROR_LIMITS.callMs });
-  const clusterId = header?.clusterId ?? 0n;
-  const cluster = `followed-${clusterId.toString(16)}`;
-  const config = configOf(join(following.dataDir, cluster));
-  const io = { ...restoreIo(), soon: (run: () => void) => void setImmediate(run) };
-  if (!existsSync(join(config.dataDir, 'wal'))) {
-    const path = join(following.dataDir, `${cluster}.db`);
-    for (const stale of [path, config.dataDir]) await rm(stale, { recursive: true, force: true });
-    logger.info({}, 'copying a snapshot of the store');
-    await saveSnapshot(path, following.connection);
-    await restoreEtcdFile(config, io, { path, skipHashCheck: false, bumpRevision: 0, dropAuth: false });
-    await rm(path);
+/** A failure of the first attempt suggests wrong flags, and ends the command. Later outages are waited out. */
+async function copyUntilStopped(following: Following): Promise<void> {
+  const { parts, signal } = following;
+  for (let isFirst = true; !signal.aborted; isFirst = false) {
+    try {
+      await copyOnce(following);
+    } catch (error) {
+      if (signal.aborted && error instanceof StoreError) return;
+      const isOutage = error instanceof StoreError || (error instanceof ArchiveError && error.code === 'UNAVAILABLE');
+      if (isFirst || !isOutage) throw error;
+      parts.source.fail(error);
+      await sleep(nodeClock, MIRROR_LIMITS.retryMs, signal);
+    }
   }
-  const member = await startMember(config, io);
-  const archiver = new Archiver(member, { archive: openArchive(following.archive), logger, cluster });
-  const reason = await new Mirror(member, { source, clusterId, logger, signal }).run();
+}
+
+/** Archives a local copy of the store until it is stopped or the copy is out of step, which discards the copy. */
+async function copyOnce({ settings, parts, logger, signal }: Following): Promise<void> {
+  const { source } = parts;
+  const { clusterId } = await source.connect(signal);
+  const { member, archivedRevision } = await withArchive(settings.archive, (archive) =>
+    openCopy({ settings, archive, clusterId, logger }),
+  );
+  const mirror = new Mirror(member, { source, clusterId, archivedRevision, signal });
+  // An orderly stop uploads everything, or the next start would leave a gap.
+  const isInContact = (): boolean => source.isCurrent || (signal.aborted && source.failure === undefined);
+  // Any object records that the store had its state at that time. Without contact, only copied writes are uploaded.
+  const isPaused = (): boolean =>
+    !mirror.wasVerified || (!isInContact() && archiver.status().revision === member.machine.revision);
+  const cluster = copyName(clusterId, member.clusterId);
+  const archiver: Archiver = new Archiver(member, {
+    archive: openArchive(settings.archive),
+    logger,
+    cluster,
+    isPaused,
+  });
+  parts.archiver = archiver;
+  const reason = await mirror.run();
   const failure = member.isRunning ? undefined : await member.ended;
   await member.stop();
   await archiver.close();
+  parts.archiver = undefined;
   if (failure !== undefined) throw new Error(`the local copy failed: ${'reason' in failure ? failure.reason : ''}`);
   if (reason === undefined) return;
   logger.warn({ reason }, 'starting again from a snapshot, in a new timeline');
-  await rm(config.dataDir, { recursive: true });
-}
-
-/** The copy is a cluster of one member that listens nowhere. */
-function configOf(dataDir: string): MemberConfig {
-  const peerUrls = ['http://localhost:0'];
-  return {
-    name: 'copy',
-    dataDir,
-    listenPeerAddresses: [],
-    advertisePeerUrls: peerUrls,
-    advertiseClientUrls: [],
-    initialCluster: [{ name: 'copy', peerUrls }],
-    initialClusterState: 'new',
-    initialClusterToken: 'copy',
-    serverVersion: ETCD_SERVER_VERSION,
-    keepsExpiredLeases: true,
-    autoCompaction: { mode: 'periodic', retentionMs: MIRROR_LIMITS.historyMs },
-    limits: { maxRequestBytes: MEMBER_LIMITS.greatestRequestBytes },
-  };
+  await rm(member.config.dataDir, { recursive: true });
+  // A store that never matches its own snapshot must not be asked for snapshots without a pause.
+  if (!mirror.wasVerified) await sleep(nodeClock, MIRROR_LIMITS.retryMs, signal);
 }

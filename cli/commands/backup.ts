@@ -89,7 +89,7 @@ function followCommand(exit: (code: number) => void): Command {
   const command = new Command('follow')
     .summary('back up a real etcd continuously, by a watch')
     .description(
-      'Writes the same archive for any etcd v3 cluster, from a snapshot and a watch, until it is stopped. A watch does not report changes of users and roles, leases without keys, or compactions. Members of Keelson take --backup-url instead.',
+      'Writes the same archive for any etcd v3 cluster, from a snapshot and a watch, until it is stopped. It compares its copy with the store before it continues, and starts a new timeline after a rollback or a restore. A watch does not report changes of users and roles, leases without keys, or compactions. Members of Keelson take --backup-url instead.',
     );
   const given = addSettings(command, BACKUP_FOLLOW_FLAGS);
   command.addHelpText(

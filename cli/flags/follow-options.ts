@@ -5,7 +5,7 @@ import type { ArchiveSettings } from '../../config/backup-options.ts';
 import type { Given } from '../../config/flag.ts';
 import { givenOf } from '../../config/flag.ts';
 import { SAVE_FLAGS } from '../../config/snapshot-flags.ts';
-import { UsageError } from '../../config/usage-error.ts';
+import { invalidValue, UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
 import { statusSettings } from './status-options.ts';
 
@@ -13,6 +13,8 @@ export interface FollowSettings {
   readonly archive: ArchiveSettings;
   readonly connection: KvClientOptions;
   readonly dataDir: string;
+  readonly metricsUrls: readonly string[];
+  readonly afterTimeline: number | undefined;
 }
 
 /** Errors: UsageError. */
@@ -22,5 +24,9 @@ export function followSettings(given: Given): FollowSettings {
     throw new UsageError('--endpoints is required: the members of the cluster to back up');
   const connectionFlags = givenOf(SAVE_FLAGS, given);
   const { connection } = statusSettings(connectionFlags, process.env);
-  return { archive: requiredArchive(flags), connection, dataDir: flags.get('data-dir') };
+  const metricsUrls = flags.get('listen-metrics-urls');
+  const secure = metricsUrls.find((url) => !url.startsWith('http://'));
+  if (secure !== undefined) throw invalidValue('listen-metrics-urls', secure, 'only http is supported');
+  const [dataDir, afterTimeline] = [flags.get('data-dir'), flags.get('after-timeline')];
+  return { archive: requiredArchive(flags), connection, dataDir, metricsUrls, afterTimeline };
 }

@@ -1,0 +1,79 @@
+import { once } from 'node:events';
+import { createServer, type ServerResponse } from 'node:http';
+import { MIRROR_LIMITS } from '../../backup/limits.ts';
+import type { MirrorSource } from '../../backup/mirror-source.ts';
+import type { Archiver } from '../../backup/write/archiver.ts';
+import { type ArchiverStatus, archiverMetrics, METRIC_PREFIX } from '../../backup/write/status.ts';
+import { metricsText } from '../../master/member/metrics.ts';
+import { addressesOf, assertCanListen } from '../../master/process/preflight.ts';
+
+/** The parts of `keelson backup follow` that have a status. There is no archiver while a copy is being made. */
+export interface FollowParts {
+  readonly source: MirrorSource;
+  archiver: Archiver | undefined;
+}
+
+const NO_ARCHIVER: ArchiverStatus = {
+  isLeader: true,
+  timeline: 0,
+  revision: 0,
+  lagMs: 0,
+  tailBytes: 0,
+  isFailing: false,
+  isConflict: false,
+  segments: 0,
+  bases: 0,
+  bytes: 0,
+  gaps: 0,
+  failures: 0,
+};
+
+/** Returns the reason why the backup is unhealthy, if it is. */
+export function problemOf(parts: FollowParts): string | undefined {
+  const { source, archiver } = parts;
+  const { isConflict, revision, lagMs } = statusOf(parts);
+  if (source.failure !== undefined) return `cannot follow the store: ${source.failure}`;
+  if (archiver?.failure !== undefined) return `cannot use the archive: ${archiver.failure}`;
+  if (isConflict) return 'another process has started a later timeline in this archive';
+  if (revision === 0) return 'the copy is not in the archive yet';
+  return lagMs > MIRROR_LIMITS.healthyLagMs ? `the archive is ${Math.round(lagMs / 1000)} s behind` : undefined;
+}
+
+/** Serves /metrics and /health on each URL, and returns the function that stops that. Errors: UsageError. */
+export async function serveStatus(urls: readonly string[], parts: FollowParts): Promise<() => void> {
+  const addresses = addressesOf('listen-metrics-urls', urls);
+  await assertCanListen(addresses);
+  const servers = addresses.map(({ host, port }) =>
+    createServer(({ url = '' }, response) => respond(response, url.split('?')[0], parts))
+      .setTimeout(MIRROR_LIMITS.httpIdleMs)
+      .listen(port, host),
+  );
+  await Promise.all(servers.map((server) => once(server, 'listening')));
+  return () => {
+    for (const server of servers) server.close().closeAllConnections();
+  };
+}
+
+function respond(response: ServerResponse, path: string | undefined, parts: FollowParts): void {
+  const send = (status: number, type: string, body: string): void =>
+    void response.writeHead(status, { 'Content-Type': type }).end(body);
+  if (path === '/metrics') send(200, 'text/plain; version=0.0.4; charset=utf-8', metricsOf(parts));
+  else if (path === '/health') {
+    const reason = problemOf(parts) ?? '';
+    send(reason === '' ? 200 : 503, 'application/json', JSON.stringify({ health: String(reason === ''), reason }));
+  } else send(404, 'text/plain; charset=utf-8', '404 page not found\n');
+}
+
+function metricsOf(parts: FollowParts): string {
+  const name = `${METRIC_PREFIX}source_reachable`;
+  const help = 'Whether the followed store answered the last linearizable request.';
+  const value = Number(parts.source.isReachable);
+  return metricsText([...archiverMetrics(statusOf(parts)), { name, help, type: 'gauge', value }]);
+}
+
+/** Returns the archiver's status, with the failures and the lag of the copy included. */
+function statusOf({ source, archiver }: FollowParts): ArchiverStatus {
+  const status = archiver?.status() ?? NO_ARCHIVER;
+  const isFailing = status.isFailing || source.failure !== undefined;
+  return { ...status, isFailing, lagMs: Math.max(status.lagMs, source.lagMs) };
+}
