@@ -31,6 +31,11 @@ export function isDamage(error: unknown): error is ArchiveError {
   return error instanceof ArchiveError && ['MISSING', 'DAMAGED', 'FOREIGN'].includes(error.code);
 }
 
+/** Reports whether an error is damage, or the lack of the object's key. */
+export function isUnreadable(error: unknown): error is ArchiveError {
+  return error instanceof ArchiveError && (error.code === 'KEY' || isDamage(error));
+}
+
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }

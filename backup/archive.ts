@@ -1,17 +1,23 @@
 import { utf8Bytes } from '../base/bytes.ts';
 import type { Random } from '../base/random.ts';
-import { isDamage } from './archive-error.ts';
+import { ArchiveError, isUnreadable } from './archive-error.ts';
+import { headOf } from './chains.ts';
+import { type Codec, THREADED_CODEC } from './format/codec.ts';
 import { type Address, NO_OWNER, seal, unseal } from './format/envelope.ts';
 import type { ArchiveKey } from './format/keys.ts';
 import {
   type Base,
+  type FileSet,
   folderOf,
   type Gap,
   gapName,
   parseBase,
   parseFiles,
   parseGap,
+  type Point,
+  parseRoot,
   parseSegment,
+  rootOf,
   parseTimeline,
   type Segment,
   segmentsFrom,
@@ -19,21 +25,24 @@ import {
   timelineName,
 } from './format/names.ts';
 import { decodeRecord, encodeRecord } from './format/records.ts';
+import { ARCHIVE_LIMITS } from './limits.ts';
 import type { ObjectStore, Pieces } from './object-store.ts';
 
 /** One linear history of one cluster. A restored cluster starts the next timeline. */
 export interface Timeline {
   readonly number: number;
-  /** Random, 16 hexadecimal digits. Every object of the timeline carries it. */
+  /** Random, 16 hexadecimal digits. Every object of the timeline carries it. Empty if the timeline is unreadable. */
   readonly id: string;
   /** The cluster id and the incarnation of its founding, in hexadecimal. */
   readonly cluster: string;
   readonly createdMs: number;
   /** The number of the timeline that the cluster was restored from or diverged from; 0 for none. */
   readonly parent: number;
+  /** Where the earlier timelines ended when this one began, by their ids. Release 0.2.0 omits it. */
+  readonly heads?: Readonly<Record<string, Omit<Point, 'revision'>>> | undefined;
   /** Set if the store ignores conditional writes, so that a rival's record can replace this one. */
   readonly isReplaceable?: boolean;
-  /** Set if the timeline's own record is unusable and this is the copy in a base. */
+  /** Set if the timeline's own record is unusable. The other fields are then from a base, if one is usable. */
   readonly fault?: string;
 }
 
@@ -56,34 +65,53 @@ export interface Listing {
   readonly gaps: readonly Gap[];
 }
 
+/** Returns the fields of a timeline that its record and its bases hold. */
+export function recordOf({ number, id, cluster, createdMs, parent, heads }: Timeline): Timeline {
+  return { number, id, cluster, createdMs, parent, heads };
+}
+
+export interface ArchiveOptions {
+  /** The first key encrypts. With keys, unencrypted objects are rejected. */
+  readonly keys: readonly ArchiveKey[];
+  /** Must be fit for cryptography. */
+  readonly random: Random;
+  readonly codec?: Codec;
+  /** Reports whether every member can read compressed objects. */
+  readonly mayCompress?: (() => boolean) | undefined;
+}
+
 /** Typed access to the objects at one URL. Methods fail with ArchiveError. */
 export class Archive {
   readonly store: ObjectStore;
-  readonly #keys: readonly ArchiveKey[];
-  readonly #random: Random;
+  readonly #options: ArchiveOptions & { readonly codec: Codec };
 
-  /** With `keys`, the first encrypts and unencrypted objects are rejected. `random` must be fit for cryptography. */
-  constructor(store: ObjectStore, options: { readonly keys: readonly ArchiveKey[]; readonly random: Random }) {
+  constructor(store: ObjectStore, options: ArchiveOptions) {
     this.store = store;
-    this.#keys = options.keys;
-    this.#random = options.random;
+    this.#options = { codec: THREADED_CODEC, ...options };
   }
 
   get isEncrypted(): boolean {
-    return this.#keys.length > 0;
+    return this.#options.keys.length > 0;
   }
 
-  /** Returns all timelines, oldest first. A record that is missing or damaged is recovered from a base. */
+  /** Returns this archive as it appears once the earlier keys are gone. */
+  withFirstKey(): Archive {
+    return new Archive(this.store, { ...this.#options, keys: this.#options.keys.slice(0, 1) });
+  }
+
+  /** Returns all timelines, oldest first. Only the newest must open with the keys. */
   async timelines(): Promise<readonly Timeline[]> {
-    const listed = (await this.store.list(TIMELINES)).flatMap(parseTimeline);
-    const found = await Promise.all(listed.map((number) => this.#recorded(number)));
-    // Numbers are consecutive, so the lowest unused one reveals a missing record.
+    const numbers = new Set((await this.store.list(TIMELINES)).flatMap(parseTimeline));
+    // Records expire before the objects of their timelines, so look for folders at the unused numbers.
     for (let number = 1; ; number++) {
-      if (listed.includes(number)) continue;
-      const recovered = await this.#fromBase(number, `${timelineName(number)} is missing`);
-      if (recovered === undefined) return found.sort((a, b) => a.number - b.number);
-      found.push(recovered);
+      if (numbers.has(number)) continue;
+      const [next] = (await this.store.list('', rootOf(number), 1)).flatMap(parseRoot);
+      if (next === undefined) break;
+      numbers.add(next);
+      number = Math.max(number, next);
     }
+    const sorted = [...numbers].sort((a, b) => a - b);
+    return Promise.all(sorted.map((number) => this.#recorded(number, { isNewest: number === sorted.at(-1) })));
   }
 
   /**
@@ -91,11 +119,16 @@ export class Archive {
    * is written twice, and only a store that ignores conditional writes keeps the second.
    */
   async claim(wanted: Omit<Timeline, 'id'>): Promise<Timeline> {
-    const id = Buffer.from(this.#random.bytes(8)).toString('hex');
+    const id = Buffer.from(this.#options.random.bytes(8)).toString('hex');
     const address = { name: timelineName(wanted.number), owner: NO_OWNER };
     await this.#write(address, [encodeRecord({ ...wanted, id })]);
     await this.#write(address, [encodeRecord({ ...wanted, id, isReplaceable: true })]);
-    return this.#recorded(wanted.number);
+    return this.#recorded(wanted.number, { isNewest: true });
+  }
+
+  /** Writes the record of a timeline again, if it is missing. */
+  renew(timeline: Timeline): Promise<void> {
+    return this.#write({ name: timelineName(timeline.number), owner: NO_OWNER }, [encodeRecord(recordOf(timeline))]);
   }
 
   /** Lists a timeline. If `since` selects a base, the result is as if everything before that base had been pruned. */
@@ -105,7 +138,7 @@ export class Archive {
     const bases = await this.bases(timeline);
     const from = since?.(bases)?.index ?? 0;
     const segments = await this.segments(timeline, from);
-    const gaps = (await this.store.list(folderOf(timeline.number, 'gap'))).flatMap(parseGap);
+    const gaps = await this.gaps(timeline);
     if (from > 0) gaps.unshift({ name: gapName(timeline.number, 1, from), first: 1, last: from });
     return { timeline, bases: bases.filter(({ index }) => index >= from), segments, gaps };
   }
@@ -119,8 +152,18 @@ export class Archive {
     return (await this.store.list(folderOf(number, 'log'), segmentsFrom(number, index))).flatMap(parseSegment);
   }
 
-  /** Returns the names of the archived sets of certificates and keys, oldest first. */
-  async fileSets({ number }: Timeline): Promise<readonly string[]> {
+  async gaps({ number }: Timeline): Promise<Gap[]> {
+    return (await this.store.list(folderOf(number, 'gap'))).flatMap(parseGap);
+  }
+
+  /** Returns the newest object of a timeline. */
+  async head(timeline: Timeline): Promise<Point | undefined> {
+    const bases = await this.bases(timeline);
+    return headOf({ bases, segments: await this.segments(timeline, bases.at(-1)?.index ?? 0) });
+  }
+
+  /** Returns the archived sets of certificates and keys, oldest first. */
+  async fileSets({ number }: Timeline): Promise<readonly FileSet[]> {
     return (await this.store.list(folderOf(number, 'files'))).flatMap(parseFiles);
   }
 
@@ -132,44 +175,63 @@ export class Archive {
     return this.#write({ name, owner: timeline.id }, chunks);
   }
 
-  /** Yields the verified chunks of an object. */
-  read(timeline: Timeline, name: string): AsyncGenerator<Buffer, void> {
-    return unseal({ name, owner: timeline.id }, this.store.get(name), this.#keys);
+  /** Yields the verified chunks of an object. `content` is its stored form, if the caller downloads it. */
+  async *read(timeline: Timeline, name: string, content?: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer, void> {
+    if (timeline.id === '') throw new ArchiveError('DAMAGED', `timeline ${timeline.number}: ${timeline.fault}`);
+    yield* unseal({ name, owner: timeline.id }, content ?? this.store.get(name), this.#options);
   }
 
-  readAll(timeline: Timeline, name: string): Promise<readonly Buffer[]> {
-    return this.#readAll({ name, owner: timeline.id });
+  readAll(timeline: Timeline, name: string, content?: AsyncIterable<Uint8Array>): Promise<readonly Buffer[]> {
+    return collect(this.read(timeline, name, content));
   }
 
-  async #recorded(number: number): Promise<Timeline> {
-    const name = timelineName(number);
-    try {
-      const [record] = await this.#readAll({ name, owner: NO_OWNER });
-      return decodeRecord(name, record, TIMELINE_FIELDS);
-    } catch (error) {
-      const recovered = isDamage(error) ? await this.#fromBase(number, error.message) : undefined;
-      if (recovered === undefined) throw error;
-      return recovered;
+  /** Reads an object to its end. */
+  async check(timeline: Timeline, name: string): Promise<void> {
+    for await (const _ of this.read(timeline, name));
+  }
+
+  /** Returns a timeline from its record, or else from one of its newest bases. */
+  async #recorded(number: number, { isNewest }: { readonly isNewest: boolean }): Promise<Timeline> {
+    const errors: ArchiveError[] = [];
+    const attempt = (name: string, owner?: string): Promise<Timeline | undefined> =>
+      this.#readTimeline(name, owner).catch((error: unknown) => {
+        if (!isUnreadable(error)) throw error;
+        errors.push(error);
+        return undefined;
+      });
+    const own = await attempt(timelineName(number), NO_OWNER);
+    if (own !== undefined) return own;
+    const fault = errors[0]?.message ?? '';
+    for (const { name } of (await this.bases({ number })).slice(-ARCHIVE_LIMITS.basesTried).reverse()) {
+      const copy = await attempt(name);
+      if (copy !== undefined) return { ...recordOf(copy), number, fault };
     }
+    const wrongKey = errors.find(({ code }) => code === 'KEY');
+    if (isNewest && wrongKey !== undefined) throw wrongKey;
+    return { number, id: '', cluster: 'unknown', createdMs: 0, parent: 0, fault };
   }
 
-  async #fromBase(number: number, fault: string): Promise<Timeline | undefined> {
-    const name = (await this.bases({ number })).at(-1)?.name;
-    if (name === undefined) return undefined;
-    for await (const record of unseal({ name, owner: undefined }, this.store.get(name), this.#keys)) {
-      const { id, cluster, createdMs, parent } = decodeRecord(name, record, TIMELINE_FIELDS);
-      return { number, id, cluster, createdMs, parent, fault };
-    }
-    return undefined;
+  async #readTimeline(name: string, owner: string | undefined): Promise<Timeline> {
+    const chunks = unseal({ name, owner }, this.store.get(name), this.#options);
+    // Only the start of a base is read.
+    const record = owner === undefined ? await firstOf(chunks) : (await collect(chunks))[0];
+    return decodeRecord(name, record, TIMELINE_FIELDS);
   }
 
   #write(address: Address, chunks: Pieces): Promise<void> {
-    return this.store.put(address.name, seal(address, chunks, { key: this.#keys[0], random: this.#random }));
+    const { keys, random, codec, mayCompress } = this.#options;
+    const sealing = { key: keys[0], random, codec: mayCompress?.() === false ? undefined : codec };
+    return this.store.put(address.name, seal(address, chunks, sealing));
   }
+}
 
-  async #readAll(address: Address): Promise<readonly Buffer[]> {
-    const chunks: Buffer[] = [];
-    for await (const chunk of unseal(address, this.store.get(address.name), this.#keys)) chunks.push(chunk);
-    return chunks;
-  }
+export async function collect<T>(source: AsyncIterable<T>): Promise<readonly T[]> {
+  const items: T[] = [];
+  for await (const item of source) items.push(item);
+  return items;
+}
+
+export async function firstOf<T>(source: AsyncIterable<T>): Promise<T | undefined> {
+  for await (const item of source) return item;
+  return undefined;
 }

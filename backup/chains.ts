@@ -27,14 +27,17 @@ export function chainsOf({ bases, segments }: Pick<Listing, 'bases' | 'segments'
     }
     chain.bases.push(base);
     for (let next = waiting.at(-1); next !== undefined && next.first <= chain.end.index + 1; next = waiting.at(-1)) {
-      chain.end = later(chain.end, next);
+      if (isLater(next, chain.end)) chain.end = next;
       waiting.pop();
     }
   }
   return chains;
 }
 
-/** Returns the entries before the newest object that are in no segment and in no recorded gap. */
+/**
+ * Returns the entries between the first base and the newest object that are in no segment and in no recorded gap.
+ * Earlier entries may have expired.
+ */
 export function holesOf({ bases, segments, gaps }: Listing): readonly Hole[] {
   const covered = [
     ...gaps,
@@ -42,7 +45,7 @@ export function holesOf({ bases, segments, gaps }: Listing): readonly Hole[] {
     ...bases.map(({ index }) => ({ first: index + 1, last: index })),
   ].sort((a, b) => a.first - b.first);
   const holes: Hole[] = [];
-  let reached = 0;
+  let reached = bases[0]?.index ?? 0;
   for (const { first, last } of covered) {
     if (first > reached + 1) holes.push({ first: reached + 1, last: first - 1 });
     reached = Math.max(reached, last);
@@ -53,7 +56,7 @@ export function holesOf({ bases, segments, gaps }: Listing): readonly Hole[] {
 /** Returns the newest object of a timeline, whether or not a chain reaches it. */
 export function headOf({ bases, segments }: Pick<Listing, 'bases' | 'segments'>): Base | Segment | undefined {
   const [base, segment] = [bases.at(-1), segments.at(-1)];
-  return base === undefined || (segment !== undefined && segment.index >= base.index) ? segment : base;
+  return base === undefined || (segment !== undefined && isLater(segment, base)) ? segment : base;
 }
 
 /** Returns the segments in the order in which a replay uses them. */
@@ -61,6 +64,6 @@ export function byFirst(segments: readonly Segment[]): Segment[] {
   return [...segments].sort((a, b) => a.first - b.first || b.index - a.index);
 }
 
-function later(a: Point, b: Point): Point {
-  return b.index > a.index || (b.index === a.index && b.timeMs > a.timeMs) ? b : a;
+export function isLater(a: Omit<Point, 'revision'>, b: Omit<Point, 'revision'>): boolean {
+  return a.index > b.index || (a.index === b.index && a.timeMs > b.timeMs);
 }

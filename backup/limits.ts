@@ -19,8 +19,12 @@ export const ARCHIVER_LIMITS = {
   requestBytes: 32 * 1024,
   /** An idle leader writes an empty segment this often, to record that nothing changed. */
   heartbeatMs: 60_000,
-  /** How often the leader checks that the objects of the current chain still exist. */
+  /** How often the leader checks that the objects of the current chain exist, and how much of it is read each time. */
   auditMs: 60_000,
+  scrubObjects: 256,
+  scrubBytes: 32 * MIB,
+  /** How often the leader applies the retention, at most. Its clock must have been steady for as long. */
+  pruneMs: 3_600_000,
   /** How often a follower checks the archive. It uploads entries itself that the leader has left for this long. */
   followerMs: 10_000,
   /** How often the leader looks for changed certificates and keys. */
@@ -42,14 +46,34 @@ export const ARCHIVE_LIMITS = {
   /** The size of a chunk of a base, and of a write to the backend during a replay. */
   batchRows: 4096,
   batchBytes: MIB,
+  /** Higher qualities take several times as long for a few percent. */
+  brotliQuality: 2,
+  /** A smaller chunk costs less on the calling thread than a round trip to another. */
+  inlineBytes: 16 * 1024,
   /** Segments that a replay downloads ahead, and their total size. */
   prefetchSegments: 16,
   prefetchBytes: 32 * MIB,
   /** The bases before its target that a restore considers, in case the nearest are damaged. */
   basesTried: 3,
   parallelDeletes: 16,
-  /** Two timelines that both have objects within this time of each other count as two running clusters. */
-  rivalMs: 600_000,
+  /** The names that are listed at once where only the start of a folder matters. */
+  pageNames: 1000,
+  /** The newest sets of files that a restore considers and that pruning keeps. */
+  fileSets: 3,
+} as const;
+
+export const CLOCK_LIMITS = {
+  /** A smaller change of the clock, or difference between two members, is not a jump. */
+  stepMs: 1000,
+  /** A running cluster records a point at least this often. */
+  silenceMs: 90_000,
+  /** A cluster that has uploaded nothing for this long has stopped, even if the clocks differ. */
+  overMs: 600_000,
+  /** How long the archive is watched for a cluster that writes all the time, and the pause between two looks. */
+  watchMs: 2000,
+  lookMs: 250,
+  /** Masters renew their locks, so they upload at least this often. */
+  masterQuietMs: 8000,
 } as const;
 
 export const S3_LIMITS = {

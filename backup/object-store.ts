@@ -14,8 +14,11 @@ export interface ObjectStore {
   put(name: string, content: Pieces): Promise<void>;
   /** Streams an object. Errors: ArchiveError MISSING. */
   get(name: string): AsyncIterable<Uint8Array>;
-  /** Returns the objects below `prefix`, which ends with a slash, whose names sort after `after`, in order. */
-  list(prefix: string, after?: string): Promise<readonly StoredObject[]>;
+  /**
+   * Returns the first `limit` objects, or all, whose names sort after `after`, in order. `prefix` is empty or ends with
+   * a slash.
+   */
+  list(prefix: string, after?: string, limit?: number): Promise<readonly StoredObject[]>;
   /** Does nothing if the object does not exist. */
   remove(name: string): Promise<void>;
   /** Fails the requests in progress and all later ones. */

@@ -1,15 +1,16 @@
-import type { Archive, Listing, Timeline } from './archive.ts';
-import { isDamage } from './archive-error.ts';
-import type { Base } from './format/names.ts';
+import type { Archive, Timeline } from './archive.ts';
+import { isUnreadable } from './archive-error.ts';
+import { isLater } from './chains.ts';
+import { type Base, folderOf, parseSegment, rootOf, type Segment, timelineName } from './format/names.ts';
 import { ARCHIVE_LIMITS } from './limits.ts';
 import type { StoredObject } from './object-store.ts';
-import { listArchive } from './read/plan.ts';
+import { findTimelines } from './read/plan.ts';
 import type { OnProgress } from './read/restore.ts';
 
 /** Which points stay restorable. Days and months are those of UTC. */
 export interface Retention {
-  /** Every point since this time. */
-  readonly allSinceMs: number;
+  /** Every point of this period. */
+  readonly allMs: number;
   /** Before that, the newest base of each of the last so many days, and months, that have one. */
   readonly daily: number;
   readonly monthly: number;
@@ -26,23 +27,29 @@ export interface Pruning {
 }
 
 /** Decides what to delete, without changing anything. Errors: ArchiveError. */
-export async function planPruning(archive: Archive, retention: Retention): Promise<readonly Pruning[]> {
+export async function planPruning(
+  archive: Archive,
+  retention: Retention,
+  { nowMs, timeline: only }: { readonly nowMs: number; readonly timeline?: number | undefined },
+): Promise<readonly Pruning[]> {
   const prunings: Pruning[] = [];
-  for (const listing of await listArchive(archive)) {
-    const anchor = await anchorOf(archive, listing, retention);
+  for (const timeline of await findTimelines(archive, only)) {
+    const bases = await archive.bases(timeline);
+    const anchor = await findAnchor(archive, timeline, basesBefore(bases, nowMs - retention.allMs, nowMs));
     if (anchor === undefined) continue;
-    const older = listing.bases.filter(({ index }) => index < anchor.index);
+    const older = bases.slice(0, bases.indexOf(anchor));
     const kept = new Set([
       ...newestOfEach([...older, anchor], 'YYYY-MM-DD'.length, retention.daily),
       ...newestOfEach([...older, anchor], 'YYYY-MM'.length, retention.monthly),
     ]);
-    // A later heartbeat at the anchor's index extends the time up to which the anchor can be restored.
-    const segments = listing.segments.filter(
-      ({ index, first }) => index < anchor.index || (index === anchor.index && first <= index),
-    );
-    const objects = [...older.filter((base) => !kept.has(base)), ...segments];
-    const gaps = listing.gaps.filter(({ last }) => last < anchor.index).map(({ name }) => name);
-    if (objects.length > 0) prunings.push({ timeline: listing.timeline, anchor, objects, gaps });
+    const files = (await archive.fileSets(timeline)).slice(0, -ARCHIVE_LIMITS.fileSets);
+    const objects = [
+      ...older.filter((base) => !kept.has(base)),
+      ...(await listLogBefore(archive, timeline, anchor)),
+      ...files.filter(({ timeMs }) => timeMs < anchor.timeMs),
+    ];
+    const gaps = (await archive.gaps(timeline)).filter(({ last }) => last < anchor.index).map(({ name }) => name);
+    if (objects.length > 0) prunings.push({ timeline, anchor, objects, gaps });
   }
   return prunings;
 }
@@ -51,6 +58,26 @@ export async function planPruning(archive: Archive, retention: Retention): Promi
 export async function prune(archive: Archive, pruning: Pruning, onProgress?: OnProgress): Promise<void> {
   const { timeline, anchor, objects, gaps } = pruning;
   await archive.recordGap(timeline, { first: 1, last: anchor.index });
+  await removeObjects(archive, objects, onProgress);
+  for (const name of gaps) await archive.store.remove(name);
+}
+
+/** Deletes the objects of a timeline, which `listTimeline` returns, and then its record. It can be repeated. */
+export async function removeTimeline(
+  archive: Archive,
+  { number, objects }: { readonly number: number; readonly objects: readonly StoredObject[] },
+  onProgress?: OnProgress,
+): Promise<void> {
+  await removeObjects(archive, objects, onProgress);
+  await archive.store.remove(timelineName(number));
+}
+
+/** Returns the objects of a timeline, the bases first: without them, an interrupted removal leaves nothing to restore. */
+export function listTimeline(archive: Archive, number: number): Promise<readonly StoredObject[]> {
+  return archive.store.list(rootOf(number));
+}
+
+async function removeObjects(archive: Archive, objects: readonly StoredObject[], onProgress?: OnProgress): Promise<void> {
   const totalBytes = objects.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   let doneBytes = 0;
   for (let at = 0; at < objects.length; at += ARCHIVE_LIMITS.parallelDeletes) {
@@ -59,24 +86,40 @@ export async function prune(archive: Archive, pruning: Pruning, onProgress?: OnP
     doneBytes += batch.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
     onProgress?.(doneBytes, totalBytes);
   }
-  for (const name of gaps) await archive.store.remove(name);
 }
 
-/** Returns the newest base before the retained period that is intact. Everything retained depends on it. */
-async function anchorOf(
-  archive: Archive,
-  { timeline, bases }: Listing,
-  retention: Retention,
-): Promise<Base | undefined> {
-  for (const base of bases.filter(({ timeMs }) => timeMs <= retention.allSinceMs).reverse()) {
+/** Returns the bases before the retained period. One that follows a retained base has a wrong time, as has a future one. */
+function basesBefore(bases: readonly Base[], sinceMs: number, nowMs: number): readonly Base[] {
+  const retained = bases.findIndex(({ timeMs }) => sinceMs < timeMs && timeMs <= nowMs);
+  return (retained < 0 ? bases : bases.slice(0, retained)).filter(({ timeMs }) => timeMs <= sinceMs);
+}
+
+/** Returns the newest of the bases that is intact. Everything retained depends on it. */
+async function findAnchor(archive: Archive, timeline: Timeline, bases: readonly Base[]): Promise<Base | undefined> {
+  for (const base of [...bases].reverse()) {
     try {
-      for await (const _ of archive.read(timeline, base.name));
+      await archive.check(timeline, base.name);
       return base;
     } catch (error) {
-      if (!isDamage(error)) throw error;
+      if (!isUnreadable(error)) throw error;
     }
   }
   return undefined;
+}
+
+/** Lists the segments that the anchor makes needless, and not the retained ones, which may be half a million. */
+async function listLogBefore(archive: Archive, { number }: Timeline, anchor: Base): Promise<readonly Segment[]> {
+  const found: Segment[] = [];
+  for (let after = ''; ; ) {
+    const page = await archive.store.list(folderOf(number, 'log'), after || undefined, ARCHIVE_LIMITS.pageNames);
+    const segments = page.flatMap(parseSegment);
+    // A later heartbeat at the anchor's index extends the time up to which the anchor can be restored.
+    const isNeedless = (segment: Segment): boolean =>
+      !isLater(segment, anchor) || (segment.index === anchor.index && segment.first <= segment.index);
+    found.push(...segments.filter(isNeedless));
+    if (page.length < ARCHIVE_LIMITS.pageNames || segments.some(({ index }) => index > anchor.index)) return found;
+    after = page.at(-1)?.name ?? '';
+  }
 }
 
 /** Returns the newest base of each of the last `count` periods. A period is a prefix of an ISO 8601 time. */

@@ -19,9 +19,9 @@ export function requiredArchive(flags: Flags<typeof ARCHIVE_SETTINGS>): ArchiveS
 }
 
 /** Errors: UsageError. */
-export function retentionOf(flags: Flags<typeof BACKUP_PRUNE_FLAGS>, nowMs: number): Retention {
+export function retentionOf(flags: Flags<typeof BACKUP_PRUNE_FLAGS>): Retention {
   return {
-    allSinceMs: nowMs - flags.get('keep-all'),
+    allMs: flags.get('keep-all'),
     daily: flags.get('keep-daily'),
     monthly: flags.get('keep-monthly'),
   };

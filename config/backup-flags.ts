@@ -2,6 +2,7 @@ import { CREDENTIAL_FLAGS, NEW_MEMBER_FLAGS, RESTORE_FLAGS } from './snapshot-fl
 import { ARCHIVE_SETTINGS } from './table/backup.ts';
 
 const TIMELINE = { timeline: { type: 'integer', min: 1, help: 'use only this timeline' } } as const;
+const DRY_RUN = { 'dry-run': { type: 'switch', help: 'report what would be deleted, and delete nothing' } } as const;
 
 export const BACKUP_VERIFY_FLAGS = { ...ARCHIVE_SETTINGS, ...TIMELINE } as const;
 
@@ -15,7 +16,14 @@ export const BACKUP_PRUNE_FLAGS = {
     help: 'before that, the number of months that keep one base',
     default: '12',
   },
-  'dry-run': { type: 'switch', help: 'report what would be deleted, and delete nothing' },
+  ...TIMELINE,
+  ...DRY_RUN,
+} as const;
+
+export const BACKUP_REMOVE_FLAGS = {
+  ...ARCHIVE_SETTINGS,
+  timeline: { type: 'integer', min: 1, help: 'the timeline to delete' },
+  ...DRY_RUN,
 } as const;
 
 export const BACKUP_FOLLOW_FLAGS = {

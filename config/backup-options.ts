@@ -1,9 +1,10 @@
 import { resolve } from 'node:path';
 import { ArchiveError } from '../backup/archive-error.ts';
 import { type ArchiveKey, parseKeyFile } from '../backup/format/keys.ts';
+import type { Retention } from '../backup/prune.ts';
 import { type Environment, type S3Settings, s3Settings } from '../backup/stores/s3-settings.ts';
 import { readBytes } from './files.ts';
-import type { ARCHIVE_SETTINGS } from './table/backup.ts';
+import type { ARCHIVE_SETTINGS, RETENTION_SETTINGS } from './table/backup.ts';
 import { UsageError } from './usage-error.ts';
 import type { Flags } from './values.ts';
 
@@ -20,6 +21,8 @@ export interface ArchiveSettings {
   readonly keys: readonly ArchiveKey[];
   /** Archived along with the store if there are keys. */
   readonly certificates?: CertDirectory;
+  /** If set, the leader prunes the archive. */
+  readonly retention?: Retention | undefined;
 }
 
 /** Reads --backup-url and --backup-key-file. Returns undefined without them. Errors: UsageError. */
@@ -33,6 +36,23 @@ export function archiveSettings(
     return undefined;
   }
   return { target: targetOf(settings.get('backup-url').trim(), environment), keys: keysOf(settings) };
+}
+
+/** Reads the settings of the archive that a member writes. Returns undefined without them. Errors: UsageError. */
+export function backupSettings(
+  settings: Flags<typeof ARCHIVE_SETTINGS & typeof RETENTION_SETTINGS>,
+  environment: Environment,
+): ArchiveSettings | undefined {
+  const archive = archiveSettings(settings, environment);
+  const allMs = settings.get('backup-keep-all');
+  const thinning = (['backup-keep-daily', 'backup-keep-monthly'] as const).find((name) => settings.has(name));
+  if (allMs === undefined && thinning !== undefined) throw new UsageError(`--${thinning} needs --backup-keep-all`, thinning);
+  if (allMs === undefined) return archive;
+  if (archive === undefined) throw new UsageError('--backup-keep-all needs --backup-url', 'backup-keep-all');
+  // Elsewhere 0 often means no limit, and here it would delete all history.
+  if (allMs === 0) throw new UsageError('--backup-keep-all must be positive; omit it to keep everything', 'backup-keep-all');
+  const [daily, monthly] = [settings.get('backup-keep-daily'), settings.get('backup-keep-monthly')];
+  return { ...archive, retention: { allMs, daily, monthly } };
 }
 
 /** Returns a member's options with the directory whose certificates and keys its archive includes. */

@@ -13,6 +13,7 @@ import { type MasterCommand, planMaster } from './plan.ts';
  */
 export async function restoreMaster(command: MasterCommand, say: (line: string) => void): Promise<void> {
   const { paths, environment } = command;
+  if (!command.settings.has('restore')) throw new UsageError('--restore-timeline needs --restore');
   const target = restorePoint(command.settings.get('restore'), Date.now());
   const source = archiveSettings(command.settings, environment);
   if (source === undefined) throw new UsageError('--restore needs --backup-url and --backup-key-file');
@@ -28,11 +29,13 @@ export async function restoreMaster(command: MasterCommand, say: (line: string) 
   const settings = {
     target,
     member: restoreSettings(new Map(Object.entries(flags))),
-    timeline: undefined,
+    timeline: command.settings.get('restore-timeline'),
     snapshotFile: undefined,
     certDir: undefined,
     startsMaster: true,
   };
-  const { lines } = await withArchive(source, (archive) => restoreReport(archive, settings));
+  const { lines } = await withArchive(source, (archive) => restoreReport(archive, settings)).catch((error: unknown) => {
+    throw error instanceof UsageError ? new UsageError(error.message.replace(' --timeline', ' --restore-timeline')) : error;
+  });
   process.stdout.write(`${lines.join('\n')}\n`);
 }

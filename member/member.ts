@@ -183,6 +183,11 @@ export class Member implements LocalMember {
     return this.#context.upkeep.fitness;
   }
 
+  /** Whether all members are known to run a release after 0.2.0. */
+  get isUpgraded(): boolean {
+    return this.#context.upkeep.isUpgraded;
+  }
+
   /** Whether this member leads, or has a leader that it can reach and whose entries it can apply. */
   get keepsUp(): boolean {
     const { peers, upkeep } = this.#context;

@@ -5,11 +5,14 @@ import type { Random } from '../../base/random.ts';
 import { ArchiveError } from '../archive-error.ts';
 import { ARCHIVE_LIMITS } from '../limits.ts';
 import type { Pieces } from '../object-store.ts';
+import type { Codec } from './codec.ts';
 import { type ArchiveKey, KEY_BYTES } from './keys.ts';
 
 /** The container of every object: a header and a sequence of protected chunks. backup/README.md has the layout. */
 
-export const ARCHIVE_FORMAT = 2;
+/** Format 3 is format 2 with compressed chunks. */
+export const ARCHIVE_FORMAT = 3;
+const UNCOMPRESSED_FORMAT = 2;
 
 const MAGIC = Buffer.from('KEELARCH', 'latin1');
 const AT = { version: 8, cipher: 10, owner: 12, keyId: 20, salt: 28, checksum: 60 } as const;
@@ -30,15 +33,21 @@ export interface Address {
 /** The address at which an object is read. An undefined owner accepts any timeline. */
 type Expected = { readonly name: string; readonly owner: string | undefined };
 
-/** Wraps chunks into an object. It is encrypted if there is a key. */
+interface Sealing {
+  readonly key: ArchiveKey | undefined;
+  readonly random: Random;
+  readonly codec?: Codec | undefined;
+}
+
+/** Wraps chunks into an object. It is compressed if there is a codec, and then encrypted if there is a key. */
 export async function* seal(
   { name, owner }: Address,
   chunks: Pieces,
-  { key, random }: { readonly key: ArchiveKey | undefined; readonly random: Random },
+  { key, random, codec }: Sealing,
 ): AsyncGenerator<Uint8Array, void> {
   const header = Buffer.alloc(HEADER_BYTES);
   MAGIC.copy(header);
-  header.writeUInt16LE(ARCHIVE_FORMAT, AT.version);
+  header.writeUInt16LE(codec === undefined ? UNCOMPRESSED_FORMAT : ARCHIVE_FORMAT, AT.version);
   header.write(owner, AT.owner, 'hex');
   if (key !== undefined) {
     header.writeUInt16LE(CIPHER.aes256Gcm, AT.cipher);
@@ -52,7 +61,7 @@ export async function* seal(
     const prefix = uint32(chunk.length + flag);
     return [prefix, ...protection.seal(prefix, chunk)];
   };
-  for await (const chunk of chunks) yield* framed(chunk, 0);
+  for await (const chunk of chunks) yield* framed(codec === undefined ? chunk : await codec.compress(chunk), 0);
   yield* framed(Buffer.alloc(0), LAST);
 }
 
@@ -63,22 +72,24 @@ export async function* seal(
 export async function* unseal(
   address: Expected,
   content: AsyncIterable<Uint8Array>,
-  keys: readonly ArchiveKey[],
+  { keys, codec }: { readonly keys: readonly ArchiveKey[]; readonly codec: Codec },
 ): AsyncGenerator<Buffer, void> {
   const { name } = address;
   const reader = new ByteReader(name, content);
   try {
     const header = await reader.take(HEADER_BYTES);
     const protection = protectionOf(header, name, checkHeader(header, address, keys));
+    const isCompressed = header.readUInt16LE(AT.version) > UNCOMPRESSED_FORMAT;
     for (;;) {
       const at = reader.offset;
       const prefix = await reader.take(4);
       const isLast = prefix.readUInt32LE() === LAST;
       const sizeBytes = isLast ? 0 : prefix.readUInt32LE();
-      const chunk =
+      const body =
         sizeBytes > ARCHIVE_LIMITS.maxChunkBytes
           ? undefined
           : protection.open(prefix, await reader.take(sizeBytes), await reader.take(protection.tagBytes));
+      const chunk = body && isCompressed && !isLast ? await codec.decompress(body).catch(() => undefined) : body;
       if (chunk === undefined)
         throw new ArchiveError('DAMAGED', `${name} is corrupted or was renamed: the chunk at byte ${at} is invalid`);
       if (isLast) break;

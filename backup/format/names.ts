@@ -25,14 +25,22 @@ export interface Gap {
   readonly last: number;
 }
 
+/** The certificates and keys of a control plane. */
+export interface FileSet extends StoredObject {
+  readonly timeMs: number;
+}
+
 export const TIMELINES = 'timelines/';
 
 const digits = (value: number, width = 16): string => String(value).padStart(width, '0');
 
 export const timelineName = (timeline: number): string => `${TIMELINES}${digits(timeline, 8)}`;
 
+/** Returns the prefix of all objects of a timeline but its record. */
+export const rootOf = (timeline: number): string => `${digits(timeline, 8)}/`;
+
 export function folderOf(timeline: number, kind: 'base' | 'log' | 'gap' | 'files'): string {
-  return `${digits(timeline, 8)}/${kind}/`;
+  return `${rootOf(timeline)}${kind}/`;
 }
 
 export function baseName(timeline: number, { index, timeMs, revision }: Point): string {
@@ -62,6 +70,11 @@ export function parseTimeline({ name }: StoredObject): number[] {
   return numbersIn(name, /^timelines\/(\d{8})$/) ?? [];
 }
 
+/** Returns the number of the timeline that has the object. */
+export function parseRoot({ name }: StoredObject): number[] {
+  return numbersIn(name, /^(\d{8})\/(?:base|log|gap|files)\//) ?? [];
+}
+
 export function parseBase(object: StoredObject): Base[] {
   const [index, timeMs = 0, revision = 0] = numbersIn(object.name, /^\d{8}\/base\/(\d{16})-(\d{13})-(\d+)$/) ?? [];
   return index === undefined ? [] : [{ ...object, index, timeMs, revision }];
@@ -78,8 +91,9 @@ export function parseGap({ name }: StoredObject): Gap[] {
   return last === undefined ? [] : [{ name, first, last }];
 }
 
-export function parseFiles({ name }: StoredObject): string[] {
-  return /^\d{8}\/files\/\d{13}$/.test(name) ? [name] : [];
+export function parseFiles(object: StoredObject): FileSet[] {
+  const [timeMs] = numbersIn(object.name, /^\d{8}\/files\/(\d{13})$/) ?? [];
+  return timeMs === undefined ? [] : [{ ...object, timeMs }];
 }
 
 function numbersIn(name: string, pattern: RegExp): number[] | undefined {

@@ -1,8 +1,9 @@
-import type { Archive, Listing } from '../archive.ts';
+import type { Archive, Listing, Timeline } from '../archive.ts';
 import { ArchiveError } from '../archive-error.ts';
-import { type Chain, chainsOf, headOf, holesOf } from '../chains.ts';
+import { type Chain, chainsOf, headOf, holesOf, isLater } from '../chains.ts';
 import { type Base, folderOf, type Point, pointText } from '../format/names.ts';
-import { ARCHIVE_LIMITS } from '../limits.ts';
+import { ARCHIVE_LIMITS, CLOCK_LIMITS } from '../limits.ts';
+import { type Bracket, locateTime } from './locate-time.ts';
 
 /**
  * A point to restore. A revision means the state right after the write that created it, and a time the state after all
@@ -19,8 +20,10 @@ export interface Plan {
   readonly listing: Listing;
   /** The bases from which the target can be reached, the nearest first. */
   readonly bases: readonly Base[];
-  /** The end of the chain that holds the target. */
+  /** The point beyond which nothing is needed: the end of the chain, or of the bracket. */
   readonly end: Point;
+  /** The recorded points around a target that is a time. */
+  readonly bracket?: Bracket | undefined;
   /** The newest revision in any timeline. */
   readonly highestRevision: number;
   readonly warnings: readonly string[];
@@ -31,69 +34,110 @@ export async function listArchive(
   archive: Archive,
   since?: Parameters<Archive['list']>[1],
 ): Promise<readonly Listing[]> {
-  const timelines = await archive.timelines();
-  if (timelines.length === 0) throw new ArchiveError('OUT_OF_RANGE', 'there is no archive at this URL');
-  return Promise.all(timelines.map((timeline) => archive.list(timeline, since)));
+  return Promise.all((await findTimelines(archive)).map((timeline) => archive.list(timeline, since)));
 }
 
-/** Finds a target in the given timeline, or else in the newest that has it. Errors: ArchiveError. */
+/** Returns all timelines, or the one with the given number. Errors: ArchiveError, OUT_OF_RANGE if there is none. */
+export async function findTimelines(archive: Archive, only?: number): Promise<readonly Timeline[]> {
+  const all = await archive.timelines();
+  if (all.length === 0) throw new ArchiveError('OUT_OF_RANGE', 'there is no archive at this URL');
+  const found = all.filter(({ number }) => (only ?? number) === number);
+  if (found.length > 0) return found;
+  const numbers = all.map(({ number }) => number).join(', ');
+  throw new ArchiveError('OUT_OF_RANGE', `there is no timeline ${only}; the archive has ${numbers}`);
+}
+
+/** Finds a target in the given timeline, or else in the only one that can be meant. Errors: ArchiveError. */
 export async function planRestore(archive: Archive, target: Target, timeline?: number): Promise<Plan> {
   // A week of log can be half a million objects, so it is listed from a recent base unless that gives no plan.
-  const since = (bases: readonly Base[]): Base | undefined =>
-    bases.filter((base) => precedes(base, target)).at(-ARCHIVE_LIMITS.basesTried);
+  const since = (bases: readonly Base[]): Base | undefined => {
+    const count = bases.findIndex((base) => !precedes(base, target));
+    return (count < 0 ? bases : bases.slice(0, count)).at(-ARCHIVE_LIMITS.basesTried);
+  };
   const recent = await listArchive(archive, since);
   try {
-    return planIn(recent, target, timeline);
+    const plan = planIn(recent, target, timeline);
+    if (plan.bracket?.isLoose !== true) return plan;
   } catch (error) {
     if (!(error instanceof ArchiveError)) throw error;
-    return planIn(await listArchive(archive), target, timeline);
   }
+  return planIn(await listArchive(archive), target, timeline);
+}
+
+interface Place {
+  readonly listing: Listing;
+  readonly chain: Chain;
+  readonly bracket?: Bracket;
 }
 
 function planIn(all: readonly Listing[], target: Target, timeline: number | undefined): Plan {
   const listings = all.filter((listing) => timeline === undefined || listing.timeline.number === timeline);
-  const found = listings.flatMap((listing) =>
-    chainsOf(listing)
-      .filter((chain) => holds(chain, target))
-      .map((chain) => ({ listing, chain })),
-  );
+  const found = listings.flatMap((listing) => chainsOf(listing).flatMap((chain) => findPlace(listing, chain, target)));
   const chosen = found.at(-1);
   if (chosen === undefined) throw outside(target, { listings, all });
-  const { listing, chain } = chosen;
-  const rival = found.find((other) =>
-    target.type === 'time' ? other.listing !== listing : ranTogether(other.listing, listing),
-  );
-  if (rival !== undefined)
-    throw new ArchiveError('OUT_OF_RANGE', `${rivalsText(rival.listing, listing)}: choose one with --timeline`);
-  const before = chain.bases.filter((base) => precedes(base, target));
+  const rival = found.find((other) => other !== chosen && isRival(other, chosen, target));
+  if (rival !== undefined) throw ambiguous(target, [rival, chosen]);
+  const { listing, chain, bracket } = chosen;
+  const before = chain.bases.filter((base) => (bracket ? base.index <= bracket.before.index : precedes(base, target)));
   return {
     target,
     listing,
     bases: before.length > 0 ? before.reverse() : [chain.start],
-    end: chain.end,
+    end: bracket?.after ?? chain.end,
+    bracket,
     highestRevision: Math.max(...all.map((each) => headOf(each)?.revision ?? 0)),
-    warnings: target.type === 'latest' ? checkLatest(listings.slice(listings.indexOf(listing)), chain) : [],
+    warnings: target.type === 'latest' ? checkLatest(listings.slice(listings.indexOf(listing)), chain) : checkTime(bracket),
   };
 }
 
-/** Reports whether the earlier timeline outlived the start of the later one, and is not clearly over. */
-function ranTogether(earlier: Listing, later: Listing): boolean {
-  const [endMs, laterEndMs] = [headOf(earlier)?.timeMs ?? 0, headOf(later)?.timeMs ?? 0];
-  const sinceMs = Math.max(later.timeline.createdMs, laterEndMs - ARCHIVE_LIMITS.rivalMs);
-  return earlier.timeline.number < later.timeline.number && endMs > sinceMs;
+/** Reports whether the user may mean the earlier of two places. */
+function isRival(earlier: Place, later: Place, target: Target): boolean {
+  if (target.type === 'time') return true;
+  if (earlier.listing === later.listing) return false;
+  // A timeline that kept its revisions starts with the state that its parent had.
+  const isOwn = target.type === 'revision' && target.revision > later.chain.start.revision;
+  return isOwn || outlivesStart(earlier.listing, later.listing);
+}
+
+/** Reports whether the earlier timeline was written to after the later one began. */
+function outlivesStart(earlier: Listing, { timeline }: Listing): boolean {
+  const [head, recorded] = [headOf(earlier), timeline.heads?.[earlier.timeline.id]];
+  if (head === undefined || earlier.timeline.number >= timeline.number || timeline.id === '') return false;
+  return recorded === undefined ? head.timeMs > timeline.createdMs : isLater(head, recorded);
+}
+
+function ambiguous(target: Target, [earlier, later]: readonly [Place, Place]): ArchiveError {
+  const ranges = [earlier, later].map(({ listing, chain }) => rangeText(listing, chain)).join(', and ');
+  const what = target.type === 'latest' ? rivalsText(earlier.listing, later.listing) : `${targetText(target)} occurs twice`;
+  const advice = earlier.listing === later.listing ? 'give a revision' : 'choose one with --timeline';
+  return new ArchiveError('OUT_OF_RANGE', `${what}: ${advice}; the archive has ${ranges}`);
 }
 
 function rivalsText(earlier: Listing, later: Listing): string {
   return `two clusters wrote to this URL at the same time, in timelines ${earlier.timeline.number} and ${later.timeline.number}`;
 }
 
+function rangeText({ timeline }: Listing, { start, end }: Chain): string {
+  return `${pointText(start)} to ${pointText(end)} in timeline ${timeline.number}`;
+}
+
+function checkTime(bracket: Bracket | undefined): readonly string[] {
+  if (bracket?.isLoose !== true) return [];
+  const span = `${pointText(bracket.before)} and ${pointText(bracket.after)}`;
+  return [`the archive records no point between ${span}: the cluster or its uploads had stopped, or its clock jumped`];
+}
+
 /** Describes the problems of a timeline that the listings show. */
 export function listedProblems(listing: Listing, all: readonly Listing[]): readonly string[] {
-  const { fault } = listing.timeline;
+  const { id, number, fault } = listing.timeline;
+  if (id === '') return [`timeline ${number} cannot be read: ${fault}`];
+  // A cluster that ran on for a while after its successor began is no lasting problem.
+  const isRecent = (other: Listing): boolean =>
+    (headOf(other)?.timeMs ?? 0) > (headOf(listing)?.timeMs ?? 0) - CLOCK_LIMITS.overMs;
   return [
     ...(fault === undefined ? [] : [`${fault}; the copy in a base is used`]),
     ...missingTexts(listing),
-    ...all.filter((other) => ranTogether(other, listing)).map((other) => rivalsText(other, listing)),
+    ...all.filter((other) => outlivesStart(other, listing) && isRecent(other)).map((other) => rivalsText(other, listing)),
   ];
 }
 
@@ -105,9 +149,16 @@ function missingTexts(listing: Listing, after = 0): readonly string[] {
     .map(({ first, last }) => `the segments with entries ${first} to ${last} are missing from ${folder}`);
 }
 
-function holds({ start, end }: Chain, target: Target): boolean {
-  if (target.type === 'revision') return start.revision <= target.revision && target.revision <= end.revision;
-  return target.type === 'latest' || (start.timeMs <= target.timeMs && target.timeMs <= end.timeMs);
+/** Returns the place of a target in a chain, if the chain has it. */
+function findPlace(listing: Listing, chain: Chain, target: Target): readonly Place[] {
+  const { start, bases, end } = chain;
+  if (target.type === 'time') {
+    const segments = listing.segments.filter((segment) => isLater(segment, start) && segment.index <= end.index);
+    const bracket = locateTime([...bases, ...segments], target.timeMs);
+    return bracket === undefined ? [] : [{ listing, chain, bracket }];
+  }
+  const holds = target.type === 'latest' || (start.revision <= target.revision && target.revision <= end.revision);
+  return holds ? [{ listing, chain }] : [];
 }
 
 function precedes(base: Base, target: Target): boolean {
@@ -135,17 +186,13 @@ function outside(
   target: Target,
   { listings, all }: { readonly listings: readonly Listing[]; readonly all: readonly Listing[] },
 ): ArchiveError {
-  const ranges = all.flatMap((listing) =>
-    chainsOf(listing).map(
-      ({ start, end }) => `${pointText(start)} to ${pointText(end)} in timeline ${listing.timeline.number}`,
-    ),
-  );
+  const ranges = all.flatMap((listing) => chainsOf(listing).map((chain) => rangeText(listing, chain)));
   if (ranges.length === 0) return new ArchiveError('OUT_OF_RANGE', 'the archive has no base: nothing can be restored');
   const what = listings.length === 0 ? 'that timeline' : targetText(target);
   const shown = ranges.length > 4 ? [ranges[0], '...', ...ranges.slice(-3)] : ranges;
   const missing = listings.flatMap((listing) => missingTexts(listing)).slice(0, 3);
-  const isLater = target.type === 'time' && all.every((listing) => (headOf(listing)?.timeMs ?? 0) < target.timeMs);
-  const advice = isLater ? ['--latest restores the newest point'] : [];
+  const isFuture = target.type === 'time' && all.every((listing) => (headOf(listing)?.timeMs ?? 0) < target.timeMs);
+  const advice = isFuture ? ['--latest restores the newest point'] : [];
   const text = [`${what} is not in the archive, which has ${shown.join(', ')}`, ...missing, ...advice].join('; ');
   return new ArchiveError('OUT_OF_RANGE', text);
 }

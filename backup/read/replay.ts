@@ -7,13 +7,14 @@ import type { EntryWrites, Machine } from '../../storage/machine/machine.ts';
 import { appliedRow, META, readApplied, stateHashRow } from '../../storage/machine/rows.ts';
 import { StateHash } from '../../storage/machine/state-hash.ts';
 import { encodeRevisionKey } from '../../storage/mvcc/revision-key.ts';
-import type { Archive, Timeline } from '../archive.ts';
+import { type Archive, collect, type Timeline } from '../archive.ts';
 import { ArchiveError, isDamage } from '../archive-error.ts';
 import { byFirst } from '../chains.ts';
 import { entryEnd, isCommand, readCommand, readMark, readWrites } from '../format/entries.ts';
 import { type Base, pointText, type Segment } from '../format/names.ts';
 import { decodeRecord, decodeRows, isSameState, MARK_FIELDS, type Mark, markOf } from '../format/records.ts';
 import { ARCHIVE_LIMITS } from '../limits.ts';
+import type { Pieces } from '../object-store.ts';
 import { RowState, started } from './row-state.ts';
 
 export interface ReplayOptions {
@@ -26,8 +27,10 @@ export interface ReplayOptions {
    * that the chunk continues the history so far; the envelope protects the rest.
    */
   readonly hashesAll?: boolean;
-  /** Called with the number of bytes after each piece that was processed. */
+  /** Called with the stored size of each piece that was processed. */
   readonly onBytes?: ((sizeBytes: number) => void) | undefined;
+  /** Called with the size of each chunk before it is used. An error ends the replay. */
+  readonly onChunk?: ((sizeBytes: number) => void) | undefined;
 }
 
 /** Ends a replay early. */
@@ -68,15 +71,15 @@ export class Replay {
 
   /** Loads a base. Errors: ArchiveError, DiskError. */
   static async from({ name }: Base, options: ReplayOptions): Promise<Replay> {
-    const { archive, timeline, backend, onBytes } = options;
+    const { archive, timeline, backend, onBytes, onChunk } = options;
     const state = new RowState(backend);
     let mark: Mark | undefined;
     try {
-      for await (const chunk of archive.read(timeline, name)) {
+      for await (const chunk of archive.read(timeline, name, count(archive.store.get(name), onBytes))) {
+        onChunk?.(chunk.length);
         if (mark === undefined) mark = decodeRecord(name, chunk, MARK_FIELDS);
         else state.add(decodeRows(name, chunk));
         await state.drain();
-        onBytes?.(chunk.length);
       }
     } finally {
       await state.flush();
@@ -93,11 +96,13 @@ export class Replay {
    * segment continues. Errors: ArchiveError other than damage to one segment; DiskError.
    */
   async run(segments: readonly Segment[], stop: Stop): Promise<boolean> {
+    const { archive, timeline, onBytes } = this.#options;
     try {
-      for await (const { segment, chunks } of this.#download(segments)) {
+      for await (const { segment, stored } of this.#download(segments)) {
         if (segment.first > this.mark.index + 1) return false;
         try {
-          if (await this.#applySegment(segment, await chunks, stop)) return true;
+          const chunks = await archive.readAll(timeline, segment.name, count(await stored, onBytes));
+          if (await this.#applySegment(segment, chunks, stop)) return true;
         } catch (error) {
           if (!isDamage(error)) throw error;
           this.damage.push(error);
@@ -130,24 +135,25 @@ export class Replay {
     this.state.add([appliedRow(this.mark.index, this.mark.term), stateHashRow(this.#hash.toRow())]);
   }
 
-  /** Yields the segments that may add entries, and downloads the next few meanwhile. */
+  /** Yields the segments that may add entries, and downloads the next few meanwhile. They wait compressed. */
   async *#download(segments: readonly Segment[]) {
-    const { archive, timeline } = this.#options;
-    const ahead: { readonly segment: Segment; readonly chunks: Promise<readonly Buffer[]> }[] = [];
+    const { store } = this.#options.archive;
+    const ahead: { readonly segment: Segment; readonly stored: Promise<readonly Uint8Array[]> }[] = [];
     const isFull = (): boolean =>
       ahead.length >= ARCHIVE_LIMITS.prefetchSegments ||
       ahead.reduce((sum, { segment }) => sum + segment.sizeBytes, 0) >= ARCHIVE_LIMITS.prefetchBytes;
     for (const segment of byFirst(segments)) {
       if (segment.index <= this.mark.index || segment.first > segment.index) continue;
-      ahead.push({ segment, chunks: started(archive.readAll(timeline, segment.name)) });
+      ahead.push({ segment, stored: started(collect(store.get(segment.name))) });
       while (isFull()) yield* ahead.splice(0, 1);
     }
     yield* ahead;
   }
 
   async #applySegment({ name }: Segment, [, ...chunks]: readonly Buffer[], stop: Stop): Promise<boolean> {
-    const { hashesAll = false, onBytes } = this.#options;
+    const { hashesAll = false, onChunk } = this.#options;
     for (const chunk of chunks) {
+      onChunk?.(chunk.length);
       let isLinked = false;
       for (let at = 0; at < chunk.length; at = entryEnd(chunk, at)) {
         const next = readMark(chunk, at);
@@ -169,7 +175,6 @@ export class Replay {
         isLinked = true;
       }
       await this.state.drain();
-      onBytes?.(chunk.length);
     }
     return false;
   }
@@ -210,5 +215,12 @@ export class Replay {
       if (value === undefined) throw new ArchiveError('DIVERGED', `a value is absent after ${pointText(this.mark)}`);
       return value;
     });
+  }
+}
+
+async function* count(pieces: Pieces, onBytes: ReplayOptions['onBytes']): AsyncGenerator<Uint8Array, void> {
+  for await (const piece of pieces) {
+    yield piece;
+    onBytes?.(piece.length);
   }
 }

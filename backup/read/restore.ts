@@ -111,7 +111,6 @@ export function bytesToRead(plan: Plan, base: Base): number {
   const { target } = plan;
   return segmentsAfter(plan, base)
     .filter(({ revision }) => target.type !== 'revision' || revision <= target.revision)
-    .filter(({ timeMs }) => target.type !== 'time' || timeMs <= target.timeMs)
     .reduce((sum, { sizeBytes }) => sum + sizeBytes, base.sizeBytes);
 }
 
@@ -132,7 +131,7 @@ async function replayTo(
       throw isDamage(error) ? new BadBase(error.code, error.message) : error;
     },
   );
-  const isStopped = await replay.run(segmentsAfter(plan, base), stopAt(target));
+  const isStopped = await replay.run(segmentsAfter(plan, base), stopAt(plan));
   const { mark, damage } = replay;
   if (isStopped || mark.index >= end.index) return replay;
   if (target.type === 'revision' && mark.revision === target.revision) return replay;
@@ -141,10 +140,13 @@ async function replayTo(
 }
 
 function segmentsAfter({ listing, end }: Plan, base: Base): readonly Segment[] {
-  return listing.segments.filter(({ index }) => index > base.index && index <= end.index);
+  return listing.segments.filter(({ first, index }) => index > base.index && first <= end.index);
 }
 
-function stopAt(target: Target): Stop {
+function stopAt({ target, end, bracket }: Plan): Stop {
   if (target.type === 'revision') return { isBeyond: (current) => current.revision >= target.revision };
-  return { isBeyond: (_, next) => target.type === 'time' && next.timeMs > target.timeMs };
+  if (target.type === 'latest') return { isBeyond: () => false };
+  // The times of entries outside the bracket may be from a wrong clock.
+  const from = bracket?.before.index ?? 0;
+  return { isBeyond: (_, { index, timeMs }) => index > end.index || (index > from && timeMs > target.timeMs) };
 }

@@ -66,6 +66,7 @@ class Verifier {
 
   async timeline(listing: Listing): Promise<void> {
     const { timeline, segments, gaps } = listing;
+    if (timeline.id === '') return;
     const chains = chainsOf(listing);
     const head = headOf(listing);
     if (head === undefined || head.index > (chains.at(-1)?.end.index ?? 0)) {
@@ -74,8 +75,8 @@ class Verifier {
     }
     const read = new Set<string>();
     for (const chain of chains) await this.#chain(listing, chain, read);
-    const rest = [...[...segments, ...gaps].map(({ name }) => name), ...(await this.#archive.fileSets(timeline))];
-    for (const name of rest) if (!read.has(name)) await this.#noting(this.#archive.readAll(timeline, name));
+    const rest = [...segments, ...gaps, ...(await this.#archive.fileSets(timeline))];
+    for (const { name } of rest) if (!read.has(name)) await this.#noting(this.#archive.check(timeline, name));
   }
 
   /** Replays from each base to the next, so that memory use is bounded by one base and its log. */

@@ -1,10 +1,11 @@
 import { randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { link, open, readdir, rename, rm, rmdir, stat } from 'node:fs/promises';
+import { link, open, readdir, readFile, rename, rm, rmdir, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { nodeDisk } from '../../io/node/disk.ts';
 import { errnoOf } from '../../io/node/disk-error.ts';
 import { ArchiveError, messageOf } from '../archive-error.ts';
+import { TIMELINES } from '../format/names.ts';
 import { ARCHIVE_LIMITS } from '../limits.ts';
 import type { ObjectStore, Pieces, StoredObject } from '../object-store.ts';
 
@@ -15,11 +16,15 @@ const PARTIAL_MS = 3_600_000;
 /** Objects as files below a directory, which all members share (NFS, for example). Only the owner can read them. */
 export class FileStore implements ObjectStore {
   readonly #root: string;
+  readonly #receipt: string | undefined;
   #isClosed = false;
   #isSwept = false;
+  #wasUsed = false;
 
-  constructor(root: string) {
+  /** The local file `receipt` remembers that `root` held an archive. An empty mount point is then rejected. */
+  constructor(root: string, receipt?: string) {
     this.#root = root;
+    this.#receipt = receipt;
   }
 
   put(name: string, content: Pieces): Promise<void> {
@@ -50,13 +55,14 @@ export class FileStore implements ObjectStore {
     }
   }
 
-  list(prefix: string, after = ''): Promise<readonly StoredObject[]> {
+  list(prefix: string, after = '', limit = Number.POSITIVE_INFINITY): Promise<readonly StoredObject[]> {
     const found: StoredObject[] = [];
     const visit = async (folder: string): Promise<void> => {
       const entries = (await readdir(join(this.#root, folder), { withFileTypes: true }).catch(ifAbsent)) ?? [];
       const names = entries.map((entry) => `${folder}${entry.name}${entry.isDirectory() ? '/' : ''}`).sort();
       // One call at a time, because the member's own disk writes share Node's thread pool.
       for (const name of names) {
+        if (found.length >= limit) return;
         if (name.endsWith('/')) {
           if (name > after || after.startsWith(name)) await visit(name);
         } else if (name > after) {
@@ -120,9 +126,26 @@ export class FileStore implements ObjectStore {
 
   async #attempt<T>(work: () => Promise<T>): Promise<T> {
     this.#assertOpen();
-    return work().catch((error: unknown) => {
+    try {
+      await this.#assertMounted();
+      return await work();
+    } catch (error) {
       throw unavailable(error);
-    });
+    }
+  }
+
+  async #assertMounted(): Promise<void> {
+    const [root, receipt] = [this.#root, this.#receipt];
+    if (receipt === undefined) return;
+    const has = async (name: string): Promise<boolean> => (await stat(join(root, name)).catch(ifAbsent)) !== undefined;
+    if ((await has(PARTIAL)) || (await has(TIMELINES))) {
+      // A full local disk must not stop the backup.
+      if (!this.#wasUsed) await writeFile(receipt, root, { mode: 0o600 }).catch(() => undefined);
+      this.#wasUsed = true;
+    } else if (this.#wasUsed || (await readFile(receipt, 'utf8').catch(ifAbsent)) === root) {
+      const advice = `mount it, or create ${join(root, TIMELINES)} to start a new archive there`;
+      throw new ArchiveError('UNAVAILABLE', `${root} no longer holds the archive: ${advice}`);
+    }
   }
 }
 

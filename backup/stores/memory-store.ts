@@ -17,9 +17,9 @@ export class MemoryStore implements ObjectStore {
     yield content;
   }
 
-  async list(prefix: string, after = ''): Promise<readonly StoredObject[]> {
+  async list(prefix: string, after = '', limit?: number): Promise<readonly StoredObject[]> {
     const names = [...this.objects.keys()].filter((name) => name.startsWith(prefix) && name > after).sort();
-    return names.map((name) => ({ name, sizeBytes: this.objects.get(name)?.length ?? 0 }));
+    return names.slice(0, limit).map((name) => ({ name, sizeBytes: this.objects.get(name)?.length ?? 0 }));
   }
 
   async remove(name: string): Promise<void> {

@@ -10,7 +10,7 @@ import { childrenOf, textIn } from './s3-xml.ts';
 export class S3Store implements ObjectStore {
   readonly #client: S3Client;
   readonly #prefix: string;
-  readonly #pageKeys: string;
+  readonly #pageKeys: number;
   readonly #encryption: S3Settings['encryption'];
   #hasConditions = true;
   /** Whether the server was seen to reject a write to an existing object. */
@@ -18,7 +18,7 @@ export class S3Store implements ObjectStore {
 
   constructor(settings: S3Settings, options: S3Options & { readonly pageKeys?: number }) {
     this.#client = new S3Client(settings, options);
-    this.#pageKeys = String(options.pageKeys ?? S3_LIMITS.pageKeys);
+    this.#pageKeys = options.pageKeys ?? S3_LIMITS.pageKeys;
     this.#prefix = settings.prefix;
     this.#encryption = settings.encryption;
   }
@@ -86,12 +86,13 @@ export class S3Store implements ObjectStore {
     }
   }
 
-  async list(prefix: string, after?: string): Promise<readonly StoredObject[]> {
+  async list(prefix: string, after?: string, limit = Number.POSITIVE_INFINITY): Promise<readonly StoredObject[]> {
     const found = new Map<string, StoredObject>();
     let position: Readonly<Record<string, string>> = after === undefined ? {} : { 'start-after': this.#prefix + after };
+    const pageKeys = String(Math.min(limit, this.#pageKeys));
     for (let emptyPages = 0; ; ) {
       const known = found.size;
-      const query = { 'list-type': '2', 'max-keys': this.#pageKeys, prefix: this.#prefix + prefix, ...position };
+      const query = { 'list-type': '2', 'max-keys': pageKeys, prefix: this.#prefix + prefix, ...position };
       const { document } = await this.#client.call({ method: 'GET', key: '', query });
       if (document?.name !== 'ListBucketResult') throw new ArchiveError('UNAVAILABLE', 'the endpoint is not S3');
       const objects = childrenOf(document, 'Contents');
@@ -99,10 +100,12 @@ export class S3Store implements ObjectStore {
         const name = textIn(object, 'Key')?.slice(this.#prefix.length) ?? '';
         found.set(name, { name, sizeBytes: Number(textIn(object, 'Size')) });
       }
-      if (textIn(document, 'IsTruncated') !== 'true')
-        return [...found.values()]
-          .filter(({ name }) => name > (after ?? ''))
-          .sort((a, b) => (a.name < b.name ? -1 : 1));
+      const isLast = textIn(document, 'IsTruncated') !== 'true';
+      if (isLast || found.size >= limit) {
+        // Some servers ignore start-after.
+        const wanted = [...found.values()].filter(({ name }) => name > (after ?? ''));
+        if (isLast || wanted.length >= limit) return wanted.sort((a, b) => (a.name < b.name ? -1 : 1)).slice(0, limit);
+      }
       const token = textIn(document, 'NextContinuationToken');
       emptyPages = objects.length > 0 ? 0 : emptyPages + 1;
       const isStuck = objects.length > 0 ? found.size === known : emptyPages > S3_LIMITS.emptyPages;

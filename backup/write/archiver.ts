@@ -3,14 +3,19 @@ import { sleep } from '../../io/timers.ts';
 import type { Member } from '../../member/member.ts';
 import type { Archive } from '../archive.ts';
 import { ArchiveError, messageOf } from '../archive-error.ts';
-import { type Files, FileUploader } from '../files.ts';
+import { steadyTime } from '../clock.ts';
+import type { Files } from '../files.ts';
 import { baseName, segmentName } from '../format/names.ts';
 import { encodeRecord, type Mark, markOf } from '../format/records.ts';
-import { ARCHIVER_LIMITS, type ArchiverLimits } from '../limits.ts';
+import { ARCHIVER_LIMITS, type ArchiverLimits, CLOCK_LIMITS } from '../limits.ts';
+import type { Retention } from '../prune.ts';
+import { BaseRequests, type Outcome, type TakenBase } from './base-requests.ts';
 import { Job } from './job.ts';
+import { Keeper } from './keeper.ts';
 import { Locator } from './locator.ts';
 import { baseChunks, type OpenState, openState } from './member-state.ts';
 import type { Position } from './position.ts';
+import type { Flaw } from './scrubber.ts';
 import type { ArchiverStatus } from './status.ts';
 import { Tail } from './tail.ts';
 
@@ -23,7 +28,15 @@ export interface ArchiverOptions {
   readonly cluster?: string | undefined;
   /** Reports whether uploads must wait, because the member is a copy that may not equal its source. */
   readonly isPaused?: () => boolean;
+  /** If set, the leader prunes the archive. */
+  readonly retention?: Retention | undefined;
   readonly limits?: Partial<ArchiverLimits>;
+}
+
+interface StartedBase {
+  readonly view: OpenState['view'];
+  readonly mark: Mark;
+  readonly outcome: Outcome;
 }
 
 /**
@@ -39,23 +52,25 @@ export class Archiver {
   readonly #isPaused: () => boolean;
   readonly #tail: Tail;
   readonly #locator: Locator;
-  readonly #files: FileUploader | undefined;
-  readonly #jobs: Readonly<Record<'log' | 'base' | 'audit' | 'files', Job>>;
+  readonly #keeper: Keeper;
+  readonly #requests = new BaseRequests();
+  readonly #jobs: Readonly<Record<'log' | 'base', Job>>;
   readonly #closing = new AbortController();
   readonly #running: Promise<void>;
-  readonly #counts = { segments: 0, bases: 0, bytes: 0, gaps: 0 };
+  readonly #counts = { segments: 0, bases: 0, bytes: 0, gaps: 0, repairs: 0 };
   #position: Position | undefined;
   /** The term in which this member located `position` as the leader; 0 if it must do so again. */
   #term = 0;
   #segmentAtMs = Number.NEGATIVE_INFINITY;
   #followAtMs = 0;
-  #isSuperseded = false;
+  /** The wall clock less the monotonic one, at the last tick. */
+  #clockOffsetMs: number;
   /** The newest revision that this member knows to be restorable, and the position that it was measured at. */
   #restorable: { readonly revision: number; readonly at: Position } | undefined;
   /** When this member first had an entry that is not archived; undefined if it has none. */
   #behindSinceMs: number | undefined;
 
-  constructor(member: Member, { archive, logger, files, cluster, isPaused, limits }: ArchiverOptions) {
+  constructor(member: Member, { archive, logger, files, cluster, isPaused, retention, limits }: ArchiverOptions) {
     const { clock } = member.io;
     this.#member = member;
     this.#clock = clock;
@@ -66,19 +81,21 @@ export class Archiver {
     this.#tail = new Tail(this.#mark(0), this.#limits);
     const waiting = { claimMs: this.#limits.claimMs, signal: this.#closing.signal };
     this.#locator = new Locator(member, { archive, tail: this.#tail, cluster, logger, ...waiting });
-    this.#files = files !== undefined && archive.isEncrypted ? new FileUploader(archive, files) : undefined;
-    const { retryMs, baseRetryMs, auditMs, filesMs } = this.#limits;
-    const job = (name: string, pauseMs: number, retry: number): Job =>
-      new Job(name, { clock, logger, pauseMs, retryMs: retry, isExcused: () => !member.isRunning });
-    this.#jobs = {
-      log: job('log', 0, retryMs),
-      base: job('base', 0, baseRetryMs),
-      audit: job('audit', auditMs, auditMs),
-      files: job('files', filesMs, filesMs),
-    };
+    const createJob = (name: string, pauseMs: number, retryMs: number): Job =>
+      new Job(name, { clock, logger, pauseMs, retryMs, isExcused: () => !member.isRunning });
+    const { retryMs, baseRetryMs } = this.#limits;
+    this.#jobs = { log: createJob('log', 0, retryMs), base: createJob('base', 0, baseRetryMs) };
+    this.#keeper = new Keeper({
+      ...{ archive, locator: this.#locator, clock, logger, limits: this.#limits, files, retention, createJob },
+      onFlaw: (flaw) => this.#replaceChain(flaw),
+      onLost: () => {
+        this.#term = 0;
+      },
+    });
+    this.#clockOffsetMs = clock.wallMs() - clock.nowMs();
     this.#behindSinceMs = clock.nowMs();
     member.replica.follow({
-      applied: (entry) => this.#tail.append(entry, member.machine.lastWrites(), this.#mark(this.#tail.last.timeMs)),
+      applied: (entry) => this.#tail.append(entry, member.machine.lastWrites(), this.#mark(this.#tail.last.timeMs), clock.nowMs()),
       replaced: () => this.#tail.reset(this.#mark(this.#tail.last.timeMs)),
     });
     this.#running = this.#run();
@@ -86,26 +103,35 @@ export class Archiver {
 
   /** The cause of a current failure, if there is one. */
   get failure(): string | undefined {
-    const failed = Object.values(this.#jobs).find(({ error }) => error !== undefined);
+    const failed = this.#allJobs.find(({ error }) => error !== undefined);
     return failed && messageOf(failed.error);
+  }
+
+  /** Uploads a base with every write so far. Only the leader can. Errors: ArchiveError, StoreError. */
+  async takeBase(): Promise<TakenBase> {
+    await this.#member.readBarrier(this.#member.deadline());
+    if (!this.#member.isLeader || this.#closing.signal.aborted) throw notLeader();
+    return this.#requests.request();
   }
 
   status(): ArchiverStatus {
     this.#measure(); // the loop may be waiting for a store that does not respond
     const position = this.#position;
-    const jobs = Object.values(this.#jobs);
+    const jobs = this.#allJobs;
     const errors = jobs.flatMap(({ error }) => error ?? []);
     const isTaken = errors.some((error) => error instanceof ArchiveError && error.code === 'FOREIGN');
     return {
       ...this.#counts,
       isLeader: this.#member.isLeader,
       timeline: position?.timeline.number ?? 0,
+      timelineId: position?.timeline.id,
       revision: this.#restorable?.at === position ? (this.#restorable?.revision ?? 0) : 0,
       lagMs: this.#behindSinceMs === undefined ? 0 : this.#clock.nowMs() - this.#behindSinceMs,
       tailBytes: this.#tail.sizeBytes,
       failures: jobs.reduce((sum, { failures }) => sum + failures, 0),
       isFailing: errors.length > 0,
-      isConflict: isTaken || this.#isSuperseded,
+      isBroken: this.#isBroken,
+      isConflict: isTaken || this.#keeper.isSuperseded,
     };
   }
 
@@ -119,6 +145,14 @@ export class Archiver {
     this.#archive.store.close();
   }
 
+  get #allJobs(): readonly Job[] {
+    return [...Object.values(this.#jobs), ...Object.values(this.#keeper.jobs)];
+  }
+
+  get #isBroken(): boolean {
+    return this.#requests.flaw?.isBroken === true;
+  }
+
   async #flush(): Promise<void> {
     if (this.#member.fenced !== undefined || !this.#member.isFounded || this.#isPaused()) return;
     try {
@@ -129,8 +163,8 @@ export class Archiver {
     }
   }
 
-  #mark(notBeforeMs: number): Mark {
-    return markOf(this.#member.machine, Math.max(notBeforeMs, Math.floor(this.#clock.wallMs())));
+  #mark(previousMs: number): Mark {
+    return markOf(this.#member.machine, steadyTime(previousMs, Math.floor(this.#clock.wallMs())));
   }
 
   async #run(): Promise<void> {
@@ -139,18 +173,35 @@ export class Archiver {
     while (!signal.aborted && member.isRunning) {
       // A fenced member does not trust its own state, so its hashes and rows must not reach the archive.
       if (member.isFounded && member.isServing && !this.#isPaused()) {
+        this.#watchClock();
         await this.#jobs.log.run(() => (member.isLeader ? this.#lead() : this.#follow()));
+        if (this.#jobs.log.error !== undefined) this.#requests.reject(this.#jobs.log.error);
         this.#tail.release(this.#position?.index ?? 0);
         this.#measure();
-      }
+      } else this.#requests.reject(notLeader());
       await sleep(this.#clock, this.#limits.tickMs, signal);
     }
+    this.#requests.reject(notLeader());
+  }
+
+  /** After a jump of the clock, the next segment or heartbeat is due at once, so that the archive shows the jump. */
+  #watchClock(): void {
+    const offsetMs = this.#clock.wallMs() - this.#clock.nowMs();
+    if (Math.abs(offsetMs - this.#clockOffsetMs) > CLOCK_LIMITS.stepMs) {
+      this.#segmentAtMs = Number.NEGATIVE_INFINITY;
+      this.#keeper.distrustClock();
+    }
+    this.#clockOffsetMs = offsetMs;
   }
 
   async #lead(): Promise<void> {
     const term = this.#member.header().raftTerm;
     if (term !== this.#term || this.#position === undefined) {
+      const before = this.#position;
       this.#position = await this.#locator.asLeader();
+      const { id, parent } = this.#position.timeline;
+      if (before?.base !== undefined && before.timeline.id !== id && parent === 0)
+        this.#replaceChain({ reason: 'the timeline has disappeared from the archive', isBroken: true });
       this.#term = term;
       this.#segmentAtMs = Number.NEGATIVE_INFINITY;
     }
@@ -162,9 +213,7 @@ export class Archiver {
       this.#term = 0;
       throw error;
     }
-    if (position.isWhole) void this.#jobs.audit.run(() => this.#audit(position));
-    const files = this.#files;
-    if (files !== undefined) void this.#jobs.files.run(() => files.upload(position.timeline, this.#mark(0).timeMs));
+    this.#keeper.tend(position, { isSound: position.isWhole && this.#requests.flaw === undefined });
   }
 
   async #advance(position: Position): Promise<void> {
@@ -187,8 +236,11 @@ export class Archiver {
 
   async #follow(): Promise<void> {
     this.#term = 0;
-    this.#isSuperseded = false;
-    for (const job of [this.#jobs.base, this.#jobs.audit, this.#jobs.files]) job.forget();
+    this.#keeper.resign();
+    this.#jobs.base.forget();
+    // The next leader audits the chain itself.
+    this.#requests.flaw = undefined;
+    this.#requests.reject(notLeader());
     const { followerMs } = this.#limits;
     const isCurrent = this.#position?.isWhole === true && this.#position.index >= this.#tail.last.index;
     if (this.#jobs.log.error === undefined && (isCurrent || this.#clock.nowMs() < this.#followAtMs)) return;
@@ -204,7 +256,8 @@ export class Archiver {
   /** Updates the restorable revision and the lag. */
   #measure(): void {
     const position = this.#position;
-    if (position?.isWhole !== true || position.index < this.#tail.start.index) {
+    if (this.#isBroken) this.#restorable = undefined;
+    if (position?.isWhole !== true || this.#isBroken || position.index < this.#tail.start.index) {
       this.#behindSinceMs ??= this.#clock.nowMs();
       return;
     }
@@ -214,8 +267,8 @@ export class Archiver {
   }
 
   #ageMs(index: number): number {
-    const mark = this.#tail.markAt(index);
-    return mark === undefined ? 0 : Math.max(0, this.#clock.wallMs() - mark.timeMs);
+    const nowMs = this.#clock.nowMs();
+    return Math.max(0, nowMs - (this.#tail.appliedAtMs(index) ?? nowMs));
   }
 
   #canExtend({ index }: Position): boolean {
@@ -224,7 +277,8 @@ export class Archiver {
 
   #needsBase({ isWhole, base, logBytes, segmentCount }: Position): boolean {
     const { leastLogBytes, requestBytes } = this.#limits;
-    return !isWhole || logBytes + segmentCount * requestBytes > Math.max(leastLogBytes, base?.sizeBytes ?? 0);
+    if (!isWhole || this.#requests.isPending) return true;
+    return logBytes + segmentCount * requestBytes > Math.max(leastLogBytes, base?.sizeBytes ?? 0);
   }
 
   /** Uploads the entries after the position. With `heartbeatMs` there are none, and that is the segment's time. */
@@ -255,22 +309,26 @@ export class Archiver {
 
   /** Brings the log up to the current state, then uploads that state in the background. */
   async #startBase(position: Position): Promise<void> {
-    const state = await openState(this.#member);
+    const outcome = this.#requests.begin();
+    let state: OpenState | undefined;
     try {
+      state = await openState(this.#member);
       const mark = this.#tail.markAt(state.index);
       if (mark === undefined) throw new ArchiveError('UNAVAILABLE', 'the state changed too fast to start a base');
       while (position.index < mark.index) {
         if (this.#canExtend(position)) await this.#uploadSegment(position);
         else await this.#skipTo(position, mark);
       }
-      void this.#jobs.base.run(() => this.#uploadBase(position, state, mark));
+      const base = { view: state.view, mark: { ...mark, timeMs: position.baseTimeMs(mark) }, outcome };
+      void this.#jobs.base.run(() => this.#uploadBase(position, base));
     } catch (error) {
-      await state.view.close();
+      outcome.reject(error);
+      await state?.view.close();
       throw error;
     }
   }
 
-  async #uploadBase(position: Position, { view }: OpenState, mark: Mark): Promise<void> {
+  async #uploadBase(position: Position, { view, mark, outcome }: StartedBase): Promise<void> {
     const name = baseName(position.timeline.number, mark);
     let sizeBytes = 0;
     async function* counted(): AsyncGenerator<Buffer, void> {
@@ -281,6 +339,9 @@ export class Archiver {
     }
     try {
       await this.#archive.write(position.timeline, name, counted());
+    } catch (error) {
+      outcome.reject(error);
+      throw error;
     } finally {
       await view.close();
     }
@@ -288,23 +349,17 @@ export class Archiver {
     this.#counts.bases++;
     this.#counts.bytes += sizeBytes;
     this.#logger.info({ object: name, revision: mark.revision, sizeBytes }, 'archived a base');
+    this.#keeper.renewFiles();
+    outcome.resolve({ ...mark, timeline: position.timeline.number });
   }
 
-  async #audit(position: Position): Promise<void> {
-    const { timeline, index, base } = position;
-    const { finding, isSuperseded } = await this.#locator.audit(timeline, index);
-    if (isSuperseded && !this.#isSuperseded)
-      this.#logger.error({ timeline: timeline.number }, 'another cluster has started a later timeline in this archive');
-    this.#isSuperseded = isSuperseded;
-    if (finding === 'whole' || position.base?.name !== base?.name) return;
-    this.#logger.error({ timeline: timeline.number }, FINDINGS[finding]);
-    if (finding === 'broken') position.isWhole = false;
-    else this.#term = 0;
+  #replaceChain(flaw: Flaw): void {
+    this.#requests.flaw = flaw;
+    if (flaw.isBroken) this.#counts.repairs++;
+    this.#logger[flaw.isBroken ? 'error' : 'info']({}, `${flaw.reason}; a new base follows`);
   }
 }
 
-const FINDINGS = {
-  broken: 'objects have disappeared from the archive; a new base follows',
-  gone: 'the timeline has disappeared from the archive',
-  forked: 'another copy of this cluster writes to the same timeline; a new timeline follows',
-} as const;
+function notLeader(): ArchiveError {
+  return new ArchiveError('UNAVAILABLE', 'only the leader takes a base');
+}

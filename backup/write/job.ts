@@ -39,6 +39,11 @@ export class Job {
     this.#error = undefined;
   }
 
+  /** Replaces the current pause. */
+  delay(pauseMs: number): void {
+    this.#notBeforeMs = this.#options.clock.nowMs() + pauseMs;
+  }
+
   /** Runs `work` if the job is ready. It never rejects. */
   async run(work: () => Promise<void>): Promise<void> {
     if (!this.isReady) return;

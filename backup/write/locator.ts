@@ -10,8 +10,10 @@ import type { Tail } from './tail.ts';
 
 /** The result of a leader's periodic check of its timeline. */
 export interface Audit {
-  /** `gone`: the timeline was deleted or replaced. `forked`: a copy of this cluster writes to it too. */
+  /** `gone`: another timeline has its number. `forked`: a copy of this cluster writes to it too. */
   readonly finding: 'whole' | 'broken' | 'gone' | 'forked';
+  /** The timeline as it is listed now. */
+  readonly fresh: Position;
   /** Whether another cluster has started a later timeline at the same URL. */
   readonly isSuperseded: boolean;
 }
@@ -79,20 +81,31 @@ export class Locator {
     }
     const origin = await originOf(this.#member);
     const parent = own ?? timelines.find(({ id }) => id === origin);
-    const newest = timelines.at(-1);
+    const readable = timelines.filter(({ id }) => id !== '');
+    const newest = readable.at(-1);
     // Accepting a stranger would make its data the latest backup, for example after a start on empty disks.
     if (newest !== undefined && parent === undefined) throw taken(newest);
     await this.#member.readBarrier(this.#member.deadline());
     const claimed = await this.#archive.claim({
-      number: (newest?.number ?? 0) + 1,
+      number: (timelines.at(-1)?.number ?? 0) + 1,
       cluster,
       createdMs: Math.floor(this.#member.io.clock.wallMs()),
       parent: parent?.number ?? 0,
+      heads: await this.#readHeads(readable),
     });
     if (claimed.cluster !== cluster) throw taken(claimed);
     const position = this.#positionIn(claimed);
     await position.refresh(this.#archive);
     return position;
+  }
+
+  async #readHeads(timelines: readonly Timeline[]): Promise<Timeline['heads']> {
+    const heads: Record<string, { readonly index: number; readonly timeMs: number }> = {};
+    for (const timeline of timelines) {
+      const { index = 0, timeMs = 0 } = (await this.#archive.head(timeline)) ?? {};
+      heads[timeline.id] = { index, timeMs };
+    }
+    return heads;
   }
 
   /** Returns the position of the cluster's timeline, or undefined if there is none that fits this member's history. */
@@ -113,13 +126,15 @@ export class Locator {
     const timelines = await this.#archive.timelines();
     const isSuperseded = timelines.some(({ number }) => number > timeline.number);
     const own = timelines.findLast(({ cluster }) => cluster === timeline.cluster);
-    if (!timelines.some(({ id }) => id === timeline.id)) return { finding: 'gone', isSuperseded };
+    const listed = timelines.find(({ number }) => number === timeline.number);
     const fresh = new Position(timeline);
+    if (listed !== undefined && ![timeline.id, ''].includes(listed.id)) return { finding: 'gone', fresh, isSuperseded };
+    if (listed === undefined || listed.fault !== undefined) await this.#archive.renew(timeline);
     if (await this.#contradicts(await fresh.refresh(this.#archive))) {
       this.#forked = own?.id;
-      return { finding: 'forked', isSuperseded };
+      return { finding: 'forked', fresh, isSuperseded };
     }
-    return { finding: fresh.reach >= index ? 'whole' : 'broken', isSuperseded };
+    return { finding: fresh.reach >= index ? 'whole' : 'broken', fresh, isSuperseded };
   }
 
   #positionIn(timeline: Timeline): Position {

@@ -4,7 +4,7 @@ import { NO_RECORD, readFounding } from '../../member/start/founding-record.ts';
 import type { BackendView } from '../../storage/backend/backend.ts';
 import { RESTORE_ORDER } from '../../storage/machine/machine.ts';
 import { META, readApplied } from '../../storage/machine/rows.ts';
-import { ORIGIN_ROW, type Timeline } from '../archive.ts';
+import { ORIGIN_ROW, recordOf, type Timeline } from '../archive.ts';
 import { encodeRecord, encodeRows, type Mark } from '../format/records.ts';
 import { ARCHIVE_LIMITS } from '../limits.ts';
 
@@ -42,8 +42,7 @@ export async function openState(member: Member): Promise<OpenState> {
 /** Yields the chunks of a base. */
 export async function* baseChunks(view: BackendView, mark: Mark, timeline: Timeline): AsyncGenerator<Buffer, void> {
   const bounds = { limit: ARCHIVE_LIMITS.batchRows, maxBytes: ARCHIVE_LIMITS.batchBytes };
-  const { number, id, cluster, createdMs, parent } = timeline;
-  yield encodeRecord({ ...mark, number, id, cluster, createdMs, parent });
+  yield encodeRecord({ ...mark, ...recordOf(timeline) });
   for (const space of RESTORE_ORDER) {
     for (let from = EMPTY_BYTES; ; ) {
       const rows = await view.scan(space, { from, ...bounds });

@@ -1,7 +1,7 @@
-import type { Archive, Timeline } from '../archive.ts';
-import { isDamage } from '../archive-error.ts';
-import { chainsOf, headOf } from '../chains.ts';
-import type { Base, Segment } from '../format/names.ts';
+import { type Archive, firstOf, type Timeline } from '../archive.ts';
+import { isUnreadable } from '../archive-error.ts';
+import { chainsOf, headOf, isLater } from '../chains.ts';
+import type { Base, Point, Segment } from '../format/names.ts';
 import { decodeRecord, MARK_FIELDS, type Mark } from '../format/records.ts';
 
 /** A member's knowledge of the newest part of its timeline: the last base and the segments since. */
@@ -14,7 +14,7 @@ export class Position {
   timeMs = 0;
   /** Whether the log from `base` on is complete up to `index`. If not, a new base is needed. */
   isWhole = false;
-  /** The total size of the segments since `base`. */
+  /** The total size of the segments since `base`. The sizes of this member's own uploads are before compression. */
   logBytes = 0;
   #segments: Segment[] = [];
 
@@ -24,6 +24,11 @@ export class Position {
 
   get segmentCount(): number {
     return this.#segments.length;
+  }
+
+  /** The segments that a restore from `base` reads. */
+  get needed(): readonly Segment[] {
+    return this.#segments.filter(({ first, index }) => first <= index && index > (this.base?.index ?? 0));
   }
 
   /**
@@ -38,7 +43,7 @@ export class Position {
     const head = headOf({ bases: base === undefined ? [] : [base], segments: this.#segments });
     this.index = head?.index ?? 0;
     this.timeMs = head?.timeMs ?? 0;
-    this.setBase(base);
+    this.setBase(base?.name === this.base?.name ? this.base : base);
     const mark = head && (await firstMark(archive, this.timeline, head.name));
     if (mark === undefined) this.isWhole = false;
     return mark;
@@ -59,9 +64,15 @@ export class Position {
 
   setBase(base: Base | undefined): void {
     this.base = base;
-    this.#segments = this.#segments.filter(({ index }) => index >= (base?.index ?? 0));
+    this.#segments = this.#segments.filter((segment) => base === undefined || isLater(segment, base));
     this.logBytes = this.#segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
     this.isWhole = base !== undefined && this.reach >= this.index;
+  }
+
+  /** Returns the time for a base at `point`: the last at which the store had that state, and new among the bases. */
+  baseTimeMs({ index, timeMs }: Point): number {
+    const taken = this.base?.index === index ? this.base.timeMs : 0;
+    return Math.max(this.index === index ? this.timeMs : timeMs, taken + 1);
   }
 
   /** The last index that can be restored from `base`; 0 without a base. */
@@ -74,9 +85,10 @@ export class Position {
 
 async function firstMark(archive: Archive, timeline: Timeline, name: string): Promise<Mark | undefined> {
   try {
-    for await (const chunk of archive.read(timeline, name)) return decodeRecord(name, chunk, MARK_FIELDS);
+    return decodeRecord(name, await firstOf(archive.read(timeline, name)), MARK_FIELDS);
   } catch (error) {
-    if (!isDamage(error)) throw error;
+    // The keys opened the timeline, so another member wrote this object with a key that is gone or still to come.
+    if (isUnreadable(error)) return undefined;
+    throw error;
   }
-  return undefined;
 }

@@ -5,12 +5,15 @@ export interface ArchiverStatus {
   readonly isLeader: boolean;
   /** 0 until the member has found its timeline. */
   readonly timeline: number;
+  readonly timelineId: string | undefined;
   /** The newest revision that the member knows to be restorable; 0 for none. */
   readonly revision: number;
   /** The age of the oldest entry that the member does not know to be restorable. */
   readonly lagMs: number;
   readonly tailBytes: number;
   readonly isFailing: boolean;
+  /** Whether an object that a restore needs is missing or damaged, and no new base has replaced it yet. */
+  readonly isBroken: boolean;
   /** Whether another cluster uses the same URL. */
   readonly isConflict: boolean;
   readonly segments: number;
@@ -18,6 +21,7 @@ export interface ArchiverStatus {
   readonly bytes: number;
   readonly gaps: number;
   readonly failures: number;
+  readonly repairs: number;
 }
 
 export const METRIC_PREFIX = 'keelson_backup_';
@@ -34,6 +38,8 @@ export function archiverMetrics(status: ArchiverStatus): readonly MetricSample[]
     sample('revision', status.revision, 'Newest revision that is known to be restorable.'),
     sample('timeline', status.timeline, 'Number of the timeline that this cluster writes.'),
     sample('failing', status.isFailing, 'Whether the last attempt to use the archive failed.'),
+    sample('broken', status.isBroken, 'Whether an object that a restore needs is missing or damaged.'),
+    sample('repairs_total', status.repairs, 'Times that a missing or damaged object made this member start a new chain.'),
     sample('conflict', status.isConflict, 'Whether another cluster uses the same backup URL.'),
     sample('buffer_bytes', status.tailBytes, 'Memory that holds entries until they are archived.'),
     sample('segments_total', status.segments, 'Log segments that this member uploaded.'),

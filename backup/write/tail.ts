@@ -1,5 +1,6 @@
 import type { Entry } from '../../raft/types.ts';
 import type { EntryWrites } from '../../storage/machine/machine.ts';
+import { isJump } from '../clock.ts';
 import { commandBytes, entryEnd, readMark, writeCommand, writesBytes, writeWrites } from '../format/entries.ts';
 import type { Mark } from '../format/records.ts';
 import type { ArchiverLimits } from '../limits.ts';
@@ -9,6 +10,10 @@ type TailLimits = Pick<ArchiverLimits, 'tailBytes' | 'blockBytes' | 'entryBytes'
 /** Consecutive entries in the encoding of a segment's chunk. */
 interface Block {
   readonly bytes: Buffer;
+  /** Whether the time of its first entry is not a continuation of the previous one. */
+  readonly followsJump: boolean;
+  /** The monotonic clock less the wall clock, at its first entry. */
+  readonly offsetMs: number;
   usedBytes: number;
   last: Mark;
 }
@@ -43,15 +48,16 @@ export class Tail {
   }
 
   /** Copies the entry that follows `last`. If the tail is full, its oldest entries are dropped. */
-  append(entry: Entry, writes: EntryWrites, mark: Mark): void {
+  append(entry: Entry, writes: EntryWrites, mark: Mark, nowMs: number): void {
     const asWritesBytes = writesBytes(writes);
     const isCommand = asWritesBytes > this.#limits.entryBytes;
     const neededBytes = isCommand ? commandBytes(entry) : asWritesBytes;
     let block = this.#blocks.at(-1);
-    if (block === undefined || block.usedBytes + neededBytes > block.bytes.length) {
+    const followsJump = isJump(this.last.timeMs, mark.timeMs);
+    if (block === undefined || followsJump || block.usedBytes + neededBytes > block.bytes.length) {
       const bytes = Buffer.allocUnsafeSlow(Math.max(neededBytes, this.#limits.blockBytes));
       while (this.#blocks.length > 0 && this.#sizeBytes + bytes.length > this.#limits.tailBytes) this.#dropOldest();
-      block = { bytes, usedBytes: 0, last: mark };
+      block = { bytes, followsJump, offsetMs: nowMs - mark.timeMs, usedBytes: 0, last: mark };
       this.#blocks.push(block);
       this.#sizeBytes += bytes.length;
     }
@@ -81,16 +87,25 @@ export class Tail {
     return block && readMark(block.bytes, offsetOf(block, index));
   }
 
-  /** Returns about `maxBytes` of the entries after `index`, which must be in the tail, and the mark after the last. */
+  /** Returns when the entry at `index` was applied, by the monotonic clock; undefined if it is outside the tail. */
+  appliedAtMs(index: number): number | undefined {
+    const [mark, block] = [this.markAt(index), this.#blocks.find(({ last }) => last.index >= index)];
+    return mark && block && mark.timeMs + block.offsetMs;
+  }
+
+  /**
+   * Returns about `maxBytes` of the entries after `index`, which must be in the tail, and the mark after the last. They
+   * end before a jump of the clock, so that the names of the segments show it.
+   */
   after(index: number, maxBytes: number): { readonly chunks: readonly Buffer[]; readonly last: Mark } {
     const chunks: Buffer[] = [];
     let sizeBytes = 0;
-    for (const block of this.#blocks) {
+    for (const [i, block] of this.#blocks.entries()) {
       if (block.last.index <= index) continue;
       const chunk = block.bytes.subarray(offsetOf(block, index + 1), block.usedBytes);
       chunks.push(chunk);
       sizeBytes += chunk.length;
-      if (sizeBytes >= maxBytes) return { chunks, last: block.last };
+      if (sizeBytes >= maxBytes || this.#blocks[i + 1]?.followsJump === true) return { chunks, last: block.last };
     }
     return { chunks, last: this.last };
   }

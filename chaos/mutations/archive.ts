@@ -6,8 +6,8 @@ export const ARCHIVE_MUTATIONS: readonly Mutation[] = [
     story: 'followers drop entries that are not archived yet, so a new leader cannot continue the log',
     profile: 'archive-leaders',
     file: 'backup/write/archiver.js',
-    find: 'this.#isSuperseded = false;\n        for (',
-    replace: 'this.#tail.reset(this.#tail.last);\n        for (',
+    find: 'this.#keeper.resign();',
+    replace: 'this.#tail.reset(this.#tail.last);',
   }),
   planted('archive-failed-upload-counts', {
     story: 'a segment counts as archived although its upload failed',

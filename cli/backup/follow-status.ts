@@ -16,16 +16,19 @@ export interface FollowParts {
 const NO_ARCHIVER: ArchiverStatus = {
   isLeader: true,
   timeline: 0,
+  timelineId: undefined,
   revision: 0,
   lagMs: 0,
   tailBytes: 0,
   isFailing: false,
+  isBroken: false,
   isConflict: false,
   segments: 0,
   bases: 0,
   bytes: 0,
   gaps: 0,
   failures: 0,
+  repairs: 0,
 };
 
 /** Returns the reason why the backup is unhealthy, if it is. */

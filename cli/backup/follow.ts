@@ -93,7 +93,7 @@ async function copyOnce({ settings, parts, logger, signal }: Following): Promise
     !mirror.wasVerified || (!isInContact() && archiver.status().revision === member.machine.revision);
   const cluster = copyName(clusterId, member.clusterId);
   const archiver: Archiver = new Archiver(member, {
-    archive: openArchive(settings.archive),
+    archive: openArchive(settings.archive, { writer: member }),
     logger,
     cluster,
     isPaused,

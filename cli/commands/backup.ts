@@ -3,6 +3,7 @@ import type { Archive } from '../../backup/archive.ts';
 import {
   BACKUP_FOLLOW_FLAGS,
   BACKUP_PRUNE_FLAGS,
+  BACKUP_REMOVE_FLAGS,
   BACKUP_RESTORE_FLAGS,
   BACKUP_VERIFY_FLAGS,
 } from '../../config/backup-flags.ts';
@@ -24,6 +25,7 @@ interface Subcommand {
 }
 
 const options = () => import('../../config/backup-command-options.ts');
+const deletions = () => import('../../master/archive/deletions.ts');
 const reports = () => import('../../master/archive/reports.ts');
 
 const SUBCOMMANDS: readonly Subcommand[] = [
@@ -70,8 +72,21 @@ const SUBCOMMANDS: readonly Subcommand[] = [
     flags: BACKUP_PRUNE_FLAGS,
     async run(archive, given) {
       const flags = parseFlags(BACKUP_PRUNE_FLAGS, given);
-      const retention = (await options()).retentionOf(flags, Date.now());
-      return (await reports()).pruneReport(archive, { retention, isDryRun: flags.get('dry-run') });
+      const retention = (await options()).retentionOf(flags);
+      const scope = { timeline: flags.get('timeline'), isDryRun: flags.get('dry-run') };
+      return (await deletions()).pruneReport(archive, retention, scope);
+    },
+  },
+  {
+    name: 'remove',
+    summary: 'delete a timeline',
+    description:
+      'Deletes a timeline with all its points, such as that of a copy that was started by mistake. It rejects the only timeline that can be restored, and one to which a cluster is seen to write.',
+    examples: ['remove --backup-url s3://backups/prod --timeline 2 --dry-run'],
+    flags: BACKUP_REMOVE_FLAGS,
+    async run(archive, given) {
+      const flags = parseFlags(BACKUP_REMOVE_FLAGS, given);
+      return (await deletions()).removeReport(archive, { timeline: flags.get('timeline'), isDryRun: flags.get('dry-run') });
     },
   },
 ];

@@ -7,7 +7,7 @@ import { type InitialMember, type MemberConfig, peerAddressOf } from '../../memb
 import { MEMBER_LIMITS } from '../../member/limits.ts';
 import type { AutoCompaction } from '../../member/upkeep/auto-compactor.ts';
 import type { ConnectionOptions, TransportName } from '../../rpc/connection-options.ts';
-import { type ArchiveSettings, archiveSettings } from '../backup-options.ts';
+import { type ArchiveSettings, backupSettings } from '../backup-options.ts';
 import { urlFault, withoutSlash } from '../flag.ts';
 import { rowOf } from '../setting.ts';
 import type { SettingName, Settings } from '../settings.ts';
@@ -78,7 +78,7 @@ function readOptions(settings: Settings): MemberOptions {
     trustsCertificates: settings.get('client-cert-auth'),
     peerTls: peerTls(settings, [...urls.peer, ...urls.advertisePeer]),
     log: logOptions(settings),
-    backup: archiveSettings(settings, process.env),
+    backup: backupSettings(settings, process.env),
     busyPollMs: busyPollMs(settings),
     withoutFsync: settings.get('unsafe-no-fsync'),
     notices: [...noticesOf(settings, apiUrls), ...exposureNotices(settings, { client: apiUrls, peer: urls.peer })],

@@ -14,3 +14,21 @@ export const ARCHIVE_SETTINGS = section(
     'backup-key-file': { type: 'file', secret: true, help: 'keys that encrypt the archive (openssl rand -base64 32)' },
   },
 );
+
+/** How much of the archive the leader keeps. */
+export const RETENTION_SETTINGS = section(
+  { group: 'Continuous backup', cluster: 'backup', modes: ['member', 'server', 'master', 'up'] },
+  {
+    'backup-keep-all': {
+      type: 'period',
+      help: 'how long every point stays restorable, such as 7d; without it, nothing is deleted',
+    },
+    'backup-keep-daily': { type: 'integer', min: 0, help: 'before that, the days that keep one base', default: '30' },
+    'backup-keep-monthly': {
+      type: 'integer',
+      min: 0,
+      help: 'before that, the months that keep one base',
+      default: '12',
+    },
+  },
+);

@@ -2,7 +2,7 @@ import { POLLING_LIMITS } from '../../io/node/polling.ts';
 import { TRANSPORT_NAMES } from '../../rpc/connection-options.ts';
 import { DEFAULT_CONFIG_FILE } from '../default-file.ts';
 import { section } from '../setting.ts';
-import { ARCHIVE_SETTINGS } from './backup.ts';
+import { ARCHIVE_SETTINGS, RETENTION_SETTINGS } from './backup.ts';
 import { withEtcdCompatibility } from './member-compatibility.ts';
 import { MEMBER_SECURITY } from './member-security.ts';
 import { ETCD, MASTER_DIRECTORY, MEMBER_MODES } from './modes.ts';
@@ -263,6 +263,7 @@ export const MEMBER_SETTINGS = withEtcdCompatibility({
   ...CLUSTER,
   ...MEMBER_SECURITY,
   ...ARCHIVE_SETTINGS,
+  ...RETENTION_SETTINGS,
   ...MONITORING,
   ...CORRUPTION,
   ...OTHER,

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Archiver } from '../../backup/write/archiver.ts';
-import { archiverMetrics } from '../../backup/write/status.ts';
+import type { TakenBase } from '../../backup/write/base-requests.ts';
+import { type ArchiverStatus, archiverMetrics } from '../../backup/write/status.ts';
 import type { ArchiveSettings } from '../../config/backup-options.ts';
 import { sleep } from '../../io/timers.ts';
 import type { Member } from '../../member/member.ts';
@@ -15,7 +16,7 @@ import { openArchive } from './open.ts';
 export class MemberBackup {
   readonly #member: Member;
   readonly #logger: Logger;
-  #identity: unknown;
+  #settings: ArchiveSettings | undefined;
   #archiver: Archiver | undefined;
 
   constructor(member: Member, settings: ArchiveSettings | undefined, logger: Logger) {
@@ -24,9 +25,23 @@ export class MemberBackup {
     this.#start(settings);
   }
 
+  get settings(): ArchiveSettings | undefined {
+    return this.#settings;
+  }
+
+  status(): ArchiverStatus | undefined {
+    return this.#archiver?.status();
+  }
+
+  /** Uploads a base with every write so far. Only the leader can. Errors: Error. */
+  async takeBase(): Promise<TakenBase> {
+    if (this.#archiver === undefined) throw new Error('continuous backup is off: the cluster has no --backup-url');
+    return this.#archiver.takeBase();
+  }
+
   /** Switches to another archive or to none, and reports whether that is a change. */
   async use(settings: ArchiveSettings | undefined): Promise<boolean> {
-    if (isDeepStrictEqual(identityOf(settings), this.#identity) || !this.#member.isRunning) return false;
+    if (isDeepStrictEqual(identityOf(settings), identityOf(this.#settings)) || !this.#member.isRunning) return false;
     const old = this.#archiver;
     this.#start(settings);
     await old?.close();
@@ -55,22 +70,26 @@ export class MemberBackup {
   }
 
   #start(settings: ArchiveSettings | undefined): void {
-    this.#identity = identityOf(settings);
+    this.#settings = settings;
     this.#member.replica.follow(undefined);
     this.#archiver = settings && startArchiver(this.#member, settings, this.#logger);
   }
 }
 
 const identityOf = (settings: ArchiveSettings | undefined): unknown =>
-  settings && [JSON.stringify(settings.target), settings.keys];
+  settings && [JSON.stringify(settings.target), settings.keys, settings.retention];
+
+/** Returns the place of an archive, without credentials. */
+export function locationOf({ target }: ArchiveSettings): string {
+  return target.type === 'file' ? target.path : `${target.s3.bucketUrl}${target.s3.prefix}`;
+}
 
 function startArchiver(member: Member, settings: ArchiveSettings, logger: Logger): Archiver {
-  const { target, certificates } = settings;
-  const archive = openArchive(settings);
-  const location = target.type === 'file' ? target.path : `${target.s3.bucketUrl}${target.s3.prefix}`;
-  logger.info({ location, encrypted: archive.isEncrypted }, 'continuous backup is on');
+  const { certificates, retention } = settings;
+  const archive = openArchive(settings, { writer: member });
+  logger.info({ location: locationOf(settings), encrypted: archive.isEncrypted }, 'continuous backup is on');
   if (certificates !== undefined && !archive.isEncrypted)
     logger.warn({}, 'without --backup-key-file the archive is not encrypted and omits the certificates and keys');
   const files = certificates && (() => readCertificates(certificates));
-  return new Archiver(member, { archive, logger, files });
+  return new Archiver(member, { archive, logger, files, retention });
 }

@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { Archive } from '../../backup/archive.ts';
 import { ArchiveError } from '../../backup/archive-error.ts';
 import { S3_LIMITS } from '../../backup/limits.ts';
@@ -7,17 +8,29 @@ import type { ArchiveSettings } from '../../config/backup-options.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { nodeRandom } from '../../io/node/random.ts';
+import type { Member } from '../../member/member.ts';
+
+/** The file in a member's data directory that names the directory in which it has seen its archive. */
+const RECEIPT = '.backup-directory';
+
+interface Use {
+  /** The attempts of a request to S3. */
+  readonly attempts?: number;
+  /** The member whose archiver uses the archive. */
+  readonly writer?: Member;
+}
 
 /** Opens an archive without contacting it. The caller must close its store. */
-export function openArchive({ target, keys }: ArchiveSettings, attempts?: number): Archive {
+export function openArchive({ target, keys }: ArchiveSettings, { attempts, writer }: Use = {}): Archive {
+  const receipt = writer && join(writer.config.dataDir, RECEIPT);
   const io = { clock: nodeClock, random: nodeRandom, attempts };
-  const store = target.type === 'file' ? new FileStore(target.path) : new S3Store(target.s3, io);
-  return new Archive(store, { keys, random: nodeRandom });
+  const store = target.type === 'file' ? new FileStore(target.path, receipt) : new S3Store(target.s3, io);
+  return new Archive(store, { keys, random: nodeRandom, mayCompress: writer && (() => writer.isUpgraded) });
 }
 
 /** Runs a command on an archive. A wrong key and a point outside the archive become usage errors. */
 export async function withArchive<T>(settings: ArchiveSettings, work: (archive: Archive) => Promise<T>): Promise<T> {
-  const archive = openArchive(settings, S3_LIMITS.commandAttempts);
+  const archive = openArchive(settings, { attempts: S3_LIMITS.commandAttempts });
   try {
     return await work(archive);
   } catch (error) {

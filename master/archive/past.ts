@@ -19,6 +19,8 @@ import { openArchive } from './open.ts';
 const MAX_SPAN_BYTES = 1024 * 1024 * 1024;
 /** The amount of work between two turns of other tasks. */
 const STEP = { limit: 2_000, maxBytes: 2 * 1024 * 1024 } as const;
+/** The same amount in compressed segments. */
+const STEP_STORED_BYTES = STEP.maxBytes / 8;
 
 /** Opens an archive for an API server, without contacting it. */
 export function openPastArchive(settings: ArchiveSettings): PastArchive & { close(): void } {
@@ -52,12 +54,20 @@ async function load(
   signal: AbortSignal,
 ): Promise<Span> {
   const segments = listing.segments.filter(({ index, first }) => index > base.index && first <= last.index);
-  if (segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, base.sizeBytes) > MAX_SPAN_BYTES)
-    throw new Error('this part exceeds 1 GiB; restore it with --snapshot-file and use keelson snapshot inspect');
+  const limit = (sizeBytes: number): void => {
+    if (sizeBytes > MAX_SPAN_BYTES)
+      throw new Error('this part exceeds 1 GiB; restore it with --snapshot-file and use keelson snapshot inspect');
+  };
+  limit(segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, base.sizeBytes));
+  let loadedBytes = 0;
+  const onChunk = (sizeBytes: number): void => {
+    loadedBytes += sizeBytes;
+    limit(loadedBytes);
+  };
   const backend = await memoryBackend();
   const times = new RevisionTimes(Number.POSITIVE_INFINITY);
   times.add(base.revision, base.timeMs);
-  const replay = await Replay.from(base, { archive, timeline: listing.timeline, backend });
+  const replay = await Replay.from(base, { archive, timeline: listing.timeline, backend, onChunk });
   const isBeyond = (_: Point, next: Point): boolean => {
     if (next.index <= last.index) times.add(next.revision, next.timeMs);
     return next.index > last.index;
@@ -83,7 +93,7 @@ function* batchesOf(segments: readonly Segment[]): Generator<readonly Segment[]>
   for (const segment of segments) {
     batch.push(segment);
     sizeBytes += segment.sizeBytes;
-    if (sizeBytes < STEP.maxBytes && batch.length < STEP.limit) continue;
+    if (sizeBytes < STEP_STORED_BYTES && batch.length < STEP.limit) continue;
     yield batch;
     [batch, sizeBytes] = [[], 0];
   }

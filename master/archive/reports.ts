@@ -2,7 +2,6 @@ import type { Archive, Listing } from '../../backup/archive.ts';
 import { chainsOf } from '../../backup/chains.ts';
 import { type Point, pointText } from '../../backup/format/names.ts';
 import type { StoredObject } from '../../backup/object-store.ts';
-import { planPruning, prune, type Retention } from '../../backup/prune.ts';
 import { listArchive, listedProblems } from '../../backup/read/plan.ts';
 import { verifyArchive } from '../../backup/read/verify.ts';
 import { sizeText } from '../../base/size-text.ts';
@@ -72,29 +71,10 @@ export async function verifyReport(archive: Archive, timeline: number | undefine
   };
 }
 
-export async function pruneReport(
-  archive: Archive,
-  { retention, isDryRun }: { readonly retention: Retention; readonly isDryRun: boolean },
-): Promise<Report> {
-  const prunings = await whileWaiting('Checking what must be kept', planPruning(archive, retention));
-  if (!isDryRun) for (const pruning of prunings) await prune(archive, pruning, progressOf('Deleting'));
-  const lines = prunings.map(
-    ({ timeline, anchor, objects }) =>
-      `Timeline ${timeline.number}: ${isDryRun ? 'would delete' : 'deleted'} ${counted(objects.length, 'object')} (${sizeText(bytesOf(objects))}); the log is kept from ${pointText(anchor)}.`,
-  );
-  const timelines = prunings.map(({ timeline, anchor, objects }) => ({
-    timeline: timeline.number,
-    keptFrom: pointData(anchor),
-    objects: objects.map(({ name }) => name),
-    sizeBytes: bytesOf(objects),
-  }));
-  return { data: { dryRun: isDryRun, timelines }, lines: lines.length > 0 ? lines : ['Nothing to delete.'] };
-}
-
 export function counted(count: number, one: string, many = `${one}s`): string {
   return `${count} ${count === 1 ? one : many}`;
 }
 
-function bytesOf(objects: readonly StoredObject[]): number {
+export function bytesOf(objects: readonly StoredObject[]): number {
   return objects.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
 }

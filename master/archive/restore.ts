@@ -4,12 +4,15 @@ import { dirname, join } from 'node:path';
 import type { Archive } from '../../backup/archive.ts';
 import { newestFiles } from '../../backup/files.ts';
 import { type Base, pointText } from '../../backup/format/names.ts';
+import { CLOCK_LIMITS } from '../../backup/limits.ts';
 import { type Plan, planRestore } from '../../backup/read/plan.ts';
+import { findRunningSource } from '../../backup/read/source.ts';
 import { fromAnyBase, type Restored, raisedRevision, restoreInto } from '../../backup/read/restore.ts';
 import type { BackupRestoreSettings } from '../../config/backup-command-options.ts';
 import type { CertDirectory } from '../../config/backup-options.ts';
 import type { RestoreSettings } from '../../config/snapshot-options.ts';
 import { UsageError } from '../../config/usage-error.ts';
+import { nodeClock } from '../../io/node/clock.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import { restoreRows } from '../../member/start/restore-etcd-file.ts';
 import type { Backend } from '../../storage/backend/backend.ts';
@@ -30,9 +33,12 @@ export async function restoreReport(archive: Archive, settings: BackupRestoreSet
   const { target, snapshotFile } = settings;
   const plan = await whileWaiting('Listing the archive', planRestore(archive, target, settings.timeline));
   const { timeline } = plan.listing;
-  const files = await newestFiles(archive, timeline);
+  const files = await newestFiles(archive, timeline, ({ message }) =>
+    warn(`${message}; using earlier certificates and keys`),
+  );
   const { member, certDir, command } = destinationOf(settings, layoutOf(files));
   if (certDir !== undefined) checkCertificates(files, certDir);
+  if (snapshotFile === undefined) await checkSource(archive, settings);
   for (const warning of plan.warnings) warn(warning);
   const raiseTo = raisedRevision(plan, member.bumpRevision);
   const attempt = (base: Base): Promise<Restored> => {
@@ -62,6 +68,17 @@ export async function restoreReport(archive: Archive, settings: BackupRestoreSet
         : []),
     ],
   };
+}
+
+/** Two clusters with the same keys and nodes would work against each other, so a master does not start beside its source. */
+async function checkSource(archive: Archive, { startsMaster = false }: BackupRestoreSettings): Promise<void> {
+  const watch = { clock: nodeClock, quietMs: startsMaster ? CLOCK_LIMITS.masterQuietMs : CLOCK_LIMITS.watchMs };
+  const running = await whileWaiting('Checking that the source has stopped', findRunningSource(archive, watch));
+  if (running === undefined) return;
+  const fact = `the cluster that writes timeline ${running} is still running`;
+  if (startsMaster)
+    throw new UsageError(`--restore: ${fact}; stop all its masters first, or try the backup with keelson backup drill`);
+  warn(`${fact}; stop it before you start the copy, or give the copy another --backup-url`);
 }
 
 interface Destination {

@@ -2,7 +2,7 @@
 import { mkdir } from 'node:fs/promises';
 import { pathToFileURL } from 'node:url';
 import { apiServerSettings } from '../../config/apiserver/options.ts';
-import { archiveSettings } from '../../config/backup-options.ts';
+import { archiveSettings, backupSettings } from '../../config/backup-options.ts';
 import { SETTINGS, type SettingName, Settings } from '../../config/settings.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { defaultShared } from '../derived-settings.ts';
@@ -82,7 +82,7 @@ export async function resolveSettings(
     texts.set(name, paths.join());
   }
   const settings = given.withTexts(texts, { kind: 'cluster', place: "the cluster's settings" });
-  settings.check(() => archiveSettings(settings, process.env));
+  settings.check(() => backupSettings(settings, process.env));
   const content = encryptionConfigOf({ values, keys: cluster.keys });
   const resolved = settings.with({
     [PROVIDER_CONFIG]: content && (await placeFile({ content }, directory, ENCRYPTION_FILE)),

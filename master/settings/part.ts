@@ -1,4 +1,4 @@
-import { archiveSettings } from '../../config/backup-options.ts';
+import { backupSettings } from '../../config/backup-options.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import type { MasterApiServer } from '../api-server.ts';
 import { auditOwn } from '../audit/queue.ts';
@@ -45,7 +45,7 @@ export async function startSettings(
   const use = async (settings: ClusterSettings): Promise<boolean> => {
     master.settings = await local.resolve(settings);
     await issueLeaves();
-    const archive = archiveSettings(master.settings, process.env);
+    const archive = backupSettings(master.settings, process.env);
     if (archive !== undefined && master.settings.get('secrets-encryption'))
       logger.warn(
         {},

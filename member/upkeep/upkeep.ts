@@ -45,6 +45,8 @@ export class Upkeep {
   readonly #format: ClusterFormat;
   readonly #stateCheck: StateCheck;
   readonly #corruptCheck: CorruptCheck | undefined;
+  /** The members whose last response was that of a release after 0.2.0. */
+  readonly #upgraded = new Set<MemberId>();
   #nextProbeMs = 0;
 
   constructor(context: UpkeepOptions) {
@@ -100,6 +102,11 @@ export class Upkeep {
     return this.#stalls.stuckMs >= FITNESS_LIMITS.probeMs && !this.fitness.isStalled(this.#member.leader);
   }
 
+  /** Whether all members are known to run a release after 0.2.0. */
+  get isUpgraded(): boolean {
+    return this.#member.otherMembers().every(({ ID }) => this.#upgraded.has(ID));
+  }
+
   tick(): void {
     this.#space.tick();
     this.#format.tick();
@@ -142,6 +149,7 @@ export class Upkeep {
         .then((status) => {
           metrics.roundTrip(ID, clock.nowMs() - startMs);
           this.#format.heard(ID, status);
+          this.#upgraded[status.fitness === undefined ? 'delete' : 'add'](ID);
           this.fitness.heard(ID, { sent, report: status.fitness });
         })
         .catch(() => {

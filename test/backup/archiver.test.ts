@@ -201,8 +201,8 @@ test('a restore avoids a damaged base, and pruning keeps an intact base for ever
   for (const name of store.objects.keys()) if (/\/base\/.*-5$/.test(name)) store.objects.set(name, Buffer.alloc(0));
   assert.equal(await latest(store), 'a=4');
 
-  assert.deepEqual(await planPruning(archive, { allSinceMs: 0, daily: 0, monthly: 0 }), []);
-  for (const pruning of await planPruning(archive, { allSinceMs: Date.now(), daily: 0, monthly: 0 }))
+  assert.deepEqual(await planPruning(archive, { allMs: 3_600_000, daily: 0, monthly: 0 }, { nowMs: Date.now() }), []);
+  for (const pruning of await planPruning(archive, { allMs: 0, daily: 0, monthly: 0 }, { nowMs: Date.now() }))
     await prune(archive, pruning);
   const ranges = (await listArchive(archive)).flatMap(chainsOf).map(({ start, end }) => [start.revision, end.revision]);
   assert.deepEqual(ranges, [[4, 5]]);

@@ -15,8 +15,9 @@ test('retention thins out with age, leaves no hole, and can be repeated', async 
     await archive.write(timeline, segmentName(1, index, point), []);
     await archive.write(timeline, baseName(1, point), []);
   }
-  const retention = { allSinceMs: Date.parse('2026-04-09T13:00Z'), daily: 3, monthly: 3 };
-  for (const pruning of await planPruning(archive, retention)) await prune(archive, pruning);
+  const retention = { allMs: 86_400_000, daily: 3, monthly: 3 };
+  const now = { nowMs: Date.parse('2026-04-10T13:00Z') };
+  for (const pruning of await planPruning(archive, retention, now)) await prune(archive, pruning);
   const listing = await archive.list(timeline);
   assert.deepEqual(
     listing.bases.map(({ timeMs }) => new Date(timeMs).toISOString().slice(5, 13)),
@@ -27,5 +28,5 @@ test('retention thins out with age, leaves no hole, and can be repeated', async 
     [199, 200],
   );
   assert.deepEqual(holesOf(listing), []);
-  assert.deepEqual(await planPruning(archive, retention), []);
+  assert.deepEqual(await planPruning(archive, retention, now), []);
 });

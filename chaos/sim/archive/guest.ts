@@ -1,5 +1,6 @@
 import { Archive } from '../../../backup/archive.ts';
 import { ArchiveError, messageOf } from '../../../backup/archive-error.ts';
+import { INLINE_CODEC } from '../../../backup/format/codec.ts';
 import { archiveKey } from '../../../backup/format/keys.ts';
 import type { ArchiverLimits } from '../../../backup/limits.ts';
 import type { ObjectStore } from '../../../backup/object-store.ts';
@@ -82,7 +83,7 @@ export class Archivers implements Guest {
 
   #archiveOn(store: ObjectStore): Archive {
     const keys = this.#secret === undefined ? [] : [archiveKey(this.#secret)];
-    return new Archive(store, { keys, random: new Prng(this.#prng.uint32()) });
+    return new Archive(store, { keys, codec: INLINE_CODEC, random: new Prng(this.#prng.uint32()) });
   }
 
   #attach(): void {
@@ -110,8 +111,8 @@ export class Archivers implements Guest {
     const archive = this.#archiveOn(this.#objects);
     for (await clock.sleep(1500); !world.isOver; await clock.sleep(1500)) {
       try {
-        const retention = { allSinceMs: clock.wallMs() - 1000, daily: 1, monthly: 0 };
-        for (const pruning of await planPruning(archive, retention)) await prune(archive, pruning);
+        const retention = { allMs: 1000, daily: 1, monthly: 0 };
+        for (const pruning of await planPruning(archive, retention, { nowMs: clock.wallMs() })) await prune(archive, pruning);
       } catch (error) {
         const isEmpty = error instanceof ArchiveError && error.code === 'OUT_OF_RANGE';
         if (!isEmpty) world.verdicts.push(['guest', [`archive: pruning failed: ${messageOf(error)}`]]);

@@ -46,8 +46,8 @@ export class SimStore implements ObjectStore {
     yield* await this.#request(async () => this.#objects.get(name));
   }
 
-  list(prefix: string, after?: string): Promise<readonly StoredObject[]> {
-    return this.#request(() => this.#objects.list(prefix, after));
+  list(prefix: string, after?: string, limit?: number): Promise<readonly StoredObject[]> {
+    return this.#request(() => this.#objects.list(prefix, after, limit));
   }
 
   remove(name: string): Promise<void> {

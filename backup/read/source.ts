@@ -1,0 +1,35 @@
+import type { Clock } from '../../io/interfaces.ts';
+import { sleep } from '../../io/timers.ts';
+import type { Archive } from '../archive.ts';
+import { isLater } from '../chains.ts';
+import { CLOCK_LIMITS } from '../limits.ts';
+
+export interface SourceWatch {
+  readonly clock: Clock;
+  /** The longest pause between the uploads of a running cluster of the expected kind. */
+  readonly quietMs: number;
+  /** The only timeline to watch. */
+  readonly timeline?: number;
+}
+
+/**
+ * Returns the number of a timeline to which a cluster still writes, if any. It watches the archive until the newest
+ * object is `quietMs` old, and for a moment in any case, because this machine's clock may be ahead. Errors: ArchiveError.
+ */
+export async function findRunningSource(archive: Archive, watch: SourceWatch): Promise<number | undefined> {
+  const { clock, quietMs, timeline } = watch;
+  const watched = (await archive.timelines()).filter(({ number }) => (timeline ?? number) === number);
+  const heads = await Promise.all(watched.map((each) => archive.head(each)));
+  const ageMs = clock.wallMs() - Math.max(...heads.map((head) => head?.timeMs ?? 0));
+  if (ageMs > CLOCK_LIMITS.overMs) return undefined;
+  const untilMs = clock.nowMs() + Math.min(quietMs, Math.max(CLOCK_LIMITS.watchMs, quietMs - ageMs));
+  while (clock.nowMs() < untilMs) {
+    await sleep(clock, CLOCK_LIMITS.lookMs);
+    for (const [i, each] of watched.entries()) {
+      const head = heads[i];
+      const added = await archive.segments(each, head?.index ?? 0);
+      if (added.some((segment) => head === undefined || isLater(segment, head))) return each.number;
+    }
+  }
+  return undefined;
+}

@@ -1,0 +1,59 @@
+import type { Archive } from '../../backup/archive.ts';
+import { pointText } from '../../backup/format/names.ts';
+import { CLOCK_LIMITS } from '../../backup/limits.ts';
+import { listTimeline, planPruning, prune, type Retention, removeTimeline } from '../../backup/prune.ts';
+import { findTimelines } from '../../backup/read/plan.ts';
+import { findRunningSource } from '../../backup/read/source.ts';
+import { sizeText } from '../../base/size-text.ts';
+import { UsageError } from '../../config/usage-error.ts';
+import { nodeClock } from '../../io/node/clock.ts';
+import { progressOf, whileWaiting } from './progress.ts';
+import { bytesOf, counted, pointData, type Report } from './reports.ts';
+
+interface Scope {
+  readonly timeline: number | undefined;
+  readonly isDryRun: boolean;
+}
+
+/** Runs `keelson backup prune`. Errors: ArchiveError. */
+export async function pruneReport(
+  archive: Archive,
+  retention: Retention,
+  { timeline: only, isDryRun }: Scope,
+): Promise<Report> {
+  const planned = planPruning(archive, retention, { nowMs: nodeClock.wallMs(), timeline: only });
+  const prunings = await whileWaiting('Checking what must be kept', planned);
+  if (!isDryRun) for (const pruning of prunings) await prune(archive, pruning, progressOf('Deleting'));
+  const lines = prunings.map(
+    ({ timeline, anchor, objects }) =>
+      `Timeline ${timeline.number}: ${isDryRun ? 'would delete' : 'deleted'} ${counted(objects.length, 'object')} (${sizeText(bytesOf(objects))}); the log is kept from ${pointText(anchor)}.`,
+  );
+  const timelines = prunings.map(({ timeline, anchor, objects }) => ({
+    timeline: timeline.number,
+    keptFrom: pointData(anchor),
+    objects: objects.map(({ name }) => name),
+    sizeBytes: bytesOf(objects),
+  }));
+  return { data: { dryRun: isDryRun, timelines }, lines: lines.length > 0 ? lines : ['Nothing to delete.'] };
+}
+
+/** Runs `keelson backup remove`. Errors: ArchiveError, UsageError. */
+export async function removeReport(archive: Archive, { timeline: number, isDryRun }: Scope): Promise<Report> {
+  if (number === undefined) throw new UsageError('--timeline is required; keelson backup list shows the timelines');
+  await findTimelines(archive, number);
+  const others = (await archive.timelines()).filter((other) => other.number !== number && other.id !== '');
+  if ((await Promise.all(others.map((other) => archive.bases(other)))).flat().length === 0)
+    throw new UsageError(`no timeline but ${number} can be restored; to discard the whole backup, delete it in its store`);
+  const watch = { clock: nodeClock, quietMs: CLOCK_LIMITS.masterQuietMs, timeline: number };
+  if ((await whileWaiting('Watching the timeline', findRunningSource(archive, watch))) !== undefined)
+    throw new UsageError(`a running cluster writes to timeline ${number}: stop it, or give it another --backup-url`);
+  const objects = await whileWaiting('Listing the timeline', listTimeline(archive, number));
+  if (!isDryRun) await removeTimeline(archive, { number, objects }, progressOf('Deleting'));
+  const sizeBytes = bytesOf(objects);
+  return {
+    data: { dryRun: isDryRun, timeline: number, objects: objects.map(({ name }) => name), sizeBytes },
+    lines: [
+      `Timeline ${number}: ${isDryRun ? 'would delete' : 'deleted'} ${counted(objects.length, 'object')} (${sizeText(sizeBytes)}).`,
+    ],
+  };
+}
