@@ -23,14 +23,22 @@ export interface StoreCheck {
 
 /**
  * Checks every object of a store. `valuesUnder` yields the keys with a prefix, in any order and as of one revision.
- * Errors: those of `valuesUnder`.
+ * `inspect` receives each decrypted value, and throws if it is unreadable. Errors: those of `valuesUnder`.
  */
 export async function checkStore(
   valuesUnder: (prefix: string) => AsyncIterable<KeyValue>,
   options: CheckOptions,
+  inspect = checkObject,
 ): Promise<StoreCheck> {
   const root = `${options.prefix}/`;
   const resources = await storedResources(valuesUnder, options);
+  const problemOf = (versions: Versions, stored: KeyValue): Problem | undefined => {
+    try {
+      return inspect(versions, decrypted(versions[0], stored, options));
+    } catch (error) {
+      return { problem: 'unreadable', reason: unreadableText(error) };
+    }
+  };
   const findings: Finding[] = [];
   let objects = 0;
   for await (const stored of valuesUnder(root)) {
@@ -38,16 +46,8 @@ export async function checkStore(
     if (found === undefined) continue;
     objects++;
     const problem: Problem | undefined =
-      typeof found === 'string' ? { problem: 'not-served', reason: found } : problemOf(found, stored, options);
+      typeof found === 'string' ? { problem: 'not-served', reason: found } : problemOf(found, stored);
     if (problem !== undefined) findings.push({ key: utf8Text(bytesOf(stored.key)), ...problem });
   }
   return { objects, findings: findings.sort((a, b) => (a.key < b.key ? -1 : 1)) };
-}
-
-function problemOf(versions: Versions, stored: KeyValue, options: CheckOptions): Problem | undefined {
-  try {
-    return checkObject(versions, decrypted(versions[0], stored, options));
-  } catch (error) {
-    return { problem: 'unreadable', reason: unreadableText(error) };
-  }
 }

@@ -65,6 +65,7 @@ export interface RestoreOptions {
   /** The revision that the restored store starts at, with all earlier ones compacted; undefined keeps the history. */
   readonly raiseTo: number | undefined;
   readonly dropAuth: boolean;
+  readonly hashesAll?: boolean;
   readonly onProgress?: OnProgress | undefined;
 }
 
@@ -87,8 +88,8 @@ export function raisedRevision({ highestRevision }: Plan, bump: number): number 
  * position belong to the old cluster and are omitted. Errors: ArchiveError, DiskError.
  */
 export async function restoreInto(plan: Plan, base: Base, options: RestoreOptions): Promise<Restored> {
-  const { archive, backend, raiseTo, dropAuth, onProgress } = options;
-  const replay = await replayTo(plan, base, { archive, backend, onProgress });
+  const { backend, raiseTo, dropAuth } = options;
+  const replay = await replayTo(plan, base, options);
   const keys = replay.mark.keys ?? (await replay.machine()).size().keys;
   const last: BackendOp[] = replay.state.otherRows().filter(({ space, key }) => {
     if (space === 'meta') return compareBytes(key, META.compact) === 0;

@@ -115,11 +115,7 @@ export async function foundSettings(
   pki: string,
 ): Promise<StartSettings> {
   const state = await readState(kv);
-  const stored = openRecord(state.record, sealKey)?.current;
-  const base =
-    stored !== undefined && stored.version > copy.version && stored.keys.all.length >= copy.keys.all.length
-      ? stored
-      : withoutApplied(copy);
+  const base = chooseRestored(copy, openRecord(state.record, sealKey)?.current);
   const values = applyChanges(withoutBackup(base).values, pick(overrides.values, guardsData));
   const lost = state.record?.encrypts === true ? await findUnreadableSecret(kv, { ...base, values }) : undefined;
   if (lost !== undefined && overrides.values[SECRETS_ENCRYPTION] !== null)
@@ -135,6 +131,12 @@ export async function foundSettings(
     throw createFailure('the settings changed during the start');
   return { copy: current, running: current };
 }
+
+/** Returns the settings that a restored cluster continues with: those among its keys, unless its store has newer ones. */
+export const chooseRestored = (copy: KeptSettings, stored: ClusterSettings | undefined): ClusterSettings =>
+  stored !== undefined && stored.version > copy.version && stored.keys.all.length >= copy.keys.all.length
+    ? stored
+    : withoutApplied(copy);
 
 /** A trial restore must not write to the archive of the cluster that it copies, unless its own flags say so. */
 export const withoutBackup = (settings: ClusterSettings): ClusterSettings => ({

@@ -1,0 +1,39 @@
+import { forEachRow } from '../../member/start/restore-machine.ts';
+import { decodeKeyValue, type KeyValue } from '../../proto/gen/etcd.ts';
+import type { Backend } from '../../storage/backend/backend.ts';
+import { decodeRevisionKey } from '../../storage/mvcc/revision-key.ts';
+
+/** The number of values that are in memory at a time. */
+const BATCH_VALUES = 32;
+
+/** The keys of a backend as of its newest revision. */
+export interface BackendValues {
+  readonly keys: number;
+  /** Yields the keys with a prefix in the order of their last writes. Errors: DiskError. */
+  under(prefix: string): AsyncIterable<KeyValue>;
+}
+
+/** Finds the current row of each key. Keys are kept in memory, values are not. Errors: DiskError. */
+export async function indexValues(backend: Backend): Promise<BackendValues> {
+  const rows = new Map<string, string>();
+  await forEachRow(backend, 'revision', (row, value) => {
+    // A row without a value records a raise of the revision.
+    if (value.length === 0) return;
+    const { key } = decodeKeyValue(value);
+    rows.delete(key);
+    if (decodeRevisionKey(row)?.tombstone === false) rows.set(key, Buffer.from(row).toString('latin1'));
+  });
+  const read = async (batch: readonly Uint8Array[]): Promise<readonly KeyValue[]> =>
+    (await backend.getMany('revision', batch)).flatMap((value) => (value === undefined ? [] : [decodeKeyValue(value)]));
+  return {
+    keys: rows.size,
+    async *under(prefix) {
+      const batch: Uint8Array[] = [];
+      for (const [key, row] of rows) {
+        if (key.startsWith(prefix)) batch.push(Buffer.from(row, 'latin1'));
+        if (batch.length === BATCH_VALUES) yield* await read(batch.splice(0));
+      }
+      if (batch.length > 0) yield* await read(batch);
+    },
+  };
+}

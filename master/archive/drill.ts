@@ -1,0 +1,108 @@
+import { mkdir, mkdtemp, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { CheckOptions } from '../../apiserver/store-check/stored-resources.ts';
+import type { Archive } from '../../backup/archive.ts';
+import { newestFiles } from '../../backup/files.ts';
+import type { Base, Point } from '../../backup/format/names.ts';
+import { planRestore, type Target } from '../../backup/read/plan.ts';
+import { bytesToRead, fromAnyBase, type OnProgress, raisedRevision, restoreInto } from '../../backup/read/restore.ts';
+import type { CertDirectory } from '../../config/backup-options.ts';
+import { restoreSettings } from '../../config/snapshot-options.ts';
+import type { MemberConfig } from '../../member/config.ts';
+import { restoreRows } from '../../member/start/restore-etcd-file.ts';
+import type { Backend } from '../../storage/backend/backend.ts';
+import { layoutOf } from './certificates.ts';
+import { indexValues } from './current-values.ts';
+import { findKeyProblems } from './drill-keys.ts';
+import { type OutsideKnowledge, readObjects } from './drill-objects.ts';
+import { restoreConfig, restoreIo } from './snapshot-restore.ts';
+
+export interface DrillOptions extends OutsideKnowledge {
+  readonly target: Target;
+  readonly timeline?: number | undefined;
+  /** Where the temporary copy goes. */
+  readonly directory: string;
+  readonly onProgress?: OnProgress | undefined;
+}
+
+/** The result of a drill whose store could be restored. It survives JSON. */
+export interface Drill {
+  readonly timeline: number;
+  readonly point: Point;
+  /** The number of keys in the store. */
+  readonly keys: number;
+  /** The number of Kubernetes objects that were read. */
+  readonly objects: number;
+  /** The kind of server whose certificates and keys the archive has. */
+  readonly certificates: CertDirectory['layout'] | 'none';
+  /** Why the restored cluster would not work. The texts name keys of the store, and never quote a value. */
+  readonly problems: readonly string[];
+  /** What does not prevent a restore, but should be known. */
+  readonly warnings: readonly string[];
+  readonly tookMs: number;
+}
+
+/** The store that a drill has restored. */
+export interface DrillCopy {
+  readonly drill: Drill;
+  readonly member: MemberConfig;
+  readonly stored: CheckOptions;
+}
+
+/**
+ * Restores a point into a private folder of `directory`, checks the state hash of every entry, the archived keys and
+ * every Kubernetes object, and removes the folder. It only reads the archive.
+ * Errors: ArchiveError if the store cannot be restored; DiskError, with NO_SPACE before the download.
+ */
+export async function drillArchive(archive: Archive, options: DrillOptions): Promise<Drill> {
+  await mkdir(options.directory, { recursive: true, mode: 0o700 });
+  const directory = await mkdtemp(join(options.directory, 'keelson-drill-'));
+  try {
+    return (await drillInto(archive, { ...options, directory })).drill;
+  } finally {
+    await rm(directory, { recursive: true, force: true });
+  }
+}
+
+/** Runs a drill in an empty directory, which the caller removes. Errors: as for `drillArchive`. */
+export async function drillInto(archive: Archive, options: DrillOptions): Promise<DrillCopy> {
+  const startMs = performance.now();
+  const plan = await planRestore(archive, options.target, options.timeline);
+  const { timeline } = plan.listing;
+  const files = await newestFiles(archive, timeline);
+  const settings = restoreSettings(new Map([['data-dir', join(options.directory, 'store')]]));
+  const member = restoreConfig(settings);
+  const raiseTo = raisedRevision(plan, settings.bumpRevision);
+  const attempt = (base: Base) => {
+    const load = async (backend: Backend) => {
+      // Nobody connects to this store, and its users would keep out the API server of --keep.
+      const how = { archive, backend, raiseTo, dropAuth: true, hashesAll: true, onProgress: options.onProgress };
+      const restored = await restoreInto(plan, base, how);
+      const values = await indexValues(backend);
+      return { restored, keys: values.keys, read: await readObjects(values, { ...options, files }) };
+    };
+    return restoreRows(member, restoreIo(), { token: 'drill', neededBytes: bytesToRead(plan, base), load });
+  };
+  const warnings = [...plan.warnings];
+  const { restored, keys, read } = await fromAnyBase(plan, attempt, ({ message }) =>
+    warnings.push(`${message}; an earlier base was used`),
+  );
+  const { index, revision, timeMs } = restored.point;
+  const lostKeys = archive.isEncrypted && read.isOfMasters && layoutOf(files) !== 'master';
+  const drill: Drill = {
+    timeline: timeline.number,
+    point: { index, revision, timeMs },
+    keys,
+    objects: read.objects,
+    certificates: layoutOf(files) ?? 'none',
+    problems: [
+      ...(keys === restored.keys ? [] : [`the restored store has ${keys} keys, but the cluster had ${restored.keys}`]),
+      ...(lostKeys ? ["the archive lacks the masters' CAs and keys, which keelson server --restore needs"] : []),
+      ...findKeyProblems(files, Date.now()),
+      ...read.problems,
+    ],
+    warnings: [...warnings, ...read.warnings],
+    tookMs: Math.round(performance.now() - startMs),
+  };
+  return { drill, member, stored: read.stored };
+}
