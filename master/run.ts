@@ -25,11 +25,11 @@ import { lockedDirectory } from './process/locked-directory.ts';
 import { createLogger, logNotices } from './process/log.ts';
 import { checkDirectory } from './process/preflight.ts';
 import type { Service } from './process/shutdown.ts';
-import { initialSettings } from './settings/convert.ts';
+import { captureOverrides, initialSettings } from './settings/convert.ts';
 import { readCopy } from './settings/copy.ts';
 import { LocalSettings } from './settings/local.ts';
 import { startSettings } from './settings/part.ts';
-import { withoutBackup } from './settings/start-check.ts';
+import { detachFromSource, OTHER_STORES } from './settings/start-check.ts';
 import type { Placement } from './start.ts';
 import { collectMasterMetrics } from './status/metrics.ts';
 import { registerApiServer } from './status/registration.ts';
@@ -114,12 +114,17 @@ async function openDirectory(
   const copy = plan.cluster ?? readCopy(paths)?.settings ?? initialSettings(plan.record.shared);
   const local = new LocalSettings(settings, {
     paths,
-    copy: plan.record.state === 'founding' ? withoutBackup(copy) : copy,
+    copy: plan.record.state === 'founding' ? detachFromSource(copy, captureOverrides(settings)) : copy,
   });
   if ('backup-url' in copy.values && plan.record.state === 'founding' && !settings.has('backup-url'))
     logger.warn(
       {},
       'the restored cluster makes no backup until you run keelson config set backup-url=... backup-key-file=...',
+    );
+  if (OTHER_STORES in copy.values && plan.record.state === 'founding' && !settings.has(OTHER_STORES))
+    logger.warn(
+      {},
+      `the restored cluster keeps Events in its own store until you run keelson config set ${OTHER_STORES}=...`,
     );
   if (plan.cluster !== undefined) await local.keep(plan.cluster);
   const master: Master = {

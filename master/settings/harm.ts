@@ -87,6 +87,9 @@ const movedResources = (overrides: Items): string =>
     .sort()
     .join();
 
+/** Returns the resources that other stores hold and that cannot move, separated by commas. */
+export const resourcesElsewhere = (values: Values): string => movedResources(itemsOf(values, 'etcd-servers-overrides'));
+
 /** Encrypts a sample of every resource that either side names. Equal names of keys prove nothing. */
 function canRead(reader: Running, writer: Running): boolean {
   const [read, write] = [transformersOf(reader), transformersOf(writer)];

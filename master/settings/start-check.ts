@@ -6,7 +6,7 @@ import { sleep } from '../../io/timers.ts';
 import { MASTER_LIMITS } from '../limits.ts';
 import { createFailure } from '../membership/steps.ts';
 import { COPY_FILE } from './copy.ts';
-import { findHarm, type Harm } from './harm.ts';
+import { findHarm, type Harm, resourcesElsewhere } from './harm.ts';
 import { SETTINGS_LIMITS } from './limits.ts';
 import { nextVersion, openRecord, openReport, readState, type Versions, writeVersions } from './record.ts';
 import { addKey, encryptionConfigOf, nextKeys, PROVIDER_CONFIG, SECRETS_ENCRYPTION } from './secret-keys.ts';
@@ -19,6 +19,7 @@ import {
   keptSettingsOf,
   type Overrides,
   pick,
+  textIn,
   withoutApplied,
 } from './values.ts';
 
@@ -108,7 +109,8 @@ export const describeHarm = ({ name, effect }: Harm): string =>
 
 /**
  * Writes the first record of a new or restored cluster. It takes from the founder only what data depends on; the other
- * flags are adopted when they have worked. Errors: UsageError if restored Secrets are unreadable; StoreError.
+ * flags are adopted when they have worked. Errors: UsageError if restored Secrets are unreadable, and as for
+ * `detachFromSource`; StoreError.
  */
 export async function foundSettings(
   { kv, sealKey, copy, overrides }: StartingMaster,
@@ -116,7 +118,7 @@ export async function foundSettings(
 ): Promise<StartSettings> {
   const state = await readState(kv);
   const base = chooseRestored(copy, openRecord(state.record, sealKey)?.current);
-  const values = applyChanges(withoutBackup(base).values, pick(overrides.values, guardsData));
+  const values = applyChanges(detachFromSource(base, overrides).values, pick(overrides.values, guardsData));
   const lost = state.record?.encrypts === true ? await findUnreadableSecret(kv, { ...base, values }) : undefined;
   if (lost !== undefined && overrides.values[SECRETS_ENCRYPTION] !== null)
     throw new UsageError(
@@ -138,8 +140,18 @@ export const chooseRestored = (copy: KeptSettings, stored: ClusterSettings | und
     ? stored
     : withoutApplied(copy);
 
-/** A trial restore must not write to the archive of the cluster that it copies, unless its own flags say so. */
-export const withoutBackup = (settings: ClusterSettings): ClusterSettings => ({
-  ...settings,
-  values: pick(settings.values, (name) => topicOf(name) !== 'backup'),
-});
+export const OTHER_STORES = 'etcd-servers-overrides';
+
+/**
+ * Returns restored settings without those that name the source's archive and other stores. The source may still run, so
+ * a copy writes there only if its own flags say so.
+ * Errors: UsageError if the flags do not say where those resources are now; without them, controllers would replace them.
+ */
+export function detachFromSource(settings: ClusterSettings, own: Overrides): ClusterSettings {
+  const elsewhere = resourcesElsewhere(settings.values);
+  if (elsewhere !== '' && !(OTHER_STORES in own.values))
+    throw new UsageError(
+      `the restored cluster kept ${elsewhere} in other stores, which its source may still use. Add --${OTHER_STORES} with the stores that you restored (it was ${textIn(settings.values, OTHER_STORES)}), or --${OTHER_STORES}= to start without those objects`,
+    );
+  return { ...settings, values: pick(settings.values, (name) => topicOf(name) !== 'backup' && name !== OTHER_STORES) };
+}
