@@ -67,11 +67,11 @@ function targetOf(flags: Flags<typeof BACKUP_RESTORE_FLAGS>, nowMs: number): Tar
 
 const A_TIME = 'a time such as 2026-03-01T14:30:00Z, "2026-03-01 14:30" or "10m ago"';
 
-/** Parses the --restore of `keelson server`. Errors: UsageError. */
-export function restorePoint(text: string, nowMs: number): Target {
+/** Parses the --restore of `keelson server`, or a flag like it. Errors: UsageError. */
+export function restorePoint(text: string, nowMs: number, flag = '--restore'): Target {
   if (text.trim().toLowerCase() === 'latest') return { type: 'latest' };
   if (/^[1-9]\d{0,14}$/.test(text.trim())) return { type: 'revision', revision: Number(text) };
   const timeMs = parseTime(text, nowMs);
   if (timeMs !== undefined) return { type: 'time', timeMs };
-  throw new UsageError(`invalid value "${text}" for --restore: must be latest, a revision, or ${A_TIME}`);
+  throw new UsageError(`invalid value "${text}" for ${flag}: must be latest, a revision, or ${A_TIME}`);
 }

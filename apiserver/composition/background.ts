@@ -147,6 +147,16 @@ export function startBackground(
   };
 }
 
+/** Starts the background work of a read-only copy: it loads the roles and the CRDs, and ignores APIServices. */
+export function startReading({ services, authorization }: BackgroundParts): Background {
+  const serving = crdServing(services, undefined).start();
+  return {
+    ready: Promise.all([serving, authorization.policies?.start()]).then(() => undefined),
+    leave: async () => undefined,
+    close: () => serving.then((stop) => stop()),
+  };
+}
+
 /** Runs the work on the first call. All calls get its outcome. */
 function once(work: () => Promise<void>): () => Promise<void> {
   let done: Promise<void> | undefined;

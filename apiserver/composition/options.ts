@@ -131,6 +131,11 @@ export interface ServerSettings {
   readonly extension?: Extension;
   /** The process that runs the extension's controllers and role aggregation. Default: they run in this one. */
   readonly controllersProcess?: GuestLauncher | undefined;
+  /**
+   * Serves a copy of another cluster's store for reading. The server writes nothing, and calls none of the servers that
+   * the objects name.
+   */
+  readonly isReadOnlyCopy?: boolean;
   /** Sees every authenticated request before limits and authorization, for fault injection. */
   readonly interceptor?: Filter | undefined;
   /** Reports how close the process is to its memory limit. Default: no load is shed. */

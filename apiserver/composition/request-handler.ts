@@ -9,6 +9,7 @@ import type { Authorizer } from '../authz/authorizer.ts';
 import { Discovery } from '../discovery/discovery.ts';
 import type { PastServices } from '../endpoints/past.ts';
 import type { Fairness } from '../filters/fairness/fairness.ts';
+import { readOnlyCopy } from '../filters/read-only-copy.ts';
 import { handlerChain } from '../handler-chain.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
 import type { Reply } from '../handlers/reply.ts';
@@ -87,7 +88,7 @@ export function buildRequestHandler(
     frontProxyUser: trustsFrontProxies && requestHeaders ? frontProxyUser(requestHeaders) : undefined,
     authorizer,
     past,
-    interceptor: settings.interceptor,
+    interceptor: settings.isReadOnlyCopy ? readOnlyCopy : settings.interceptor,
     limit,
     memoryPressure: settings.memoryPressure,
     metrics,

@@ -1,5 +1,5 @@
 import type { Presence } from '../controllers/leadership.ts';
-import { type Background, type BackgroundParts, startBackground } from './background.ts';
+import { type Background, type BackgroundParts, startBackground, startReading } from './background.ts';
 
 /** The lifecycle state of one API server. */
 export class ServerLife {
@@ -21,8 +21,10 @@ export class ServerLife {
 
   /** Begins the work in the background. Rejects when the server cannot become ready. */
   async start(port: number, presence?: Presence): Promise<void> {
-    const { logger } = this.#parts.settings;
-    this.#background = startBackground(this.#parts, { port, presence }, this.#stopping.signal);
+    const { logger, isReadOnlyCopy } = this.#parts.settings;
+    this.#background = isReadOnlyCopy
+      ? startReading(this.#parts)
+      : startBackground(this.#parts, { port, presence }, this.#stopping.signal);
     try {
       await this.#background.ready;
     } catch (error) {

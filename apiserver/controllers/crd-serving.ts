@@ -27,12 +27,13 @@ interface Served {
 
 /**
  * Keeps the catalog in sync with the CRDs. Runs on every API server. `start` resolves when all currently known CRDs are
- * served. `objects` is used to find the Services of conversion webhooks.
+ * served. `objects` is used to find the Services of conversion webhooks. Without it no webhook is called, and a CRD
+ * that has one is served in the versions in which its objects are stored.
  *
  * It does not use `defineController`, because it writes no objects and has nothing to retry. It updates this server's
  * memory together with the watch cache, so that a client that sees a CRD established can use its kind.
  */
-export function crdServing(services: ControllerServices, objects: ClusterObjects): Controller {
+export function crdServing(services: ControllerServices, objects: ClusterObjects | undefined): Controller {
   const served = new Map<string, Served>();
   return {
     name: 'crd-serving',
@@ -75,6 +76,7 @@ export function crdServing(services: ControllerServices, objects: ClusterObjects
       const converter = before?.conversion === conversion ? before.converter : webhookConverter(crd, objects);
       const definitions = definitionsOf(crd, converter)
         .filter(isFree)
+        .filter(({ version }) => objects !== undefined || converter === undefined || mayBeStored(crd, version))
         .map((definition) => {
           const old = before?.schemas.get(definition.version);
           return old !== undefined && old.text === texts.get(definition.version)
@@ -102,6 +104,10 @@ export function crdServing(services: ControllerServices, objects: ClusterObjects
     if (before !== undefined) services.catalog.replace(before.definitions, []);
   }
 }
+
+const mayBeStored = ({ spec, status }: CustomResourceDefinition, version: string): boolean =>
+  status.storedVersions?.includes(version) === true ||
+  spec.versions?.some(({ name, storage }) => storage && name === version) === true;
 
 /** Returns the inputs of each version's schema: the schema itself and the names that label it. */
 function schemaTexts(crd: CustomResourceDefinition): ReadonlyMap<string, string> {

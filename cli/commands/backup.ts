@@ -14,6 +14,7 @@ import { EXIT } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
 import type { Report } from '../../master/archive/reports.ts';
 import { addSettings } from '../flags/add-flags.ts';
+import { drillCommand } from './backup-drill.ts';
 
 interface Subcommand {
   readonly name: string;
@@ -97,7 +98,7 @@ export function backupCommand(exit: (code: number) => void): Command {
     .summary('list, restore, verify and prune a continuous backup')
     .description('Works on the archive that members write with --backup-url. It needs no running cluster.');
   for (const subcommand of SUBCOMMANDS) command.addCommand(commandOf(subcommand, exit));
-  return command.addCommand(followCommand(exit));
+  return command.addCommand(drillCommand(exit)).addCommand(followCommand(exit));
 }
 
 function followCommand(exit: (code: number) => void): Command {

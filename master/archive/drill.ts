@@ -46,6 +46,7 @@ export interface Drill {
 export interface DrillCopy {
   readonly drill: Drill;
   readonly member: MemberConfig;
+  /** How its objects are stored. */
   readonly stored: CheckOptions;
 }
 

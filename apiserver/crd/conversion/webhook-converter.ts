@@ -7,18 +7,22 @@ import { conversionError, conversionReview, convertedObjects, webhookOf } from '
 
 /**
  * Converts the objects of a CustomResourceDefinition by its webhook. Undefined: it has none. `objects`: where the
- * Service of the webhook is found.
+ * Service of the webhook is found; without it, every conversion fails.
  * Source: apiextensions pkg/apiserver/conversion.
  */
 export function webhookConverter(
   { spec: { group, versions, conversion } }: CustomResourceDefinition,
-  objects: ClusterObjects,
+  objects: ClusterObjects | undefined,
 ): RemoteConverter | undefined {
   const { clientConfig, conversionReviewVersions } = conversion?.webhook ?? {};
   if (conversion?.strategy !== 'Webhook' || clientConfig === undefined) return undefined;
   const valid = new Set((versions ?? []).map(({ name }) => `${group}/${name}`));
   return {
     async convert(asked, apiVersion) {
+      if (objects === undefined)
+        throw conversionError(
+          `a read-only copy does not call the ${webhookOf(asked[0])}; request the object in that version`,
+        );
       for (const { apiVersion: from = '' } of asked)
         if (!valid.has(from)) throw conversionError(`request to convert CR from an invalid group/version: ${from}`);
       const review = conversionReview(asked, apiVersion, conversionReviewVersions ?? []);

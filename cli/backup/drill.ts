@@ -1,0 +1,134 @@
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Archive } from '../../backup/archive.ts';
+import { ArchiveError } from '../../backup/archive-error.ts';
+import { pointText } from '../../backup/format/names.ts';
+import { EXIT, ExitError } from '../../config/usage-error.ts';
+import { DiskError } from '../../io/interfaces.ts';
+import { type Drill, type DrillCopy, drillInto } from '../../master/archive/drill.ts';
+import { withArchive } from '../../master/archive/open.ts';
+import { progressOf } from '../../master/archive/progress.ts';
+import { counted, pointData, type Report } from '../../master/archive/reports.ts';
+import { Parts } from '../../master/parts.ts';
+import { createLogger } from '../../master/process/log.ts';
+import { checkDirectory } from '../../master/process/preflight.ts';
+import type { DrillSettings } from '../flags/drill-options.ts';
+import { printable } from '../run/check-store.ts';
+
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
+
+/** Runs `keelson backup drill`, and returns the exit code. Errors: UsageError, ExitError, DiskError. */
+export async function runDrill(settings: DrillSettings, output: 'text' | 'json'): Promise<number> {
+  const print = ({ data, lines }: Report): void =>
+    void process.stdout.write(
+      `${output === 'json' ? JSON.stringify(data, undefined, 2) : lines.map(printable).join('\n')}\n`,
+    );
+  checkDirectory('temp-dir', settings.directory);
+  const scratch = openScratch(settings.directory);
+  const parts = new Parts();
+  try {
+    const copy = await withArchive(settings.archive, (archive) => attempt(archive, settings, scratch.path));
+    if (copy instanceof ArchiveError) {
+      print({ data: { ok: false, problems: [copy.message] }, lines: verdictLines([copy.message]) });
+      return EXIT.failure;
+    }
+    const report = reportOf(copy.drill);
+    if (settings.keeps) {
+      const served = await serve(copy, join(scratch.path, 'kubeconfig'), parts);
+      print({ data: { ...report.data, ...served.data }, lines: [...report.lines, '', ...served.lines] });
+      await scratch.awaitSignal();
+    } else print(report);
+    return copy.drill.problems.length === 0 ? EXIT.ok : EXIT.failure;
+  } finally {
+    await parts.stop();
+    scratch.remove();
+  }
+}
+
+/** Returns the copy, or why the archive cannot be restored. A wrong key and a point that it lacks are usage errors. */
+async function attempt(
+  archive: Archive,
+  settings: DrillSettings,
+  directory: string,
+): Promise<DrillCopy | ArchiveError> {
+  try {
+    return await drillInto(archive, { ...settings, directory, onProgress: progressOf('Restoring') });
+  } catch (error) {
+    if (error instanceof DiskError && error.code === 'NO_SPACE')
+      throw new ExitError(EXIT.failure, `${error.message}; choose another --temp-dir`);
+    const namesPoint = settings.target.type !== 'latest' || settings.timeline !== undefined;
+    if (!(error instanceof ArchiveError) || error.code === 'KEY' || (error.code === 'OUT_OF_RANGE' && namesPoint))
+      throw error;
+    return error;
+  }
+}
+
+async function serve(copy: DrillCopy, kubeconfig: string, parts: Parts): Promise<Report> {
+  const { serveCopy } = await import('../../master/archive/drill-server.ts');
+  const logger = createLogger({ level: 'error', format: 'console', outputs: ['stderr'] }, {});
+  const server = await serveCopy(copy, { kubeconfig, parts, logger });
+  return {
+    data: { server, kubeconfig },
+    lines: [`Serving that cluster read-only at ${server}. Ctrl-C removes it.`, `  export KUBECONFIG=${kubeconfig}`],
+  };
+}
+
+const CERTIFICATES = {
+  master: 'The archive has the CAs and keys of masters.',
+  server: 'The archive has the CA and keys of a server.',
+  none: 'The archive has no certificates or keys: keelson backup restore gives the store alone, and keelson server --restore cannot use it.',
+} satisfies Record<Drill['certificates'], string>;
+
+function reportOf({ point, ...drill }: Drill): Report {
+  const { timeline, keys, objects, certificates, problems, warnings, tookMs } = drill;
+  return {
+    data: { ok: problems.length === 0, ...pointData(point), ...drill },
+    lines: [
+      `Restored ${pointText(point)} of timeline ${timeline} in ${(tookMs / 1000).toFixed(1)} s: ${counted(keys, 'key')}.`,
+      `The state hash matches. Read ${counted(objects, 'Kubernetes object')}.`,
+      CERTIFICATES[certificates],
+      ...warnings.map((warning) => `Warning: ${warning}`),
+      ...verdictLines(problems),
+    ],
+  };
+}
+
+const verdictLines = (problems: readonly string[]): readonly string[] => [
+  ...problems.map((problem) => `Problem: ${problem}`),
+  problems.length === 0 ? 'The restore works.' : 'The restore would NOT work.',
+];
+
+interface Scratch {
+  readonly path: string;
+  /** Resolves at the next signal, which then does not end the process. */
+  awaitSignal(): Promise<void>;
+  remove(): void;
+}
+
+/** Creates a private directory that is removed however the process ends, except by SIGKILL. */
+function openScratch(parent: string): Scratch {
+  let awaited: (() => void) | undefined;
+  const remove = (): void => {
+    // RocksDB's threads may still create files.
+    rmSync(path, { recursive: true, force: true, maxRetries: 5 });
+    for (const signal of SIGNALS) process.off(signal, onSignal);
+    process.off('exit', remove);
+  };
+  const onSignal = (signal: NodeJS.Signals): void => {
+    if (awaited === undefined) {
+      remove();
+      process.kill(process.pid, signal);
+    }
+    awaited?.();
+    awaited = undefined;
+  };
+  mkdirSync(parent, { recursive: true });
+  for (const signal of SIGNALS) process.on(signal, onSignal);
+  const path = mkdtempSync(join(parent, 'keelson-drill-'));
+  process.on('exit', remove);
+  const awaitSignal = (): Promise<void> =>
+    new Promise((resolve) => {
+      awaited = resolve;
+    });
+  return { path, awaitSignal, remove };
+}

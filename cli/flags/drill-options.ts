@@ -1,0 +1,60 @@
+import { tmpdir } from 'node:os';
+import { resolve } from 'node:path';
+import { parseKeyFile } from '../../backup/format/keys.ts';
+import { utf8Bytes } from '../../base/bytes.ts';
+import { readTransformers } from '../../config/apiserver/encryption-options.ts';
+import { storePrefix } from '../../config/apiserver/options.ts';
+import { requiredArchive, restorePoint } from '../../config/backup-command-options.ts';
+import type { ArchiveSettings } from '../../config/backup-options.ts';
+import type { Given } from '../../config/flag.ts';
+import { UsageError } from '../../config/usage-error.ts';
+import { parseFlags } from '../../config/values.ts';
+import type { DrillOptions } from '../../master/archive/drill.ts';
+import { pathsOf, requireRecord } from '../../master/directory.ts';
+import { readCopy } from '../../master/settings/copy.ts';
+import { type ClusterSettings, textIn } from '../../master/settings/values.ts';
+import { DRILL_FLAGS } from './drill-flags.ts';
+
+export interface DrillSettings extends DrillOptions {
+  readonly archive: ArchiveSettings;
+  readonly keeps: boolean;
+}
+
+/** Reads and checks the flags of `keelson backup drill`. Errors: UsageError. */
+export function drillSettings(given: Given, nowMs: number): DrillSettings {
+  const flags = parseFlags(DRILL_FLAGS, given);
+  const cluster = flags.has('data-dir') ? readClusterSettings(flags.get('data-dir')) : undefined;
+  const keyFile = flags.given('encryption-provider-config');
+  return {
+    archive: flags.has('data-dir') ? archiveOf(given, cluster) : requiredArchive(flags),
+    target: restorePoint(flags.get('at'), nowMs, '--at'),
+    timeline: flags.get('timeline'),
+    directory: resolve(flags.given('temp-dir') ?? tmpdir()),
+    keeps: flags.get('keep'),
+    cluster,
+    given: {
+      ...(flags.has('etcd-prefix') && { prefix: storePrefix(flags.get('etcd-prefix')) }),
+      ...(keyFile !== undefined && { transformerOf: readTransformers(keyFile) }),
+    },
+  };
+}
+
+function readClusterSettings(dataDir: string): ClusterSettings | undefined {
+  const paths = pathsOf(resolve(dataDir));
+  requireRecord(paths);
+  return readCopy(paths)?.settings;
+}
+
+/** Returns the cluster's archive. A flag replaces its URL or its key. */
+function archiveOf(given: Given, cluster: ClusterSettings | undefined): ArchiveSettings {
+  const values = cluster?.values ?? {};
+  const url = textIn(values, 'backup-url');
+  if (url === '' && !given.has('backup-url'))
+    throw new UsageError("--data-dir: the cluster's settings name no archive; give --backup-url");
+  const archive = requiredArchive(parseFlags(DRILL_FLAGS, new Map([['backup-url', url], ...given])));
+  const files = values['backup-key-file'];
+  if (given.has('backup-key-file') || typeof files !== 'object') return archive;
+  const parsed = parseKeyFile(utf8Bytes(files[0]?.content ?? ''));
+  if ('fault' in parsed) throw new UsageError(`--data-dir: the cluster's backup-key-file: ${parsed.fault}`);
+  return { ...archive, keys: parsed.keys };
+}
