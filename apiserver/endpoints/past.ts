@@ -81,9 +81,17 @@ async function withQuery<T>(
   const { services, turns, exchange, signal } = call;
   const { store, clock, archive: source, authorizer } = services;
   const archive = source && (() => turns.enterArchive(signal).then(() => source));
+  const timeline = timelineOf(exchange.query);
   for (let attempt = 1; ; attempt++) {
     try {
-      const past = new Past({ store, clock, signal, archive, live: await openLiveSpan(store, clock, signal) });
+      const past = new Past({
+        store,
+        clock,
+        signal,
+        archive,
+        timeline,
+        live: await openLiveSpan(store, clock, signal),
+      });
       const objects = new PastObjects(services, past);
       return await work({ past, objects, access: new Access(authorizer, exchange.user, objects) });
     } catch (error) {
@@ -143,6 +151,13 @@ function momentOf(parameters: URLSearchParams, name: string): Moment | undefined
   const timeMs = /^\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d)$/.test(text) ? Date.parse(text) : Number.NaN;
   if (Number.isNaN(timeMs)) throw badRequest(`the parameter ${name} must be a revision or a time in RFC 3339`);
   return { timeMs };
+}
+
+function timelineOf(parameters: URLSearchParams): number | undefined {
+  const text = parameters.get('timeline');
+  if (text === null) return undefined;
+  if (/^[1-9]\d{0,15}$/.test(text)) return Number(text);
+  throw badRequest('the parameter timeline must be a positive integer');
 }
 
 function limitOf(parameters: URLSearchParams): number {

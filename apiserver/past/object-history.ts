@@ -54,7 +54,12 @@ export async function objectHistory(
       sizeBytes += state.value?.value.length ?? 0;
       count += last?.isAbsent ? 2 : 1;
     }
-    if (floor !== undefined && (state.since ?? state.at.span.from) <= floor) end = '';
+    // Another timeline may have changed the object after the version that the store has.
+    const knownSince = Math.max(
+      state.since ?? state.at.span.from,
+      past.timeline === undefined ? 0 : state.at.span.from,
+    );
+    if (floor !== undefined && knownSince <= floor) end = '';
     else if (count > limit || sizeBytes > PAST_LIMITS.responseBytes) end = 'older versions are not shown';
     else if (floor === undefined && state.isEdge && step.isAbsent && count > 0) end = '';
     if (end !== undefined) break;

@@ -1,7 +1,7 @@
 import type { Clock } from '../../io/interfaces.ts';
 import { sleep } from '../../io/timers.ts';
 import { namespaces } from '../api/core/namespace.ts';
-import { badRequest, expired, serviceUnavailable } from '../errors.ts';
+import { ApiError, badRequest, expired, serviceUnavailable } from '../errors.ts';
 import { groupResource } from '../registry/object-meta.ts';
 import { readStoredObject } from '../registry/stored-object.ts';
 import { objectKey } from '../store/keys.ts';
@@ -41,6 +41,8 @@ export interface PastParts {
   readonly live: LiveSpan;
   /** Undefined if the server has no archive. Resolves when it is this request's turn to read it. */
   readonly archive: (() => Promise<PastArchive>) | undefined;
+  /** The timeline of the archive that precedes the live history. Default: the cluster's own. */
+  readonly timeline?: number | undefined;
 }
 
 /** The live history and the archive as one sequence of spans, for one request. Methods fail with ApiError. */
@@ -48,6 +50,7 @@ export class Past {
   readonly live: LiveSpan;
   /** The present, as of the start of the request. */
   readonly now: Point;
+  readonly timeline: number | undefined;
   /** Whether the caller may read the archive. */
   usesArchive = false;
   /** How long searches keep opening spans. */
@@ -63,6 +66,7 @@ export class Past {
   constructor(parts: PastParts) {
     this.#parts = parts;
     this.live = parts.live;
+    this.timeline = parts.timeline;
     this.now = { span: parts.live, revision: parts.live.to };
     this.#searched = { revision: parts.live.from, isCut: false };
   }
@@ -71,6 +75,7 @@ export class Past {
   async locate(moment: Moment): Promise<Point> {
     const { live } = this;
     const isTime = 'timeMs' in moment;
+    await this.#checkTimeline();
     this.rejectFuture(moment);
     const revision = isTime ? live.revisionAt(moment.timeMs) : moment.revision;
     if (revision !== undefined && revision >= live.from) return { span: live, revision: Math.min(revision, live.to) };
@@ -102,6 +107,7 @@ export class Past {
 
   /** Yields the spans that begin at or before `start`, newest first. */
   async *spans(start: Point = this.now): AsyncGenerator<Point> {
+    await this.#checkTimeline();
     yield start;
     let reached = start.span.from;
     if (reached <= 1) return;
@@ -163,6 +169,22 @@ export class Past {
     return `${live}${texts.length === 0 ? this.#archiveHint() : `; the archive has ${texts.join(', ')}${earlier}`}`;
   }
 
+  /** Rejects a named timeline that cannot be used, even if the live history would suffice. */
+  async #checkTimeline(): Promise<void> {
+    const { timeline, live } = this;
+    if (timeline === undefined) return;
+    const cannot = `cannot use timeline ${timeline}`;
+    if (this.#parts.archive === undefined) throw badRequest(`${cannot}${this.#archiveHint()}`);
+    if (!this.usesArchive) throw new ApiError(403, 'Forbidden', `${cannot}${this.#archiveHint()}`);
+    const last = (await this.#archived()).at(-1);
+    if (last === undefined) throw badRequest(`${cannot}; the archive has no base of it`);
+    // A revision must name one state. A restore raises the store's revision above those of all earlier timelines.
+    if (last.isOfOtherTimeline && last.to > live.from)
+      throw badRequest(
+        `${cannot}; it does not end before the store's history begins. Read it with keelson backup drill --timeline ${timeline} --keep`,
+      );
+  }
+
   async #archived(): Promise<readonly ArchivedSpan[]> {
     const { archive } = this.#parts;
     if (archive === undefined || !this.usesArchive) return [];
@@ -175,8 +197,11 @@ export class Past {
     const { clock, signal, live } = this.#parts;
     const untilMs = clock.nowMs() + PAST_LIMITS.archiveLagMs;
     for (;;) {
-      const spans = await source.spans(live.clusterId).catch(unreadable);
-      if ((spans.at(-1)?.to ?? 0) >= live.from || clock.nowMs() > untilMs || signal.aborted) return spans;
+      const spans = await source.spans(live.clusterId, this.timeline).catch(unreadable);
+      const last = spans.at(-1);
+      const isBehind =
+        last === undefined ? this.timeline === undefined : !last.isOfOtherTimeline && last.to < live.from;
+      if (!isBehind || clock.nowMs() > untilMs || signal.aborted) return spans;
       await sleep(clock, 5 * PAST_LIMITS.pollMs, signal);
     }
   }

@@ -40,14 +40,19 @@ export interface Span {
 export interface ArchivedSpan extends Pick<Span, 'from' | 'to'> {
   readonly fromMs: number;
   readonly toMs: number;
+  /** Set if the store does not continue this span's timeline. */
+  readonly isOfOtherTimeline?: boolean;
   /** Loads it into memory. Errors: Error whose message has no credentials. */
   open(signal: AbortSignal): Promise<Span>;
 }
 
 /** The archive of continuous backup. */
 export interface PastArchive {
-  /** Returns the spans of one cluster, oldest first. They may have gaps between them. Errors: as for `open`. */
-  spans(clusterId: bigint): Promise<readonly ArchivedSpan[]>;
+  /**
+   * Returns the spans of a timeline, by default of the cluster's newest, oldest first. They may have gaps between them.
+   * Errors: as for `open`.
+   */
+  spans(clusterId: bigint, timeline?: number): Promise<readonly ArchivedSpan[]>;
 }
 
 /** A revision, and a span that has it. */

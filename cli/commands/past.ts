@@ -12,6 +12,10 @@ const clusterCommand = (name: string): Command =>
     .option('--kubeconfig <FILE>', 'the cluster and the user (default: KUBECONFIG, then ~/.kube/config)')
     .option('--context <NAME>', 'the context of the kubeconfig (default: its current context)')
     .option('--data-dir <DIR>', "use the administrator's kubeconfig of this master or local cluster")
+    .option(
+      '--timeline <N>',
+      "read this timeline of the archive, such as the one before a restore (default: the cluster's own)",
+    )
     .allowExcessArguments(false);
 
 /** `keelson history`: the versions of one object. */

@@ -1,6 +1,7 @@
 import type { DeletedReport, HistoryReport } from '../../apiserver/past/reports.ts';
 import { parseDuration, parseTime } from '../../backup/parse-time.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
+import { parseInteger } from '../../config/value-types.ts';
 import { KubeClient } from '../../kube/client.ts';
 import { readKinds } from '../../kube/kinds.ts';
 import { isRecord } from '../../kube/objects/writers.ts';
@@ -13,6 +14,7 @@ import { findKind, type KindNames, parseKind, splitName } from './names.ts';
 /** The options that `history`, `diff` and `undelete` share. */
 export interface ClusterOptions extends ClusterChoice {
   readonly namespace?: string;
+  readonly timeline?: string;
 }
 
 /** The connection of one command. */
@@ -26,6 +28,8 @@ export interface PastClient {
 /** Runs a command against the cluster of the kubeconfig. Errors: UsageError; ExitError with the server's message. */
 export async function withCluster<T>(options: ClusterOptions, work: (client: PastClient) => Promise<T>): Promise<T> {
   if (options.namespace === '') throw new UsageError('--namespace must not be empty');
+  const timeline =
+    options.timeline === undefined ? undefined : String(parseInteger(options.timeline, { min: 1 }, 'timeline'));
   const context = readKubeconfig(options);
   const api = new KubeClient(context.apiServers, context.identity);
   const namespace = options.namespace ?? context.namespace;
@@ -40,7 +44,10 @@ export async function withCluster<T>(options: ClusterOptions, work: (client: Pas
     throw new UsageError(`the server has no resource type "${text}"; if its CRD was deleted, use PLURAL.GROUP/NAME`);
   };
   try {
-    return await work({ ask: (operation, parameters) => askPast(api, operation, parameters), resolve });
+    return await work({
+      ask: (operation, parameters) => askPast(api, operation, { ...parameters, timeline }),
+      resolve,
+    });
   } catch (error) {
     if (!(error instanceof StatusError)) throw error;
     const message = printable(error.message.replaceAll('\n', ' '));

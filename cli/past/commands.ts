@@ -55,7 +55,7 @@ export async function undelete(
   const { list, dryRun, skipExisting, skipAdmission } = options;
   const isNamed = words.length > 0;
   if (list && (isNamed || at !== undefined || dryRun || skipExisting || skipAdmission))
-    throw new UsageError('--list takes no object, and only --namespace, --selector, --since and --until');
+    throw new UsageError('--list takes no object, and only --namespace, --selector, --since, --until and --timeline');
   if (isNamed && (selection.since ?? selection.until ?? selection.labelSelector) !== undefined)
     throw new UsageError('--selector, --since and --until take no object; to restore a certain state of one, use --at');
   if (!list && !isNamed && (selection.since ?? selection.labelSelector) === undefined)

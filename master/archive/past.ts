@@ -28,20 +28,26 @@ export function openPastArchive(settings: ArchiveSettings): PastArchive & { clos
   return { ...pastArchive(archive), close: () => archive.store.close() };
 }
 
-/** Presents the newest timeline of a cluster to the API server, as one span from each base to the next. */
+/** Presents a timeline, by default a cluster's newest, to the API server as one span from each base to the next. */
 export function pastArchive(archive: Archive): PastArchive {
   return {
-    async spans(clusterId) {
+    async spans(clusterId, timeline) {
       const timelines = await archive.timelines();
       const own = timelines.findLast(({ cluster }) => cluster.startsWith(`${clusterId.toString(16)}-`));
-      if (own === undefined && timelines.length > 0) throw new ArchiveError('FOREIGN', 'it belongs to another cluster');
-      if (own === undefined) return [];
-      const listing = await archive.list(own);
+      const chosen = timeline === undefined ? own : timelines.find(({ number }) => number === timeline);
+      if ((timeline ?? own) === undefined && timelines.length > 0)
+        throw new ArchiveError('FOREIGN', 'it belongs to another cluster');
+      if (chosen === undefined) return [];
+      const listing = await archive.list(chosen);
       return chainsOf(listing).flatMap(({ bases, end }) =>
         bases.map((base, i): ArchivedSpan => {
           const last = bases[i + 1] ?? end;
           const bounds = { from: base.revision, to: last.revision, fromMs: base.timeMs, toMs: last.timeMs };
-          return { ...bounds, open: (signal) => load(archive, { listing, base, last }, signal) };
+          return {
+            ...bounds,
+            isOfOtherTimeline: chosen !== own,
+            open: (signal) => load(archive, { listing, base, last }, signal),
+          };
         }),
       );
     },

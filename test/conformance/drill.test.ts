@@ -170,12 +170,22 @@ test('a drill proves and serves the archive of a master, and no copy touches pro
     processes.push(rejected);
     assert.equal(await rejected.exited, 2);
     assert.match(rejected.errors(), /kept \/podtemplates in other stores/);
-    const copy = await LocalMaster.create(at('copy'), ['server', '--init', '--etcd-servers-overrides=']);
+    const copy = await LocalMaster.create(at('copy'), ['server', '--init', '--etcd-servers-overrides=', ...archive]);
     const started = copy.start();
     processes.push(copy.process);
     await started;
     assert.equal((await copy.send('GET', '/api/v1/podtemplates')).code, 200);
-    await copy.process?.stop('SIGKILL');
+    assert.equal(store.connections, 0);
+  });
+
+  await t.test('history, diff and undelete read the timeline before a restore', async () => {
+    const earlier = (...args: readonly string[]) =>
+      output(keelson(...args, `--data-dir=${at('copy')}`, '--timeline=1'));
+    assert.match(await earlier('history', 'secret/password'), /deleted.*created/s);
+    assert.match(await earlier('diff', `--since=${revision}`, '-n', 'default'), /password/);
+    await earlier('undelete', 'secret/password');
+    const restored = kubectlOf(at('copy/kubeconfig'));
+    assert.equal(atob(await output(restored('get secret password -o jsonpath={.data.text}'))), 'hunter2');
     assert.equal(store.connections, 0);
   });
 
@@ -183,7 +193,7 @@ test('a drill proves and serves the archive of a master, and no copy touches pro
     const files = at('archive/00000001/files');
     await rm(files, { recursive: true });
     await mkdir(files);
-    const { code, stdout } = await keelson(...drill, `--at=${revision}`);
+    const { code, stdout } = await keelson(...drill, `--at=${revision}`, '--timeline=1');
     assert.equal(code, 1);
     assert.match(stdout, /lacks the masters' CAs and keys/);
   });

@@ -32,10 +32,13 @@ function span(source: Span['source'], from: number, to: number, uid = 'ours'): S
   };
 }
 
-function pastOf(ranges: readonly (readonly [from: number, to: number])[], uid?: string): Past {
+function pastOf(
+  ranges: readonly (readonly [from: number, to: number])[],
+  { uid, timeline }: { readonly uid?: string; readonly timeline?: number } = {},
+): Past {
   const spans = ranges.map(
     ([from, to]): ArchivedSpan => ({
-      ...{ from, to, fromMs: from * 1000, toMs: to * 1000 },
+      ...{ from, to, fromMs: from * 1000, toMs: to * 1000, isOfOtherTimeline: timeline !== undefined },
       open: async () => span('archive', from, to, uid),
     }),
   );
@@ -45,6 +48,7 @@ function pastOf(ranges: readonly (readonly [from: number, to: number])[], uid?: 
     signal: new AbortController().signal,
     live: { ...span('live', 50, 60), clusterId: 1n },
     archive: async () => ({ spans: async () => spans }),
+    timeline,
   });
   past.usesArchive = true;
   return past;
@@ -79,7 +83,16 @@ describe('the past as a sequence of spans', () => {
   });
 
   it('rejects the archive of another cluster with the same id', async () => {
-    await assert.rejects(statesOf(pastOf([[1, 59]], 'theirs')), /it belongs to another cluster/);
+    await assert.rejects(statesOf(pastOf([[1, 59]], { uid: 'theirs' })), /it belongs to another cluster/);
+  });
+
+  it('reads another timeline only if it ends before the live history, and only with permission', async () => {
+    const past = pastOf([[17, 30]], { timeline: 1 });
+    assert.equal(await statesOf(past), '55@60 -@54 25@30 15@24');
+    past.usesArchive = false;
+    await assert.rejects(past.locate({ revision: 55 }), /requires the verb "history"/);
+    await assert.rejects(statesOf(pastOf([[1, 52]], { timeline: 1 })), /does not end before the store's history/);
+    await assert.rejects(statesOf(pastOf([], { timeline: 1 })), /the archive has no base of it/);
   });
 
   it('keeps a bounded number of times, and never places a revision too early', () => {
