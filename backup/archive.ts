@@ -1,7 +1,7 @@
 import { utf8Bytes } from '../base/bytes.ts';
 import type { Random } from '../base/random.ts';
 import { ArchiveError, isUnreadable } from './archive-error.ts';
-import { headOf } from './chains.ts';
+import { headOf, type Objects } from './chains.ts';
 import { type Codec, THREADED_CODEC } from './format/codec.ts';
 import { type Address, NO_OWNER, seal, unseal } from './format/envelope.ts';
 import type { ArchiveKey } from './format/keys.ts';
@@ -11,14 +11,14 @@ import {
   folderOf,
   type Gap,
   gapName,
+  type Point,
   parseBase,
   parseFiles,
   parseGap,
-  type Point,
   parseRoot,
   parseSegment,
-  rootOf,
   parseTimeline,
+  rootOf,
   type Segment,
   segmentsFrom,
   TIMELINES,
@@ -57,12 +57,8 @@ const TIMELINE_FIELDS = {
 /** The key of the `meta` row in which a restore records the id of the timeline that it read. */
 export const ORIGIN_ROW = utf8Bytes('backupOrigin');
 
-/** The objects of a timeline, each list in the order of the names. */
-export interface Listing {
+export interface Listing extends Objects {
   readonly timeline: Timeline;
-  readonly bases: readonly Base[];
-  readonly segments: readonly Segment[];
-  readonly gaps: readonly Gap[];
 }
 
 /** Returns the fields of a timeline that its record and its bases hold. */
@@ -220,7 +216,9 @@ export class Archive {
 
   #write(address: Address, chunks: Pieces): Promise<void> {
     const { keys, random, codec, mayCompress } = this.#options;
-    const sealing = { key: keys[0], random, codec: mayCompress?.() === false ? undefined : codec };
+    // Every release can read the record of a timeline, and so list the archive.
+    const isPlain = address.owner === NO_OWNER || mayCompress?.() === false;
+    const sealing = { key: keys[0], random, codec: isPlain ? undefined : codec };
     return this.store.put(address.name, seal(address, chunks, sealing));
   }
 }

@@ -1,5 +1,11 @@
-import type { Listing } from './archive.ts';
-import type { Base, Point, Segment } from './format/names.ts';
+import type { Base, Gap, Point, Segment } from './format/names.ts';
+
+/** The objects of a timeline, each list in the order of the names. */
+export interface Objects {
+  readonly bases: readonly Base[];
+  readonly segments: readonly Segment[];
+  readonly gaps: readonly Gap[];
+}
 
 /** A stretch of a timeline in which every point can be restored: from its first base to `end`. */
 export interface Chain {
@@ -16,7 +22,7 @@ export interface Hole {
 }
 
 /** Returns the restorable stretches of a timeline, oldest first, based on the names of its objects. */
-export function chainsOf({ bases, segments }: Pick<Listing, 'bases' | 'segments'>): readonly Chain[] {
+export function chainsOf({ bases, segments }: Pick<Objects, 'bases' | 'segments'>): readonly Chain[] {
   const chains: { start: Base; bases: Base[]; end: Point }[] = [];
   const waiting = byFirst(segments).reverse();
   for (const base of bases) {
@@ -38,7 +44,7 @@ export function chainsOf({ bases, segments }: Pick<Listing, 'bases' | 'segments'
  * Returns the entries between the first base and the newest object that are in no segment and in no recorded gap.
  * Earlier entries may have expired.
  */
-export function holesOf({ bases, segments, gaps }: Listing): readonly Hole[] {
+export function holesOf({ bases, segments, gaps }: Objects): readonly Hole[] {
   const covered = [
     ...gaps,
     ...segments.map(({ first, index }) => ({ first, last: index })),
@@ -54,7 +60,7 @@ export function holesOf({ bases, segments, gaps }: Listing): readonly Hole[] {
 }
 
 /** Returns the newest object of a timeline, whether or not a chain reaches it. */
-export function headOf({ bases, segments }: Pick<Listing, 'bases' | 'segments'>): Base | Segment | undefined {
+export function headOf({ bases, segments }: Pick<Objects, 'bases' | 'segments'>): Base | Segment | undefined {
   const [base, segment] = [bases.at(-1), segments.at(-1)];
   return base === undefined || (segment !== undefined && isLater(segment, base)) ? segment : base;
 }

@@ -54,7 +54,9 @@ export async function newestFiles(
   for (const [i, { name }] of sets.entries()) {
     try {
       const chunks = await archive.readAll(timeline, name);
-      return new Map(chunks.flatMap((content, at) => (at % 2 === 0 ? [] : [[String(chunks[at - 1]), content] as const])));
+      return new Map(
+        chunks.flatMap((content, at) => (at % 2 === 0 ? [] : [[String(chunks[at - 1]), content] as const])),
+      );
     } catch (error) {
       if (onDamage === undefined || !isDamage(error) || i === sets.length - 1) throw error;
       onDamage(error);

@@ -77,7 +77,11 @@ export function listTimeline(archive: Archive, number: number): Promise<readonly
   return archive.store.list(rootOf(number));
 }
 
-async function removeObjects(archive: Archive, objects: readonly StoredObject[], onProgress?: OnProgress): Promise<void> {
+async function removeObjects(
+  archive: Archive,
+  objects: readonly StoredObject[],
+  onProgress?: OnProgress,
+): Promise<void> {
   const totalBytes = objects.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   let doneBytes = 0;
   for (let at = 0; at < objects.length; at += ARCHIVE_LIMITS.parallelDeletes) {

@@ -46,11 +46,13 @@ export function backupSettings(
   const archive = archiveSettings(settings, environment);
   const allMs = settings.get('backup-keep-all');
   const thinning = (['backup-keep-daily', 'backup-keep-monthly'] as const).find((name) => settings.has(name));
-  if (allMs === undefined && thinning !== undefined) throw new UsageError(`--${thinning} needs --backup-keep-all`, thinning);
+  if (allMs === undefined && thinning !== undefined)
+    throw new UsageError(`--${thinning} needs --backup-keep-all`, thinning);
   if (allMs === undefined) return archive;
   if (archive === undefined) throw new UsageError('--backup-keep-all needs --backup-url', 'backup-keep-all');
   // Elsewhere 0 often means no limit, and here it would delete all history.
-  if (allMs === 0) throw new UsageError('--backup-keep-all must be positive; omit it to keep everything', 'backup-keep-all');
+  if (allMs === 0)
+    throw new UsageError('--backup-keep-all must be positive; omit it to keep everything', 'backup-keep-all');
   const [daily, monthly] = [settings.get('backup-keep-daily'), settings.get('backup-keep-monthly')];
   return { ...archive, retention: { allMs, daily, monthly } };
 }

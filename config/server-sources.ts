@@ -53,7 +53,10 @@ function mergeGates(inputs: readonly Input[]): readonly Input[] {
 const parse = (inputs: readonly Input[]) => new Values<SettingValues>(SETTINGS, undefined).withInputs(inputs);
 
 function isMaster(settings: Values<SettingValues>): boolean {
-  if (settings.get('init') || (['join', 'restore', 'restore-timeline', 'token', 'token-file'] as const).some((name) => settings.has(name)))
+  if (
+    settings.get('init') ||
+    (['join', 'restore', 'restore-timeline', 'token', 'token-file'] as const).some((name) => settings.has(name))
+  )
     return true;
   // A server that already has its default directory keeps it, even beside a master's.
   if (hasStore(directoryOf(settings))) return false;

@@ -35,7 +35,9 @@ export async function restoreMaster(command: MasterCommand, say: (line: string) 
     startsMaster: true,
   };
   const { lines } = await withArchive(source, (archive) => restoreReport(archive, settings)).catch((error: unknown) => {
-    throw error instanceof UsageError ? new UsageError(error.message.replace(' --timeline', ' --restore-timeline')) : error;
+    throw error instanceof UsageError
+      ? new UsageError(error.message.replace(' --timeline', ' --restore-timeline'))
+      : error;
   });
   process.stdout.write(`${lines.join('\n')}\n`);
 }

@@ -99,7 +99,8 @@ async function openDirectory(
   checkDirectory('data-dir', paths.root);
   const known = readRecord(paths);
   const say = (line: string): void => createLogger(log, {}).info({}, line);
-  if (settings.has('restore') || settings.has('restore-timeline')) await (await import('./restore.ts')).restoreMaster(command, say);
+  if (settings.has('restore') || settings.has('restore-timeline'))
+    await (await import('./restore.ts')).restoreMaster(command, say);
   const plan = await planMaster(command, say);
   const logger = createLogger(log, { server: plan.record.address });
   await parts.start(

@@ -11,7 +11,10 @@ export interface Codec {
 const BOUND = { maxOutputLength: ARCHIVE_LIMITS.maxChunkBytes };
 
 const optionsOf = ({ length }: Uint8Array) => ({
-  params: { [constants.BROTLI_PARAM_QUALITY]: ARCHIVE_LIMITS.brotliQuality, [constants.BROTLI_PARAM_SIZE_HINT]: length },
+  params: {
+    [constants.BROTLI_PARAM_QUALITY]: ARCHIVE_LIMITS.brotliQuality,
+    [constants.BROTLI_PARAM_SIZE_HINT]: length,
+  },
 });
 
 /** Works on the calling thread, so that a simulation stays deterministic. */

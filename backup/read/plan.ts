@@ -86,7 +86,8 @@ function planIn(all: readonly Listing[], target: Target, timeline: number | unde
     end: bracket?.after ?? chain.end,
     bracket,
     highestRevision: Math.max(...all.map((each) => headOf(each)?.revision ?? 0)),
-    warnings: target.type === 'latest' ? checkLatest(listings.slice(listings.indexOf(listing)), chain) : checkTime(bracket),
+    warnings:
+      target.type === 'latest' ? checkLatest(listings.slice(listings.indexOf(listing)), chain) : checkTime(bracket),
   };
 }
 
@@ -108,7 +109,8 @@ function outlivesStart(earlier: Listing, { timeline }: Listing): boolean {
 
 function ambiguous(target: Target, [earlier, later]: readonly [Place, Place]): ArchiveError {
   const ranges = [earlier, later].map(({ listing, chain }) => rangeText(listing, chain)).join(', and ');
-  const what = target.type === 'latest' ? rivalsText(earlier.listing, later.listing) : `${targetText(target)} occurs twice`;
+  const what =
+    target.type === 'latest' ? rivalsText(earlier.listing, later.listing) : `${targetText(target)} occurs twice`;
   const advice = earlier.listing === later.listing ? 'give a revision' : 'choose one with --timeline';
   return new ArchiveError('OUT_OF_RANGE', `${what}: ${advice}; the archive has ${ranges}`);
 }
@@ -137,7 +139,9 @@ export function listedProblems(listing: Listing, all: readonly Listing[]): reado
   return [
     ...(fault === undefined ? [] : [`${fault}; the copy in a base is used`]),
     ...missingTexts(listing),
-    ...all.filter((other) => outlivesStart(other, listing) && isRecent(other)).map((other) => rivalsText(other, listing)),
+    ...all
+      .filter((other) => outlivesStart(other, listing) && isRecent(other))
+      .map((other) => rivalsText(other, listing)),
   ];
 }
 

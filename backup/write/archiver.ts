@@ -95,7 +95,8 @@ export class Archiver {
     this.#clockOffsetMs = clock.wallMs() - clock.nowMs();
     this.#behindSinceMs = clock.nowMs();
     member.replica.follow({
-      applied: (entry) => this.#tail.append(entry, member.machine.lastWrites(), this.#mark(this.#tail.last.timeMs), clock.nowMs()),
+      applied: (entry) =>
+        this.#tail.append(entry, member.machine.lastWrites(), this.#mark(this.#tail.last.timeMs), clock.nowMs()),
       replaced: () => this.#tail.reset(this.#mark(this.#tail.last.timeMs)),
     });
     this.#running = this.#run();
@@ -304,7 +305,7 @@ export class Archiver {
       this.#counts.gaps++;
       this.#logger.warn(gap, 'entries are no longer in memory and are left out of the archive; a new base follows');
     }
-    position.skipTo(mark.index);
+    position.skipTo(mark);
   }
 
   /** Brings the log up to the current state, then uploads that state in the background. */

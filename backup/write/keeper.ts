@@ -51,7 +51,8 @@ export class Keeper {
   tend(position: Position, { isSound }: { readonly isSound: boolean }): void {
     const { clock, retention } = this.#parts;
     const files = this.#files;
-    if (files !== undefined) void this.jobs.files.run(() => files.upload(position.timeline, Math.floor(clock.wallMs())));
+    if (files !== undefined)
+      void this.jobs.files.run(() => files.upload(position.timeline, Math.floor(clock.wallMs())));
     if (!isSound) return;
     void this.jobs.audit.run(() => this.#audit(position));
     if (retention !== undefined && !this.isSuperseded) void this.jobs.prune.run(() => this.#prune(retention));

@@ -56,9 +56,10 @@ export class Position {
     this.timeMs = segment.timeMs;
   }
 
-  /** Records a gap that ends at `index`. */
-  skipTo(index: number): void {
+  /** Records a gap that ends at a point. */
+  skipTo({ index, timeMs }: Point): void {
     this.index = index;
+    this.timeMs = timeMs;
     this.isWhole = false;
   }
 

@@ -39,7 +39,11 @@ export function archiverMetrics(status: ArchiverStatus): readonly MetricSample[]
     sample('timeline', status.timeline, 'Number of the timeline that this cluster writes.'),
     sample('failing', status.isFailing, 'Whether the last attempt to use the archive failed.'),
     sample('broken', status.isBroken, 'Whether an object that a restore needs is missing or damaged.'),
-    sample('repairs_total', status.repairs, 'Times that a missing or damaged object made this member start a new chain.'),
+    sample(
+      'repairs_total',
+      status.repairs,
+      'Times that a missing or damaged object made this member start a new chain.',
+    ),
     sample('conflict', status.isConflict, 'Whether another cluster uses the same backup URL.'),
     sample('buffer_bytes', status.tailBytes, 'Memory that holds entries until they are archived.'),
     sample('segments_total', status.segments, 'Log segments that this member uploaded.'),

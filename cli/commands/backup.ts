@@ -87,7 +87,10 @@ const SUBCOMMANDS: readonly Subcommand[] = [
     flags: BACKUP_REMOVE_FLAGS,
     async run(archive, given) {
       const flags = parseFlags(BACKUP_REMOVE_FLAGS, given);
-      return (await deletions()).removeReport(archive, { timeline: flags.get('timeline'), isDryRun: flags.get('dry-run') });
+      return (await deletions()).removeReport(archive, {
+        timeline: flags.get('timeline'),
+        isDryRun: flags.get('dry-run'),
+      });
     },
   },
 ];

@@ -13,7 +13,11 @@ export const MASTER_SETTINGS = section(
       value: 'POINT',
       help: 'like --init, but with the data, CAs and keys in --backup-url as of: latest, a time or a revision',
     },
-    'restore-timeline': { type: 'integer', min: 1, help: 'the timeline that --restore uses, if several have the point' },
+    'restore-timeline': {
+      type: 'integer',
+      min: 1,
+      help: 'the timeline that --restore uses, if several have the point',
+    },
     join: {
       type: 'list',
       value: 'URLS',

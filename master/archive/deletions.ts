@@ -43,7 +43,9 @@ export async function removeReport(archive: Archive, { timeline: number, isDryRu
   await findTimelines(archive, number);
   const others = (await archive.timelines()).filter((other) => other.number !== number && other.id !== '');
   if ((await Promise.all(others.map((other) => archive.bases(other)))).flat().length === 0)
-    throw new UsageError(`no timeline but ${number} can be restored; to discard the whole backup, delete it in its store`);
+    throw new UsageError(
+      `no timeline but ${number} can be restored; to discard the whole backup, delete it in its store`,
+    );
   const watch = { clock: nodeClock, quietMs: CLOCK_LIMITS.masterQuietMs, timeline: number };
   if ((await whileWaiting('Watching the timeline', findRunningSource(archive, watch))) !== undefined)
     throw new UsageError(`a running cluster writes to timeline ${number}: stop it, or give it another --backup-url`);

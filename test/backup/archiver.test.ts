@@ -47,9 +47,9 @@ class ReplacingStore extends MemoryStore {
     for (const [key, object] of own.objects) this.objects.set(key, object);
   }
 
-  override async list(prefix: string, after?: string): Promise<readonly StoredObject[]> {
+  override async list(prefix: string, after?: string, limit?: number): Promise<readonly StoredObject[]> {
     if (prefix === 'timelines/') await this.beforeList();
-    return super.list(prefix, after);
+    return super.list(prefix, after, limit);
   }
 }
 

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import { ArchiveError } from '../../backup/archive-error.ts';
+import { type Codec, INLINE_CODEC, THREADED_CODEC } from '../../backup/format/codec.ts';
 import { type Address, ARCHIVE_FORMAT, seal, unseal } from '../../backup/format/envelope.ts';
 import { type ArchiveKey, archiveKey, parseKeyFile } from '../../backup/format/keys.ts';
 import { parseTime } from '../../backup/parse-time.ts';
@@ -12,16 +13,17 @@ const ADDRESS = { name: '00000001/log/x', owner: '0123456789abcdef' };
 const CHUNKS = ['first secret', '', 'last'];
 const [KEY, OTHER] = [archiveKey(Buffer.alloc(32, 1)), archiveKey(Buffer.alloc(32, 2))];
 
-async function sealed(key: ArchiveKey | undefined): Promise<Buffer> {
+async function sealed(key: ArchiveKey | undefined, codec?: Codec, texts = CHUNKS): Promise<Buffer> {
   const pieces: Uint8Array[] = [];
-  const chunks = CHUNKS.map((text) => Buffer.from(text));
-  for await (const piece of seal(ADDRESS, chunks, { key, random: new Prng(1) })) pieces.push(piece);
+  const chunks = texts.map((text) => Buffer.from(text));
+  for await (const piece of seal(ADDRESS, chunks, { key, codec, random: new Prng(1) })) pieces.push(piece);
   return Buffer.concat(pieces);
 }
 
 async function opened(pieces: readonly Buffer[], keys: readonly ArchiveKey[], address: Address = ADDRESS) {
   const chunks: string[] = [];
-  for await (const chunk of unseal(address, Readable.from(pieces), keys)) chunks.push(chunk.toString());
+  for await (const chunk of unseal(address, Readable.from(pieces), { keys, codec: THREADED_CODEC }))
+    chunks.push(chunk.toString());
   return chunks;
 }
 
@@ -39,7 +41,7 @@ for (const keys of [[], [KEY]]) {
   });
 
   test(`${kind} is rejected after any change, truncation, extension or move`, async () => {
-    const object = await sealed(keys[0]);
+    const object = await sealed(keys[0], INLINE_CODEC);
     for (let at = 0; at < object.length; at++) {
       const changed = Buffer.from(object);
       changed.writeUInt8(object.readUInt8(at) ^ (1 << (at % 8)), at);
@@ -51,6 +53,15 @@ for (const keys of [[], [KEY]]) {
     await assert.rejects(opened([object], keys, { ...ADDRESS, owner: 'f'.repeat(16) }), /is foreign/);
   });
 }
+
+test('compression precedes encryption, and a chunk that does not decompress is damage', async () => {
+  const texts = ['a Pod '.repeat(100_000), new Prng(1).bytes(50_000).join(), ''];
+  const object = await sealed(KEY, THREADED_CODEC, texts);
+  assert.ok(object.length < texts.join('').length / 5);
+  assert.deepEqual(await opened([object], [KEY]), texts);
+  const garbling: Codec = { ...INLINE_CODEC, compress: async () => Buffer.from('not Brotli') };
+  await assert.rejects(opened([await sealed(undefined, garbling)], []), { code: 'DAMAGED' });
+});
 
 test('any listed key decrypts, and an encrypted archive accepts no plain object', async () => {
   assert.deepEqual(await opened([await sealed(KEY)], [OTHER, KEY]), CHUNKS);

@@ -9,7 +9,7 @@ import { archiveOn, fixtureKeys, fixtureStore, keysOf } from './kit.ts';
 
 const STATES = ['', 'a=1', 'a=1 b=1', 'a=1 b=1 leased=x', 'a=2 leased=x', 'a=2 c=3 leased=x', 'a=4 c=3 leased=x'];
 
-for (const kind of ['format-1-plain', 'format-1-encrypted', 'format-2-plain', 'format-2-encrypted']) {
+for (const kind of [1, 2, 3].flatMap((format) => [`format-${format}-plain`, `format-${format}-encrypted`])) {
   const keys = fixtureKeys(kind);
 
   test(`${kind}: every revision, the leases and the users are restored`, async () => {

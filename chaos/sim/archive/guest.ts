@@ -112,7 +112,8 @@ export class Archivers implements Guest {
     for (await clock.sleep(1500); !world.isOver; await clock.sleep(1500)) {
       try {
         const retention = { allMs: 1000, daily: 1, monthly: 0 };
-        for (const pruning of await planPruning(archive, retention, { nowMs: clock.wallMs() })) await prune(archive, pruning);
+        for (const pruning of await planPruning(archive, retention, { nowMs: clock.wallMs() }))
+          await prune(archive, pruning);
       } catch (error) {
         const isEmpty = error instanceof ArchiveError && error.code === 'OUT_OF_RANGE';
         if (!isEmpty) world.verdicts.push(['guest', [`archive: pruning failed: ${messageOf(error)}`]]);
