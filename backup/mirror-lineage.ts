@@ -1,11 +1,12 @@
-import type { KeyValue } from '../proto/gen/etcd.ts';
+import { decodeKeyValue, type KeyValue } from '../proto/gen/etcd.ts';
 import type { Machine } from '../storage/machine/machine.ts';
+import { encodeRevisionKey } from '../storage/mvcc/revision-key.ts';
 import type { Archive, Timeline } from './archive.ts';
 import { ArchiveError } from './archive-error.ts';
 import { type Chain, chainsOf } from './chains.ts';
 import { MIRROR_LIMITS } from './limits.ts';
 import { isSame, keyOf, pagesOf } from './mirror-compare.ts';
-import { stateAt } from './read/restore.ts';
+import { type PastState, stateAt } from './read/restore.ts';
 
 const PREFIX = 'followed-';
 
@@ -59,9 +60,14 @@ async function hasCommonStart(copy: Machine, past: Past): Promise<boolean> {
   let oldest = Number.POSITIVE_INFINITY;
   for (const { createRevision } of keysOf(copy)) oldest = Math.min(oldest, createRevision);
   if (oldest > endOf(past)) return copy.revision >= endOf(past);
-  const archived = await stateFrom(past, oldest);
+  const state = await stateFrom(past, oldest);
   // A damaged archive needs a new base more than anything, and the id is the only evidence left.
-  if (archived === undefined) return true;
+  if (state === undefined) return true;
+  const { machine: archived, backend } = state;
+  // After a rollback to before the timeline's first base, only the history in that base is evidence.
+  const row = oldest < archived.revision && (await backend.get('revision', encodeRevisionKey(oldest, 0, false)));
+  const first = row ? decodeKeyValue(row) : undefined;
+  if (first !== undefined && isSame(first, keyOf(copy, first.key))) return true;
   let balance = 0;
   for (const own of keysOf(copy)) {
     if (own.createRevision > archived.revision) continue;
@@ -77,17 +83,17 @@ async function hasCommonStart(copy: Machine, past: Past): Promise<boolean> {
 async function descendsFrom(copy: Machine, past: Past): Promise<boolean> {
   let newest = 0;
   for (const { modRevision } of keysOf(copy)) if (modRevision <= endOf(past)) newest = Math.max(newest, modRevision);
-  const archived = newest === 0 ? undefined : await stateFrom(past, newest);
+  const archived = newest === 0 ? undefined : (await stateFrom(past, newest))?.machine;
   if (archived === undefined) return false;
   for (const own of keysOf(copy)) if (own.modRevision <= newest && !isSame(own, keyOf(archived, own.key))) return false;
   return true;
 }
 
 /** Returns the first restorable state at or after a revision, or undefined if its objects are unusable. */
-async function stateFrom({ archive, timeline, chains }: Past, least: number): Promise<Machine | undefined> {
+async function stateFrom({ archive, timeline, chains }: Past, least: number): Promise<PastState | undefined> {
   const revision = Math.max(least, chains.find(({ end }) => end.revision >= least)?.start.revision ?? 0);
   try {
-    return (await stateAt(archive, { type: 'revision', revision }, timeline.number)).machine;
+    return await stateAt(archive, { type: 'revision', revision }, timeline.number);
   } catch (error) {
     if (error instanceof ArchiveError && error.code !== 'UNAVAILABLE') return undefined;
     throw error;

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { MIRROR_LIMITS } from '../../backup/limits.ts';
 import { Mirror } from '../../backup/mirror.ts';
 import { compareWithStore } from '../../backup/mirror-compare.ts';
+import { copyName, findParent } from '../../backup/mirror-lineage.ts';
 import { MirrorSource } from '../../backup/mirror-source.ts';
 import { MemoryStore } from '../../backup/stores/memory-store.ts';
 import { Archiver } from '../../backup/write/archiver.ts';
@@ -44,6 +45,23 @@ test('a comparison covers every page, at the revision of the copy', async () => 
   assert.equal(await compare(), undefined);
   await own.put(putOf('z', 'ours'));
   assert.match((await compare()) ?? '', /other keys or values at revision 7/);
+});
+
+test('a store that was rolled back to before the first base is recognized, and a stranger is not', async () => {
+  const clusters = await Promise.all([runningCluster(1), runningCluster(1), runningCluster(1)]);
+  const [original, rolledBack, stranger] = clusters;
+  for (const cluster of clusters) await cluster.client('m1').put(putOf('kept', cluster === stranger ? 'other' : '1'));
+  await original.client('m1').deleteRange({ key: 'kept', rangeEnd: '', prevKv: false });
+  await original.client('m1').put(putOf('mistake', '1'));
+  for (const key of 'abc')
+    for (const cluster of [rolledBack, stranger]) await cluster.client('m1').put(putOf(key, '1'));
+  const archive = archiveOn(new MemoryStore());
+  const archiver = new Archiver(original.member('m1'), { archive, logger, cluster: copyName(1n, 2n) });
+  await until(() => archiver.status().revision === 4);
+  await archiver.close();
+  const find = (cluster: typeof original) =>
+    findParent(archive, { machine: cluster.member('m1').machine, clusterId: 1n });
+  assert.deepEqual([(await find(rolledBack))?.number, await find(stranger)], [1, undefined]);
 });
 
 test('a paused archiver writes nothing, not even a heartbeat or its last entries', async () => {
