@@ -72,8 +72,8 @@ export const CLOCK_LIMITS = {
   /** How long the archive is watched for a cluster that writes all the time, and the pause between two looks. */
   watchMs: 2000,
   lookMs: 250,
-  /** Masters renew their locks, so they upload at least this often. */
-  masterQuietMs: 8000,
+  /** Masters renew their Leases every 10 s, so they upload at least this often. */
+  masterQuietMs: 12_000,
 } as const;
 
 export const S3_LIMITS = {
