@@ -2,16 +2,21 @@ import assert from 'node:assert/strict';
 import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { baseName, segmentName } from '../../backup/format/names.ts';
+import { planRestore } from '../../backup/read/plan.ts';
+import { findRunningSource } from '../../backup/read/source.ts';
 import { FileStore } from '../../backup/stores/file-store.ts';
 import { snapshotStatus } from '../../cli/run/snapshot-status.ts';
 import { backupRestoreSettings } from '../../config/backup-command-options.ts';
-import { archiveSettings } from '../../config/backup-options.ts';
+import { archiveSettings, backupSettings } from '../../config/backup-options.ts';
 import { Settings } from '../../config/settings.ts';
 import { UsageError } from '../../config/usage-error.ts';
+import { nodeClock } from '../../io/node/clock.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
+import { removeReport } from '../../master/archive/deletions.ts';
 import { pathsOf } from '../../master/directory.ts';
 import { restoreMaster } from '../../master/restore.ts';
-import { FIXTURE_KEY, fixtureStore } from '../backup/kit.ts';
+import { archiveOn, FIXTURE_KEY, fixtureStore } from '../backup/kit.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { run } from '../kit/process.ts';
 
@@ -37,6 +42,45 @@ test('a wrong URL or key is a usage error that quotes no credential', () => {
   }
 });
 
+test('retention is opt-in, and a setting without effect or with a harmful reading is rejected', () => {
+  const read = (given: Record<string, string>) => backupSettings(Settings.of('member', given), {})?.retention;
+  const url = { 'backup-url': 'file:///a' };
+  assert.equal(read(url), undefined);
+  assert.deepEqual(read({ ...url, 'backup-keep-all': '1d' }), { allMs: 86_400_000, daily: 30, monthly: 12 });
+  assert.throws(() => read({ ...url, 'backup-keep-all': '0s' }), UsageError);
+  assert.throws(() => read({ ...url, 'backup-keep-daily': '3' }), /needs --backup-keep-all/);
+  assert.throws(() => read({ 'backup-keep-all': '1d' }), /needs --backup-url/);
+});
+
+test('a timeline is removed, unless it is the only one or still grows', async () => {
+  const store = fixtureStore('format-2-plain');
+  const archive = archiveOn(store);
+  const original = [...store.objects.keys()];
+  const remove = (timeline: number, isDryRun = false) => removeReport(archive, { timeline, isDryRun });
+  await assert.rejects(remove(1), /no timeline but 1 can be restored/);
+  await assert.rejects(remove(2), /there is no timeline 2; the archive has 1/);
+  const copy = await archive.claim({ number: 2, cluster: 'copy', createdMs: 0, parent: 1 });
+  await archive.write(copy, baseName(2, { index: 1, revision: 1000, timeMs: 1 }), []);
+  await assert.rejects(planRestore(archive, { type: 'latest' }), /choose one with --timeline/);
+
+  // Each listing of the log shows another heartbeat.
+  const list = store.list.bind(store);
+  let timeMs = Date.now();
+  store.list = async (prefix, ...rest) =>
+    prefix === '00000002/log/'
+      ? [{ name: segmentName(2, 2, { index: 1, revision: 1000, timeMs: timeMs++ }), sizeBytes: 1 }]
+      : list(prefix, ...rest);
+  assert.equal(await findRunningSource(archive, { clock: nodeClock, quietMs: 60_000 }), 2);
+  await assert.rejects(remove(2), /a running cluster writes to timeline 2/);
+  store.list = list;
+
+  assert.match((await remove(2, true)).lines.join(), /would delete 1 object /);
+  assert.equal(store.objects.size, original.length + 2);
+  await remove(2);
+  assert.deepEqual([...store.objects.keys()], original);
+  assert.equal((await planRestore(archive, { type: 'latest' })).end.revision, 7);
+});
+
 test('a restore needs one point and one destination', () => {
   const cases: readonly (readonly [Record<string, string>, RegExp])[] = [
     [{}, /exactly one of/],
@@ -60,6 +104,8 @@ test('a master is restored only from an archive that has its keys, and otherwise
   const withArchive = { ...urls, 'backup-url': `file://${path}/archive` };
   const cases: readonly (readonly [Record<string, string>, Record<string, string>, RegExp])[] = [
     [{ restore: 'teatime' }, withArchive, /must be latest, a revision, or a time/],
+    [{ 'restore-timeline': '1' }, withArchive, /needs --restore/],
+    [{ restore: 'latest', 'restore-timeline': '2' }, withArchive, /that timeline is not in the archive/],
     [{ restore: 'latest' }, urls, /needs --backup-url/],
     [{ restore: 'latest', join: 'https://127.0.0.1:1' }, withArchive, /exclude each other/],
     [{ restore: '8' }, withArchive, /revision 8 is not in the archive/],
