@@ -23,5 +23,7 @@ export const BALANCE_LIMITS = {
   /** They are also closed when it fails to read its store twice within this time, while another server can. */
   flapMs: 10_000,
   learnIntervalMs: 5_000,
+  /** A learned server is kept for this long after the EndpointSlice last listed it. */
+  forgetMs: 10 * 60_000,
   maxAnswerBytes: 1024 * 1024,
 } as const;

@@ -1,6 +1,7 @@
 import { isIP } from 'node:net';
 import type { Access } from '../../kube/access.ts';
 import { Connections, type HttpResponse, NoResponse } from '../../kube/connections.ts';
+import { LearnedServers } from './learned.ts';
 import { BALANCE_LIMITS } from './limits.ts';
 import { type CheckResult, Readiness } from './readiness.ts';
 import type { Backend, Servers } from './servers.ts';
@@ -24,6 +25,7 @@ export class Monitor {
   readonly #servers: Servers;
   readonly #options: MonitorOptions;
   readonly #given: readonly string[];
+  readonly #learned = new LearnedServers();
   readonly #connections: Connections;
   readonly #readiness: Readiness;
   readonly #timer = setInterval(() => this.#tick(), BALANCE_LIMITS.checkIntervalMs);
@@ -75,8 +77,9 @@ export class Monitor {
         '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes',
       );
       if (status !== 200) throw new Error(`reading the EndpointSlice default/kubernetes returned ${status}`);
-      const learned = serversIn(JSON.parse(text) as Slice).slice(0, BALANCE_LIMITS.maxServers);
-      if (learned.length > 0) this.#servers.replace([...this.#given, ...learned]);
+      const listed = serversIn(JSON.parse(text) as Slice);
+      if (listed.length > 0)
+        this.#servers.replace([...this.#given, ...this.#learned.update(listed, performance.now())]);
       this.#learnProblem = undefined;
     } catch (error) {
       if (!this.#isClosed && textOf(error) !== this.#learnProblem) this.#options.onLearnFailure?.(textOf(error));

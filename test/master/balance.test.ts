@@ -7,6 +7,8 @@ import { it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { createCa, issueServing } from '../../apiserver/pki/certificate.ts';
 import { startBalancer } from '../../master/balance/balancer.ts';
+import { LearnedServers } from '../../master/balance/learned.ts';
+import { BALANCE_LIMITS } from '../../master/balance/limits.ts';
 import { Monitor } from '../../master/balance/monitor.ts';
 import { Servers } from '../../master/balance/servers.ts';
 import { eventually, run } from '../kit/process.ts';
@@ -104,6 +106,16 @@ it('learns servers from the EndpointSlice', async (t) => {
     servers.all.map(({ url }) => url),
     [first, other],
   );
+});
+
+it('keeps a learned server while it restarts, and forgets one that stays away', () => {
+  const { forgetMs, maxServers } = BALANCE_LIMITS;
+  const learned = new LearnedServers();
+  learned.update(['a', 'b', 'c'], 0);
+  assert.deepEqual(learned.update(['b'], forgetMs - 1), ['b', 'a', 'c']);
+  assert.deepEqual(learned.update(['c'], forgetMs), ['c', 'b']);
+  const many = Array.from({ length: maxServers + 1 }, (_, i) => `new${i}`);
+  assert.deepEqual(learned.update(many, forgetMs), many.slice(0, maxServers));
 });
 
 it('rejects addresses that cannot work', async () => {
