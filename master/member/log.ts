@@ -46,6 +46,8 @@ function logFact(logger: Logger, fact: MemberFact): void {
   );
   const isLost = fact.type === 'disconnected' && fact.wasConnected;
   if (isLost || WARNINGS.has(type)) logger.warn(fields, type);
+  // The endpoint of each API server leaves a lease to expire every few seconds.
+  else if (type === 'leasesExpired') logger.debug(fields, type);
   else logger.info(fields, type);
 }
 

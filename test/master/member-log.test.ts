@@ -12,7 +12,7 @@ function linesOf(facts: readonly (readonly [seconds: number, fact: MemberFact])[
     (level: string) =>
     (fields: object, message: string): void =>
       void lines.push(`${nowMs / 1000} ${level} ${message} ${'reason' in fields ? fields.reason : ''}`.trim());
-  const logger = { info: to('info'), warn: to('warn') } as unknown as Logger;
+  const logger = { debug: to('debug'), info: to('info'), warn: to('warn') } as unknown as Logger;
   const log = factLog(logger, () => nowMs);
   for (const [seconds, fact] of facts) {
     nowMs = seconds * 1000;
@@ -20,6 +20,10 @@ function linesOf(facts: readonly (readonly [seconds: number, fact: MemberFact])[
   }
   return lines;
 }
+
+test('the routine expiry of leases is logged only for debugging', () => {
+  assert.deepEqual(linesOf([[0, { type: 'leasesExpired', count: 1 }]]), ['0 debug leasesExpired']);
+});
 
 test('a lost member causes a warning, but one that has not started yet does not', () => {
   const disconnected = { type: 'disconnected', peer: 1n, reason: 'ECONNRESET' } as const;
