@@ -52,6 +52,8 @@ function* summaryLines({ members, alarms, controllers, backup, notChecked }: Obs
     yield `Controllers: ${controllers.leader === null ? 'there is no leader' : `${controllers.leader} is the leader`}.`;
   if (backup !== undefined) yield formatBackup(backup);
   else if (members.every((member) => member.keelsonVersion && !member.backup)) yield 'No member has a --backup-url.';
+  else if (members.some(({ role, keelsonVersion, backup }) => role === 'leader' && keelsonVersion && !backup))
+    yield 'The leader has no --backup-url.';
   else if (members.some(({ keelsonVersion }) => keelsonVersion)) yield 'Backup: no status from a leader.';
   for (const reason of new Set(notChecked.map((gap) => gap.reason))) {
     const subjects = notChecked.filter((gap) => gap.reason === reason).map(({ subject }) => subject);

@@ -93,6 +93,13 @@ test('alarms that were not read are not reported as absent', () => {
   assert.doesNotMatch(formatStatus({ ...HEALTHY, notChecked: [gap] }, []), /No alarms/);
 });
 
+test('a leader without a backup is not reported as silent', () => {
+  const textOf = (change: Partial<MemberStatus>): string =>
+    formatStatus({ ...HEALTHY, ...member({ ...change, backup: undefined }, 'm1'), backup: undefined }, []);
+  assert.match(textOf({}), /The leader has no --backup-url/);
+  assert.match(textOf({ role: 'down' }), /no status from a leader/);
+});
+
 test('the port of an unregistered master is assumed, unless it shares its host', () => {
   const members = ['a:2380', 'a:2390', '[::2]:2380'].map((host, i) => ({
     ID: BigInt(i),
