@@ -1,6 +1,7 @@
 import { Command, CommanderError, type HelpConfiguration } from 'commander';
 import { VERSION } from '../base/version.ts';
-import { EXIT } from '../config/usage-error.ts';
+import { suggestion } from '../config/suggest.ts';
+import { EXIT, UsageError } from '../config/usage-error.ts';
 import { failed, reportError } from '../master/process/ending.ts';
 import { wrap } from './flags/help.ts';
 import { normalizeArguments } from './flags/pflag.ts';
@@ -20,7 +21,9 @@ export async function runCommandLine(
   });
   for (const command of withSubcommands(program)) {
     command
-      .exitOverride()
+      .exitOverride((error) => {
+        throw error.code === 'commander.unknownOption' ? unknownOptionError(command, error) : error;
+      })
       .configureOutput({ outputError: () => {} })
       .showSuggestionAfterError(true)
       .configureHelp(HELP);
@@ -50,11 +53,21 @@ function withSubcommands(command: Command): readonly Command[] {
   return [command, ...command.commands.flatMap(withSubcommands)];
 }
 
+/** Omits the flag's value, which may be a secret, and which keeps commander from finding a similar name. */
+function unknownOptionError(command: Command, { message }: CommanderError): UsageError {
+  const [, flag = ''] = /'([^=']*)/.exec(message) ?? [];
+  const names = command
+    .createHelp()
+    .visibleOptions(command)
+    .map(({ long = '' }) => long.slice(2));
+  const hint = flag.startsWith('--') ? suggestion(flag.slice(2), names, '--') : '';
+  return new UsageError(`unknown option '${flag}'${hint}`);
+}
+
 /** Only the message of commander's errors is used. */
 function failedCommand(error: unknown): number {
   if (!(error instanceof CommanderError)) return failed(error);
   if (error.exitCode === 0) return EXIT.ok; // --help and --version
   if (error.code === 'commander.help') return EXIT.usage;
-  // The value of a misspelled flag may be a secret.
-  return reportError(error.message.replace(/^error: /, '').replace(/^(unknown option '[^=']*)=.*'/, "$1'"), EXIT.usage);
+  return reportError(error.message.replace(/^error: /, ''), EXIT.usage);
 }

@@ -69,15 +69,12 @@ function assertTakesEffect(
   if (rowOf(table, name) !== undefined || isAnchored) return;
   const [first = '', part] = keys;
   const known = Object.keys(part === undefined ? { ...table, ...YAML_SECTIONS } : { ...YAML_SECTIONS[first] });
-  reject(place, `unknown setting "${shown}"${K3S_HINTS.get(shown) ?? suggestion(part ?? first, known)}`);
+  const hint =
+    shown === 'kube-apiserver-arg'
+      ? '; write each of these flags as a key of its own'
+      : suggestion(part ?? first, known);
+  reject(place, `unknown setting "${shown}"${hint}`);
 }
-
-const K3S_HINTS: ReadonlyMap<string, string> = new Map([
-  ['cluster-init', ' (Did you mean init?)'],
-  ['server', ' (Did you mean join?)'],
-  ['service-cidr', ' (Did you mean service-cluster-ip-range?)'],
-  ['kube-apiserver-arg', '; write each of these flags as a key of its own'],
-]);
 
 function reject(place: string, problem: string): never {
   throw new UsageError(`--config-file: ${place}: ${problem}`);

@@ -1,3 +1,11 @@
+/** Settings of k3s that have another name here. */
+const K3S_NAMES: ReadonlyMap<string, string> = new Map([
+  ['cluster-init', 'init'],
+  ['config', 'config-file'],
+  ['server', 'join'],
+  ['service-cidr', 'service-cluster-ip-range'],
+]);
+
 /** Returns ` (Did you mean …?)` if one of the names is close to the word, ignoring case; otherwise ''. */
 export function suggestion(word: string, names: readonly string[], prefix = ''): string {
   const longest = Math.max(2, Math.floor(word.length / 3));
@@ -7,8 +15,8 @@ export function suggestion(word: string, names: readonly string[], prefix = ''):
     .map((name) => ({ name, edits: editsTo(name.toLowerCase()) }))
     .filter((each) => each.edits <= Math.min(longest, each.name.length - 1))
     .sort((a, b) => a.edits - b.edits);
-  const [best] = near;
-  return best === undefined ? '' : ` (Did you mean ${prefix}${best.name}?)`;
+  const best = names.find((name) => name === K3S_NAMES.get(word)) ?? near[0]?.name;
+  return best === undefined ? '' : ` (Did you mean ${prefix}${best}?)`;
 }
 
 /** Returns the edit distance, counting insertions, deletions, substitutions and swaps of adjacent letters. */

@@ -60,6 +60,8 @@ describe('an error is one line with exit code 2, and nothing is written', () => 
     [['up', '--client-port', '6433'], /--client-port 6433 and --api-port 6443 assign port 6443 to two servers/],
     [['up', '--port', '0', '--data-dir', '/proc/none'], /--data-dir: cannot use \/proc\/none as a directory/],
     [['up', '--log-level', 'loud'], /invalid value "loud" for --log-level/],
+    [['server', '--cluster-init'], /unknown option '--cluster-init' \(Did you mean --init\?\)/],
+    [['server', '--tokne=a-long-secret'], /unknown option '--tokne' \(Did you mean --token\?\)\n$/],
     [['statsu'], /unknown command 'statsu' \(Did you mean status\?\)/],
     [['status', '--endpoints', 'http://a/b'], /invalid value "http:\/\/a\/b" for --endpoints/],
     [['status', '--data-dir', '/nope'], /--data-dir: cannot read \/nope\/endpoints\.json/],
