@@ -34,8 +34,11 @@ export const MANAGED_BY = { key: 'ipaddress.kubernetes.io/managed-by', value: 'i
 export class ClusterIps {
   readonly #registry: Registry;
   readonly #random: Random;
+  readonly #initial: readonly IpRange[];
 
-  constructor(registry: Registry, random: Random) {
+  /** `initial` are the ranges of the flags, which serve until the server has created their ServiceCIDR. */
+  constructor(registry: Registry, random: Random, initial: readonly IpRange[] = []) {
+    this.#initial = initial;
     this.#registry = registry;
     this.#random = random;
   }
@@ -106,8 +109,9 @@ export class ClusterIps {
   async #ranges(family: IpFamily): Promise<readonly IpRange[]> {
     const cache = this.#registry.cache(serviceCidrs);
     await cache.ready();
-    const ready = cache
-      .list()
+    const all = cache.list();
+    if (all.length === 0) return this.#initial.filter((range) => range.family === family);
+    const ready = all
       .map((cached) => cached.object() as ServiceCIDR)
       .filter(({ metadata, status }) => {
         const condition = status.conditions?.find(({ type }) => type === 'Ready');

@@ -109,7 +109,7 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
 
   const network = settings.serviceNetwork ?? DEFAULT_SERVICE_NETWORK;
   const pools = {
-    ips: new ClusterIps(registry, random),
+    ips: new ClusterIps(registry, random, network.ranges),
     ports: new NodePorts(store, network.nodePorts, random),
     clock,
   };
