@@ -90,6 +90,11 @@ export class Archive {
     return this.#options.keys.length > 0;
   }
 
+  /** The public id of the key that encrypts, in hexadecimal, or ''. */
+  get keyId(): string {
+    return this.#options.keys[0]?.id.toString('hex') ?? '';
+  }
+
   /** Returns this archive as it appears once the earlier keys are gone. */
   withFirstKey(): Archive {
     return new Archive(this.store, { ...this.#options, keys: this.#options.keys.slice(0, 1) });
@@ -144,7 +149,7 @@ export class Archive {
   }
 
   /** Returns the segments that end at `index` or later. */
-  async segments({ number }: Timeline, index: number): Promise<readonly Segment[]> {
+  async segments({ number }: Pick<Timeline, 'number'>, index: number): Promise<readonly Segment[]> {
     return (await this.store.list(folderOf(number, 'log'), segmentsFrom(number, index))).flatMap(parseSegment);
   }
 
@@ -198,13 +203,24 @@ export class Archive {
     const own = await attempt(timelineName(number), NO_OWNER);
     if (own !== undefined) return own;
     const fault = errors[0]?.message ?? '';
-    for (const { name } of (await this.bases({ number })).slice(-ARCHIVE_LIMITS.basesTried).reverse()) {
+    const bases = await this.bases({ number });
+    for (const { name } of bases.slice(-ARCHIVE_LIMITS.basesTried).reverse()) {
       const copy = await attempt(name);
       if (copy !== undefined) return { ...recordOf(copy), number, fault };
     }
     const wrongKey = errors.find(({ code }) => code === 'KEY');
-    if (isNewest && wrongKey !== undefined) throw wrongKey;
+    if (isNewest && wrongKey !== undefined && !(await this.#hasKeyOfLog(number, bases))) throw wrongKey;
     return { number, id: '', cluster: 'unknown', createdMs: 0, parent: 0, fault };
+  }
+
+  /** Reports whether the newest segment opens. The keys are then right, and the bases that had them are damaged. */
+  async #hasKeyOfLog(number: number, bases: readonly Base[]): Promise<boolean> {
+    const name = (await this.segments({ number }, bases.at(-1)?.index ?? 0)).at(-1)?.name;
+    if (name === undefined) return false;
+    return firstOf(unseal({ name, owner: undefined }, this.store.get(name), this.#options)).then(
+      () => true,
+      (error: unknown) => (isUnreadable(error) ? false : Promise.reject(error)),
+    );
   }
 
   async #readTimeline(name: string, owner: string | undefined): Promise<Timeline> {

@@ -82,7 +82,13 @@ export class Archiver {
     const waiting = { claimMs: this.#limits.claimMs, signal: this.#closing.signal };
     this.#locator = new Locator(member, { archive, tail: this.#tail, cluster, logger, ...waiting });
     const createJob = (name: string, pauseMs: number, retryMs: number): Job =>
-      new Job(name, { clock, logger, pauseMs, retryMs, isExcused: () => !member.isRunning });
+      new Job(name, {
+        clock,
+        logger,
+        pauseMs,
+        retryMs,
+        isExcused: () => !member.isRunning || this.#closing.signal.aborted,
+      });
     const { retryMs, baseRetryMs } = this.#limits;
     this.#jobs = { log: createJob('log', 0, retryMs), base: createJob('base', 0, baseRetryMs) };
     this.#keeper = new Keeper({
@@ -126,13 +132,14 @@ export class Archiver {
       isLeader: this.#member.isLeader,
       timeline: position?.timeline.number ?? 0,
       timelineId: position?.timeline.id,
+      keyId: this.#archive.keyId,
       revision: this.#restorable?.at === position ? (this.#restorable?.revision ?? 0) : 0,
       lagMs: this.#behindSinceMs === undefined ? 0 : this.#clock.nowMs() - this.#behindSinceMs,
       tailBytes: this.#tail.sizeBytes,
       failures: jobs.reduce((sum, { failures }) => sum + failures, 0),
       isFailing: errors.length > 0,
       isBroken: this.#isBroken,
-      isConflict: isTaken || this.#keeper.isSuperseded,
+      isConflict: isTaken || (this.#member.isLeader && this.#locator.isSuperseded),
     };
   }
 

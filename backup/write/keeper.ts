@@ -26,8 +26,6 @@ export interface KeeperParts {
 /** The leader's work besides the log and the bases: it audits the newest chain, uploads the files, and prunes. */
 export class Keeper {
   readonly jobs: Readonly<Record<'audit' | 'files' | 'prune', Job>>;
-  /** Whether another cluster has started a later timeline. */
-  isSuperseded = false;
   readonly #parts: KeeperParts;
   readonly #scrubber: Scrubber;
   readonly #files: FileUploader | undefined;
@@ -49,13 +47,13 @@ export class Keeper {
 
   /** Starts the jobs that are due. A chain that is about to be replaced is not audited. */
   tend(position: Position, { isSound }: { readonly isSound: boolean }): void {
-    const { clock, retention } = this.#parts;
+    const { clock, locator, retention } = this.#parts;
     const files = this.#files;
     if (files !== undefined)
       void this.jobs.files.run(() => files.upload(position.timeline, Math.floor(clock.wallMs())));
     if (!isSound) return;
     void this.jobs.audit.run(() => this.#audit(position));
-    if (retention !== undefined && !this.isSuperseded) void this.jobs.prune.run(() => this.#prune(retention));
+    if (retention !== undefined && !locator.isSuperseded) void this.jobs.prune.run(() => this.#prune(retention));
   }
 
   /** Uploads the files again, so that a new base needs no older object. */
@@ -73,7 +71,6 @@ export class Keeper {
   resign(): void {
     this.jobs.audit.delay(0);
     this.#files?.forget();
-    this.isSuperseded = false;
     for (const job of Object.values(this.jobs)) job.forget();
   }
 
@@ -81,10 +78,7 @@ export class Keeper {
     const { archive, locator, logger, onFlaw, onLost } = this.#parts;
     const { timeline, index, base } = position;
     const fields = { timeline: timeline.number };
-    const { finding, fresh, isSuperseded } = await locator.audit(timeline, index);
-    if (isSuperseded && !this.isSuperseded)
-      logger.error(fields, 'another cluster has started a later timeline in this archive; see keelson backup remove');
-    this.isSuperseded = isSuperseded;
+    const { finding, fresh } = await locator.audit(timeline, index);
     if (finding === 'gone' || finding === 'forked') {
       logger.error(fields, FINDINGS[finding]);
       return onLost();

@@ -14,8 +14,6 @@ export interface Audit {
   readonly finding: 'whole' | 'broken' | 'gone' | 'forked';
   /** The timeline as it is listed now. */
   readonly fresh: Position;
-  /** Whether another cluster has started a later timeline at the same URL. */
-  readonly isSuperseded: boolean;
 }
 
 interface LocatorParts {
@@ -30,6 +28,8 @@ interface LocatorParts {
 
 /** Finds the timeline that a member's history belongs to. Methods fail with ArchiveError or StoreError. */
 export class Locator {
+  /** Whether another cluster had started a later timeline at the same URL, when the timelines were last listed. */
+  isSuperseded = false;
   readonly #member: Member;
   readonly #archive: Archive;
   readonly #tail: Tail;
@@ -70,11 +70,8 @@ export class Locator {
   }
 
   async #continueOrClaim(): Promise<Position> {
-    const [cluster, timelines] = await Promise.all([
-      this.#cluster ?? clusterOf(this.#member),
-      this.#archive.timelines(),
-    ]);
-    const own = timelines.findLast((timeline) => timeline.cluster === cluster);
+    const { raftTerm } = this.#member.header();
+    const { cluster, timelines, own } = await this.#list();
     if (own !== undefined && own.id !== this.#forked) {
       const position = this.#positionIn(own);
       if (!(await this.#contradicts(await position.refresh(this.#archive)))) return position;
@@ -86,6 +83,9 @@ export class Locator {
     // Accepting a stranger would make its data the latest backup, for example after a start on empty disks.
     if (newest !== undefined && parent === undefined) throw taken(newest);
     await this.#member.readBarrier(this.#member.deadline());
+    // To a deposed leader or a closed archiver, the uploads of its successor can look like another history.
+    if (this.#parts.signal.aborted || this.#member.header().raftTerm !== raftTerm)
+      throw new ArchiveError('UNAVAILABLE', 'another archiver has taken over');
     const claimed = await this.#archive.claim({
       number: (timelines.at(-1)?.number ?? 0) + 1,
       cluster,
@@ -94,6 +94,7 @@ export class Locator {
       heads: await this.#readHeads(readable),
     });
     if (claimed.cluster !== cluster) throw taken(claimed);
+    this.isSuperseded = false;
     const position = this.#positionIn(claimed);
     await position.refresh(this.#archive);
     return position;
@@ -110,11 +111,7 @@ export class Locator {
 
   /** Returns the position of the cluster's timeline, or undefined if there is none that fits this member's history. */
   async asFollower(): Promise<Position | undefined> {
-    const [cluster, timelines] = await Promise.all([
-      this.#cluster ?? clusterOf(this.#member),
-      this.#archive.timelines(),
-    ]);
-    const own = timelines.findLast((timeline) => timeline.cluster === cluster);
+    const { own } = await this.#list();
     if (own === undefined) return undefined;
     const position = this.#positionIn(own);
     const head = await position.refresh(this.#archive);
@@ -123,18 +120,35 @@ export class Locator {
 
   /** Lists a timeline afresh and checks that it can be restored up to `index`, which was uploaded before the call. */
   async audit(timeline: Timeline, index: number): Promise<Audit> {
-    const timelines = await this.#archive.timelines();
-    const isSuperseded = timelines.some(({ number }) => number > timeline.number);
-    const own = timelines.findLast(({ cluster }) => cluster === timeline.cluster);
+    const { timelines, own } = await this.#list(timeline);
     const listed = timelines.find(({ number }) => number === timeline.number);
     const fresh = new Position(timeline);
-    if (listed !== undefined && ![timeline.id, ''].includes(listed.id)) return { finding: 'gone', fresh, isSuperseded };
+    if (listed !== undefined && ![timeline.id, ''].includes(listed.id)) return { finding: 'gone', fresh };
     if (listed === undefined || listed.fault !== undefined) await this.#archive.renew(timeline);
     if (await this.#contradicts(await fresh.refresh(this.#archive))) {
       this.#forked = own?.id;
-      return { finding: 'forked', fresh, isSuperseded };
+      return { finding: 'forked', fresh };
     }
-    return { finding: fresh.reach >= index ? 'whole' : 'broken', fresh, isSuperseded };
+    return { finding: fresh.reach >= index ? 'whole' : 'broken', fresh };
+  }
+
+  /** Lists the timelines, and finds the newest one of this cluster, which the member writes unless it names another. */
+  async #list(
+    written?: Timeline,
+  ): Promise<{ cluster: string; timelines: readonly Timeline[]; own: Timeline | undefined }> {
+    const [cluster, timelines] = await Promise.all([
+      this.#cluster ?? clusterOf(this.#member),
+      this.#archive.timelines(),
+    ]);
+    const own = timelines.findLast((timeline) => timeline.cluster === cluster);
+    const later = timelines.find(({ number }) => number > ((written ?? own)?.number ?? number));
+    if (later !== undefined && !this.isSuperseded)
+      this.#parts.logger.error(
+        { timeline: later.number },
+        'another cluster has started a later timeline in this archive; see keelson backup remove',
+      );
+    this.isSuperseded = later !== undefined;
+    return { cluster, timelines, own };
   }
 
   #positionIn(timeline: Timeline): Position {

@@ -6,6 +6,8 @@ export interface ArchiverStatus {
   /** 0 until the member has found its timeline. */
   readonly timeline: number;
   readonly timelineId: string | undefined;
+  /** Identifies the key that encrypts; '' for none. */
+  readonly keyId: string;
   /** The newest revision that the member knows to be restorable; 0 for none. */
   readonly revision: number;
   /** The age of the oldest entry that the member does not know to be restorable. */

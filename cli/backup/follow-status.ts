@@ -17,6 +17,7 @@ const NO_ARCHIVER: ArchiverStatus = {
   isLeader: true,
   timeline: 0,
   timelineId: undefined,
+  keyId: '',
   revision: 0,
   lagMs: 0,
   tailBytes: 0,

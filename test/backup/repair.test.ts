@@ -164,3 +164,16 @@ test('an empty mount point does not become a new archive, also after a restart',
   await mkdir(join(root, 'timelines'));
   await store.put('timelines/00000001', []);
 });
+
+test('a chain is repaired when the only base with the current key is damaged', async (t) => {
+  const [store, cluster] = [new MemoryStore(), await runningCluster(1)];
+  for (const keys of [[OLD], [NEW, OLD]]) {
+    const { archiver, put } = follow(t, cluster, { archive: archiveOn(store, keys) });
+    await put('1');
+    await awaitRestore(store, keys.slice(0, 1), '1');
+    await archiver.close();
+  }
+  await follow(t, cluster, { archive: archiveOn(store, [NEW]) }).put('2');
+  for (const { name } of await store.list('00000001/base/')) store.objects.set(name, Buffer.alloc(0));
+  await awaitRestore(store, [NEW], '2');
+});
