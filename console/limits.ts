@@ -36,4 +36,6 @@ export const CONSOLE_LIMITS = {
   /** How long a member may take to report its state, and how long that report is reused. */
   memberMs: 1_000,
   memberStateMs: 500,
+  /** The timeout of each request for the state of the backup, and how long that state is reused. */
+  backupMs: 3_000,
 } as const;

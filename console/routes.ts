@@ -18,6 +18,7 @@ import { objectTree } from './cluster/tree.ts';
 import { CONSOLE_LIMITS } from './limits.ts';
 import type {
   ApiServerState,
+  BackupState,
   DeletedObjects,
   DiffLine,
   History,
@@ -60,6 +61,16 @@ export function routes(
     if (members === undefined)
       throw new StatusError(404, 'the store is unknown: start the console with --etcd-servers');
     return members.state();
+  });
+
+  app.get('/api/backup', async (request): Promise<BackupState | null> => {
+    const session = sessionOf(request);
+    await demandMembers(session);
+    const state = (await members?.backup()) ?? null;
+    // The reason of a failed proof can name any object.
+    if (state === null || state.isProven || (await isAllowed(session.api, 'everything'))) return state;
+    const problems = state.problems.length === 0 ? [] : ['It has problems, which an administrator can see.'];
+    return { ...state, lines: state.lines.slice(0, 1), problems };
   });
 
   app.get('/api/api-servers', async (request): Promise<readonly ApiServerState[]> => {

@@ -8,7 +8,7 @@ import { foreignRequest, SECURITY_HEADERS } from './guard.ts';
 import { CONSOLE_LIMITS } from './limits.ts';
 import { type Capabilities, routes } from './routes.ts';
 import { type Credentials, type Session, Sessions } from './sessions.ts';
-import { StoreMembers } from './store/members.ts';
+import { type ObserveBackup, StoreMembers } from './store/members.ts';
 
 export interface ConsoleOptions {
   /** The port on 127.0.0.1. With 0, a free port is chosen. */
@@ -18,6 +18,7 @@ export interface ConsoleOptions {
   readonly identity: Identity;
   /** The connection to the store. If undefined, members are not shown. */
   readonly store?: KvClientOptions;
+  readonly observeBackup?: ObserveBackup;
   /** Kills the named master and reports whether it exists. If undefined, the page does not offer this action. */
   readonly kill?: (name: string) => boolean;
   /** Called with the next sign-in link after one was used. */
@@ -34,7 +35,7 @@ export interface RunningConsole {
 /** Starts the console's server. Errors: listen errors, such as EADDRINUSE. */
 export async function startConsole(options: ConsoleOptions): Promise<RunningConsole> {
   const sessions = new Sessions(options.apiServers);
-  const members = options.store === undefined ? undefined : new StoreMembers(options.store);
+  const members = options.store === undefined ? undefined : new StoreMembers(options.store, options.observeBackup);
   const app = fastify({
     bodyLimit: CONSOLE_LIMITS.maxBodyBytes,
     requestTimeout: CONSOLE_LIMITS.requestMs,

@@ -25,6 +25,7 @@ import { lockedDirectory } from './process/locked-directory.ts';
 import { createLogger, logNotices } from './process/log.ts';
 import { checkDirectory } from './process/preflight.ts';
 import type { Service } from './process/shutdown.ts';
+import { startProofs } from './proof/part.ts';
 import { captureOverrides, initialSettings } from './settings/convert.ts';
 import { readCopy } from './settings/copy.ts';
 import { LocalSettings } from './settings/local.ts';
@@ -63,6 +64,7 @@ export function masterPlacement({ environment, notices, print }: Invocation): Pl
     const tasks = tasksOf(server);
     member.addMetrics(() => partMetrics(server));
     member.addMetrics(() => collectMasterMetrics(member.kv, { paths: master.paths, apiUrl: master.record.apiUrl }));
+    parts.add(() => startProofs(master, member));
     parts.defer(() => server.close());
     parts.add(() => startRenewal(master, leaves, member.kv));
     const ready = server.ready.then(async () => {

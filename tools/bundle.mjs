@@ -13,6 +13,7 @@ const PROGRAMS = [
   { name: 'member-program', entry: 'cli/member-program.js' },
   { name: 'apiserver-part', entry: 'master/apiserver/part.js' },
   { name: 'apiserver-program', entry: 'cli/apiserver-program.js' },
+  { name: 'proof-program', entry: 'master/proof/program.js' },
   { name: 'workloads-program', entry: 'master/controllers/workloads-program.js' },
 ];
 

@@ -127,6 +127,7 @@ const OPEN_TO_WORKLOADS = ['client/', 'api/', 'scheme/', 'selectors/', 'cel/', '
 const MASTER_PROTOCOLS = [
   'membership/',
   'upkeep.ts',
+  ...['bases', 'prover', 'records'].map((name) => `proof/${name}.ts`),
   ...['formation', 'predecessor'].map((name) => `join/${name}.ts`),
   ...['follower', 'rotate', 'rotation'].map((name) => `pki/${name}.ts`),
   ...['change', 'decide', 'follower', 'record', 'start-check', 'stored-secrets'].map((name) => `settings/${name}.ts`),

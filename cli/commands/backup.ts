@@ -15,6 +15,7 @@ import { parseFlags } from '../../config/values.ts';
 import type { Report } from '../../master/archive/reports.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { drillCommand } from './backup-drill.ts';
+import { nowCommand } from './backup-now.ts';
 
 interface Subcommand {
   readonly name: string;
@@ -99,9 +100,11 @@ const SUBCOMMANDS: readonly Subcommand[] = [
 export function backupCommand(exit: (code: number) => void): Command {
   const command = new Command('backup')
     .summary('list, restore, verify and prune a continuous backup')
-    .description('Works on the archive that members write with --backup-url. It needs no running cluster.');
+    .description(
+      'Works on the archive that members write with --backup-url. Only now and follow need a running cluster.',
+    );
   for (const subcommand of SUBCOMMANDS) command.addCommand(commandOf(subcommand, exit));
-  return command.addCommand(drillCommand(exit)).addCommand(followCommand(exit));
+  return command.addCommand(drillCommand(exit)).addCommand(nowCommand()).addCommand(followCommand(exit));
 }
 
 function followCommand(exit: (code: number) => void): Command {

@@ -68,6 +68,7 @@ Examples:
       ...context,
       port,
       ...(store !== undefined && { store }),
+      observeBackup: (await import('../status/console-backup.ts')).observeBackup,
       onSignIn: (_, next) => say(next),
     }).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'EADDRINUSE') throw error;

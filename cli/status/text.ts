@@ -1,6 +1,7 @@
 import type { UnreadableReport } from '../../apiserver/store/unreadable-report.ts';
 import { sizeText } from '../../base/size-text.ts';
-import type { BackupStatus, MemberStatus, Observation, OtherStoreStatus } from '../../master/status/observation.ts';
+import { describeBackup } from '../../master/status/backup.ts';
+import type { MemberStatus, Observation, OtherStoreStatus } from '../../master/status/observation.ts';
 import type { Problem } from '../../master/status/problems.ts';
 import { columns } from '../run/columns.ts';
 
@@ -50,7 +51,7 @@ function* summaryLines({ members, alarms, controllers, backup, notChecked }: Obs
   else if (!notChecked.some(({ subject }) => subject === 'alarms')) yield 'No alarms.';
   if (controllers !== undefined)
     yield `Controllers: ${controllers.leader === null ? 'there is no leader' : `${controllers.leader} is the leader`}.`;
-  if (backup !== undefined) yield formatBackup(backup);
+  if (backup !== undefined) yield* describeBackup(backup);
   else if (members.every((member) => member.keelsonVersion && !member.backup)) yield 'No member has a --backup-url.';
   else if (members.some(({ role, keelsonVersion, backup }) => role === 'leader' && keelsonVersion && !backup))
     yield 'The leader has no --backup-url.';
@@ -59,14 +60,6 @@ function* summaryLines({ members, alarms, controllers, backup, notChecked }: Obs
     const subjects = notChecked.filter((gap) => gap.reason === reason).map(({ subject }) => subject);
     yield `Not checked: ${subjects.join(', ')} (${reason}).`;
   }
-}
-
-function formatBackup({ timeline, revision, lagSeconds, failing, conflict }: BackupStatus): string {
-  const reach =
-    revision === 0 ? 'nothing is archived yet' : `archived up to revision ${revision} in timeline ${timeline}`;
-  const state = `${reach}, ${lagSeconds.toFixed(1)} s behind`;
-  if (conflict) return `Backup: CONFLICT, another cluster uses the same --backup-url; ${state}.`;
-  return failing ? `Backup: FAILING, see the leader's log; ${state}.` : `Backup: ${state}.`;
 }
 
 function formatUnreadable({ count, objects }: UnreadableReport): string {

@@ -35,6 +35,7 @@ export async function openConsole(options: UpConsoleOptions): Promise<{ close():
       apiServers: { ...apiServers, urls: cluster.endpoints().apiservers.map(({ url }) => url) },
       identity,
       store: await cluster.storeAccess(),
+      observeBackup: (await import('../status/console-backup.ts')).observeBackup,
       kill: (name) => cluster.kill(name),
       onSignIn: (_, next) => void signedIn(next).catch((error: unknown) => say(textOf(error))),
     });

@@ -15,7 +15,7 @@ export const ARCHIVE_SETTINGS = section(
   },
 );
 
-/** How much of the archive the leader keeps. */
+/** How much of the archive the leader keeps, and how often masters prove it. */
 export const RETENTION_SETTINGS = section(
   { group: 'Continuous backup', cluster: 'backup', modes: ['member', 'server', 'master', 'up'] },
   {
@@ -29,6 +29,12 @@ export const RETENTION_SETTINGS = section(
       min: 0,
       help: 'before that, the months that keep one base',
       default: '12',
+    },
+    'backup-proof-interval': {
+      type: 'period',
+      help: 'how often one of the masters tries a restore; 0 never does',
+      default: '6h',
+      modes: ['master'],
     },
   },
 );

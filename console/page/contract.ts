@@ -18,6 +18,13 @@ export interface StoreState {
   readonly alarms: readonly string[];
 }
 
+/** The backup, in the sentences of `keelson status`. */
+export interface BackupState {
+  readonly isProven: boolean;
+  readonly lines: readonly string[];
+  readonly problems: readonly string[];
+}
+
 export interface MemberState {
   readonly name: string;
   /** The member ID in hexadecimal. */

@@ -1,5 +1,5 @@
 import { get, post } from './api.ts';
-import type { ApiServerState, MemberState, SessionInfo, StoreState } from './contract.ts';
+import type { ApiServerState, BackupState, MemberState, SessionInfo, StoreState } from './contract.ts';
 import { dot, h, update } from './dom.ts';
 import { failure, notice, recovered, refreshFailure } from './notice.ts';
 import { size } from './text.ts';
@@ -8,12 +8,14 @@ import { repeat, type View } from './view.ts';
 import { writesPanel } from './writes.ts';
 
 const EVERY_MS = 1_000;
+const BACKUP_EVERY_MS = 10_000;
 
 /** Shows the members of the store and the API servers, live. */
 export function membersView({ kill }: SessionInfo): View {
   const summary = h('p', { class: 'summary' }, 'Loading …');
   const table = h('div', { class: 'scroll' });
   const servers = h('ul', { class: 'plain' });
+  const backup = h('div', { class: 'backup' });
   const writes = kill ? writesPanel() : undefined;
   const element = h(
     'section',
@@ -23,6 +25,8 @@ export function membersView({ kill }: SessionInfo): View {
     table,
     h('h2', {}, 'API servers'),
     servers,
+    h('h2', {}, 'Backup'),
+    backup,
     writes?.element,
   );
   const refresh = async (): Promise<void> => {
@@ -41,6 +45,13 @@ export function membersView({ kill }: SessionInfo): View {
       refreshFailure(error);
     });
     repeat(EVERY_MS, signal, refreshServers, () => update(servers, h('li', {}, dot('bad'), 'Their state is unknown.')));
+    const showBackup = (state: BackupState | null): void => update(backup, ...backupLines(state));
+    repeat(
+      BACKUP_EVERY_MS,
+      signal,
+      () => get<BackupState | null>('/api/backup').then(showBackup),
+      () => showBackup(null),
+    );
     writes?.run(signal);
   };
   return { title: 'Members', element, run };
@@ -53,6 +64,14 @@ function sentence(state: StoreState): readonly (Node | string)[] {
     h('strong', {}, text),
     ` Term ${state.term}, revision ${state.revision.toLocaleString('en')}.`,
     ...state.alarms.map((alarm) => h('span', { class: 'alarm' }, ` Alarm: ${alarm}.`)),
+  ];
+}
+
+function backupLines(state: BackupState | null): readonly HTMLElement[] {
+  if (state === null) return [h('p', {}, dot('bad'), 'Its state is unknown.')];
+  return [
+    ...state.lines.map((line) => h('p', {}, state.isProven && dot('good'), line)),
+    ...state.problems.map((problem) => h('p', {}, dot('bad'), problem)),
   ];
 }
 

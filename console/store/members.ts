@@ -5,7 +5,10 @@ import { statusOf } from '../../client/status.ts';
 import { StatusError } from '../../kube/status-error.ts';
 import type { Member, StatusResponse } from '../../proto/gen/etcd.ts';
 import { CONSOLE_LIMITS } from '../limits.ts';
-import type { MemberState, StoreState } from '../page/contract.ts';
+import type { BackupState, MemberState, StoreState } from '../page/contract.ts';
+
+/** Returns the state of a store's backup. */
+export type ObserveBackup = (store: KvClientOptions) => Promise<BackupState>;
 
 /** Queries the state of a store's members over persistent connections. */
 export class StoreMembers {
@@ -13,22 +16,15 @@ export class StoreMembers {
   readonly #cluster: KvClient;
   readonly #clients = new Map<string, KvClient>();
   #members: readonly Member[] = [];
-  #latest: { readonly askedMs: number; readonly state: Promise<StoreState> } | undefined;
+  /** Returns the current or a very recent state. Errors: StatusError 502 if no member was ever found. */
+  readonly state = shareResult(CONSOLE_LIMITS.memberStateMs, () => this.#ask());
+  /** The same for the backup. It returns null if that is unknown. */
+  readonly backup: () => Promise<BackupState | null>;
 
-  constructor(options: KvClientOptions) {
+  constructor(options: KvClientOptions, observeBackup?: ObserveBackup) {
     this.#options = options;
     this.#cluster = connectKvClient(options);
-  }
-
-  /**
-   * Returns the current or a very recent state: concurrent requests share one result.
-   * Errors: StatusError 502 if no member was ever found.
-   */
-  state(): Promise<StoreState> {
-    const now = Date.now();
-    if (this.#latest === undefined || now - this.#latest.askedMs > CONSOLE_LIMITS.memberStateMs)
-      this.#latest = { askedMs: now, state: this.#ask() };
-    return this.#latest.state;
+    this.backup = shareResult(CONSOLE_LIMITS.backupMs, async () => observeBackup?.(options).catch(() => null) ?? null);
   }
 
   async close(): Promise<void> {
@@ -69,6 +65,16 @@ export class StoreMembers {
       return textOf(error);
     }
   }
+}
+
+/** Returns a function whose calls within `freshMs` share one result. */
+function shareResult<T>(freshMs: number, ask: () => T): () => T {
+  let latest: { readonly askedMs: number; readonly result: T } | undefined;
+  return () => {
+    const nowMs = performance.now();
+    if (latest === undefined || nowMs - latest.askedMs > freshMs) latest = { askedMs: nowMs, result: ask() };
+    return latest.result;
+  };
 }
 
 /** Combines the members' responses. A string in place of a response is the reason why that member did not respond. */

@@ -40,6 +40,15 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations: { summary: '{{ $labels.instance }} cannot use its archive, or shares it with another cluster' }
+      - alert: KeelsonBackupBroken
+        expr: keelson_backup_broken{job="etcd"} == 1 or increase(keelson_backup_repairs_total{job="etcd"}[1h]) > 0
+        labels: { severity: warning }
+        annotations: { summary: '{{ $labels.instance }} found an object of its archive missing or damaged' }
+      - alert: KeelsonBackupUnproven
+        expr: max by (job) (keelson_backup_proven{job="etcd"}) == 0
+        for: 15m
+        labels: { severity: critical }
+        annotations: { summary: 'The last restore of the backup has failed, is old, or was never tried' }
       - alert: KeelsonBackupMissing
         expr: (keelson_fenced{job="etcd"} unless keelson_backup_timeline) and on (job) keelson_backup_timeline
         for: 10m

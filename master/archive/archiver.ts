@@ -25,8 +25,8 @@ export class MemberBackup {
     this.#start(settings);
   }
 
-  get settings(): ArchiveSettings | undefined {
-    return this.#settings;
+  get isLeader(): boolean {
+    return this.#member.isLeader;
   }
 
   status(): ArchiverStatus | undefined {

@@ -39,8 +39,9 @@ function findLauncher(): readonly string[] {
 /**
  * Makes this process a part of its parent: it has a name in the process list, ends with the parent, and is the first
  * choice of the OOM killer. Signals to the whole process group do not end it, so that the parts can stop in order.
+ * An expendable part gets the highest score of the OOM killer.
  */
-export function attachToParent(name: string): void {
+export function attachToParent(name: string, { isExpendable = false } = {}): void {
   process.title = `keelson: ${name}`;
   // A normal exit would wait for threads, and a restarted master needs the ports.
   const end = (): void => void process.kill(process.pid, 'SIGKILL');
@@ -49,8 +50,9 @@ export function attachToParent(name: string): void {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => undefined);
   try {
     const path = '/proc/self/oom_score_adj';
-    const score = Number(readFileSync(path, 'latin1')) + PROCESS_LIMITS.oomScoreStep;
-    writeFileSync(path, String(Math.min(score, PROCESS_LIMITS.maxOomScore)));
+    const { oomScoreStep, maxOomScore } = PROCESS_LIMITS;
+    const score = isExpendable ? maxOomScore : Number(readFileSync(path, 'latin1')) + oomScoreStep;
+    writeFileSync(path, String(Math.min(score, maxOomScore)));
   } catch {
     // Only Linux has the file, and a sandbox may protect it.
   }

@@ -9,6 +9,7 @@ import type { Access } from '../../kube/access.ts';
 import { AlarmAction, AlarmType, type Member } from '../../proto/gen/etcd.ts';
 import { type RecordedStore, recordedStores } from '../apiserver/store-record.ts';
 import type { MasterRecord } from '../directory.ts';
+import { readBackupRecord } from '../proof/records.ts';
 import { readSettingsProblems } from '../settings/report.ts';
 import { using } from '../store-client.ts';
 import { locateApiServers, probeApiServer } from './api-servers.ts';
@@ -16,6 +17,7 @@ import { listMembers, probeMember, type StoreTarget } from './members.ts';
 import { readRotationStep } from './metrics.ts';
 import {
   type ApiServerStatus,
+  type BackupStatus,
   type ControllersStatus,
   type MemberStatus,
   type NotChecked,
@@ -55,7 +57,8 @@ export const observeCluster = (target: StatusTarget): Promise<Observation> =>
     return { ...controlPlane, ...(otherStores.length > 0 && { otherStores }) };
   });
 
-async function observeStore(
+/** Like `observeCluster`, for the store and its backup alone. */
+export async function observeStore(
   target: StoreTarget,
   observeMore?: (survey: Survey) => Promise<Partial<Observation>>,
 ): Promise<Observation> {
@@ -73,21 +76,30 @@ async function observeStore(
         notChecked.push({ subject, reason: leader === undefined ? 'there is no leader' : cause, failed: true });
         return undefined;
       });
-    const [alarms = [], unreadable, more] = await Promise.all([
+    const [alarms = [], unreadable, backup, more] = await Promise.all([
       read('alarms', (_, call) => readAlarms(kv, members, call)),
       read('unreadable objects', readReports),
+      addProof(leader?.backup, read),
       observeMore?.({ listed, notChecked, read }),
     ]);
     return {
       clusterId: (header?.clusterId ?? 0n).toString(16),
       leader: leader === undefined ? null : nameOf(leader),
       revision: Math.max(0, ...members.map(({ revision = 0 }) => revision)),
-      ...{ members, alarms, apiServers: [], backup: leader?.backup },
+      ...{ members, alarms, apiServers: [], backup },
       unreadable: unreadable?.count ? unreadable : undefined,
       ...more,
       notChecked: notChecked.sort((a, b) => a.subject.localeCompare(b.subject)),
     };
   });
+}
+
+/** Adds the details of the proof. They name objects, so the metrics lack them. */
+async function addProof(backup: BackupStatus | undefined, read: Survey['read']): Promise<BackupStatus | undefined> {
+  if (backup?.proof === undefined) return backup;
+  const record = await read('the proof of the backup', (kv, call) => readBackupRecord(kv, 'proof', call));
+  const { subject: _, ...details } = record?.value ?? {};
+  return { ...backup, proof: { ...details, ...backup.proof } };
 }
 
 function gapsOf({ name, metricsError, keelsonVersion, certificate }: MemberStatus): readonly NotChecked[] {

@@ -1,3 +1,4 @@
+import { describeProof } from './backup.ts';
 import { STATUS_LIMITS } from './limits.ts';
 import { type MemberStatus, nameOf, type Observation } from './observation.ts';
 import { PROBLEMS, type Problem, type ProblemKind } from './problems.ts';
@@ -81,22 +82,29 @@ function* judgeMaster({ name, restarts = [], certificate }: MemberStatus, nowMs:
     yield problemOf('certificate', `${certificate.name} of ${name} ${state}`);
 }
 
-function* judgeBackup({ members, backup: ofLeader }: Observation): Iterable<Problem> {
+/** Yields the problems of the backup. */
+export function* judgeBackup({
+  members,
+  backup: ofLeader,
+}: Pick<Observation, 'members' | 'backup'>): Iterable<Problem> {
   if (members.every(({ backup }) => backup === undefined)) return;
   for (const { name, backup, keelsonVersion } of members) {
     if (backup?.conflict)
       yield problemOf(
         'backup-failing',
         `${name} shares its archive with another cluster`,
-        'give each cluster its own --backup-url',
+        'give each cluster its own --backup-url; keelson backup remove deletes the timeline of a copy',
       );
     else if (backup?.failing) yield problemOf('backup-failing', `${name} cannot use the archive`);
     else if (backup === undefined && keelsonVersion !== undefined)
       yield problemOf('backup-missing', `${name} has no backup, so nothing is archived whenever it leads`);
   }
-  if (ofLeader?.revision === 0) yield problemOf('backup-stale', 'nothing is archived yet');
+  if (ofLeader?.broken) yield problemOf('backup-broken', 'an object that a restore needs is missing or damaged');
+  else if (ofLeader?.revision === 0) yield problemOf('backup-stale', 'nothing is archived yet');
   else if (ofLeader !== undefined && ofLeader.lagSeconds > STATUS_LIMITS.backupLagSeconds)
     yield problemOf('backup-stale', `the archive lacks the last ${Math.round(ofLeader.lagSeconds)} s`);
+  else if (ofLeader?.proof?.proven === false)
+    yield problemOf('backup-unproven', `the backup is not proven: ${describeProof(ofLeader.proof)}`);
 }
 
 function* judgeApiServers({ apiServers, controllers, unreadable }: Observation): Iterable<Problem> {

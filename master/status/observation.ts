@@ -1,6 +1,7 @@
 import type { ControllersReport } from '../../apiserver/controllers/report.ts';
 import type { UnreadableReport } from '../../apiserver/store/unreadable-report.ts';
 import type { RecordedStore } from '../apiserver/store-record.ts';
+import type { ProofRecord } from '../proof/records.ts';
 import type { SettingsProblem } from '../settings/report.ts';
 
 /** The observed state of a cluster. With its problems, it is the JSON of `keelson status`. */
@@ -98,6 +99,18 @@ export interface BackupStatus {
   readonly lagSeconds: number;
   readonly failing: boolean;
   readonly conflict: boolean;
+  /** Whether an object that a restore needs is missing or damaged. */
+  readonly broken?: boolean;
+  /** Absent if the member schedules no proofs. */
+  readonly proof?: ProofObservation | undefined;
+}
+
+/** The last proof. The fields of the record are set only in the cluster's `backup`. */
+export interface ProofObservation extends Omit<ProofRecord, 'subject'> {
+  /** Whether it has passed and is recent. */
+  readonly proven: boolean;
+  /** Absent if the current timeline and keys have no proof. */
+  readonly ageSeconds: number | undefined;
 }
 
 /** The result of a request for /readyz. */

@@ -36,6 +36,14 @@ export const PROBLEMS = {
     remedy: 'read its log, and check --backup-url and the credentials',
   },
   'backup-stale': { alert: 'KeelsonBackupBehind', remedy: "read the leader's log, and check the speed of the archive" },
+  'backup-broken': {
+    alert: 'KeelsonBackupBroken',
+    remedy: "wait for the new base; the leader's log names the object, so check what removes or changes such objects",
+  },
+  'backup-unproven': {
+    alert: 'KeelsonBackupUnproven',
+    remedy: 'wait for the first proof; after a failure, fix its cause and run keelson backup now',
+  },
   'backup-missing': { alert: 'KeelsonBackupMissing', remedy: 'give every member a --backup-url' },
   'apiserver-down': {
     alert: 'ApiServerDown',

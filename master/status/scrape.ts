@@ -76,12 +76,18 @@ function parseMetrics(text: string, clockMs: number): MemberMetrics {
 }
 
 function parseBackup(text: string): BackupStatus | undefined {
-  const names = ['timeline', 'revision', 'lag_seconds', 'failing', 'conflict'];
-  const [timeline, revision = 0, lagSeconds = 0, failing, conflict] = names.map((name) =>
-    numberOf(text, METRIC_PREFIX + name),
-  );
+  const read = (name: string): number | undefined => numberOf(text, METRIC_PREFIX + name);
+  const [timeline, proven] = [read('timeline'), read('proven')];
   if (timeline === undefined) return undefined;
-  return { timeline, revision, lagSeconds, failing: failing === 1, conflict: conflict === 1 };
+  return {
+    timeline,
+    revision: read('revision') ?? 0,
+    lagSeconds: read('lag_seconds') ?? 0,
+    failing: read('failing') === 1,
+    conflict: read('conflict') === 1,
+    broken: read('broken') === 1,
+    proof: proven === undefined ? undefined : { proven: proven === 1, ageSeconds: read('proof_age_seconds') },
+  };
 }
 
 type Sample = readonly [firstLabel: string, value: number];

@@ -53,7 +53,7 @@ const FEATURES: readonly Parameters<Settings['with']>[0][] = [
 writeFileSync(join(folder.path, 'ca.crt'), rootCertificates[0] ?? '');
 
 /** A command reads its own settings while it runs, so those are looked up in its source. */
-const OF_COMMANDS = { ...MASTER_SETTINGS, ...UP_SETTINGS, 'config-file': SETTINGS['config-file'] };
+const OF_COMMANDS = { ...MASTER_SETTINGS, ...UP_SETTINGS, 'config-file': true, 'backup-proof-interval': true };
 const source = ['cli', 'master', 'config/member']
   .flatMap((root) => readdirSync(root, { recursive: true, encoding: 'utf8' }).map((path) => join(root, path)))
   .flatMap((path) => (path.endsWith('.ts') ? readFileSync(path, 'utf8') : []))

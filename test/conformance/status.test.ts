@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -37,9 +38,10 @@ test('masters are inspected, repaired and restored from their directories', asyn
   for (const { home } of machines) await mkdir(home);
   const [m1, m2, m3, blank] = machines as [Machine, Machine, Machine, Machine];
   const metricsUrl = 'http://127.0.0.1:2381';
-  const joining = joinArgs(
-    await m1.start(['server', '--init', '--name=m1', '--secrets-encryption', `--listen-metrics-urls=${metricsUrl}`]),
-  );
+  const [archive, key] = [join(folder.path, 'archive'), join(folder.path, 'key')];
+  await writeFile(key, randomBytes(32).toString('base64'));
+  const flags = [`--listen-metrics-urls=${metricsUrl}`, `--backup-url=file://${archive}`, `--backup-key-file=${key}`];
+  const joining = joinArgs(await m1.start(['server', '--init', '--name=m1', '--secrets-encryption', ...flags]));
   await m2.start([...joining, '--name=m2']);
   await m3.start([...joining, '--name=m3', '--secure-port=7443']);
   const urls = [m1.url, m2.url, m3.url.replace('6443', '7443')];
@@ -51,12 +53,24 @@ test('masters are inspected, repaired and restored from their directories', asyn
     assert.ok(members.every(({ keelsonVersion, certificate }) => keelsonVersion === VERSION && certificate));
     assert.match(controllers?.leader ?? '', /^m\d$/);
     const metrics = await output(m1.host.run('curl', ['-s', '--noproxy', '*', `${metricsUrl}/metrics`]));
-    for (const [name] of (await readFile(RULES, 'utf8')).matchAll(/keelson_master_\w+/g))
+    for (const [name] of (await readFile(RULES, 'utf8')).matchAll(/keelson_(?:master|backup)_\w+/g))
       assert.ok(metrics.includes(`\n${name}`), name);
     await output(m1.kubectl('create secret generic kept --from-literal=a=b'));
     const env = { HOME: m1.home, KUBECONFIG: '' };
     await output(m1.host.run(process.execPath, [KEELSON, 'history', 'secret/kept'], { cwd: m1.home, env, ...WAIT }));
     await output(m1.keelson('snapshot', 'save', snapshot));
+  });
+
+  await t.test('backup now archives a base, which a master proves', async () => {
+    const { revision } = JSON.parse(await output(m3.keelson('backup', 'now', '-o', 'json'))) as { revision: number };
+    assert.ok((await readdir(join(archive, '00000001', 'base'))).some((name) => name.endsWith(`-${revision}`)));
+    const findProof = async () => {
+      const last = (await waitForProblems(m2, /^$/)).backup?.proof?.last;
+      return last?.ok && last.revision >= revision ? last : undefined;
+    };
+    assert.ok((await eventually('a proof of the base', findProof, WAIT)).objects > 100);
+    assert.match(await output(m1.keelson('status')), /^Proof: m\d restored revision \d+ with \d+ objects/m);
+    for (const { dataDir } of [m1, m2, m3]) assert.ok(!(await readdir(dataDir)).includes('proof'));
   });
 
   await t.test('a master with a damaged log sees the others, and is rebuilt', async () => {

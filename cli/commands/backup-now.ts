@@ -1,0 +1,30 @@
+import { Command } from 'commander';
+import { pointText } from '../../backup/format/names.ts';
+import { MASTER_DIRECTORY_FLAG, masterDirectory } from '../../config/master-flags.ts';
+import { parseFlags } from '../../config/values.ts';
+import { nodeClock } from '../../io/node/clock.ts';
+import { addSettings } from '../flags/add-flags.ts';
+import { addOutput } from './output.ts';
+
+const FLAGS = {
+  ...MASTER_DIRECTORY_FLAG,
+  timeout: { type: 'duration', help: 'how long to wait for the base', default: '30m' },
+} as const;
+
+/** `keelson backup now`: has the leader of the masters upload a base. */
+export function nowCommand(): Command {
+  const command = new Command('now')
+    .summary('archive a base of running masters')
+    .description('Has the leader upload the whole state, and waits for it. The masters then prove the new base.');
+  const given = addSettings(command, FLAGS);
+  const print = addOutput(command);
+  return command.allowExcessArguments(false).action(async () => {
+    const waiting = { clock: nodeClock, timeoutMs: parseFlags(FLAGS, given).get('timeout') };
+    const { onStore } = await import('../../master/store-client.ts');
+    const { requestBase } = await import('../../master/proof/bases.ts');
+    const { pointData } = await import('../../master/archive/reports.ts');
+    const base = await onStore(masterDirectory(given), 'cannot request a base', (kv) => requestBase(kv, waiting));
+    const { timeline } = base;
+    print({ timeline, ...pointData(base) }, `Archived a base of ${pointText(base)} in timeline ${timeline}.`);
+  });
+}

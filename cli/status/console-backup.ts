@@ -1,0 +1,18 @@
+import type { KvClientOptions } from '../../client/grpc-client.ts';
+import { CONSOLE_LIMITS } from '../../console/limits.ts';
+import type { BackupState } from '../../console/page/contract.ts';
+import { describeBackup } from '../../master/status/backup.ts';
+import { observeStore } from '../../master/status/gather.ts';
+import { judgeBackup } from '../../master/status/judge.ts';
+
+/** Returns what `keelson status` says about the backup, for the console. Errors: ExitError. */
+export async function observeBackup(connection: KvClientOptions): Promise<BackupState> {
+  const cluster = await observeStore({ connection, timeoutMs: CONSOLE_LIMITS.backupMs });
+  const { backup } = cluster;
+  const problems = [...judgeBackup(cluster)].map(({ problem, remedy }) => `Problem: ${problem}. Remedy: ${remedy}.`);
+  return {
+    isProven: problems.length === 0 && backup?.proof?.proven === true,
+    lines: backup === undefined ? ['No leader reports a backup.'] : describeBackup(backup),
+    problems,
+  };
+}

@@ -1,0 +1,31 @@
+const MIB = 1024 * 1024;
+
+/** The timing of proofs. The simulator uses shorter times. */
+export const PROOF_TIMES = {
+  /** A master that runs a proof renews its claim this often. Another takes over after `claimMs` without a renewal. */
+  renewMs: 10_000,
+  claimMs: 30_000,
+  /** How long the leader leaves a proof to the followers, whose disks matter less to clients. */
+  leaderMs: 15_000,
+  /** A master's pause after a proof that did not pass. It doubles up to the interval. */
+  retryMs: 30_000,
+  /** A proof counts for two intervals, and for at least this long after the next one is due. */
+  graceMs: 600_000,
+};
+
+export type ProofTimes = Readonly<typeof PROOF_TIMES>;
+
+/** The budget of the process that runs a proof. It gives up when it exceeds any part. */
+export const PROOF_LIMITS = {
+  /** The API server rejects writes before the master's other processes need this share of the memory. */
+  memoryShare: 0.25,
+  leastMemoryBytes: 256 * MIB,
+  /** The disk space that it leaves to the member. */
+  freeDiskBytes: 256 * MIB,
+  lookMs: 100,
+  durationMs: 2 * 3_600_000,
+  /** Its `nice` value, from which Linux also derives the priority on the disk. */
+  niceness: 10,
+  /** The length of a reason in the store. */
+  reasonChars: 1000,
+} as const;

@@ -1,0 +1,34 @@
+import type { BackupStatus, ProofObservation } from './observation.ts';
+
+/** Describes the backup and its last proof, in one sentence each. */
+export function describeBackup(backup: BackupStatus): readonly string[] {
+  const { timeline, revision, lagSeconds, failing, broken, conflict, proof } = backup;
+  const reach =
+    revision === 0 ? 'nothing is archived yet' : `archived up to revision ${revision} in timeline ${timeline}`;
+  const state = `${broken ? 'BROKEN until a new base is complete' : reach}, ${lagSeconds.toFixed(1)} s behind`;
+  const failure = failing ? "FAILING, see the leader's log; " : '';
+  return [
+    `Backup: ${conflict ? 'CONFLICT, another cluster uses the same --backup-url; ' : failure}${state}.`,
+    `Proof: ${proof === undefined ? 'none is scheduled, so run keelson backup drill' : describeProof(proof)}.`,
+  ];
+}
+
+/** Describes the last proof, and the attempts since. */
+export function describeProof({ ageSeconds, last, prover, obstacle }: ProofObservation): string {
+  const since = [
+    ...(obstacle === undefined ? [] : [`the last attempt could not run on ${obstacle}`]),
+    ...(prover === undefined ? [] : [`${prover} is trying a restore now`]),
+  ];
+  if (ageSeconds === undefined) return ['no restore of this archive has been tried yet', ...since].join('; ');
+  const when = `${formatAge(ageSeconds)} ago`;
+  if (last === undefined) return `a restore was tried ${when}`;
+  const result = last.ok
+    ? `${last.master} restored revision ${last.revision} with ${last.objects} objects ${when}, in ${(last.tookMs / 1000).toFixed(1)} s`
+    : `a restore FAILED on ${last.master} ${when}: ${last.problem}`;
+  return [result, ...since].join('; ');
+}
+
+function formatAge(seconds: number): string {
+  if (seconds < 120) return `${Math.round(seconds)} s`;
+  return seconds < 7200 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3600)} h`;
+}
