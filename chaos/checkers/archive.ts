@@ -1,6 +1,8 @@
 import type { Archive, Listing } from '../../backup/archive.ts';
+import { messageOf } from '../../backup/archive-error.ts';
 import { chainsOf } from '../../backup/chains.ts';
-import { listArchive } from '../../backup/read/plan.ts';
+import { type Files, newestFiles } from '../../backup/files.ts';
+import { listArchive, planRestore } from '../../backup/read/plan.ts';
 import { stateAt } from '../../backup/read/restore.ts';
 import { verifyArchive } from '../../backup/read/verify.ts';
 import { utf8Text } from '../../base/bytes.ts';
@@ -41,6 +43,24 @@ export async function checkArchive(archive: Archive, check: ArchiveCheck): Promi
     violations.push(...differences(machine, expected, revision));
   }
   return violations.map((text) => `archive: ${text}`);
+}
+
+/** Checks that a restore of `latest` gives the files, and the keys that the cluster had at `leastRevision` or later. */
+export async function checkNewestPoint(
+  archive: Archive,
+  { log, leastRevision, files }: { readonly log: RevisionLog; readonly leastRevision: number; readonly files: Files },
+): Promise<Violations> {
+  try {
+    const { listing } = await planRestore(archive, { type: 'latest' });
+    if ((await newestFiles(archive, listing.timeline)).size !== files.size) return ['the restore lacks the files'];
+    const { machine } = await stateAt(archive, { type: 'latest' });
+    const { revision } = machine;
+    if (revision < leastRevision || revision > log.last)
+      return [`the restore gives revision ${revision} instead of one from ${leastRevision} to ${log.last}`];
+    return differences(machine, log.stateAt(revision), revision);
+  } catch (error) {
+    return [`the restore fails: ${messageOf(error)}`];
+  }
 }
 
 /** Returns the gaps after the start of a timeline, which is itself recorded as a gap from entry 1. */

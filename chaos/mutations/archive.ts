@@ -44,4 +44,25 @@ export const ARCHIVE_MUTATIONS: readonly Mutation[] = [
     find: '(hasGap || this.#needsBase(position))',
     replace: '(position.base === undefined)',
   }),
+  planted('proof-never-repeats', {
+    story: 'a proof that has passed once counts forever',
+    profile: 'archive-lifecycle',
+    file: 'master/proof/prover.js',
+    find: 'this.#record = record;',
+    replace: 'this.#record = record; this.#proofAtMs = clock.nowMs();',
+  }),
+  planted('proof-failure-counts', {
+    story: 'a restore that fails on a damaged object counts as a proof',
+    profile: 'archive-lifecycle',
+    file: 'master/proof/verdict.js',
+    find: 'ok: false,',
+    replace: 'ok: true,',
+  }),
+  planted('archive-copy-unnoticed', {
+    story: 'the status ignores the timeline of a restored copy',
+    profile: 'archive-lifecycle',
+    file: 'backup/write/archiver.js',
+    find: 'this.#locator.isSuperseded',
+    replace: 'false',
+  }),
 ];

@@ -1,6 +1,6 @@
 import { alone } from './alone.ts';
 import { apiServers } from './api-servers.ts';
-import { archive, archiveLeaders } from './archive.ts';
+import { archive, archiveLeaders, archiveLifecycle } from './archive.ts';
 import { blackouts } from './blackouts.ts';
 import { deposed } from './deposed.ts';
 import { emptiedDisks } from './emptied-disks.ts';
@@ -29,6 +29,7 @@ export const PROFILES = {
   'api-servers': apiServers,
   archive,
   'archive-leaders': archiveLeaders,
+  'archive-lifecycle': archiveLifecycle,
   blackouts,
   deposed,
   'emptied-disks': emptiedDisks,

@@ -24,6 +24,7 @@ export const PROFILE_NAMES = [
   'masters',
   'sick-master',
   'sick-masters',
+  'archive-lifecycle',
 ] as const;
 
 export type ProfileName = (typeof PROFILE_NAMES)[number];

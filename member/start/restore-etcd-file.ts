@@ -63,7 +63,7 @@ export async function restoreRows<T>(config: MemberConfig, io: MemberIo, rows: R
   try {
     return await restoreInside(io.disk, config.dataDir, async (dataDir) => {
       const own = { ...config, dataDir, initialClusterState: 'new', initialClusterToken: rows.token } as const;
-      const result = await found(own, io, rows);
+      const result = await foundWithRows(own, io, rows.load);
       await rows.confirm?.();
       return result;
     });
@@ -73,12 +73,12 @@ export async function restoreRows<T>(config: MemberConfig, io: MemberIo, rows: R
 }
 
 /** Founds a member in the usual way and adds the rows to its initial state. */
-async function found<T>(config: MemberConfig, io: MemberIo, rows: RestoredRows<T>): Promise<T> {
+export async function foundWithRows<T>(config: MemberConfig, io: MemberIo, load: RestoredRows<T>['load']): Promise<T> {
   const { wal, backends } = await openMember(config, io, { clock: io.clock, synced: () => undefined });
   try {
     // The cluster id already identifies the initial state, so the founding protocol is not needed.
     await dropFounding(io.disk, config.dataDir);
-    return await rows.load(backends.backend);
+    return await load(backends.backend);
   } finally {
     await wal.close();
     await backends.close();

@@ -14,3 +14,10 @@ test('leader changes leave no gap in the archive, and a seed replays', async () 
   assert.deepEqual(first.findings, [], 'see: npm run sim -- --seeds 1..20 --profile archive-leaders');
   assert.equal((await runSeed(1, options)).trace, first.trace);
 });
+
+test('a backup is healthy only while it restores exactly, and becomes healthy again', async () => {
+  const lines: string[] = [];
+  const { findings } = await runSeed(8, { profile: 'archive-lifecycle', onLine: ({ text }) => lines.push(text) });
+  assert.deepEqual(findings, [], 'see: npm run sim -- --seeds 1..60 --profile archive-lifecycle');
+  assert.ok(lines.includes('archive: the status is healthy, and the restore is exact'));
+});

@@ -18,7 +18,7 @@ import type { World } from '../world.ts';
 import { SimStore, type StoreFaults } from './store.ts';
 
 /** Small enough for many segments, bases, audits and heartbeats in a run of seconds. */
-const LIMITS: Partial<ArchiverLimits> = {
+export const LIMITS: Partial<ArchiverLimits> = {
   tickMs: 20,
   segmentMs: 100,
   segmentBytes: 4096,
