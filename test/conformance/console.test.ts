@@ -63,6 +63,7 @@ describe('the console in a browser', {
     await browser.waitFor(/3 of 3 members are reachable; the leader is m\d/);
     const leader = await browser.evaluate<string>(`document.querySelector('tr.leader th').textContent`);
     await browser.waitFor(/Of the last \d+ writes/);
+    await browser.waitFor(/Backup\s+No leader reports a backup/, 60_000);
     const term = await browser.evaluate<string>(`/Term (\\d+)/.exec(document.body.innerText)[1]`);
     await browser.click(`Kill ${leader}`);
     await browser.waitFor(new RegExp(`Killed ${leader}`));

@@ -38,6 +38,11 @@ metadata: { name: reader, namespace: default }
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: reader }
 subjects: [{ apiGroup: rbac.authorization.k8s.io, kind: User, name: jane }]
 `;
+const FAILED_PROOF = {
+  isProven: false,
+  lines: ['Backup: archived up to revision 7.', 'Proof: cannot read secrets/bank/pin.'],
+  problems: ['Problem: cannot read secrets/bank/pin.'],
+};
 const settings = (data: object): object => ({
   apiVersion: 'v1',
   kind: 'ConfigMap',
@@ -68,6 +73,7 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
       ...readKubeconfig(cluster),
       port: 0,
       store: { endpoints: cluster.etcdEndpoints },
+      observeBackup: async () => FAILED_PROOF,
       kill: (name) => name === 'm1' && killed.push(name) > 0,
       onSignIn: (_, next) => links.push(next),
     });
@@ -325,6 +331,26 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
     const secret = '/api/v1/namespaces/default/secrets/one';
     for (const path of ['/api/history', '/api/object', '/api/diff'])
       assert.equal((await jane.get(path, { path: secret })).status, 403);
+  });
+
+  it('shows the backup with the members, and why a proof failed only to administrators', async () => {
+    assert.deepEqual((await page.get('/api/backup')).body, FAILED_PROOF);
+    const jane = await Page.signIn(running.url, { token: JANES_TOKEN });
+    assert.equal((await jane.get('/api/backup')).status, 403);
+    const apiGroup = 'rbac.authorization.k8s.io';
+    await cluster.apply({
+      apiVersion: `${apiGroup}/v1`,
+      kind: 'ClusterRoleBinding',
+      metadata: { name: 'monitor' },
+      roleRef: { apiGroup, kind: 'ClusterRole', name: 'system:monitoring' },
+      subjects: [{ apiGroup, kind: 'User', name: 'jane' }],
+    });
+    const read = () => jane.get('/api/backup').then(({ status, body }) => (status === 200 ? body : undefined));
+    assert.deepEqual(await eventually('the permission', read, { timeoutMs: 20_000 }), {
+      isProven: false,
+      lines: ['Backup: archived up to revision 7.'],
+      problems: ['It has problems, which an administrator can see.'],
+    });
   });
 
   it('kills a master and writes, for a user with all permissions', async () => {
