@@ -14,6 +14,7 @@ import { EXIT } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
 import type { Report } from '../../master/archive/reports.ts';
 import { addSettings } from '../flags/add-flags.ts';
+import { DRILL_FLAGS } from '../flags/drill-flags.ts';
 import { drillCommand } from './backup-drill.ts';
 import { nowCommand } from './backup-now.ts';
 
@@ -23,6 +24,8 @@ interface Subcommand {
   readonly description: string;
   readonly examples: readonly string[];
   readonly flags: Table;
+  /** Whether a master's --data-dir may name the archive. */
+  readonly takesMaster?: boolean;
   run(archive: Archive, given: Given): Promise<Report>;
 }
 
@@ -38,6 +41,7 @@ const SUBCOMMANDS: readonly Subcommand[] = [
       'Lists the timelines of an archive and the ranges that can be restored, from the names of its objects.',
     examples: ['list --backup-url s3://backups/prod'],
     flags: ARCHIVE_SETTINGS,
+    takesMaster: true,
     run: async (archive) => (await reports()).listReport(archive),
   },
   {
@@ -62,8 +66,9 @@ const SUBCOMMANDS: readonly Subcommand[] = [
       'Reads every object and replays the log. The replay must reproduce the state hashes that the members agreed on, and each following base. The exit code is 1 if there is a problem.',
     examples: ['verify --backup-url s3://backups/prod --backup-key-file backup.key'],
     flags: BACKUP_VERIFY_FLAGS,
+    takesMaster: true,
     run: async (archive, given) =>
-      (await reports()).verifyReport(archive, parseFlags(BACKUP_VERIFY_FLAGS, given).get('timeline')),
+      (await reports()).verifyReport(archive, parseFlags(DRILL_FLAGS, given).get('timeline')),
   },
   {
     name: 'prune',
@@ -126,15 +131,17 @@ function followCommand(exit: (code: number) => void): Command {
 }
 
 function commandOf(
-  { name, summary, description, examples, flags, run }: Subcommand,
+  { name, summary, description, examples, flags, takesMaster, run }: Subcommand,
   exit: (code: number) => void,
 ): Command {
   const command = new Command(name).summary(summary).description(description);
-  const given = addSettings(command, flags);
+  const given = addSettings(command, takesMaster ? { ...flags, 'data-dir': DRILL_FLAGS['data-dir'] } : flags);
   command.addOption(new Option('-o, --output <FORMAT>', 'text or json').choices(['text', 'json']).default('text'));
   command.addHelpText('after', `\nExamples:${examples.map((line) => `\n  keelson backup ${line}`).join('')}`);
   return command.allowExcessArguments(false).action(async ({ output }: { readonly output: string }) => {
-    const settings = (await options()).requiredArchive(parseFlags({ ...flags, ...ARCHIVE_SETTINGS }, given));
+    const settings = takesMaster
+      ? (await import('../flags/drill-options.ts')).findArchive(given)
+      : (await options()).requiredArchive(parseFlags({ ...flags, ...ARCHIVE_SETTINGS }, given));
     const { withArchive } = await import('../../master/archive/open.ts');
     const { data, lines, isFailure } = await withArchive(settings, (archive) => run(archive, given));
     process.stdout.write(`${output === 'json' ? JSON.stringify(data, undefined, 2) : lines.join('\n')}\n`);

@@ -39,6 +39,12 @@ export function drillSettings(given: Given, nowMs: number): DrillSettings {
   };
 }
 
+/** Returns the archive that the flags name, directly or by a master's --data-dir. Errors: UsageError. */
+export function findArchive(given: Given): ArchiveSettings {
+  const flags = parseFlags(DRILL_FLAGS, given);
+  return flags.has('data-dir') ? archiveOf(given, readClusterSettings(flags.get('data-dir'))) : requiredArchive(flags);
+}
+
 function readClusterSettings(dataDir: string): ClusterSettings | undefined {
   const paths = pathsOf(resolve(dataDir));
   requireRecord(paths);

@@ -119,6 +119,7 @@ test('a drill proves and serves the archive of a master, and no copy touches pro
   const isArchived = async () => (await keelson(...drill, `--at=${revision + 1}`)).code === 0 || undefined;
   await eventually('the upload', isArchived, WAIT);
   await source.process?.stop();
+  assert.match(await output(keelson('backup', 'verify', `--data-dir=${source.dataDir}`)), /The archive is sound/);
   assert.ok(store.connections > 0 && servers.connections > 0, 'production calls the recorders');
   const archived = await readdir(at('archive'), { recursive: true });
   // A port may still have connections of the stopped master to accept.
