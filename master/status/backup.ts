@@ -19,7 +19,7 @@ export function describeProof({ ageSeconds, last, prover, obstacle }: ProofObser
     ...(obstacle === undefined ? [] : [`the last attempt could not run on ${obstacle}`]),
     ...(prover === undefined ? [] : [`${prover} is trying a restore now`]),
   ];
-  if (ageSeconds === undefined) return ['no restore of this archive has been tried yet', ...since].join('; ');
+  if (ageSeconds === undefined) return ['no restore of the newest base has been tried yet', ...since].join('; ');
   const when = `${formatAge(ageSeconds)} ago`;
   if (last === undefined) return `a restore was tried ${when}`;
   const result = last.ok
