@@ -72,8 +72,10 @@ export const CLOCK_LIMITS = {
   /** How long the archive is watched for a cluster that writes all the time, and the pause between two looks. */
   watchMs: 2000,
   lookMs: 250,
-  /** Masters renew their Leases every 10 s, so they upload at least this often. */
-  masterQuietMs: 12_000,
+  /** The heartbeat of masters, for which their restore has to wait. */
+  masterHeartbeatMs: 10_000,
+  /** The time that a heartbeat may take to appear in the archive. */
+  uploadMs: 5000,
 } as const;
 
 export const S3_LIMITS = {

@@ -13,8 +13,8 @@ export interface SourceWatch {
 }
 
 /**
- * Returns the number of a timeline to which a cluster still writes, if any. It watches the archive until the newest
- * object is `quietMs` old, and for a moment in any case, because this machine's clock may be ahead. Errors: ArchiveError.
+ * Returns the number of a timeline to which a cluster still writes, if any. It watches for all of `quietMs` even if
+ * the newest object seems older than that, because this machine's clock may be ahead. Errors: ArchiveError.
  */
 export async function findRunningSource(archive: Archive, watch: SourceWatch): Promise<number | undefined> {
   const { clock, quietMs, timeline } = watch;
@@ -22,7 +22,7 @@ export async function findRunningSource(archive: Archive, watch: SourceWatch): P
   const heads = await Promise.all(watched.map((each) => archive.head(each)));
   const ageMs = clock.wallMs() - Math.max(...heads.map((head) => head?.timeMs ?? 0));
   if (ageMs > CLOCK_LIMITS.overMs) return undefined;
-  const untilMs = clock.nowMs() + Math.min(quietMs, Math.max(CLOCK_LIMITS.watchMs, quietMs - ageMs));
+  const untilMs = clock.nowMs() + quietMs;
   while (clock.nowMs() < untilMs) {
     await sleep(clock, CLOCK_LIMITS.lookMs);
     for (const [i, each] of watched.entries()) {

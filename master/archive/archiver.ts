@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { CLOCK_LIMITS } from '../../backup/limits.ts';
 import { Archiver } from '../../backup/write/archiver.ts';
 import type { TakenBase } from '../../backup/write/base-requests.ts';
 import { type ArchiverStatus, archiverMetrics } from '../../backup/write/status.ts';
@@ -91,5 +92,7 @@ function startArchiver(member: Member, settings: ArchiveSettings, logger: Logger
   if (certificates !== undefined && !archive.isEncrypted)
     logger.warn({}, 'without --backup-key-file the archive is not encrypted and omits the certificates and keys');
   const files = certificates && (() => readCertificates(certificates));
-  return new Archiver(member, { archive, logger, files, retention });
+  // Masters without nodes write nothing, and a restore must still see that they run.
+  const limits = certificates?.layout === 'master' ? { heartbeatMs: CLOCK_LIMITS.masterHeartbeatMs } : {};
+  return new Archiver(member, { archive, logger, files, retention, limits });
 }

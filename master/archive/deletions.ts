@@ -1,11 +1,12 @@
 import type { Archive } from '../../backup/archive.ts';
 import { pointText } from '../../backup/format/names.ts';
-import { CLOCK_LIMITS } from '../../backup/limits.ts';
+import { ARCHIVER_LIMITS, CLOCK_LIMITS } from '../../backup/limits.ts';
 import { listTimeline, planPruning, prune, type Retention, removeTimeline } from '../../backup/prune.ts';
 import { findTimelines } from '../../backup/read/plan.ts';
 import { findRunningSource } from '../../backup/read/source.ts';
 import { sizeText } from '../../base/size-text.ts';
 import { UsageError } from '../../config/usage-error.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { progressOf, whileWaiting } from './progress.ts';
 import { bytesOf, counted, pointData, type Report } from './reports.ts';
@@ -38,7 +39,11 @@ export async function pruneReport(
 }
 
 /** Runs `keelson backup remove`. Errors: ArchiveError, UsageError. */
-export async function removeReport(archive: Archive, { timeline: number, isDryRun }: Scope): Promise<Report> {
+export async function removeReport(
+  archive: Archive,
+  { timeline: number, isDryRun }: Scope,
+  clock: Clock = nodeClock,
+): Promise<Report> {
   if (number === undefined) throw new UsageError('--timeline is required; keelson backup list shows the timelines');
   await findTimelines(archive, number);
   const others = (await archive.timelines()).filter((other) => other.number !== number && other.id !== '');
@@ -46,7 +51,7 @@ export async function removeReport(archive: Archive, { timeline: number, isDryRu
     throw new UsageError(
       `no timeline but ${number} can be restored; to discard the whole backup, delete it in its store`,
     );
-  const watch = { clock: nodeClock, quietMs: CLOCK_LIMITS.masterQuietMs, timeline: number };
+  const watch = { clock, quietMs: ARCHIVER_LIMITS.heartbeatMs + CLOCK_LIMITS.uploadMs, timeline: number };
   if ((await whileWaiting('Watching the timeline', findRunningSource(archive, watch))) !== undefined)
     throw new UsageError(`a running cluster writes to timeline ${number}: stop it, or give it another --backup-url`);
   const objects = await whileWaiting('Listing the timeline', listTimeline(archive, number));

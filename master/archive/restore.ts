@@ -72,7 +72,8 @@ export async function restoreReport(archive: Archive, settings: BackupRestoreSet
 
 /** Two clusters with the same keys and nodes would work against each other, so a master does not start beside its source. */
 async function checkSource(archive: Archive, { startsMaster = false }: BackupRestoreSettings): Promise<void> {
-  const watch = { clock: nodeClock, quietMs: startsMaster ? CLOCK_LIMITS.masterQuietMs : CLOCK_LIMITS.watchMs };
+  const { masterHeartbeatMs, uploadMs, watchMs } = CLOCK_LIMITS;
+  const watch = { clock: nodeClock, quietMs: startsMaster ? masterHeartbeatMs + uploadMs : watchMs };
   const running = await whileWaiting('Checking that the source has stopped', findRunningSource(archive, watch));
   if (running === undefined) return;
   const fact = `the cluster that writes timeline ${running} is still running`;

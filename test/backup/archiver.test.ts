@@ -3,7 +3,7 @@ import { cp, rm } from 'node:fs/promises';
 import { type TestContext, test } from 'node:test';
 import { ArchiveError } from '../../backup/archive-error.ts';
 import { chainsOf } from '../../backup/chains.ts';
-import type { ArchiverLimits } from '../../backup/limits.ts';
+import { type ArchiverLimits, CLOCK_LIMITS } from '../../backup/limits.ts';
 import type { Pieces, StoredObject } from '../../backup/object-store.ts';
 import { planPruning, prune } from '../../backup/prune.ts';
 import { listArchive, planRestore } from '../../backup/read/plan.ts';
@@ -11,6 +11,8 @@ import { stateAt } from '../../backup/read/restore.ts';
 import { verifyArchive } from '../../backup/read/verify.ts';
 import { MemoryStore } from '../../backup/stores/memory-store.ts';
 import { Archiver } from '../../backup/write/archiver.ts';
+import { nodeClock } from '../../io/node/clock.ts';
+import { MemberBackup } from '../../master/archive/archiver.ts';
 import { STATE_HASH_FORMAT } from '../../storage/machine/commands/cluster-format.ts';
 import { putOf } from '../kit/writers.ts';
 import { type RealCluster, runningCluster, until } from '../member/kit.ts';
@@ -208,4 +210,25 @@ test('a restore avoids a damaged base, and pruning keeps an intact base for ever
   assert.deepEqual(ranges, [[4, 5]]);
   assert.equal(await latest(store), 'a=4');
   for (const problem of (await verifyArchive(archive)).problems) assert.match(problem, /\/base\/.*-5 is truncated/);
+});
+
+test('an idle master uploads within the time for which a restore watches', async (t) => {
+  const member = (await runningCluster(1)).member('m1');
+  const path = `${member.config.dataDir}-archive`;
+  const logger = { debug: quiet, info: quiet, warn: quiet, error: quiet, fatal: quiet };
+  const settings = { target: { type: 'file', path }, keys: [], certificates: { layout: 'master', path } } as const;
+  const backup = new MemberBackup(member, settings, logger);
+  t.after(() => backup.close());
+  await until(() => backup.status()?.revision === member.machine.revision);
+  let skippedMs = 0;
+  for (const name of ['nowMs', 'wallMs'] as const) {
+    const read = nodeClock[name].bind(nodeClock);
+    t.mock.method(nodeClock, name, () => read() + skippedMs);
+  }
+  // The first rounds may still upload the member's own entries.
+  for (let round = 0; round < 4; round++) {
+    const before = backup.status()?.segments;
+    skippedMs += CLOCK_LIMITS.masterHeartbeatMs;
+    await until(() => backup.status()?.segments !== before);
+  }
 });

@@ -3,15 +3,14 @@ import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { baseName, segmentName } from '../../backup/format/names.ts';
+import { ARCHIVER_LIMITS } from '../../backup/limits.ts';
 import { planRestore } from '../../backup/read/plan.ts';
-import { findRunningSource } from '../../backup/read/source.ts';
 import { FileStore } from '../../backup/stores/file-store.ts';
 import { snapshotStatus } from '../../cli/run/snapshot-status.ts';
 import { backupRestoreSettings } from '../../config/backup-command-options.ts';
 import { archiveSettings, backupSettings } from '../../config/backup-options.ts';
 import { Settings } from '../../config/settings.ts';
 import { UsageError } from '../../config/usage-error.ts';
-import { nodeClock } from '../../io/node/clock.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { removeReport } from '../../master/archive/deletions.ts';
 import { pathsOf } from '../../master/directory.ts';
@@ -19,6 +18,7 @@ import { restoreMaster } from '../../master/restore.ts';
 import { archiveOn, FIXTURE_KEY, fixtureStore } from '../backup/kit.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { run } from '../kit/process.ts';
+import { HandClock } from '../member/hand-clock.ts';
 
 const folder = await temporaryFolder();
 after(() => folder.remove());
@@ -52,25 +52,29 @@ test('retention is opt-in, and a setting without effect or with a harmful readin
   assert.throws(() => read({ 'backup-keep-all': '1d' }), /needs --backup-url/);
 });
 
-test('a timeline is removed, unless it is the only one or still grows', async () => {
+test('a timeline is removed, unless it is the only one or still grows', async (t) => {
+  const clock = new HandClock();
+  const ticker = setInterval(() => clock.pass(5000), 1);
+  t.after(() => clearInterval(ticker));
   const store = fixtureStore('format-2-plain');
   const archive = archiveOn(store);
   const original = [...store.objects.keys()];
-  const remove = (timeline: number, isDryRun = false) => removeReport(archive, { timeline, isDryRun });
+  const remove = (timeline: number, isDryRun = false) => removeReport(archive, { timeline, isDryRun }, clock);
   await assert.rejects(remove(1), /no timeline but 1 can be restored/);
   await assert.rejects(remove(2), /there is no timeline 2; the archive has 1/);
   const copy = await archive.claim({ number: 2, cluster: 'copy', createdMs: 0, parent: 1 });
   await archive.write(copy, baseName(2, { index: 1, revision: 1000, timeMs: 1 }), []);
   await assert.rejects(planRestore(archive, { type: 'latest' }), /choose one with --timeline/);
 
-  // Each listing of the log shows another heartbeat.
+  // The cluster is idle, and its clock is two minutes behind.
+  clock.pass(3_600_000);
   const list = store.list.bind(store);
-  let timeMs = Date.now();
+  const [startMs, { heartbeatMs }] = [clock.wallMs(), ARCHIVER_LIMITS];
+  const lastBeatMs = (): number => clock.wallMs() - ((clock.wallMs() - startMs) % heartbeatMs) - 120_000;
   store.list = async (prefix, ...rest) =>
     prefix === '00000002/log/'
-      ? [{ name: segmentName(2, 2, { index: 1, revision: 1000, timeMs: timeMs++ }), sizeBytes: 1 }]
+      ? [{ name: segmentName(2, 2, { index: 1, revision: 1000, timeMs: lastBeatMs() }), sizeBytes: 1 }]
       : list(prefix, ...rest);
-  assert.equal(await findRunningSource(archive, { clock: nodeClock, quietMs: 60_000 }), 2);
   await assert.rejects(remove(2), /a running cluster writes to timeline 2/);
   store.list = list;
 
