@@ -1,12 +1,4 @@
-import {
-  createHash,
-  createPrivateKey,
-  generateKeyPairSync,
-  type KeyObject,
-  randomBytes,
-  sign,
-  X509Certificate,
-} from 'node:crypto';
+import { createPrivateKey, generateKeyPairSync, type KeyObject, randomBytes, sign, X509Certificate } from 'node:crypto';
 import { isIPv4, isIPv6 } from 'node:net';
 import { type AlternativeName, encodeAlternativeNames } from './alternative-names.ts';
 import {
@@ -20,6 +12,7 @@ import {
   time,
   unsignedInteger,
 } from './der.ts';
+import { keyIdentifier, keyIdentifierIn, SUBJECT_KEY_IDENTIFIER } from './key-identifier.ts';
 import { encodedSubjectOf, encodeSubject, type Subject } from './subject.ts';
 
 /** A key with its certificate, PEM. */
@@ -38,7 +31,7 @@ const BACKDATE_MS = 5 * 60_000;
 const OID = {
   ecdsaWithSha256: '1.2.840.10045.4.3.2',
   sha256WithRsa: '1.2.840.113549.1.1.11',
-  subjectKeyIdentifier: '2.5.29.14',
+  subjectKeyIdentifier: SUBJECT_KEY_IDENTIFIER,
   keyUsage: '2.5.29.15',
   subjectAltName: '2.5.29.17',
   basicConstraints: '2.5.29.19',
@@ -59,7 +52,7 @@ export function createCa(commonName: string, nowMs: number): KeyPair {
       publicKey,
       notBeforeMs: nowMs - BACKDATE_MS,
       notAfterMs: nowMs + CA_VALIDITY_MS,
-      extensions: caExtensions(publicKey),
+      extensions: caExtensions(keyIdentifier(publicKey)),
     },
     privateKey,
   );
@@ -72,7 +65,6 @@ export function createCa(commonName: string, nowMs: number): KeyPair {
 export function crossSign(issuer: KeyPair, ca: KeyPair, nowMs: number): string {
   const { key, certificate: issuing } = parsed(issuer);
   const { certificate: subject } = parsed(ca);
-  const authority = extension(OID.authorityKeyIdentifier, sequence(implicit(0, keyIdentifier(issuing.publicKey))));
   const certificate = signed(
     {
       issuer: subjectDer(issuing),
@@ -80,18 +72,27 @@ export function crossSign(issuer: KeyPair, ca: KeyPair, nowMs: number): string {
       publicKey: subject.publicKey,
       notBeforeMs: nowMs - BACKDATE_MS,
       notAfterMs: Date.parse(issuing.validTo),
-      extensions: [...caExtensions(subject.publicKey), authority],
+      extensions: [
+        ...caExtensions(keyIdentifierIn(subject) ?? keyIdentifier(subject.publicKey)),
+        ...authorityExtension(issuing),
+      ],
     },
     key,
   );
   return pem('CERTIFICATE', certificate);
 }
 
-const caExtensions = (publicKey: KeyObject): readonly Buffer[] => [
+const caExtensions = (identifier: Buffer): readonly Buffer[] => [
   extension(OID.basicConstraints, sequence(boolean(true)), true),
   extension(OID.keyUsage, bitString(Buffer.from([0b1000_0110]), 1), true), // digitalSignature, keyCertSign, cRLSign
-  extension(OID.subjectKeyIdentifier, octetString(keyIdentifier(publicKey))),
+  extension(OID.subjectKeyIdentifier, octetString(identifier)),
 ];
+
+/** OpenSSL rejects a certificate unless this repeats the CA's own identifier, which tools derive differently. */
+function authorityExtension(ca: X509Certificate): readonly Buffer[] {
+  const identifier = keyIdentifierIn(ca);
+  return identifier === undefined ? [] : [extension(OID.authorityKeyIdentifier, sequence(implicit(0, identifier)))];
+}
 
 /** Issues a serving certificate for `hosts` (DNS names and IP addresses). */
 export function issueServing(ca: KeyPair, subject: Subject, hosts: readonly string[], nowMs: number): KeyPair {
@@ -145,7 +146,7 @@ function issue(ca: KeyPair, subject: Subject, usage: string, more: readonly Buff
         extension(OID.extendedKeyUsage, sequence(objectIdentifier(usage))),
         extension(OID.basicConstraints, sequence(), true),
         extension(OID.subjectKeyIdentifier, octetString(keyIdentifier(publicKey))),
-        extension(OID.authorityKeyIdentifier, sequence(implicit(0, keyIdentifier(caCertificate.publicKey)))),
+        ...authorityExtension(caCertificate),
         ...more,
       ],
     },
@@ -200,7 +201,7 @@ export function signRequested(ca: KeyPair, requested: Requested): string {
           ? []
           : [extension(OID.extendedKeyUsage, sequence(...extendedUsages.map(objectIdentifier)))]),
         extension(OID.basicConstraints, sequence(), true),
-        extension(OID.authorityKeyIdentifier, sequence(implicit(0, keyIdentifier(caCertificate.publicKey)))),
+        ...authorityExtension(caCertificate),
         ...(names.length === 0 ? [] : [extension(OID.subjectAltName, encodeAlternativeNames(names), areNamesCritical)]),
       ],
     },
@@ -293,13 +294,6 @@ export function addressBytes(address: string): Buffer {
   const tail = right === undefined ? [] : groups(right);
   const all = [...head, ...new Array<number>(8 - head.length - tail.length).fill(0), ...tail];
   return Buffer.from(all.flatMap((group) => [group >> 8, group & 0xff]));
-}
-
-/** SHA-1 of the public key's bits (RFC 5280 §4.2.1.2, method 1 in spirit: of the whole SubjectPublicKeyInfo). */
-function keyIdentifier(key: KeyObject): Buffer {
-  return createHash('sha1')
-    .update(key.export({ type: 'spki', format: 'der' }))
-    .digest();
 }
 
 /** Returns the subject of a certificate as it is encoded there: an issuer name must repeat it byte for byte. */

@@ -6,7 +6,16 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { connect, createServer } from 'node:tls';
 import { parse } from 'yaml';
-import { addressBytes, createCa, issueClient, issueServing } from '../../../apiserver/pki/certificate.ts';
+import {
+  addressBytes,
+  createCa,
+  crossSign,
+  issueClient,
+  issueServing,
+  pem,
+  signRequested,
+} from '../../../apiserver/pki/certificate.ts';
+import { keyIdentifier } from '../../../apiserver/pki/key-identifier.ts';
 import { kubeconfig } from '../../../apiserver/pki/kubeconfig.ts';
 import { certificatesOf, checkKeyPair, PemError, privateKeyOf, publicKeysOf } from '../../../apiserver/pki/pem.ts';
 import { ensurePki, servingCertificate, writePrivate } from '../../../apiserver/pki/store.ts';
@@ -27,6 +36,23 @@ describe('certificates', () => {
     assert.equal(client.checkIssued(root), true);
     assert.deepEqual(client.subject.split('\n'), ['O=dev', 'O=ops', 'CN=jane']);
     assert.deepEqual(client.keyUsage, ['1.3.6.1.5.5.7.3.2']);
+  });
+
+  it('repeat the key identifier of a CA that another tool has created', () => {
+    const { raw, publicKey } = new X509Certificate(ca.certificatePem);
+    const at = raw.indexOf(keyIdentifier(publicKey));
+    const foreign = { ...ca, certificatePem: pem('CERTIFICATE', Buffer.from(raw).fill(7, at, at + 20)) };
+    const subject = { commonName: 'a' };
+    const usages = { alternativeNames: [], keyUsage: 0, extendedUsages: [] };
+    const issued = [
+      issueClient(foreign, subject, NOW).certificatePem,
+      signRequested(foreign, { subject, publicKey, ...usages, notBeforeMs: NOW, notAfterMs: NOW + 1000 }),
+      crossSign(foreign, createCa('next', NOW), NOW),
+    ];
+    const accepted = ({ certificatePem }: typeof ca): boolean[] =>
+      issued.map((each) => new X509Certificate(each).checkIssued(new X509Certificate(certificatePem)));
+    assert.deepEqual(accepted(foreign), [true, true, true]);
+    assert.deepEqual(accepted(ca), [false, false, false]);
   });
 
   it('of servers carry names and both kinds of addresses', () => {
