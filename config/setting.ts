@@ -5,6 +5,8 @@ export type Mode = 'member' | 'apiserver' | 'server' | 'master' | 'up' | 'embedd
 export type Topic =
   | 'storage'
   | 'ranges'
+  | 'network'
+  | 'nodes'
   | 'issuer'
   | 'encryption'
   | 'backup'

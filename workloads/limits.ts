@@ -37,29 +37,21 @@ export const WORKLOAD_LIMITS = {
   demandingLeadMs: 500,
   /** Delay before unscheduled Pods are retried after capacity is freed. */
   waitingPodsMs: 100,
-  /** A node without a heartbeat for this long is unreachable. Source: --node-monitor-grace-period. */
-  silentNodeMs: 50_000,
+  /** A Pod network has at most 2 to this power ranges for nodes. */
+  podNetworkBits: 20,
+  /** Delay before a node for which no range was free is tried again. */
+  fullNetworkRetryMs: 5_000,
   /** The minimum interval between checks for silent nodes. */
   silenceLookMs: 1_000,
   /** Changes of nodes are collected for this long before the health of the zones is computed. */
   zoneCheckMs: 1_000,
-  /** Time between two failed nodes of a zone that get the NoExecute taint. Source: --node-eviction-rate. */
-  evictionMs: 10_000,
-  /** The eviction interval in a large, unhealthy zone. Source: --secondary-node-eviction-rate. */
-  slowEvictionMs: 100_000,
-  /** A zone is unhealthy when this share of its nodes is not ready. Source: --unhealthy-zone-threshold. */
-  unhealthyZoneShare: 0.55,
-  /** Eviction stops in an unhealthy zone of at most this size. Source: --large-cluster-size-threshold. */
-  largeZoneNodes: 50,
   /**
    * A new simulated node gets an event only while at most this many nodes exist, because thousands may start together.
    */
   welcomedNodes: 100,
   /** Pods whose node does not exist stay this long. Source: pkg/controller/podgc quarantineTime. */
   lostNodeMs: 40_000,
-  /** Maximum number of ended Pods. Source: --terminated-pod-gc-threshold. */
-  endedPods: 12_500,
-  /** The minimum interval between deletions of the ended Pods beyond that. */
+  /** The minimum interval between deletions of surplus ended Pods. */
   endedPodsCheckMs: 20_000,
   /** Pods that one controller writes concurrently. */
   podConcurrency: 128,

@@ -14,6 +14,7 @@ export const WORKLOAD_CONTROLLERS = [
   'ephemeral-volume',
   'horizontalpodautoscaling',
   'job',
+  'node-ipam',
   'node-lifecycle',
   'persistentvolume-binder',
   'persistentvolume-state',

@@ -17,6 +17,7 @@ import { accountTokensController } from './controllers/core/account-tokens.ts';
 import { bootstrapSignerController, tokenCleanerController } from './controllers/core/bootstrap-tokens.ts';
 import { endedPodsController } from './controllers/core/ended-pods.ts';
 import { nodeEvictionController } from './controllers/core/node-eviction.ts';
+import { nodeIpamController } from './controllers/core/node-ipam.ts';
 import { nodeLifecycleController } from './controllers/core/node-lifecycle.ts';
 import { replicationControllerController } from './controllers/core/replication-controller.ts';
 import { resourceQuotaController } from './controllers/core/resource-quota.ts';
@@ -36,10 +37,20 @@ import {
   volumeProtectionController,
 } from './controllers/storage/protection.ts';
 import { WORKLOAD_CONTROLLERS, type WorkloadController } from './names.ts';
+import type { NodeSettings } from './node-settings.ts';
 import { simulatedUsage } from './nodes/usage.ts';
 import { schedulerController } from './scheduler/scheduler.ts';
 
-type CreateRecords = (client: ApiClient) => ControllerRecord | readonly ControllerRecord[] | undefined;
+/** What the controllers know about how their server is composed. */
+interface RecordSettings {
+  readonly controllers: readonly string[];
+  readonly nodes: NodeSettings;
+}
+
+type CreateRecords = (
+  client: ApiClient,
+  settings: RecordSettings,
+) => ControllerRecord | readonly ControllerRecord[] | undefined;
 
 /** The records of every workload controller, by its name in `--controllers`. */
 const RECORDS: Readonly<Record<WorkloadController, CreateRecords>> = {
@@ -58,7 +69,9 @@ const RECORDS: Readonly<Record<WorkloadController, CreateRecords>> = {
   'ephemeral-volume': () => ephemeralVolumeController,
   horizontalpodautoscaling: ({ scales }) => autoscalingController(scales, simulatedUsage),
   job: () => [jobController, jobOrphansController],
-  'node-lifecycle': ({ clock }) => [nodeLifecycleController(clock), nodeEvictionController()],
+  'node-ipam': (_, { nodes: { podNetworks } }) =>
+    podNetworks.length > 0 ? nodeIpamController(podNetworks) : undefined,
+  'node-lifecycle': ({ clock }, { nodes }) => [nodeLifecycleController(clock, nodes), nodeEvictionController(nodes)],
   'persistentvolume-binder': () => claimBindingController,
   'persistentvolume-state': () => volumeStateController,
   'pv-protection': () => volumeProtectionController,
@@ -71,7 +84,10 @@ const RECORDS: Readonly<Record<WorkloadController, CreateRecords>> = {
   'service-cidr': () => serviceCidrController,
   'serviceaccount-token': ({ credentials }) => accountTokensController(credentials),
   statefulset: () => statefulSetController,
-  'taint-eviction': () => [taintEvictionController(), endedPodsController()],
+  'taint-eviction': (_, { nodes: { endedPods } }) => [
+    taintEvictionController(),
+    ...(endedPods > 0 ? [endedPodsController(endedPods)] : []),
+  ],
   tokencleaner: () => tokenCleanerController,
   'ttl-after-finished': () => ttlAfterFinishedController,
   'validatingadmissionpolicy-status': ({ discovery }) => policyStatusController(discovery),
@@ -79,8 +95,8 @@ const RECORDS: Readonly<Record<WorkloadController, CreateRecords>> = {
 };
 
 /** Returns the named controllers. Each pauses while the program that it replaces holds its lease. */
-export const workloadControllers = (client: ApiClient, names: readonly string[]): readonly ExtensionController[] =>
-  WORKLOAD_CONTROLLERS.filter((name) => names.includes(name)).flatMap((name) => {
+export const workloadControllers = (client: ApiClient, settings: RecordSettings): readonly ExtensionController[] =>
+  WORKLOAD_CONTROLLERS.filter((name) => settings.controllers.includes(name)).flatMap((name) => {
     const yieldsTo = name === 'scheduler' ? 'kube-scheduler' : 'kube-controller-manager';
-    return [RECORDS[name](client) ?? []].flat().map((record) => ({ record, yieldsTo }));
+    return [RECORDS[name](client, settings) ?? []].flat().map((record) => ({ record, yieldsTo }));
   });

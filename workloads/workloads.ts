@@ -1,6 +1,7 @@
 import { node } from '../apiserver/api/core/node.ts';
 import { pod } from '../apiserver/api/core/pod.ts';
 import type { ApiClient, Extension, ExtensionController } from '../apiserver/client/api-client.ts';
+import { DEFAULT_NODE_SETTINGS, type NodeSettings } from './node-settings.ts';
 import { API_SERVER_ADDRESS } from './nodes/addresses.ts';
 import { ingressAddresses, serviceAddresses } from './nodes/load-balancers.ts';
 import { podLog } from './nodes/logs.ts';
@@ -15,6 +16,7 @@ import { workloadControllers } from './records.ts';
 export interface WorkloadSettings {
   /** The controllers to run. Names that are not in `WORKLOAD_CONTROLLERS` are ignored. */
   readonly controllers: readonly string[];
+  readonly nodes?: NodeSettings | undefined;
   /** The number of simulated nodes. */
   readonly simulatedNodes: number;
   /** The path of a file with simulation annotations for Pods that lack them. */
@@ -30,7 +32,7 @@ export function workloads(settings: WorkloadSettings): Extension {
     simulation: simulates ? { apiServerAddress: API_SERVER_ADDRESS, isSimulatedService } : undefined,
     podLog,
     controllers: (client) => [
-      ...workloadControllers(client, settings.controllers),
+      ...workloadControllers(client, { ...settings, nodes: settings.nodes ?? DEFAULT_NODE_SETTINGS }),
       ...(simulates ? simulation(settings, client) : []),
     ],
     kinds: (client) => (simulates ? simulatedMetrics(measured(client)) : []),

@@ -21,6 +21,7 @@ import { certificatesOf, checkKeyPair, privateKeyOf, publicKeysOf } from '../../
 import type { ClientTls } from '../../client/channel.ts';
 import { cipherOf, TLS13_CIPHERS } from '../../io/node/tls/cipher-suites.ts';
 import { WORKLOAD_CONTROLLERS, WORKLOADS } from '../../workloads/names.ts';
+import type { NodeSettings } from '../../workloads/node-settings.ts';
 import { readSimulationFile } from '../../workloads/nodes/simulation-file.ts';
 import { asUsageErrors, readBytes, readClientTls, readPem, readText } from '../files.ts';
 import { type LogLevel, logLevelOf } from '../log-level.ts';
@@ -36,6 +37,7 @@ import { type AuthenticationSettings, authenticationSettings } from './authentic
 import { authorizationModes } from './authorization-options.ts';
 import { type EncryptionSettings, encryptionSettings } from './encryption-options.ts';
 import { type FrontProxySettings, frontProxySettings } from './front-proxy-options.ts';
+import { nodeSettings } from './node-options.ts';
 import { type StoreOverrides, storeOverrides } from './store-overrides.ts';
 import { namedCertificates, tuningOf } from './tuning-options.ts';
 
@@ -81,6 +83,7 @@ export interface ApiServerSettings {
   readonly maxWrites: number;
   readonly priorityAndFairness: boolean;
   readonly controllers: readonly string[];
+  readonly nodes: NodeSettings;
   readonly simulatedNodes: number;
   readonly simulationFile: string | undefined;
   readonly frontProxy: FrontProxySettings;
@@ -151,6 +154,7 @@ function readSettings(settings: Settings): ApiServerSettings {
     maxWrites: settings.get('max-mutating-requests-inflight'),
     priorityAndFairness: settings.get('enable-priority-and-fairness'),
     controllers: controllers(settings),
+    nodes: nodeSettings(settings, serviceNetwork(settings).ranges),
     simulatedNodes: settings.get('simulated-nodes'),
     simulationFile: simulationFile(settings),
     kubelets: kubelets(settings),

@@ -10,6 +10,7 @@ import { AUTHENTICATION_SETTINGS } from './authentication.ts';
 import { ADMISSION_SETTINGS, AUTHORIZATION_SETTINGS } from './authorization.ts';
 import { ARCHIVE_SETTINGS } from './backup.ts';
 import { APISERVER_MODES, inClusters } from './modes.ts';
+import { NODE_SETTINGS } from './nodes.ts';
 import { LIMIT_SETTINGS, SERVING_SETTINGS } from './serving.ts';
 
 /** kube-apiserver's default has only 254 addresses, and overlaps many private networks. */
@@ -169,6 +170,7 @@ export const APISERVER_SETTINGS = {
   ...ADMISSION_SETTINGS,
   ...AUDIT_SETTINGS,
   ...SERVICES,
+  ...NODE_SETTINGS,
   ...KUBELETS,
   ...ARCHIVE_SETTINGS,
   ...OTHER,

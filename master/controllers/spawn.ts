@@ -12,7 +12,7 @@ type AllSettings = { readonly [Name in keyof Required<WorkloadSettings>]: Worklo
 
 /** Starts the controllers' process. `script` calls `serveParent`. Errors: Error if the system lacks descriptors. */
 export function spawnControllers(
-  { controllers, simulatedNodes, simulationFile, entryPointMs }: WorkloadSettings,
+  { controllers, nodes, simulatedNodes, simulationFile, entryPointMs }: WorkloadSettings,
   memory: MemoryMonitor,
   script = new URL('./main.js', import.meta.url),
 ): GuestProcess {
@@ -32,7 +32,10 @@ export function spawnControllers(
       });
     }),
   );
-  child.send({ controllers, simulatedNodes, simulationFile, entryPointMs } satisfies AllSettings, () => undefined);
+  child.send(
+    { controllers, nodes, simulatedNodes, simulationFile, entryPointMs } satisfies AllSettings,
+    () => undefined,
+  );
   const stopSignal = process.execArgv.includes('--cpu-prof') ? 'SIGUSR2' : 'SIGKILL';
   return { port: openPort(child, memory), exited, terminate: () => void child.kill(stopSignal) };
 }

@@ -1,4 +1,5 @@
 import { parseServiceRanges } from '../../apiserver/allocation/service-network.ts';
+import { covers, parseCidr } from '../../apiserver/api/meta/ip.ts';
 import { parseEncryptionConfiguration } from '../../apiserver/store/encryption/config.ts';
 import { groupResourceOf } from '../../apiserver/store/encryption/resource-names.ts';
 import { encryptionConfigOf, PROVIDER_CONFIG } from './secret-keys.ts';
@@ -57,6 +58,14 @@ const RULES: readonly (Harm & { readonly isSafe: (before: Items, after: Items) =
       const [old, now] = [parseServiceRanges(before.join()), parseServiceRanges(after.join())];
       if (typeof old === 'string' || typeof now === 'string') return before.join() === after.join();
       return old.every(({ first, last }, i) => now[i]?.first === first && now[i].last >= last);
+    },
+  },
+  {
+    name: 'cluster-cidr',
+    effect: 'existing nodes would have ranges outside the Pod network',
+    isSafe: (before, after) => {
+      const rangesOf = (cidrs: Items) => cidrs.flatMap((cidr) => parseCidr(cidr) ?? []);
+      return rangesOf(before).every((old) => rangesOf(after).some((now) => covers(now, old)));
     },
   },
   {

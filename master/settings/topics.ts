@@ -22,7 +22,7 @@ export const topicOf = (name: string): string => (mustAgree(name) && rowOf(SETTI
 
 /** Reports whether stored objects or issued tokens depend on a setting. */
 export const guardsData = (name: string): boolean =>
-  ['storage', 'ranges', 'issuer', 'encryption'].includes(topicOf(name));
+  ['storage', 'ranges', 'network', 'issuer', 'encryption'].includes(topicOf(name));
 
 /** Reports whether a setting stays when its flag is removed from every master, because losing it could lose data. */
 export const outlastsFlags = (name: string): boolean => guardsData(name) || topicOf(name) === 'backup';

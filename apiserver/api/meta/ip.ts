@@ -77,6 +77,10 @@ export const formatCidr = ({ family, first, bits }: Pick<IpRange, 'family' | 'fi
 export const contains = (range: IpRange, { family, value }: Pick<IpAddress, 'family' | 'value'>): boolean =>
   range.family === family && value >= range.first && value <= range.last;
 
+/** Reports whether every address of `inner` is in `outer`. */
+export const covers = (outer: IpRange, inner: IpRange): boolean =>
+  outer.bits <= inner.bits && contains(outer, inner.address);
+
 type Found = Pick<IpAddress, 'value' | 'hasLeadingZeros'>;
 
 function parseIPv4(text: string): Found | undefined {

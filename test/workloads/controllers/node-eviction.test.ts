@@ -4,12 +4,13 @@ import { EventRecorder } from '../../../apiserver/controllers/events.ts';
 import { controllerOf } from '../../../apiserver/controllers/runner.ts';
 import { at, isArray } from '../../../apiserver/scheme/json.ts';
 import { nodeEvictionController } from '../../../workloads/controllers/core/node-eviction.ts';
+import { DEFAULT_NODE_SETTINGS, type NodeSettings } from '../../../workloads/node-settings.ts';
 import { fakeCluster } from '../../apiserver/controllers/fake-registry.ts';
 import { ManualClock } from '../../apiserver/kit/manual-clock.ts';
 
 type Group = readonly [zone: string, ready: number, failed: number, labels?: Record<string, string>];
 
-async function start(t: TestContext, groups: readonly Group[]) {
+async function start(t: TestContext, groups: readonly Group[], settings?: Partial<NodeSettings>) {
   const cluster = fakeCluster();
   const { registry, catalog } = cluster;
   const clock = new ManualClock(Date.parse('2026-01-01T00:00:00Z'));
@@ -22,7 +23,13 @@ async function start(t: TestContext, groups: readonly Group[]) {
       await registry.create(nodes, '', { kind: 'Node', apiVersion: 'v1', metadata, spec: {}, status });
     }
   const events = new EventRecorder(cluster.registryOf, catalog, clock);
-  t.after(await controllerOf(nodeEvictionController(), { ...cluster, events, clock }).start());
+  t.after(
+    await controllerOf(nodeEvictionController({ ...DEFAULT_NODE_SETTINGS, ...settings }), {
+      ...cluster,
+      events,
+      clock,
+    }).start(),
+  );
   return {
     setReady: (name: string, status: string) =>
       registry.update(nodes, '', name, (node) => ({ ...node, status: statusOf(status) }), { subresource: 'status' }),
@@ -38,7 +45,7 @@ async function start(t: TestContext, groups: readonly Group[]) {
 describe('eviction from failed nodes', () => {
   const excluded = { 'node.kubernetes.io/exclude-disruption': '' };
   // biome-ignore format: one case a line
-  const cases: readonly (readonly [string, readonly Group[], seconds: number, tainted: number])[] = [
+  const cases: readonly (readonly [string, readonly Group[], seconds: number, tainted: number, Partial<NodeSettings>?])[] = [
     ['taints one node in ten seconds', [['a', 5, 4]], 15, 2],
     ['limits each zone separately', [['a', 5, 4], ['b', 5, 4]], 15, 4],
     ['continues when two of three nodes fail', [['a', 1, 2]], 15, 2],
@@ -47,9 +54,13 @@ describe('eviction from failed nodes', () => {
     ['empties a zone that is down while another is up', [['a', 0, 3], ['b', 1, 0]], 25, 3],
     ['stops when all zones are down', [['a', 0, 2], ['b', 0, 1]], 15, 0],
     ['does not count excluded nodes', [['a', 0, 2], ['b', 1, 0, excluded]], 15, 0],
+    ['follows the rate', [['a', 5, 4]], 5, 4, { evictionRate: 2 }],
+    ['stops at a rate of 0', [['a', 5, 4]], 15, 0, { evictionRate: 0 }],
+    ['follows the threshold of unhealthy zones', [['a', 5, 4]], 15, 0, { unhealthyZoneShare: 0.4 }],
+    ['follows the size and rate of large zones', [['a', 2, 3]], 5, 3, { largeZoneNodes: 4, secondaryEvictionRate: 1 }],
   ];
-  for (const [name, groups, seconds, tainted] of cases)
-    it(name, async (t) => assert.equal(await (await start(t, groups)).taintedAfter(seconds), tainted));
+  for (const [name, groups, seconds, tainted, settings] of cases)
+    it(name, async (t) => assert.equal(await (await start(t, groups, settings)).taintedAfter(seconds), tainted));
 
   it('is cancelled when the last node fails, and resumes when one returns', async (t) => {
     const { setReady, taintedAfter } = await start(t, [['a', 1, 1]]);

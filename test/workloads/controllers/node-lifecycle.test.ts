@@ -8,6 +8,7 @@ import { at, type Json, type KubeObject } from '../../../apiserver/scheme/json.t
 import { nodeEvictionController } from '../../../workloads/controllers/core/node-eviction.ts';
 import { nodeLifecycleController } from '../../../workloads/controllers/core/node-lifecycle.ts';
 import { taintEvictionController } from '../../../workloads/controllers/core/taint-eviction.ts';
+import { DEFAULT_NODE_SETTINGS } from '../../../workloads/node-settings.ts';
 import { nodeHeartbeat } from '../../../workloads/nodes/node-heartbeat.ts';
 import { simulatedNodes } from '../../../workloads/nodes/node-objects.ts';
 import { fakeCluster } from '../../apiserver/controllers/fake-registry.ts';
@@ -39,8 +40,8 @@ describe('a node that is silent', () => {
     await registry.create(cluster.definition('', 'namespaces'), '', namespace);
     for (const record of [
       nodeHeartbeat(simulatedNodes(2)),
-      nodeLifecycleController(clock),
-      nodeEvictionController(),
+      nodeLifecycleController(clock, DEFAULT_NODE_SETTINGS),
+      nodeEvictionController(DEFAULT_NODE_SETTINGS),
       taintEvictionController(),
     ])
       stops.push(await controllerOf(record, services).start());
@@ -100,7 +101,11 @@ describe('a new node', () => {
     const add = (name: string): Promise<unknown> =>
       registry.create(nodes, '', { kind: 'Node', apiVersion: 'v1', metadata: { name, labels }, spec: {}, status: {} });
     for (let i = 1; i < count; i++) await add(`node-${i}`);
-    const stop = await controllerOf(nodeLifecycleController(clock), { ...cluster, events, clock }).start();
+    const stop = await controllerOf(nodeLifecycleController(clock, DEFAULT_NODE_SETTINGS), {
+      ...cluster,
+      events,
+      clock,
+    }).start();
     await add(`node-${count}`);
     // A change does not make it new again.
     await registry.update(nodes, '', 'node-1', (node) => ({ ...node, spec: { unschedulable: true } }));
@@ -120,6 +125,37 @@ describe('a new node', () => {
       'node-1 RegisteredNode: Node node-1 event: Registered Node node-1 in Controller',
       'node-2 RegisteredNode: Node node-2 event: Registered Node node-2 in Controller',
     ]);
+  });
+
+  it('has the startup grace period until it reports a status', async (t) => {
+    const cluster = fakeCluster();
+    const clock = new ManualClock(Date.parse('2026-01-01T00:00:00Z'));
+    const nodes = cluster.definition('', 'nodes');
+    for (const [name, status] of Object.entries({
+      mute: {},
+      ready: { conditions: [{ type: 'Ready', status: 'True' }] },
+    }))
+      await cluster.registry.create(nodes, '', {
+        kind: 'Node',
+        apiVersion: 'v1',
+        metadata: { name },
+        spec: {},
+        status,
+      });
+    const record = nodeLifecycleController(clock, { ...DEFAULT_NODE_SETTINGS, graceMs: 5_000, startupGraceMs: 10_000 });
+    const events = new EventRecorder(cluster.registryOf, cluster.catalog, clock);
+    t.after(await controllerOf(record, { ...cluster, events, clock }).start());
+    for (const expected of [[], ['ready'], ['mute', 'ready']]) {
+      for (let second = 0; second < 4; second++) await clock.advance(1_000);
+      const tainted = cluster.registry
+        .cache(nodes)
+        .list()
+        .filter((node) => at(node.object(), 'spec', 'taints'));
+      assert.deepEqual(
+        tainted.map(({ name }) => name),
+        expected,
+      );
+    }
   });
 
   it('that is simulated gets one only among the first hundred', async () => {

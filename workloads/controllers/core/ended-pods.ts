@@ -8,7 +8,7 @@ import { hasEnded } from './pod-state.ts';
 const isKept = (pod: Pod | undefined): boolean => pod !== undefined && hasEnded(pod) && !pod.metadata.deletionTimestamp;
 
 /** Deletes ended Pods beyond a limit: evicted ones first, then the oldest. Source: pkg/controller/podgc gcTerminated. */
-export function endedPodsController(limit: number = WORKLOAD_LIMITS.endedPods): ControllerRecord {
+export function endedPodsController(limit: number): ControllerRecord {
   const kept = new Set<string | undefined>();
   return defineController({
     name: 'ended-pods',

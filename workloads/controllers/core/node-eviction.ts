@@ -3,6 +3,7 @@ import { forEachBounded, isNotFound, timestamp, unless } from '../../../apiserve
 import { type ControllerRecord, defineController, type Tools } from '../../../apiserver/client/record.ts';
 import { ALL, related } from '../../../apiserver/client/watches.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
+import type { NodeSettings } from '../../node-settings.ts';
 import { evictionKey, isEvictionTaint, isNodeReady, readyCondition, setTaints } from './node-state.ts';
 
 const EXCLUDED = 'node.kubernetes.io/exclude-disruption';
@@ -12,7 +13,7 @@ const EXCLUDED = 'node.kubernetes.io/exclude-disruption';
  * that the control plane is cut off, so the taints are removed and no Pod is evicted.
  * Source: pkg/controller/nodelifecycle handleDisruption.
  */
-export function nodeEvictionController(): ControllerRecord {
+export function nodeEvictionController(settings: NodeSettings): ControllerRecord {
   /** When a node was last tainted, by zone. */
   const taintedAtMs = new Map<string, number>();
   return defineController({
@@ -33,8 +34,9 @@ export function nodeEvictionController(): ControllerRecord {
       for (const zone of taintedAtMs.keys()) if (!zones.has(zone)) taintedAtMs.delete(zone);
       for (const [zone, members] of zones) {
         const [first, second] = members.filter(awaitsTaint).sort((a, b) => failedAtMs(a) - failedAtMs(b));
-        const intervalMs = evictionIntervalMs(members.filter(isCounted));
-        if (first === undefined || intervalMs === undefined) continue;
+        const rate = evictionRateOf(members.filter(isCounted), settings);
+        if (first === undefined || rate === 0) continue;
+        const intervalMs = 1000 / rate;
         const waitMs = (taintedAtMs.get(zone) ?? Number.NEGATIVE_INFINITY) + intervalMs - tools.clock.nowMs();
         if (waitMs > 0) {
           tools.again(waitMs);
@@ -72,14 +74,14 @@ function byZone(nodes: readonly Node[]): ReadonlyMap<string, readonly Node[]> {
   return zones;
 }
 
-/** Returns the time between two taints in a zone, or undefined if eviction stops. Source: ComputeZoneState. */
-function evictionIntervalMs(zone: readonly Node[]): number | undefined {
-  const { evictionMs, slowEvictionMs, unhealthyZoneShare, largeZoneNodes } = WORKLOAD_LIMITS;
+/** Returns the taints per second in a zone. Source: ComputeZoneState. */
+function evictionRateOf(zone: readonly Node[], settings: NodeSettings): number {
+  const { evictionRate, secondaryEvictionRate, unhealthyZoneShare, largeZoneNodes } = settings;
   const failed = zone.filter((node) => !isNodeReady(node)).length;
   // A zone that is down entirely is emptied at the normal rate, because other zones can take its Pods.
   const isPartlyDown = failed > 2 && failed < zone.length && failed / zone.length >= unhealthyZoneShare;
-  if (!isPartlyDown) return evictionMs;
-  return zone.length > largeZoneNodes ? slowEvictionMs : undefined;
+  if (!isPartlyDown) return evictionRate;
+  return zone.length > largeZoneNodes ? secondaryEvictionRate : 0;
 }
 
 async function taint(tools: Tools, node: Node): Promise<void> {

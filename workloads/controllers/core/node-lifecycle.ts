@@ -8,6 +8,7 @@ import { type ControllerRecord, defineController, type Tools } from '../../../ap
 import { keyOf, related } from '../../../apiserver/client/watches.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
+import type { NodeSettings } from '../../node-settings.ts';
 import { NodeSilence } from './node-silence.ts';
 import {
   evictionKey,
@@ -24,8 +25,8 @@ import { byNode, isReady } from './pod-state.ts';
  * Marks silent nodes as Unknown, and keeps the NoSchedule taints that match a node's conditions.
  * Source: pkg/controller/nodelifecycle.
  */
-export function nodeLifecycleController(clock: Clock): ControllerRecord {
-  const silence = new NodeSilence(clock);
+export function nodeLifecycleController(clock: Clock, settings: NodeSettings): ControllerRecord {
+  const silence = new NodeSilence(clock, settings);
   /** Nodes that were ready and no longer are, until their Pods have been marked. */
   const failed = new Set<string | undefined>();
   return defineController({
@@ -54,7 +55,7 @@ export function nodeLifecycleController(clock: Clock): ControllerRecord {
           message: `Node ${name} event: Registered Node ${name} in Controller`,
         });
       const ready = readyCondition(node);
-      const isSilent = silence.isSilent(name, ready?.lastHeartbeatTime ?? '');
+      const isSilent = silence.isSilent(name, ready && (ready.lastHeartbeatTime ?? ''));
       const current = isSilent && ready?.status !== 'Unknown' ? await giveUp(tools, node) : node;
       if (failed.has(name) || current !== node) {
         await markPodsNotReady(tools, current);

@@ -3,13 +3,14 @@ import type { EncodedObject } from '../../../apiserver/client/informer.ts';
 import type { Watch } from '../../../apiserver/client/watches.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
+import type { NodeSettings } from '../../node-settings.ts';
 
 const LEASES = 'kube-node-lease';
 
 interface Heard {
   atMs: number;
-  /** The heartbeat in the node's status. */
-  beat: string;
+  /** The heartbeat in the node's status; undefined until it has reported one. */
+  beat: string | undefined;
   /** Whether the missing heartbeat has been noticed. */
   isMissed: boolean;
 }
@@ -21,10 +22,12 @@ interface Heard {
  */
 export class NodeSilence {
   readonly #clock: Clock;
+  readonly #settings: NodeSettings;
   readonly #heard = new Map<string, Heard>();
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, settings: NodeSettings) {
     this.#clock = clock;
+    this.#settings = settings;
   }
 
   /** How many nodes are known. */
@@ -37,13 +40,13 @@ export class NodeSilence {
   }
 
   /** Records the heartbeat in a node's status, and reports whether the node has been silent for too long. */
-  isSilent(name: string, beat: string): boolean {
+  isSilent(name: string, beat: string | undefined): boolean {
     const last = this.#heard.get(name);
     if (last === undefined) this.#heard.set(name, { atMs: this.#clock.nowMs(), beat, isMissed: false });
     else if (last.beat !== beat) {
       last.beat = beat;
       hear(last, this.#clock.nowMs());
-    } else return this.#clock.nowMs() - last.atMs >= WORKLOAD_LIMITS.silentNodeMs;
+    } else return this.#clock.nowMs() - last.atMs >= this.#graceMs(last);
     return false;
   }
 
@@ -86,14 +89,18 @@ export class NodeSilence {
     };
   };
 
+  #graceMs({ beat }: Heard): number {
+    return beat === undefined ? this.#settings.startupGraceMs : this.#settings.graceMs;
+  }
+
   /** Returns the nodes that have become silent, and when the next one can be. */
   #look(): { readonly silent: readonly string[]; readonly nextMs: number } {
     const silent: string[] = [];
-    let nextMs: number = WORKLOAD_LIMITS.silentNodeMs;
+    let nextMs = Math.min(this.#settings.graceMs, this.#settings.startupGraceMs);
     const nowMs = this.#clock.nowMs();
     for (const [name, heard] of this.#heard) {
       if (heard.isMissed) continue;
-      const leftMs = heard.atMs + WORKLOAD_LIMITS.silentNodeMs - nowMs;
+      const leftMs = heard.atMs + this.#graceMs(heard) - nowMs;
       if (leftMs > 0) nextMs = Math.min(nextMs, leftMs);
       else {
         heard.isMissed = true;

@@ -1,0 +1,75 @@
+import { section } from '../setting.ts';
+import { APISERVER_MODES } from './modes.ts';
+
+const MASK = { type: 'integer', value: 'BITS', min: 1, max: 128 } as const;
+
+const POD_NETWORK = section(
+  { modes: APISERVER_MODES, group: 'Pod network', cluster: 'network' },
+  {
+    'cluster-cidr': {
+      type: 'list',
+      value: 'CIDRS',
+      help: 'CIDR range for Pods; for dual stack, an IPv4 and an IPv6 range separated by a comma',
+    },
+    'allocate-node-cidrs': {
+      type: 'switch',
+      help: 'give each node a part of --cluster-cidr, if that is set',
+      default: 'true',
+    },
+    'node-cidr-mask-size': {
+      ...MASK,
+      help: "prefix length of a node's range in a single-stack cluster",
+      derived: 'that of its family',
+    },
+    'node-cidr-mask-size-ipv4': { ...MASK, max: 32, help: "prefix length of a node's IPv4 range", default: '24' },
+    'node-cidr-mask-size-ipv6': { ...MASK, help: "prefix length of a node's IPv6 range", default: '64' },
+  },
+);
+
+const FAILURES = section(
+  { modes: APISERVER_MODES, group: 'Failed nodes and Pods', cluster: 'nodes' },
+  {
+    'node-monitor-grace-period': {
+      type: 'duration',
+      help: 'time without a heartbeat after which a node is unreachable',
+      default: '50s',
+    },
+    'node-startup-grace-period': {
+      type: 'duration',
+      help: 'time that a new node has to report its first status',
+      default: '1m',
+    },
+    'node-eviction-rate': {
+      type: 'text',
+      value: 'RATE',
+      help: 'failed nodes per second and zone whose Pods are evicted; 0 stops eviction',
+      default: '0.1',
+    },
+    'secondary-node-eviction-rate': {
+      type: 'text',
+      value: 'RATE',
+      help: 'replaces --node-eviction-rate in an unhealthy zone',
+      default: '0.01',
+    },
+    'unhealthy-zone-threshold': {
+      type: 'text',
+      value: 'SHARE',
+      help: 'share of failed nodes, at least three, that makes a zone unhealthy',
+      default: '0.55',
+    },
+    'large-cluster-size-threshold': {
+      type: 'integer',
+      min: 0,
+      help: 'eviction stops in an unhealthy zone of at most this many nodes',
+      default: '50',
+    },
+    'terminated-pod-gc-threshold': {
+      type: 'integer',
+      help: 'maximum number of ended Pods; 0 or less keeps all',
+      default: '12500',
+    },
+  },
+);
+
+/** The settings of the controllers that manage nodes, with kube-controller-manager's names. */
+export const NODE_SETTINGS = { ...POD_NETWORK, ...FAILURES };
