@@ -23,6 +23,8 @@ export interface ComponentOptions {
   readonly contentType: ContentType;
   /** Index of the API server to use. Defaults to the first. */
   readonly apiserver?: number;
+  /** Further flags, which override the usual ones. */
+  readonly flags?: readonly string[];
 }
 
 /**
@@ -51,13 +53,14 @@ export async function startControllerManager(
       // Autoscalers sync more often than every 15 s and include Pods that have just started.
       ...['--horizontal-pod-autoscaler-sync-period=3s', '--horizontal-pod-autoscaler-cpu-initialization-period=1s'],
       '--horizontal-pod-autoscaler-initial-readiness-delay=1s',
+      ...(options.flags ?? []),
     ],
   });
 }
 
 /** Starts an unmodified kube-scheduler under its own name. */
 export function startScheduler(cluster: Cluster, folder: string, options: ComponentOptions): Promise<Running> {
-  const program = { binary: SCHEDULER ?? '', user: 'system:kube-scheduler', flags: [] };
+  const program = { binary: SCHEDULER ?? '', user: 'system:kube-scheduler', flags: options.flags ?? [] };
   return startComponent(cluster, folder, { ...options, ...program });
 }
 
