@@ -1,4 +1,5 @@
 import type { ApiClient, ExtensionController } from '../apiserver/client/api-client.ts';
+import { programOf } from '../apiserver/client/programs.ts';
 import type { ControllerRecord } from '../apiserver/client/record.ts';
 import { policyStatusController } from './controllers/admissionregistration/policy-status.ts';
 import { daemonSetController } from './controllers/apps/daemon-set.ts';
@@ -97,6 +98,6 @@ const RECORDS: Readonly<Record<WorkloadController, CreateRecords>> = {
 /** Returns the named controllers. Each pauses while the program that it replaces holds its lease. */
 export const workloadControllers = (client: ApiClient, settings: RecordSettings): readonly ExtensionController[] =>
   WORKLOAD_CONTROLLERS.filter((name) => settings.controllers.includes(name)).flatMap((name) => {
-    const yieldsTo = name === 'scheduler' ? 'kube-scheduler' : 'kube-controller-manager';
+    const yieldsTo = programOf(name);
     return [RECORDS[name](client, settings) ?? []].flat().map((record) => ({ record, yieldsTo }));
   });

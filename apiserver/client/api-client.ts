@@ -6,6 +6,7 @@ import type { KeyPair } from '../pki/certificate.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import type { PodLog, Written } from '../registry/subresource.ts';
 import type { EncodedObjects, Informers } from './informer.ts';
+import type { Program } from './programs.ts';
 import type { ControllerRecord } from './record.ts';
 
 /** Controllers and kinds that the caller of an API server adds to it. */
@@ -26,7 +27,7 @@ export type ContainerLog = Written;
 export interface ExtensionController {
   readonly record: ControllerRecord;
   /** The controller pauses while this program holds its lease in kube-system. */
-  readonly yieldsTo?: 'kube-controller-manager' | 'kube-scheduler';
+  readonly yieldsTo?: Program;
 }
 
 /** A kind from `defineKind` whose objects are computed for each request instead of stored. */

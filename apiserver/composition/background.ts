@@ -7,10 +7,11 @@ import { BOOTSTRAP } from '../controllers/identities.ts';
 import { KubernetesService } from '../controllers/kubernetes-service.ts';
 import { Leadership, leaderKey, type Presence } from '../controllers/leadership.ts';
 import { fenceAccess } from '../controllers/local-client.ts';
+import { type Pause, Pauses } from '../controllers/pauses.ts';
 import { ControllerHost } from '../controllers/process/host.ts';
-import { createControllersReport } from '../controllers/report.ts';
+import { createControllersReport, createPausesReport } from '../controllers/report.ts';
 import { startControllers, untilDone } from '../controllers/run.ts';
-import { type RecordServices, servicesOf } from '../controllers/runner.ts';
+import { controllerOf, type RecordServices, servicesOf } from '../controllers/runner.ts';
 import { copyEarlierCrds } from '../crd/earlier-place.ts';
 import type { Fairness } from '../filters/fairness/fairness.ts';
 import { followFlowControl } from '../filters/fairness/follow.ts';
@@ -72,6 +73,8 @@ export function startBackground(
     isFit: () => host?.isFailing !== true,
     onError: services.onError,
   });
+  const pauses = new Pauses(settings.controllers, settings.logger);
+  const paused = (): readonly Pause[] => (leadership.isLeader ? pauses.current : []);
   exportControllers(parts.metrics, { leadership, host });
   const serving = crdServing(services, aggregation.objects);
   const ownService = kubernetesService(parts, port);
@@ -110,7 +113,9 @@ export function startBackground(
     await persist('reading the roles of the controllers', async () => authorization.policies?.waitFresh());
     if (signal.aborted) return async () => undefined;
     void service();
-    return startControllers(controllersOf(settings, fenceAccess(parts, fence), { ...pools, aggregation, host }));
+    const access = fenceAccess(parts, fence);
+    const controllers = controllersOf(settings, access, { ...pools, aggregation, host });
+    return startControllers([...controllers, controllerOf(pauses.record, access.services)]);
   };
   // Start as much as possible concurrently.
   const start = async (): Promise<void> => {
@@ -134,6 +139,7 @@ export function startBackground(
   void keepReporting({ ...reporter, unreadable: () => storage.caches.unreadable() });
   const report = host && createControllersReport({ identity, address: presence?.address }, () => host.failures);
   if (report !== undefined) void keepPublishing(report, reporter);
+  void keepPublishing(createPausesReport(paused), reporter);
   return {
     ready: start(),
     leave,

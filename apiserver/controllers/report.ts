@@ -5,8 +5,10 @@ import { pagesUnder } from '../store/pages.ts';
 import { rangeOf } from '../store/range-request.ts';
 import type { Report } from '../store/server-report.ts';
 import { type Candidate, leaderKey, parseLeader } from './leadership.ts';
+import type { Pause } from './pauses.ts';
 
 const REPORTS = '/keelson-controllers/';
+const PAUSES = '/keelson-controller-pauses/';
 
 /** The failures of the controllers' process since its API server started. */
 export interface ControllerFailures {
@@ -30,15 +32,29 @@ export function createControllersReport(server: Candidate, failures: () => Contr
   return { prefix: REPORTS, subject: 'the failures of the controllers', text };
 }
 
-/** Reads the controllers' leader, and the reports of the running API servers. Errors: StoreError. */
+/** Returns the leader's report of its pauses. */
+export const createPausesReport = (pauses: () => readonly Pause[]): Report => ({
+  prefix: PAUSES,
+  subject: 'the pauses of the controllers',
+  text: () => (pauses().length === 0 ? '' : JSON.stringify(pauses())),
+});
+
+/** Reads the controllers' leader, its pauses, and the reports of the running API servers. Errors: StoreError. */
 export async function readControllers(
   kv: KvClient,
   storePrefix: string,
   call: CallOptions,
-): Promise<{ readonly leader: Candidate | undefined; readonly reports: readonly ControllersReport[] }> {
+): Promise<{
+  readonly leader: Candidate | undefined;
+  readonly pauses: readonly Pause[];
+  readonly reports: readonly ControllersReport[];
+}> {
   const [held] = (await kv.range(rangeOf({ key: leaderKey(storePrefix) }), call)).kvs;
   const reports: ControllersReport[] = [];
   for await (const { values } of pagesUnder(kv, REPORTS, {}, call))
     for (const { value } of values) reports.push(JSON.parse(utf8Text(value)) as ControllersReport);
-  return { leader: held && parseLeader(decodeKeyValue(held).value), reports };
+  const leader = held && parseLeader(decodeKeyValue(held).value);
+  const paused = leader && (await kv.range(rangeOf({ key: PAUSES + leader.identity }), call)).kvs[0];
+  const pauses = paused === undefined ? [] : (JSON.parse(utf8Text(decodeKeyValue(paused).value)) as Pause[]);
+  return { leader, pauses, reports };
 }

@@ -1,12 +1,14 @@
 import { type Lease, lease as leaseShape } from '../api/coordination/lease.ts';
 import type { ExtensionController } from '../client/api-client.ts';
 import type { EncodedObject } from '../client/informer.ts';
+import type { Program } from '../client/programs.ts';
 import type { Controller } from './controller.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
 import { controllerOf } from './runner.ts';
 import type { RunnerServices } from './workbench.ts';
 
-const NAMESPACE = 'kube-system';
+/** The namespace of the programs' leases. */
+export const LEASE_NAMESPACE = 'kube-system';
 
 type StandInServices = Pick<RunnerServices, 'caches' | 'clock' | 'onError'>;
 
@@ -18,7 +20,7 @@ type StandInServices = Pick<RunnerServices, 'caches' | 'clock' | 'onError'>;
 export function standIn(
   services: StandInServices,
   controller: Controller,
-  holder: 'kube-controller-manager' | 'kube-scheduler' = 'kube-controller-manager',
+  holder: Program = 'kube-controller-manager',
 ): Controller {
   return {
     name: controller.name,
@@ -30,10 +32,10 @@ export function standIn(
       const runner = new Runner(services, controller);
       const unsubscribe = cache.subscribe((events) => {
         for (const { type, object } of events)
-          if (object.namespace === NAMESPACE && object.name === holder)
+          if (object.namespace === LEASE_NAMESPACE && object.name === holder)
             runner.leaseSeen(type === 'DELETED' ? undefined : object);
       });
-      runner.leaseSeen(cache.get(NAMESPACE, holder));
+      runner.leaseSeen(cache.get(LEASE_NAMESPACE, holder));
       return async () => {
         unsubscribe();
         await runner.close();
@@ -46,6 +48,20 @@ export function standIn(
 export function extensionController({ record, yieldsTo }: ExtensionController, services: RunnerServices): Controller {
   const controller = controllerOf(record, services, { startsFresh: true });
   return yieldsTo === undefined ? controller : standIn(services, controller, yieldsTo);
+}
+
+/** A program's hold on its lease. It lasts for `durationMs` after `renewal` was seen to change. */
+export interface Claim {
+  readonly holder: string;
+  readonly renewal: string;
+  readonly durationMs: number;
+}
+
+/** Returns the claim in a lease, or undefined if it has no holder. */
+export function claimOf(lease: Lease | undefined): Claim | undefined {
+  const { holderIdentity: holder = '', renewTime = '', leaseDurationSeconds: seconds = 0 } = lease?.spec ?? {};
+  const durationMs = Math.min(seconds, CONTROLLER_LIMITS.longestLeaseSeconds) * 1000;
+  return holder === '' ? undefined : { holder, renewal: `${holder} ${renewTime}`, durationMs };
 }
 
 /** Starts and stops one controller, one step at a time. */
@@ -66,19 +82,12 @@ class Runner {
   }
 
   leaseSeen(lease: EncodedObject | undefined): void {
-    const spec = (lease?.object() as Lease | undefined)?.spec ?? {};
-    const { holderIdentity: holder = '', renewTime = '', leaseDurationSeconds: seconds = 0 } = spec;
-    const renewal = `${holder} ${renewTime}`;
-    if (holder !== '' && renewal === this.#renewal) return;
-    this.#renewal = renewal;
+    const claim = claimOf(lease?.object() as Lease | undefined);
+    if (claim?.renewal === this.#renewal) return;
+    this.#renewal = claim?.renewal ?? '';
     this.#expiry?.();
-    if (holder === '') {
-      this.#want(true);
-      return;
-    }
-    this.#want(false);
-    const leaseMs = Math.min(seconds, CONTROLLER_LIMITS.longestLeaseSeconds) * 1000;
-    this.#expiry = this.#services.clock.after(leaseMs, () => this.#want(true));
+    this.#want(claim === undefined);
+    this.#expiry = claim && this.#services.clock.after(claim.durationMs, () => this.#want(true));
   }
 
   async close(): Promise<void> {

@@ -50,6 +50,8 @@ function* summaryLines({ members, alarms, controllers, backup, notChecked }: Obs
   else if (!notChecked.some(({ subject }) => subject === 'alarms')) yield 'No alarms.';
   if (controllers !== undefined)
     yield `Controllers: ${controllers.leader === null ? 'there is no leader' : `${controllers.leader} is the leader`}.`;
+  for (const { program, holder } of controllers?.pauses ?? [])
+    yield `Paused: the controllers that ${program} replaces, because ${JSON.stringify(holder)} holds its lease.`;
   if (backup !== undefined) yield formatBackup(backup);
   else if (members.every((member) => member.keelsonVersion && !member.backup)) yield 'No member has a --backup-url.';
   else if (members.some(({ keelsonVersion }) => keelsonVersion)) yield 'Backup: no status from a leader.';

@@ -149,13 +149,14 @@ async function observeControlPlane(
 }
 
 function nameServers(
-  { leader, reports }: Awaited<ReturnType<typeof readControllers>>,
+  { leader, pauses, reports }: Awaited<ReturnType<typeof readControllers>>,
   servers: readonly ApiServerStatus[],
 ): ControllersStatus {
   const serverOf = ({ identity, address }: Candidate): string =>
     servers.find(({ url }) => url === `https://${address}`)?.master ?? address ?? identity;
   return {
     leader: leader === undefined ? null : serverOf(leader),
+    ...(pauses.length > 0 && { pauses }),
     failures: reports.map((report) => ({ ...report, server: serverOf(report) })),
   };
 }

@@ -1,3 +1,4 @@
+import type { Pause } from '../../apiserver/controllers/pauses.ts';
 import type { ControllersReport } from '../../apiserver/controllers/report.ts';
 import type { UnreadableReport } from '../../apiserver/store/unreadable-report.ts';
 import type { RecordedStore } from '../apiserver/store-record.ts';
@@ -114,6 +115,8 @@ export interface ApiServerStatus {
 /** Servers are named by their master, or else by their address. */
 export interface ControllersStatus {
   readonly leader: string | null;
+  /** The programs of Kubernetes that replace the leader's controllers. Absent if there are none. */
+  readonly pauses?: readonly Pause[];
   readonly failures: readonly (Pick<ControllersReport, 'isFailing' | 'lastFailure' | 'skipped'> & {
     readonly server: string;
   })[];
