@@ -7,6 +7,7 @@ import { readPem } from '../config/files.ts';
 import { isLoopback } from '../config/member/exposure.ts';
 import type { Settings } from '../config/settings.ts';
 import { UsageError } from '../config/usage-error.ts';
+import { ADDONS } from '../workloads/addons/settings.ts';
 import {
   type Addresses,
   addressesOf,
@@ -115,10 +116,19 @@ async function planFounding(command: MasterCommand, address: string): Promise<Ma
   const { settings, paths } = command;
   // Restored Services have their addresses already.
   const isNew = !settings.has('restore') && !hasStore(paths);
-  const fitting = isNew ? { [RANGES]: fittingRanges(address, { isDualStack: settings.get('dual-stack') }) } : {};
+  const fitting = isNew ? foundingDefaults(settings, address) : {};
   const base = await newRecord(command, address, { ...fitting, ...restoredShared(command) });
   if (isNew) assertFamilyFits(settings, base);
   return { record: { ...base, state: 'founding' }, authorities: () => createAuthorities(Date.now()) };
+}
+
+/** Returns the defaults that only a new cluster gets. They become its first settings. Errors: UsageError. */
+function foundingDefaults(settings: Settings, address: string): MasterRecord['shared'] {
+  const ranges = { [RANGES]: fittingRanges(address, { isDualStack: settings.get('dual-stack') }) };
+  if (settings.has('addons') || settings.get('cluster-cidr').length === 0) return ranges;
+  // A conflict with another setting must fail before anything is written.
+  apiServerSettings(settings.with({ addons: ADDONS }));
+  return { ...ranges, addons: ADDONS.join() };
 }
 
 /** Returns the shared flags of the cluster that the directory was restored from, if any. Errors: UsageError. */

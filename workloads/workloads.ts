@@ -1,6 +1,8 @@
 import { node } from '../apiserver/api/core/node.ts';
 import { pod } from '../apiserver/api/core/pod.ts';
 import type { ApiClient, Extension, ExtensionController } from '../apiserver/client/api-client.ts';
+import { addonsController } from './addons/controller.ts';
+import type { AddonSettings } from './addons/settings.ts';
 import { DEFAULT_NODE_SETTINGS, type NodeSettings } from './node-settings.ts';
 import { API_SERVER_ADDRESS } from './nodes/addresses.ts';
 import { ingressAddresses, serviceAddresses } from './nodes/load-balancers.ts';
@@ -17,6 +19,7 @@ export interface WorkloadSettings {
   /** The controllers to run. Names that are not in `WORKLOAD_CONTROLLERS` are ignored. */
   readonly controllers: readonly string[];
   readonly nodes?: NodeSettings | undefined;
+  readonly addons?: AddonSettings | undefined;
   /** The number of simulated nodes. */
   readonly simulatedNodes: number;
   /** The path of a file with simulation annotations for Pods that lack them. */
@@ -33,6 +36,7 @@ export function workloads(settings: WorkloadSettings): Extension {
     podLog,
     controllers: (client) => [
       ...workloadControllers(client, { ...settings, nodes: settings.nodes ?? DEFAULT_NODE_SETTINGS }),
+      ...(settings.addons === undefined ? [] : [{ record: addonsController(settings.addons) }]),
       ...(simulates ? simulation(settings, client) : []),
     ],
     kinds: (client) => (simulates ? simulatedMetrics(measured(client)) : []),

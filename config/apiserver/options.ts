@@ -20,6 +20,7 @@ import type { KeyPair } from '../../apiserver/pki/certificate.ts';
 import { certificatesOf, checkKeyPair, privateKeyOf, publicKeysOf } from '../../apiserver/pki/pem.ts';
 import type { ClientTls } from '../../client/channel.ts';
 import { cipherOf, TLS13_CIPHERS } from '../../io/node/tls/cipher-suites.ts';
+import type { AddonSettings } from '../../workloads/addons/settings.ts';
 import { WORKLOAD_CONTROLLERS, WORKLOADS } from '../../workloads/names.ts';
 import type { NodeSettings } from '../../workloads/node-settings.ts';
 import { readSimulationFile } from '../../workloads/nodes/simulation-file.ts';
@@ -32,6 +33,7 @@ import { APISERVER_SETTINGS, type STORE_CONNECTION } from '../table/apiserver.ts
 import { takesBothHalves } from '../table/modes.ts';
 import { invalidValue, UsageError } from '../usage-error.ts';
 import type { Flags } from '../values.ts';
+import { addonSettings } from './addon-options.ts';
 import { type AuditOptions, auditOptions } from './audit-options.ts';
 import { type AuthenticationSettings, authenticationSettings } from './authentication-options.ts';
 import { authorizationModes } from './authorization-options.ts';
@@ -84,6 +86,7 @@ export interface ApiServerSettings {
   readonly priorityAndFairness: boolean;
   readonly controllers: readonly string[];
   readonly nodes: NodeSettings;
+  readonly addons: AddonSettings | undefined;
   readonly simulatedNodes: number;
   readonly simulationFile: string | undefined;
   readonly frontProxy: FrontProxySettings;
@@ -155,6 +158,7 @@ function readSettings(settings: Settings): ApiServerSettings {
     priorityAndFairness: settings.get('enable-priority-and-fairness'),
     controllers: controllers(settings),
     nodes: nodeSettings(settings, serviceNetwork(settings).ranges),
+    addons: addonSettings(settings, serviceNetwork(settings).ranges),
     simulatedNodes: settings.get('simulated-nodes'),
     simulationFile: simulationFile(settings),
     kubelets: kubelets(settings),

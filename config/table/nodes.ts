@@ -26,6 +26,21 @@ const POD_NETWORK = section(
   },
 );
 
+const IMAGE = { type: 'text', value: 'IMAGE', derived: 'one from registry.k8s.io' } as const;
+
+const ADDONS = section(
+  { modes: ['master'], group: 'Pod network', cluster: 'network' },
+  {
+    addons: {
+      type: 'list',
+      help: 'add-ons to install: coredns, kube-proxy, or none; those that Keelson has installed and that are not listed are removed',
+      derived: 'both in a cluster that is created with --cluster-cidr',
+    },
+    'coredns-image': { ...IMAGE, help: 'image of the add-on coredns' },
+    'kube-proxy-image': { ...IMAGE, help: 'image of the add-on kube-proxy' },
+  },
+);
+
 const FAILURES = section(
   { modes: APISERVER_MODES, group: 'Failed nodes and Pods', cluster: 'nodes' },
   {
@@ -71,5 +86,5 @@ const FAILURES = section(
   },
 );
 
-/** The settings of the controllers that manage nodes, with kube-controller-manager's names. */
-export const NODE_SETTINGS = { ...POD_NETWORK, ...FAILURES };
+/** The settings for nodes. Except for the add-ons, they have kube-controller-manager's names. */
+export const NODE_SETTINGS = { ...POD_NETWORK, ...ADDONS, ...FAILURES };

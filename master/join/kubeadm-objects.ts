@@ -1,6 +1,6 @@
 import type { JsonObject } from '../../apiserver/scheme/json.ts';
 import { yaml } from '../../apiserver/scheme/yaml-library.ts';
-import { versionDocument } from '../../apiserver/version.ts';
+import { KUBERNETES_RELEASE } from '../../apiserver/version.ts';
 
 /** The group of the tokens that kubeadm creates. Its name and those of the objects below are kubeadm's. */
 export const NODE_TOKEN_GROUP = 'system:bootstrappers:kubeadm:default-node-token';
@@ -14,12 +14,13 @@ const JOINING = { kind: 'Group', name: NODE_TOKEN_GROUP };
 const NODES = { kind: 'Group', name: 'system:nodes' };
 
 /** Returns the permissions and the configuration that `kubeadm join` expects in a cluster. */
-export function kubeadmObjects(serviceSubnet: string): readonly Placed[] {
+export function kubeadmObjects(serviceSubnet: string, podSubnet: string): readonly Placed[] {
   const cluster = {
     apiVersion: 'kubeadm.k8s.io/v1beta4',
     kind: 'ClusterConfiguration',
-    kubernetesVersion: String(versionDocument()['gitVersion']).replace(/\+.*/, ''),
-    networking: { serviceSubnet, dnsDomain: 'cluster.local' },
+    kubernetesVersion: KUBERNETES_RELEASE,
+    // Network plugins such as Calico read the Pod network here.
+    networking: { serviceSubnet, ...(podSubnet !== '' && { podSubnet }), dnsDomain: 'cluster.local' },
   };
   // kubeadm fills in its defaults for everything else.
   const kubelet = {

@@ -10,6 +10,8 @@ import { yaml } from '../../apiserver/scheme/yaml-library.ts';
 import { apiOf, CONFLICT, editConfigMap, NOT_FOUND } from '../admin-api.ts';
 import { type MasterPaths, requireRecord } from '../directory.ts';
 import { readAuthorities } from '../pki/authorities.ts';
+import { readCopy } from '../settings/copy.ts';
+import { textIn } from '../settings/values.ts';
 import { kubeadmObjects, NODE_TOKEN_GROUP } from './kubeadm-objects.ts';
 import { caHashOf } from './token.ts';
 
@@ -23,7 +25,8 @@ const TOKENS = `${SECRETS}?fieldSelector=type%3D${BOOTSTRAP_TOKEN_TYPE}`;
 export async function prepareForNodes(paths: MasterPaths): Promise<void> {
   const api = apiOf(paths);
   const { shared, apiUrl } = requireRecord(paths);
-  for (const [collection, body] of kubeadmObjects(shared['service-cluster-ip-range'] ?? ''))
+  const podSubnet = textIn(readCopy(paths)?.settings?.values ?? {}, 'cluster-cidr');
+  for (const [collection, body] of kubeadmObjects(shared['service-cluster-ip-range'] ?? '', podSubnet))
     await api('POST', collection, { body, tolerated: CONFLICT });
   const body = { metadata: { name: 'cluster-info' }, data: { kubeconfig: publicKubeconfig(paths, apiUrl) } };
   await api('POST', '/api/v1/namespaces/kube-public/configmaps', { body, tolerated: CONFLICT });

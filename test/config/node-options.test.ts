@@ -24,6 +24,10 @@ test('invalid settings of nodes are rejected', () => {
     'allocate-node-cidrs=true': /needs --cluster-cidr/,
     'node-cidr-mask-size=25': /needs --cluster-cidr/,
     'node-monitor-grace-period=0s': /at least 1s/,
+    'addons=none,coredns': /must be none, or a list/,
+    'addons=kube-proxy allow-privileged=false': /needs --allow-privileged/,
+    'addons=coredns service-cluster-ip-range=10.96.0.0/29': /16 addresses/,
+    'coredns-image=https://a/b': /must be an image/,
     'node-eviction-rate=-1': /must be a number/,
   };
   for (const [flags, error] of Object.entries(cases)) assert.throws(() => read(flags), error, flags);

@@ -43,6 +43,7 @@ export async function startWholeServer(
     Pick<
       ApiServerOptions,
       | 'controllers'
+      | 'extension'
       | 'controllersProcess'
       | 'memoryPressure'
       | 'logger'
@@ -116,7 +117,9 @@ export async function startWholeServer(
     ...(wanted.trustsFrontProxies === undefined ? {} : { trustsFrontProxies: wanted.trustsFrontProxies }),
     ...(wanted.tuning === undefined ? {} : { tuning: wanted.tuning }),
     controllers: wanted.controllers ?? [],
-    extension: workloads({ controllers: wanted.controllers ?? [], simulatedNodes: wanted.simulatedNodes ?? 0 }),
+    extension:
+      wanted.extension ??
+      workloads({ controllers: wanted.controllers ?? [], simulatedNodes: wanted.simulatedNodes ?? 0 }),
     controllersProcess: wanted.controllersProcess,
     memoryPressure: wanted.memoryPressure,
     logger: wanted.logger ?? quiet,

@@ -1,0 +1,106 @@
+import assert from 'node:assert/strict';
+import { after, describe, it } from 'node:test';
+import { apiServerSettings } from '../../config/apiserver/options.ts';
+import { Settings } from '../../config/settings.ts';
+import { workloads } from '../../workloads/workloads.ts';
+import { MemoryKv } from '../apiserver/kit/memory-kv.ts';
+import { type Answer, startWholeServer, type WholeServer } from '../apiserver/kit/server.ts';
+import { eventually } from '../kit/process.ts';
+
+const CORE = '/api/v1/namespaces/kube-system';
+const PROXY = '/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy';
+const DNS = '/apis/apps/v1/namespaces/kube-system/deployments/coredns';
+const RECEIPT = `${CORE}/configmaps/keelson-addon`;
+const BOTH = { addons: 'coredns,kube-proxy', 'cluster-cidr': '10.244.0.0/16' };
+
+describe('the add-ons of one cluster', () => {
+  const kv = new MemoryKv();
+  let server: WholeServer;
+  after(() => server.close());
+
+  async function restart(flags: Record<string, string>): Promise<void> {
+    await server?.close();
+    const { addons } = apiServerSettings(Settings.of('master', flags));
+    server = await startWholeServer({ kv, extension: workloads({ controllers: [], simulatedNodes: 0, addons }) });
+  }
+  const get = async (path: string) => (await server.send('GET', path)).body;
+  const podOf = async (path: string) => (await get(path)).spec.template.spec;
+  const patch = async (path: string, body: object) =>
+    assert.equal(
+      (await server.send('PATCH', path, body, { 'content-type': 'application/merge-patch+json' })).code,
+      200,
+    );
+  const until = (path: string, holds: (body: Answer['body']) => unknown) =>
+    eventually(`${path}: ${holds}`, async () => holds(await get(path)) || undefined, {
+      timeoutMs: 30_000,
+      everyMs: 10,
+    });
+
+  it('are installed', async () => {
+    await restart({ ...BOTH, 'coredns-image': 'dns:1' });
+    for (const name of ['coredns', 'kube-proxy']) await until(`${RECEIPT}-${name}`, ({ data }) => data);
+    assert.equal((await get(`${CORE}/services/kube-dns`)).spec.clusterIP, '10.96.0.10');
+    assert.equal((await podOf(DNS)).containers[0].image, 'dns:1');
+    assert.equal((await podOf(PROXY)).containers[0].image, 'registry.k8s.io/kube-proxy:v1.36.0');
+  });
+
+  it('give kube-proxy every API server, and keep one that is only down', async () => {
+    const steps = [
+      { port: 1, up: ['192.0.2.1', '192.0.2.2'], listed: '192.0.2.1,192.0.2.2' },
+      { port: 2, up: ['192.0.2.2'], listed: '192.0.2.1,192.0.2.2' },
+      { port: 3, up: ['192.0.2.2', '192.0.2.3'], listed: '192.0.2.2,192.0.2.3' },
+    ];
+    for (const { port, up, listed } of steps) {
+      const subsets = [{ addresses: up.map((ip) => ({ ip })), ports: [{ port }] }];
+      await server.send('PUT', '/api/v1/namespaces/default/endpoints/kubernetes', {
+        metadata: { name: 'kubernetes' },
+        subsets,
+      });
+      await until(PROXY, ({ spec }) => spec.template.spec.containers[0].env[2].value === String(port));
+      assert.equal((await podOf(PROXY)).hostAliases.map(({ ip }: { ip: string }) => ip).join(), listed);
+    }
+  });
+
+  it("follow changed settings, and keep the user's edits and deletions", async () => {
+    await patch(DNS, { spec: { replicas: 5 } });
+    await patch(`${CORE}/configmaps/kube-proxy`, { data: { 'config.conf': 'clusterCIDR: x\nmode: nftables' } });
+    await server.send('DELETE', PROXY);
+    await restart({
+      ...BOTH,
+      'cluster-cidr': '10.244.0.0/15',
+      'coredns-image': 'dns:2',
+      'kube-proxy-image': 'proxy:2',
+    });
+    for (const name of ['coredns', 'kube-proxy'])
+      await until(`${RECEIPT}-${name}`, ({ data }) => data.image.endsWith(':2'));
+    assert.deepEqual([(await get(DNS)).spec.replicas, (await podOf(DNS)).containers[0].image], [5, 'dns:2']);
+    assert.deepEqual((await get(`${CORE}/configmaps/kube-proxy`)).data, {
+      'config.conf': 'clusterCIDR: "10.244.0.0/15"\nmode: nftables',
+    });
+    assert.equal((await get(PROXY)).code, 404);
+  });
+
+  it('get missing objects back when the receipt is deleted', async () => {
+    await server.send('DELETE', `${RECEIPT}-kube-proxy`);
+    await until(PROXY, ({ spec }) => spec?.template.spec.containers[0].image === 'proxy:2');
+  });
+
+  it('are removed, unless the user has taken them over', async () => {
+    await patch(DNS, { metadata: { labels: { 'addons.keelson/managed': null } } });
+    await restart({ addons: 'none' });
+    for (const name of ['coredns', 'kube-proxy']) await until(`${RECEIPT}-${name}`, ({ code }) => code === 404);
+    const paths = [PROXY, `${CORE}/serviceaccounts/kube-proxy`, DNS, `${CORE}/serviceaccounts/coredns`];
+    const answers = await Promise.all(paths.map((path) => server.send('GET', path)));
+    assert.deepEqual(
+      answers.map(({ code }) => code),
+      [404, 404, 200, 200],
+    );
+  });
+
+  it('leave another installation alone', async () => {
+    const before = await get(DNS);
+    await restart({ addons: 'coredns' });
+    await until(`${CORE}/events?fieldSelector=reason=AddonExists`, ({ items }) => items.length);
+    assert.deepEqual([await get(DNS), (await get(`${RECEIPT}-coredns`)).code], [before, 404]);
+  });
+});

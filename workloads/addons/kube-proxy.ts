@@ -1,0 +1,108 @@
+import { daemonSet } from '../../apiserver/api/apps/daemon-set.ts';
+import { type ConfigMap, configMap } from '../../apiserver/api/core/config-map.ts';
+import { type Endpoints, endpoints } from '../../apiserver/api/core/endpoints.ts';
+import type { PodSpec } from '../../apiserver/api/core/pod-spec/pod-spec.ts';
+import { KUBERNETES_RELEASE } from '../../apiserver/version.ts';
+import { type Addon, accountParts, type Inputs, NAMESPACE, part, setImage } from './addon.ts';
+
+const NAME = 'kube-proxy';
+const IMAGE = `registry.k8s.io/kube-proxy:${KUBERNETES_RELEASE}`;
+const CONFIG =
+  'apiVersion: kubeproxy.config.k8s.io/v1alpha1\nkind: KubeProxyConfiguration\nclusterCIDR: ""\nmode: ""\n';
+
+/**
+ * kube-proxy cannot use the Service `kubernetes`, which it implements. Its hosts file maps this name, which is in every
+ * API server's certificate, to all of their addresses, and Go's dialer tries them in turn.
+ */
+const API_HOST = 'kubernetes.default.svc';
+
+/** kube-proxy, with the names and the layout that kubeadm gives it. */
+export const kubeProxy: Addon = ({ images, clusterCidr }, { tools, applied }) => {
+  const { servers, port } = apiServersOf(tools.get(endpoints, 'default', 'kubernetes'), applied);
+  const labels = { 'k8s-app': NAME };
+  const metadata = { name: NAME, namespace: NAMESPACE, labels };
+  return {
+    inputs: { image: images[NAME], clusterCidr, servers, port },
+    parts: [
+      ...accountParts(NAME, { binding: 'kubeadm:node-proxier', role: 'system:node-proxier' }),
+      part(
+        configMap,
+        { metadata, data: { 'config.conf': CONFIG } },
+        { clusterCidr: (draft) => setClusterCidr(draft, clusterCidr) },
+      ),
+      part(
+        daemonSet,
+        { metadata, spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: POD } } },
+        {
+          image: ({ spec }) => setImage(spec.template.spec, NAME, images[NAME] || IMAGE),
+          servers: ({ spec }) => setServers(spec.template.spec, servers.split(',').filter(Boolean)),
+          port: ({ spec }) => setPort(spec.template.spec, port),
+        },
+      ),
+    ],
+  };
+};
+
+/** Returns the API servers. The list changes only for a new address, so that a master's restart restarts no Pod. */
+function apiServersOf(found: Endpoints | undefined, applied: Inputs): Record<'servers' | 'port', string> {
+  const { servers = '', port = '6443' } = applied;
+  const [subset] = found?.subsets ?? [];
+  const addresses = subset?.addresses?.map(({ ip }) => ip) ?? [];
+  const known = new Set(servers.split(','));
+  return {
+    servers: addresses.every((ip) => known.has(ip)) ? servers : addresses.join(),
+    port: String(subset?.ports?.[0]?.port ?? port),
+  };
+}
+
+function setClusterCidr({ data }: ConfigMap, cidrs: string): void {
+  if (data?.['config.conf'] === undefined) return;
+  data['config.conf'] = data['config.conf'].replace(/^clusterCIDR:.*/m, `clusterCIDR: "${cidrs}"`);
+}
+
+function setServers(pod: PodSpec, addresses: readonly string[]): void {
+  const others = pod.hostAliases?.filter(({ hostnames }) => !hostnames?.includes(API_HOST)) ?? [];
+  pod.hostAliases = [...others, ...addresses.map((ip) => ({ ip, hostnames: [API_HOST] }))];
+}
+
+/** Sets the port, unless the user has chosen another host. */
+function setPort({ containers }: PodSpec, port: string): void {
+  const env = containers?.find(({ name }) => name === NAME)?.env ?? [];
+  if (!env.some(({ value }) => value === API_HOST)) return;
+  for (const variable of env) if (variable.name === 'KUBERNETES_SERVICE_PORT') variable.value = port;
+}
+
+const POD: PodSpec = {
+  serviceAccountName: NAME,
+  priorityClassName: 'system-node-critical',
+  hostNetwork: true,
+  nodeSelector: { 'kubernetes.io/os': 'linux' },
+  tolerations: [{ operator: 'Exists' }],
+  containers: [
+    {
+      name: NAME,
+      command: [
+        '/usr/local/bin/kube-proxy',
+        '--config=/var/lib/kube-proxy/config.conf',
+        '--hostname-override=$(NODE_NAME)',
+      ],
+      env: [
+        { name: 'NODE_NAME', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } },
+        { name: 'KUBERNETES_SERVICE_HOST', value: API_HOST },
+        { name: 'KUBERNETES_SERVICE_PORT' },
+      ],
+      resources: {},
+      securityContext: { privileged: true },
+      volumeMounts: [
+        { name: NAME, mountPath: '/var/lib/kube-proxy' },
+        { name: 'xtables-lock', mountPath: '/run/xtables.lock' },
+        { name: 'lib-modules', mountPath: '/lib/modules', readOnly: true },
+      ],
+    },
+  ],
+  volumes: [
+    { name: NAME, configMap: { name: NAME } },
+    { name: 'xtables-lock', hostPath: { path: '/run/xtables.lock', type: 'FileOrCreate' } },
+    { name: 'lib-modules', hostPath: { path: '/lib/modules' } },
+  ],
+};
