@@ -23,8 +23,8 @@ const PROGRAMS = [
 const AWS_PROVIDERS =
   "export { fromHttp, fromIni, fromInstanceMetadata, fromTokenFile } from '@aws-sdk/credential-providers';";
 
-/** Packages that are loaded from node_modules: two that few processes need, and the optional add-ons of `ws`. */
-const EXTERNAL = ['fastify', '@grpc/grpc-js', 'bufferutil', 'utf-8-validate'];
+/** Packages that are loaded from node_modules: three that few processes need, and the optional add-ons of `ws`. */
+const EXTERNAL = ['fastify', '@grpc/grpc-js', 'protobufjs', 'bufferutil', 'utf-8-validate'];
 
 /** Replacements for `import.meta.url`, which resolve at run time. */
 const URL_HELPERS = `

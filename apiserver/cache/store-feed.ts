@@ -6,6 +6,7 @@ import { Pacer } from '../../io/pacer.ts';
 import { sleep } from '../../io/timers.ts';
 import { decodeKeyValue, type Event, EventType, type KeyValue, type WatchResponse } from '../../proto/gen/etcd.ts';
 import { ApiError } from '../errors.ts';
+import { KeyPending } from '../scheme/pending-key.ts';
 import { eachWithConversions, isConversionPending } from '../scheme/remote-conversion.ts';
 import { TransformError } from '../store/encryption/transformer.ts';
 import { STORE_LIMITS } from '../store/limits.ts';
@@ -301,7 +302,7 @@ export class StoreFeed {
       );
     } catch (error) {
       if (error instanceof TransformError) this.#undecryptable = { key, reason: 'the value cannot be decrypted' };
-      if (error instanceof TransformError || isConversionPending(error)) throw error;
+      if (error instanceof TransformError || error instanceof KeyPending || isConversionPending(error)) throw error;
       this.#onError(`the object at ${key} cannot be read`, error);
       const reason = error instanceof UnreadableValue ? error.message : 'the value is malformed';
       return { ...place, key, reason, resourceVersion };

@@ -46,6 +46,7 @@ interface HealthParts {
   readonly tuning?: Tuning;
   readonly quorum?: QuorumMonitor | undefined;
   readonly hasOwnMember?: boolean;
+  readonly checkKms?: HealthCheck['check'];
   /** Aborted when the shutdown begins, before its delay. */
   readonly stopping: AbortSignal;
   /** Returns why the server should not be given requests; undefined when it should. */
@@ -75,6 +76,7 @@ export function healthChecks(parts: HealthParts): HealthChecks {
       ...others('etcd', 'etcd-override', storeHealthMs),
       ...START_UP.map((name) => ({ name, check: startedInTime })),
     ],
+    healthy: parts.checkKms ? [{ name: 'kms-providers', check: parts.checkKms }] : [],
     ready: [
       { name: 'etcd-readiness', check: storeReadyMs === storeHealthMs ? store : mainStore(storeReadyMs) },
       ...others('etcd-readiness', 'etcd-override-readiness', storeReadyMs),

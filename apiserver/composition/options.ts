@@ -65,6 +65,8 @@ export interface ServerSettings {
   readonly storePrefix: string;
   /** How values are encrypted in the store. The result may change while the server runs. Default: no encryption. */
   readonly transformerOf?: TransformerOf;
+  /** Returns the problem of a KMS plugin, if one has any. */
+  readonly checkKms?: () => Promise<string | undefined>;
   /** How much of the store's history is kept; 0: this server does not compact. Default: five minutes. */
   readonly compactionIntervalMs?: number;
   /** The archive that history, diff and undelete read. Default: they only read the store's own history. */

@@ -1,6 +1,7 @@
 import { prefixEnd } from '../../base/bytes.ts';
 import { decodeKeyValue, EMPTY_PUT_REQUEST, type KeyValue } from '../../proto/gen/etcd.ts';
 import { CRD_STORAGE_PATH } from '../api/apiextensions/custom-resource-definition.ts';
+import { withKeys } from '../scheme/pending-key.ts';
 import { resourcePrefix, type Stored } from '../store/keys.ts';
 import { STORE_LIMITS } from '../store/limits.ts';
 import { type ObjectStore, rangeOf, type StoreCall, valueBuffer } from '../store/object-store.ts';
@@ -31,7 +32,7 @@ export async function copyEarlierCrds(store: ObjectStore, onUnreadable: (error: 
     if (copied.get(name) === origin) continue;
     let value: Buffer;
     try {
-      value = store.reveal(CALL.resource, stored.key, valueBuffer(stored));
+      value = await withKeys(() => store.reveal(CALL.resource, stored.key, valueBuffer(stored)));
     } catch (error) {
       onUnreadable(error);
       continue;

@@ -12,8 +12,10 @@ export interface HealthCheck {
 }
 
 export interface HealthChecks {
-  /** The checks of /livez and /healthz. */
+  /** The checks of /livez. */
   readonly live: readonly HealthCheck[];
+  /** The checks that /healthz has in addition: a restart would not help. */
+  readonly healthy?: readonly HealthCheck[];
   /** The checks that /readyz has in addition to those. */
   readonly ready: readonly HealthCheck[];
 }
@@ -22,13 +24,13 @@ const PATHS = /^\/(healthz|livez|readyz)(?:\/(.+))?$/;
 const NO_CACHE = { 'cache-control': 'no-cache, private' };
 
 /** Serves /healthz, /livez, /readyz, each of their checks, and /metrics/slis. Source: apiserver pkg/server/healthz. */
-export function health({ live, ready }: HealthChecks): Endpoint {
+export function health({ live, healthy = [], ready }: HealthChecks): Endpoint {
   const { registry, observe } = indicators();
   return async ({ info: { path }, query }) => {
     if (path === '/metrics/slis') return bytesReply(200, registry.contentType, await registry.metrics());
     const [, type, name] = PATHS.exec(path) ?? [];
     if (type === undefined) return undefined;
-    const checks = type === 'readyz' ? [...live, ...ready] : live;
+    const checks = type === 'livez' ? live : [...live, ...healthy, ...(type === 'readyz' ? ready : [])];
     if (name !== undefined) return answerOne(checks.find((check) => check.name === name));
     return answerAll(checks, { type, query, observe });
   };

@@ -35,7 +35,9 @@ export async function diffSince(query: PastQuery, namespace: string, since: Mome
     if (!(await survey.mayRead(definition, then))) continue;
     const start = (await survey.reaches(definition, then)) ? then : undefined;
     for await (const { place, ...values } of pairsOf(query, definition, namespace, start)) {
-      const [before, after] = [values.before, values.after].map((value) => value && objects.shown(definition, value));
+      const [before, after] = await Promise.all(
+        [values.before, values.after].map((value) => value && objects.shown(definition, value)),
+      );
       if (typeof before === 'string' || typeof after === 'string') {
         const why = typeof before === 'string' ? before : after;
         notes.add(`some ${resourceText(objectName(place))} are left out: ${why}`);

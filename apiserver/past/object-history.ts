@@ -81,7 +81,7 @@ async function stepOf(query: PastQuery, place: Located, state: KeyState, notes: 
   const written = { span: at.span, revision: Math.max(at.span.from, value.revision) };
   for (const verb of verbsToRead(at))
     if (!(await access.reaches(verb, place, written))) return { point, object: undefined, isAbsent: false };
-  const object = objects.shown(place.definition, value);
+  const object = await objects.shown(place.definition, value);
   if (typeof object === 'string') notes.add(`some versions are left out: ${object}`);
   return { point, object: typeof object === 'string' ? undefined : object, isAbsent: false };
 }

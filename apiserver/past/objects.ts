@@ -10,7 +10,8 @@ import { decodeUnconverted, objectFromStore, storedApiVersion } from '../registr
 import type { StoredObject } from '../registry/stored-object.ts';
 import { apiVersionOf } from '../scheme/decode.ts';
 import type { KubeObject } from '../scheme/json.ts';
-import { TransformError } from '../store/encryption/transformer.ts';
+import { withKeys } from '../scheme/pending-key.ts';
+import { KeyUnavailable, TransformError } from '../store/encryption/transformer.ts';
 import { objectKey, parseObjectPath, resourcePrefix } from '../store/keys.ts';
 import type { ObjectStore } from '../store/object-store.ts';
 import { UnreadableValue } from '../store/unreadable.ts';
@@ -98,7 +99,7 @@ export class PastObjects {
     if (known !== undefined) return known;
     if (group.includes('.')) {
       for await (const { value } of this.#past.states(this.locate(this.#crds, '', `${resource}.${group}`).key)) {
-        const definition = value && this.#definedBy(value);
+        const definition = value && (await this.#definedBy(value));
         if (definition !== undefined) return definition;
       }
     }
@@ -111,7 +112,7 @@ export class PastObjects {
     for (const point of points) {
       for await (const [{ name }, value] of this.list(this.#crds, '', point)) {
         const [plural, ...group] = name.split('.');
-        const definition = found.has(`${group.join('.')}/${plural}`) ? undefined : this.#definedBy(value);
+        const definition = found.has(`${group.join('.')}/${plural}`) ? undefined : await this.#definedBy(value);
         if (definition !== undefined && !found.has(definition.storagePath))
           found.set(definition.storagePath, definition);
         await this.#clock.turn();
@@ -126,7 +127,7 @@ export class PastObjects {
     const crds = keysUnder(resourcePrefix(this.#store.prefix, this.#crds));
     for await (const { key, revision } of span.changes(crds, { deletionsOnly: true })) {
       const value = revision > end ? undefined : await valueAt({ span, revision: revision - 1 }, key);
-      const definition = value && this.#definedBy(value);
+      const definition = value && (await this.#definedBy(value));
       if (definition !== undefined && !found.has(definition.storagePath)) found.set(definition.storagePath, definition);
     }
     return [...found.values()];
@@ -161,10 +162,12 @@ export class PastObjects {
   }
 
   /** Decodes a value in the version in which it was stored. Returns the reason if that fails. */
-  decode(definition: ResourceDefinition, { key, value }: PastValue): StoredObject | string {
+  async decode(definition: ResourceDefinition, { key, value }: PastValue): Promise<StoredObject | string> {
     try {
-      return decodeUnconverted(definition, this.#store.reveal(groupResource(definition), key, value));
+      const plain = await withKeys(() => this.#store.reveal(groupResource(definition), key, value));
+      return decodeUnconverted(definition, plain);
     } catch (error) {
+      if (error instanceof KeyUnavailable) return error.message;
       if (error instanceof TransformError) return 'it cannot be decrypted with the present keys';
       if (error instanceof UnreadableValue) return `it cannot be decoded: ${error.message}`;
       throw error;
@@ -172,8 +175,8 @@ export class PastObjects {
   }
 
   /** Like `decode`, with the resourceVersion, for a response. */
-  shown(definition: ResourceDefinition, value: PastValue): KubeObject | string {
-    const decoded = this.decode(definition, value);
+  async shown(definition: ResourceDefinition, value: PastValue): Promise<KubeObject | string> {
+    const decoded = await this.decode(definition, value);
     if (typeof decoded === 'string') return decoded;
     metaOf(decoded.object).resourceVersion = String(value.revision);
     return decoded.object;
@@ -182,7 +185,7 @@ export class PastObjects {
   /** Returns an object at a point. One that cannot be decoded has no metadata. */
   async at(point: Point, { definition, key }: Located): Promise<KubeObject | undefined> {
     const value = await valueAt(point, key);
-    const shown = value && this.shown(definition, value);
+    const shown = value && (await this.shown(definition, value));
     return typeof shown === 'string' ? {} : shown;
   }
 
@@ -207,9 +210,9 @@ export class PastObjects {
       .filter((one) => one.builtIn && one.stored && storedApiVersion(one) === apiVersionOf(one));
   }
 
-  #definedBy({ key, value }: PastValue): ResourceDefinition | undefined {
+  async #definedBy({ key, value }: PastValue): Promise<ResourceDefinition | undefined> {
     try {
-      const plain = this.#store.reveal(groupResource(this.#crds), key, value);
+      const plain = await withKeys(() => this.#store.reveal(groupResource(this.#crds), key, value));
       return storageDefinitionOf(objectFromStore(this.#crds, this.#crds, plain, 0) as CustomResourceDefinition);
     } catch (error) {
       if (error instanceof TransformError || error instanceof UnreadableValue) return undefined;

@@ -4,6 +4,7 @@ import { namespaces } from '../api/core/namespace.ts';
 import { ApiError, badRequest, expired, serviceUnavailable } from '../errors.ts';
 import { groupResource } from '../registry/object-meta.ts';
 import { readStoredObject } from '../registry/stored-object.ts';
+import { withKeys } from '../scheme/pending-key.ts';
 import { objectKey } from '../store/keys.ts';
 import type { ObjectStore } from '../store/object-store.ts';
 import { PAST_LIMITS } from './limits.ts';
@@ -222,7 +223,7 @@ export class Past {
     const { store } = this.#parts;
     const found = await valueAt(point, objectKey(store.prefix, namespaces, '', 'default'));
     try {
-      const plain = found && store.reveal(groupResource(namespaces), found.key, found.value);
+      const plain = found && (await withKeys(() => store.reveal(groupResource(namespaces), found.key, found.value)));
       return plain && readStoredObject(namespaces, plain).object.metadata?.uid;
     } catch {
       return undefined;

@@ -3,6 +3,7 @@ import { internalError } from '../errors.ts';
 import { copyJson } from './defaults.ts';
 import { writeJson } from './exact-json.ts';
 import type { KubeObject } from './json.ts';
+import { KeyPending, withKeys } from './pending-key.ts';
 
 /**
  * Conversions that another server performs. All code that reads and writes objects is synchronous, so a conversion
@@ -53,14 +54,10 @@ export function convertRemotely(converter: RemoteConverter, object: KubeObject, 
  */
 export async function withConversions<T>(work: () => T): Promise<T> {
   // Nearly all objects are stored in the requested version.
-  const outer = conversions;
-  conversions = undefined;
   try {
-    return work();
+    return runWith(undefined, work);
   } catch (error) {
     if (!(error instanceof ConversionPending)) throw error;
-  } finally {
-    conversions = outer;
   }
   const [result] = await eachWithConversions([undefined], work);
   return result as T;
@@ -69,7 +66,7 @@ export async function withConversions<T>(work: () => T): Promise<T> {
 /** Conversions that one function may request in sequence, and objects that are sent in one batch. */
 const LIMITS = { rounds: 100, batch: 500 } as const;
 
-/** Like `withConversions`, for many items. Conversions that are requested at the same time are sent together. */
+/** Like `withConversions` and `withKeys`, for many items. Conversions of the same round are sent together. */
 export async function eachWithConversions<I, T>(
   items: readonly I[],
   work: (item: I) => T,
@@ -83,21 +80,34 @@ export async function eachWithConversions<I, T>(
     const requests = new Map<number, ConversionRequest>();
     for (const index of open) {
       if (pacer?.isDue()) await pacer.pause();
-      const outer = conversions;
-      conversions = known[index];
+      const attempt = (): T => runWith(known[index], () => work(items[index] as I));
       try {
-        results[index] = work(items[index] as I);
+        try {
+          results[index] = attempt();
+        } catch (error) {
+          if (!(error instanceof KeyPending)) throw error;
+          await error.fetched;
+          results[index] = await withKeys(attempt);
+        }
       } catch (error) {
         if (!(error instanceof ConversionPending)) throw error;
         requests.set(index, error.request);
-      } finally {
-        conversions = outer;
       }
     }
     if (requests.size > 0) await convertBatches(requests, known);
     open = [...requests.keys()];
   }
   return results;
+}
+
+function runWith<T>(results: typeof conversions, work: () => T): T {
+  const outer = conversions;
+  conversions = results;
+  try {
+    return work();
+  } finally {
+    conversions = outer;
+  }
 }
 
 async function convertBatches(

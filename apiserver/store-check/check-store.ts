@@ -32,9 +32,9 @@ export async function checkStore(
 ): Promise<StoreCheck> {
   const root = `${options.prefix}/`;
   const resources = await storedResources(valuesUnder, options);
-  const problemOf = (versions: Versions, stored: KeyValue): Problem | undefined => {
+  const problemOf = async (versions: Versions, stored: KeyValue): Promise<Problem | undefined> => {
     try {
-      return inspect(versions, decrypted(versions[0], stored, options));
+      return inspect(versions, await decrypted(versions[0], stored, options));
     } catch (error) {
       return { problem: 'unreadable', reason: unreadableText(error) };
     }
@@ -46,7 +46,7 @@ export async function checkStore(
     if (found === undefined) continue;
     objects++;
     const problem: Problem | undefined =
-      typeof found === 'string' ? { problem: 'not-served', reason: found } : problemOf(found, stored);
+      typeof found === 'string' ? { problem: 'not-served', reason: found } : await problemOf(found, stored);
     if (problem !== undefined) findings.push({ key: utf8Text(bytesOf(stored.key)), ...problem });
   }
   return { objects, findings: findings.sort((a, b) => (a.key < b.key ? -1 : 1)) };

@@ -10,6 +10,7 @@ import type { ResourceDefinition } from '../registry/definition.ts';
 import { groupResource } from '../registry/object-meta.ts';
 import { objectFromStore, storedApiVersion } from '../registry/stored-form.ts';
 import { apiVersionOf } from '../scheme/decode.ts';
+import { withKeys } from '../scheme/pending-key.ts';
 import type { TransformerOf } from '../store/encryption/encryption.ts';
 import { TransformError } from '../store/encryption/transformer.ts';
 import { valueBuffer } from '../store/object-store.ts';
@@ -36,7 +37,7 @@ export async function storedResources(
 ): Promise<ReadonlyMap<string, Versions>> {
   const resources = builtInResources();
   for await (const stored of valuesUnder(`${options.prefix}/${CRD_STORAGE_PATH}/`)) {
-    const [storage, ...others] = customVersions(stored, options);
+    const [storage, ...others] = await customVersions(stored, options);
     if (storage !== undefined && !resources.has(storage.storagePath))
       resources.set(storage.storagePath, [storage, ...others]);
   }
@@ -69,9 +70,9 @@ function builtInResources(): Map<string, Versions> {
 }
 
 /** Returns all versions of a CRD, served or not, the storage version first. An unreadable CRD has none. */
-function customVersions(stored: KeyValue, options: CheckOptions): readonly ResourceDefinition[] {
+async function customVersions(stored: KeyValue, options: CheckOptions): Promise<readonly ResourceDefinition[]> {
   try {
-    const crd = objectFromStore(CRDS, CRDS, decrypted(CRDS, stored, options), 0) as CustomResourceDefinition;
+    const crd = objectFromStore(CRDS, CRDS, await decrypted(CRDS, stored, options), 0) as CustomResourceDefinition;
     return (crd.spec.versions ?? [])
       .toSorted((a, b) => Number(b.storage) - Number(a.storage))
       .map((version) =>
@@ -84,5 +85,9 @@ function customVersions(stored: KeyValue, options: CheckOptions): readonly Resou
   }
 }
 
-export const decrypted = (definition: ResourceDefinition, stored: KeyValue, { transformerOf }: CheckOptions): Buffer =>
-  transformerOf(groupResource(definition)).fromStorage(valueBuffer(stored), stored.key).value;
+export const decrypted = (
+  definition: ResourceDefinition,
+  stored: KeyValue,
+  { transformerOf }: CheckOptions,
+): Promise<Buffer> =>
+  withKeys(() => transformerOf(groupResource(definition)).fromStorage(valueBuffer(stored), stored.key).value);

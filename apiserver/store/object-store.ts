@@ -13,8 +13,10 @@ import {
   type TxnResponse,
 } from '../../proto/gen/etcd.ts';
 import { type GroupResource, internalError } from '../errors.ts';
+import { withKeys } from '../scheme/pending-key.ts';
+import { eachWithConversions } from '../scheme/remote-conversion.ts';
 import { type TransformerOf, unencrypted } from './encryption/encryption.ts';
-import { TransformError } from './encryption/transformer.ts';
+import { TransformError, type ValueTransformer } from './encryption/transformer.ts';
 import { checkLeader, type LeaderFence } from './leader-fence.ts';
 import { LeasePool } from './lease-pool.ts';
 import { STORE_LIMITS } from './limits.ts';
@@ -103,7 +105,8 @@ export class ObjectStore {
   }
 
   /**
-   * Decrypts a value that was not read through this store, but from a watch. Errors: TransformError that names the key.
+   * Decrypts a value that was not read through this store, but from a watch. Must be called inside `withKeys` or
+   * `eachWithConversions`. Errors: TransformError that names the key.
    */
   reveal(resource: GroupResource, key: string, stored: Buffer): Buffer {
     try {
@@ -121,7 +124,7 @@ export class ObjectStore {
     const response = await this.#guard('get', false, call, (o) =>
       this.kv.range(rangeOf({ key }), { ...o, ...ONE_KEY }),
     );
-    return { value: this.#storedValue(response.kvs, call), revision: revisionOf(response) };
+    return { value: await this.#storedValue(response.kvs, call), revision: revisionOf(response) };
   }
 
   /** Writes a key that must not exist, while another one is `unchanged`. */
@@ -142,15 +145,15 @@ export class ObjectStore {
 
   /** Writes several keys at one revision, while others are `unchanged`. Returns false if a condition fails. */
   async putAll(puts: readonly ConditionalPut[], unchanged: ReadonlyMap<string, number>): Promise<boolean> {
+    const encrypted = puts.map(({ key, value, resource }) =>
+      this.#transform(resource, (one) => ({ ...EMPTY_PUT_REQUEST, key, value: one.toStorage(value, key) })),
+    );
     const request: TxnRequest = {
       compare: [
         ...puts.map(({ key, expected }) => isAt(key, expected)),
         ...[...unchanged].map((pair) => isAt(...pair)),
       ],
-      success: puts.map(({ key, value, resource }) => {
-        const requestPut = { ...EMPTY_PUT_REQUEST, key, value: this.#transformerOf(resource).toStorage(value, key) };
-        return { request: { case: 'requestPut', requestPut } };
-      }),
+      success: (await Promise.all(encrypted)).map((requestPut) => ({ request: { case: 'requestPut', requestPut } })),
       failure: [],
     };
     const call = { resource: puts[0]?.resource ?? { group: '', resource: '' } };
@@ -189,7 +192,7 @@ export class ObjectStore {
     });
     const response = await this.#guard('list', false, call, (o) => this.kv.range(request, o));
     const transformer = this.#transformerOf(call.resource);
-    const items = response.kvs.map((bytes) => {
+    const items = await eachWithConversions(response.kvs, (bytes) => {
       const { key, ...kv } = decodeKeyValue(bytes);
       try {
         return { ...transformer.fromStorage(valueBuffer(kv), key), key, revision: kv.modRevision };
@@ -227,7 +230,7 @@ export class ObjectStore {
     const { expected, ttlSeconds, unchanged } = conditions;
     const floor = this.#seenRevision;
     const fenceKey = expected === 0 ? `${this.prefix}.retry/${floor}${key}` : undefined;
-    const stored = this.#transformerOf(call.resource).toStorage(value, key);
+    const stored = await this.#transform(call.resource, (one) => one.toStorage(value, key));
     const txnWith = (lease: bigint, fencedAt: number): TxnRequest => {
       const requestPut = { key, value: stored, lease, prevKv: false, ignoreValue: false, ignoreLease: false };
       const compare = [isAt(key, expected)];
@@ -280,15 +283,19 @@ export class ObjectStore {
     const [first, second] = response.responses.map((one) => one.response);
     if (leader !== undefined && second?.case === 'responseRange') checkLeader(leader, second.responseRange.kvs);
     const kvs = first?.case === 'responseRange' ? first.responseRange.kvs : [];
-    return { done: false, current: this.#storedValue(kvs, call) };
+    return { done: false, current: await this.#storedValue(kvs, call) };
   }
 
-  #storedValue([bytes]: readonly Uint8Array[], { resource }: StoreCall): StoredValue | undefined {
+  async #storedValue([bytes]: readonly Uint8Array[], { resource }: StoreCall): Promise<StoredValue | undefined> {
     if (bytes === undefined) return undefined;
     const kv = decodeKeyValue(bytes);
+    const revealed = await this.#transform(resource, (one) => one.fromStorage(valueBuffer(kv), kv.key));
+    return { ...revealed, key: kv.key, revision: kv.modRevision };
+  }
+
+  async #transform<T>(resource: GroupResource, work: (transformer: ValueTransformer) => T): Promise<T> {
     try {
-      const revealed = this.#transformerOf(resource).fromStorage(valueBuffer(kv), kv.key);
-      return { ...revealed, key: kv.key, revision: kv.modRevision };
+      return await withKeys(() => work(this.#transformerOf(resource)));
     } catch (error) {
       throw error instanceof TransformError ? internalError(error.message) : error;
     }

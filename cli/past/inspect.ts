@@ -124,15 +124,15 @@ async function select(
   return found.sort((a, b) => (a.stored.key < b.stored.key ? -1 : 1));
 }
 
-function* decoded(
+async function* decoded(
   found: readonly Found[],
   selection: Selection,
   report: (problem: string) => void,
-): Generator<KubeObject> {
+): AsyncGenerator<KubeObject> {
   for (const { definition, stored } of found) {
     const resource = resourceText(groupResource(definition));
     try {
-      const { object, unknown } = decodeUnconverted(definition, decrypted(definition, stored, selection));
+      const { object, unknown } = decodeUnconverted(definition, await decrypted(definition, stored, selection));
       if (unknown.length > 0) report(`${resource}: fields that this version does not know are left out`);
       metaOf(object).resourceVersion = String(stored.modRevision);
       yield object;
@@ -145,7 +145,7 @@ function* decoded(
 
 /** Writes one object, or a List as kubectl does, an item at a time. */
 async function writeObjects(
-  objects: Iterable<KubeObject>,
+  objects: AsyncIterable<KubeObject>,
   { output, isList }: { readonly output: 'yaml' | 'json'; readonly isList: boolean },
 ): Promise<void> {
   // YAML 1.1 quotes words such as `on` and `no`, which Kubernetes reads as booleans.
@@ -160,7 +160,7 @@ async function writeObjects(
   let count = 0;
   if (isList)
     await write(isYaml ? 'apiVersion: v1\nkind: List\nitems:' : '{"apiVersion": "v1", "kind": "List", "items": [');
-  for (const object of objects) {
+  for await (const object of objects) {
     const separator = !isList ? '' : count === 0 ? '\n' : isYaml ? '' : ',\n';
     await write(separator + (isYaml ? yaml().stringify(isList ? [object] : object, style) : writeJson(object, 2)));
     count++;

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { encryptionOf, type TransformerOf, unencrypted } from '../../apiserver/store/encryption/encryption.ts';
+import { KmsProvider } from '../../apiserver/store/encryption/kms.ts';
 import { readConfig } from '../config-file.ts';
 import type { Settings } from '../settings.ts';
 import { UsageError } from '../usage-error.ts';
@@ -8,6 +9,7 @@ import { UsageError } from '../usage-error.ts';
 export interface Encryption {
   readonly digest: string;
   readonly transformerOf: TransformerOf;
+  readonly plugins: readonly KmsProvider[];
 }
 
 export interface EncryptionSettings {
@@ -27,16 +29,22 @@ export function encryptionSettings(settings: Settings): { readonly encryption?: 
     if (isReloaded) throw new UsageError(`--${FLAG}-automatic-reload must be set with --${FLAG}`, FLAG);
     return {};
   }
-  const read = (): Encryption =>
-    readConfig(FLAG, path, (text) => ({
-      digest: createHash('sha256').update(text).digest('hex'),
-      transformerOf: encryptionOf(text),
-    }));
+  const read = (): Encryption => readConfig(FLAG, path, parseEncryption);
   read();
   return { encryption: { read, isReloaded } };
 }
 
+function parseEncryption(text: string): Encryption {
+  const plugins: KmsProvider[] = [];
+  const transformerOf = encryptionOf(text, (kms) => {
+    const plugin = new KmsProvider(kms);
+    plugins.push(plugin);
+    return plugin;
+  });
+  return { digest: createHash('sha256').update(text).digest('hex'), transformerOf, plugins };
+}
+
 /** Reads the file of --encryption-provider-config once; '' stands for no encryption. Errors: UsageError. */
 export function readTransformers(path: string): TransformerOf {
-  return path === '' ? unencrypted : readConfig(FLAG, path, encryptionOf);
+  return path === '' ? unencrypted : readConfig(FLAG, path, parseEncryption).transformerOf;
 }

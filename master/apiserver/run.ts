@@ -3,7 +3,6 @@ import type { AuditSettings } from '../../apiserver/audit/audit-log.ts';
 import { writeKubeconfig } from '../../apiserver/pki/kubeconfig.ts';
 import type { Pki } from '../../apiserver/pki/store.ts';
 import { type ApiServer, type ApiServerOptions, startApiServer } from '../../apiserver/server.ts';
-import { type TransformerOf, unencrypted } from '../../apiserver/store/encryption/encryption.ts';
 import type { Random } from '../../base/random.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import type { ApiServerSettings } from '../../config/apiserver/options.ts';
@@ -18,6 +17,7 @@ import { reread } from '../process/reread.ts';
 import { openAudit } from './audit.ts';
 import { compareCredentials, credentialsOf } from './compare-credentials.ts';
 import { type ClusterKeys, type Credentials, keysIn, loadCredentials } from './credentials.ts';
+import { followEncryption } from './encryption.ts';
 import { hostEmbedded, hostInOwnProcess, type Supervision } from './hosting.ts';
 import { connectOtherStores } from './other-stores.ts';
 import { presenceOf } from './presence.ts';
@@ -64,14 +64,14 @@ export async function runApiServer(
   try {
     const others = hosting.usesOtherStores ? connectOtherStores(settings, store, logger) : undefined;
     parts.defer(() => others?.close());
-    const { transformerOf, stop } = encryptionOf(settings, logger);
-    parts.defer(stop);
+    const encryption = settings.encryption && followEncryption(settings.encryption, logger);
+    parts.defer(() => encryption?.stop());
     const archive = options.archive && openPastArchive(options.archive);
     parts.defer(() => archive?.close());
     const opened = {
       kv: store,
       otherStores: others?.stores ?? [],
-      transformerOf,
+      ...encryption?.options,
       archive,
       logger,
       ...(audit && { audit }),
@@ -91,7 +91,10 @@ export async function runApiServer(
       const own = () => credentialsOf(`${hostname()} (${server.url})`, { clientCaPem: readTls().clientCa, verifying });
       parts.add(() => compareCredentials(store, { storePrefix: settings.storePrefix, own, logger }));
     }
-    return { ...server, close: () => parts.stop() };
+    // Masters revert a change of settings with which a server does not become ready.
+    const ready = encryption?.ready.then(() => server.ready) ?? server.ready;
+    ready.catch(() => undefined); // reported to callers that wait for it
+    return { ...server, ready, close: () => parts.stop() };
   } catch (error) {
     await parts.stop();
     throw error;
@@ -157,22 +160,6 @@ function followFiles(
   return () => {
     for (const stop of stops) stop?.();
   };
-}
-
-/** Returns the encryption settings, which follow the file if automatic reloading is enabled. */
-function encryptionOf(
-  { encryption }: ApiServerSettings,
-  logger: Logger,
-): { readonly transformerOf: TransformerOf; readonly stop: () => void } {
-  if (encryption === undefined) return { transformerOf: unencrypted, stop: () => undefined };
-  let { transformerOf } = encryption.read();
-  const use = (changed: { readonly transformerOf: TransformerOf }): void => {
-    transformerOf = changed.transformerOf;
-  };
-  const stop = encryption.isReloaded
-    ? reread(encryption.read, use, { logger, what: 'keys of the encryption in the store' })
-    : () => undefined;
-  return { transformerOf: (resource) => transformerOf(resource), stop };
 }
 
 async function announce(settings: ApiServerSettings, pki: Pki, server: ApiServer, logger: Logger): Promise<void> {

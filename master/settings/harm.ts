@@ -2,6 +2,7 @@ import { parseServiceRanges } from '../../apiserver/allocation/service-network.t
 import { covers, parseCidr } from '../../apiserver/api/meta/ip.ts';
 import { parseEncryptionConfiguration } from '../../apiserver/store/encryption/config.ts';
 import { groupResourceOf } from '../../apiserver/store/encryption/resource-names.ts';
+import { identity } from '../../apiserver/store/encryption/transformer.ts';
 import { encryptionConfigOf, PROVIDER_CONFIG } from './secret-keys.ts';
 import { reveal, transformersOf } from './stored-secrets.ts';
 import { type ClusterSettings, textIn, type Values } from './values.ts';
@@ -101,7 +102,8 @@ export const resourcesElsewhere = (values: Values): string => movedResources(ite
 
 /** Encrypts a sample of every resource that either side names. Equal names of keys prove nothing. */
 function canRead(reader: Running, writer: Running): boolean {
-  const [read, write] = [transformersOf(reader), transformersOf(writer)];
+  // The keys of a KMS provider are in each machine's plugin, so only its name, which is in the prefix, is compared.
+  const [read, write] = [transformersOf(reader, () => identity), transformersOf(writer, () => identity)];
   const sample = Buffer.from('{"kind":"Sample"}');
   return [reader, writer]
     .flatMap((side) => encryptionConfigOf(side) ?? [])

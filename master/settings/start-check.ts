@@ -122,7 +122,7 @@ export async function foundSettings(
   const lost = state.record?.encrypts === true ? await findUnreadableSecret(kv, { ...base, values }) : undefined;
   if (lost !== undefined && overrides.values[SECRETS_ENCRYPTION] !== null)
     throw new UsageError(
-      `the restored Secrets are encrypted, and no key opens ${lost}. Copy pki/${COPY_FILE} of the old cluster to ${join(pki, COPY_FILE)}, or add its --${PROVIDER_CONFIG}. If the keys are lost, add --${SECRETS_ENCRYPTION}=false`,
+      `the restored Secrets are encrypted, and no key opens ${lost}. Copy pki/${COPY_FILE} of the old cluster to ${join(pki, COPY_FILE)}, or add its --${PROVIDER_CONFIG}. A KMS plugin must be running. If the keys are lost, add --${SECRETS_ENCRYPTION}=false`,
     );
   // No other master has to learn the first key, so it encrypts at once.
   const known = values[SECRETS_ENCRYPTION] === 'true' && base.keys.all.length === 0 ? addKey(base.keys) : base.keys;

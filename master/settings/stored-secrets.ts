@@ -1,5 +1,16 @@
-import { encryptionOf, type TransformerOf, unencrypted } from '../../apiserver/store/encryption/encryption.ts';
-import { type Revealed, TransformError, type ValueTransformer } from '../../apiserver/store/encryption/transformer.ts';
+import { withKeys } from '../../apiserver/scheme/pending-key.ts';
+import {
+  type CreateKms,
+  encryptionOf,
+  type TransformerOf,
+  unencrypted,
+} from '../../apiserver/store/encryption/encryption.ts';
+import {
+  KeyUnavailable,
+  type Revealed,
+  TransformError,
+  type ValueTransformer,
+} from '../../apiserver/store/encryption/transformer.ts';
 import { prefixEnd } from '../../base/bytes.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { decodeKeyValue, EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST, type KeyValue } from '../../proto/gen/etcd.ts';
@@ -21,9 +32,10 @@ const CALL = { timeoutMs: MASTER_LIMITS.callMs };
 export async function rewriteSecrets(kv: KvClient, settings: Encrypting): Promise<void> {
   const transformer = transformersOf(settings)(SECRETS);
   const rewrite = async ({ key, value: stored, modRevision, lease }: KeyValue): Promise<void> => {
-    const revealed = reveal(transformer, stored, key);
+    const revealed = await withKeys(() => reveal(transformer, stored, key));
     if (revealed?.isStale !== true) return;
-    const requestPut = { ...EMPTY_PUT_REQUEST, key, lease, value: transformer.toStorage(revealed.value, key) };
+    const value = await withKeys(() => transformer.toStorage(revealed.value, key));
+    const requestPut = { ...EMPTY_PUT_REQUEST, key, lease, value };
     const success = [{ request: { case: 'requestPut', requestPut } } as const];
     await kv.txn({ compare: [unchangedSince(key, modRevision)], success, failure: [] }, CALL);
   };
@@ -41,15 +53,30 @@ export async function findUnreadableSecret(
 ): Promise<string | undefined> {
   const [now, old] = [transformersOf(settings)(SECRETS), before && transformersOf(before)(SECRETS)];
   for await (const page of readSecrets(kv, settings)) {
-    const found = page.find(({ key, value }) => !reveal(now, value, key) && (!old || reveal(old, value, key)));
-    if (found !== undefined) return found.key;
+    for (const secret of page) {
+      const readability = await readabilityOf(now, secret);
+      if (readability !== READABLE.yes && (!old || readability < (await readabilityOf(old, secret)))) return secret.key;
+    }
   }
   return undefined;
 }
 
-export function transformersOf(settings: Encrypting): TransformerOf {
+/** A value whose plugin fails may be intact, so its provider must not be removed during an outage. */
+const READABLE = { no: 0, unknown: 1, yes: 2 } as const;
+
+async function readabilityOf(transformer: ValueTransformer, { key, value }: KeyValue): Promise<number> {
+  try {
+    await withKeys(() => transformer.fromStorage(Buffer.from(value), key));
+    return READABLE.yes;
+  } catch (error) {
+    if (!(error instanceof TransformError)) throw error;
+    return error instanceof KeyUnavailable ? READABLE.unknown : READABLE.no;
+  }
+}
+
+export function transformersOf(settings: Encrypting, createKms?: CreateKms): TransformerOf {
   const config = encryptionConfigOf(settings);
-  return config === undefined ? unencrypted : encryptionOf(config);
+  return config === undefined ? unencrypted : encryptionOf(config, createKms);
 }
 
 /** Decrypts a value, or returns undefined if no key fits. */

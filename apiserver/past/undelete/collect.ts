@@ -77,7 +77,7 @@ export class Collection {
       const namespace = scopes[definition.scope];
       if (namespace === undefined) continue;
       for await (const [place, value] of objects.list(definition, namespace, last))
-        note(place, objects.shown(definition, value));
+        note(place, await objects.shown(definition, value));
     }
     if (first.revision < last.revision) {
       for await (const { place, revision } of objects.deletions(last)) {
@@ -134,7 +134,7 @@ export class Collection {
   async #addTokens(source: Source, account: Item, secrets: ResourceDefinition): Promise<void> {
     const { objects, access } = this.#query;
     for await (const [place, value] of objects.list(secrets, account.namespace, source.point)) {
-      const secret = objects.shown(secrets, value);
+      const secret = await objects.shown(secrets, value);
       const { name, uid = account.uid } = (typeof secret === 'string' ? undefined : accountOf(place, secret)) ?? {};
       if (name !== account.name || uid !== account.uid) continue;
       if ((await access.allows('undelete', place)) && (await access.allows('create', { ...place, name: '' })))
@@ -150,7 +150,7 @@ export class Collection {
   async #add({ place: root, point, added }: Source, place: Located, value: PastValue): Promise<void> {
     const { objects } = this.#query;
     if (this.items.has(place.key) || (place.key !== root.key && this.#rootKeys.has(place.key))) return;
-    const decoded = objects.decode(place.definition, value);
+    const decoded = await objects.decode(place.definition, value);
     const { object, unknown } = typeof decoded === 'string' ? { object: { metadata: {} }, unknown: [] } : decoded;
     if (isTerminating(object)) return;
     const lossy = unknown.length === 0 ? undefined : `this server does not know its fields ${unknown.join(', ')}`;

@@ -79,7 +79,7 @@ async function lastIntact(
 ): Promise<Point | undefined> {
   if (!isEnding((await objects.at(start, place)) ?? {})) return start;
   for await (const { value, at } of past.states(place.key, start)) {
-    const object = value && objects.shown(place.definition, value);
+    const object = value && (await objects.shown(place.definition, value));
     if (object === undefined) break;
     if (typeof object === 'string' || !isEnding(object)) return at;
   }

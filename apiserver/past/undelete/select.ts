@@ -92,7 +92,7 @@ class Search {
       )) {
         if (!this.#isInScope(place) || past.isUntil({ ...now, revision: value.revision }, this.#selection.since))
           continue;
-        const object = objects.shown(definition, value);
+        const object = await objects.shown(definition, value);
         if (typeof object !== 'string' && isTerminating(object)) await this.#consider(place, now, object);
       }
     }
@@ -191,7 +191,7 @@ class Search {
       const namespace = await this.#survey.widestScope(definition, point);
       if (namespace === undefined) continue;
       for await (const [place, value] of objects.list(definition, namespace, point)) {
-        const object = objects.shown(definition, value);
+        const object = await objects.shown(definition, value);
         if (typeof object === 'string' || releaseOf(place, object) !== release || hasController(object)) continue;
         // An uninstall keeps some objects, and what they have lost since is not part of it.
         const current = await objects.at(past.now, place);

@@ -1,4 +1,4 @@
-import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
+import { createCipheriv, createDecipheriv, createHmac, randomBytes } from 'node:crypto';
 import { xsalsa20poly1305 } from '@noble/ciphers/salsa.js';
 import { TransformError, type ValueTransformer } from './transformer.ts';
 
@@ -10,6 +10,7 @@ import { TransformError, type ValueTransformer } from './transformer.ts';
 const BLOCK = 16;
 const GCM_NONCE = 12;
 const GCM_TAG = 16;
+const DERIVATION_INFO = 32;
 const SECRETBOX_NONCE = 24;
 const SECRETBOX_TAG = 16;
 const TOO_SHORT = 'the stored data was shorter than the required size';
@@ -57,6 +58,20 @@ export function aesGcm(secret: Buffer): ValueTransformer {
       const nonce = randomBytes(GCM_NONCE);
       const encryption = createCipheriv(cipher, secret, nonce).setAAD(Buffer.from(key, 'latin1'));
       return Buffer.concat([nonce, encryption.update(value), encryption.final(), encryption.getAuthTag()]);
+    },
+  };
+}
+
+/** AES-GCM with a key of its own for each value, derived from `seed` and from random bytes that precede the value. */
+export function derivedAesGcm(seed: Buffer): ValueTransformer {
+  // The first block of HKDF-Expand (RFC 5869, section 2.3). Node's hkdf would also run the extract step.
+  const cipherOf = (info: Buffer) => aesGcm(createHmac('sha256', seed).update(info).update('\x01').digest());
+  return {
+    fromStorage: (stored, key) =>
+      cipherOf(stored.subarray(0, DERIVATION_INFO)).fromStorage(stored.subarray(DERIVATION_INFO), key),
+    toStorage: (value, key) => {
+      const info = randomBytes(DERIVATION_INFO);
+      return Buffer.concat([info, cipherOf(info).toStorage(value, key)]);
     },
   };
 }

@@ -1,6 +1,9 @@
+import { goDurationMs } from '../../../base/go-duration.ts';
 import { type FieldError, fieldInvalid, fieldInvalidAsWhole, fieldRequired } from '../../errors.ts';
 import { type ConfigKind, readConfigFile, refuseFieldErrors } from '../../scheme/config-file.ts';
 import { type Infer, int32, list, message, shape, text } from '../../scheme/shapes.ts';
+import type { KmsSettings } from './kms.ts';
+import { KMS_LIMITS } from './limits.ts';
 import { resourceErrors } from './resource-names.ts';
 
 /**
@@ -76,13 +79,14 @@ export function parseEncryptionConfiguration(source: string): EncryptionConfigur
 /** Source: apiserver apis/apiserver/validation/validation_encryption.go. */
 function errorsOf({ resources = [] }: EncryptionConfiguration): readonly FieldError[] {
   if (resources.length === 0) return [atLeastOne('resources')];
+  const kmsNames = new Set<string>();
   return resources.flatMap(({ resources: names = [], providers = [] }, index) => {
     const [here, there] = [`resources[${index}].resources`, `resources[${index}].providers`];
     return [
       ...(names.length === 0 ? [atLeastOne(here)] : []),
       ...resourceErrors(names, here),
       ...(providers.length === 0 ? [atLeastOne(there)] : []),
-      ...providers.flatMap((one, at) => providerErrors(one, `${there}[${at}]`)),
+      ...providers.flatMap((one, at) => providerErrors(one, `${there}[${at}]`, kmsNames)),
     ];
   });
 }
@@ -92,7 +96,7 @@ const atLeastOne = (field: string, what = field): FieldError =>
 
 const KEY_SIZES = { aesgcm: [16, 24, 32], aescbc: [16, 24, 32], secretbox: [32] } as const;
 
-function providerErrors(provider: Provider, path: string): readonly FieldError[] {
+function providerErrors(provider: Provider, path: string, kmsNames: Set<string>): readonly FieldError[] {
   const given = Object.keys(provider);
   const errors: FieldError[] = [];
   if (given.length === 0) {
@@ -103,12 +107,7 @@ function providerErrors(provider: Provider, path: string): readonly FieldError[]
     const why = 'more than one provider specified in a single element, should split into different list elements';
     errors.push(fieldInvalidAsWhole(path, why));
   }
-  if (provider.kms !== undefined) {
-    errors.push(
-      fieldInvalidAsWhole(`${path}.kms`, 'key management services are not implemented: use another provider'),
-    );
-    return errors;
-  }
+  if (provider.kms !== undefined) return [...errors, ...kmsErrors(provider.kms, `${path}.kms`, kmsNames)];
   for (const name of ['aesgcm', 'aescbc', 'secretbox'] as const) {
     const keys = provider[name]?.keys;
     if (provider[name] === undefined) continue;
@@ -118,6 +117,31 @@ function providerErrors(provider: Provider, path: string): readonly FieldError[]
     break;
   }
   return errors;
+}
+
+/** Adds the provider's name to `names`. */
+function kmsErrors(given: Infer<typeof kms>, path: string, names: Set<string>): readonly FieldError[] {
+  const { name, socket, timeoutMs } = kmsSettingsOf(given);
+  const rules = [
+    ['apiVersion', given.apiVersion === 'v2', 'only v2 is supported; migrate values of KMS v1 with kube-apiserver'],
+    ['name', name !== '', 'name is a mandatory field for a provider'],
+    ['name', !name.includes(':'), "must not contain ':'"],
+    ['name', !names.has(name), 'duplicate KMS provider name, names must be unique'],
+    ['endpoint', socket !== '', 'must be a Unix socket, such as unix:///run/kms.sock'],
+    ['timeout', timeoutMs > 0, 'timeout should be a positive value'],
+    ['cachesize', given.cachesize === undefined, 'cachesize is not supported in v2'],
+  ] as const;
+  names.add(name);
+  return rules.flatMap(([field, holds, why]) =>
+    holds ? [] : fieldInvalid(`${path}.${field}`, given[field] ?? '', why),
+  );
+}
+
+/** Returns the settings of a `kms` provider, with an empty socket or a zero timeout for an invalid one. */
+export function kmsSettingsOf({ name, endpoint, timeout }: Infer<typeof kms>): KmsSettings {
+  const [, path = ''] = /^unix:(?:\/\/)?(\/[^/].*)$/.exec(endpoint) ?? [];
+  const timeoutMs = timeout === undefined ? KMS_LIMITS.defaultTimeoutMs : (goDurationMs(timeout) ?? 0);
+  return { name, socket: path.replace(/^\/@/, '\0'), timeoutMs };
 }
 
 function keyErrors({ name, secret }: Infer<typeof key>, path: string, sizes: readonly number[]): readonly FieldError[] {

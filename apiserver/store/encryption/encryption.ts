@@ -1,7 +1,14 @@
 import type { GroupResource } from '../../errors.ts';
 import { ConfigFileError } from '../../scheme/config-file.ts';
 import { aesCbc, aesGcm, secretbox } from './ciphers.ts';
-import { type EncryptionConfiguration, type Provider, parseEncryptionConfiguration, secretBytes } from './config.ts';
+import {
+  type EncryptionConfiguration,
+  kmsSettingsOf,
+  type Provider,
+  parseEncryptionConfiguration,
+  secretBytes,
+} from './config.ts';
+import { KmsProvider, type KmsSettings } from './kms.ts';
 import { groupResourceOf, INTERNAL } from './resource-names.ts';
 import { firstOf, identity, type Prefixed, type ValueTransformer } from './transformer.ts';
 
@@ -11,9 +18,12 @@ export type TransformerOf = (resource: GroupResource) => ValueTransformer;
 /** A transformer that encrypts nothing. */
 export const unencrypted: TransformerOf = () => identity;
 
-/** Reads an EncryptionConfiguration. Errors: ConfigFileError with the words of a kube-apiserver. */
-export function encryptionOf(source: string): TransformerOf {
-  const byName = transformersOf(parseEncryptionConfiguration(source));
+/** Creates the transformer of a `kms` provider. */
+export type CreateKms = (settings: KmsSettings) => ValueTransformer;
+
+/** Reads an EncryptionConfiguration. It calls no plugin. Errors: ConfigFileError with the words of a kube-apiserver. */
+export function encryptionOf(source: string, createKms: CreateKms = (kms) => new KmsProvider(kms)): TransformerOf {
+  const byName = transformersOf(parseEncryptionConfiguration(source), createKms);
   return ({ group, resource }) => {
     // A kube-apiserver never encrypts these, and those that share the store must read them.
     if (group === '' && INTERNAL.includes(resource.toLowerCase())) return identity;
@@ -29,10 +39,13 @@ const nameOf = (group: string, resource: string): string => `${resource}.${group
 const EVERYTHING = nameOf('*', '*');
 
 /** Several entries may name one resource. All their providers apply, in order. */
-function transformersOf({ resources = [] }: EncryptionConfiguration): ReadonlyMap<string, ValueTransformer> {
+function transformersOf(
+  { resources = [] }: EncryptionConfiguration,
+  createKms: CreateKms,
+): ReadonlyMap<string, ValueTransformer> {
   const choices = new Map<string, Prefixed[]>();
   for (const { resources: names = [], providers = [] } of resources) {
-    const prefixed = providers.map(prefixedOf);
+    const prefixed = providers.map((provider) => prefixedOf(provider, createKms));
     for (const { group, resource } of names.map(groupResourceOf)) {
       const name = nameOf(group, resource);
       const mask = [nameOf(group, '*'), EVERYTHING].find((wider) => choices.has(wider));
@@ -53,7 +66,8 @@ function transformersOf({ resources = [] }: EncryptionConfiguration): ReadonlyMa
 /** Names of the core group end with a dot here. */
 const shown = (name: string): string => (name === '*.' ? name : name.replace(/\.$/, ''));
 
-function prefixedOf({ aescbc, aesgcm, secretbox: box }: Provider): Prefixed {
+function prefixedOf({ aescbc, aesgcm, secretbox: box, kms }: Provider, createKms: CreateKms): Prefixed {
+  if (kms !== undefined) return { prefix: `k8s:enc:kms:v2:${kms.name}:`, transformer: createKms(kmsSettingsOf(kms)) };
   if (aesgcm !== undefined) return keyed('k8s:enc:aesgcm:v1:', aesgcm, aesGcm, 'AES');
   if (aescbc !== undefined) return keyed('k8s:enc:aescbc:v1:', aescbc, aesCbc, 'AES');
   if (box !== undefined) return keyed('k8s:enc:secretbox:v1:', box, secretbox, 'Secretbox');

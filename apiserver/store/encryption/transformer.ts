@@ -6,8 +6,8 @@ export interface Revealed {
 }
 
 /**
- * Converts between values and their stored form. `key` is the whole key in the store, a byte string. Errors of
- * `fromStorage`: TransformError.
+ * Converts between values and their stored form. `key` is the whole key in the store, a byte string. Must be
+ * called inside `withKeys` or `eachWithConversions`. Errors: TransformError.
  */
 export interface ValueTransformer {
   fromStorage(stored: Buffer, key: string): Revealed;
@@ -18,6 +18,9 @@ export interface ValueTransformer {
 export class TransformError extends Error {
   override readonly name = 'TransformError';
 }
+
+/** Thrown when a KMS plugin does not provide a key. The same call may succeed later. */
+export class KeyUnavailable extends TransformError {}
 
 /** A transformer and the prefix of the values that it writes. */
 export interface Prefixed {
@@ -55,7 +58,7 @@ export function firstOf(choices: readonly [Prefixed, ...Prefixed[]], otherwise: 
           const { value, isStale } = transformer.fromStorage(stored.subarray(prefix.length), key);
           return { value, isStale: isStale || index > 0 };
         } catch (error) {
-          if (!(error instanceof TransformError)) throw error;
+          if (!(error instanceof TransformError) || error instanceof KeyUnavailable) throw error;
           // An empty prefix matches everything, so a value that it cannot read may belong to a later transformer.
           if (prefix.length > 0) failures.push(error.message);
         }

@@ -129,8 +129,12 @@ describe('an EncryptionConfiguration', () => {
       /"REDACTED": secrets must be base64 encoded$/,
     ],
     [
-      of('[{resources: [secrets], providers: [{kms: {name: a, apiVersion: v2, endpoint: "unix:///a"}}]}]'),
-      /kms: Invalid value: key management services are not implemented/,
+      of('[{resources: [secrets], providers: [{kms: {name: a, endpoint: "unix:///a"}}]}]'),
+      /kms.apiVersion: Invalid value: "": only v2 is supported/,
+    ],
+    [
+      of('[{resources: [secrets], providers: [{kms: {name: "a:b", endpoint: "tcp://a", timeout: 0s, cachesize: 1}}]}]'),
+      /must not contain ':'.*must be a Unix socket.*should be a positive value.*cachesize is not supported in v2/,
     ],
     [of(`[{resources: [secrets, "*."], ${identity}}]`), /using overlapping resources such as/],
     [of(`[{resources: [secrets, secrets], ${identity}}]`), /the same resource cannot be specified multiple times$/],

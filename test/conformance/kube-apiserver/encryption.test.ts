@@ -4,22 +4,24 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { freePorts } from '../../../io/node/free-ports.ts';
+import { KmsPlugin } from '../../apiserver/kit/kms-plugin.ts';
 import { KEELSON, temporaryFolder } from '../../kit/cluster.ts';
 import { type Store, startKeelson } from '../../kit/etcd.ts';
-import { eventually, type Running, start } from '../../kit/process.ts';
+import { eventually, type Running, run, start } from '../../kit/process.ts';
 import { KUBE_APISERVER, KubeApi, type KubeApiserver, startKubeApiserver, TOKEN } from './kit.ts';
 
 /**
- * A kube-apiserver and a Keelson API server on one store, with the same key file: each reads the other's encrypted
- * data.
+ * A kube-apiserver and a Keelson API server on one store, with the same key file and KMS plugin: each reads the
+ * other's encrypted data.
  */
 
 const key = (): string => `{ keys: [{ name: one, secret: ${randomBytes(32).toString('base64')} }] }`;
-const CONFIGURATION = `
+const configurationOf = ({ provider }: KmsPlugin): string => `
 apiVersion: apiserver.config.k8s.io/v1
 kind: EncryptionConfiguration
 resources:
-  - { resources: [secrets], providers: [{ aesgcm: ${key()} }] }
+  - { resources: [secrets], providers: [${provider}] }
+  - { resources: [endpoints], providers: [{ aesgcm: ${key()} }] }
   - { resources: [configmaps], providers: [{ secretbox: ${key()} }] }
   - { resources: [serviceaccounts], providers: [{ aescbc: ${key()} }] }
 `;
@@ -30,14 +32,18 @@ describe('a store with encrypted values', { skip: KUBE_APISERVER === undefined, 
   let kube: KubeApiserver;
   let keelson: Running;
   let api: KubeApi;
+  let plugin: KmsPlugin;
+  let flag: string;
 
   before(async () => {
     folder = await temporaryFolder();
     const [file, tokens] = [join(folder.path, 'encryption.yaml'), join(folder.path, 'tokens')];
-    await writeFile(file, CONFIGURATION, { mode: 0o600 });
+    plugin = new KmsPlugin(join(folder.path, 'kms'));
+    await plugin.start();
+    await writeFile(file, configurationOf(plugin), { mode: 0o600 });
     await writeFile(tokens, `${TOKEN},admin,admin,system:masters\n`, { mode: 0o600 });
     store = await startKeelson(join(folder.path, 'store'), 1);
-    const flag = `--encryption-provider-config=${file}`;
+    flag = `--encryption-provider-config=${file}`;
     kube = await startKubeApiserver(join(folder.path, 'kube'), store.clientUrls, [flag]);
     const [port = 0] = await freePorts(1);
     keelson = start(KEELSON, [
@@ -54,23 +60,36 @@ describe('a store with encrypted values', { skip: KUBE_APISERVER === undefined, 
     await keelson?.stop();
     await kube?.stop();
     await store?.stop();
+    plugin?.stop();
     await folder?.remove();
   });
 
-  for (const [plural, kind] of Object.entries({ secrets: 'Secret', configmaps: 'ConfigMap' })) {
+  for (const [plural, kind] of Object.entries({ secrets: 'Secret', configmaps: 'ConfigMap', endpoints: 'Endpoints' })) {
     test(`${plural} of one are read by the other`, { timeout: 60_000 }, async () => {
       const path = `/api/v1/namespaces/default/${plural}`;
-      const of = (name: string) => ({ apiVersion: 'v1', kind, metadata: { name }, data: { word: 'a2VlbA==' } });
+      const of = (name: string) => ({ apiVersion: 'v1', kind, metadata: { name, labels: { word: 'keel' } } });
       assert.equal((await kube.api.call('POST', path, of('theirs'))).status, 201);
       assert.equal((await api.call('POST', path, of('ours'))).status, 201);
       for (const server of [kube.api, api]) {
-        const { body } = await server.call('GET', path);
-        const words = (body.items ?? []).filter(({ data }) => data?.['word'] === 'a2VlbA==');
+        const { body } = await server.call('GET', `${path}?labelSelector=word%3Dkeel`);
         assert.deepEqual(
-          words.map(({ metadata }) => metadata?.name),
+          body.items?.map(({ metadata }) => metadata?.name),
           ['ours', 'theirs'],
         );
       }
     });
   }
+
+  test('both have the health check of the plugin, except in /livez', async () => {
+    for (const server of [kube.api, api])
+      for (const [path, status] of Object.entries({ healthz: 200, readyz: 200, livez: 404 }))
+        assert.equal((await server.call('GET', `/${path}/kms-providers`)).status, status, path);
+  });
+
+  test('check-store reads the Secrets through the plugin, and names it when it is down', async () => {
+    const check = async () => (await run(KEELSON, ['check-store', `--endpoints=${store.clientUrls}`, flag])).stdout;
+    assert.match(await check(), /^(?!.*unreadable).*\d+ objects/s);
+    plugin.stop();
+    assert.match(await check(), /KMS plugin vault did not decrypt the key/);
+  });
 });
