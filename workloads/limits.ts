@@ -14,6 +14,14 @@ export const WORKLOAD_LIMITS = {
   podUnitClaims: 4,
   /** Claims that are created for one Pod per call, so that other Pods get their turn. */
   claimBurst: 500,
+  /** A Pod reports an error when its volumes take this long. Source: bindTimeoutSeconds of kube-scheduler. */
+  provisioningMs: 600_000,
+  /** VolumeAttachments of one node that are written concurrently. */
+  attachmentConcurrency: 16,
+  /** The interval at which a node checks for a disk that another node has, or whose claim is not bound. */
+  waitingDiskMs: 1_000,
+  /** A failed node keeps a mounted disk this long after its Pods. Source: attachdetach MaxWaitForUnmountDuration. */
+  unmountMs: 360_000,
   /** Endpoints with more pairs of an address and a port are mirrored subset by subset, without regrouping. */
   repackedPairs: 100_000,
   /** A policy's rule with more combinations of group, version and resource is not type-checked, like a wildcard. */

@@ -1,5 +1,6 @@
 /** The workload controllers. `keelson up` runs all; other commands run those that `--controllers` names. */
 export const WORKLOAD_CONTROLLERS = [
+  'attachdetach',
   'bootstrapsigner',
   'certificatesigningrequest-approving',
   'certificatesigningrequest-cleaner',
@@ -17,6 +18,7 @@ export const WORKLOAD_CONTROLLERS = [
   'node-ipam',
   'node-lifecycle',
   'persistentvolume-binder',
+  'persistentvolume-expander',
   'persistentvolume-state',
   'pv-protection',
   'pvc-protection',

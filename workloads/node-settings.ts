@@ -14,6 +14,8 @@ export interface NodeSettings {
   readonly unhealthyZoneShare: number;
   /** Eviction stops in an unhealthy zone of at most this size. */
   readonly largeZoneNodes: number;
+  /** Whether a failed node loses a mounted volume some time after the volume's Pods. */
+  readonly forcesDetach: boolean;
   /** Maximum number of ended Pods; 0 or less for no limit. */
   readonly endedPods: number;
 }
@@ -36,5 +38,6 @@ export const DEFAULT_NODE_SETTINGS: NodeSettings = {
   secondaryEvictionRate: 0.01,
   unhealthyZoneShare: 0.55,
   largeZoneNodes: 50,
+  forcesDetach: true,
   endedPods: 12_500,
 };

@@ -30,13 +30,16 @@ import { serviceCidrController } from './controllers/network/service-cidrs.ts';
 import { disruptionController } from './controllers/policy/disruption.ts';
 import { staleDisruptionController } from './controllers/policy/stale-disruptions.ts';
 import { claimReleaseController, claimTemplateController } from './controllers/resource/resource-claims.ts';
-import { claimBindingController, volumeStateController } from './controllers/storage/binding.ts';
+import { attachDetachController } from './controllers/storage/attach-detach.ts';
+import { claimBindingController } from './controllers/storage/binding.ts';
 import { ephemeralVolumeController } from './controllers/storage/ephemeral.ts';
+import { expansionController } from './controllers/storage/expansion.ts';
 import {
   attributesClassProtectionController,
   claimProtectionController,
   volumeProtectionController,
 } from './controllers/storage/protection.ts';
+import { volumeStateController } from './controllers/storage/volume-state.ts';
 import { WORKLOAD_CONTROLLERS, type WorkloadController } from './names.ts';
 import type { NodeSettings } from './node-settings.ts';
 import { simulatedUsage } from './nodes/usage.ts';
@@ -55,6 +58,7 @@ type CreateRecords = (
 
 /** The records of every workload controller, by its name in `--controllers`. */
 const RECORDS: Readonly<Record<WorkloadController, CreateRecords>> = {
+  attachdetach: (_, { nodes }) => attachDetachController(nodes),
   bootstrapsigner: () => bootstrapSignerController,
   'certificatesigningrequest-approving': ({ authorizer }) => approvingController(authorizer),
   'certificatesigningrequest-cleaner': () => cleaningController,
@@ -74,6 +78,7 @@ const RECORDS: Readonly<Record<WorkloadController, CreateRecords>> = {
     podNetworks.length > 0 ? nodeIpamController(podNetworks) : undefined,
   'node-lifecycle': ({ clock }, { nodes }) => [nodeLifecycleController(clock, nodes), nodeEvictionController(nodes)],
   'persistentvolume-binder': () => claimBindingController,
+  'persistentvolume-expander': () => expansionController,
   'persistentvolume-state': () => volumeStateController,
   'pv-protection': () => volumeProtectionController,
   'pvc-protection': () => claimProtectionController,

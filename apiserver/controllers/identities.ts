@@ -37,6 +37,7 @@ const LOOPBACK: Facts = {
 const COMPONENTS: Readonly<Record<string, Facts>> = {
   [API_SERVER]: LOOPBACK,
   [BOOTSTRAP]: { ...LOOPBACK, skips: ['admission'] },
+  'attachdetach-controller': { patches: ['nodes/status'] },
   'clusterrole-aggregation-controller': { patches: ['*'] },
   controllermanager: { account: 'disruption-controller' },
   'daemonset-controller': { account: 'daemon-set-controller', patches: ['pods'] },
@@ -60,6 +61,7 @@ const COMPONENTS: Readonly<Record<string, Facts>> = {
   'taint-eviction-controller': { account: 'node-controller', patches: ['*'] },
   'tokens-controller': { user: userNamed('system:kube-controller-manager') },
   'validatingadmissionpolicy-status-controller': { patches: ['*'] },
+  volume_expand: { account: 'expand-controller', patches: ['*'] },
   // Kubernetes has no roles for the simulation. Its nodes register as ready, which admission would undo with a taint.
   kubelet: { program: 'kubelet', skips: ['authorization'] },
   'simulated-ingresses': { skips: ['authorization'] },

@@ -17,6 +17,7 @@ export function nodeSettings(settings: Settings, services: readonly IpRange[]): 
     secondaryEvictionRate: decimal(settings, 'secondary-node-eviction-rate'),
     unhealthyZoneShare: decimal(settings, 'unhealthy-zone-threshold'),
     largeZoneNodes: settings.get('large-cluster-size-threshold'),
+    forcesDetach: !settings.get('disable-force-detach-on-timeout'),
     endedPods: settings.get('terminated-pod-gc-threshold'),
   };
 }

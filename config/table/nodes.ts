@@ -78,6 +78,10 @@ const FAILURES = section(
       help: 'eviction stops in an unhealthy zone of at most this many nodes',
       default: '50',
     },
+    'disable-force-detach-on-timeout': {
+      type: 'switch',
+      help: 'do not detach mounted volumes from a failed node six minutes after their Pods are gone',
+    },
     'terminated-pod-gc-threshold': {
       type: 'integer',
       help: 'maximum number of ended Pods; 0 or less keeps all',

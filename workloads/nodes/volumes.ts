@@ -7,11 +7,11 @@ import { storageClass as classShape, type StorageClass } from '../../apiserver/a
 import { isAlreadyThere, unless } from '../../apiserver/client/calls.ts';
 import { defineController, type Tools } from '../../apiserver/client/record.ts';
 import { each, related, type Watch } from '../../apiserver/client/watches.ts';
-import { PROVISIONER } from '../controllers/storage/binding.ts';
+import { PROVISIONED_BY, PROVISIONER } from '../controllers/storage/annotations.ts';
+import { classOf } from '../controllers/storage/matching.ts';
 import { amountOf } from '../scheduler/requests.ts';
 
 const NAME = 'volumes.simulation.keelson';
-const MADE_BY = 'pv.kubernetes.io/provisioned-by';
 const CLASS = 'standard';
 
 /**
@@ -39,7 +39,7 @@ export const volumeProvisioner = defineController({
         return;
       }
       const isIdle = volume?.status.phase === 'Released' && volume.spec.persistentVolumeReclaimPolicy === 'Delete';
-      if (isIdle && volume.metadata.annotations?.[MADE_BY] === NAME) await tools.remove(volumeShape, volume);
+      if (isIdle && volume.metadata.annotations?.[PROVISIONED_BY] === NAME) await tools.remove(volumeShape, volume);
       return;
     }
     const claim = tools.get(claimShape, namespace, name);
@@ -47,17 +47,18 @@ export const volumeProvisioner = defineController({
     if (claim.spec.volumeName) return expand(tools, claim);
     if (claim.metadata.annotations?.[PROVISIONER] !== NAME) return;
     const { uid = '' } = claim.metadata;
-    const kind = tools.get(classShape, '', claim.spec.storageClassName ?? '');
+    const kind = tools.get(classShape, '', classOf(claim));
     const made = await unless(
       tools.create<PersistentVolume>(volumeShape, {
-        metadata: { name: `pvc-${uid}`, annotations: { [MADE_BY]: NAME } },
+        metadata: { name: `pvc-${uid}`, annotations: { [PROVISIONED_BY]: NAME } },
         spec: {
           capacity: { storage: claim.spec.resources.requests?.['storage'] ?? '1Gi' },
           accessModes: [...(claim.spec.accessModes ?? ['ReadWriteOnce'])],
           claimRef: { kind: 'PersistentVolumeClaim', apiVersion: 'v1', namespace, name, uid },
           persistentVolumeReclaimPolicy: kind?.reclaimPolicy ?? 'Delete',
-          storageClassName: claim.spec.storageClassName ?? '',
+          storageClassName: classOf(claim),
           volumeMode: claim.spec.volumeMode ?? 'Filesystem',
+          volumeAttributesClassName: claim.spec.volumeAttributesClassName || undefined,
           csi: { driver: NAME, volumeHandle: uid },
         },
       }),

@@ -92,7 +92,7 @@ export const ownerOf = ({ ownerReferences }: Pod['metadata']): string | undefine
 
 /**
  * The nodes and the Pods on them, kept as the caches change.
- * Invariant: a Pod is on the node that its spec names, or on the one that was chosen for it while that is being written.
+ * Invariant: a Pod is on the node that its spec names, or on the one that was chosen for it until it is bound.
  */
 export class ClusterView {
   readonly nodeInfos = new Map<string, NodeInfo>();
@@ -203,7 +203,8 @@ export class ClusterView {
 
   #setPod(pod: Pod): void {
     if (hasEnded(pod)) this.release(pod);
-    this.nominate(pod, pod.spec.nodeName || hasEnded(pod) ? undefined : pod.status.nominatedNodeName);
+    const isPlaced = Boolean(pod.spec.nodeName) || this.#places.has(pod.metadata.uid ?? '');
+    this.nominate(pod, isPlaced || hasEnded(pod) ? undefined : pod.status.nominatedNodeName);
     if (pod.spec.nodeName && !hasEnded(pod)) {
       const nodeInfo = this.#places.get(pod.metadata.uid ?? '');
       const placed = nodeInfo?.pods.get(pod.metadata.uid ?? '')?.pod;

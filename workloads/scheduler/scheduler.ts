@@ -1,5 +1,5 @@
 import { namespace as namespaceShape } from '../../apiserver/api/core/namespace.ts';
-import { node as nodeShape } from '../../apiserver/api/core/node.ts';
+import { type Node, node as nodeShape } from '../../apiserver/api/core/node.ts';
 import { persistentVolume as volumeShape } from '../../apiserver/api/core/persistent-volume.ts';
 import { persistentVolumeClaim as claimShape } from '../../apiserver/api/core/persistent-volume-claim.ts';
 import { type Pod, pod as podShape } from '../../apiserver/api/core/pod.ts';
@@ -16,9 +16,10 @@ import { volumeAttachment } from '../../apiserver/api/storage/volume-attachment.
 import { isConflict, isNotFound } from '../../apiserver/client/calls.ts';
 import type { Index, Stored } from '../../apiserver/client/informer.ts';
 import { type ControllerRecord, defineController, type Tools } from '../../apiserver/client/record.ts';
-import { ifServed, type Key, keyOf, keyText, related, type Watch } from '../../apiserver/client/watches.ts';
+import { ifServed, type Key, keyOf, related, type Watch } from '../../apiserver/client/watches.ts';
 import type { Shape } from '../../apiserver/scheme/shapes.ts';
 import type { Clock } from '../../io/interfaces.ts';
+import { messageOf } from '../controllers/core/pod-control.ts';
 import { hasEnded } from '../controllers/core/pod-state.ts';
 import { WORKLOAD_LIMITS } from '../limits.ts';
 import { ClusterView, type NodeInfo } from './cluster-view.ts';
@@ -26,12 +27,13 @@ import { CLAIM_ELSEWHERE, claimedDevices } from './devices/claims.ts';
 import { releaseDevices, reserveDevices } from './devices/reservation.ts';
 import { Effort, isTooDemanding } from './effort.ts';
 import { type PodRequirements, type Refusal, refusalOf, requirementsOf } from './filters.ts';
+import { Holds } from './holds.ts';
 import { onlyNodeOf } from './node-match.ts';
 import { SchedulingQueue } from './queue.ts';
 import { bestOf } from './scores.ts';
 import type { NamespaceLabels } from './topology.ts';
 import { awaitsNode, postpone, refuse, reportBindingFailure, SCHEDULER } from './unschedulable.ts';
-import { bindOn, claimedVolumes } from './volumes.ts';
+import { type AssumedVolumes, bindOn, claimedVolumes, selectedNodeOf } from './volumes.ts';
 
 /**
  * Assigns each new Pod to a node. Decisions are made synchronously on an in-memory view of the cluster, and the
@@ -40,8 +42,8 @@ import { bindOn, claimedVolumes } from './volumes.ts';
 export function schedulerController(clock: Clock): ControllerRecord {
   let view = new ClusterView();
   let queue = new SchedulingQueue(clock, () => undefined);
-  /** Nodes that were chosen for Pods whose claims had to be bound first. */
-  const chosen = new Map<string, string>();
+  let holds = new Holds(view, () => undefined);
+  const assumed: AssumedVolumes = new Map();
   /** The last attempt for a Pod with ResourceClaims. These run one at a time, so that no device is allocated twice. */
   let allocating: Promise<unknown> = Promise.resolve();
   const effort = new Effort();
@@ -51,8 +53,7 @@ export function schedulerController(clock: Clock): ControllerRecord {
     concurrency: WORKLOAD_LIMITS.bindingsAtOnce,
     watches: [
       followCluster(clock, (fresh) => {
-        ({ view, queue } = fresh);
-        chosen.clear();
+        ({ view, queue, holds } = fresh);
       }),
       wakes(claimShape, ({ metadata }) => queue.wake(metadata.namespace)),
       ...AWAITED.map((shape) => wakes(shape, () => queue.wake())),
@@ -75,50 +76,78 @@ export function schedulerController(clock: Clock): ControllerRecord {
   async function schedule(key: Key, tools: Tools): Promise<void> {
     const pod = tools.get(podShape, key.namespace, key.name);
     queue.unpark(key);
-    if (pod === undefined || !awaitsNode(pod)) {
-      chosen.delete(keyText(key));
-      return;
-    }
-
+    if (pod === undefined || !awaitsNode(pod)) return;
     return effort.spend(tools, pod, () => place(pod, tools));
   }
 
   async function place(pod: Pod, tools: Tools): Promise<void> {
-    const key = keyOf(pod);
     const labelsOf: NamespaceLabels = (name) => tools.get(namespaceShape, '', name)?.metadata.labels;
     const wait = async (reason: string): Promise<void> => {
       queue.park(pod);
-      if (reason !== '') await postpone(tools, view, { pod, reason });
+      if (reason === '') return;
+      holds.release(pod);
+      await postpone(tools, view, { pod, reason });
     };
     if (isTooDemanding(view, pod)) return wait('pod has too many scheduling rules for a cluster of this size');
-    let volumes = claimedVolumes(pod, tools);
+    let volumes = claimedVolumes(pod, tools, assumed);
     if (typeof volumes === 'string') {
       // A claim that was created together with the Pod may not be in the cache yet.
       await tools.fresh(claimShape);
-      volumes = claimedVolumes(pod, tools);
+      // A Pod that has changed meanwhile gets another attempt, and one that is gone must not be put on a node.
+      const current = tools.get(podShape, pod.metadata.namespace ?? '', pod.metadata.name ?? '');
+      if (current?.metadata.resourceVersion !== pod.metadata.resourceVersion) return;
+      volumes = claimedVolumes(pod, tools, assumed);
     }
     if (typeof volumes === 'string') return wait(volumes);
     const devices = claimedDevices(pod, tools);
     if (typeof devices === 'string') return wait(devices);
-    const requirements = requirementsOf(view, pod, { labelsOf, volumes, devices });
-    const meant = chosen.get(keyText(key)) ?? pod.status.nominatedNodeName ?? onlyNodeOf(pod.spec);
+    return choose(pod, tools, { labelsOf, volumes, devices });
+  }
+
+  /** Chooses a node and takes the place there in one synchronous step. */
+  async function choose(pod: Pod, tools: Tools, needs: Parameters<typeof requirementsOf>[2]): Promise<void> {
+    const { labelsOf, volumes, devices } = needs;
+    const held = holds.take(pod);
+    // A provisioner that fails on a node removes the selection, and then all nodes are considered again.
+    const kept = volumes.delayed.every(({ isUnderWay }) => isUnderWay) ? held : undefined;
+    const requirements = requirementsOf(view, pod, needs);
+    const meant = kept?.nodeName ?? pod.status.nominatedNodeName ?? onlyNodeOf(pod.spec);
     const { free, refusals } = filterNodes(view, requirements, meant);
-    if (free.length === 0) {
+    const services = (): readonly Service[] => tools.list(serviceShape, pod.metadata.namespace);
+    const nodeInfo =
+      free.length === 0 ? undefined : tools.random.pick(bestOf(free, requirements, { view, labelsOf, services }));
+    if (held !== undefined && held.nodeName !== nodeInfo?.name) queue.wakeSoon({ isFreed: true });
+    if (nodeInfo?.node === undefined) {
       queue.park(pod);
       await refuse(tools, view, { requirements, refusals });
       if ([...refusals.values()].some(({ reasons }) => reasons.includes(CLAIM_ELSEWHERE)))
         await releaseDevices(tools, devices, pod);
       return;
     }
-    const services = (): readonly Service[] => tools.list(serviceShape, key.namespace);
-    const nodeInfo = tools.random.pick(bestOf(free, requirements, { view, labelsOf, services }));
-    if (volumes.delayed.length > 0 && nodeInfo.node !== undefined) {
-      queue.park(pod);
-      chosen.set(keyText(key), nodeInfo.name);
-      return bindOn(tools, volumes.delayed, nodeInfo.node);
+    if (volumes.delayed.length === 0) return bind(tools, view, { requirements, nodeInfo });
+    return awaitVolumes(tools, requirements, { node: nodeInfo.node, sinceMs: kept?.sinceMs ?? clock.nowMs() });
+  }
+
+  async function awaitVolumes(
+    tools: Tools,
+    { pod, volumes }: PodRequirements,
+    { node, sinceMs }: { readonly node: Node; readonly sinceMs: number },
+  ): Promise<void> {
+    const report = (why: string): Promise<void> =>
+      reportBindingFailure(tools, pod, `running PreBind plugin "VolumeBinding": ${why}`);
+    queue.park(pod);
+    holds.add(pod, { nodeName: node.metadata.name ?? '', sinceMs });
+    try {
+      await bindOn(tools, volumes.delayed, { node, assumed });
+    } catch (error) {
+      // The runner retries with a growing delay, which the wake-up for the freed place must not cut short.
+      queue.unpark(keyOf(pod));
+      holds.release(pod);
+      if (!isConflict(error)) await report(messageOf(error));
+      throw error;
     }
-    chosen.delete(keyText(key));
-    await bind(tools, view, { requirements, nodeInfo });
+    const leftMs = sinceMs + WORKLOAD_LIMITS.provisioningMs - clock.nowMs();
+    return leftMs > 0 ? tools.again(leftMs) : report('binding volumes: context deadline exceeded');
   }
 }
 
@@ -140,7 +169,7 @@ const wakes = (shape: Shape<Stored>, wake: (object: Stored) => void): Watch =>
 /** Keeps the view up to date, queues new Pods, and wakes the parked ones shortly after capacity may have been freed. */
 function followCluster(
   clock: Clock,
-  use: (fresh: { readonly view: ClusterView; readonly queue: SchedulingQueue }) => void,
+  use: (fresh: { readonly view: ClusterView; readonly queue: SchedulingQueue; readonly holds: Holds }) => void,
 ): Watch {
   return (caches) => {
     const [pods, nodes] = [caches.of(podShape), caches.of(nodeShape)];
@@ -159,10 +188,17 @@ function followCluster(
       },
       start: (add: (key: Key) => void) => {
         const queue = new SchedulingQueue(clock, add);
-        use({ view, queue });
+        const holds = new Holds(view, () => queue.wakeSoon({ isFreed: true }));
+        use({ view, queue, holds });
+        // The choices of the previous leader count before any new one is made.
+        for (const pod of waiting()) {
+          const nodeName = selectedNodeOf(pod, caches);
+          if (nodeName !== undefined) holds.add(pod, { nodeName, sinceMs: clock.nowMs() });
+        }
         const stopView = view.follow(caches, (change) => queue.wakeSoon(change));
-        const stopQueue = pods.listen(({ now }) => {
+        const stopQueue = pods.listen(({ now, before }) => {
           if (now !== undefined && awaitsNode(now)) queue.push([now]);
+          else if (before !== undefined) holds.release(now ?? before);
         });
         queue.push(waiting().toSorted(byCreation));
         return () => {
@@ -221,7 +257,7 @@ async function bind(
     const current = tools.get(podShape, pod.metadata.namespace ?? '', pod.metadata.name ?? '');
     if (current?.spec.nodeName && !hasEnded(current)) view.place(current, current.spec.nodeName);
     if (!isNotFound(error) && !isConflict(error)) {
-      await reportBindingFailure(tools, pod, error);
+      await reportBindingFailure(tools, pod, `running Bind plugin "DefaultBinder": ${messageOf(error)}`);
       throw error;
     }
     // The cause may be a claim, and then no change of the Pod triggers another attempt.

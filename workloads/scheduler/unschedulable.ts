@@ -3,7 +3,7 @@ import { setPodCondition } from '../../apiserver/api/core/pod-conditions.ts';
 import { podDisruptionBudget as budgetShape } from '../../apiserver/api/policy/pod-disruption-budget.ts';
 import { timestamp } from '../../apiserver/client/calls.ts';
 import type { Tools } from '../../apiserver/client/record.ts';
-import { evictPod, messageOf } from '../controllers/core/pod-control.ts';
+import { evictPod } from '../controllers/core/pod-control.ts';
 import { podCondition } from '../controllers/core/pod-state.ts';
 import type { ClusterView, NodeInfo } from './cluster-view.ts';
 import type { PodRequirements, Refusal } from './filters.ts';
@@ -77,10 +77,9 @@ export async function postpone(
 }
 
 /** Reports the first of a series of failed bindings. Each report changes the Pod, which causes an attempt at once. */
-export async function reportBindingFailure(tools: Tools, pod: Pod, error: unknown): Promise<void> {
+export async function reportBindingFailure(tools: Tools, pod: Pod, message: string): Promise<void> {
   const reason = 'SchedulerError';
   if (podCondition(pod, 'PodScheduled')?.reason === reason) return;
-  const message = `running Bind plugin "DefaultBinder": ${messageOf(error)}`;
   const mark = (draft: Pod): void => {
     if (awaitsNode(draft)) markUnschedulable(tools, draft, message, reason);
   };

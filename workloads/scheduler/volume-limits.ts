@@ -5,6 +5,9 @@ import { csiNode } from '../../apiserver/api/storage/csi-node.ts';
 import { storageClass as classShape } from '../../apiserver/api/storage/storage-class.ts';
 import { volumeAttachment } from '../../apiserver/api/storage/volume-attachment.ts';
 import type { Tools } from '../../apiserver/client/record.ts';
+import { byAttachedNode } from '../controllers/storage/disks.ts';
+import { classOf } from '../controllers/storage/matching.ts';
+import { csiFormOf, successorOf } from '../controllers/storage/migration.ts';
 import { claimsOf } from '../controllers/storage/pod-claims.ts';
 import type { NodeInfo } from './cluster-view.ts';
 
@@ -21,7 +24,6 @@ export function volumeLimitCheck(pod: Pod, tools: Tools): ((nodeInfo: NodeInfo) 
   const own = csiVolumesOf(pod, tools);
   if (own.length === 0) return undefined;
   const drivers = new Set(own.map(({ driver }) => driver));
-  let attached: ReadonlyMap<string, readonly CsiVolume[]> | undefined;
   return (nodeInfo) =>
     (tools.get(csiNode, '', nodeInfo.name)?.spec.drivers ?? []).some(({ name, allocatable }) => {
       if (allocatable?.count === undefined || !drivers.has(name)) return false;
@@ -29,10 +31,7 @@ export function volumeLimitCheck(pod: Pod, tools: Tools): ((nodeInfo: NodeInfo) 
         volumes.filter(({ driver }) => driver === name).map(({ volumeHandle }) => volumeHandle);
       const inUse = new Set(handles([...nodeInfo.pods.values()].flatMap((placed) => csiVolumesOf(placed.pod, tools))));
       if (handles(own).every((handle) => inUse.has(handle))) return false;
-      attached ??= attachedByNode(tools);
-      return (
-        new Set([...inUse, ...handles(attached.get(nodeInfo.name) ?? []), ...handles(own)]).size > allocatable.count
-      );
+      return new Set([...inUse, ...handles(attachedTo(nodeInfo, tools)), ...handles(own)]).size > allocatable.count;
     });
 }
 
@@ -42,18 +41,18 @@ function csiVolumesOf(pod: Pod, tools: Tools): readonly CsiVolume[] {
     const claim = tools.get(claimShape, pod.metadata.namespace ?? '', name);
     if (claim === undefined) return [];
     const volume = tools.get(volumeShape, '', claim.spec.volumeName ?? '');
-    if (volume !== undefined) return volume.spec.csi ?? [];
-    const driver = tools.get(classShape, '', claim.spec.storageClassName ?? '')?.provisioner;
-    return driver === undefined ? [] : { driver, volumeHandle: claim.metadata.uid ?? '' };
+    if (volume !== undefined) return csiFormOf(volume)?.csi ?? [];
+    const driver = tools.get(classShape, '', classOf(claim))?.provisioner;
+    return driver === undefined
+      ? []
+      : { driver: successorOf(driver) ?? driver, volumeHandle: claim.metadata.uid ?? '' };
   });
 }
 
 /** A volume stays attached for a while after its Pod is gone. */
-function attachedByNode(tools: Tools): ReadonlyMap<string, readonly CsiVolume[]> {
-  const byNode = new Map<string, CsiVolume[]>();
-  for (const { spec } of tools.list(volumeAttachment)) {
-    const csi = tools.get(volumeShape, '', spec.source.persistentVolumeName ?? '')?.spec.csi;
-    if (csi !== undefined) byNode.set(spec.nodeName, [...(byNode.get(spec.nodeName) ?? []), csi]);
-  }
-  return byNode;
+function attachedTo({ name }: NodeInfo, tools: Tools): readonly CsiVolume[] {
+  return tools.indexed(volumeAttachment, byAttachedNode, name).flatMap(({ spec: { source } }) => {
+    const volume = tools.get(volumeShape, '', source.persistentVolumeName ?? '');
+    return (volume && csiFormOf(volume)?.csi) ?? [];
+  });
 }

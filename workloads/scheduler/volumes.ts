@@ -9,9 +9,13 @@ import { selects } from '../../apiserver/api/meta/label-selector.ts';
 import { csiDriver } from '../../apiserver/api/storage/csi-driver.ts';
 import { csiStorageCapacity } from '../../apiserver/api/storage/csi-storage-capacity.ts';
 import { storageClass as classShape } from '../../apiserver/api/storage/storage-class.ts';
+import type { Informers } from '../../apiserver/client/informer.ts';
 import type { Tools } from '../../apiserver/client/record.ts';
-import { isDelayed, reserve, reservedFor, SELECTED_NODE, volumesFor } from '../controllers/storage/binding.ts';
-import { claimsOf } from '../controllers/storage/pod-claims.ts';
+import { SELECTED_NODE } from '../controllers/storage/annotations.ts';
+import { reserve } from '../controllers/storage/binding.ts';
+import { classOf, isDelayed, reservedFor, volumesFor, wasBound } from '../controllers/storage/matching.ts';
+import { csiFormOf } from '../controllers/storage/migration.ts';
+import { claimsOf, isCreatedFor } from '../controllers/storage/pod-claims.ts';
 import type { NodeInfo } from './cluster-view.ts';
 import { fitsSelector } from './node-match.ts';
 import { amountOf } from './requests.ts';
@@ -33,9 +37,14 @@ export interface ClaimedVolumes {
 interface DelayedClaim {
   readonly claim: PersistentVolumeClaim;
   readonly volumes: readonly PersistentVolume[];
+  /** Whether it already has a volume reserved or a node selected. */
+  readonly isUnderWay: boolean;
   /** Returns why its class cannot provision a volume for a node, or undefined if it can. */
   readonly provisionRefusal: (node: Node) => string | undefined;
 }
+
+/** The UID of the claim for each volume, by name, whose reservation is not in the cache yet. */
+export type AssumedVolumes = Map<string | undefined, string | undefined>;
 
 const NONE: ClaimedVolumes = { bound: [], delayed: [], exclusive: [] };
 
@@ -43,14 +52,15 @@ const NONE: ClaimedVolumes = { bound: [], delayed: [], exclusive: [] };
  * Returns the node requirements of a Pod's claims, or a message if it cannot be scheduled anywhere. The message is ''
  * while claims are being bound for the chosen node. Source: pkg/scheduler volumebinding, podHasPVCs and PreFilter.
  */
-export function claimedVolumes(pod: Pod, tools: Tools): ClaimedVolumes | string {
+export function claimedVolumes(pod: Pod, tools: Tools, assumed: AssumedVolumes): ClaimedVolumes | string {
   const names = claimsOf(pod);
   if (names.length === 0) return NONE;
   const [bound, delayed]: [PersistentVolume[], DelayedClaim[]] = [[], []];
+  const { namespace = '' } = pod.metadata;
   const exclusive: string[] = [];
   let [isUnbound, isBinding] = [false, false];
   for (const { name, isEphemeral } of names) {
-    const claim = tools.get(claimShape, pod.metadata.namespace ?? '', name);
+    const claim = tools.get(claimShape, namespace, name);
     if (claim === undefined)
       return isEphemeral
         ? `waiting for ephemeral volume controller to create the persistentvolumeclaim "${name}"`
@@ -59,35 +69,48 @@ export function claimedVolumes(pod: Pod, tools: Tools): ClaimedVolumes | string 
     if (claim.status.phase === 'Lost')
       return `persistentvolumeclaim "${name}" bound to non-existent persistentvolume "${volumeName}"`;
     if (claim.metadata.deletionTimestamp) return `persistentvolumeclaim "${name}" is being deleted`;
+    if (isEphemeral && !isCreatedFor(claim, pod))
+      return `PVC ${namespace}/${name} was not created for pod ${namespace}/${pod.metadata.name} (pod is not owner)`;
     if (claim.spec.accessModes?.includes('ReadWriteOncePod')) exclusive.push(name);
     const volume = volumeName ? tools.get(volumeShape, '', volumeName) : undefined;
     if (claim.status.phase === 'Bound' && volume !== undefined) bound.push(volume);
-    else if (isDelayed(tools, claim)) delayed.push(delayedClaim(tools, claim));
-    else if (claim.metadata.annotations?.[SELECTED_NODE] !== undefined) isBinding = true;
+    else if (isDelayed(tools, claim)) delayed.push(delayedClaim(tools, claim, assumed));
+    else if (wasBound(claim)) isBinding = true;
     else isUnbound = true;
   }
   if (isUnbound) return 'pod has unbound immediate PersistentVolumeClaims';
   return isBinding ? '' : { bound, delayed, exclusive, exceedsLimit: volumeLimitCheck(pod, tools) };
 }
 
-function delayedClaim(tools: Tools, claim: PersistentVolumeClaim): DelayedClaim {
-  // It was chosen a moment ago, and is being bound.
-  const reserved = reservedFor(tools, claim);
-  if (reserved !== undefined) return { claim, volumes: [reserved], provisionRefusal: () => NO_VOLUME };
-  return { claim, volumes: volumesFor(tools, claim), provisionRefusal: provisioningOf(tools, claim) };
+function delayedClaim(tools: Tools, claim: PersistentVolumeClaim, assumed: AssumedVolumes): DelayedClaim {
+  const free = volumesFor(tools, claim);
+  const reserved =
+    reservedFor(tools, claim) ?? free.find(({ metadata }) => assumed.get(metadata.name) === claim.metadata.uid);
+  if (reserved !== undefined)
+    return { claim, volumes: [reserved], isUnderWay: true, provisionRefusal: () => NO_VOLUME };
+  const isUnderWay = claim.metadata.annotations?.[SELECTED_NODE] !== undefined;
+  const volumes = isUnderWay ? [] : free.filter(({ metadata }) => !assumed.has(metadata.name));
+  return { claim, volumes, isUnderWay, provisionRefusal: provisioningOf(tools, claim) };
 }
+
+/** Returns the node for which one of a Pod's volumes is being provisioned, if any. */
+export const selectedNodeOf = (pod: Pod, caches: Informers): string | undefined =>
+  claimsOf(pod)
+    .map(({ name }) => caches.of(claimShape)?.get(pod.metadata.namespace ?? '', name))
+    .map((claim) => (claim?.spec.volumeName ? undefined : claim?.metadata.annotations?.[SELECTED_NODE]))
+    .find(Boolean);
 
 const NO_VOLUME = "node(s) didn't find available persistent volumes to bind";
 
 /** Checks the topologies that a claim's class allows, and the capacity that its driver reports. */
-function provisioningOf(tools: Tools, { spec }: PersistentVolumeClaim): DelayedClaim['provisionRefusal'] {
-  const { provisioner, allowedTopologies = [] } = tools.get(classShape, '', spec.storageClassName ?? '') ?? {};
+function provisioningOf(tools: Tools, claim: PersistentVolumeClaim): DelayedClaim['provisionRefusal'] {
+  const { provisioner, allowedTopologies = [] } = tools.get(classShape, '', classOf(claim)) ?? {};
   if (provisioner === undefined || provisioner === 'kubernetes.io/no-provisioner') return () => NO_VOLUME;
-  const size = amountOf(spec.resources.requests?.['storage'] ?? '0');
+  const size = amountOf(claim.spec.resources.requests?.['storage'] ?? '0');
   const sufficient = tools.get(csiDriver, '', provisioner)?.spec.storageCapacity
     ? tools
         .list(csiStorageCapacity)
-        .filter((one) => one.storageClassName === spec.storageClassName)
+        .filter((one) => one.storageClassName === classOf(claim))
         .filter(({ maximumVolumeSize, capacity }) => amountOf(maximumVolumeSize ?? capacity ?? '0') >= size)
     : undefined;
   return ({ metadata: { labels = {} } }) => {
@@ -127,7 +150,15 @@ function assign(delayed: readonly DelayedClaim[], node: Node): ReadonlyMap<Delay
   );
 }
 
-const reaches = (node: Node, { spec }: PersistentVolume): boolean => fitsSelector(spec.nodeAffinity?.required, node);
+function reaches(node: Node, volume: PersistentVolume): boolean {
+  const required = volume.spec.nodeAffinity?.required;
+  if (fitsSelector(required, node)) return true;
+  if (volume.spec.csi !== undefined || csiFormOf(volume) === undefined) return false;
+  // In-tree plugins wrote the beta labels into the affinity, and nodes no longer have those.
+  const labels = { ...node.metadata.labels };
+  for (const [key, current] of LOCATION_LABELS) if (labels[current] !== undefined) labels[key] ??= labels[current];
+  return fitsSelector(required, { ...node, metadata: { ...node.metadata, labels } });
+}
 
 /** Each label of a volume's location, with the label that replaced it. */
 const LOCATION_LABELS = ['zone', 'region'].flatMap((name) => {
@@ -148,14 +179,23 @@ export function isInZoneOf({ metadata: { labels = {} } }: Node, volume: Persiste
 }
 
 /** Starts binding the claims for `node`, to existing or newly provisioned volumes. The Pod is bound once they are. */
-export async function bindOn(tools: Tools, delayed: ClaimedVolumes['delayed'], node: Node): Promise<void> {
-  for (const [{ claim }, volume] of assign(delayed, node)) {
-    if (claim.metadata.annotations?.[SELECTED_NODE] !== undefined) continue;
-    if (volume?.spec.claimRef?.uid === claim.metadata.uid) continue;
-    if (volume !== undefined) await reserve(tools, volume, claim);
-    else
-      await tools.update<PersistentVolumeClaim>(claimShape, claim, ({ metadata }) => {
-        metadata.annotations = { ...metadata.annotations, [SELECTED_NODE]: node.metadata.name ?? '' };
-      });
+export async function bindOn(
+  tools: Tools,
+  delayed: ClaimedVolumes['delayed'],
+  { node, assumed }: { readonly node: Node; readonly assumed: AssumedVolumes },
+): Promise<void> {
+  const choices = [...assign(delayed, node)].filter(([{ isUnderWay }]) => !isUnderWay);
+  for (const [{ claim }, volume] of choices)
+    if (volume !== undefined) assumed.set(volume.metadata.name, claim.metadata.uid);
+  // Another Pod with the same claim may have selected a node since the cache was read.
+  const select = ({ metadata }: PersistentVolumeClaim): void => {
+    metadata.annotations = { [SELECTED_NODE]: node.metadata.name ?? '', ...metadata.annotations };
+  };
+  try {
+    for (const [{ claim }, volume] of choices)
+      await (volume === undefined ? tools.update(claimShape, claim, select) : reserve(tools, volume, claim));
+    if (choices.some(([, volume]) => volume !== undefined)) await tools.fresh(volumeShape);
+  } finally {
+    for (const [, volume] of choices) assumed.delete(volume?.metadata.name);
   }
 }

@@ -6,6 +6,7 @@ import { pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { defineController } from '../../../apiserver/client/record.ts';
 import { keyOf, related, relatedInSlices } from '../../../apiserver/client/watches.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
+import { isCreatedFor } from './pod-claims.ts';
 
 /** Creates the claims of ephemeral volumes. Source: pkg/controller/volume/ephemeral. */
 export const ephemeralVolumeController = defineController({
@@ -30,7 +31,7 @@ export const ephemeralVolumeController = defineController({
       if (template === undefined) continue;
       const claimName = `${name}-${volume.name}`;
       const known = tools.get(claimShape, namespace, claimName);
-      if (known?.metadata.ownerReferences?.some((owner) => owner.uid === uid && owner.controller === true)) continue;
+      if (known !== undefined && isCreatedFor(known, pod)) continue;
       if (known !== undefined) {
         const message = `ephemeral volume ${volume.name}: PVC ${namespace}/${claimName} was not created for pod ${namespace}/${name} (pod is not owner)`;
         tools.event(pod, { type: 'Warning', reason: 'FailedBinding', message });

@@ -1,4 +1,5 @@
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
+import type { Stored } from '../../../apiserver/client/informer.ts';
 
 /** A claim that a Pod uses. */
 export interface PodClaim {
@@ -14,3 +15,7 @@ export function claimsOf({ metadata, spec }: Pod): readonly PodClaim[] {
     return claimName === undefined ? [] : [{ name: claimName, isEphemeral }];
   });
 }
+
+/** Reports whether an ephemeral volume's claim was created for this Pod, and does not merely have the right name. */
+export const isCreatedFor = ({ metadata }: Stored, pod: Pod): boolean =>
+  metadata.ownerReferences?.some(({ uid, controller }) => uid === pod.metadata.uid && controller === true) === true;
