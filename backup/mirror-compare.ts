@@ -15,19 +15,28 @@ import { MIRROR_LIMITS } from './limits.ts';
 export async function compareWithStore(copy: Machine, kv: KvClient, signal: CancelSignal): Promise<string | undefined> {
   const { revision } = copy;
   try {
-    for (const { key, rangeEnd, kvs } of pagesOf(copy)) {
-      // etcd counts all keys of a range, so each request covers only one page.
-      const request = { ...EMPTY_RANGE_REQUEST, key, rangeEnd, revision, limit: kvs.length + 1 };
-      const theirs = (await kv.range(request, { timeoutMs: MIRROR_LIMITS.callMs, signal })).kvs;
-      const isEqual = theirs.length === kvs.length && theirs.every((bytes, i) => isSame(decodeKeyValue(bytes), kvs[i]));
-      if (!isEqual) return `the store has other keys or values at revision ${revision}: it was restored or replaced`;
-    }
-    return undefined;
+    return await findDifference(copy, kv, signal);
   } catch (error) {
     if (error instanceof StoreError && error.code === 'COMPACTED')
       return `the store has compacted revision ${revision}`;
     throw error;
   }
+}
+
+/**
+ * Compares each page of a copy with the store at the revision at which the page is read, so the copy may go on
+ * following the store. Errors: StoreError, also COMPACTED.
+ */
+export async function findDifference(copy: Machine, kv: KvClient, signal: CancelSignal): Promise<string | undefined> {
+  for (const { key, rangeEnd, kvs } of pagesOf(copy)) {
+    const { revision } = copy;
+    // etcd counts all keys of a range, so each request covers only one page.
+    const request = { ...EMPTY_RANGE_REQUEST, key, rangeEnd, revision, limit: kvs.length + 1 };
+    const theirs = (await kv.range(request, { timeoutMs: MIRROR_LIMITS.callMs, signal })).kvs;
+    const isEqual = theirs.length === kvs.length && theirs.every((bytes, i) => isSame(decodeKeyValue(bytes), kvs[i]));
+    if (!isEqual) return `the store has other keys or values at revision ${revision}: it was restored or replaced`;
+  }
+  return undefined;
 }
 
 /** The current keys of the range [key, rangeEnd). */

@@ -1,4 +1,5 @@
 import type { CancelSignal } from '../base/cancel.ts';
+import { currentHeader } from '../client/current-header.ts';
 import type { KvClient } from '../client/kv-client.ts';
 import type { Clock, Logger } from '../io/interfaces.ts';
 import { messageOf } from './archive-error.ts';
@@ -88,7 +89,6 @@ export class MirrorSource {
 
 async function contact(kv: KvClient, signal: CancelSignal): Promise<Contact> {
   // A linearizable call, so that a lagging member is not mistaken for a store that went back in time.
-  const request = { compare: [], success: [], failure: [] };
-  const { header } = await kv.txn(request, { timeoutMs: MIRROR_LIMITS.callMs, signal });
-  return { kv, clusterId: header?.clusterId ?? 0n, revision: header?.revision ?? 0 };
+  const { clusterId, revision } = await currentHeader(kv, { timeoutMs: MIRROR_LIMITS.callMs, signal });
+  return { kv, clusterId, revision };
 }

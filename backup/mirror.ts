@@ -24,7 +24,7 @@ import { compareWithStore } from './mirror-compare.ts';
 import type { Contact, MirrorSource } from './mirror-source.ts';
 
 /** The copy cannot continue from its revision and must start again from a snapshot. */
-class OutOfStep extends Error {}
+export class OutOfStep extends Error {}
 
 export interface MirrorOptions {
   readonly source: MirrorSource;
@@ -115,9 +115,7 @@ export class Mirror {
    * on it continues the history that was compared.
    */
   async #verify(kv: KvClient, stream: WatchStream): Promise<void> {
-    stream.create({ ...EMPTY_WATCH_CREATE_REQUEST, key: '\0', filters: [WatchFilter.NOPUT, WatchFilter.NODELETE] });
-    const cancel = this.#clock.after(MIRROR_LIMITS.callMs, () => stream.close());
-    eventsOf(await stream.next().finally(cancel));
+    await untilAnswering(stream, this.#clock);
     const difference = await compareWithStore(this.#member.machine, kv, this.#options.signal);
     if (difference !== undefined) throw new OutOfStep(difference);
     this.#wasVerified = true;
@@ -217,8 +215,15 @@ export class Mirror {
   }
 }
 
+/** Resolves when a new stream has answered once. */
+export async function untilAnswering(stream: WatchStream, clock: Clock): Promise<void> {
+  stream.create({ ...EMPTY_WATCH_CREATE_REQUEST, key: '\0', filters: [WatchFilter.NOPUT, WatchFilter.NODELETE] });
+  const cancel = clock.after(MIRROR_LIMITS.callMs, () => stream.close());
+  eventsOf(await stream.next().finally(cancel));
+}
+
 /** Returns the events of a stream's responses, or throws why the watch has ended. */
-function eventsOf(responses: readonly WatchResponse[] | undefined): readonly Event[] {
+export function eventsOf(responses: readonly WatchResponse[] | undefined): readonly Event[] {
   if (responses === undefined) throw new Error('the watch has ended');
   return responses.flatMap(({ compactRevision, canceled, cancelReason, events }) => {
     if (compactRevision > 0) throw new OutOfStep(`the store was compacted at revision ${compactRevision}`);

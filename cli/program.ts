@@ -20,6 +20,7 @@ import { secretsCommand } from './commands/secrets.ts';
 import { serverCommand } from './commands/server.ts';
 import { snapshotCommand } from './commands/snapshot.ts';
 import { statusCommand } from './commands/status.ts';
+import { takeoverCommand } from './commands/takeover.ts';
 import { tokenCommand } from './commands/token.ts';
 import { upCommand } from './commands/up.ts';
 import { versionCommand } from './commands/version.ts';
@@ -59,6 +60,7 @@ Examples:
     diffCommand(),
     undeleteCommand(exit),
     clusterCommand(),
+    takeoverCommand(),
     configCommand(exit),
     secretsCommand(),
     tokenCommand(),

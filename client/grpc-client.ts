@@ -79,10 +79,25 @@ export function connectKvClient(options: KvClientOptions): KvClient {
   return new GrpcKvClient(options);
 }
 
+/** A client that also reaches the methods that KvClient lacks. */
+export interface GrpcClient extends KvClient {
+  /** Calls a unary method that is safe to repeat. */
+  call<Request, Response>(
+    method: Method<Request, Response>,
+    request: Request,
+    options?: CallOptions,
+  ): Promise<Response>;
+}
+
+/** Like `connectKvClient`, for callers that need other methods too. */
+export function connectGrpcClient(options: KvClientOptions): GrpcClient {
+  return new GrpcKvClient(options);
+}
+
 /** A read may be retried. A write with an unknown outcome may not. */
 type Repeatable = 'read' | 'write';
 
-class GrpcKvClient implements KvClient {
+class GrpcKvClient implements GrpcClient {
   readonly #endpoints: Endpoints;
   readonly #credentials: Credentials;
   readonly #streams = new Set<GrpcWatchStream>();
@@ -93,6 +108,14 @@ class GrpcKvClient implements KvClient {
     this.#endpoints = new Endpoints(options.endpoints, options.tls);
     this.#prefersFirst = options.prefersFirst === true;
     this.#credentials = new Credentials(options.user);
+  }
+
+  call<Request, Response>(
+    method: Method<Request, Response>,
+    request: Request,
+    options?: CallOptions,
+  ): Promise<Response> {
+    return this.#unary(method, request, 'read', options);
   }
 
   range(request: RangeRequest, options?: CallOptions): Promise<RangeResponse> {

@@ -312,6 +312,14 @@ export const PEER_LIMITS = {
   lastBackoffMs: 1000,
 } as const;
 
+/** The limits of the calls that a member forwards to etcd during a takeover. */
+export const UPSTREAM_LIMITS = {
+  /** How often a write is repeated while etcd is fenced. */
+  heldRetryMs: 50,
+  /** A read moves to another member of etcd after this time. */
+  attemptMs: 500,
+} as const;
+
 assert(MEMBER_LIMITS.goodDiskShare < MEMBER_LIMITS.slowDiskShare, 'goodDiskShare must be less than slowDiskShare');
 assert(MEMBER_LIMITS.slowDiskShare <= MEMBER_LIMITS.stalledDiskShare, 'slowDiskShare must not exceed stalledDiskShare');
 assert(PEER_LIMITS.maxFrameBytes > 2 * MEMBER_LIMITS.greatestRequestBytes, 'the greatest request fits into a frame');

@@ -1,6 +1,7 @@
 import { type Index, type MemberId, NO_MEMBER } from '../base/brand.ts';
 import { AlarmType, type Member as MemberRecord } from '../proto/gen/etcd.ts';
 import type { Entry, Message, SoftState } from '../raft/types.ts';
+import { followsEtcd } from '../storage/machine/commands/takeover.ts';
 import type { ActiveAlarm, Applied, Divergence } from '../storage/machine/machine.ts';
 import { pause } from './clients/deadline.ts';
 import { peerAddressOf } from './config.ts';
@@ -93,6 +94,8 @@ export class MemberEvents {
     const { member, leases } = context;
     context.compactor.applied(entry.data.length);
     context.metrics.applied(applied);
+    // etcd has handled the renewals so far, so every lease starts again with its full TTL.
+    if (applied.outcome.type === 'switched') leases.demote();
     if (member.isLeader && entry.term === context.driver.role.term) leases.promote();
     leases.applied(applied, entry.term);
     if (applied.auth !== undefined) context.tokens.applied(applied.auth, applied.index);
@@ -171,7 +174,8 @@ export class MemberEvents {
     const { watches, raft, clientActivity, leases, upkeep, slowDisk, startElection } = this.#context;
     watches.tick();
     raft.setUnattended(clientActivity.tick());
-    const count = this.#context.member.config.keepsExpiredLeases === true ? 0 : leases.tick();
+    const { config, machine } = this.#context.member;
+    const count = config.keepsExpiredLeases === true || followsEtcd(machine.takeover) ? 0 : leases.tick();
     if (count > 0) this.fact({ type: 'leasesExpired', count });
     upkeep.tick();
     this.#leaveLeadership();

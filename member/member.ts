@@ -16,6 +16,7 @@ import { atLeader, type LeaderWork } from './clients/at-leader.ts';
 import { type Deadline, deadlineOf, withDeadline } from './clients/deadline.ts';
 import { hashKv } from './clients/hash-kv.ts';
 import { publishAttributes } from './clients/publish.ts';
+import { Upstream } from './clients/upstream.ts';
 import type { WatchService } from './clients/watch-service.ts';
 import { yieldingView } from './clients/yielding-view.ts';
 import { type MemberConfig, type MemberLimits, type MemberTimes, timesOf } from './config.ts';
@@ -78,6 +79,7 @@ export class Member implements LocalMember {
   readonly format: number;
   /** Resolves with the reason if the member stops by itself: its disk failed, or it was removed from the cluster. */
   readonly ended: Promise<MemberFact>;
+  readonly upstream: Upstream = new Upstream(this);
   readonly #context: MemberContext;
   readonly #lock: { release(): Promise<void> };
   #stopping: Promise<void> | undefined;

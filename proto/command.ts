@@ -9,6 +9,12 @@ export const COMMAND_FORMAT = 2;
 /** The format that every version understands, and the cluster's format until it is raised. */
 export const FIRST_COMMAND_FORMAT = 1;
 
+/**
+ * The format of a takeover's commands. It makes an older member stop instead of skipping them. Only clusters that a
+ * takeover founded have them, so no cluster's format is raised to it, and the others can still be downgraded.
+ */
+const TAKEOVER_FORMAT = 3;
+
 export type CommandBody = NonNullable<Command['body']>;
 
 /** The fields of a command besides its body. */
@@ -37,6 +43,7 @@ const SINCE_FORMAT: { readonly [K in CommandBody['case']]?: number } = {
   clusterFormat: 2,
   stateHashMark: 2,
   stateHashVote: 2,
+  takeover: TAKEOVER_FORMAT,
 };
 
 export type OpenedCommand =
@@ -62,7 +69,8 @@ export function openCommand(data: Uint8Array, newest = COMMAND_FORMAT): OpenedCo
   if (data.length === 0) return { type: 'empty' };
   try {
     const { format, id, identity, body, quotaBytes } = decodeCommand(data);
-    if (format > newest) return { type: 'newer', id, format };
+    const isTakeover = format === TAKEOVER_FORMAT && body?.case === 'takeover';
+    if (format > newest && !isTakeover) return { type: 'newer', id, format };
     if (format === 0 || body === undefined) return { type: 'unknown', id, reason: 'no command' };
     return { type: 'command', id, body, identity, quotaBytes };
   } catch (error) {

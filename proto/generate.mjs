@@ -28,7 +28,7 @@ const folder = dirname(fileURLToPath(import.meta.url));
 const OUTPUTS = {
   'gen/etcd.ts': ['kv.proto', 'auth.proto', 'rpc.proto', 'lock.proto', 'election.proto', 'health.proto'],
   'gen/peer.ts': ['peer.proto'],
-  'gen/command.ts': ['command.proto'],
+  'gen/command.ts': ['command.proto', 'takeover.proto'],
 };
 
 /** The output file whose messages have a JSON mapping, and the file for that mapping. */

@@ -49,6 +49,8 @@ export interface EtcdServerOptions {
   /** Maximum size of a write request (etcd's --max-request-bytes). Defaults to RPC_LIMITS.maxRequestBytes. */
   readonly maxRequestBytes?: number;
   readonly logger: Logger;
+  /** Methods to serve besides etcd's. */
+  readonly extraMethods?: readonly MethodHandler[];
   /** Wraps every method, for fault injection. */
   readonly intercept?: (handler: MethodHandler) => MethodHandler;
   /** The gRPC transport. Defaults to `own`. */
@@ -75,6 +77,7 @@ export async function serveEtcd(options: EtcdServerOptions): Promise<EtcdServer>
   const served = etcdHandlers({
     kv,
     auth: options.auth,
+    extraMethods: options.extraMethods ?? [],
     member: options.member ?? REMOTE_MEMBER,
     state,
     trustsCertificates: options.trustsCertificates === true,

@@ -19,6 +19,7 @@ export interface ServedStore extends MethodGuard {
   readonly kv: KvClient;
   /** Undefined if users and roles cannot be managed. */
   readonly auth: AuthClient | undefined;
+  readonly extraMethods?: readonly MethodHandler[];
   readonly state: ServingState;
   /** Whether clients must present certificates, whose common names can identify users. */
   readonly trustsCertificates: boolean;
@@ -38,6 +39,7 @@ export function etcdHandlers(store: ServedStore): readonly MethodHandler[] {
     ...maintenanceService(kv),
     ...lockService(kv),
     ...electionService(kv),
+    ...(store.extraMethods ?? []),
     ...(auth === undefined ? servicesNotServed() : authService(auth)),
   ];
   const all = [...served, ...healthService(state)];

@@ -8,6 +8,7 @@ import { dirname, join, relative } from 'node:path';
 const CORE = [
   'base',
   'backup',
+  'takeover',
   'io',
   'proto',
   'raft',
@@ -52,6 +53,7 @@ const MAY_IMPORT = {
   client: ['base', 'proto', 'http2'],
   member: ['base', 'io', 'proto', 'raft', 'storage', 'watch', 'client'],
   backup: ['base', 'io', 'proto', 'raft', 'storage', 'client', 'member'],
+  takeover: ['base', 'io', 'proto', 'storage', 'client', 'member', 'backup'],
   rpc: ['base', 'io', 'proto', 'http2', 'websocket', 'client'],
   apiserver: ['base', 'io', 'proto', 'http2', 'websocket', 'client'],
   workloads: ['base', 'io', 'apiserver'],

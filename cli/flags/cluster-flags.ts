@@ -93,14 +93,21 @@ function successorOf(flags: Flags<Omit<typeof REPLACE_FLAGS, 'dead'>>): Omit<Rep
   const peerUrl = flags.get('peer-url').replace(/\/$/, '');
   const why = urlFault(peerUrl);
   if (why !== undefined) throw new UsageError(`invalid value "${peerUrl}" for --peer-url: ${why}`);
-  const endpoints = flags.get('endpoints');
-  if (endpoints.length === 0) throw new UsageError('--endpoints needs at least one URL');
-  if (flags.has('cert') !== flags.has('key')) throw new UsageError('--cert and --key must be specified together');
-  const [tls, user] = [tlsOf(flags), userOf(flags)];
   return {
-    connection: { endpoints, ...(tls !== undefined && { tls }), ...(user !== undefined && { user }) },
+    connection: connectionOf(flags),
     name: flags.get('name'),
     peerUrl,
     timeoutMs: flags.get('timeout'),
   };
+}
+
+/** Reads how to reach a cluster's members. Errors: UsageError. */
+export function connectionOf(
+  flags: Flags<typeof CREDENTIAL_FLAGS & { readonly endpoints: { readonly type: 'list' } }>,
+): KvClientOptions {
+  const endpoints = flags.get('endpoints');
+  if (endpoints.length === 0) throw new UsageError('--endpoints needs at least one URL');
+  if (flags.has('cert') !== flags.has('key')) throw new UsageError('--cert and --key must be specified together');
+  const [tls, user] = [tlsOf(flags), userOf(flags)];
+  return { endpoints, ...(tls !== undefined && { tls }), ...(user !== undefined && { user }) };
 }

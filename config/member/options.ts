@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join, resolve } from 'node:path';
 import { ETCD_SERVER_VERSION } from '../../client/etcd-version.ts';
+import type { KvClientOptions } from '../../client/grpc-client.ts';
 import { POLLING_LIMITS } from '../../io/node/polling.ts';
 import { type InitialMember, type MemberConfig, peerAddressOf } from '../../member/config.ts';
 import { MEMBER_LIMITS } from '../../member/limits.ts';
@@ -19,6 +20,7 @@ import { browserGuardFlags, exposureNotices } from './exposure.ts';
 import { enabledFeatureGates, SERVED_GATES } from './feature-gates.ts';
 import { type LogOptions, logOptions } from './log-options.ts';
 import type { Notice } from './sources.ts';
+import { takeoverOptions } from './takeover-options.ts';
 import { clientTls, peerTls, type TlsChoice } from './tls-options.ts';
 
 /** The validated settings of a member. All files have been read. */
@@ -39,6 +41,8 @@ export interface MemberOptions {
   readonly peerTls: TlsChoice | undefined;
   readonly log: LogOptions;
   readonly backup: ArchiveSettings | undefined;
+  /** The running etcd to take over from. */
+  readonly takeover?: KvClientOptions | undefined;
   /** How long the member's thread polls for an expected message; 0 disables polling. */
   readonly busyPollMs: number;
   /** Unsafe: disables fsync. */
@@ -64,8 +68,9 @@ function readOptions(settings: Settings): MemberOptions {
   const apiUrls = [...urls.client, ...urls.http];
   const clientUrls = [...apiUrls, ...urls.metrics];
   const hosts = settings.get('host-whitelist');
+  const config = configOf(settings, urls);
   return {
-    config: configOf(settings, urls),
+    config,
     listenClientUrls: urls.client,
     listenHttpUrls: urls.http,
     listenMetricsUrls: urls.metrics,
@@ -79,6 +84,7 @@ function readOptions(settings: Settings): MemberOptions {
     peerTls: peerTls(settings, [...urls.peer, ...urls.advertisePeer]),
     log: logOptions(settings),
     backup: backupSettings(settings, process.env),
+    takeover: takeoverOptions(settings, config),
     busyPollMs: busyPollMs(settings),
     withoutFsync: settings.get('unsafe-no-fsync'),
     notices: [...noticesOf(settings, apiUrls), ...exposureNotices(settings, { client: apiUrls, peer: urls.peer })],

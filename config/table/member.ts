@@ -257,6 +257,24 @@ const OTHER = section(
   },
 );
 
+const TAKEOVER = section(
+  { ...ETCD, group: 'Member: takeover from etcd' },
+  {
+    'takeover-endpoints': {
+      type: 'urls',
+      help: 'client URLs of a running etcd to copy and forward writes to, until keelson takeover switch',
+    },
+    'takeover-cacert': { type: 'file', help: "CA bundle that verifies that etcd's certificates" },
+    'takeover-cert': { type: 'file', help: 'client certificate for that etcd' },
+    'takeover-key': { type: 'file', help: 'private key for --takeover-cert' },
+    'takeover-user-file': {
+      type: 'file',
+      help: "file with NAME:PASSWORD of a user with that etcd's root role",
+      secret: true,
+    },
+  },
+);
+
 /** Every flag of etcd 3.5 and 3.6, with etcd's defaults unless `help` says otherwise. */
 export const MEMBER_SETTINGS = withEtcdCompatibility({
   ...MEMBER,
@@ -264,6 +282,7 @@ export const MEMBER_SETTINGS = withEtcdCompatibility({
   ...MEMBER_SECURITY,
   ...ARCHIVE_SETTINGS,
   ...RETENTION_SETTINGS,
+  ...TAKEOVER,
   ...MONITORING,
   ...CORRUPTION,
   ...OTHER,

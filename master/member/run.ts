@@ -23,15 +23,21 @@ import { prepareDirectory } from '../../member/start/data-directory.ts';
 import { rebuildCommand } from '../../member/start/forgotten.ts';
 import { otherClientUrls } from '../../member/start/join.ts';
 import { MemberRemovedError } from '../../member/start/removed.ts';
+import { TakeoverService } from '../../proto/gen/command.ts';
 import { type EtcdServer, type EtcdServerOptions, serveEtcd } from '../../rpc/server.ts';
+import { unary } from '../../rpc/service.ts';
 import { rocksStore } from '../../storage/backend/rocks.ts';
 import { WalError } from '../../storage/wal/wal-error.ts';
+import { closeEtcd, connectEtcd } from '../../takeover/etcd.ts';
+import { serveRequest } from '../../takeover/requests.ts';
+import { seedFounder } from '../../takeover/seed.ts';
 import { MemberBackup } from '../archive/archiver.ts';
 import type { Logger } from '../process/log.ts';
 import { collectProcessMetrics } from '../process/process-metrics.ts';
 import type { Ending } from '../process/shutdown.ts';
 import { factLog, logReady, logStart } from './log.ts';
 import { exportMemberMetrics, exportPollingMetric } from './metrics.ts';
+import { runTakeover } from './takeover.ts';
 import { openTls } from './tls.ts';
 
 /** A running member with its servers. */
@@ -73,7 +79,7 @@ export async function runMember(
   });
   const logFact = factLog(logger);
   const polling = pollingOfThisThread(options.busyPollMs);
-  const member = await startIt(options, {
+  const member = await startIt(options, logger, {
     clock: nodeClock,
     random: nodeRandom,
     disk,
@@ -102,6 +108,7 @@ export async function runMember(
   });
   // Nothing is awaited before this, so the archiver sees the first entry that the member applies.
   const backup = new MemberBackup(member, options.backup, logger);
+  const takeover = runTakeover(member, options.takeover && connectEtcd(options.takeover), logger);
   exportMemberMetrics(registry, backup);
   const kv = localClient(member);
   exportMemberMetrics(registry, member);
@@ -111,7 +118,8 @@ export async function runMember(
     const server = await serveEtcd(edge);
     const servers = [server];
     let closed: Promise<void> | undefined;
-    const close = (): Promise<void> => (closed ??= closeAll(servers, kv, member).finally(() => backup.close()));
+    const close = (): Promise<void> =>
+      (closed ??= closeAll(servers, kv, member).finally(() => Promise.all([backup.close(), takeover.close()])));
     logger.info({ clientUrls: server.urls, dataDir }, 'serving the etcd API');
     void published.then(() => logReady(logger, options, server));
     return {
@@ -119,7 +127,7 @@ export async function runMember(
       backup,
       clientUrls: server.urls,
       ready: published,
-      ended: member.ended.then(endingOf),
+      ended: Promise.race([member.ended.then(endingOf), takeover.ended]),
       serveAlso: async (url, intercept) => {
         const urls = { listenUrls: [url], listenHttpUrls: [], listenMetricsUrls: [] };
         const added = await serveEtcd({ ...edge, ...urls, registry: new Registry(), intercept });
@@ -132,7 +140,7 @@ export async function runMember(
     };
   } catch (error) {
     await member.stop();
-    await backup.close();
+    await Promise.all([backup.close(), takeover.close()]);
     throw error;
   }
 }
@@ -153,6 +161,7 @@ function edgeOf(
   return {
     kv: publicClient(member),
     auth: localAuth(member),
+    extraMethods: [unary(TakeoverService.Request, (request, context) => serveRequest(member, request, context))],
     ownKv: healthClient(member),
     member: { hasLeader: () => member.leader !== 0n, isLearner: () => member.isLearner },
     listenUrls: listenClientUrls,
@@ -184,8 +193,10 @@ function endingOf(fact: MemberFact): Ending {
   return { code: EXIT.failure, reason: 'reason' in fact ? `${fact.type}: ${fact.reason}` : fact.type };
 }
 
-async function startIt(options: MemberOptions, io: MemberIo): Promise<Member> {
+async function startIt(options: MemberOptions, logger: Logger, io: MemberIo): Promise<Member> {
   try {
+    const etcd = options.takeover && connectEtcd(options.takeover);
+    if (etcd !== undefined) await seedFounder(options.config, io, { etcd, logger }).finally(() => closeEtcd(etcd));
     return await startMember(options.config, io);
   } catch (error) {
     if (error instanceof MemberRemovedError) throw new ExitError(EXIT.removed, error.message);

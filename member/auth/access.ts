@@ -5,6 +5,7 @@ import type { Identity } from '../../proto/gen/command.ts';
 import { NOBODY, type Rights } from '../../storage/auth/authorize.ts';
 import type { Applied, Outcome } from '../../storage/machine/machine.ts';
 import type { Deadline } from '../clients/deadline.ts';
+import type { Written } from '../clients/upstream.ts';
 import { TOKEN_LIMITS } from '../limits.ts';
 import type { Member } from '../member.ts';
 import type { TokenProvider } from './token-provider.ts';
@@ -13,7 +14,7 @@ import type { TokenProvider } from './token-provider.ts';
 export type RightsCheck = (rights: Rights) => StoreError | undefined;
 
 /** A command that was applied successfully. */
-export type Accepted<T extends Outcome['type']> = Applied & {
+export type Accepted<T extends Outcome['type']> = Written & {
   readonly outcome: Extract<Outcome, { readonly type: T }>;
 };
 
@@ -73,6 +74,19 @@ export class Access {
       ? this.#proposeNamed(body, deadline, credentials)
       : member.propose(body, deadline, this.#unnamed);
     return applied.then((done) => accepted(done, expected));
+  }
+
+  /** Like `propose`, for a write that etcd decides until a takeover has switched. */
+  async forward<T extends Outcome['type']>(
+    body: CommandBody,
+    expected: T,
+    options: CallOptions | undefined,
+  ): Promise<Accepted<T>> {
+    const member = this.#member;
+    const written = await member.upstream.write(body, member.deadline(options), () =>
+      this.authorize(options, ({ identity }) => member.machine.forbids(identity, body)),
+    );
+    return written === undefined ? this.propose(body, expected, options) : accepted(written, expected);
   }
 
   /** Authorizes and proposes a command, retrying if users or roles change before it is applied. */
@@ -140,7 +154,7 @@ export class Access {
 }
 
 /** Narrows the outcome to the expected type, or throws the command's error. */
-function accepted<T extends Outcome['type']>(applied: Applied, expected: T): Accepted<T> {
+function accepted<T extends Outcome['type']>(applied: Written, expected: T): Accepted<T> {
   const { outcome } = applied;
   if (outcome.type === 'error') throw outcome.error;
   if (outcome.type === expected) return applied as Accepted<T>;

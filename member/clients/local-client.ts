@@ -48,7 +48,7 @@ import { isReadOnlyTxn, isSerializableTxn } from '../../storage/mvcc/txn.ts';
 import { type Accepted, Access, type RightsCheck } from '../auth/access.ts';
 import type { Member } from '../member.ts';
 import { alarmName } from '../upkeep/upkeep.ts';
-import { deadlineOf, withDeadline } from './deadline.ts';
+import { type Deadline, deadlineOf, withDeadline } from './deadline.ts';
 import { EtcdSnapshots } from './etcd-snapshots.ts';
 import { LocalCluster } from './local-cluster.ts';
 import { LocalWatchStream } from './local-watch.ts';
@@ -167,14 +167,20 @@ class LocalClient implements KvClient {
     this.#assertVoter();
     await this.#mayRenew(id, options);
     const header = this.#member.header(); // taken before the renewal, as in etcd
-    const renewed = await this.#member.leases.keepAlive(id, this.#member.deadline(options));
+    const renewed = await this.#askLessor(options, {
+      etcd: (etcd, call) => etcd.leaseKeepAlive(id, call),
+      own: (deadline) => this.#member.leases.keepAlive(id, deadline),
+    });
     return { ...renewed, header };
   }
 
   async leaseTimeToLive(request: LeaseTimeToLiveRequest, options?: CallOptions): Promise<LeaseTimeToLiveResponse> {
     this.#assertVoter();
     await this.#demand(checkAuthenticated, options);
-    const left = await this.#member.leases.timeToLive(request, this.#member.deadline(options));
+    const left = await this.#askLessor(options, {
+      etcd: (etcd, call) => etcd.leaseTimeToLive(request, call),
+      own: (deadline) => this.#member.leases.timeToLive(request, deadline),
+    });
     if (left.keys.length > 0) await this.#demand((rights) => checkEach(rights, 'read', left.keys), options);
     return { ...left, header: this.#member.header() };
   }
@@ -184,7 +190,11 @@ class LocalClient implements KvClient {
     const caller = await this.#access.identify(options);
     const { machine } = this.#member;
     this.#assertMay(caller, (rights) => checkAuthenticated(rights) ?? checkAllLeases(rights, machine));
-    return { header: this.#member.header(), leases: machine.leaseIds().map((ID) => ({ ID })) };
+    const leases = await this.#askLessor(options, {
+      etcd: async (etcd, call) => (await etcd.leaseLeases(call)).leases,
+      own: async () => this.#member.machine.leaseIds().map((ID) => ({ ID })),
+    });
+    return { header: this.#member.header(), leases };
   }
 
   memberList: ClusterClient['memberList'] = async (request, options) => {
@@ -306,6 +316,7 @@ class LocalClient implements KvClient {
   ): Promise<Accepted<T>> {
     this.#assertVoter();
     this.#member.assertServing();
+    if (this.#member.upstream.mayDecide) return this.#access.forward(body, expected, options);
     return this.#access.propose(body, expected, options);
   }
 
@@ -330,7 +341,23 @@ class LocalClient implements KvClient {
 
   #barrier(options: CallOptions | undefined): Promise<void> {
     this.#assertVoter();
-    return this.#member.readBarrier(this.#member.deadline(options));
+    const { upstream } = this.#member;
+    const deadline = this.#member.deadline(options);
+    return upstream.mayDecide ? upstream.barrier(deadline) : this.#member.readBarrier(deadline);
+  }
+
+  /** Answers a call about leases, which etcd keeps until a takeover has switched. */
+  #askLessor<T>(
+    options: CallOptions | undefined,
+    ask: {
+      readonly etcd: (etcd: KvClient, options: CallOptions) => Promise<T>;
+      readonly own: (deadline: Deadline) => Promise<T>;
+    },
+  ): Promise<T> {
+    const { upstream } = this.#member;
+    const deadline = this.#member.deadline(options);
+    if (!upstream.mayDecide) return ask.own(deadline);
+    return upstream.read(deadline, ask.etcd).then((answer) => answer ?? ask.own(deadline));
   }
 
   #untilReplaced(options: CallOptions | undefined): Promise<void> {

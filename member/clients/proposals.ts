@@ -176,7 +176,9 @@ export class Proposals {
   #seal(id: bigint, body: CommandBody, { identity, wrap }: ProposeOptions): ProposalData {
     const { maxPending, applyGap, maxApplyGap, maxRequestBytes, quotaBytes } = this.#options;
     const command = sealCommand(id, body, { identity, quotaBytes: costOf(body) > 0 ? quotaBytes : 0 });
-    if (command.length > maxRequestBytes) throw new StoreError('REQUEST_TOO_LARGE');
+    // A copied revision lists every key that one small request has deleted.
+    if (command.length > (body.case === 'takeover' ? MEMBER_LIMITS.greatestRequestBytes : maxRequestBytes))
+      throw new StoreError('REQUEST_TOO_LARGE');
     if (this.#pending.size >= maxPending || applyGap() > maxApplyGap) throw new StoreError('TOO_MANY_REQUESTS');
     return wrap === undefined ? { type: 'normal', data: command } : { type: 'conf', data: wrap(command) };
   }

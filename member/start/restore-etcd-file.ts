@@ -40,7 +40,7 @@ export async function restoreEtcdFile(config: MemberConfig, io: MemberIo, option
     const token = `${config.initialClusterToken}/${digest.digest.toString('hex')}/${options.bumpRevision}`;
     const sizeBytes = await file.size();
     const reader = await BoltReader.open(file, databaseBytes(sizeBytes).sizeBytes, { audit: false });
-    const loadFile = (backend: Backend): Promise<Imported> => load(reader, backend, options);
+    const loadFile = (backend: Backend): Promise<Imported> => loadEtcdRows(reader, backend, options);
     return await restoreRows(config, io, { token, neededBytes: sizeBytes, load: loadFile, confirm: options.confirm });
   } finally {
     await file.close();
@@ -85,7 +85,8 @@ async function found<T>(config: MemberConfig, io: MemberIo, rows: RestoredRows<T
   }
 }
 
-async function load(reader: BoltReader, backend: Backend, options: ImportOptions): Promise<Imported> {
+/** Adds the rows of an etcd file to a backend, and syncs it. Errors: EtcdFileError; DiskError. */
+export async function loadEtcdRows(reader: BoltReader, backend: Backend, options: ImportOptions): Promise<Imported> {
   const rows = importRows(reader, options);
   for (;;) {
     const step = await rows.next();
@@ -126,10 +127,14 @@ async function takeEmpty(
   }
 }
 
+/** Reports whether a directory has nothing but generated certificates and the leftovers of an interrupted restore. */
+export async function isRestorable(disk: Disk, dataDir: string): Promise<boolean> {
+  if (!(await disk.exists(dataDir))) return true;
+  return (await disk.list(dataDir)).every((name) => isIgnoredName(name) || name === RESTORING || name === 'fixtures');
+}
+
 async function assertEmpty(disk: Disk, dataDir: string): Promise<void> {
-  if (!(await disk.exists(dataDir))) return;
-  const names = (await disk.list(dataDir)).filter((name) => !isIgnoredName(name) && name !== RESTORING);
-  if (names.length === 0) return;
+  if (await isRestorable(disk, dataDir)) return;
   throw new StoreError(
     'INTERNAL',
     `the data directory ${dataDir} is not empty: a restore needs an empty or new directory`,

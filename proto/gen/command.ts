@@ -1,8 +1,9 @@
-// Written by proto/generate.mjs from command.proto; change those.
+// Written by proto/generate.mjs from command.proto, takeover.proto; change those.
 
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { decode, type Reader } from '../reader.ts';
 import { encode, type Writer } from '../writer.ts';
+import type { Method } from '../method.ts';
 import {
   readPutRequest,
   type PutRequest,
@@ -48,6 +49,8 @@ import {
   writeAuthRoleRevokePermissionRequest,
 } from './etcd.ts';
 
+export const TakeoverPhase = { NONE: 0, VERIFYING: 1, FOLLOWING: 2, SWITCHING: 3, SWITCHED: 4, ABANDONED: 5, FAILED: 6 } as const;
+
 export interface Command {
   readonly format: number;
   readonly id: bigint;
@@ -70,6 +73,7 @@ export interface Command {
     | { readonly case: 'clusterFormat'; readonly clusterFormat: ClusterFormat }
     | { readonly case: 'stateHashMark'; readonly stateHashMark: StateHashMark }
     | { readonly case: 'stateHashVote'; readonly stateHashVote: StateHashVote }
+    | { readonly case: 'takeover'; readonly takeover: TakeoverStep }
     | undefined;
   readonly quotaBytes: number;
 }
@@ -191,11 +195,17 @@ export function writeCommand(w: Writer, m: Command): void {
       w.close(start);
       break;
     }
+    case 'takeover': {
+      const start = w.open(290);
+      writeTakeoverStep(w, m.body.takeover);
+      w.close(start);
+      break;
+    }
     case undefined:
   }
   if (m.quotaBytes !== 0) w.uint64(232, m.quotaBytes);
 }
-const KNOWN_COMMAND: ReadonlySet<number> = new Set([1, 2, 31, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 28, 30, 35, 32, 33, 34, 29]);
+const KNOWN_COMMAND: ReadonlySet<number> = new Set([1, 2, 31, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 28, 30, 35, 32, 33, 34, 36, 29]);
 export function readCommand(r: Reader): Command {
   let format = 0;
   let id = 0n;
@@ -315,6 +325,12 @@ export function readCommand(r: Reader): Command {
       case 274: {
         const outer = r.enter();
         body = { case: 'stateHashVote', stateHashVote: readStateHashVote(r) };
+        r.leave(outer);
+        break;
+      }
+      case 290: {
+        const outer = r.enter();
+        body = { case: 'takeover', takeover: readTakeoverStep(r) };
         r.leave(outer);
         break;
       }
@@ -1177,3 +1193,477 @@ export function readUserPassword(r: Reader): UserPassword {
   }
   return { name, passwordHash };
 }
+
+export interface TakeoverRequest {
+  readonly phase: number;
+}
+export const EMPTY_TAKEOVER_REQUEST: TakeoverRequest = { phase: 0 };
+export function encodeTakeoverRequest(message: TakeoverRequest): Uint8Array {
+  return encode(message, writeTakeoverRequest);
+}
+export function decodeTakeoverRequest(bytes: Uint8Array): TakeoverRequest {
+  return decode(bytes, readTakeoverRequest);
+}
+export function writeTakeoverRequest(w: Writer, m: TakeoverRequest): void {
+  if (m.phase !== 0) w.int32(8, m.phase);
+}
+const KNOWN_TAKEOVER_REQUEST: ReadonlySet<number> = new Set([1]);
+export function readTakeoverRequest(r: Reader): TakeoverRequest {
+  let phase = 0;
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 8:
+        phase = r.int32();
+        break;
+      default:
+        r.skip(tag, 'TakeoverRequest', KNOWN_TAKEOVER_REQUEST);
+    }
+  }
+  return { phase };
+}
+
+export interface TakeoverResponse {
+  readonly state: TakeoverRow | undefined;
+  readonly revision: number;
+}
+export const EMPTY_TAKEOVER_RESPONSE: TakeoverResponse = { state: undefined, revision: 0 };
+export function encodeTakeoverResponse(message: TakeoverResponse): Uint8Array {
+  return encode(message, writeTakeoverResponse);
+}
+export function decodeTakeoverResponse(bytes: Uint8Array): TakeoverResponse {
+  return decode(bytes, readTakeoverResponse);
+}
+export function writeTakeoverResponse(w: Writer, m: TakeoverResponse): void {
+  if (m.state !== undefined) {
+    const start = w.open(10);
+    writeTakeoverRow(w, m.state);
+    w.close(start);
+  }
+  if (m.revision !== 0) w.int64(16, m.revision);
+}
+const KNOWN_TAKEOVER_RESPONSE: ReadonlySet<number> = new Set([1, 2]);
+export function readTakeoverResponse(r: Reader): TakeoverResponse {
+  let state: TakeoverRow | undefined;
+  let revision = 0;
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 10: {
+        const outer = r.enter();
+        state = readTakeoverRow(r);
+        r.leave(outer);
+        break;
+      }
+      case 16:
+        revision = r.int64();
+        break;
+      default:
+        r.skip(tag, 'TakeoverResponse', KNOWN_TAKEOVER_RESPONSE);
+    }
+  }
+  return { state, revision };
+}
+
+export interface TakeoverRow {
+  readonly phase: number;
+  readonly epoch: number;
+  readonly etcdClusterId: bigint;
+  readonly problem: string;
+}
+export const EMPTY_TAKEOVER_ROW: TakeoverRow = { phase: 0, epoch: 0, etcdClusterId: 0n, problem: '' };
+export function encodeTakeoverRow(message: TakeoverRow): Uint8Array {
+  return encode(message, writeTakeoverRow);
+}
+export function decodeTakeoverRow(bytes: Uint8Array): TakeoverRow {
+  return decode(bytes, readTakeoverRow);
+}
+export function writeTakeoverRow(w: Writer, m: TakeoverRow): void {
+  if (m.phase !== 0) w.int32(8, m.phase);
+  if (m.epoch !== 0) w.uint32(16, m.epoch);
+  if (m.etcdClusterId !== 0n) w.bigint(24, m.etcdClusterId);
+  if (m.problem !== '') w.text(34, m.problem);
+}
+const KNOWN_TAKEOVER_ROW: ReadonlySet<number> = new Set([1, 2, 3, 4]);
+export function readTakeoverRow(r: Reader): TakeoverRow {
+  let phase = 0;
+  let epoch = 0;
+  let etcdClusterId = 0n;
+  let problem = '';
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 8:
+        phase = r.int32();
+        break;
+      case 16:
+        epoch = r.uint32();
+        break;
+      case 24:
+        etcdClusterId = r.uint64Big();
+        break;
+      case 34:
+        problem = r.text();
+        break;
+      default:
+        r.skip(tag, 'TakeoverRow', KNOWN_TAKEOVER_ROW);
+    }
+  }
+  return { phase, epoch, etcdClusterId, problem };
+}
+
+export interface TakeoverStep {
+  readonly epoch: number;
+  readonly step:
+    | { readonly case: 'enter'; readonly enter: PhaseChange }
+    | { readonly case: 'revision'; readonly revision: CopiedRevision }
+    | { readonly case: 'leases'; readonly leases: CopiedLeases }
+    | { readonly case: 'auth'; readonly auth: CopiedAuth }
+    | undefined;
+}
+export const EMPTY_TAKEOVER_STEP: TakeoverStep = { epoch: 0, step: undefined };
+export function encodeTakeoverStep(message: TakeoverStep): Uint8Array {
+  return encode(message, writeTakeoverStep);
+}
+export function decodeTakeoverStep(bytes: Uint8Array): TakeoverStep {
+  return decode(bytes, readTakeoverStep);
+}
+export function writeTakeoverStep(w: Writer, m: TakeoverStep): void {
+  if (m.epoch !== 0) w.uint32(8, m.epoch);
+  switch (m.step?.case) {
+    case 'enter': {
+      const start = w.open(18);
+      writePhaseChange(w, m.step.enter);
+      w.close(start);
+      break;
+    }
+    case 'revision': {
+      const start = w.open(26);
+      writeCopiedRevision(w, m.step.revision);
+      w.close(start);
+      break;
+    }
+    case 'leases': {
+      const start = w.open(34);
+      writeCopiedLeases(w, m.step.leases);
+      w.close(start);
+      break;
+    }
+    case 'auth': {
+      const start = w.open(42);
+      writeCopiedAuth(w, m.step.auth);
+      w.close(start);
+      break;
+    }
+    case undefined:
+  }
+}
+const KNOWN_TAKEOVER_STEP: ReadonlySet<number> = new Set([1, 2, 3, 4, 5]);
+export function readTakeoverStep(r: Reader): TakeoverStep {
+  let epoch = 0;
+  let step: TakeoverStep['step'];
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 8:
+        epoch = r.uint32();
+        break;
+      case 18: {
+        const outer = r.enter();
+        step = { case: 'enter', enter: readPhaseChange(r) };
+        r.leave(outer);
+        break;
+      }
+      case 26: {
+        const outer = r.enter();
+        step = { case: 'revision', revision: readCopiedRevision(r) };
+        r.leave(outer);
+        break;
+      }
+      case 34: {
+        const outer = r.enter();
+        step = { case: 'leases', leases: readCopiedLeases(r) };
+        r.leave(outer);
+        break;
+      }
+      case 42: {
+        const outer = r.enter();
+        step = { case: 'auth', auth: readCopiedAuth(r) };
+        r.leave(outer);
+        break;
+      }
+      default:
+        r.skip(tag, 'TakeoverStep', KNOWN_TAKEOVER_STEP);
+    }
+  }
+  return { epoch, step };
+}
+
+export interface PhaseChange {
+  readonly phase: number;
+  readonly problem: string;
+}
+export const EMPTY_PHASE_CHANGE: PhaseChange = { phase: 0, problem: '' };
+export function encodePhaseChange(message: PhaseChange): Uint8Array {
+  return encode(message, writePhaseChange);
+}
+export function decodePhaseChange(bytes: Uint8Array): PhaseChange {
+  return decode(bytes, readPhaseChange);
+}
+export function writePhaseChange(w: Writer, m: PhaseChange): void {
+  if (m.phase !== 0) w.int32(8, m.phase);
+  if (m.problem !== '') w.text(18, m.problem);
+}
+const KNOWN_PHASE_CHANGE: ReadonlySet<number> = new Set([1, 2]);
+export function readPhaseChange(r: Reader): PhaseChange {
+  let phase = 0;
+  let problem = '';
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 8:
+        phase = r.int32();
+        break;
+      case 18:
+        problem = r.text();
+        break;
+      default:
+        r.skip(tag, 'PhaseChange', KNOWN_PHASE_CHANGE);
+    }
+  }
+  return { phase, problem };
+}
+
+export interface CopiedRevision {
+  readonly revision: number;
+  readonly changes: readonly CopiedChange[];
+}
+export const EMPTY_COPIED_REVISION: CopiedRevision = { revision: 0, changes: [] };
+export function encodeCopiedRevision(message: CopiedRevision): Uint8Array {
+  return encode(message, writeCopiedRevision);
+}
+export function decodeCopiedRevision(bytes: Uint8Array): CopiedRevision {
+  return decode(bytes, readCopiedRevision);
+}
+export function writeCopiedRevision(w: Writer, m: CopiedRevision): void {
+  if (m.revision !== 0) w.int64(8, m.revision);
+  for (const item of m.changes) {
+    const start = w.open(18);
+    writeCopiedChange(w, item);
+    w.close(start);
+  }
+}
+const KNOWN_COPIED_REVISION: ReadonlySet<number> = new Set([1, 2]);
+export function readCopiedRevision(r: Reader): CopiedRevision {
+  let revision = 0;
+  const changes: CopiedChange[] = [];
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 8:
+        revision = r.int64();
+        break;
+      case 18: {
+        const outer = r.enter();
+        changes.push(readCopiedChange(r));
+        r.leave(outer);
+        break;
+      }
+      default:
+        r.skip(tag, 'CopiedRevision', KNOWN_COPIED_REVISION);
+    }
+  }
+  return { revision, changes };
+}
+
+export interface CopiedChange {
+  readonly key: string;
+  readonly value: Uint8Array;
+  readonly lease: bigint;
+  readonly isDelete: boolean;
+}
+export const EMPTY_COPIED_CHANGE: CopiedChange = { key: '', value: EMPTY_BYTES, lease: 0n, isDelete: false };
+export function encodeCopiedChange(message: CopiedChange): Uint8Array {
+  return encode(message, writeCopiedChange);
+}
+export function decodeCopiedChange(bytes: Uint8Array): CopiedChange {
+  return decode(bytes, readCopiedChange);
+}
+export function writeCopiedChange(w: Writer, m: CopiedChange): void {
+  if (m.key !== '') w.byteString(10, m.key);
+  if (m.value.length !== 0) w.bytes(18, m.value);
+  if (m.lease !== 0n) w.bigint(24, m.lease);
+  if (m.isDelete) w.bool(32, m.isDelete);
+}
+const KNOWN_COPIED_CHANGE: ReadonlySet<number> = new Set([1, 2, 3, 4]);
+export function readCopiedChange(r: Reader): CopiedChange {
+  let key = '';
+  let value: Uint8Array = EMPTY_BYTES;
+  let lease = 0n;
+  let isDelete = false;
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 10:
+        key = r.byteString();
+        break;
+      case 18:
+        value = r.bytes();
+        break;
+      case 24:
+        lease = r.int64Big();
+        break;
+      case 32:
+        isDelete = r.bool();
+        break;
+      default:
+        r.skip(tag, 'CopiedChange', KNOWN_COPIED_CHANGE);
+    }
+  }
+  return { key, value, lease, isDelete };
+}
+
+export interface CopiedLeases {
+  readonly leases: readonly CopiedLease[];
+}
+export const EMPTY_COPIED_LEASES: CopiedLeases = { leases: [] };
+export function encodeCopiedLeases(message: CopiedLeases): Uint8Array {
+  return encode(message, writeCopiedLeases);
+}
+export function decodeCopiedLeases(bytes: Uint8Array): CopiedLeases {
+  return decode(bytes, readCopiedLeases);
+}
+export function writeCopiedLeases(w: Writer, m: CopiedLeases): void {
+  for (const item of m.leases) {
+    const start = w.open(10);
+    writeCopiedLease(w, item);
+    w.close(start);
+  }
+}
+const KNOWN_COPIED_LEASES: ReadonlySet<number> = new Set([1]);
+export function readCopiedLeases(r: Reader): CopiedLeases {
+  const leases: CopiedLease[] = [];
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 10: {
+        const outer = r.enter();
+        leases.push(readCopiedLease(r));
+        r.leave(outer);
+        break;
+      }
+      default:
+        r.skip(tag, 'CopiedLeases', KNOWN_COPIED_LEASES);
+    }
+  }
+  return { leases };
+}
+
+export interface CopiedLease {
+  readonly ID: bigint;
+  readonly TTL: number;
+}
+export const EMPTY_COPIED_LEASE: CopiedLease = { ID: 0n, TTL: 0 };
+export function encodeCopiedLease(message: CopiedLease): Uint8Array {
+  return encode(message, writeCopiedLease);
+}
+export function decodeCopiedLease(bytes: Uint8Array): CopiedLease {
+  return decode(bytes, readCopiedLease);
+}
+export function writeCopiedLease(w: Writer, m: CopiedLease): void {
+  if (m.ID !== 0n) w.bigint(8, m.ID);
+  if (m.TTL !== 0) w.int64(16, m.TTL);
+}
+const KNOWN_COPIED_LEASE: ReadonlySet<number> = new Set([1, 2]);
+export function readCopiedLease(r: Reader): CopiedLease {
+  let ID = 0n;
+  let TTL = 0;
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 8:
+        ID = r.int64Big();
+        break;
+      case 16:
+        TTL = r.int64();
+        break;
+      default:
+        r.skip(tag, 'CopiedLease', KNOWN_COPIED_LEASE);
+    }
+  }
+  return { ID, TTL };
+}
+
+export interface CopiedAuth {
+  readonly rows: readonly CopiedRow[];
+}
+export const EMPTY_COPIED_AUTH: CopiedAuth = { rows: [] };
+export function encodeCopiedAuth(message: CopiedAuth): Uint8Array {
+  return encode(message, writeCopiedAuth);
+}
+export function decodeCopiedAuth(bytes: Uint8Array): CopiedAuth {
+  return decode(bytes, readCopiedAuth);
+}
+export function writeCopiedAuth(w: Writer, m: CopiedAuth): void {
+  for (const item of m.rows) {
+    const start = w.open(10);
+    writeCopiedRow(w, item);
+    w.close(start);
+  }
+}
+const KNOWN_COPIED_AUTH: ReadonlySet<number> = new Set([1]);
+export function readCopiedAuth(r: Reader): CopiedAuth {
+  const rows: CopiedRow[] = [];
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 10: {
+        const outer = r.enter();
+        rows.push(readCopiedRow(r));
+        r.leave(outer);
+        break;
+      }
+      default:
+        r.skip(tag, 'CopiedAuth', KNOWN_COPIED_AUTH);
+    }
+  }
+  return { rows };
+}
+
+export interface CopiedRow {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+}
+export const EMPTY_COPIED_ROW: CopiedRow = { key: EMPTY_BYTES, value: EMPTY_BYTES };
+export function encodeCopiedRow(message: CopiedRow): Uint8Array {
+  return encode(message, writeCopiedRow);
+}
+export function decodeCopiedRow(bytes: Uint8Array): CopiedRow {
+  return decode(bytes, readCopiedRow);
+}
+export function writeCopiedRow(w: Writer, m: CopiedRow): void {
+  if (m.key.length !== 0) w.bytes(10, m.key);
+  if (m.value.length !== 0) w.bytes(18, m.value);
+}
+const KNOWN_COPIED_ROW: ReadonlySet<number> = new Set([1, 2]);
+export function readCopiedRow(r: Reader): CopiedRow {
+  let key: Uint8Array = EMPTY_BYTES;
+  let value: Uint8Array = EMPTY_BYTES;
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 10:
+        key = r.bytes();
+        break;
+      case 18:
+        value = r.bytes();
+        break;
+      default:
+        r.skip(tag, 'CopiedRow', KNOWN_COPIED_ROW);
+    }
+  }
+  return { key, value };
+}
+
+const TakeoverRequest: Method<TakeoverRequest, TakeoverResponse> = {
+  path: '/keelson.Takeover/Request',
+  requestStream: false,
+  responseStream: false,
+  encodeRequest: encodeTakeoverRequest,
+  decodeRequest: decodeTakeoverRequest,
+  encodeResponse: encodeTakeoverResponse,
+  decodeResponse: decodeTakeoverResponse,
+};
+/** The methods of the service keelson.Takeover. */
+export const TakeoverService = {
+  Request: TakeoverRequest,
+} as const;

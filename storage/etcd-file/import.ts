@@ -50,10 +50,7 @@ export async function* importRows(
     leases += rows.length;
     yield rows.map(leaseOp);
   }
-  for (const bucket of options.dropAuth ? [] : AUTH_BUCKETS) {
-    for await (const rows of file.rows(bucket))
-      yield rows.filter((row) => isAuthRow(bucket, row)).map((row) => authOp(bucket, row));
-  }
+  if (!options.dropAuth) yield* importAuthRows(file);
   const history = new History();
   let batch: BackendOp[] = [];
   let bytes = 0;
@@ -75,6 +72,14 @@ export async function* importRows(
   if (last.compactRevision > 0) batch.push(compactRow(last.compactRevision));
   yield batch;
   return { ...last, revisions: history.rows, leases };
+}
+
+/** Converts the users and roles of an etcd file to batches of backend rows. Errors: EtcdFileError; DiskError. */
+export async function* importAuthRows(file: BoltReader): AsyncGenerator<readonly BackendOp[], void> {
+  for (const bucket of AUTH_BUCKETS) {
+    for await (const rows of file.rows(bucket))
+      yield rows.filter((row) => isAuthRow(bucket, row)).map((row) => authOp(bucket, row));
+  }
 }
 
 function raised(revision: number): { readonly revision: number; readonly compactRevision: number } {

@@ -30,6 +30,11 @@ export class Lessor {
     return undefined;
   }
 
+  /** Creates a lease that another store has granted, or corrects its TTL. */
+  set(id: bigint, ttlSeconds: number): void {
+    this.#leases.set(id, { ttlSeconds, keys: this.#leases.get(id)?.keys ?? new Set() });
+  }
+
   /** Removes a lease. Its keys must already be deleted. */
   revoke(id: bigint): void {
     this.#leases.delete(id);

@@ -3,7 +3,7 @@ import type { Index, MemberId, Revision, Term } from '../../base/brand.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
 import { COMMAND_FORMAT, type CommandBody, type OpenedCommand, openCommand } from '../../proto/command.ts';
-import type { Identity } from '../../proto/gen/command.ts';
+import type { Identity, TakeoverRow } from '../../proto/gen/command.ts';
 import type { Member, RangeRequest, TxnRequest } from '../../proto/gen/etcd.ts';
 import { decodeConfChange } from '../../raft/conf-change.ts';
 import type { ConfChange, ConfState, Entry } from '../../raft/types.ts';
@@ -25,6 +25,7 @@ import { applyLeaseRevoke } from './commands/lease-revoke.ts';
 import { applyConfChange, applyMemberRecord } from './commands/member.ts';
 import { applyPut } from './commands/put.ts';
 import { applyStateHashMark, applyStateHashVote } from './commands/state-hash.ts';
+import { applyTakeover } from './commands/takeover.ts';
 import { applyTxn, txnNeeds } from './commands/txn.ts';
 import type { ActiveAlarm, Applied, Checkpoint, EntryWrites, Machine, RangePlan } from './machine.ts';
 import { checkCommand } from './permitted.ts';
@@ -96,6 +97,10 @@ export class ReplicatedMachine implements Machine {
 
   get stateHash(): StateHashView {
     return this.#state.stateHash;
+  }
+
+  get takeover(): TakeoverRow {
+    return this.#state.takeover;
   }
 
   needs(entry: Entry): readonly RevisionPair[] {
@@ -307,6 +312,8 @@ function dispatch(state: State, body: CommandBody, values: readonly Uint8Array[]
       return applyMemberRecord(state, body);
     case 'alarm':
       return applyAlarm(state, body.alarm);
+    case 'takeover':
+      return applyTakeover(state, body.takeover);
     case 'clusterFormat':
       return { ...applyClusterFormat(state, body.clusterFormat), isUnhashed: true };
     case 'stateHashMark':

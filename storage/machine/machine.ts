@@ -1,7 +1,7 @@
 import type { Index, MemberId, Revision, Term } from '../../base/brand.ts';
 import type { StoreError } from '../../base/store-error.ts';
 import type { CommandBody } from '../../proto/command.ts';
-import type { Identity, LeaseTimes } from '../../proto/gen/command.ts';
+import type { Identity, LeaseTimes, TakeoverRow } from '../../proto/gen/command.ts';
 import type {
   CompactionResponse,
   DeleteRangeResponse,
@@ -53,6 +53,8 @@ export type Outcome =
   /** A change of users, roles or permissions. The response has no other content. */
   | { readonly type: 'auth' }
   | { readonly type: 'leaseTimes'; readonly times: LeaseTimes }
+  /** The store has taken over from etcd. */
+  | { readonly type: 'switched' }
   | { readonly type: 'none' }
   | { readonly type: 'error'; readonly error: StoreError };
 
@@ -118,6 +120,8 @@ export interface Machine {
   /** The newest command format that all members understand, and so the newest that may be proposed. */
   readonly clusterFormat: number;
   readonly stateHash: StateHashView;
+  /** The state of the takeover that founded this store, or the phase NONE. */
+  readonly takeover: TakeoverRow;
 
   /**
    * Returns the old revisions that apply() needs for this entry, usually none. The driver fetches them as for a

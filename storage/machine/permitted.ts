@@ -35,6 +35,7 @@ export function checkCommand(state: State, identity: Identity | undefined, body:
     case 'compaction':
     case 'alarm':
     case 'leaseTimes':
+    case 'takeover':
     case 'clusterFormat':
     case 'stateHashMark':
     case 'stateHashVote':

@@ -1,6 +1,7 @@
 import { StoreError } from '../../base/store-error.ts';
 import type { CommandBody } from '../../proto/command.ts';
 import type { PutRequest, RequestOp, TxnRequest } from '../../proto/gen/etcd.ts';
+import { changesCopy, followsEtcd } from './commands/takeover.ts';
 import type { State } from './state.ts';
 
 /** The quota overhead per key and the quota cost of a lease. Source: etcd server/storage/quota.go. */
@@ -26,11 +27,13 @@ export function usedBytes({ store, lessor }: Pick<State, 'store' | 'lessor'>): n
 /**
  * Returns the error for a command that must not be applied: CORRUPT under a cluster-wide corruption alarm; NO_SPACE
  * under a NOSPACE alarm or if the command would exceed its proposer's quota. Unlike in etcd, a rejected write has no
- * effect.
+ * effect. UNKNOWN for a change to a copy of etcd.
  * Source: etcd's applierV3Corrupt, applierV3Capped and quotaApplierV3.
  */
 export function refusalOf(state: State, body: CommandBody, quotaBytes: number): StoreError | undefined {
   const { alarms } = state;
+  if (followsEtcd(state.takeover) && changesCopy(body))
+    return new StoreError('UNKNOWN', 'until the takeover has switched, make this change in etcd');
   if (alarms.isCorrupt && KEY_VALUE_COMMANDS.has(body.case)) return new StoreError('CORRUPT');
   if (!alarms.isFull && quotaBytes === 0) return undefined;
   const cost = costOf(body);

@@ -1,7 +1,13 @@
 import type { MemberId } from '../../base/brand.ts';
 import { hexOf, utf8Text } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
-import { decodeAlarmChange, decodeConfRow, decodeLeaseRow, decodeStateHashRow } from '../../proto/gen/command.ts';
+import {
+  decodeAlarmChange,
+  decodeConfRow,
+  decodeLeaseRow,
+  decodeStateHashRow,
+  decodeTakeoverRow,
+} from '../../proto/gen/command.ts';
 import { decodeMember } from '../../proto/gen/etcd.ts';
 import { WireError } from '../../proto/reader.ts';
 import type { ConfState } from '../../raft/types.ts';
@@ -110,6 +116,7 @@ class Restore implements MachineRestore {
       state.appliedTerm = applied.term;
     } else if (isNamed(key, META.conf)) state.membership.conf = confOf(value);
     else if (isNamed(key, META.stateHash)) state.stateHash.restore(decodeStateHashRow(value));
+    else if (isNamed(key, META.takeover)) state.takeover = decodeTakeoverRow(value);
     else if (isNamed(key, META.clusterFormat)) {
       if (value.length !== 8) return false;
       state.clusterFormat = readUint64(value, 0);

@@ -4,7 +4,9 @@ import {
   encodeConfRow,
   encodeLeaseRow,
   encodeStateHashRow,
+  encodeTakeoverRow,
   type StateHashRow,
+  type TakeoverRow,
 } from '../../proto/gen/command.ts';
 import { encodeMember, type Member } from '../../proto/gen/etcd.ts';
 import type { ConfState } from '../../raft/types.ts';
@@ -26,6 +28,8 @@ export const META = {
   clusterFormat: utf8Bytes('clusterFormat'),
   /** A StateHashRow. */
   stateHash: utf8Bytes('stateHash'),
+  /** A TakeoverRow, if a takeover founded the store. */
+  takeover: utf8Bytes('takeover'),
 } as const;
 
 /** The key prefix of the `meta` rows for removed members. The member id follows it. */
@@ -56,6 +60,10 @@ export function clusterFormatRow(format: number): BackendOp {
 
 export function stateHashRow(row: StateHashRow): BackendOp {
   return { op: 'put', space: 'meta', key: META.stateHash, value: encodeStateHashRow(row) };
+}
+
+export function takeoverRow(row: TakeoverRow): BackendOp {
+  return { op: 'put', space: 'meta', key: META.takeover, value: encodeTakeoverRow(row) };
 }
 
 export function leaseRow(id: bigint, ttlSeconds: number): BackendOp {

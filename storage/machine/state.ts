@@ -1,4 +1,5 @@
 import { FIRST_COMMAND_FORMAT } from '../../proto/command.ts';
+import { EMPTY_TAKEOVER_ROW } from '../../proto/gen/command.ts';
 import { AuthStore } from '../auth/auth-store.ts';
 import type { BackendOp } from '../backend/backend.ts';
 import { Lessor } from '../lease/lessor.ts';
@@ -15,11 +16,12 @@ export class State {
   readonly store = new Store(this.lessor);
   readonly compaction = new Compaction(this.store);
   readonly membership = new Membership();
-  readonly auth = new AuthStore();
+  auth = new AuthStore();
   readonly alarms = new Alarms();
   readonly stateHash = new StateHash();
   /** Commands beyond this format must not be proposed yet. */
   clusterFormat = FIRST_COMMAND_FORMAT;
+  takeover = EMPTY_TAKEOVER_ROW;
   applied = 0;
   appliedTerm = 0;
   /** Pending backend writes, in order. */

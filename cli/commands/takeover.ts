@@ -1,0 +1,47 @@
+import { Command } from 'commander';
+import { CREDENTIAL_FLAGS } from '../../config/snapshot-flags.ts';
+import { parseFlags } from '../../config/values.ts';
+import { addSettings } from '../flags/add-flags.ts';
+import { connectionOf, REPLACE_FLAGS } from '../flags/cluster-flags.ts';
+import { addOutput } from './output.ts';
+
+const FLAGS = {
+  endpoints: { ...REPLACE_FLAGS.endpoints, help: "client URLs of Keelson's members" },
+  ...CREDENTIAL_FLAGS,
+} as const;
+
+/** `keelson takeover`: controls members that were started with --takeover-endpoints. */
+export function takeoverCommand(): Command {
+  return new Command('takeover')
+    .summary('switch from a running etcd to the members that follow it')
+    .description(
+      'Members that are started with --takeover-endpoints copy a running etcd and forward writes to it. Move all clients to the members, then switch. Every command can be interrupted and repeated.',
+    )
+    .addCommand(subcommand('status', 'takeoverStatus').description('show which store decides the writes'))
+    .addCommand(subcommand('switch', 'switchTakeover').description('fence etcd, and let the members decide the writes'))
+    .addCommand(subcommand('abandon', 'abandonTakeover').description('stay on etcd for good, and lift its fence'))
+    .addCommand(freezeCommand());
+}
+
+function subcommand(name: string, action: 'takeoverStatus' | 'switchTakeover' | 'abandonTakeover'): Command {
+  const command = new Command(name).allowExcessArguments(false);
+  const given = addSettings(command, FLAGS);
+  const print = addOutput(command);
+  return command.action(async () => {
+    const members = connectionOf(parseFlags(FLAGS, given));
+    const control = await import('../../takeover/control.ts');
+    const status = await control[action](members);
+    print(status, `${status.phase}, revision ${status.revision}: ${control.describeTakeover(status)}`);
+  });
+}
+
+function freezeCommand(): Command {
+  const command = new Command('freeze').description('stop all writes to the members, for the way back to etcd');
+  const given = addSettings(command.allowExcessArguments(false), FLAGS);
+  const print = addOutput(command);
+  return command.action(async () => {
+    const members = connectionOf(parseFlags(FLAGS, given));
+    const revision = await (await import('../../takeover/control.ts')).freezeMembers(members);
+    print({ revision }, `frozen at revision ${revision}: save a snapshot, or undo this with etcdctl alarm disarm`);
+  });
+}
