@@ -12,6 +12,11 @@ export interface ApiServerOptions extends Omit<ServerSettings, 'clientCaPem' | '
   readonly bindAddress: string;
   /** The port to listen on. With 0, a free port is chosen. */
   readonly port: number;
+  /**
+   * Frees the port from another server. It is called when this one is ready, so that clients are refused only briefly.
+   * The process must end if it fails.
+   */
+  readonly takePort?: ((host: string, port: number) => Promise<void>) | undefined;
   /** The TLS settings, including the CA that verifies client certificates. */
   readonly tls: ServingTls & { readonly clientCa: string };
   /** Lets a standby take over the controllers as soon as their server exits. Absent: it waits for the lease. */
@@ -55,13 +60,14 @@ export interface ApiServer {
  * kin.
  */
 export async function startApiServer(options: ApiServerOptions): Promise<ApiServer> {
-  const { bindAddress, port, tls, logger, ownRoutes } = options;
+  const { bindAddress, port, tls, logger, ownRoutes, takePort } = options;
   const clock = options.storeClock ?? options.clock;
   const quorum = options.monitorsQuorum
     ? new QuorumMonitor({ ...options, clock, readyMs: options.tuning?.storeReadyMs })
     : undefined;
   const core = buildServerCore({ ...options, quorum, clientCaPem: tls.clientCa });
   options.collectProcess?.(core.metrics);
+  if (takePort !== undefined) await core.start(port, options.presence?.(port)).then(() => takePort(bindAddress, port));
   const socket = await serveApi({
     ...options.tuning,
     handler:
@@ -76,7 +82,8 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
       quorum?.stop();
     },
   });
-  const ready = core.start(socket.port, options.presence?.(socket.port));
+  // The previous server has removed the address from the endpoints.
+  const ready = takePort ? core.announce() : core.start(socket.port, options.presence?.(socket.port));
   // Callers that do not wait for it can poll /readyz.
   ready.then(() => quorum?.start(socket.dismissClients)).catch(() => undefined);
   return {

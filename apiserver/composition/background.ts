@@ -44,6 +44,8 @@ export interface BackgroundParts {
 export interface Background {
   /** Resolves when the caches are filled and the default objects exist. */
   readonly ready: Promise<void>;
+  /** Renews this server's endpoint now. */
+  announce?(): Promise<void>;
   /** Removes this server from the endpoints of the Service `kubernetes`. */
   leave(): Promise<void>;
   close(): Promise<void>;
@@ -142,6 +144,7 @@ export function startBackground(
   void keepPublishing(createPausesReport(paused), reporter);
   return {
     ready: start(),
+    announce: () => ownService.run(),
     leave,
     close: async () => {
       await leave();

@@ -60,6 +60,8 @@ export interface ServerCore {
    * default objects exist, which /readyz also reports.
    */
   start(port: number, presence?: Presence): Promise<void>;
+  /** Puts the started server into the endpoints of the Service `kubernetes` without waiting for the next renewal. */
+  announce(): Promise<void>;
   /** Switches to other issuers once they have been discovered. */
   useIssuers: RemoteIdentity['useIssuers'];
   /** Replaces the authorizers. Errors: Error if one needs a restart, in which case nothing changes. */
@@ -199,6 +201,7 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
     audit,
     handle,
     start: (port, presence) => life.start(port, presence),
+    announce: () => life.announce(),
     retire: () => life.retire(),
     stop: () => life.stop(),
     close,

@@ -37,6 +37,10 @@ export class ServerLife {
     logger.info({}, 'ready');
   }
 
+  async announce(): Promise<void> {
+    await this.#background?.announce?.();
+  }
+
   /** Aborted when the shutdown begins. */
   get retiring(): AbortSignal {
     return this.#retiring.signal;

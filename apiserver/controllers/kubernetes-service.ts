@@ -52,12 +52,12 @@ export class KubernetesService {
 
   /** Resolves after the first attempt, whatever its outcome. Attempts continue until `close`. */
   start(): Promise<void> {
-    this.#stop = every(this.#options.clock, CONTROLLER_LIMITS.apiServerLeaseRenewMs, () => void this.#run());
-    return this.#run();
+    this.#stop = every(this.#options.clock, CONTROLLER_LIMITS.apiServerLeaseRenewMs, () => void this.run());
+    return this.run();
   }
 
   /** Runs one attempt at a time, because with an unreachable store an attempt outlasts the interval. */
-  #run(): Promise<void> {
+  run(): Promise<void> {
     this.#running ??= this.#reconcile()
       .catch((error: unknown) => this.#services.onError('maintaining the Service kubernetes', error))
       .finally(() => {

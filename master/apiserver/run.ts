@@ -33,6 +33,7 @@ export interface RunOptions extends Supervision {
   /** Defaults to the keys in --cert-dir. */
   readonly keys?: ClusterKeys;
   readonly ownRoutes?: ApiServerOptions['ownRoutes'];
+  readonly takePort?: ApiServerOptions['takePort'];
   /** Changes what the audit log records. */
   readonly wrapAudit?: (audit: AuditSettings) => AuditSettings;
   readonly interceptor?: ApiServerOptions['interceptor'];
@@ -115,6 +116,7 @@ function plainOptions(settings: ApiServerSettings, options: RunOptions) {
     storePrefix: settings.storePrefix,
     bindAddress: settings.bindAddress,
     port: settings.port,
+    takePort: options.takePort,
     presence: (port) => presenceOf(settings, port),
     compactionIntervalMs: settings.compactionIntervalMs,
     anonymous: settings.authentication.anonymous,
