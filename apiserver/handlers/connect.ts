@@ -1,10 +1,12 @@
+import { authorityOf } from '../admission/extensions/service-endpoint.ts';
 import { badRequest } from '../errors.ts';
 import { clusterOf } from '../registry/cluster.ts';
-import type { Connect, ConnectRequest } from '../registry/subresource.ts';
+import type { Connect, ConnectRequest, Destination } from '../registry/subresource.ts';
 import { textAt } from '../scheme/json.ts';
 import { encodePath } from '../scheme/url-path.ts';
 import { optionsOf, queryOf } from './connect-options.ts';
-import { passedOn, sendOn, textOf } from './forward.ts';
+import { sendOn, textOf } from './forward.ts';
+import { type ProxyRoute, proxiedReply } from './proxied-page.ts';
 import type { Reply } from './reply.ts';
 import { placeOf, type ResourceCall } from './resource-call.ts';
 import { tunnel } from './tunnel.ts';
@@ -28,9 +30,16 @@ export async function connect(call: ResourceCall, to: Connect, path: string): Pr
   if ('text' in destination) return writtenReply(call, destination);
   if (call.wantsUpgrade && to.type !== 'read') return tunnel(call, destination);
   if (to.type === 'stream') throw badRequest('Upgrade request required');
-  if (to.type === 'proxy' && path === '') return toDirectory(call);
+  if (to.type === 'proxy' && path === '' && (call.method === 'GET' || call.method === 'HEAD')) return toDirectory(call);
   const { response } = await sendOn(call, destination);
-  return to.type === 'read' ? textOf(response) : passedOn(response);
+  return to.type === 'read' ? textOf(response) : proxiedReply(response, routeOf(call, destination));
+}
+
+function routeOf(call: ResourceCall, { host, port }: Destination): ProxyRoute {
+  const { namespace, name } = placeOf(call);
+  const prefix = `/api/v1/${namespace === '' ? '' : `namespaces/${namespace}/`}${call.definition.plural}/${name}/proxy`;
+  const authority = authorityOf({ host, port: Number(port || 80) });
+  return { prefix: encodePath(prefix), hosts: [authority, authority.replace(/:(80|443)$/, ''), call.headers.host] };
 }
 
 /** Runs admission on the options of a CONNECT, and returns the query and path that they hold afterwards. */

@@ -40,8 +40,8 @@ function refusalOf(status: number, text: string): ApiError {
   });
 }
 
-/** Passes on another server's response, without the headers of its connection. */
-export function passedOn(answer: IncomingMessage): Reply {
+/** Passes on another server's response, without the headers of its connection. `body` must read `answer`. */
+export function passedOn(answer: IncomingMessage, body: AsyncIterable<Buffer> = answer): Reply {
   const headers: Record<string, string | readonly string[]> = {};
   const named = (answer.headers.connection ?? '').toLowerCase().split(',');
   // This server adds its own date, and HTTP/2 forbids a length on a 204.
@@ -49,15 +49,15 @@ export function passedOn(answer: IncomingMessage): Reply {
   if (answer.statusCode === 204) dropped.add('content-length');
   for (const [name, value] of Object.entries(answer.headers))
     if (value !== undefined && !HOP_BY_HOP.has(name) && !dropped.has(name)) headers[name] = value;
-  return { type: 'stream', status: answer.statusCode ?? 502, headers, run: (sink) => copy(answer, sink) };
+  return { type: 'stream', status: answer.statusCode ?? 502, headers, run: (sink) => copy(answer, sink, body) };
 }
 
-async function copy(answer: IncomingMessage, sink: Sink): Promise<void> {
+async function copy(answer: IncomingMessage, sink: Sink, body: AsyncIterable<Buffer> = answer): Promise<void> {
   const stop = (): void => void answer.destroy();
   sink.closed.addEventListener('abort', stop);
   if (sink.closed.aborted) stop();
   try {
-    for await (const chunk of answer as AsyncIterable<Buffer>) if (!sink.write(chunk)) await sink.drained();
+    for await (const chunk of body) if (!sink.write(chunk)) await sink.drained();
   } catch {
     // The other server failed mid-response. The client must not mistake the partial body for a complete one.
     sink.destroy();

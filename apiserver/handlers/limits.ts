@@ -34,6 +34,8 @@ export const HANDLER_LIMITS = {
    * The longest error text of another server that is passed on. Source: apiserver registry/generic/rest maxReadLength.
    */
   maxForeignErrorBytes: 50_000,
+  /** The proxy holds back this much of an unfinished HTML tag. The links of a longer one may stay unchanged. */
+  maxHeldTagBytes: 8 * 1024,
 } as const;
 
 assert(HANDLER_LIMITS.lastBookmarkMs < HANDLER_LIMITS.bookmarkIntervalMs, 'the last bookmark is an extra one');
