@@ -2,7 +2,7 @@
 // field does not compile. Reading a field by its name (`textAt(value, 'spec', 'replicas')`) is for JSON that no type
 // describes: only the modules and files here may do it.
 import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, posix } from 'node:path';
 
 const READS_UNKNOWN_JSON = {
   scheme: 'bodies before they are decoded',
@@ -18,16 +18,18 @@ const READS_UNKNOWN_JSON = {
   'authn/oidc': 'documents of identity providers',
   'authn/token-webhook.ts': 'answers of a webhook',
   'authz/webhook.ts': 'answers of a webhook',
+  'controllers/aggregated-reads.ts': 'errors of other API servers',
   'crd/conversion': 'answers of webhooks',
   'crd/scale.ts': 'fields of custom resources that a CRD names',
   'registry/own-writes.ts': 'the indexed fields that a definition names',
+  '../workloads/controllers/autoscaling/metrics-client.ts': 'responses of the metrics APIs',
 };
 
 const IMPORTS_READER = /import \{[^}]*\b(?:at|textAt)\b[^}]*\} from '[./]*(?:apiserver\/)?(?:scheme\/)?json\.ts'/;
 
 /** Returns one line for each file that reads fields by name without a reason in the table. @param {string} root */
 export function checkTypedReads(root) {
-  const places = Object.keys(READS_UNKNOWN_JSON).map((place) => `apiserver/${place}`);
+  const places = Object.keys(READS_UNKNOWN_JSON).map((place) => posix.join('apiserver', place));
   return ['apiserver', 'workloads']
     .flatMap((folder) => readdirSync(join(root, folder), { recursive: true }).map((path) => `${folder}/${path}`))
     .map((path) => path.replaceAll('\\', '/'))

@@ -1,3 +1,4 @@
+import type { Simulation } from '../apiserver/api/cluster-objects.ts';
 import type { ApiClient, ExtensionController } from '../apiserver/client/api-client.ts';
 import { programOf } from '../apiserver/client/programs.ts';
 import type { ControllerRecord } from '../apiserver/client/record.ts';
@@ -47,6 +48,7 @@ import { schedulerController } from './scheduler/scheduler.ts';
 
 /** What the controllers know about how their server is composed. */
 interface RecordSettings {
+  readonly simulation?: Simulation | undefined;
   readonly controllers: readonly string[];
   readonly nodes: NodeSettings;
 }
@@ -72,11 +74,15 @@ const RECORDS: Readonly<Record<WorkloadController, CreateRecords>> = {
   endpointslice: () => endpointSliceController(),
   endpointslicemirroring: () => endpointSliceMirroringController,
   'ephemeral-volume': () => ephemeralVolumeController,
-  horizontalpodautoscaling: ({ scales }) => autoscalingController(scales, simulatedUsage),
+  horizontalpodautoscaling: (client, { simulation }) =>
+    autoscalingController(client, simulation && ((pod, pods) => simulatedUsage(pod, pods, simulation))),
   job: () => [jobController, jobOrphansController],
   'node-ipam': (_, { nodes: { podNetworks } }) =>
     podNetworks.length > 0 ? nodeIpamController(podNetworks) : undefined,
-  'node-lifecycle': ({ clock }, { nodes }) => [nodeLifecycleController(clock, nodes), nodeEvictionController(nodes)],
+  'node-lifecycle': ({ clock }, { nodes, simulation }) => [
+    nodeLifecycleController(clock, nodes, simulation?.hasNode),
+    nodeEvictionController(nodes),
+  ],
   'persistentvolume-binder': () => claimBindingController,
   'persistentvolume-expander': () => expansionController,
   'persistentvolume-state': () => volumeStateController,

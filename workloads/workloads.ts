@@ -1,17 +1,17 @@
+import type { Simulation } from '../apiserver/api/cluster-objects.ts';
 import { node } from '../apiserver/api/core/node.ts';
 import { pod } from '../apiserver/api/core/pod.ts';
 import type { ApiClient, Extension, ExtensionController } from '../apiserver/client/api-client.ts';
 import { addonsController } from './addons/controller.ts';
 import type { AddonSettings } from './addons/settings.ts';
 import { DEFAULT_NODE_SETTINGS, type NodeSettings } from './node-settings.ts';
-import { API_SERVER_ADDRESS } from './nodes/addresses.ts';
 import { ingressAddresses, serviceAddresses } from './nodes/load-balancers.ts';
 import { podLog } from './nodes/logs.ts';
 import { type Measured, simulatedMetrics } from './nodes/metrics.ts';
 import { nodeHeartbeat } from './nodes/node-heartbeat.ts';
 import { simulatedNodes } from './nodes/node-objects.ts';
+import { simulationOf } from './nodes/own-nodes.ts';
 import { podRunner } from './nodes/pod-runner.ts';
-import { isSimulatedService } from './nodes/services.ts';
 import { volumeProvisioner } from './nodes/volumes.ts';
 import { workloadControllers } from './records.ts';
 
@@ -30,20 +30,20 @@ export interface WorkloadSettings {
 
 /** Returns the workload controllers, the scheduler and the simulated nodes as an extension of an API server. */
 export function workloads(settings: WorkloadSettings): Extension {
-  const simulates = settings.simulatedNodes > 0;
+  const simulation = settings.simulatedNodes > 0 ? simulationOf(settings.simulatedNodes) : undefined;
   return {
-    simulation: simulates ? { apiServerAddress: API_SERVER_ADDRESS, isSimulatedService } : undefined,
+    simulation,
     podLog,
     controllers: (client) => [
-      ...workloadControllers(client, { ...settings, nodes: settings.nodes ?? DEFAULT_NODE_SETTINGS }),
+      ...workloadControllers(client, { ...settings, simulation, nodes: settings.nodes ?? DEFAULT_NODE_SETTINGS }),
       ...(settings.addons === undefined ? [] : [{ record: addonsController(settings.addons) }]),
-      ...(simulates ? simulation(settings, client) : []),
+      ...(simulation ? simulators(settings, client) : []),
     ],
-    kinds: (client) => (simulates ? simulatedMetrics(measured(client)) : []),
+    kinds: (client) => (simulation ? simulatedMetrics(measured(client, simulation)) : []),
   };
 }
 
-function simulation(settings: WorkloadSettings, { clock }: ApiClient): readonly ExtensionController[] {
+function simulators(settings: WorkloadSettings, { clock }: ApiClient): readonly ExtensionController[] {
   const { simulatedNodes: count, simulationFile, entryPointMs } = settings;
   const nodes = simulatedNodes(count).map((one) => ({ ...one, entryPointMs }));
   const providers = [volumeProvisioner, serviceAddresses(), ingressAddresses];
@@ -51,8 +51,9 @@ function simulation(settings: WorkloadSettings, { clock }: ApiClient): readonly 
 }
 
 /** Returns the Pods and nodes whose usage is reported. */
-function measured({ informers, clock }: ApiClient): Measured {
+function measured({ informers, clock }: ApiClient, { hasNode }: Simulation): Measured {
   return {
+    hasNode,
     pods: async () => {
       const pods = informers.of(pod)?.cache;
       await pods?.ready();

@@ -1,7 +1,6 @@
 import type { Random } from '../../base/random.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import type { BuiltInKind, ClusterObjects } from '../api/cluster-objects.ts';
-import type { Simulation } from '../api/simulation.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
 import { notFound } from '../errors.ts';
 import type { Catalog } from '../registry/catalog.ts';
@@ -50,7 +49,6 @@ export interface AdmissionServices {
   /** The registry for the server's own writes. */
   readonly registry: Registry;
   readonly settings: AdmissionSettings;
-  readonly simulation?: Simulation | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly timers?: AdmissionTimers;

@@ -3,7 +3,7 @@ import type { CancelSignal } from '../../base/cancel.ts';
 import type { Received } from '../../client/http-response.ts';
 import { authorityOf, endpointOf } from '../admission/extensions/service-endpoint.ts';
 import type { APIService } from '../api/apiregistration/api-service.ts';
-import type { ClusterObjects } from '../api/cluster-objects.ts';
+import type { ClusterObjects, ServicePort } from '../api/cluster-objects.ts';
 import type { UserInfo } from '../request.ts';
 import { networkErrorText } from '../webhooks/network-error.ts';
 import { call, type Peer, sendRequest } from '../webhooks/outbound.ts';
@@ -65,6 +65,7 @@ export class RemoteClient {
     try {
       return await sendRequest(new URL(`https://${authority}`), peer, request);
     } catch (error) {
+      this.#objects.onCallFailure?.(serviceOf(api));
       throw new RemoteFailure(`https://${authority}${asked.path}`, networkErrorText(error as Error, authority));
     }
   }
@@ -82,23 +83,30 @@ export class RemoteClient {
       const { status, body } = await call(new URL(url), peer, request);
       return { url, status, text: body };
     } catch (error) {
+      this.#objects.onCallFailure?.(serviceOf(api));
       throw new RemoteFailure(url, (error as Error).message);
     }
   }
 
-  async #locate({ spec }: APIService): Promise<{ readonly authority: string; readonly peer: Peer }> {
-    const { namespace = '', name = '', port } = spec.service ?? {};
-    const endpoint = await endpointOf({ namespace, name, port: port ?? 443 }, this.#objects);
+  async #locate(api: APIService): Promise<{ readonly authority: string; readonly peer: Peer }> {
+    const { spec } = api;
+    const service = serviceOf(api);
+    const endpoint = await endpointOf(service, this.#objects);
     const authority = authorityOf(endpoint);
     const peer: Peer = {
       address: endpoint,
-      serverName: `${name}.${namespace}.svc`,
+      serverName: `${service.name}.${service.namespace}.svc`,
       isInsecure: spec.insecureSkipTLSVerify || (endpoint.isLocal === true && !spec.caBundle),
       ca: spec.caBundle ? Buffer.from(spec.caBundle, 'base64').toString() : undefined,
       ...this.#identity?.(),
     };
     return { authority, peer };
   }
+}
+
+function serviceOf({ spec }: APIService): ServicePort {
+  const { namespace = '', name = '', port } = spec.service ?? {};
+  return { namespace, name, port: port ?? 443 };
 }
 
 /** Source: kube-aggregator, the identity of its own requests. */

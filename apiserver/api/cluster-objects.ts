@@ -6,6 +6,30 @@ export interface ClusterObjects {
   find<T>(kind: BuiltInKind, namespace: string, name: string): Promise<T | undefined>;
   /** Lists the objects of one namespace or of all, from the watch cache once it is filled. */
   list<T>(kind: BuiltInKind, namespace?: string): Promise<readonly T[]>;
+  /** Set if this server simulates nodes. Without it, every object is real. */
+  readonly simulation?: Simulation | undefined;
+  /** Called when a call to an endpoint of a Service has failed. */
+  readonly onCallFailure?: (service: ServicePort) => void;
+}
+
+/** The part of the cluster that this server simulates. It follows from the server's settings. */
+export interface Simulation {
+  /** The address to publish for an API server whose machine has none but loopback. */
+  readonly apiServerAddress: string;
+  readonly hasNode: (name: string | undefined) => boolean;
+  /** Reports whether the cluster has no real node. */
+  hasAllNodes(objects: ClusterObjects): Promise<boolean>;
+  /** Reports whether a host is a simulated address, on which no server listens. */
+  hasHost(host: string, objects: ClusterObjects): Promise<boolean>;
+  /** Reports whether only simulated Pods can be behind a Service, so that its webhook or API is skipped. */
+  hasService(service: ServiceName, objects: ClusterObjects): Promise<boolean>;
+}
+
+/** The port of a Service at which a webhook or an aggregated API is called. */
+export interface ServicePort {
+  readonly namespace: string;
+  readonly name: string;
+  readonly port: number;
 }
 
 /** `pods`, `storageclasses.storage.k8s.io`: the plural and the group of a kind that is served as v1. */

@@ -1,6 +1,6 @@
 import type { Clock } from '../../io/interfaces.ts';
 import type { Scale } from '../api/autoscaling/scale.ts';
-import type { Simulation } from '../api/simulation.ts';
+import type { Simulation } from '../api/cluster-objects.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
 import type { KeyPair } from '../pki/certificate.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
@@ -13,7 +13,7 @@ import type { ControllerRecord } from './record.ts';
 export interface Extension {
   /** Set if it runs simulated nodes, whose Pods cannot serve webhooks or aggregated APIs. */
   readonly simulation?: Simulation | undefined;
-  /** Serves the logs of Pods that have no kubelet. */
+  /** Serves the logs of Pods on simulated nodes. */
   readonly podLog?: PodLog;
   /** Called once for each time that the server leads. A standby may call it long before. */
   controllers(client: ApiClient): readonly ExtensionController[];
@@ -40,10 +40,26 @@ export interface ApiClient {
   /** Returns the objects of a stored, namespaced resource, built-in or custom; undefined if there is no such resource. */
   namespacedObjects(group: string, plural: string): EncodedObjects | undefined;
   readonly scales: Scales;
+  /** Returns the body of an aggregated server's response; undefined if no APIService matches. Errors: ApiError. */
+  readonly readAggregated: (read: AggregatedRead) => Promise<string | undefined>;
   /** Answers like a SubjectAccessReview. */
   readonly authorizer: Pick<Authorizer, 'authorize'>;
   readonly credentials: Credentials;
   readonly clock: Clock;
+}
+
+/** A GET within one namespace of an aggregated API. */
+export interface AggregatedRead {
+  /** Selects the user, as for a record. */
+  readonly component: string;
+  readonly group: string;
+  /** In order of preference. */
+  readonly versions: readonly string[];
+  readonly namespace: string;
+  /** The resource, and optionally a name and a subresource, not encoded. */
+  readonly segments: readonly string[];
+  /** Empty values are left out. */
+  readonly query: Readonly<Record<string, string>>;
 }
 
 /** The kinds that are served at present. */

@@ -1,9 +1,10 @@
 import { Counter, Gauge, type Registry as MetricsRegistry } from 'prom-client';
-import type { Clock } from '../../io/interfaces.ts';
+import { RouteMonitor } from '../admission/extensions/route-monitor.ts';
 import { isAvailable, RemoteApis } from '../aggregation/remote-apis.ts';
-import { type ProxyIdentity, RemoteClient } from '../aggregation/remote-client.ts';
+import { RemoteClient } from '../aggregation/remote-client.ts';
 import type { ClusterObjects } from '../api/cluster-objects.ts';
 import { clusterObjects } from '../lookup.ts';
+import type { ServerSettings } from './options.ts';
 import type { Storage } from './storage.ts';
 
 /** The API servers behind this one. */
@@ -11,20 +12,34 @@ export interface Aggregation {
   readonly apis: RemoteApis;
   readonly client: RemoteClient;
   readonly objects: ClusterObjects;
+  readonly routes: RouteMonitor;
 }
 
 export function buildAggregation(
   { catalog, registry }: Storage,
-  { clock, identity }: { readonly clock: Clock; readonly identity: (() => ProxyIdentity) | undefined },
+  { clock, proxyClient, extension }: ServerSettings,
   onError: (what: string, error: unknown) => void,
 ): Aggregation {
-  const objects = clusterObjects(catalog, registry);
-  const client = new RemoteClient(objects, identity);
-  return { apis: new RemoteApis(client, clock, onError), client, objects };
+  const objects: ClusterObjects = {
+    ...clusterObjects(catalog, registry),
+    simulation: extension?.simulation,
+    onCallFailure: (service) => routes.suspect(service),
+  };
+  const routes = new RouteMonitor(objects, clock);
+  const client = new RemoteClient(objects, proxyClient);
+  return { apis: new RemoteApis(client, clock, onError), client, objects, routes };
 }
 
 /** Registers the metrics of the availability of aggregated APIs. */
-export function exportAvailability(registry: MetricsRegistry, apis: RemoteApis): void {
+export function exportAvailability(registry: MetricsRegistry, { apis, routes }: Aggregation): void {
+  new Gauge({
+    name: 'keelson_apiserver_unreachable_services',
+    help: 'Services of webhooks and aggregated APIs whose ready Pods this server cannot reach.',
+    registers: [registry],
+    collect() {
+      this.set(routes.missing.length);
+    },
+  });
   new Gauge({
     name: 'aggregator_unavailable_apiservice',
     help: 'Whether an APIService is unavailable.',

@@ -10,6 +10,7 @@ import { fenceAccess } from '../controllers/local-client.ts';
 import { type Pause, Pauses } from '../controllers/pauses.ts';
 import { ControllerHost } from '../controllers/process/host.ts';
 import { createControllersReport, createPausesReport } from '../controllers/report.ts';
+import { createRouteReport } from '../controllers/route-report.ts';
 import { startControllers, untilDone } from '../controllers/run.ts';
 import { controllerOf, type RecordServices, servicesOf } from '../controllers/runner.ts';
 import { copyEarlierCrds } from '../crd/earlier-place.ts';
@@ -138,6 +139,7 @@ export function startBackground(
   };
   compact(settings, services, signal);
   const reporter = { kv, clock, identity, signal, onFailure: services.onError };
+  void keepPublishing(createRouteReport({ identity, address: presence?.address }, aggregation.routes), reporter);
   void keepReporting({ ...reporter, unreadable: () => storage.caches.unreadable() });
   const report = host && createControllersReport({ identity, address: presence?.address }, () => host.failures);
   if (report !== undefined) void keepPublishing(report, reporter);
@@ -149,6 +151,7 @@ export function startBackground(
     close: async () => {
       await leave();
       aggregation.apis.close();
+      aggregation.routes.close();
       await leadership.close();
       await host?.close();
       await Promise.all(stops.map((stop) => stop()));

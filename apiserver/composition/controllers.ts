@@ -42,7 +42,7 @@ export function controllersOf(
   const always = [
     controllerOf(crdLifecycle(services), services),
     controllerOf(apiServiceRegistration(services.catalog), services),
-    controllerOf(apiAvailability({ ...aggregation, simulation: extension?.simulation }), services),
+    controllerOf(apiAvailability(aggregation), services),
     controllerOf(flowControl, services),
     controllerOf(serviceRepair(repair, services), services),
   ];

@@ -77,6 +77,7 @@ export function buildRequestHandler(
     random,
     components: () => componentsOf(settings),
     ...(kubelets === undefined ? {} : { kubelets }),
+    isSimulatedNode: settings.extension?.simulation?.hasNode,
     podLog: settings.extension?.podLog,
     stopping: endOfWatches,
     quorum: settings.quorum,

@@ -10,6 +10,7 @@ import { NodePorts } from '../allocation/node-ports.ts';
 import { serviceClaims } from '../allocation/service-claims.ts';
 import { DEFAULT_SERVICE_NETWORK } from '../allocation/service-network.ts';
 import { builtInResources } from '../api/built-ins.ts';
+import type { ClusterObjects } from '../api/cluster-objects.ts';
 import { GATED_PLUGINS } from '../api/gates/names.ts';
 import { withoutFeatures } from '../api/gates/switch-off.ts';
 import { servedVersions } from '../api/runtime-config.ts';
@@ -20,6 +21,7 @@ import type { Authorizer } from '../authz/authorizer.ts';
 import { escalationCheck } from '../authz/escalation.ts';
 import { alwaysAllow, authorizerUnion } from '../authz/modes.ts';
 import { noPrivilegedContainers } from '../authz/privileged.ts';
+import { aggregatedReads } from '../controllers/aggregated-reads.ts';
 import { controllerRegistries } from '../controllers/controller-registry.ts';
 import { EventRecorder } from '../controllers/events.ts';
 import type { Presence } from '../controllers/leadership.ts';
@@ -33,7 +35,7 @@ import { admissionTimers } from '../filters/admission-metrics.ts';
 import { noGrowth } from '../filters/memory.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
 import type { Reply } from '../handlers/reply.ts';
-import { clusterLookup, clusterNamespaces, clusterObjects, createSecretLabelWriter, systemSecrets } from '../lookup.ts';
+import { clusterLookup, clusterNamespaces, createSecretLabelWriter, systemSecrets } from '../lookup.ts';
 import { collectorGuard } from '../past/collector-guard.ts';
 import { keepSampling } from '../past/sampling.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
@@ -135,7 +137,9 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
     random,
   };
   const { signingCa, rootCaPem, isRootCaFallback } = settings;
+  const aggregation = buildAggregation(storage, settings, onError);
   const client = localClient(services, {
+    readAggregated: aggregatedReads(aggregation, authorizer),
     authorizer,
     signingCa,
     rootCaPem,
@@ -163,10 +167,12 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
   // they reject.
   if (authorization.policies !== undefined) plugins.push(escalationCheck(authorization.policies, authorizer));
   if (settings.allowPrivileged === false) plugins.push(noPrivilegedContainers);
-  plugins.push(collectorGuard(catalog, registry), ...admissionPlugins(settings, storage, { authorizer, timers }));
+  plugins.push(
+    collectorGuard(catalog, registry),
+    ...admissionPlugins(settings, storage, { authorizer, timers, objects: aggregation.objects }),
+  );
 
-  const aggregation = buildAggregation(storage, { clock, identity: settings.proxyClient }, onError);
-  exportAvailability(metrics, aggregation.apis);
+  exportAvailability(metrics, aggregation);
   const stopping = new AbortController();
   setMaxListeners(0, stopping.signal); // background work listens
   const fairness = buildFairness(settings);
@@ -229,9 +235,13 @@ function withEventTtl(
 }
 
 function admissionPlugins(
-  { admission: flags, clock, random, extension, tuning }: ServerSettings,
+  { admission: flags, clock, random, tuning }: ServerSettings,
   { catalog, registry }: Storage,
-  { authorizer, timers }: { readonly authorizer: Authorizer; readonly timers: AdmissionTimers },
+  {
+    authorizer,
+    timers,
+    objects,
+  }: { readonly authorizer: Authorizer; readonly timers: AdmissionTimers; readonly objects: ClusterObjects },
 ): readonly AdmissionPlugin[] {
   const namespaces = clusterNamespaces(catalog, registry);
   const gated = (tuning?.disabledGates ?? []).flatMap((gate) => GATED_PLUGINS[gate] ?? []);
@@ -239,13 +249,12 @@ function admissionPlugins(
   return buildPlugins(chosen, {
     namespaces,
     createNamespace: namespaces.create,
-    objects: clusterObjects(catalog, registry),
+    objects,
     authorizer,
     catalog,
     registry,
     timers,
     settings: flags.settings ?? DEFAULT_ADMISSION_SETTINGS,
-    simulation: extension?.simulation,
     clock,
     random,
   });

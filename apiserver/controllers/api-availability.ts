@@ -5,7 +5,7 @@ import { type APIService, type APIServiceCondition, apiService } from '../api/ap
 import type { ClusterObjects } from '../api/cluster-objects.ts';
 import { type Service, service as serviceShape } from '../api/core/service.ts';
 import { type EndpointSlice, endpointSlice } from '../api/discovery/endpoint-slice.ts';
-import { hasOnlySimulatedNodes, LOCAL_PORT, type Simulation, simulatedServiceText } from '../api/simulation.ts';
+import { LOCAL_PORT, simulatedServiceText } from '../api/simulation.ts';
 import { isConflict, isNotFound, unless } from '../client/calls.ts';
 import type { Informers } from '../client/informer.ts';
 import { type ControllerRecord, defineController } from '../client/record.ts';
@@ -21,9 +21,7 @@ const SERVICE_LABEL = 'kubernetes.io/service-name';
 export const apiAvailability = ({
   client,
   objects,
-  simulation,
 }: {
-  readonly simulation: Simulation | undefined;
   readonly client: RemoteClient;
   readonly objects: ClusterObjects;
 }): ControllerRecord =>
@@ -42,7 +40,7 @@ export const apiAvailability = ({
       const api = tools.get(apiService, '', name);
       if (api === undefined || !isRemote(api)) return;
       const { service = {} } = api.spec;
-      const found: Found = (await simulation?.isSimulatedService(service, objects))
+      const found: Found = (await objects.simulation?.hasService(service, objects))
         ? { status: 'True', reason: SIMULATED_REASON, message: simulatedServiceText(service) }
         : await availabilityOf(api, client, objects);
       const change = ({ status }: APIService): void => {
@@ -69,7 +67,8 @@ async function availabilityOf(api: APIService, client: RemoteClient, objects: Cl
   const what = `service/${name} in ${JSON.stringify(namespace)}`;
   const service = await objects.find<Service>('services', namespace, name);
   if (service === undefined) return isNot('ServiceNotFound', `${what} is not present`);
-  const isLocal = Boolean(service.metadata.annotations?.[LOCAL_PORT]) && (await hasOnlySimulatedNodes(objects));
+  const isLocal =
+    Boolean(service.metadata.annotations?.[LOCAL_PORT]) && (await objects.simulation?.hasAllNodes(objects));
   if ((service.spec.type ?? 'ClusterIP') === 'ClusterIP' && !isLocal) {
     const found = (service.spec.ports ?? []).find((one) => one.port === port);
     if (found === undefined) return isNot('ServicePortError', `${what} is not listening on port ${port}`);

@@ -9,7 +9,7 @@ import type { RecordServices } from './runner.ts';
 import { localScales } from './scale.ts';
 
 interface Identity
-  extends Pick<ApiClient, 'authorizer'>,
+  extends Pick<ApiClient, 'authorizer' | 'readAggregated'>,
     Pick<Credentials, 'signingCa' | 'rootCaPem' | 'isRootCaFallback'> {
   readonly tokenKey: VerifyingKey;
 }
@@ -26,6 +26,7 @@ export function localClient(services: RecordServices, identity: Identity): ApiCl
       return definition?.scope === 'Namespaced' && definition.stored ? registry.cache(definition) : undefined;
     },
     scales: localScales(services),
+    readAggregated: identity.readAggregated,
     authorizer,
     credentials: {
       signingCa,

@@ -24,6 +24,7 @@ export async function connect(call: ResourceCall, to: Connect, path: string): Pr
     read: clusterOf(call.deps).read,
     random: call.deps.random,
     kubeletAddressTypes: call.deps.kubelets?.addressTypes,
+    isSimulatedNode: call.deps.isSimulatedNode,
     podLog: call.deps.podLog,
   });
   if (destination === undefined) return { type: 'bytes', status: 204, headers: {}, body: Buffer.alloc(0) };

@@ -45,6 +45,8 @@ export interface HandlerDeps {
   /** The settings for connections to kubelets. */
   readonly kubelets?: KubeletAccess;
   readonly podLog?: PodLog | undefined;
+  /** Set if this server simulates nodes. */
+  readonly isSimulatedNode?: ((name: string | undefined) => boolean) | undefined;
   /** Counts events sent to watchers; the resource is the plural name. */
   readonly countWatchEvents: (definition: ResourceDefinition, events: number) => void;
 }

@@ -133,6 +133,8 @@ export interface ConnectRequest {
   /** The address types to reach kubelets by, in order of preference. Default: kube-apiserver's. */
   readonly kubeletAddressTypes?: readonly string[] | undefined;
   readonly podLog?: PodLog | undefined;
+  /** Set if this server simulates nodes. */
+  readonly isSimulatedNode?: ((name: string | undefined) => boolean) | undefined;
 }
 
 /** Returns a container's log, or undefined if its kubelet has it. `query` is a kubelet's. Errors: ApiError. */

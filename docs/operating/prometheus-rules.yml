@@ -136,6 +136,11 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations: { summary: '{{ $value | humanizePercentage }} of the requests to {{ $labels.instance }} fail' }
+      - alert: KeelsonNoRouteToPods
+        expr: keelson_apiserver_unreachable_services > 0
+        for: 3m
+        labels: { severity: critical }
+        annotations: { summary: '{{ $labels.instance }} cannot reach the Pods of {{ $value }} Services' }
       - alert: ApiServerUnreadableObjects
         expr: keelson_apiserver_unreadable_objects > 0
         for: 3m

@@ -1,5 +1,6 @@
 import type { Candidate } from '../../apiserver/controllers/leadership.ts';
 import { readControllers } from '../../apiserver/controllers/report.ts';
+import { readRouteReports } from '../../apiserver/controllers/route-report.ts';
 import { readReports } from '../../apiserver/store/unreadable-report.ts';
 import { StoreError } from '../../base/store-error.ts';
 import { connectKvClient } from '../../client/grpc-client.ts';
@@ -134,15 +135,21 @@ async function observeControlPlane(
   const hasMasters = servers === ofMasters;
   const prefix =
     listed.map(({ peerURLs: [url = ''] }) => registrations.get(url)).find(Boolean)?.storePrefix ?? '/registry';
-  const [apiServers, controllers, step, settingsProblems] = await Promise.all([
+  const [apiServers, controllers, routes = [], step, settingsProblems] = await Promise.all([
     Promise.all(servers.map((server) => probeApiServer(server, { access, timeoutMs }))),
     read('controllers', (kv, call) => readControllers(kv, prefix, call)),
+    read('routes to Pods', readRouteReports),
     hasMasters ? read('the rotation of the CAs', readRotationStep) : undefined,
     hasMasters ? read('settings', (kv) => readSettingsProblems(kv)) : undefined,
   ]);
   return {
     apiServers,
     controllers: controllers && nameServers(controllers, apiServers),
+    ...(routes.length > 0 && {
+      missingRoutes: routes.flatMap((report) =>
+        report.missing.map((route) => ({ ...route, server: serverOf(report, apiServers) })),
+      ),
+    }),
     rotationStep: step || undefined,
     settingsProblems,
   };
@@ -152,14 +159,15 @@ function nameServers(
   { leader, pauses, reports }: Awaited<ReturnType<typeof readControllers>>,
   servers: readonly ApiServerStatus[],
 ): ControllersStatus {
-  const serverOf = ({ identity, address }: Candidate): string =>
-    servers.find(({ url }) => url === `https://${address}`)?.master ?? address ?? identity;
   return {
-    leader: leader === undefined ? null : serverOf(leader),
+    leader: leader === undefined ? null : serverOf(leader, servers),
     ...(pauses.length > 0 && { pauses }),
-    failures: reports.map((report) => ({ ...report, server: serverOf(report) })),
+    failures: reports.map((report) => ({ ...report, server: serverOf(report, servers) })),
   };
 }
+
+const serverOf = ({ identity, address }: Candidate, servers: readonly ApiServerStatus[]): string =>
+  servers.find(({ url }) => url === `https://${address}`)?.master ?? address ?? identity;
 
 const observeOtherStore = ({ connection, timeoutMs }: StoreTarget, store: RecordedStore): Promise<OtherStoreStatus> =>
   observeStore({ connection: { ...connection, endpoints: store.endpoints }, timeoutMs }).then(

@@ -99,7 +99,7 @@ function* judgeBackup({ members, backup: ofLeader }: Observation): Iterable<Prob
     yield problemOf('backup-stale', `the archive lacks the last ${Math.round(ofLeader.lagSeconds)} s`);
 }
 
-function* judgeApiServers({ apiServers, controllers, unreadable }: Observation): Iterable<Problem> {
+function* judgeApiServers({ apiServers, controllers, unreadable, missingRoutes = [] }: Observation): Iterable<Problem> {
   for (const { url, master, isPortAssumed, ready, responds, error } of apiServers) {
     const server = `the API server ${master === undefined ? `at ${url}` : `of ${master}`}`;
     if (!responds)
@@ -115,6 +115,8 @@ function* judgeApiServers({ apiServers, controllers, unreadable }: Observation):
     for (const { controller, object } of skipped)
       yield problemOf('skipped-object', `the controller ${controller} of ${server} skips ${object}`);
   }
+  for (const { server, service, reason } of missingRoutes)
+    yield problemOf('no-route-to-pods', `${server} has no route to the Pods of service ${service}: ${reason}`);
   if (unreadable !== undefined)
     yield problemOf('unreadable-objects', `stored objects are unreadable: ${unreadable.count}`);
 }

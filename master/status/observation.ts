@@ -1,3 +1,4 @@
+import type { MissingRoute } from '../../apiserver/admission/extensions/route-monitor.ts';
 import type { Pause } from '../../apiserver/controllers/pauses.ts';
 import type { ControllersReport } from '../../apiserver/controllers/report.ts';
 import type { UnreadableReport } from '../../apiserver/store/unreadable-report.ts';
@@ -20,6 +21,8 @@ export interface Observation {
   /** The backup status that the leader reports. Absent without continuous backup or without a leader. */
   readonly backup?: BackupStatus | undefined;
   readonly controllers?: ControllersStatus | undefined;
+  /** Services of webhooks and aggregated APIs that an API server cannot reach. Absent if there are none. */
+  readonly missingRoutes?: readonly (MissingRoute & { readonly server: string })[];
   /** The step, from 1, of an unfinished rotation of the CAs. */
   readonly rotationStep?: number | undefined;
   readonly settingsProblems?: readonly SettingsProblem[] | undefined;

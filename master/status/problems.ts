@@ -52,6 +52,10 @@ export const PROBLEMS = {
   'no-controllers': { alert: 'KeelsonNoControllers', remedy: 'get an API server ready, and read its log' },
   'controllers-failing': { alert: 'KeelsonControllersFailing', remedy: 'read its log, and check its memory' },
   'skipped-object': { alert: 'KeelsonSkippedObjects', remedy: 'change or delete the object' },
+  'no-route-to-pods': {
+    alert: 'KeelsonNoRouteToPods',
+    remedy: 'join that master as a node, or check its routes and firewalls (docs/operating/pod-network.md)',
+  },
   'unreadable-objects': {
     alert: 'ApiServerUnreadableObjects',
     remedy: 'run keelson check-store, and repair or delete them',

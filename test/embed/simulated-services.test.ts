@@ -100,6 +100,12 @@ test('a webhook is skipped only while nothing real can be behind its Service', a
   await cluster.advance(0);
   await write('skipped-again');
 
-  await cluster.apply({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'real' } });
+  // A kubelet chooses its own labels.
+  const labels = { 'simulation.keelson/node': 'simulated' };
+  await cluster.apply({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'real', labels } });
   await assert.rejects(write('real-node'), rejected);
+  const metadata = { name: 'chart', annotations: { 'simulation.keelson/local-port': '80=1' } };
+  const spec = { selector: { app: 'chart' }, ports: [{ port: 443 }] };
+  await cluster.apply({ apiVersion: 'v1', kind: 'Service', metadata, spec });
+  await assert.rejects(write('not-routed'), rejected);
 });

@@ -62,6 +62,7 @@ const CASES: readonly (readonly [Partial<Observation>, ProblemKind, string])[] =
   [{ controllers: { leader: null, failures: [] } }, 'no-controllers', 'no API server runs'],
   [controllers({ isFailing: true }), 'controllers-failing', 'of m1 keep failing: out of memory'],
   [controllers({ skipped: [{ controller: 'job', object: 'jobs a/b' }] }), 'skipped-object', 'job of m1 skips jobs a/b'],
+  [{ missingRoutes: [{ server: 'm1', service: 'a/b', reason: 'timeout' }] }, 'no-route-to-pods', 'm1 has no route'],
   [{ unreadable: { count: 2, objects: [] } }, 'unreadable-objects', 'unreadable: 2'],
   [member({ certificate: { name: 'a', expires: '2030-01-30' } }), 'certificate', 'm2 is valid only until 2030-01-30'],
   [{ rotationStep: 2 }, 'ca-rotation', 'unfinished'],

@@ -8,6 +8,12 @@ import { NODE_LIMITS } from './limits.ts';
  */
 const GROUP = 250;
 
+/** 198.18.0.0/15 is for tests of network devices (RFC 2544), and 254.0.0.0/8 is reserved (RFC 1112). */
+const RANGES = /^(198\.(18|19)|254\.([0-9]|[12][0-9]|3[0-9]))\./;
+
+/** Reports whether an address is in the ranges of the simulation. Real nodes may use them too. */
+export const isSimulatedAddress = (ip: string): boolean => RANGES.test(ip);
+
 export function hostIpOf(index: number): string {
   const [group, number] = placeOf(index);
   return `198.19.${group}.${number}`;

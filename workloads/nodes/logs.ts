@@ -1,5 +1,4 @@
 import type { ContainerStatus, Pod } from '../../apiserver/api/core/pod.ts';
-import { isSimulatedAddress } from '../../apiserver/api/core/simulated-node.ts';
 import type { ContainerLog, Extension } from '../../apiserver/client/api-client.ts';
 import { badRequest } from '../../apiserver/errors.ts';
 import { commandOutcome } from './container-command.ts';
@@ -7,11 +6,9 @@ import { commandOutcome } from './container-command.ts';
 /** The Pod annotation that holds the log of its containers. With `.NAME` after it, it holds that of one container. */
 const LOGS = 'simulation.keelson/logs';
 
-/** Serves the logs of Pods on simulated nodes, whichever API server runs those nodes. */
-export const podLog: NonNullable<Extension['podLog']> = (object, container, query) => {
-  const pod = object as Pod;
-  return isSimulatedAddress(pod.status.hostIP ?? '') ? simulatedLog(pod, container, query) : undefined;
-};
+/** Serves the logs of Pods on simulated nodes. */
+export const podLog: NonNullable<Extension['podLog']> = (pod, container, query) =>
+  simulatedLog(pod as Pod, container, query);
 
 /**
  * Returns the log of a container on a simulated node: the Pod's annotation, the output of its script, or a line stating

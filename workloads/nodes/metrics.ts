@@ -1,6 +1,6 @@
+import type { Simulation } from '../../apiserver/api/cluster-objects.ts';
 import { ageColumn, column, nameColumn } from '../../apiserver/api/columns.ts';
 import type { Pod } from '../../apiserver/api/core/pod.ts';
-import { SIMULATED } from '../../apiserver/api/core/simulated-node.ts';
 import { defineKind } from '../../apiserver/api/define-kind.ts';
 import type { ComputedKind } from '../../apiserver/client/api-client.ts';
 import { timestamp } from '../../apiserver/client/calls.ts';
@@ -41,7 +41,7 @@ const nodeMetrics = kind(`${PACKAGE}.NodeMetrics`, { ...GROUP, kind: 'NodeMetric
 });
 
 /** The objects whose usage is reported. */
-export interface Measured {
+export interface Measured extends Pick<Simulation, 'hasNode'> {
   /** Ordered by namespace. */
   readonly pods: () => Promise<readonly EncodedObject[]>;
   readonly nodes: () => Promise<readonly Pick<ObjectMeta, 'name' | 'labels'>[]>;
@@ -104,7 +104,7 @@ async function metricsOfNodes(measured: Measured): Promise<readonly KubeObject[]
     }
   });
   return (await measured.nodes())
-    .filter(({ labels }) => labels?.[SIMULATED] !== undefined)
+    .filter(({ name }) => measured.hasNode(name))
     .map((metadata) => ({
       ...headOf('NodeMetrics', metadata, measured.clock.wallMs()),
       usage: usageText(sums.get(metadata.name) ?? NOTHING),
@@ -113,7 +113,7 @@ async function metricsOfNodes(measured: Measured): Promise<readonly KubeObject[]
 
 /** Runs on the serving thread, so it works in slices, and decodes the Pods of only one namespace at a time. */
 async function forEachUsage(
-  { pods, clock }: Measured,
+  { pods, clock, hasNode }: Measured,
   visit: (pod: Pod, usage: Iterable<readonly [string, Amounts]>) => void,
 ): Promise<void> {
   const pacer = new Pacer(clock);
@@ -124,7 +124,7 @@ async function forEachUsage(
     neighbours.push(encoded.object() as Pod);
     if (all[i + 1]?.namespace === encoded.namespace) continue;
     await pacer.each(neighbours, (pod) => {
-      const usage = simulatedUsage(pod, neighbours);
+      const usage = simulatedUsage(pod, neighbours, { hasNode });
       if (usage !== undefined) visit(pod, usage);
     });
     neighbours = [];

@@ -1,5 +1,4 @@
 import type { Node, NodeCondition } from '../../apiserver/api/core/node.ts';
-import { SIMULATED } from '../../apiserver/api/core/simulated-node.ts';
 import { same } from '../../apiserver/api/meta/rules.ts';
 import { timestamp } from '../../apiserver/client/calls.ts';
 import type { New } from '../../apiserver/client/record.ts';
@@ -25,7 +24,7 @@ export function nodeObject(simulated: SimulatedNode, nowMs: number): New<Node> {
     metadata: {
       name,
       labels: {
-        [SIMULATED]: 'simulated',
+        'simulation.keelson/node': 'simulated',
         'kubernetes.io/hostname': name,
         'kubernetes.io/os': 'linux',
         'kubernetes.io/arch': 'amd64',

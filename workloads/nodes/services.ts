@@ -1,13 +1,12 @@
 import { type ClusterObjects, type ServiceName, slicesOf } from '../../apiserver/api/cluster-objects.ts';
 import type { Pod } from '../../apiserver/api/core/pod.ts';
 import type { Service } from '../../apiserver/api/core/service.ts';
-import { isSimulatedAddress } from '../../apiserver/api/core/simulated-node.ts';
-import { hasOnlySimulatedNodes, LOCAL_PORT } from '../../apiserver/api/simulation.ts';
+import { LOCAL_PORT } from '../../apiserver/api/simulation.ts';
+import { isSimulatedAddress } from './addresses.ts';
 
 /**
- * Reports whether only simulated Pods can be behind a Service: it selects at least one Pod or workload, it has no real
- * endpoint, ready or not, and no local port, and the cluster has no real node. Without the last condition, a user who
- * may create a Pod next to a real webhook could disable that webhook while its own Pods are gone.
+ * Reports whether only simulated Pods can be behind a Service in a cluster without real nodes: it selects at least one
+ * Pod or workload, and has no real endpoint, ready or not, and no local port.
  */
 export async function isSimulatedService(
   { namespace = '', name = '' }: ServiceName,
@@ -20,7 +19,7 @@ export async function isSimulatedService(
   if (!endpoints.every(({ addresses }) => (addresses ?? []).every(isSimulatedAddress))) return false;
   const isSelected = (pod: Labelled): boolean =>
     selector.every(([key, value]) => pod.metadata?.labels?.[key] === value);
-  return (await hasPods(namespace, isSelected, objects)) && hasOnlySimulatedNodes(objects);
+  return hasPods(namespace, isSelected, objects);
 }
 
 interface Labelled {

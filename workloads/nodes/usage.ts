@@ -1,5 +1,5 @@
+import type { Simulation } from '../../apiserver/api/cluster-objects.ts';
 import type { Pod } from '../../apiserver/api/core/pod.ts';
-import { isSimulatedAddress } from '../../apiserver/api/core/simulated-node.ts';
 import { milliOf } from '../controllers/autoscaling/replicas.ts';
 import { podCondition } from '../controllers/core/pod-state.ts';
 import { loadOf } from './simulation.ts';
@@ -14,8 +14,12 @@ export type SimulatedUsage = ReadonlyMap<string, { readonly cpu: number; readonl
  * Returns the simulated usage of a Pod's containers: from its annotations, otherwise half of their requests. A shared
  * load is spread evenly over the ready Pods of the same owner, so that more of them have less to do each.
  */
-export function simulatedUsage(pod: Pod, pods: readonly Pod[]): SimulatedUsage | undefined {
-  if (pod.status.phase !== 'Running' || !isSimulatedAddress(pod.status.hostIP ?? '')) return undefined;
+export function simulatedUsage(
+  pod: Pod,
+  pods: readonly Pod[],
+  { hasNode }: Pick<Simulation, 'hasNode'>,
+): SimulatedUsage | undefined {
+  if (pod.status.phase !== 'Running' || !hasNode(pod.spec.nodeName)) return undefined;
   const load = loadOf(pod);
   const containers = pod.spec.containers ?? [];
   const shareOf = (whole: number): number => (isBusy(pod) ? whole / (sharersIn(pods).get(ownerOf(pod)) ?? 1) : 0);

@@ -1,7 +1,7 @@
-import { type ClusterObjects, slicesOf } from '../../api/cluster-objects.ts';
+import { type ClusterObjects, type ServicePort, slicesOf } from '../../api/cluster-objects.ts';
 import type { Service } from '../../api/core/service.ts';
 import type { EndpointSlice } from '../../api/discovery/endpoint-slice.ts';
-import { hasOnlySimulatedNodes, isSimulatedHost, LOCAL_PORT, simulatedServiceText } from '../../api/simulation.ts';
+import { LOCAL_PORT, simulatedServiceText } from '../../api/simulation.ts';
 
 /** Thrown when a Service cannot be resolved to a server. */
 export class UnknownEndpoint extends Error {
@@ -21,10 +21,7 @@ export interface Endpoint {
  * IPs. A simulated address is never returned. Errors: UnknownEndpoint.
  * Source: apiserver pkg/util/proxy ResolveEndpoint, ResolveCluster.
  */
-export async function endpointOf(
-  { namespace, name, port }: { readonly namespace: string; readonly name: string; readonly port: number },
-  objects: ClusterObjects,
-): Promise<Endpoint> {
+export async function endpointOf({ namespace, name, port }: ServicePort, objects: ClusterObjects): Promise<Endpoint> {
   const service = await objects.find<Service>('services', namespace, name);
   if (service === undefined) throw new UnknownEndpoint(`service ${JSON.stringify(name)} not found`);
   const { type = 'ClusterIP', externalName = '', clusterIP = '', ports = [] } = service.spec;
@@ -36,7 +33,7 @@ export async function endpointOf(
   if (local !== undefined) return local;
   const slices = await slicesOf({ namespace, name }, objects);
   const listed = slices.flatMap((slice) => readyIn(slice, found.name ?? ''));
-  const isSimulated = await Promise.all(listed.map(({ host }) => isSimulatedHost(host, objects)));
+  const isSimulated = await Promise.all(listed.map(({ host }) => objects.simulation?.hasHost(host, objects)));
   const ready = listed.filter((_, i) => !isSimulated[i]);
   if (listed.length > 0 && ready.length === 0) throw new UnknownEndpoint(simulatedServiceText({ namespace, name }));
   const chosen = ready[Math.floor(Math.random() * ready.length)];
@@ -57,7 +54,7 @@ async function localEndpointOf(
   objects: ClusterObjects,
 ): Promise<Endpoint | undefined> {
   const text = metadata.annotations?.[LOCAL_PORT];
-  if (!text || !(await hasOnlySimulatedNodes(objects))) return undefined;
+  if (!text || !(await objects.simulation?.hasAllNodes(objects))) return undefined;
   for (const route of text.split(',')) {
     const [, from = port, to = 0] = /^(?:(\d+)=)?(\d+)$/.exec(route.trim()) ?? [];
     if (Number(from) === port && Number(to) > 0 && Number(to) < 65_536)

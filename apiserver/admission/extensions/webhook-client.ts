@@ -1,6 +1,5 @@
 import type { WebhookClientConfig } from '../../api/admissionregistration/webhook-client-config.ts';
 import type { ClusterObjects } from '../../api/cluster-objects.ts';
-import { isSimulatedHost } from '../../api/simulation.ts';
 import { writeJson } from '../../scheme/exact-json.ts';
 import type { JsonObject } from '../../scheme/json.ts';
 import { failureMessage, isSuccess, isTemporary } from '../../webhooks/answer-status.ts';
@@ -44,7 +43,7 @@ export async function callWebhook(
   const url = webhookUrl(service?.path ? `${base}/${service.path}` : base);
   const unreachable = (why: string): WebhookFailure =>
     new WebhookFailure(`${describePost({ url, shownOrigin }, timeoutMs)}: ${why}`);
-  if (service === undefined && (await isSimulatedHost(url.hostname, objects)))
+  if (service === undefined && (await objects.simulation?.hasHost(url.hostname, objects)))
     throw unreachable(`address ${url.hostname} is simulated, so no server runs there`);
   const address =
     service &&
@@ -55,7 +54,12 @@ export async function callWebhook(
   const ca = caBundle ? Buffer.from(caBundle, 'base64').toString() : undefined;
   // The Job or controller that would write a chart's caBundle is simulated too.
   const isInsecure = address?.isLocal === true && ca === undefined;
-  return postReview({ ...identity, url, shownOrigin, address, ca, isInsecure }, review, timeoutMs);
+  return postReview({ ...identity, url, shownOrigin, address, ca, isInsecure }, review, timeoutMs).catch(
+    (error: unknown) => {
+      if (service !== undefined) objects.onCallFailure?.({ ...service, port });
+      throw error;
+    },
+  );
 }
 
 /** Posts a review and returns the parsed response. Errors: WebhookFailure. */

@@ -76,7 +76,7 @@ async function invoke(webhook: Webhook, request: AdmissionRequest, invocation: I
   if (request.dryRun && !['None', 'NoneOnDryRun'].includes(sideEffects ?? ''))
     throw badRequest(`admission webhook ${JSON.stringify(name)} does not support dry run`);
   const { service } = clientConfig;
-  if (service !== undefined && (await services.simulation?.isSimulatedService(service, services.objects))) {
+  if (service !== undefined && (await services.objects.simulation?.hasService(service, services.objects))) {
     request.context.warn(`admission webhook ${JSON.stringify(name)} was skipped: ${simulatedServiceText(service)}`);
     noteFailedOpen(request, webhook, invocation);
     return [];

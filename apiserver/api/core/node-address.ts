@@ -1,8 +1,8 @@
 import { ApiError, notFound } from '../../errors.ts';
 import type { ConnectRequest, Destination, ReadObject } from '../../registry/subresource.ts';
 import type { KubeObject } from '../../scheme/json.ts';
+import { rejectSimulated } from '../simulation.ts';
 import type { Node } from './node.ts';
-import { SIMULATED, simulated } from './simulated-node.ts';
 
 /** The address types of a Node, in order of preference. Source: kube-apiserver --kubelet-preferred-address-types. */
 export const ADDRESS_TYPES: readonly string[] = ['Hostname', 'InternalDNS', 'InternalIP', 'ExternalDNS', 'ExternalIP'];
@@ -14,11 +14,12 @@ const KUBELET_PORT = 10250;
  */
 export async function kubeletOf(
   nodeName: string,
-  { read, kubeletAddressTypes = ADDRESS_TYPES }: ConnectRequest,
+  request: ConnectRequest,
   askedFor: 'pods' | 'nodes' = 'pods',
 ): Promise<Omit<Destination, 'path'>> {
+  const { read, kubeletAddressTypes = ADDRESS_TYPES } = request;
   const node = (await readNode(nodeName, read, askedFor)) as Node;
-  if (node.metadata.labels?.[SIMULATED] !== undefined) throw simulated(`node ${nodeName}`);
+  rejectSimulated(nodeName, request);
   const { addresses = [], daemonEndpoints } = node.status;
   const known = kubeletAddressTypes.map((type) => addresses.find((address) => address.type === type));
   const host = known.find((address) => address !== undefined)?.address;

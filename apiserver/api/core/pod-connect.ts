@@ -1,5 +1,6 @@
 import { badRequest } from '../../errors.ts';
 import type { Connect, ConnectRequest, Destination, Subresource, Written } from '../../registry/subresource.ts';
+import { rejectSimulated } from '../simulation.ts';
 import { type OptionsKindName, optionsKind } from './connect-options.ts';
 import { kubeletOf } from './node-address.ts';
 import type { Pod } from './pod.ts';
@@ -92,7 +93,7 @@ async function locateLog(request: ConnectRequest): Promise<Destination | Written
   const container = containerOf(pod, query.get('container') ?? '');
   // A Pod without a node has no log.
   if (!pod.spec.nodeName) return undefined;
-  const log = request.podLog?.(pod, container, passed);
+  const log = request.isSimulatedNode?.(pod.spec.nodeName) ? request.podLog?.(pod, container, passed) : undefined;
   if (log !== undefined) return log;
   const kubelet = await kubeletOf(pod.spec.nodeName, request);
   const isInsecure = isTrue(query, 'insecureSkipTLSVerifyBackend');
@@ -103,6 +104,7 @@ async function locateProxy(request: ConnectRequest): Promise<Destination> {
   const { scheme, name, port } = splitPortName(request.name) ?? {};
   if (name === undefined) throw badRequest(`invalid pod request ${JSON.stringify(request.name)}`);
   const pod = (await request.read(PODS, request.namespace, name)) as Pod;
+  rejectSimulated(pod.spec.nodeName, request);
   const first = (pod.spec.containers ?? []).find(({ ports = [] }) => ports.length > 0)?.ports?.[0]?.containerPort;
   return {
     server: 'workload',

@@ -1,6 +1,7 @@
 import { isIP } from 'node:net';
 import { ApiError, badRequest, notFound, serviceUnavailable } from '../../errors.ts';
 import type { ConnectRequest, Destination, Subresource } from '../../registry/subresource.ts';
+import { rejectSimulated } from '../simulation.ts';
 import { type OptionsKindName, optionsKind } from './connect-options.ts';
 import type { EndpointAddress, Endpoints } from './endpoints.ts';
 import { kubeletOf } from './node-address.ts';
@@ -41,7 +42,9 @@ async function locateService(request: ConnectRequest): Promise<Destination> {
   while (candidates.length > 0) {
     const at = request.random.between(0, candidates.length - 1);
     const [chosen] = candidates.splice(at, 1);
-    if (chosen === undefined || !(await isOfPod(chosen.address, request))) continue;
+    const pod = chosen && (await podAt(chosen.address, request));
+    if (chosen === undefined || pod === undefined) continue;
+    rejectSimulated(pod.spec.nodeName, request);
     return {
       server: 'workload',
       scheme: scheme === 'https' ? 'https' : 'http',
@@ -65,13 +68,16 @@ async function nameOfPort({ namespace, read }: ConnectRequest, name: string, por
 /**
  * Requests are proxied only to Pods of the namespace, because any user who can write Endpoints could name any address.
  */
-async function isOfPod({ ip, targetRef }: EndpointAddress, { namespace, read }: ConnectRequest): Promise<boolean> {
-  if (targetRef?.name === undefined || targetRef.namespace !== namespace) return false;
+async function podAt(
+  { ip, targetRef }: EndpointAddress,
+  { namespace, read }: ConnectRequest,
+): Promise<Pod | undefined> {
+  if (targetRef?.name === undefined || targetRef.namespace !== namespace) return undefined;
   try {
     const pod = (await read({ group: '', version: 'v1', plural: 'pods' }, namespace, targetRef.name)) as Pod;
-    return pod.status.podIPs?.some((one) => one.ip === ip) ?? false;
+    return pod.status.podIPs?.some((one) => one.ip === ip) ? pod : undefined;
   } catch (error) {
-    if (isNotFound(error)) return false;
+    if (isNotFound(error)) return undefined;
     throw error;
   }
 }

@@ -1,7 +1,6 @@
 import { isIP, isIPv4 } from 'node:net';
 import { badRequest } from '../../errors.ts';
 import type { ConnectRequest } from '../../registry/subresource.ts';
-import { isSimulatedAddress, simulated } from './simulated-node.ts';
 
 /**
  * `name`, `name:port` or `scheme:name:port`; undefined for anything else. Source: apimachinery util/net
@@ -22,7 +21,6 @@ export function splitPortName(
  * registry/core/pod ResourceLocation.
  */
 export function addressOf(ip: string): string {
-  if (isSimulatedAddress(ip)) throw simulated(`address ${ip}`);
   if (!isGlobalUnicast(ip)) throw badRequest('address not allowed');
   return ip;
 }

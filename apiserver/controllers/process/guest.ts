@@ -193,6 +193,7 @@ class Guest {
         read: (namespace, target) => call('readScale', { namespace, target }),
         write: (namespace, target, change) => call('writeScale', { namespace, target, change }),
       },
+      readAggregated: (read) => call('readAggregated', read),
       authorizer: { authorize: (attributes) => call('authorize', attributes) },
       credentials: { ...credentials, issueLegacyToken: (subject) => call('issueLegacyToken', subject) },
       clock: this.#services.clock,

@@ -26,6 +26,7 @@ export function hostCalls({ services: { calls }, client }: Access, feeds: Feeds)
     },
     readScale: ({ namespace, target }) => client.scales.read(namespace, target),
     writeScale: ({ namespace, target, change }) => client.scales.write(namespace, target, change),
+    readAggregated: client.readAggregated,
     authorize: (attributes) => client.authorizer.authorize(attributes),
     issueLegacyToken: (subject) => client.credentials.issueLegacyToken(subject),
   };

@@ -1,6 +1,6 @@
 import type { Scale } from '../../api/autoscaling/scale.ts';
 import type { AccessAttributes, AccessDecision } from '../../authz/authorizer.ts';
-import type { Credentials, Scales, ScaleTarget, ServedKind } from '../../client/api-client.ts';
+import type { ApiClient, Credentials, Scales, ScaleTarget, ServedKind } from '../../client/api-client.ts';
 import type { EventFacts, EventSubject } from '../../client/record.ts';
 import { ApiError } from '../../errors.ts';
 import type { JsonObject, KubeObject } from '../../scheme/json.ts';
@@ -116,6 +116,7 @@ export interface HostCalls extends Omit<ObjectCalls, 'update'> {
     readonly target: ScaleTarget;
     readonly change: Parameters<Scales['write']>[2];
   }): Promise<void>;
+  readAggregated: ApiClient['readAggregated'];
   authorize(attributes: AccessAttributes): Promise<AccessDecision>;
   issueLegacyToken: Credentials['issueLegacyToken'];
 }

@@ -6,7 +6,7 @@ import { ManualClock } from '../kit/manual-clock.ts';
 
 test('the caches of built-in kinds stay when kinds come, also beside others of the same name', async () => {
   const { catalog, registry, close } = testCluster();
-  const measured = { pods: async () => [], nodes: async () => [], clock: new ManualClock(0) };
+  const measured = { pods: async () => [], nodes: async () => [], hasNode: () => false, clock: new ManualClock(0) };
   const stored = catalog.all().filter((definition) => definition.stored && definition.builtIn);
   const caches = stored.map((definition) => registry.cache(definition));
   await Promise.all(caches.map((cache) => cache.ready()));

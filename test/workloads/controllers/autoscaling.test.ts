@@ -23,12 +23,15 @@ const tolerances = { up: 0.1, down: 0.1 };
 const half = { resource: 'cpu', container: undefined, target: { utilization: 50 } };
 
 describe('how many replicas a load needs', () => {
-  const propose = (pods: readonly Pod[], cpu: readonly (number | undefined)[]): number => {
-    const usageOf = (one: Pod) => {
-      const used = cpu[pods.indexOf(one)];
-      return used === undefined ? undefined : new Map([['main', { cpu: used }]]);
-    };
-    return proposeReplicas(pods, pods.length, half, { usageOf, tolerances, nowMs: NOW }).replicas;
+  const propose = (pods: readonly Pod[], cpu: readonly (number | undefined)[], nowMs = NOW): number => {
+    const sinceMs = nowMs - 15_000;
+    const samples = new Map(
+      cpu.flatMap((value, i) =>
+        value === undefined ? [] : [[pods[i]?.metadata.name ?? '', { value, sinceMs }] as const],
+      ),
+    );
+    return proposeReplicas({ pods, desired: pods.length, observed: pods.length, tolerances, nowMs }, samples, half)
+      .replicas;
   };
   const three = ['a', 'b', 'c'].map((name) => pod(name, '1'));
 
@@ -38,12 +41,18 @@ describe('how many replicas a load needs', () => {
     ['close to the target is good enough', [520, 530, 540], 3],
     ['a Pod that tells nothing counts as idle when there should be more', [1000, 1000, undefined], 4],
     ['and as busy when there should be fewer', [100, 100, undefined], 3],
+    ['and changes nothing when the others are on target', [500, 500, undefined], 3],
   ] as const)
     it(what, () => assert.equal(propose(three, cpu), wanted));
 
   it('starting Pods count as idle when scaling up', () => {
     const pods = [...three.slice(1), pod('new', '1', { phase: 'Pending', ready: 'False' })];
     assert.equal(propose(pods, [1000, 1000, undefined]), 4);
+  });
+
+  it('a sample that began before its new Pod was ready is ignored', () => {
+    assert.throws(() => propose(three, [1000, 1000, 1000], Date.parse('2026-01-01T11:00:24Z')), /might be unready/);
+    assert.equal(propose(three, [1000, 1000, 1000], Date.parse('2026-01-01T11:00:25Z')), 6);
   });
 
   it('a utilization target needs resource requests', () => {

@@ -92,7 +92,8 @@ describe('a node that is silent', () => {
 });
 
 describe('a new node', () => {
-  const registered = async (count: number, labels: Record<string, string>): Promise<readonly string[]> => {
+  const registered = async (count: number, isSimulated?: () => boolean): Promise<readonly string[]> => {
+    const labels = { 'simulation.keelson/node': 'simulated' };
     const cluster = fakeCluster();
     const { registry } = cluster;
     const clock = new ManualClock(Date.parse('2026-01-01T00:00:00Z'));
@@ -101,7 +102,7 @@ describe('a new node', () => {
     const add = (name: string): Promise<unknown> =>
       registry.create(nodes, '', { kind: 'Node', apiVersion: 'v1', metadata: { name, labels }, spec: {}, status: {} });
     for (let i = 1; i < count; i++) await add(`node-${i}`);
-    const stop = await controllerOf(nodeLifecycleController(clock, DEFAULT_NODE_SETTINGS), {
+    const stop = await controllerOf(nodeLifecycleController(clock, DEFAULT_NODE_SETTINGS, isSimulated), {
       ...cluster,
       events,
       clock,
@@ -121,7 +122,7 @@ describe('a new node', () => {
   };
 
   it('gets an event, whether it was there at the start or comes later', async () => {
-    assert.deepEqual(await registered(2, {}), [
+    assert.deepEqual(await registered(2), [
       'node-1 RegisteredNode: Node node-1 event: Registered Node node-1 in Controller',
       'node-2 RegisteredNode: Node node-2 event: Registered Node node-2 in Controller',
     ]);
@@ -159,7 +160,7 @@ describe('a new node', () => {
   });
 
   it('that is simulated gets one only among the first hundred', async () => {
-    assert.equal((await registered(120, { 'simulation.keelson/node': 'simulated' })).length, 100);
-    assert.equal((await registered(120, {})).length, 120);
+    assert.equal((await registered(120, () => true)).length, 100);
+    assert.equal((await registered(120)).length, 120);
   });
 });

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isSimulatedAddress } from '../../../apiserver/api/core/simulated-node.ts';
 import { isGlobalUnicast } from '../../../apiserver/api/core/workload-address.ts';
 import { endpointIp } from '../../../apiserver/api/meta/ip-rules.ts';
-import { hostIpOf, podIpOf, podRangeOf } from '../../../workloads/nodes/addresses.ts';
+import { hostIpOf, isSimulatedAddress, podIpOf, podRangeOf } from '../../../workloads/nodes/addresses.ts';
 import { MAX_NODES } from '../../../workloads/nodes/limits.ts';
 
 test('the addresses of nodes and of their Pods are known by their number', () => {

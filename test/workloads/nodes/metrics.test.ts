@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
 import { at, type Json, type KubeObject } from '../../../apiserver/scheme/json.ts';
 import { simulatedMetrics } from '../../../workloads/nodes/metrics.ts';
+import { simulationOf } from '../../../workloads/nodes/own-nodes.ts';
 import { ManualClock } from '../../apiserver/kit/manual-clock.ts';
 
 const SIMULATED = { 'simulation.keelson/node': 'simulated' };
@@ -17,9 +18,14 @@ function pod(name: string, nodeName: string, annotations: Record<string, string>
 }
 
 async function usageOf(plural: string, pods: readonly Pod[]): Promise<Record<string, unknown>> {
-  const nodes = [{ name: 'node-1', labels: SIMULATED }, { name: 'node-2', labels: SIMULATED }, { name: 'real' }];
+  const nodes = ['node-1', 'node-2', 'real'].map((name) => ({ name, labels: SIMULATED }));
   const encoded = pods.map((one) => ({ namespace: 'default', name: '', labels: {}, object: () => one as KubeObject }));
-  const measured = { pods: async () => encoded, nodes: async () => nodes, clock: new ManualClock(0) };
+  const measured = {
+    ...simulationOf(2),
+    pods: async () => encoded,
+    nodes: async () => nodes,
+    clock: new ManualClock(0),
+  };
   const found = simulatedMetrics(measured).find((definition) => definition.plural === plural);
   const objects: readonly KubeObject[] = (await found?.compute?.([])) ?? [];
   const usage = (one: KubeObject): unknown => {
@@ -32,6 +38,7 @@ async function usageOf(plural: string, pods: readonly Pod[]): Promise<Record<str
 test('the usage of a node is that of its Pods, and real nodes are left to their own server', async () => {
   const pods = [pod('a', 'node-1', {}), pod('b', 'node-1', { 'simulation.keelson/cpu': '2' })];
   assert.deepEqual(await usageOf('nodes', pods), { 'node-1': '2050m', 'node-2': '0' });
+  assert.deepEqual(await usageOf('pods', [pod('c', 'real', {})]), {});
 });
 
 test('a shared load is spread over the ready Pods of an owner', async () => {

@@ -1,12 +1,12 @@
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
-import { parseQuantity } from '../../../apiserver/scheme/quantity.ts';
+import { parseQuantity, roundUpToMilli } from '../../../apiserver/scheme/quantity.ts';
 import { podCondition } from '../core/pod-state.ts';
-import type { UsageOf } from './usage.ts';
 
 /** How many replicas a load needs. Source: Kubernetes pkg/controller/podautoscaler/replica_calculator.go. */
 
 /** The usage of one resource, and its target per Pod. */
 export interface Measure {
+  /** Empty for a custom metric. */
   readonly resource: string;
   /** The only container to count. If undefined, all containers count. */
   readonly container: string | undefined;
@@ -28,7 +28,7 @@ export interface Proposal {
   readonly utilization: number | undefined;
 }
 
-/** Thrown when no replica count can be proposed. The message is kube-controller-manager's. */
+/** Thrown when no replica count can be proposed. */
 export class MetricError extends Error {
   override readonly name = 'MetricError';
 }
@@ -36,37 +36,56 @@ export class MetricError extends Error {
 /** A Pod that started less than this long ago may still be initializing. */
 const STARTING_MS = 5 * 60_000;
 const FIRST_READY_MS = 30_000;
+const NO_PODS = 'no pods returned by selector while calculating replica count';
 
-export function proposeReplicas(
-  pods: readonly Pod[],
-  current: number,
-  measure: Measure,
-  {
-    usageOf,
-    tolerances,
-    nowMs,
-  }: { readonly usageOf: UsageOf; readonly tolerances: Tolerances; readonly nowMs: number },
-): Proposal {
-  const usages = new Map<Pod, number>();
-  for (const pod of pods) {
-    const usage = usedBy(measure, usageOf(pod, pods));
-    if (usage !== undefined) usages.set(pod, usage);
-  }
-  if (usages.size === 0)
-    throw new MetricError(
-      `unable to get metrics for resource ${measure.resource}: no metrics returned from resource metrics API`,
-    );
-  if (pods.length === 0) throw new MetricError('no pods returned by selector while calculating replica count');
-  const groups = groupPods(pods, usages, measure.resource, nowMs);
-  const counted = new Map([...usages].filter(([pod]) => groups.ready.has(pod)));
+/** The target of an autoscaler at one moment. */
+export interface Workload {
+  readonly pods: readonly Pod[];
+  /** The replicas in the spec and in the status of its scale. */
+  readonly desired: number;
+  readonly observed: number;
+  readonly tolerances: Tolerances;
+  readonly nowMs: number;
+}
+
+/** One Pod's value of a metric, in thousandths. */
+export interface Sample {
+  readonly value: number;
+  /** When the measurement began, if it covers a period. */
+  readonly sinceMs?: number | undefined;
+}
+
+/** Samples by the name of their Pod. */
+export type Samples = ReadonlyMap<string, Sample>;
+
+/** Returns the replica count for a metric of the whole workload that is at `ratio` times its target. */
+export function proposeForTotal({ pods, desired, tolerances }: Workload, ratio: number): number {
+  if (isWithin(tolerances, ratio)) return desired;
+  if (pods.length === 0) throw new MetricError(`unable to calculate ready pods: ${NO_PODS}`);
+  const ready = pods.filter((pod) => pod.status.phase === 'Running' && podCondition(pod, 'Ready')?.status === 'True');
+  return Math.ceil(ratio * ready.length);
+}
+
+/** Returns the replica count for a metric of the whole workload that is at `ratio` times the target for one Pod. */
+export const proposeForAverage = ({ observed, tolerances }: Workload, ratio: number): number =>
+  isWithin(tolerances, ratio / observed) ? observed : Math.ceil(ratio);
+
+/** Returns the replica count for a metric that each Pod reports. Errors: MetricError. */
+export function proposeReplicas(workload: Workload, samples: Samples, measure: Measure): Proposal {
+  const { pods, desired: current, tolerances } = workload;
+  if (pods.length === 0) throw new MetricError(NO_PODS);
+  const groups = groupPods(workload, samples, measure.resource);
+  const counted = new Map(groups.ready);
   if (counted.size === 0) throw new MetricError('did not receive metrics for targeted pods (pods might be unready)');
   const wants = wantedOf(pods, measure);
   const first = ratioOf(counted, wants, measure);
   const result = { averageValue: first.average, utilization: first.utilization };
-  const isWithin = (ratio: number): boolean => 1 - tolerances.down <= ratio && ratio <= 1 + tolerances.up;
   const withUnready = groups.unready.size > 0 && first.ratio > 1;
-  if (!withUnready && groups.missing.size === 0)
-    return { ...result, replicas: isWithin(first.ratio) ? current : Math.ceil(first.ratio * groups.ready.size) };
+  if (first.ratio === 1 || (!withUnready && groups.missing.size === 0))
+    return {
+      ...result,
+      replicas: isWithin(tolerances, first.ratio) ? current : Math.ceil(first.ratio * groups.ready.size),
+    };
 
   // Pods without metrics dampen the change: they count as idle on a scale-up, and as fully used on a scale-down.
   for (const pod of groups.missing) counted.set(pod, first.ratio < 1 ? fullUsage(wants.get(pod) ?? 0, measure) : 0);
@@ -75,40 +94,40 @@ export function proposeReplicas(
   const replicas = Math.ceil(ratio * counted.size);
   const turnsRound = (first.ratio < 1 && ratio > 1) || (first.ratio > 1 && ratio < 1);
   const isWrongWay = (ratio < 1 && replicas > current) || (ratio > 1 && replicas < current);
-  return { ...result, replicas: isWithin(ratio) || turnsRound || isWrongWay ? current : replicas };
+  return { ...result, replicas: isWithin(tolerances, ratio) || turnsRound || isWrongWay ? current : replicas };
 }
 
-function usedBy({ resource, container }: Measure, usage: ReturnType<UsageOf>): number | undefined {
-  if (usage === undefined) return undefined;
-  const parts = [...usage].filter(([name]) => container === undefined || name === container);
-  return parts.length === 0 ? undefined : parts.reduce((sum, [, of]) => sum + (of[resource] ?? 0), 0);
-}
+const isWithin = ({ up, down }: Tolerances, ratio: number): boolean => 1 - down <= ratio && ratio <= 1 + up;
 
 interface Groups {
-  readonly ready: ReadonlySet<Pod>;
+  readonly ready: ReadonlyMap<Pod, number>;
   readonly unready: ReadonlySet<Pod>;
   /** Running Pods without metrics. */
   readonly missing: ReadonlySet<Pod>;
 }
 
-function groupPods(pods: readonly Pod[], usages: ReadonlyMap<Pod, number>, resource: string, nowMs: number): Groups {
-  const groups = { ready: new Set<Pod>(), unready: new Set<Pod>(), missing: new Set<Pod>() };
+function groupPods({ pods, nowMs }: Workload, samples: Samples, resource: string): Groups {
+  const groups = { ready: new Map<Pod, number>(), unready: new Set<Pod>(), missing: new Set<Pod>() };
   for (const pod of pods) {
+    const sample = samples.get(pod.metadata.name ?? '');
     if (pod.metadata.deletionTimestamp || pod.status.phase === 'Failed') continue;
     if (pod.status.phase === 'Pending') groups.unready.add(pod);
-    else if (!usages.has(pod)) groups.missing.add(pod);
-    else groups[resource === 'cpu' && isStarting(pod, nowMs) ? 'unready' : 'ready'].add(pod);
+    else if (sample === undefined) groups.missing.add(pod);
+    else if (resource === 'cpu' && isStarting(pod, sample, nowMs)) groups.unready.add(pod);
+    else groups.ready.set(pod, sample.value);
   }
   return groups;
 }
 
 /** Reports whether a Pod is still starting, so that its CPU usage does not reflect its load. */
-function isStarting(pod: Pod, nowMs: number): boolean {
+function isStarting(pod: Pod, { sinceMs }: Sample, nowMs: number): boolean {
   const condition = podCondition(pod, 'Ready');
   const startedMs = Date.parse(pod.status.startTime ?? '');
   if (condition === undefined || Number.isNaN(startedMs)) return true;
-  if (condition.status !== 'False') return false;
-  return startedMs + STARTING_MS > nowMs || startedMs + FIRST_READY_MS > Date.parse(condition.lastTransitionTime ?? '');
+  const changedMs = Date.parse(condition.lastTransitionTime ?? '') || 0;
+  const isUnready = condition.status === 'False';
+  if (startedMs + STARTING_MS > nowMs) return isUnready || (sinceMs !== undefined && sinceMs < changedMs);
+  return isUnready && startedMs + FIRST_READY_MS > changedMs;
 }
 
 /** Returns each Pod's request in thousandths; empty if the target does not need it. Errors: MetricError. */
@@ -134,8 +153,14 @@ function requestOf(pod: Pod, resource: string, container: string | undefined): n
   }, 0);
 }
 
-/** Thousandths of the unit. */
-export const milliOf = (text: string): number => Number((parseQuantity(text)?.nanos ?? 0n) / 1_000_000n);
+const MAX_MILLI = 2 ** 63;
+
+/** Returns a quantity in thousandths of its unit, rounded up and limited to the range of an int64. */
+export function milliOf(text: string): number {
+  const quantity = parseQuantity(text);
+  const milli = quantity === undefined ? 0 : Number(roundUpToMilli(quantity).nanos / 1_000_000n);
+  return Math.max(-MAX_MILLI, Math.min(milli, MAX_MILLI));
+}
 
 /** Returns the usage of a fully loaded Pod. */
 const fullUsage = (request: number, { target }: Measure): number =>

@@ -1,7 +1,6 @@
 import { type Node, type NodeCondition, node as nodeShape, type Taint } from '../../../apiserver/api/core/node.ts';
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { setPodCondition } from '../../../apiserver/api/core/pod-conditions.ts';
-import { SIMULATED } from '../../../apiserver/api/core/simulated-node.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
 import { forEachBounded, isNotFound, timestamp, unless } from '../../../apiserver/client/calls.ts';
 import { type ControllerRecord, defineController, type Tools } from '../../../apiserver/client/record.ts';
@@ -25,7 +24,11 @@ import { byNode, isReady } from './pod-state.ts';
  * Marks silent nodes as Unknown, and keeps the NoSchedule taints that match a node's conditions.
  * Source: pkg/controller/nodelifecycle.
  */
-export function nodeLifecycleController(clock: Clock, settings: NodeSettings): ControllerRecord {
+export function nodeLifecycleController(
+  clock: Clock,
+  settings: NodeSettings,
+  isSimulated?: (name: string) => boolean,
+): ControllerRecord {
   const silence = new NodeSilence(clock, settings);
   /** Nodes that were ready and no longer are, until their Pods have been marked. */
   const failed = new Set<string | undefined>();
@@ -48,7 +51,7 @@ export function nodeLifecycleController(clock: Clock, settings: NodeSettings): C
         silence.forget(name);
         return;
       }
-      if (!silence.knows(name) && (!isSimulated(node) || silence.size < WORKLOAD_LIMITS.welcomedNodes))
+      if (!silence.knows(name) && (!isSimulated?.(name) || silence.size < WORKLOAD_LIMITS.welcomedNodes))
         tools.event(node, {
           type: 'Normal',
           reason: 'RegisteredNode',
@@ -65,8 +68,6 @@ export function nodeLifecycleController(clock: Clock, settings: NodeSettings): C
     },
   });
 }
-
-const isSimulated = ({ metadata }: Node): boolean => metadata.labels?.[SIMULATED] !== undefined;
 
 const KNOWN = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure'];
 

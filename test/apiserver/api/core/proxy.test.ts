@@ -35,12 +35,12 @@ const OBJECTS: Readonly<Record<string, object>> = {
       },
     ],
   },
-  'pods/web-1': { status: { podIPs: [{ ip: '10.1.0.1' }, { ip: '10.1.0.3' }] } },
+  'pods/web-1': { spec: {}, status: { podIPs: [{ ip: '10.1.0.1' }, { ip: '10.1.0.3' }] } },
   'services/plain': { spec: { ports: [{ port: 80 }] } },
   'endpoints/plain': {
     subsets: [{ addresses: [{ ip: '127.0.0.1', targetRef: podRef('here') }], ports: [{ port: 1 }] }],
   },
-  'pods/here': { status: { podIPs: [{ ip: '127.0.0.1' }] } },
+  'pods/here': { spec: {}, status: { podIPs: [{ ip: '127.0.0.1' }] } },
   'services/new': { spec: { ports: [{ port: 80 }] } },
   'nodes/far': {
     status: {

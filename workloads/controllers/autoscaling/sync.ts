@@ -1,0 +1,49 @@
+import {
+  horizontalPodAutoscaler as autoscalerShape,
+  type HorizontalPodAutoscaler,
+  type HorizontalPodAutoscalerStatus,
+} from '../../../apiserver/api/autoscaling/horizontal-pod-autoscaler-v2.ts';
+import { same } from '../../../apiserver/api/meta/rules.ts';
+import { timestamp } from '../../../apiserver/client/calls.ts';
+import type { Tools } from '../../../apiserver/client/record.ts';
+
+/** The interval at which each autoscaler is evaluated. Source: --horizontal-pod-autoscaler-sync-period. */
+export const SYNC_MS = 15_000;
+
+/** One evaluation of an autoscaler, which collects its new status. */
+export class Sync {
+  readonly autoscaler: HorizontalPodAutoscaler;
+  readonly tools: Tools;
+  readonly status: HorizontalPodAutoscalerStatus;
+  readonly nowMs: number;
+
+  constructor(autoscaler: HorizontalPodAutoscaler, tools: Tools) {
+    this.autoscaler = autoscaler;
+    this.tools = tools;
+    this.status = structuredClone(autoscaler.status);
+    this.nowMs = tools.clock.wallMs();
+  }
+
+  condition(type: ConditionType, isTrue: boolean, reason: string, message: string): void {
+    const conditions = this.status.conditions ?? [];
+    const before = conditions.find((condition) => condition.type === type);
+    const status = isTrue ? 'True' : 'False';
+    const lastTransitionTime = before?.status === status ? before.lastTransitionTime : timestamp(this.nowMs);
+    const next = { type, status, lastTransitionTime, reason, message };
+    this.status.conditions =
+      before === undefined ? [...conditions, next] : conditions.map((each) => (each === before ? next : each));
+  }
+
+  event(type: 'Normal' | 'Warning', reason: string, message: string): void {
+    this.tools.event(this.autoscaler, { type, reason, message });
+  }
+
+  async save(): Promise<void> {
+    const { autoscaler, status, tools } = this;
+    if (same(status, autoscaler.status)) return;
+    const change = (draft: HorizontalPodAutoscaler): void => void (draft.status = status);
+    await tools.update<HorizontalPodAutoscaler>(autoscalerShape, autoscaler, change, { subresource: 'status' });
+  }
+}
+
+type ConditionType = 'AbleToScale' | 'ScalingActive' | 'ScalingLimited';
