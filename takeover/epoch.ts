@@ -57,7 +57,13 @@ export class Epoch {
 
   async #untilReplaced(signal: CancelSignal): Promise<void> {
     const member = this.#member;
-    while (!signal.aborted && !this.#ending.aborted && member.isLeader && member.machine.takeover.epoch === this.#epoch)
+    while (
+      !signal.aborted &&
+      !this.#ending.aborted &&
+      member.isRunning &&
+      member.isLeader &&
+      member.machine.takeover.epoch === this.#epoch
+    )
       await sleep(member.io.clock, TAKEOVER_LIMITS.pollMs, this.#ending);
   }
 

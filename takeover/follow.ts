@@ -24,6 +24,8 @@ export async function followEtcd(member: Member, options: FollowOptions): Promis
   member.upstream.etcd = etcd.cluster;
   let problem = '';
   while (member.upstream.mayDecide && member.isRunning && !signal.aborted) {
+    // Watchers must not wait for events that will never come.
+    if (member.machine.takeover.phase === TakeoverPhase.FAILED) member.watches.stop();
     if (!member.isLeader) {
       problem = '';
       await sleep(clock, TAKEOVER_LIMITS.pollMs, signal);

@@ -7,6 +7,7 @@ import { MASTER_MUTATIONS } from './masters.ts';
 import type { Mutation } from './mutation.ts';
 import { PROGRESS_MUTATIONS } from './progress.ts';
 import { STORE_MUTATIONS } from './store.ts';
+import { TAKEOVER_MUTATIONS } from './takeover.ts';
 import { WATCH_MUTATIONS } from './watch.ts';
 
 /** All known bugs that are planted again, one at a time. */
@@ -20,6 +21,7 @@ export const MUTATIONS: readonly Mutation[] = [
   ...MASTER_MUTATIONS,
   ...CONTROLLER_MUTATIONS,
   ...PROGRESS_MUTATIONS,
+  ...TAKEOVER_MUTATIONS,
 ];
 
 /** Returns the mutations of which the name contains one of `names`; all when there are none. */

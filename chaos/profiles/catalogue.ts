@@ -19,6 +19,7 @@ import { sickMaster, sickMasters } from './sick-masters.ts';
 import { slowDisks } from './slow-disks.ts';
 import { slowWatchers } from './slow-watchers.ts';
 import { snapshots } from './snapshots.ts';
+import { takeover } from './takeover.ts';
 import { unattended } from './unattended.ts';
 import { workloads } from './workloads.ts';
 
@@ -46,6 +47,7 @@ export const PROFILES = {
   'slow-disks': slowDisks,
   'slow-watchers': slowWatchers,
   snapshots,
+  takeover,
   unattended,
   workloads,
 } as const satisfies Record<ProfileName, Profile>;

@@ -24,6 +24,7 @@ export const PROFILE_NAMES = [
   'masters',
   'sick-master',
   'sick-masters',
+  'takeover',
 ] as const;
 
 export type ProfileName = (typeof PROFILE_NAMES)[number];

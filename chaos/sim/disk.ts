@@ -127,6 +127,7 @@ export class SimDisk implements Disk {
   }
 
   async rename(from: string, to: string): Promise<void> {
+    if (this.#directories.has(from)) return this.#act('name', () => this.#moveDirectory(from, to));
     await this.#act('name', () => {
       const inode = this.#inodeAt(from);
       this.#assertDirectory(dirname(to));
@@ -135,6 +136,20 @@ export class SimDisk implements Disk {
         { path: to, inode },
       ]);
     });
+  }
+
+  /** Like the other changes of directories, this is durable at once. */
+  #moveDirectory(from: string, to: string): void {
+    const moved = (path: string): string => (`${path}/`.startsWith(`${from}/`) ? to + path.slice(from.length) : path);
+    for (const path of [...this.#directories]) {
+      this.#directories.delete(path);
+      this.#directories.add(moved(path));
+    }
+    this.#names = new Map([...this.#names].map(([path, inode]) => [moved(path), inode]));
+    this.#durableNames = new Map([...this.#durableNames].map(([path, inode]) => [moved(path), inode]));
+    this.#pendingNames = this.#pendingNames.map(({ names }) => ({
+      names: names.map(({ path, inode }) => ({ path: moved(path), inode })),
+    }));
   }
 
   async remove(path: string): Promise<void> {

@@ -47,6 +47,7 @@ export interface SimProcess {
   readonly clock: Clock;
   readonly disk: Disk;
   readonly network: Network;
+  readonly io: MemberIo;
   startMember(config: Partial<MemberConfig>): Promise<ActiveRun>;
   /** Deletes the directory and the database of a member that has stopped. */
   discard(dataDir: string): Promise<void>;
@@ -135,6 +136,10 @@ export class SimMember {
       backends: new MemoryBackends({ pause: () => this.#sleep((0.1 + latency.unit()) * this.diskSlowness) }),
     });
     this.#storage = this.#newStorage();
+  }
+
+  get config(): MemberConfig {
+    return this.#config;
   }
 
   get disk(): SimDisk {
@@ -328,6 +333,7 @@ export class SimMember {
       clock: io.clock,
       disk: io.disk,
       network: io.network,
+      io,
       startMember: (config) => this.#startMember(run, { ...io, backends: this.#backends }, config),
       discard: async (dataDir) => {
         await io.disk.removeTree(dataDir);

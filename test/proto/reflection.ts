@@ -6,7 +6,7 @@ import protobuf from 'protobufjs';
 /** A message as protobufjs has it: field names of the table, 64 bits as decimal strings. */
 export type Plain = { readonly [field: string]: unknown };
 
-const TABLES = ['kv', 'auth', 'rpc', 'lock', 'election', 'health', 'command', 'peer'];
+const TABLES = ['kv', 'auth', 'rpc', 'lock', 'election', 'health', 'command', 'takeover', 'peer'];
 
 /** All tables, read by an independent implementation of protobuf. */
 export function loadTables(): protobuf.Root {
