@@ -51,7 +51,7 @@ describe('controllers', { concurrency: true }, () => {
     assert.equal((await cluster.get(`${CORE}/pods/stays`)).metadata.deletionTimestamp, undefined);
   });
 
-  it('mark the Pods of a node that reports a failure as not ready, and keep the taints of users', async () => {
+  it('mark the Pods of an unreachable node as not ready, and keep the taints of users', async () => {
     const ready = (status: string): object => ({ conditions: [{ type: 'Ready', status }] });
     const own = { key: 'node.kubernetes.io/disk-pressure', effect: 'PreferNoSchedule' };
     const spec = { taints: [own] };
@@ -60,7 +60,7 @@ describe('controllers', { concurrency: true }, () => {
     assert.deepEqual(node.spec.taints, [own]);
     await cluster.create(`${CORE}/pods`, { metadata: { name: 'served' }, spec: { nodeName: 'failing', containers } });
     await cluster.patch(`${CORE}/pods/served/status`, { status: ready('True') });
-    await cluster.patch('/api/v1/nodes/failing/status', { status: ready('False') });
+    await cluster.patch('/api/v1/nodes/failing/status', { status: ready('Unknown') });
     await cluster.until(`${CORE}/pods/served`, (pod) => conditionOf(pod, 'Ready').status === 'False', 'not ready');
   });
 

@@ -30,7 +30,7 @@ export function nodeLifecycleController(
   isSimulated?: (name: string) => boolean,
 ): ControllerRecord {
   const silence = new NodeSilence(clock, settings);
-  /** Nodes that were ready and no longer are, until their Pods have been marked. */
+  /** Nodes that became unreachable, until their Pods are marked. A kubelet that still reports marks its own. */
   const failed = new Set<string | undefined>();
   return defineController({
     name: 'node-lifecycle',
@@ -38,7 +38,8 @@ export function nodeLifecycleController(
     watches: [
       related(nodeShape, (node, _, { now, before }) => {
         if (now === undefined || isNodeReady(now)) failed.delete(node.metadata.name);
-        else if (before !== undefined && isNodeReady(before)) failed.add(node.metadata.name);
+        else if (before !== undefined && evictionKey(before) !== UNREACHABLE && evictionKey(now) === UNREACHABLE)
+          failed.add(node.metadata.name);
         return [keyOf(node)];
       }),
       silence.watch,
@@ -97,7 +98,7 @@ async function giveUp(tools: Tools, node: Node): Promise<Node> {
   );
 }
 
-/** Takes the Pods of a node that is no longer ready out of their Services. */
+/** Takes the Pods of an unreachable node out of their Services. */
 async function markPodsNotReady(tools: Tools, node: Node): Promise<void> {
   const { name } = node.metadata;
   const now = timestamp(tools.clock.wallMs());
