@@ -46,6 +46,7 @@ export function kubeadmObjects(serviceSubnet: string, podSubnet: string): readon
     ]),
     ...readable('kube-system/kubeadm-config', 'kubeadm:nodes-kubeadm-config', [JOINING, NODES]),
     ...readable('kube-system/kubelet-config', 'kubeadm:kubelet-config', [JOINING, NODES]),
+    ...(podSubnet === '' ? [] : readable('kube-system/kube-proxy', 'kube-proxy', [JOINING])),
     configMap('kubeadm-config', 'ClusterConfiguration', cluster),
     configMap('kubelet-config', 'kubelet', kubelet),
   ];
