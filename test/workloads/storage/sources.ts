@@ -2,7 +2,7 @@ const ZONE = 'topology.kubernetes.io/zone';
 const GCE = 'csi/pd.csi.storage.gke.io^projects/UNSPECIFIED';
 const AZURE = '/subscriptions/s/resourceGroups/g/providers/Microsoft.Compute/disks/d';
 
-/** In-tree volumes named `data`, each with the name that kube-controller-manager 1.34 lists after `kubernetes.io/`. */
+/** In-tree volumes named `data`, each with its name in a Node's status after `kubernetes.io/`. */
 // biome-ignore format: one case a line
 export const SOURCES: readonly (readonly [source: object, id: string, labels?: object])[] = [
   [{ awsElasticBlockStore: { volumeID: 'aws://eu-west-1a/vol-1' } }, 'csi/ebs.csi.aws.com^vol-1'],

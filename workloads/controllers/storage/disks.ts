@@ -102,7 +102,8 @@ const diskOf = memoize((volume: PersistentVolume): Disk | undefined => {
 const inlineDisksOf = ({ metadata, spec }: Pod): readonly Disk[] =>
   (spec.volumes ?? []).flatMap((volume) => {
     const form = inlineCsiFormOf(volume, metadata.namespace);
-    if (form !== undefined) return csiDiskOf(volume.name, form, { inlineVolumeSpec: form });
+    if (form !== undefined)
+      return csiDiskOf(volume.name, form, { inlineVolumeSpec: { ...form, volumeMode: 'Filesystem' } });
     const id = directIdOf(volume);
     return id === undefined ? [] : { id, name: volume.name, isExclusive: false };
   });

@@ -76,7 +76,10 @@ function translate(source: Volume | PersistentVolume['spec'], metadata: ObjectMe
     const { diskURI, cachingMode = '' } = azureDisk;
     return of('azure-disk', diskURI, { kind: 'Managed', cachingmode: cachingMode, fstype: fsType ?? '' });
   }
-  if (azureFile) return of('azure-file', shareHandleOf(azureFile, metadata), { sharename: azureFile.shareName });
+  if (azureFile) {
+    const csi = of('azure-file', shareHandleOf(azureFile, metadata), { sharename: azureFile.shareName });
+    return { ...csi, nodeStageSecretRef: { name: azureFile.secretName, namespace: metadata.namespace } };
+  }
   if (cinder) return of('cinder', cinder.volumeID);
   if (portworxVolume) return of('portworx-volume', portworxVolume.volumeID);
   return vsphereVolume && of('vsphere-volume', vsphereVolume.volumePath);
