@@ -128,6 +128,8 @@ function kmsErrors(given: Infer<typeof kms>, path: string, names: Set<string>): 
     ['name', !name.includes(':'), "must not contain ':'"],
     ['name', !names.has(name), 'duplicate KMS provider name, names must be unique'],
     ['endpoint', socket !== '', 'must be a Unix socket, such as unix:///run/kms.sock'],
+    // Node 20 pads the name of an abstract socket, and so never reaches one of another program.
+    ['endpoint', !socket.startsWith('/@'), 'abstract sockets are not supported; let the plugin listen on a file'],
     ['timeout', timeoutMs > 0, 'timeout should be a positive value'],
     ['cachesize', given.cachesize === undefined, 'cachesize is not supported in v2'],
   ] as const;
@@ -139,9 +141,9 @@ function kmsErrors(given: Infer<typeof kms>, path: string, names: Set<string>): 
 
 /** Returns the settings of a `kms` provider, with an empty socket or a zero timeout for an invalid one. */
 export function kmsSettingsOf({ name, endpoint, timeout }: Infer<typeof kms>): KmsSettings {
-  const [, path = ''] = /^unix:(?:\/\/)?(\/[^/].*)$/.exec(endpoint) ?? [];
+  const [, socket = ''] = /^unix:(?:\/\/)?(\/[^/].*)$/.exec(endpoint) ?? [];
   const timeoutMs = timeout === undefined ? KMS_LIMITS.defaultTimeoutMs : (goDurationMs(timeout) ?? 0);
-  return { name, socket: path.replace(/^\/@/, '\0'), timeoutMs };
+  return { name, socket, timeoutMs };
 }
 
 function keyErrors({ name, secret }: Infer<typeof key>, path: string, sizes: readonly number[]): readonly FieldError[] {

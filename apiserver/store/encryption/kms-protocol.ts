@@ -39,7 +39,7 @@ export interface Methods {
 
 /** Where a plugin listens, and how long a call may take. */
 export interface PluginAddress {
-  /** The path of a Unix socket. That of an abstract one begins with a zero byte. */
+  /** The path of a Unix socket. */
   readonly socket: string;
   readonly timeoutMs: number;
 }

@@ -129,8 +129,8 @@ describe('an EncryptionConfiguration', () => {
       /"REDACTED": secrets must be base64 encoded$/,
     ],
     [
-      of('[{resources: [secrets], providers: [{kms: {name: a, endpoint: "unix:///a"}}]}]'),
-      /kms.apiVersion: Invalid value: "": only v2 is supported/,
+      of('[{resources: [secrets], providers: [{kms: {name: a, endpoint: "unix:///@a"}}]}]'),
+      /kms.apiVersion: Invalid value: "": only v2 is supported.*abstract sockets are not supported/,
     ],
     [
       of('[{resources: [secrets], providers: [{kms: {name: "a:b", endpoint: "tcp://a", timeout: 0s, cachesize: 1}}]}]'),
