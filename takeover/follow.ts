@@ -50,7 +50,11 @@ async function runEpoch(member: Member, problem: string, { etcd, signal }: Follo
   const hasFailed = before.phase === TakeoverPhase.FAILED;
   const phase = before.phase === TakeoverPhase.ABANDONED ? before.phase : TakeoverPhase.VERIFYING;
   if (!hasFailed) await commitStep(member, { epoch: before.epoch, step: entering(phase, problem) }, signal);
-  const kv = await reachMember(etcd);
+  const kv = await reachMember(etcd).catch(async (error: unknown) => {
+    // Only after a second failure, so that the status has shown the first.
+    if (problem !== '') await passLeadership(member, signal);
+    throw error;
+  });
   await liftOldFences(kv, member, { timeoutMs: TAKEOVER_LIMITS.callMs, signal });
   if (hasFailed) throw new OutOfStep(before.problem);
   const epoch = before.epoch + 1;
@@ -61,4 +65,12 @@ async function runEpoch(member: Member, problem: string, { etcd, signal }: Follo
       await commitStep(member, { epoch, step: entering(TakeoverPhase.FAILED, error.message) }, signal);
     throw error;
   }
+}
+
+/** Lets another voter try, because only this one may be cut off from etcd. */
+async function passLeadership(member: Member, signal: CancelSignal): Promise<void> {
+  const others = member.machine.conf().voters.filter((id) => id !== member.id);
+  if (others.length === 0) return;
+  await sleep(member.io.clock, TAKEOVER_LIMITS.retryMs, signal);
+  await member.moveLeader(member.io.random.pick(others), member.deadline({ signal })).catch(() => undefined);
 }

@@ -156,7 +156,11 @@ export class LocalWatchStream implements WatchStream {
 
   get #isOver(): boolean {
     return (
-      this.#isClosed || this.#failure !== undefined || this.#stream.endedBy !== undefined || !this.#member.isServing
+      this.#isClosed ||
+      this.#failure !== undefined ||
+      this.#stream.endedBy !== undefined ||
+      !this.#member.isServing ||
+      this.#member.watches.isStopped
     );
   }
 

@@ -112,6 +112,11 @@ export class WatchService {
     for (const wake of this.#wake.values()) wake();
   }
 
+  /** Whether events are no longer delivered. */
+  get isStopped(): boolean {
+    return this.#stopped;
+  }
+
   #settle(): void {
     for (const stream of this.#hub.takeReady()) this.#wake.get(stream)?.();
     if (!this.#catchingUp && !this.#stopped && this.#hub.hasBehind) void this.#catchUp();
