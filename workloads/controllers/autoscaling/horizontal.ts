@@ -18,8 +18,8 @@ import { SYNC_MS, Sync } from './sync.ts';
 import type { UsageOf } from './usage.ts';
 
 /**
- * Scales workloads with their metrics. `simulatedUsage` stands in for a missing resource metrics API. Source: Kubernetes
- * pkg/controller/podautoscaler.
+ * Scales workloads with their metrics. `simulatedUsage` stands in for a missing resource metrics API. Source:
+ * Kubernetes pkg/controller/podautoscaler.
  */
 export function autoscalingController(client: ApiClient, simulatedUsage?: UsageOf): ControllerRecord {
   const sources = { client, simulatedUsage, selectors: new TargetSelectors() };
@@ -51,8 +51,9 @@ export function autoscalingController(client: ApiClient, simulatedUsage?: UsageO
       looked.set(keyText(key), { atMs: tools.clock.wallMs(), spec: autoscaler.spec });
       const sync = new Sync(autoscaler, tools);
       const target = await readTarget(client.scales, sync);
-      if (target === undefined) sources.selectors.delete(key);
-      else {
+      // A target without replicas is not measured, so nothing would replace the selector of an earlier one.
+      if (!target?.spec.replicas || !target.status.selector) sources.selectors.delete(key);
+      if (target !== undefined) {
         const current = target.spec.replicas ?? 0;
         const history = histories.get(keyText(key)) ?? new ScalingHistory(current, sync.nowMs);
         histories.set(keyText(key), history);

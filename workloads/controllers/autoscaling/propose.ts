@@ -26,8 +26,8 @@ export interface Sources {
 }
 
 /**
- * Returns the metric that requires the most replicas, and sets `currentMetrics` and the condition ScalingActive. Returns
- * undefined if no metric yields a count, or if a failed one might prevent a scale-down.
+ * Returns the metric that requires the most replicas, and sets `currentMetrics` and the condition ScalingActive.
+ * Returns undefined if no metric yields a count, or if a failed one might prevent a scale-down.
  */
 export async function propose(sync: Sync, target: Scale, sources: Sources): Promise<Measurement | undefined> {
   sync.status.currentMetrics = null;
