@@ -34,18 +34,21 @@ export async function claim<O extends Stored, D extends Stored>(
   wanted: {
     readonly shape: Shape<D>;
     readonly selector: LabelSelector | undefined | null;
-    /** Orphans that may be adopted; default: all. */
-    readonly mayAdopt?: (object: D) => boolean;
+    /** Objects that may be adopted or released; default: all. */
+    readonly mayChangeOwner?: (object: D) => boolean;
     /** A further condition besides the selector, for adopting and for keeping an object. */
     readonly isMember?: (object: D) => boolean;
   },
 ): Promise<D[]> {
-  const { shape, selector, mayAdopt = () => true, isMember = () => true } = wanted;
+  const { shape, selector, mayChangeOwner = () => true, isMember = () => true } = wanted;
   const matches = (object: D): boolean => selects(selector, object.metadata.labels) && isMember(object);
   const { namespace = '', name = '', uid, deletionTimestamp } = owner.metadata;
   const claimed: D[] = [];
   const strays: D[] = [];
-  for (const object of tools.controlledBy(shape, owner)) (matches(object) ? claimed : strays).push(object);
+  for (const object of tools.controlledBy(shape, owner)) {
+    if (matches(object)) claimed.push(object);
+    else if (mayChangeOwner(object)) strays.push(object);
+  }
   if (deletionTimestamp) return claimed;
   if (strays.length > 0)
     await forEachBounded(strays, WORKLOAD_LIMITS.podConcurrency, (stray) =>
@@ -56,7 +59,7 @@ export async function claim<O extends Stored, D extends Stored>(
     );
   const orphans = tools
     .orphans(shape, namespace)
-    .filter((object) => matches(object) && !object.metadata.deletionTimestamp && mayAdopt(object));
+    .filter((object) => matches(object) && !object.metadata.deletionTimestamp && mayChangeOwner(object));
   if (orphans.length === 0) return claimed;
   // The cache may not show yet that the owner is being deleted, in which case adopted objects would be deleted with it.
   const live = await tools.live(ownerShape, namespace, name);

@@ -44,7 +44,8 @@ export function daemonSetController(): ControllerRecord {
       const failure = isDeleted ? undefined : await failureOf(manage(tools, scene, { pods, backoff }));
       await writeStatus(tools, scene);
       const inUse = new Set([hash, ...pods.map((pod) => pod.metadata.labels?.[REVISION_HASH])]);
-      await forgetRevisions(tools, set, revisions, ({ metadata }) => inUse.has(metadata.labels?.[REVISION_HASH]));
+      const idle = revisions.filter(({ metadata }) => !inUse.has(metadata.labels?.[REVISION_HASH]));
+      await forgetRevisions(tools, set, { idle, counted: revisions.length - 1 });
       wakeWhenAvailable(tools, pods, { minReadySeconds: set.spec.minReadySeconds, nowMs });
       if (failure !== undefined) throw failure;
     },

@@ -46,7 +46,7 @@ export function replicasController<T extends Replicated>(facts: ReplicasFacts<T>
     async reconcile({ namespace, name }, tools) {
       const set = tools.get(shape, namespace, name);
       if (set === undefined) return;
-      const pods = await claim(tools, shape, set, { shape: pod, selector: selectorOf(set), mayAdopt: isActive });
+      const pods = await claim(tools, shape, set, { shape: pod, selector: selectorOf(set), mayChangeOwner: isActive });
       const active = pods.filter(isActive);
       const failure = set.metadata.deletionTimestamp ? undefined : await manage(tools, shape, set, { pods, active });
       const terminating = countsTerminating ? pods.filter(isTerminating).length : undefined;

@@ -117,14 +117,12 @@ export function templateIn({ data }: ControllerRevision): PodTemplateSpec {
   return copyJson(template as Json) as PodTemplateSpec;
 }
 
-/** Deletes the oldest revisions above the limit that no Pod has. */
+/** Deletes the oldest `idle` revisions, which no Pod has, as far as the `counted` ones exceed the limit. */
 export async function forgetRevisions(
   tools: Tools,
   { spec }: Revised,
-  revisions: readonly ControllerRevision[],
-  isInUse: (revision: ControllerRevision) => boolean,
+  { idle, counted }: { readonly idle: readonly ControllerRevision[]; readonly counted: number },
 ): Promise<void> {
-  const idle = revisions.filter((revision) => !isInUse(revision));
-  for (const revision of idle.slice(0, Math.max(0, idle.length - (spec.revisionHistoryLimit ?? 10))))
+  for (const revision of idle.slice(0, Math.max(0, counted - (spec.revisionHistoryLimit ?? 10))))
     await tools.remove(controllerRevision, revision);
 }

@@ -5,7 +5,6 @@ import { same } from '../../../apiserver/api/meta/rules.ts';
 import { failureOf, forEachBounded } from '../../../apiserver/client/calls.ts';
 import { defineController, type Tools } from '../../../apiserver/client/record.ts';
 import { each, ownedBy } from '../../../apiserver/client/watches.ts';
-import { isAmong } from '../../../apiserver/scheme/lists.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { claim } from '../claim.ts';
 import { slowStart, wakeWhenAvailable } from '../core/pod-control.ts';
@@ -53,18 +52,27 @@ export const statefulSetController = defineController({
     });
     const revisions = await revisionsOf(tools, statefulSet, set);
     const scene = sceneOf(tools, set, { pods, revisions });
-    if (!set.metadata.deletionTimestamp)
-      for (const pod of pods)
-        await ownClaims(tools, set, { pod, ordinal: ordinalOf(set, pod), isSurplus: isAmong(scene.surplus, pod) });
+    if (!set.metadata.deletionTimestamp) await applyRetention(tools, scene);
     const failure = set.metadata.deletionTimestamp ? undefined : await failureOf(manage(tools, scene));
     await writeStatus(tools, scene, pods);
     const inUse = new Set([scene.current.metadata.name, scene.update.metadata.name, ...pods.map(revisionOf)]);
-    await forgetRevisions(tools, set, revisions, ({ metadata }) => inUse.has(metadata.name));
+    const idle = revisions.filter(({ metadata }) => !inUse.has(metadata.name));
+    await forgetRevisions(tools, set, { idle, counted: idle.length });
     const nowMs = tools.clock.wallMs();
     wakeWhenAvailable(tools, pods, { minReadySeconds: set.spec.minReadySeconds, nowMs });
     if (failure !== undefined) throw failure;
   },
 });
+
+/** Sets the owners of claims. While a scale-down has to wait, a surplus Pod that is evicted keeps its claims. */
+async function applyRetention(tools: Tools, { set, members, replicas, surplus, isAvailable }: Scene): Promise<void> {
+  const { podManagementPolicy, persistentVolumeClaimRetentionPolicy: policy } = set.spec;
+  const pods = [...members.values()];
+  for (const pod of pods) await ownClaims(tools, set, { pod, ordinal: ordinalOf(set, pod), isSurplus: false });
+  const isWaiting = podManagementPolicy !== 'Parallel' && pods.filter(isAvailable).length < replicas;
+  if (isWaiting && policy?.whenScaled === 'Delete') return;
+  for (const pod of surplus) await ownClaims(tools, set, { pod, ordinal: ordinalOf(set, pod), isSurplus: true });
+}
 
 async function manage(tools: Tools, scene: Scene): Promise<void> {
   if (await settle(tools, scene)) await replaceOld(tools, scene);
@@ -174,7 +182,8 @@ async function replaceOld(tools: Tools, { set, members, replicas, update, isAvai
 }
 
 async function writeStatus(tools: Tools, scene: Scene, pods: readonly Pod[]): Promise<void> {
-  const { set, current, update, isAvailable } = scene;
+  const { set, current, update } = scene;
+  const nowMs = tools.clock.wallMs();
   const alive = pods.filter(({ metadata }) => !metadata.deletionTimestamp);
   const ofRevision = (revision: ControllerRevision): number =>
     alive.filter((pod) => revisionOf(pod) === revision.metadata.name).length;
@@ -187,7 +196,7 @@ async function writeStatus(tools: Tools, scene: Scene, pods: readonly Pod[]): Pr
     ...set.status,
     observedGeneration: set.metadata.generation,
     replicas: pods.length,
-    availableReplicas: pods.filter(isAvailable).length,
+    availableReplicas: pods.filter((pod) => isAvailable(pod, set.spec.minReadySeconds ?? 0, nowMs)).length,
     currentRevision: (isDone ? update : current).metadata.name,
     updateRevision: update.metadata.name,
     collisionCount: set.status.collisionCount ?? 0,

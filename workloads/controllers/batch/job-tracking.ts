@@ -3,7 +3,6 @@ import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { forEachBounded, isNotFound, unless } from '../../../apiserver/client/calls.ts';
 import type { Tools } from '../../../apiserver/client/record.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
-import { hasEnded } from '../core/pod-state.ts';
 import { clampInt32 } from '../int32.ts';
 import { addIndexes, countIndexes, indexOf } from './job-indexes.ts';
 
@@ -35,10 +34,10 @@ export const hasFailed = ({ spec }: Job, { status, metadata }: Pod): boolean =>
 
 /**
  * Counts each finished Pod exactly once, despite failures: its UID is first written to the status, then its finalizer
- * is removed, and then the UID is replaced by a count. `isLeftOut`: failed Pods that do not count, or not yet. Source:
+ * is removed, and then the UID is replaced by a count. `isFailure` selects the Pods that count as failed now. Source:
  * pkg/controller/job trackJobStatusAndRemoveFinalizers.
  */
-export function countEnded(job: Job, pods: readonly Pod[], isLeftOut: (pod: Pod) => boolean): JobStatus {
+export function countEnded(job: Job, pods: readonly Pod[], isFailure: (pod: Pod) => boolean): JobStatus {
   const status: JobStatus = { ...job.status };
   const tracked = new Set(pods.filter(isTracked).map(({ metadata }) => metadata.uid ?? ''));
   const { succeeded = [], failed = [] } = status.uncountedTerminatedPods ?? {};
@@ -57,8 +56,7 @@ export function countEnded(job: Job, pods: readonly Pod[], isLeftOut: (pod: Pod)
     if (pod.status.phase === 'Succeeded') {
       goodLeft.push(uid);
       done.add(indexOf(pod));
-    } else if (hasFailed(job, pod) && (hasEnded(pod) || job.spec.podReplacementPolicy !== 'Failed') && !isLeftOut(pod))
-      badLeft.push(uid);
+    } else if (isFailure(pod)) badLeft.push(uid);
   }
   if (isIndexed) status.completedIndexes = addIndexes(job, status.completedIndexes ?? '', done);
   setCount(

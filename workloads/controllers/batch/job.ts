@@ -25,14 +25,17 @@ export const jobController = defineController({
     const pods = await claim(tools, jobShape, job, { shape: podShape, selector: job.spec.selector });
     if (isFinished(job) || job.metadata.deletionTimestamp) return stopTracking(tools, pods);
     const nowMs = tools.clock.wallMs();
-    // Once the outcome is decided, no Pod is replaced.
-    const replaced = decidedEnd(job.status) === undefined ? awaitingSuccessor(job, pods) : new Map<number, Pod>();
+    // Once the outcome is decided, no Pod is replaced, no further index fails, and suspension has no effect.
+    const decided = decidedEnd(job.status)?.last;
+    const replaced = decided === undefined ? awaitingSuccessor(job, pods) : new Map<number, Pod>();
     const isReplaced = (pod: Pod): boolean => replaced.get(indexOf(pod)) === pod;
     const isIgnored = (pod: Pod): boolean => verdictOn(job, pod).action === 'Ignore' || hasNoIndex(job, pod);
-    const status = countEnded(job, pods, (pod) => isIgnored(pod) || isReplaced(pod));
-    if (hasIndexLimits(job))
+    const isFailure = (pod: Pod): boolean =>
+      (decided === 'Failed' || hasFailed(job, pod)) && !isIgnored(pod) && !isReplaced(pod);
+    const status = countEnded(job, pods, isFailure);
+    if (hasIndexLimits(job) && decided === undefined)
       status.failedIndexes = addIndexes(job, status.failedIndexes ?? '', newlyFailedIndexes(job, pods));
-    pauseOrResume(tools, job, status);
+    if (decided === undefined) pauseOrResume(tools, job, status);
     const end = endOf(job, { status, pods, uncounted: replaced.size, nowMs });
     if (end !== undefined) addCondition(status, end.target, nowMs);
     const active = pods.filter((pod) => isActive(pod) && !hasFailed(job, pod));
@@ -62,7 +65,9 @@ export const jobController = defineController({
     if (isOver && end !== undefined) recordEnd(tools, job, end);
     const counted = new Set([...succeeded, ...failed]);
     const isFree = (pod: Pod): boolean =>
-      counted.has(pod.metadata.uid ?? '') || (hasEnded(pod) && isIgnored(pod) && !isReplaced(pod));
+      decided !== undefined ||
+      counted.has(pod.metadata.uid ?? '') ||
+      (hasEnded(pod) && isIgnored(pod) && !isReplaced(pod));
     await stopTracking(tools, pods.filter(isFree));
     const { activeDeadlineSeconds } = job.spec;
     if (end === undefined && activeDeadlineSeconds !== undefined && status.startTime)

@@ -7,7 +7,9 @@ import { keyOf, keyText, related, relatedInSlices } from '../../../apiserver/cli
 import { findToleration } from '../../scheduler/node-match.ts';
 import { collectOrphan, failAndRemove, isOutOfService } from './pod-collection.ts';
 import { evictPod } from './pod-control.ts';
-import { byNode, hasEnded, podCondition } from './pod-state.ts';
+import { byNode, podCondition } from './pod-state.ts';
+
+const EVICTED = 'DeletionByTaintManager';
 
 /**
  * Deletes Pods that do not tolerate the NoExecute taints of their node, and removes those that no kubelet will finish.
@@ -47,7 +49,7 @@ export function taintEvictionController(): ControllerRecord {
       }
       lostMs.delete(key);
       if (pod.metadata.deletionTimestamp && isOutOfService(node)) return failAndRemove(tools, pod);
-      if (pod.metadata.deletionTimestamp || hasEnded(pod)) return;
+      if (pod.metadata.deletionTimestamp && podCondition(pod, 'DisruptionTarget')?.reason === EVICTED) return;
       const firstSeenMs = seenMs.get(key) ?? nowMs;
       const leftMs = evictionTimeMs(pod, node.spec.taints ?? [], firstSeenMs) - nowMs;
       if (leftMs === Number.POSITIVE_INFINITY) return void seenMs.delete(key);
@@ -56,7 +58,7 @@ export function taintEvictionController(): ControllerRecord {
         return tools.again(leftMs);
       }
       const message = 'Taint manager: deleting due to NoExecute taint';
-      await evictPod(tools, pod, { reason: 'DeletionByTaintManager', message });
+      await evictPod(tools, pod, { reason: EVICTED, message });
       tools.event(pod, {
         type: 'Normal',
         reason: 'TaintManagerEviction',

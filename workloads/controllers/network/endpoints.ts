@@ -11,6 +11,7 @@ import { same } from '../../../apiserver/api/meta/rules.ts';
 import { type ControllerRecord, defineController } from '../../../apiserver/client/record.ts';
 import { each, keyOf, related } from '../../../apiserver/client/watches.ts';
 import { isReady } from '../core/pod-state.ts';
+import { type PortGroup, repackSubsets } from './repack-subsets.ts';
 import {
   groupByPorts,
   HEADLESS,
@@ -83,27 +84,31 @@ export function endpointsController(): ControllerRecord {
   });
 }
 
-/** Addresses with the same ports are one subset. Source: pkg/api/v1/endpoints RepackSubsets. */
-export function subsetsOf(service: Service, pods: readonly Pod[]): EndpointSubset[] {
+/** Ports that the same addresses offer are one subset. */
+function subsetsOf(service: Service, pods: readonly Pod[]): EndpointSubset[] {
   const needsNoPorts = isHeadless(service) && (service.spec.ports ?? []).length === 0;
   const isIn = (pod: Pod): boolean => service.spec.publishNotReadyAddresses === true || isReady(pod);
   const addressed = pods.filter((pod) => ipOf(service, pod) !== undefined);
-  const groups = groupByPorts(service, addressed)
+  const subsets = groupByPorts(service, addressed)
     .filter(({ ports }) => ports.length > 0 || needsNoPorts)
     .map((group) => {
-      const ports = group.ports.map(portOf);
-      const ready = group.pods.filter(isIn).map((pod) => addressOf(service, pod));
-      const notReady = group.pods.filter((pod) => !isIn(pod)).map((pod) => addressOf(service, pod));
-      return [JSON.stringify(ports), { ports, ready, notReady }] as const;
-    });
-  const byIp = (a: EndpointAddress, b: EndpointAddress): number => (a.ip < b.ip ? -1 : 1);
-  return groups
+      const addresses = group.pods.map((pod) => ({ address: addressOf(service, pod), isReady: isIn(pod) }));
+      return [JSON.stringify(group.ports), subsetOf({ ports: group.ports.map(portOf), addresses })] as const;
+    })
     .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([, { ports, ready, notReady }]) => ({
-      ...(ready.length === 0 ? {} : { addresses: ready.sort(byIp) }),
-      ...(notReady.length === 0 ? {} : { notReadyAddresses: notReady.sort(byIp) }),
-      ...(ports.length === 0 ? {} : { ports }),
-    }));
+    .map(([, subset]) => subset);
+  return subsets.length > 1 ? repackSubsets(subsets).map(subsetOf) : subsets;
+}
+
+function subsetOf({ ports, addresses }: PortGroup): EndpointSubset {
+  const sorted = addresses.toSorted((a, b) => (a.address.ip < b.address.ip ? -1 : 1));
+  const ready = sorted.flatMap((one) => (one.isReady ? one.address : []));
+  const notReady = sorted.flatMap((one) => (one.isReady ? [] : one.address));
+  return {
+    ...(ready.length === 0 ? {} : { addresses: ready }),
+    ...(notReady.length === 0 ? {} : { notReadyAddresses: notReady }),
+    ...(ports.length === 0 ? {} : { ports: [...ports] }),
+  };
 }
 
 const portOf = ({ name, port, ...rest }: ResolvedPort): EndpointPort => ({

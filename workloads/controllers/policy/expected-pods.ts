@@ -4,6 +4,7 @@ import { statefulSet as statefulSetShape } from '../../../apiserver/api/apps/sta
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
 import { replicationController as replicationControllerShape } from '../../../apiserver/api/core/replication-controller.ts';
 import type { ApiClient } from '../../../apiserver/client/api-client.ts';
+import { isNotFound, unless } from '../../../apiserver/client/calls.ts';
 import type { Stored } from '../../../apiserver/client/informer.ts';
 import type { Tools } from '../../../apiserver/client/record.ts';
 import { ApiError } from '../../../apiserver/errors.ts';
@@ -74,8 +75,8 @@ async function askedSize(client: Pick<ApiClient, 'discovery' | 'scales'>, pod: P
     const resource = group === '' ? definition.plural : `${definition.plural}.${group}`;
     throw new ApiError(404, 'NotFound', `${resource} does not implement the scale subresource`);
   }
-  const { metadata, spec } = await client.scales.read(pod.metadata.namespace ?? '', owner);
-  if (metadata.uid !== owner.uid)
+  const scale = await unless(client.scales.read(pod.metadata.namespace ?? '', owner), isNotFound);
+  if (scale === undefined || scale.metadata.uid !== owner.uid)
     throw new ApiError(404, 'NotFound', `found no controllers for pod "${pod.metadata.name}"`);
-  return { uid: owner.uid, replicas: spec.replicas ?? 0 };
+  return { uid: owner.uid, replicas: scale.spec.replicas ?? 0 };
 }

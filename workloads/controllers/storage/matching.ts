@@ -62,8 +62,9 @@ export function volumesFor(tools: Tools, claim: PersistentVolumeClaim): readonly
         mismatchOf(volume, claim) === undefined &&
         !isRequested(tools, volume),
     );
-  // Volumes with more access modes than needed are kept for claims that need them.
-  const modes = ({ spec }: PersistentVolume): number => spec.accessModes?.length ?? 0;
+  // Volumes with more access modes than needed are kept for claims that need them, except by the scheduler.
+  const isBySize = isDelayed(tools, claim);
+  const modes = ({ spec }: PersistentVolume): number => (isBySize ? 0 : (spec.accessModes?.length ?? 0));
   const order = (a: PersistentVolume, b: PersistentVolume): number => (keyOf(a).name < keyOf(b).name ? -1 : 1);
   return fitting.sort((a, b) => modes(a) - modes(b) || sizeOf(a) - sizeOf(b) || order(a, b));
 }
