@@ -1,5 +1,6 @@
 import { Command } from 'commander';
 import { runCommandLine } from './command-line.ts';
+import { adoptCommand } from './commands/adopt.ts';
 import { apiServerCommand } from './commands/apiserver.ts';
 import { backupCommand } from './commands/backup.ts';
 import { balanceCommand } from './commands/balance.ts';
@@ -66,6 +67,7 @@ Examples:
     tokenCommand(),
     kubeconfigCommand(),
     certsCommand(),
+    adoptCommand(exit),
     checkStoreCommand(exit),
     chaosCommand(exit).addCommand(injectCommand()),
     envtestCommand(),

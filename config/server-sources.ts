@@ -55,7 +55,9 @@ const parse = (inputs: readonly Input[]) => new Values<SettingValues>(SETTINGS, 
 function isMaster(settings: Values<SettingValues>): boolean {
   if (
     settings.get('init') ||
-    (['join', 'restore', 'restore-timeline', 'token', 'token-file'] as const).some((name) => settings.has(name))
+    (['adopt', 'join', 'restore', 'restore-timeline', 'token', 'token-file'] as const).some((name) =>
+      settings.has(name),
+    )
   )
     return true;
   // A server that already has its default directory keeps it, even beside a master's.

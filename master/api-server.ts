@@ -20,6 +20,7 @@ import { serveStore } from './store-link/server.ts';
 import { type Master, updateRecord } from './voter.ts';
 
 const SCRIPT = new URL('./apiserver/part-main.js', import.meta.url);
+const HELD = 'keelson adopt --export has stopped the API servers; keelson adopt --finish starts them again';
 const NO_EXITS: Exits = { count: 0, lastMs: 0, reason: '' };
 
 interface Dependencies {
@@ -74,6 +75,7 @@ export class MasterApiServer {
 
   /** Starts the server, and resolves when it listens. Errors: ExitError if it rejects its settings, files or port. */
   async start(): Promise<void> {
+    if (this.#isHeld) return this.#master.logger.warn({}, HELD);
     const listening = this.#waitFor('listening', 'rejected');
     this.#child.start();
     await listening;
@@ -86,9 +88,10 @@ export class MasterApiServer {
   async restart(settings: Settings = this.#settings): Promise<void> {
     // From here on, a failure is this caller's to handle, even if `start` is still waiting.
     this.#events.removeAllListeners('rejected');
-    await this.#stop();
+    await this.stop();
     if (this.#isClosed) throw new Error('the master is stopping');
     this.#settings = settings;
+    if (this.#isHeld) throw new Error(HELD);
     const { readyMs } = PROCESS_LIMITS;
     const late = new Error(`the API server is not ready after ${readyMs / 1000} s`);
     const timer = setTimeout(() => this.#events.emit('down', late), readyMs);
@@ -101,11 +104,16 @@ export class MasterApiServer {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#events.emit('down', new Error('the master is stopping'));
-    await this.#stop();
+    await this.stop();
   }
 
-  #stop(): Promise<void> {
+  /** Drains and stops the server until the next `restart`. */
+  stop(): Promise<void> {
     return this.#child.stop('SIGTERM', this.delayMs + PROCESS_LIMITS.drainMs);
+  }
+
+  get #isHeld(): boolean {
+    return this.#master.record.adoption?.stage === 'stopped';
   }
 
   async #waitFor(success: 'listening' | 'ready', failure: 'rejected' | 'down'): Promise<void> {

@@ -1,6 +1,7 @@
 import { writePrivate } from '../apiserver/pki/store.ts';
 import type { KvClient } from '../client/kv-client.ts';
 import { nodeClock } from '../io/node/clock.ts';
+import { forgetAdoption } from './adopt/progress.ts';
 import { auditOwn } from './audit/queue.ts';
 import { familyMismatch } from './ip-families.ts';
 import { prepareForNodes } from './join/node-token.ts';
@@ -24,8 +25,14 @@ export async function completeStart(master: Master, kv: KvClient): Promise<strin
   // A restored store has the URL that was given to the restore command.
   if (record.state === 'founding' || record.move !== undefined)
     await adoptPeerUrl({ cluster: kv, clock: nodeClock }, record.peerUrl);
-  if (record.state === 'founding') {
+  if (record.adoption?.stage === 'following')
+    paragraphs.push(
+      'etcd is still the store. When all masters run Keelson, run on one of them:',
+      `  keelson adopt --finish --data-dir ${paths.root}`,
+    );
+  if (record.state === 'founding' && record.kubeadm === undefined) {
     await forgetRotation(kv);
+    await forgetAdoption(kv);
     // A restored cluster's webhooks may reject these objects; `keelson token create --node` tries again.
     await prepareForNodes(paths).catch(warn("cannot create kubeadm's objects"));
     if (preshared === undefined)
@@ -33,8 +40,8 @@ export async function completeStart(master: Master, kv: KvClient): Promise<strin
         'To add a master within 24 hours, run on its machine:',
         `  ${await createJoinCommand(master, kv)}`,
       );
-    await updateRecord(master, { state: 'member' });
   }
+  if (record.state === 'founding') await updateRecord(master, { state: 'member' });
   // Neither failure stops the master, which may be needed to remove the cause, such as a webhook or a full store.
   if (record.move !== undefined)
     await publishMove(paths, record).then(

@@ -5,6 +5,7 @@ import type { KvClientOptions } from '../client/grpc-client.ts';
 import { readBytes, readText } from '../config/files.ts';
 import { UsageError } from '../config/usage-error.ts';
 import { nodeDisk } from '../io/node/disk.ts';
+import type { Step } from './adopt/progress.ts';
 
 /** The state that a master persists in DIR/master.json. */
 export interface MasterRecord {
@@ -31,6 +32,21 @@ export interface MasterRecord {
   readonly move?: { readonly fromApiUrl: string; readonly hosts: readonly string[] } | undefined;
   /** The flags that must be equal on all masters. */
   readonly shared: Readonly<Record<string, string>>;
+  /** The last step that it has taken in an adopted cluster. */
+  readonly adoption?: Step | undefined;
+  readonly kubeadm?: KubeadmRecord;
+}
+
+/** The kubeadm master that a master has replaced. */
+export interface KubeadmRecord {
+  readonly directory: string;
+  /** The settings in its manifests that belong to the machine. */
+  readonly settings: Readonly<Record<string, string>>;
+  /** The static Pods that keep running. */
+  readonly kept: readonly string[];
+  /** For a stacked etcd, this machine's entry in --initial-cluster, and the client URLs of all members. */
+  readonly etcdPeer: string | undefined;
+  readonly etcdUrls: readonly string[];
 }
 
 /** The paths in a master's data directory. */

@@ -8,6 +8,8 @@ import { isLoopback } from '../config/member/exposure.ts';
 import type { Settings } from '../config/settings.ts';
 import { UsageError } from '../config/usage-error.ts';
 import { ADDONS } from '../workloads/addons/settings.ts';
+import { assertFinished } from './adopt/local.ts';
+import { isOnEtcd } from './adopt/progress.ts';
 import {
   type Addresses,
   addressesOf,
@@ -115,7 +117,7 @@ function defaultAddress(settings: Settings): string {
 async function planFounding(command: MasterCommand, address: string): Promise<MasterPlan> {
   const { settings, paths } = command;
   // Restored Services have their addresses already.
-  const isNew = !settings.has('restore') && !hasStore(paths);
+  const isNew = !settings.has('restore') && !settings.has('adopt') && !hasStore(paths);
   const fitting = isNew ? foundingDefaults(settings, address) : {};
   const base = await newRecord(command, address, { ...fitting, ...restoredShared(command) });
   if (isNew) assertFamilyFits(settings, base);
@@ -196,6 +198,9 @@ async function planRestart(
   { urls, token }: JoinInput,
 ): Promise<MasterRecord> {
   const { settings, paths } = command;
+  if (settings.has('adopt') && known.kubeadm === undefined)
+    throw new UsageError(`--adopt: ${paths.root} belongs to a master that was not adopted; choose another --data-dir`);
+  if (settings.get('secrets-encryption') && isOnEtcd(known.adoption)) assertFinished(known, '--secrets-encryption');
   if (token?.caHash !== known.tokenCaHash) assertSameCluster(paths, token);
   if (!hasStore(paths) && (known.state === 'member' || known.state === 'promoting'))
     throw new UsageError(
@@ -231,7 +236,9 @@ async function checkPorts(command: MasterCommand, record: Omit<MasterRecord, 'st
   if (bindsOwnAddress(command.settings))
     await assertCanListen([{ flag: 'advertise-address', host: record.address, port: 0 }]);
   await assertCanListen(listeners.flatMap(([flag, urls]) => listenAddresses(flag, urls)));
-  await checkApiServer(settings);
+  // The kube-apiserver keeps its port until its successor is ready.
+  const isAdopting = record.kubeadm === undefined ? command.settings.has('adopt') : isOnEtcd(record.adoption);
+  await checkApiServer(isAdopting ? { ...settings, port: 0 } : settings);
 }
 
 function assertSameCluster({ pki, root }: MasterPaths, token: JoinToken | undefined): void {

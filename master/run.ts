@@ -8,19 +8,21 @@ import type { Notice } from '../config/member/sources.ts';
 import { EXIT, UsageError } from '../config/usage-error.ts';
 import { nodeClock } from '../io/node/clock.ts';
 import { nodeDisk } from '../io/node/disk.ts';
+import { followAdoption } from './adopt/follower.ts';
+import { assertNotRetired, stopReplaced, untilRetired, withKubeadmSettings } from './adopt/local.ts';
 import { MasterApiServer } from './api-server.ts';
 import { servingHosts } from './apiserver/serving-hosts.ts';
 import { auditOwn } from './audit/queue.ts';
 import { completeStart } from './complete-start.ts';
 import { checkManaged, deriveApiServerSettings, hostOf, URL_SETTINGS } from './derived-settings.ts';
-import { assertNotForeign, pathsOf, readRecord, writeRecord } from './directory.ts';
+import { assertNotForeign, type MasterRecord, pathsOf, readRecord, writeRecord } from './directory.ts';
 import { partMetrics } from './part-metrics.ts';
 import type { Parts, Stop } from './parts.ts';
 import { finishReplacing, placeAuthorities, readAuthorities } from './pki/authorities.ts';
 import { masterLeaves, writeAdminKubeconfig } from './pki/credentials.ts';
 import { ensureLeaves, type Leaf } from './pki/leaves.ts';
 import { keepRenewed } from './pki/renewal.ts';
-import { type MasterCommand, namesOf, planMaster } from './plan.ts';
+import { type MasterCommand, type MasterPlan, namesOf, planMaster } from './plan.ts';
 import { lockedDirectory } from './process/locked-directory.ts';
 import { createLogger, logNotices } from './process/log.ts';
 import { checkDirectory } from './process/preflight.ts';
@@ -57,6 +59,7 @@ export function masterPlacement({ environment, notices, print }: Invocation): Pl
     const command = { settings, paths: pathsOf(settings.get('data-dir')), environment };
     const { master, leaves, local } = await openDirectory(command, { log, parts });
     logNotices(master.logger, notices);
+    const retired = untilRetired(master, parts);
     const member = await startVoter(master, { names: namesOf(settings, master.record), parts });
     const tasksOf = await startSettings(master, { local, member, issueLeaves: () => ensureLeaves(leavesOf(master)) });
     const server = new MasterApiServer(master, { kv: member.kv, log });
@@ -78,7 +81,7 @@ export function masterPlacement({ environment, notices, print }: Invocation): Pl
       () => member.ended,
       (error: unknown) => ({ code: EXIT.failure, reason: `cannot complete the start: ${String(error)}` }),
     );
-    const ended = Promise.race([member.ended, failed]);
+    const ended = Promise.race([member.ended, failed, retired]);
     await Promise.race([server.start(), ended]);
     return {
       logger: master.logger,
@@ -94,19 +97,19 @@ async function openDirectory(
   command: MasterCommand,
   { log, parts }: { readonly log: LogOptions; readonly parts: Parts },
 ): Promise<{ readonly master: Master; readonly leaves: readonly Leaf[]; readonly local: LocalSettings }> {
-  const { paths, settings } = command;
+  const { paths } = command;
   assertNotForeign(paths);
   checkDirectory('data-dir', paths.root);
   const known = readRecord(paths);
   const say = (line: string): void => createLogger(log, {}).info({}, line);
-  if (settings.has('restore') || settings.has('restore-timeline'))
-    await (await import('./restore.ts')).restoreMaster(command, say);
-  const plan = await planMaster(command, say);
+  const plan = await planStart(command, known, say);
+  const settings = withKubeadmSettings(command.settings, plan.record.kubeadm);
   const logger = createLogger(log, { server: plan.record.address });
   await parts.start(
     () => lockedDirectory(paths.root),
     (lock) => lock.release(),
   );
+  assertNotRetired(paths);
   if (readRecord(paths)?.state !== known?.state)
     throw new UsageError(`--data-dir: another process has just used ${paths.root}`);
   if (plan.authorities !== undefined) await placeAuthorities(paths, plan.authorities);
@@ -141,20 +144,41 @@ async function openDirectory(
   return { master, leaves, local };
 }
 
-function startTasks(master: Master, running: Pick<Upkeep, 'kv' | 'server' | 'leaves' | 'tasks'>): Stop {
+async function planStart(
+  command: MasterCommand,
+  known: MasterRecord | undefined,
+  say: (line: string) => void,
+): Promise<MasterPlan> {
+  const { settings, paths } = command;
+  assertNotRetired(paths);
+  if (known === undefined && settings.has('adopt')) return (await import('./adopt/plan.ts')).planAdoption(command, say);
+  if (settings.has('restore') || settings.has('restore-timeline'))
+    await (await import('./restore.ts')).restoreMaster(command, say);
+  return planMaster({ ...command, settings: withKubeadmSettings(settings, known?.kubeadm) }, say);
+}
+
+function startTasks(
+  master: Master,
+  running: Pick<Upkeep, 'kv' | 'leaves' | 'tasks'> & { readonly server: MasterApiServer },
+): Stop {
+  const update = (change: Partial<MasterRecord>): Promise<void> => updateRecord(master, change);
+  const adopt = {
+    failure: 'cannot follow the adoption',
+    run: () => followAdoption({ ...running, record: master.record, updateRecord: update, stopReplaced }),
+  };
   const register = {
     failure: 'cannot register the API server',
     run: () => registerApiServer(running.kv, master.record),
   };
   return startUpkeep({
     ...running,
-    tasks: [register, ...(running.tasks ?? [])],
+    tasks: [register, adopt, ...(running.tasks ?? [])],
     clock: nodeClock,
     disk: nodeDisk,
     logger: master.logger,
     paths: master.paths,
     record: () => master.record,
-    updateRecord: (change) => updateRecord(master, change),
+    updateRecord: update,
     audit: (action) => auditOwn(master, action),
   });
 }

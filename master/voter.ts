@@ -1,12 +1,16 @@
 import { randomBytes } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { connectKvClient } from '../client/grpc-client.ts';
+import type { KvClient } from '../client/kv-client.ts';
 import { withCertificates } from '../config/backup-options.ts';
 import { memberOptions } from '../config/member/options.ts';
 import type { Settings, SettingValues } from '../config/settings.ts';
 import { EXIT, ExitError } from '../config/usage-error.ts';
 import { nodeClock } from '../io/node/clock.ts';
 import { WalError } from '../storage/wal/wal-error.ts';
+import { etcdAccess } from './adopt/kubeadm.ts';
+import { assertFinished } from './adopt/local.ts';
+import { isOnEtcd, readProgress } from './adopt/progress.ts';
 import { deriveMemberSettings } from './derived-settings.ts';
 import { type MasterPaths, type MasterRecord, storeAccess, writeRecord } from './directory.ts';
 import { removePredecessor } from './join/predecessor.ts';
@@ -83,12 +87,7 @@ export async function startVoter(
     return await joinStore({
       ...joiner,
       names,
-      check: (kv) =>
-        assertCanFollow({
-          kv,
-          sealKey: readAuthorities(paths)['seal.key'],
-          copy: readCopy(paths)?.settings ?? initialSettings(record.shared),
-        }),
+      check: (kv) => assertCanJoin(master, kv),
       mayVote: record.state === 'promoting',
       record: (change) => updateRecord(master, change),
       start: async (initialCluster) => {
@@ -102,13 +101,21 @@ export async function startVoter(
   }
 }
 
+async function assertCanJoin({ paths, record }: Master, kv: KvClient): Promise<void> {
+  if (record.kubeadm === undefined) assertFinished({ adoption: (await readProgress(kv)).step }, '--join');
+  const copy = readCopy(paths)?.settings ?? initialSettings(record.shared);
+  await assertCanFollow({ kv, sealKey: readAuthorities(paths)['seal.key'], copy });
+}
+
 /** Starts the master's member with some additional flags. */
 export function startMember(master: Master, more: Partial<SettingValues> = {}): Promise<RunningMember> {
   const options = memberOptions(deriveMemberSettings(master.settings, master).with(more));
   logNotices(master.logger, options.notices);
   const config = { ...options.config, movedPeerHosts: master.record.move?.hosts ?? [] };
+  const { kubeadm, adoption } = master.record;
+  const takeover = kubeadm && isOnEtcd(adoption) && { takeover: etcdAccess(kubeadm) };
   return runMember(
-    withCertificates({ ...options, config }, { layout: 'master', path: master.paths.pki }),
+    withCertificates({ ...options, ...takeover, config }, { layout: 'master', path: master.paths.pki }),
     master.logger,
   );
 }

@@ -9,7 +9,7 @@ export function serverCommand(exit: (code: number) => void): Command {
   const command = new Command('server')
     .summary('run a member and an API server')
     .description(
-      'Runs one store member and one API server on it. Takes the flags of `keelson member` and of `keelson apiserver`.\nWith --init or --join it is a master of a highly available cluster: it manages its own certificates and membership in --data-dir, and runs the workload controllers and the scheduler.\nEach flag is also a key of --config-file and a variable, such as KEELSON_DATA_DIR.',
+      'Runs one store member and one API server on it. Takes the flags of `keelson member` and of `keelson apiserver`.\nWith --init, --join or --adopt it is a master of a highly available cluster: it manages its own certificates and membership in --data-dir, and runs the workload controllers and the scheduler.\nEach flag is also a key of --config-file and a variable, such as KEELSON_DATA_DIR.',
     );
   const given = addSettings(command, serverTable(), 'server');
   command.addHelpText(
@@ -18,6 +18,7 @@ export function serverCommand(exit: (code: number) => void): Command {
 Examples:
   keelson server --init
   keelson server --join https://10.0.0.1:6443 --token TOKEN
+  keelson server --adopt /etc/kubernetes
   keelson server --data-dir ./keelson
   keelson server --data-dir ./keelson --secure-port 6443 --listen-client-urls http://127.0.0.1:2379`,
   );

@@ -18,6 +18,10 @@ export const MASTER_SETTINGS = section(
       min: 1,
       help: 'the timeline that --restore uses, if several have the point',
     },
+    adopt: {
+      type: 'directory',
+      help: 'replace the kubeadm master whose files are in this directory, such as /etc/kubernetes',
+    },
     join: {
       type: 'list',
       value: 'URLS',

@@ -10,6 +10,7 @@ import { readPem } from '../../config/files.ts';
 import { Settings } from '../../config/settings.ts';
 import { EXIT, ExitError } from '../../config/usage-error.ts';
 import { nodeClock } from '../../io/node/clock.ts';
+import { portTakerOf } from '../adopt/local.ts';
 import { withoutNodeTokens } from '../audit/events.ts';
 import { recordQueued } from '../audit/queue.ts';
 import { joinRoutes } from '../join/routes.ts';
@@ -63,6 +64,7 @@ async function serve({ version, settings: json, paths, record, log }: Assignment
     ownRoutes: joinRoutes({ kv, authorities, peerUrl, readSettings, wallMs: Date.now, logger }),
     archive: archiveSettings(given, process.env),
     memberBytes: followMemberUsage(),
+    takePort: portTakerOf(record),
     wrapAudit: withoutNodeTokens,
     onControllersExit: (reason: string) => report({ type: 'controllersExited', reason }),
   };

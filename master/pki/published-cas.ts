@@ -5,8 +5,8 @@ import type { MasterPaths } from '../directory.ts';
 import { editClusterInfo } from '../join/node-token.ts';
 import { readAuthorities } from './authorities.ts';
 
-/** The subjects that `createAuthorities` gives to the CAs that are published. */
-const OWN_SUBJECT = /^CN=keelson-(?:front-proxy-)?ca(?:-\d+)?$/;
+/** The subjects that `createAuthorities` and kubeadm give to the CAs that are published. */
+const OWN_SUBJECT = /^CN=(?:keelson-(?:front-proxy-)?ca(?:-\d+)?|kubernetes|front-proxy-ca)$/;
 
 /**
  * Updates the ConfigMaps that publish the cluster's CAs after a step of a rotation. API servers only add CAs to

@@ -1,6 +1,7 @@
 import { nodeClock } from '../../io/node/clock.ts';
+import { assertFinished } from '../adopt/local.ts';
 import { runAudited } from '../audit/queue.ts';
-import { pathsOf } from '../directory.ts';
+import { pathsOf, requireRecord } from '../directory.ts';
 import { deleteNodeTokens } from '../join/node-token.ts';
 import { onStore } from '../store-client.ts';
 import { readAuthorities } from './authorities.ts';
@@ -8,8 +9,9 @@ import { publishCas } from './published-cas.ts';
 import { type RotateOptions, type RotationHost, rotate } from './rotate.ts';
 
 /** Runs `keelson certs rotate --ca` through the master in `root`. Errors: UsageError, ExitError. */
-export function rotateAuthorities(root: string, options: RotateOptions): Promise<void> {
+export async function rotateAuthorities(root: string, options: RotateOptions): Promise<void> {
   const paths = pathsOf(root);
+  assertFinished(requireRecord(paths), 'a rotation of the CAs');
   const host: RotationHost = {
     root,
     clock: nodeClock,

@@ -6,6 +6,7 @@ import { SETTINGS, type SettingName, Settings } from '../../config/settings.ts';
 import { suggestion } from '../../config/suggest.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { nodeClock } from '../../io/node/clock.ts';
+import { assertFinished } from '../adopt/local.ts';
 import { runAudited } from '../audit/queue.ts';
 import { pathsOf, requireRecord } from '../directory.ts';
 import { readAuthorities } from '../pki/authorities.ts';
@@ -64,7 +65,7 @@ export const rotateSecrets = (root: string, say: Say): Promise<string> =>
 function withIo<T>(root: string, say: Say, work: (io: ChangeIo) => Promise<T>): Promise<T> {
   const paths = pathsOf(root);
   const responds = (urls: readonly string[]): Promise<boolean> => memberResponds(paths, urls);
-  requireRecord(paths);
+  assertFinished(requireRecord(paths), "a change of the cluster's settings");
   const sealKey = readAuthorities(paths)['seal.key'];
   return onStore(root, "cannot change the cluster's settings", (kv) =>
     work({ kv, clock: nodeClock, sealKey, responds, say }),

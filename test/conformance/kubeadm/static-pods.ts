@@ -7,7 +7,8 @@ import { parse } from 'yaml';
 import { start } from '../../kit/process.ts';
 
 const MANIFESTS = '/etc/kubernetes/manifests';
-const GRACE_MS = 30_000;
+/** A kubelet allows 30 s, all of which a kube-apiserver with open watches takes. */
+const GRACE_MS = 3_000;
 const POLL_MS = 100;
 
 function read(file: string): string | undefined {

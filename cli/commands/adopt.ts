@@ -1,0 +1,68 @@
+import { resolve } from 'node:path';
+import { Command } from 'commander';
+import { MASTER_DIRECTORY_FLAG, masterDirectory } from '../../config/master-flags.ts';
+import { EXIT, UsageError } from '../../config/usage-error.ts';
+import { parseFlags } from '../../config/values.ts';
+import { addSettings } from '../flags/add-flags.ts';
+import { addOutput, say } from './output.ts';
+
+const ACTIONS = {
+  check: { type: 'switch', help: 'list what would differ or prevent the move, and change nothing' },
+  finish: { type: 'switch', help: 'on one master, when all run Keelson: replace etcd and the other programs' },
+  abandon: { type: 'switch', help: 'on each master, instead of --finish: go back to the kube-apiserver' },
+  export: { type: 'output', help: 'on one master, after --finish: stop all API servers, and save the store' },
+  revert: { type: 'file', help: "on each master: go back to kubeadm's programs with the file of --export" },
+} as const;
+const NAMES = Object.keys(ACTIONS) as (keyof typeof ACTIONS)[];
+const FLAGS = { ...ACTIONS, ...MASTER_DIRECTORY_FLAG };
+
+/** `keelson adopt`: the steps before and after `keelson server --adopt`. */
+export function adoptCommand(exit: (code: number) => void): Command {
+  const command = new Command('adopt')
+    .summary('move a running kubeadm cluster to Keelson, or back')
+    .description(
+      'Checks, finishes or undoes the adoption of a kubeadm cluster. Every step can be repeated after an interruption. --check exits with 1 if it finds a blocker.',
+    )
+    .argument('[directory]', "kubeadm's directory, for --check (default: /etc/kubernetes)");
+  const given = addSettings(command, FLAGS);
+  const print = addOutput(command);
+  command.addHelpText(
+    'after',
+    `
+Examples:
+  keelson adopt --check                    on each master
+  keelson server --adopt /etc/kubernetes   on each master, one at a time
+  keelson adopt --finish                   on one master`,
+  );
+  return command.allowExcessArguments(false).action(async (directory?: string) => {
+    const flags = parseFlags(FLAGS, given);
+    const [action, second] = NAMES.filter((name) => flags.get(name));
+    if (action === undefined || second !== undefined)
+      throw new UsageError(`give exactly one of --${NAMES.join(', --')}`);
+    if (action === 'check') return exit(await check(directory, print));
+    if (directory !== undefined || command.opts()['output'] !== 'text')
+      throw new UsageError('only --check takes a directory and -o');
+    const paths = (await import('../../master/directory.ts')).pathsOf(masterDirectory(given));
+    const commands = await import('../../master/adopt/commands.ts');
+    if (action === 'revert') return commands.revert(paths, flags.get(action), say);
+    if (action !== 'export') return commands[action](paths, say);
+    return commands.exportTo(paths, flags.get(action), {
+      say,
+      save: (await import('../run/snapshot-save.ts')).saveSnapshot,
+    });
+  });
+}
+
+async function check(given: string | undefined, print: ReturnType<typeof addOutput>): Promise<number> {
+  const directory = resolve(given ?? (await import('../../master/adopt/manifests.ts')).KUBEADM_DIRECTORY);
+  const { printable } = await import('../run/check-store.ts');
+  const { kubeadm, findings, objects } = await (await import('../../master/adopt/check.ts')).checkAdoption(directory);
+  const adoptable = findings.blockers.length === 0;
+  const etcd = kubeadm.etcdPeer === undefined ? 'external' : 'stacked';
+  const lines = [
+    ...findings.all.map(({ severity, subject, message }) => printable(`${severity}: ${subject}: ${message}`)),
+    `Checked ${directory} and ${objects} objects in its ${etcd} etcd: this master ${adoptable ? 'can' : 'cannot'} be adopted.`,
+  ];
+  print({ adoptable, etcd, objects, settings: kubeadm.settings, findings: findings.all }, lines.join('\n'));
+  return adoptable ? 0 : EXIT.failure;
+}

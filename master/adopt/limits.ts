@@ -1,0 +1,19 @@
+/** The limits of an adoption. */
+export const ADOPT_LIMITS = {
+  /** The members' ports. etcd has the usual ones until the end. */
+  clientPort: 2479,
+  peerPort: 2480,
+  /** The oldest minor release that allocates the addresses of Services as Keelson does, with IPAddress objects. */
+  oldestMinor: 33,
+  /** By how many minor releases a kubelet may be older than the API server. */
+  kubeletSkew: 3,
+  /** How long the kubelet may take to stop the kube-apiserver, and how often its port is tried meanwhile. */
+  releaseMs: 3 * 60_000,
+  portPollMs: 20,
+  /** How long a command waits for the masters to take a step. */
+  stepMs: 2 * 60_000,
+  /** How long etcdutl may take. */
+  restoreMs: 30 * 60_000,
+  /** Small pages keep the load of the check on etcd low. */
+  pageObjects: 100,
+} as const;

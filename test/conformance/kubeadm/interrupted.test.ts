@@ -1,0 +1,45 @@
+// Interrupts, abandons and repeats the adoption of a single master whose etcd is external.
+import assert from 'node:assert/strict';
+import { after, test } from 'node:test';
+import { temporaryFolder } from '../../kit/cluster.ts';
+import { createNetwork } from '../../kit/hosts.ts';
+import { output, WAIT } from '../masters-kit.ts';
+import { ADOPT, assertRejected, startKeelson, Writer } from './adoption-kit.ts';
+import { startKubeadmCluster, untilReady } from './cluster.ts';
+
+const folder = await temporaryFolder();
+const network = await createNetwork(1);
+after(async () => {
+  await network.close();
+  await folder.remove();
+});
+const [master] = await startKubeadmCluster(network, { folder: folder.path, isEtcdExternal: true });
+const writer = await Writer.start(master);
+const shell = (command: string): Promise<string> => output(master.shell(command));
+
+test('an adoption resumes after a crash, and can be abandoned', async (t) => {
+  const crashing = master.start(`keelson ${ADOPT}`);
+  await crashing.waitFor(/serving the etcd API/, WAIT.timeoutMs);
+  await crashing.stop('SIGKILL');
+  writer.takeLongestPauseMs();
+  const server = await startKeelson(master, ADOPT);
+  assert.match(await shell('kubectl get endpointslice kubernetes'), /192\.0\.2\.1/);
+  await writer.assertStored();
+  t.diagnostic(`longest pause of writes while the only API server is replaced: ${writer.takeLongestPauseMs()} ms`);
+  await shell('keelson adopt --abandon');
+  assert.equal(await server.exited, 3);
+  await untilReady(master);
+  await writer.assertStored();
+  const tls = '--cacert etcd/ca.crt --cert apiserver-etcd-client.crt --key apiserver-etcd-client.key';
+  assert.equal(await shell(`cd /etc/kubernetes/pki; etcdctl ${tls} get --prefix --keys-only /keelson/`), '');
+});
+
+test('an export can be undone, and going back needs a restored etcd', async () => {
+  await shell('rm -r keelson-server');
+  await startKeelson(master, ADOPT);
+  await shell('keelson adopt --finish; keelson adopt --export back.db');
+  await assertRejected(master, 'adopt --revert back.db', /etcd does not have the data/);
+  await shell('keelson adopt --finish');
+  await assertRejected(master, 'adopt --revert back.db', /run keelson adopt --export/);
+  await writer.assertStored();
+});
