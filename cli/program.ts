@@ -1,5 +1,6 @@
 import { Command } from 'commander';
 import { runCommandLine } from './command-line.ts';
+import { adoptCommand } from './commands/adopt.ts';
 import { apiServerCommand } from './commands/apiserver.ts';
 import { backupCommand } from './commands/backup.ts';
 import { balanceCommand } from './commands/balance.ts';
@@ -20,6 +21,7 @@ import { secretsCommand } from './commands/secrets.ts';
 import { serverCommand } from './commands/server.ts';
 import { snapshotCommand } from './commands/snapshot.ts';
 import { statusCommand } from './commands/status.ts';
+import { takeoverCommand } from './commands/takeover.ts';
 import { tokenCommand } from './commands/token.ts';
 import { upCommand } from './commands/up.ts';
 import { versionCommand } from './commands/version.ts';
@@ -59,11 +61,13 @@ Examples:
     diffCommand(),
     undeleteCommand(exit),
     clusterCommand(),
+    takeoverCommand(),
     configCommand(exit),
     secretsCommand(),
     tokenCommand(),
     kubeconfigCommand(),
     certsCommand(),
+    adoptCommand(exit),
     checkStoreCommand(exit),
     chaosCommand(exit).addCommand(injectCommand()),
     envtestCommand(),

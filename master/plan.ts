@@ -7,6 +7,9 @@ import { readPem } from '../config/files.ts';
 import { isLoopback } from '../config/member/exposure.ts';
 import type { Settings } from '../config/settings.ts';
 import { UsageError } from '../config/usage-error.ts';
+import { ADDONS } from '../workloads/addons/settings.ts';
+import { assertFinished } from './adopt/local.ts';
+import { isOnEtcd } from './adopt/progress.ts';
 import {
   type Addresses,
   addressesOf,
@@ -114,11 +117,20 @@ function defaultAddress(settings: Settings): string {
 async function planFounding(command: MasterCommand, address: string): Promise<MasterPlan> {
   const { settings, paths } = command;
   // Restored Services have their addresses already.
-  const isNew = !settings.has('restore') && !hasStore(paths);
-  const fitting = isNew ? { [RANGES]: fittingRanges(address, { isDualStack: settings.get('dual-stack') }) } : {};
+  const isNew = !settings.has('restore') && !settings.has('adopt') && !hasStore(paths);
+  const fitting = isNew ? foundingDefaults(settings, address) : {};
   const base = await newRecord(command, address, { ...fitting, ...restoredShared(command) });
   if (isNew) assertFamilyFits(settings, base);
   return { record: { ...base, state: 'founding' }, authorities: () => createAuthorities(Date.now()) };
+}
+
+/** Returns the defaults that only a new cluster gets. They become its first settings. Errors: UsageError. */
+function foundingDefaults(settings: Settings, address: string): MasterRecord['shared'] {
+  const ranges = { [RANGES]: fittingRanges(address, { isDualStack: settings.get('dual-stack') }) };
+  if (settings.has('addons') || settings.get('cluster-cidr').length === 0) return ranges;
+  // A conflict with another setting must fail before anything is written.
+  apiServerSettings(settings.with({ addons: ADDONS }));
+  return { ...ranges, addons: ADDONS.join() };
 }
 
 /** Returns the shared flags of the cluster that the directory was restored from, if any. Errors: UsageError. */
@@ -186,6 +198,9 @@ async function planRestart(
   { urls, token }: JoinInput,
 ): Promise<MasterRecord> {
   const { settings, paths } = command;
+  if (settings.has('adopt') && known.kubeadm === undefined)
+    throw new UsageError(`--adopt: ${paths.root} belongs to a master that was not adopted; choose another --data-dir`);
+  if (settings.get('secrets-encryption') && isOnEtcd(known.adoption)) assertFinished(known, '--secrets-encryption');
   if (token?.caHash !== known.tokenCaHash) assertSameCluster(paths, token);
   if (!hasStore(paths) && (known.state === 'member' || known.state === 'promoting'))
     throw new UsageError(
@@ -221,7 +236,9 @@ async function checkPorts(command: MasterCommand, record: Omit<MasterRecord, 'st
   if (bindsOwnAddress(command.settings))
     await assertCanListen([{ flag: 'advertise-address', host: record.address, port: 0 }]);
   await assertCanListen(listeners.flatMap(([flag, urls]) => listenAddresses(flag, urls)));
-  await checkApiServer(settings);
+  // The kube-apiserver keeps its port until its successor is ready.
+  const isAdopting = record.kubeadm === undefined ? command.settings.has('adopt') : isOnEtcd(record.adoption);
+  await checkApiServer(isAdopting ? { ...settings, port: 0 } : settings);
 }
 
 function assertSameCluster({ pki, root }: MasterPaths, token: JoinToken | undefined): void {

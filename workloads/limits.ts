@@ -14,6 +14,14 @@ export const WORKLOAD_LIMITS = {
   podUnitClaims: 4,
   /** Claims that are created for one Pod per call, so that other Pods get their turn. */
   claimBurst: 500,
+  /** A Pod reports an error when its volumes take this long. Source: bindTimeoutSeconds of kube-scheduler. */
+  provisioningMs: 600_000,
+  /** VolumeAttachments of one node that are written concurrently. */
+  attachmentConcurrency: 16,
+  /** The interval at which a node checks for a disk that another node has, or whose claim is not bound. */
+  waitingDiskMs: 1_000,
+  /** A failed node keeps a mounted disk this long after its Pods. Source: attachdetach MaxWaitForUnmountDuration. */
+  unmountMs: 360_000,
   /** Endpoints with more pairs of an address and a port are mirrored subset by subset, without regrouping. */
   repackedPairs: 100_000,
   /** A policy's rule with more combinations of group, version and resource is not type-checked, like a wildcard. */
@@ -37,29 +45,21 @@ export const WORKLOAD_LIMITS = {
   demandingLeadMs: 500,
   /** Delay before unscheduled Pods are retried after capacity is freed. */
   waitingPodsMs: 100,
-  /** A node without a heartbeat for this long is unreachable. Source: --node-monitor-grace-period. */
-  silentNodeMs: 50_000,
+  /** A Pod network has at most 2 to this power ranges for nodes. */
+  podNetworkBits: 20,
+  /** Delay before a node for which no range was free is tried again. */
+  fullNetworkRetryMs: 5_000,
   /** The minimum interval between checks for silent nodes. */
   silenceLookMs: 1_000,
   /** Changes of nodes are collected for this long before the health of the zones is computed. */
   zoneCheckMs: 1_000,
-  /** Time between two failed nodes of a zone that get the NoExecute taint. Source: --node-eviction-rate. */
-  evictionMs: 10_000,
-  /** The eviction interval in a large, unhealthy zone. Source: --secondary-node-eviction-rate. */
-  slowEvictionMs: 100_000,
-  /** A zone is unhealthy when this share of its nodes is not ready. Source: --unhealthy-zone-threshold. */
-  unhealthyZoneShare: 0.55,
-  /** Eviction stops in an unhealthy zone of at most this size. Source: --large-cluster-size-threshold. */
-  largeZoneNodes: 50,
   /**
    * A new simulated node gets an event only while at most this many nodes exist, because thousands may start together.
    */
   welcomedNodes: 100,
   /** Pods whose node does not exist stay this long. Source: pkg/controller/podgc quarantineTime. */
   lostNodeMs: 40_000,
-  /** Maximum number of ended Pods. Source: --terminated-pod-gc-threshold. */
-  endedPods: 12_500,
-  /** The minimum interval between deletions of the ended Pods beyond that. */
+  /** The minimum interval between deletions of surplus ended Pods. */
   endedPodsCheckMs: 20_000,
   /** Pods that one controller writes concurrently. */
   podConcurrency: 128,

@@ -1,5 +1,6 @@
 /** The workload controllers. `keelson up` runs all; other commands run those that `--controllers` names. */
 export const WORKLOAD_CONTROLLERS = [
+  'attachdetach',
   'bootstrapsigner',
   'certificatesigningrequest-approving',
   'certificatesigningrequest-cleaner',
@@ -14,8 +15,10 @@ export const WORKLOAD_CONTROLLERS = [
   'ephemeral-volume',
   'horizontalpodautoscaling',
   'job',
+  'node-ipam',
   'node-lifecycle',
   'persistentvolume-binder',
+  'persistentvolume-expander',
   'persistentvolume-state',
   'pv-protection',
   'pvc-protection',

@@ -1,4 +1,6 @@
+import type { Simulation } from '../apiserver/api/cluster-objects.ts';
 import type { ApiClient, ExtensionController } from '../apiserver/client/api-client.ts';
+import { programOf } from '../apiserver/client/programs.ts';
 import type { ControllerRecord } from '../apiserver/client/record.ts';
 import { policyStatusController } from './controllers/admissionregistration/policy-status.ts';
 import { daemonSetController } from './controllers/apps/daemon-set.ts';
@@ -17,6 +19,7 @@ import { accountTokensController } from './controllers/core/account-tokens.ts';
 import { bootstrapSignerController, tokenCleanerController } from './controllers/core/bootstrap-tokens.ts';
 import { endedPodsController } from './controllers/core/ended-pods.ts';
 import { nodeEvictionController } from './controllers/core/node-eviction.ts';
+import { nodeIpamController } from './controllers/core/node-ipam.ts';
 import { nodeLifecycleController } from './controllers/core/node-lifecycle.ts';
 import { replicationControllerController } from './controllers/core/replication-controller.ts';
 import { resourceQuotaController } from './controllers/core/resource-quota.ts';
@@ -28,21 +31,36 @@ import { serviceCidrController } from './controllers/network/service-cidrs.ts';
 import { disruptionController } from './controllers/policy/disruption.ts';
 import { staleDisruptionController } from './controllers/policy/stale-disruptions.ts';
 import { claimReleaseController, claimTemplateController } from './controllers/resource/resource-claims.ts';
-import { claimBindingController, volumeStateController } from './controllers/storage/binding.ts';
+import { attachDetachController } from './controllers/storage/attach-detach.ts';
+import { claimBindingController } from './controllers/storage/binding.ts';
 import { ephemeralVolumeController } from './controllers/storage/ephemeral.ts';
+import { expansionController } from './controllers/storage/expansion.ts';
 import {
   attributesClassProtectionController,
   claimProtectionController,
   volumeProtectionController,
 } from './controllers/storage/protection.ts';
+import { volumeStateController } from './controllers/storage/volume-state.ts';
 import { WORKLOAD_CONTROLLERS, type WorkloadController } from './names.ts';
+import type { NodeSettings } from './node-settings.ts';
 import { simulatedUsage } from './nodes/usage.ts';
 import { schedulerController } from './scheduler/scheduler.ts';
 
-type CreateRecords = (client: ApiClient) => ControllerRecord | readonly ControllerRecord[] | undefined;
+/** What the controllers know about how their server is composed. */
+interface RecordSettings {
+  readonly simulation?: Simulation | undefined;
+  readonly controllers: readonly string[];
+  readonly nodes: NodeSettings;
+}
+
+type CreateRecords = (
+  client: ApiClient,
+  settings: RecordSettings,
+) => ControllerRecord | readonly ControllerRecord[] | undefined;
 
 /** The records of every workload controller, by its name in `--controllers`. */
 const RECORDS: Readonly<Record<WorkloadController, CreateRecords>> = {
+  attachdetach: (_, { nodes }) => attachDetachController(nodes),
   bootstrapsigner: () => bootstrapSignerController,
   'certificatesigningrequest-approving': ({ authorizer }) => approvingController(authorizer),
   'certificatesigningrequest-cleaner': () => cleaningController,
@@ -56,10 +74,17 @@ const RECORDS: Readonly<Record<WorkloadController, CreateRecords>> = {
   endpointslice: () => endpointSliceController(),
   endpointslicemirroring: () => endpointSliceMirroringController,
   'ephemeral-volume': () => ephemeralVolumeController,
-  horizontalpodautoscaling: ({ scales }) => autoscalingController(scales, simulatedUsage),
+  horizontalpodautoscaling: (client, { simulation }) =>
+    autoscalingController(client, simulation && ((pod, pods) => simulatedUsage(pod, pods, simulation))),
   job: () => [jobController, jobOrphansController],
-  'node-lifecycle': ({ clock }) => [nodeLifecycleController(clock), nodeEvictionController()],
+  'node-ipam': (_, { nodes: { podNetworks } }) =>
+    podNetworks.length > 0 ? nodeIpamController(podNetworks) : undefined,
+  'node-lifecycle': ({ clock }, { nodes, simulation }) => [
+    nodeLifecycleController(clock, nodes, simulation?.hasNode),
+    nodeEvictionController(nodes),
+  ],
   'persistentvolume-binder': () => claimBindingController,
+  'persistentvolume-expander': () => expansionController,
   'persistentvolume-state': () => volumeStateController,
   'pv-protection': () => volumeProtectionController,
   'pvc-protection': () => claimProtectionController,
@@ -71,7 +96,10 @@ const RECORDS: Readonly<Record<WorkloadController, CreateRecords>> = {
   'service-cidr': () => serviceCidrController,
   'serviceaccount-token': ({ credentials }) => accountTokensController(credentials),
   statefulset: () => statefulSetController,
-  'taint-eviction': () => [taintEvictionController(), endedPodsController()],
+  'taint-eviction': (_, { nodes: { endedPods } }) => [
+    taintEvictionController(),
+    ...(endedPods > 0 ? [endedPodsController(endedPods)] : []),
+  ],
   tokencleaner: () => tokenCleanerController,
   'ttl-after-finished': () => ttlAfterFinishedController,
   'validatingadmissionpolicy-status': ({ discovery }) => policyStatusController(discovery),
@@ -79,8 +107,8 @@ const RECORDS: Readonly<Record<WorkloadController, CreateRecords>> = {
 };
 
 /** Returns the named controllers. Each pauses while the program that it replaces holds its lease. */
-export const workloadControllers = (client: ApiClient, names: readonly string[]): readonly ExtensionController[] =>
-  WORKLOAD_CONTROLLERS.filter((name) => names.includes(name)).flatMap((name) => {
-    const yieldsTo = name === 'scheduler' ? 'kube-scheduler' : 'kube-controller-manager';
-    return [RECORDS[name](client) ?? []].flat().map((record) => ({ record, yieldsTo }));
+export const workloadControllers = (client: ApiClient, settings: RecordSettings): readonly ExtensionController[] =>
+  WORKLOAD_CONTROLLERS.filter((name) => settings.controllers.includes(name)).flatMap((name) => {
+    const yieldsTo = programOf(name);
+    return [RECORDS[name](client, settings) ?? []].flat().map((record) => ({ record, yieldsTo }));
   });

@@ -25,6 +25,7 @@ export const PROFILE_NAMES = [
   'sick-master',
   'sick-masters',
   'archive-lifecycle',
+  'takeover',
 ] as const;
 
 export type ProfileName = (typeof PROFILE_NAMES)[number];

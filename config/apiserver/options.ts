@@ -20,7 +20,9 @@ import type { KeyPair } from '../../apiserver/pki/certificate.ts';
 import { certificatesOf, checkKeyPair, privateKeyOf, publicKeysOf } from '../../apiserver/pki/pem.ts';
 import type { ClientTls } from '../../client/channel.ts';
 import { cipherOf, TLS13_CIPHERS } from '../../io/node/tls/cipher-suites.ts';
+import type { AddonSettings } from '../../workloads/addons/settings.ts';
 import { WORKLOAD_CONTROLLERS, WORKLOADS } from '../../workloads/names.ts';
+import type { NodeSettings } from '../../workloads/node-settings.ts';
 import { readSimulationFile } from '../../workloads/nodes/simulation-file.ts';
 import { asUsageErrors, readBytes, readClientTls, readPem, readText } from '../files.ts';
 import { type LogLevel, logLevelOf } from '../log-level.ts';
@@ -31,11 +33,13 @@ import { APISERVER_SETTINGS, type STORE_CONNECTION } from '../table/apiserver.ts
 import { takesBothHalves } from '../table/modes.ts';
 import { invalidValue, UsageError } from '../usage-error.ts';
 import type { Flags } from '../values.ts';
+import { addonSettings } from './addon-options.ts';
 import { type AuditOptions, auditOptions } from './audit-options.ts';
 import { type AuthenticationSettings, authenticationSettings } from './authentication-options.ts';
 import { authorizationModes } from './authorization-options.ts';
 import { type EncryptionSettings, encryptionSettings } from './encryption-options.ts';
 import { type FrontProxySettings, frontProxySettings } from './front-proxy-options.ts';
+import { nodeSettings } from './node-options.ts';
 import { type StoreOverrides, storeOverrides } from './store-overrides.ts';
 import { namedCertificates, tuningOf } from './tuning-options.ts';
 
@@ -81,6 +85,8 @@ export interface ApiServerSettings {
   readonly maxWrites: number;
   readonly priorityAndFairness: boolean;
   readonly controllers: readonly string[];
+  readonly nodes: NodeSettings;
+  readonly addons: AddonSettings | undefined;
   readonly simulatedNodes: number;
   readonly simulationFile: string | undefined;
   readonly frontProxy: FrontProxySettings;
@@ -151,6 +157,8 @@ function readSettings(settings: Settings): ApiServerSettings {
     maxWrites: settings.get('max-mutating-requests-inflight'),
     priorityAndFairness: settings.get('enable-priority-and-fairness'),
     controllers: controllers(settings),
+    nodes: nodeSettings(settings, serviceNetwork(settings).ranges),
+    addons: addonSettings(settings, serviceNetwork(settings).ranges),
     simulatedNodes: settings.get('simulated-nodes'),
     simulationFile: simulationFile(settings),
     kubelets: kubelets(settings),

@@ -1,6 +1,8 @@
 import { parseServiceRanges } from '../../apiserver/allocation/service-network.ts';
+import { covers, parseCidr } from '../../apiserver/api/meta/ip.ts';
 import { parseEncryptionConfiguration } from '../../apiserver/store/encryption/config.ts';
 import { groupResourceOf } from '../../apiserver/store/encryption/resource-names.ts';
+import { identity } from '../../apiserver/store/encryption/transformer.ts';
 import { encryptionConfigOf, PROVIDER_CONFIG } from './secret-keys.ts';
 import { reveal, transformersOf } from './stored-secrets.ts';
 import { type ClusterSettings, textIn, type Values } from './values.ts';
@@ -60,6 +62,14 @@ const RULES: readonly (Harm & { readonly isSafe: (before: Items, after: Items) =
     },
   },
   {
+    name: 'cluster-cidr',
+    effect: 'existing nodes would have ranges outside the Pod network',
+    isSafe: (before, after) => {
+      const rangesOf = (cidrs: Items) => cidrs.flatMap((cidr) => parseCidr(cidr) ?? []);
+      return rangesOf(before).every((old) => rangesOf(after).some((now) => covers(now, old)));
+    },
+  },
+  {
     name: 'service-account-issuer',
     effect: 'existing service-account tokens would be rejected; list the old issuer too',
     isSafe: ([signer], after) => signer === undefined || after.includes(signer),
@@ -92,7 +102,8 @@ export const resourcesElsewhere = (values: Values): string => movedResources(ite
 
 /** Encrypts a sample of every resource that either side names. Equal names of keys prove nothing. */
 function canRead(reader: Running, writer: Running): boolean {
-  const [read, write] = [transformersOf(reader), transformersOf(writer)];
+  // The keys of a KMS provider are in each machine's plugin, so only its name, which is in the prefix, is compared.
+  const [read, write] = [transformersOf(reader, () => identity), transformersOf(writer, () => identity)];
   const sample = Buffer.from('{"kind":"Sample"}');
   return [reader, writer]
     .flatMap((side) => encryptionConfigOf(side) ?? [])

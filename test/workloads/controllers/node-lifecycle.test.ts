@@ -8,6 +8,7 @@ import { at, type Json, type KubeObject } from '../../../apiserver/scheme/json.t
 import { nodeEvictionController } from '../../../workloads/controllers/core/node-eviction.ts';
 import { nodeLifecycleController } from '../../../workloads/controllers/core/node-lifecycle.ts';
 import { taintEvictionController } from '../../../workloads/controllers/core/taint-eviction.ts';
+import { DEFAULT_NODE_SETTINGS } from '../../../workloads/node-settings.ts';
 import { nodeHeartbeat } from '../../../workloads/nodes/node-heartbeat.ts';
 import { simulatedNodes } from '../../../workloads/nodes/node-objects.ts';
 import { fakeCluster } from '../../apiserver/controllers/fake-registry.ts';
@@ -39,8 +40,8 @@ describe('a node that is silent', () => {
     await registry.create(cluster.definition('', 'namespaces'), '', namespace);
     for (const record of [
       nodeHeartbeat(simulatedNodes(2)),
-      nodeLifecycleController(clock),
-      nodeEvictionController(),
+      nodeLifecycleController(clock, DEFAULT_NODE_SETTINGS),
+      nodeEvictionController(DEFAULT_NODE_SETTINGS),
       taintEvictionController(),
     ])
       stops.push(await controllerOf(record, services).start());
@@ -88,10 +89,30 @@ describe('a node that is silent', () => {
     assert.deepEqual([ready(), taints()], ['True', []]);
     assert.deepEqual(cluster.errors, []);
   });
+
+  it('has its Pods marked as not ready, unlike one that reports a failure itself', async () => {
+    const cluster = fakeCluster();
+    const { registry } = cluster;
+    const clock = new ManualClock(Date.parse('2026-01-01T00:00:00Z'));
+    const [nodes, pods] = [cluster.definition('', 'nodes'), cluster.definition('', 'pods')];
+    const ready = (status: string) => ({ status: { conditions: [{ type: 'Ready', status }] } });
+    const common = { apiVersion: 'v1', metadata: { name: 'a' }, ...ready('True') };
+    await registry.create(nodes, '', { ...common, kind: 'Node', spec: {} });
+    await registry.create(pods, 'default', { ...common, kind: 'Pod', spec: { nodeName: 'a', containers: [] } });
+    await registry.update(pods, 'default', 'a', (pod) => ({ ...pod, ...ready('True') }), { subresource: 'status' });
+    const services = { ...cluster, clock, events: new EventRecorder(cluster.registryOf, cluster.catalog, clock) };
+    stops.push(await controllerOf(nodeLifecycleController(clock, DEFAULT_NODE_SETTINGS), services).start());
+    await registry.update(nodes, '', 'a', (node) => ({ ...node, ...ready('False') }), { subresource: 'status' });
+    for (const expected of [/"True"/, /"False"/]) {
+      await clock.advance(40_000);
+      assert.match(JSON.stringify(at(await registry.get(pods, 'default', 'a'), 'status')), expected);
+    }
+  });
 });
 
 describe('a new node', () => {
-  const registered = async (count: number, labels: Record<string, string>): Promise<readonly string[]> => {
+  const registered = async (count: number, isSimulated?: () => boolean): Promise<readonly string[]> => {
+    const labels = { 'simulation.keelson/node': 'simulated' };
     const cluster = fakeCluster();
     const { registry } = cluster;
     const clock = new ManualClock(Date.parse('2026-01-01T00:00:00Z'));
@@ -100,7 +121,11 @@ describe('a new node', () => {
     const add = (name: string): Promise<unknown> =>
       registry.create(nodes, '', { kind: 'Node', apiVersion: 'v1', metadata: { name, labels }, spec: {}, status: {} });
     for (let i = 1; i < count; i++) await add(`node-${i}`);
-    const stop = await controllerOf(nodeLifecycleController(clock), { ...cluster, events, clock }).start();
+    const stop = await controllerOf(nodeLifecycleController(clock, DEFAULT_NODE_SETTINGS, isSimulated), {
+      ...cluster,
+      events,
+      clock,
+    }).start();
     await add(`node-${count}`);
     // A change does not make it new again.
     await registry.update(nodes, '', 'node-1', (node) => ({ ...node, spec: { unschedulable: true } }));
@@ -116,14 +141,45 @@ describe('a new node', () => {
   };
 
   it('gets an event, whether it was there at the start or comes later', async () => {
-    assert.deepEqual(await registered(2, {}), [
+    assert.deepEqual(await registered(2), [
       'node-1 RegisteredNode: Node node-1 event: Registered Node node-1 in Controller',
       'node-2 RegisteredNode: Node node-2 event: Registered Node node-2 in Controller',
     ]);
   });
 
+  it('has the startup grace period until it reports a status', async (t) => {
+    const cluster = fakeCluster();
+    const clock = new ManualClock(Date.parse('2026-01-01T00:00:00Z'));
+    const nodes = cluster.definition('', 'nodes');
+    for (const [name, status] of Object.entries({
+      mute: {},
+      ready: { conditions: [{ type: 'Ready', status: 'True' }] },
+    }))
+      await cluster.registry.create(nodes, '', {
+        kind: 'Node',
+        apiVersion: 'v1',
+        metadata: { name },
+        spec: {},
+        status,
+      });
+    const record = nodeLifecycleController(clock, { ...DEFAULT_NODE_SETTINGS, graceMs: 5_000, startupGraceMs: 10_000 });
+    const events = new EventRecorder(cluster.registryOf, cluster.catalog, clock);
+    t.after(await controllerOf(record, { ...cluster, events, clock }).start());
+    for (const expected of [[], ['ready'], ['mute', 'ready']]) {
+      for (let second = 0; second < 4; second++) await clock.advance(1_000);
+      const tainted = cluster.registry
+        .cache(nodes)
+        .list()
+        .filter((node) => at(node.object(), 'spec', 'taints'));
+      assert.deepEqual(
+        tainted.map(({ name }) => name),
+        expected,
+      );
+    }
+  });
+
   it('that is simulated gets one only among the first hundred', async () => {
-    assert.equal((await registered(120, { 'simulation.keelson/node': 'simulated' })).length, 100);
-    assert.equal((await registered(120, {})).length, 120);
+    assert.equal((await registered(120, () => true)).length, 100);
+    assert.equal((await registered(120)).length, 120);
   });
 });

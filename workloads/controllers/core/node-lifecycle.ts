@@ -1,13 +1,13 @@
 import { type Node, type NodeCondition, node as nodeShape, type Taint } from '../../../apiserver/api/core/node.ts';
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { setPodCondition } from '../../../apiserver/api/core/pod-conditions.ts';
-import { SIMULATED } from '../../../apiserver/api/core/simulated-node.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
 import { forEachBounded, isNotFound, timestamp, unless } from '../../../apiserver/client/calls.ts';
 import { type ControllerRecord, defineController, type Tools } from '../../../apiserver/client/record.ts';
 import { keyOf, related } from '../../../apiserver/client/watches.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
+import type { NodeSettings } from '../../node-settings.ts';
 import { NodeSilence } from './node-silence.ts';
 import {
   evictionKey,
@@ -24,9 +24,13 @@ import { byNode, isReady } from './pod-state.ts';
  * Marks silent nodes as Unknown, and keeps the NoSchedule taints that match a node's conditions.
  * Source: pkg/controller/nodelifecycle.
  */
-export function nodeLifecycleController(clock: Clock): ControllerRecord {
-  const silence = new NodeSilence(clock);
-  /** Nodes that were ready and no longer are, until their Pods have been marked. */
+export function nodeLifecycleController(
+  clock: Clock,
+  settings: NodeSettings,
+  isSimulated?: (name: string) => boolean,
+): ControllerRecord {
+  const silence = new NodeSilence(clock, settings);
+  /** Nodes that became unreachable, until their Pods are marked. A kubelet that still reports marks its own. */
   const failed = new Set<string | undefined>();
   return defineController({
     name: 'node-lifecycle',
@@ -34,7 +38,8 @@ export function nodeLifecycleController(clock: Clock): ControllerRecord {
     watches: [
       related(nodeShape, (node, _, { now, before }) => {
         if (now === undefined || isNodeReady(now)) failed.delete(node.metadata.name);
-        else if (before !== undefined && isNodeReady(before)) failed.add(node.metadata.name);
+        else if (before !== undefined && evictionKey(before) !== UNREACHABLE && evictionKey(now) === UNREACHABLE)
+          failed.add(node.metadata.name);
         return [keyOf(node)];
       }),
       silence.watch,
@@ -47,14 +52,14 @@ export function nodeLifecycleController(clock: Clock): ControllerRecord {
         silence.forget(name);
         return;
       }
-      if (!silence.knows(name) && (!isSimulated(node) || silence.size < WORKLOAD_LIMITS.welcomedNodes))
+      if (!silence.knows(name) && (!isSimulated?.(name) || silence.size < WORKLOAD_LIMITS.welcomedNodes))
         tools.event(node, {
           type: 'Normal',
           reason: 'RegisteredNode',
           message: `Node ${name} event: Registered Node ${name} in Controller`,
         });
       const ready = readyCondition(node);
-      const isSilent = silence.isSilent(name, ready?.lastHeartbeatTime ?? '');
+      const isSilent = silence.isSilent(name, ready && (ready.lastHeartbeatTime ?? ''));
       const current = isSilent && ready?.status !== 'Unknown' ? await giveUp(tools, node) : node;
       if (failed.has(name) || current !== node) {
         await markPodsNotReady(tools, current);
@@ -64,8 +69,6 @@ export function nodeLifecycleController(clock: Clock): ControllerRecord {
     },
   });
 }
-
-const isSimulated = ({ metadata }: Node): boolean => metadata.labels?.[SIMULATED] !== undefined;
 
 const KNOWN = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure'];
 
@@ -95,7 +98,7 @@ async function giveUp(tools: Tools, node: Node): Promise<Node> {
   );
 }
 
-/** Takes the Pods of a node that is no longer ready out of their Services. */
+/** Takes the Pods of an unreachable node out of their Services. */
 async function markPodsNotReady(tools: Tools, node: Node): Promise<void> {
   const { name } = node.metadata;
   const now = timestamp(tools.clock.wallMs());
