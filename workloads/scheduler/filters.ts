@@ -161,7 +161,9 @@ const FILTERS: readonly FilterEntry[] = [
     // A nominated Pod may never arrive, so it satisfies no affinity.
     refuses: ({ near }, { node }, { leaving }) =>
       near.every((one) =>
-        one.isFirst ? domainOf(node, one.topologyKey) !== undefined : isInhabited(one, node, { leaving, arriving: [] }),
+        one.isFirst(leaving)
+          ? domainOf(node, one.topologyKey) !== undefined
+          : isInhabited(one, node, { leaving, arriving: [] }),
       )
         ? undefined
         : refuse("node(s) didn't match pod affinity rules", { final: true }),

@@ -19,8 +19,8 @@ export interface Neighbourhood {
   readonly topologyKey: string;
   readonly matches: (pod: Pod) => boolean;
   readonly counts: ReadonlyMap<string, number>;
-  /** Only the Pod itself matches: the first of a group may go anywhere. */
-  readonly isFirst: boolean;
+  /** Reports whether only the Pod itself matches once these have left: the first of a group may go anywhere. */
+  readonly isFirst: (leaving: readonly Pod[]) => boolean;
 }
 
 /** Returns the neighbourhoods of a Pod's required affinity, where a Pod must match all terms, and anti-affinity. */
@@ -32,7 +32,9 @@ export function neighbourhoodsOf(
   const { podAffinity, podAntiAffinity } = pod.spec.affinity ?? {};
   const of = (topologyKey: string, matches: (other: Pod) => boolean): Neighbourhood => {
     const counts = countByDomain(view, topologyKey, (placed) => matches(placed.pod));
-    return { topologyKey, matches, counts, isFirst: counts.size === 0 && matches(pod) };
+    const total = [...counts.values()].reduce((sum, count) => sum + count, 0);
+    const isFirst = (leaving: readonly Pod[]): boolean => leaving.filter(matches).length === total && matches(pod);
+    return { topologyKey, matches, counts, isFirst };
   };
   const byKey = (terms: readonly PodAffinityTerm[] = []) => [...groupBy(terms, ({ topologyKey }) => topologyKey)];
   const wanted = podAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
@@ -105,7 +107,7 @@ export function repellentsOf(view: ClusterView, pod: Pod, labelsOf: NamespaceLab
     }
   const keySetOf = memoize((owner: Pod) => new Set(keysOf(owner)));
   return [...byKey].map(([topologyKey, counts]) => {
-    return { topologyKey, counts, matches: (other) => keySetOf(other).has(topologyKey), isFirst: false };
+    return { topologyKey, counts, matches: (other) => keySetOf(other).has(topologyKey), isFirst: () => false };
   });
 }
 

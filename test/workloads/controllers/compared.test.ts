@@ -20,12 +20,12 @@ const setOf = (app: string, spec: object = {}): object => ({
 });
 
 /** One case for each class of differences that `npm run compare -- controllers` has found. */
-describe('as in kube-controller-manager', { concurrency: true }, () => {
+describe('as in kube-controller-manager', { concurrency: 4 }, () => {
   let cluster: Workloads;
   before(async () => {
     cluster = await Workloads.start(0);
     await cluster.create('/api/v1/nodes', {
-      metadata: { name: 'idle' },
+      metadata: { name: 'idle', labels: { rack: 'a' } },
       status: { conditions: READY.conditions, capacity: { pods: '110' } },
     });
     await cluster.until(`${CORE}/serviceaccounts/default`, Boolean, 'Pods can be created');
@@ -37,7 +37,7 @@ describe('as in kube-controller-manager', { concurrency: true }, () => {
     await cluster.patch(`${CORE}/pods/${pod}/status`, { status });
   }
   const podsOf = (app: string, count: number): Promise<Body> =>
-    cluster.until(`${CORE}/pods?labelSelector=app=${app}`, ({ items }) => items.length === count, 'the Pods exist');
+    cluster.until(`${CORE}/pods?labelSelector=app=${app}`, (list) => list?.items.length === count, 'the Pods exist');
 
   it('a StatefulSet counts a terminating Pod as available while it is ready', async () => {
     const path = `${APPS}/statefulsets/slow`;
@@ -127,6 +127,38 @@ describe('as in kube-controller-manager', { concurrency: true }, () => {
     await cluster.create(`${CORE}/pods`, podOf('late', { nodeName: undefined, volumes }));
     const bound = await cluster.until(`${CORE}/persistentvolumeclaims/late`, (one) => one.spec.volumeName, 'bound');
     assert.equal(bound.spec.volumeName, 'small');
+  });
+
+  it('without a partition, a Pod that an update has not reached returns with its old revision', async () => {
+    const spec = { replicas: 3, podManagementPolicy: 'Parallel', updateStrategy: { type: 'RollingUpdate' } };
+    await cluster.create(`${APPS}/statefulsets`, setOf('old', spec));
+    await cluster.until(`${APPS}/statefulsets/old`, ({ status }) => status.currentReplicas === 3, 'the Pods exist');
+    const template = { spec: { containers: [{ name: 'main', image: 'two' }] } };
+    await cluster.patch(`${APPS}/statefulsets/old`, { spec: { template } });
+    await cluster.until(`${CORE}/pods/old-2`, ({ metadata }) => metadata.deletionTimestamp, 'the update begins');
+    await cluster.remove(`${CORE}/pods/old-0`, { gracePeriodSeconds: 0 });
+    assert.equal((await cluster.until(`${CORE}/pods/old-0`, Boolean, 'it returns')).spec.containers[0].image, 'one');
+  });
+
+  it('a Pod with affinity to its own group preempts the only other member', async () => {
+    const containers = [{ name: 'main', image: 'one', ports: [{ containerPort: 80, hostPort: 80 }] }];
+    await cluster.create('/apis/scheduling.k8s.io/v1/priorityclasses', { metadata: { name: 'high' }, value: 1 });
+    const { labels } = (await cluster.create(`${CORE}/pods`, podOf('group', { containers }))).metadata;
+    const terms = [{ topologyKey: 'rack', labelSelector: { matchLabels: labels } }];
+    const affinity = { podAffinity: { requiredDuringSchedulingIgnoredDuringExecution: terms } };
+    const spec = { containers, affinity, priorityClassName: 'high' };
+    await cluster.create(`${CORE}/pods`, { metadata: { name: 'urgent', labels }, spec });
+    await cluster.until(`${CORE}/pods/group`, ({ metadata }) => metadata.deletionTimestamp, 'it is preempted');
+  });
+
+  it('a quota stops counting a Pod that is stuck terminating', async () => {
+    const core = '/api/v1/namespaces/kube-public';
+    await cluster.until(`${core}/serviceaccounts/default`, Boolean, 'Pods can be created');
+    await cluster.create(`${core}/pods`, podOf('stuck'));
+    await cluster.create(`${core}/resourcequotas`, { metadata: { name: 'one' }, spec: { hard: { pods: '1' } } });
+    await cluster.until(`${core}/resourcequotas/one`, ({ status }) => status.used?.pods === '1', 'it counts');
+    await cluster.remove(`${core}/pods/stuck`, { gracePeriodSeconds: 1 });
+    await cluster.until(`${core}/resourcequotas/one`, ({ status }) => status.used.pods === '0', 'it no longer counts');
   });
 
   it('Endpoints list a port in one subset only', async () => {

@@ -23,6 +23,8 @@ interface Scene {
   /** Pods beyond the desired count, highest ordinal first. */
   readonly surplus: readonly Pod[];
   readonly start: number;
+  /** Places below this one get the current revision: an update excludes them, or has not reached them. */
+  readonly firstUpdated: number;
   readonly current: ControllerRevision;
   readonly update: ControllerRevision;
   readonly isAvailable: (pod: Pod | undefined) => boolean;
@@ -97,9 +99,13 @@ function sceneOf(
   surplus.sort((a, b) => ordinalOf(set, b) - ordinalOf(set, a));
   const update = revisions.at(-1) as ControllerRevision;
   const current = revisions.find(({ metadata }) => metadata.name === set.status.currentRevision) ?? update;
+  const { type, rollingUpdate } = set.spec.updateStrategy;
+  const isCurrent = (pod: Pod): boolean => !pod.metadata.deletionTimestamp && revisionOf(pod) === current.metadata.name;
   const nowMs = tools.clock.wallMs();
   return {
     set,
+    firstUpdated:
+      type === 'OnDelete' ? 0 : (rollingUpdate?.partition ?? [...members.values()].filter(isCurrent).length),
     members,
     replicas,
     surplus,
@@ -160,10 +166,7 @@ async function tend(tools: Tools, scene: Scene, place: number): Promise<void> {
     if (pod.status.phase === 'Pending') await createClaims(tools, set, { ordinal, pod });
     return restoreIdentity(tools, set, pod);
   }
-  const { type, rollingUpdate } = set.spec.updateStrategy;
-  // Positions that an update excludes keep the old revision.
-  const isOld = type !== 'OnDelete' && place < (rollingUpdate?.partition ?? 0);
-  await createMember(tools, set, { ordinal, revision: isOld ? current : update });
+  await createMember(tools, set, { ordinal, revision: place < scene.firstUpdated ? current : update });
 }
 
 /**

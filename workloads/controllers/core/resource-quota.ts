@@ -1,5 +1,5 @@
 import { persistentVolumeClaim } from '../../../apiserver/api/core/persistent-volume-claim.ts';
-import { pod } from '../../../apiserver/api/core/pod.ts';
+import { type Pod, pod } from '../../../apiserver/api/core/pod.ts';
 import { parseAmounts, sumAmounts } from '../../../apiserver/api/core/pod-spec/resources.ts';
 import { countsIn, quotaRulesOf } from '../../../apiserver/api/core/quota-usage.ts';
 import { type ResourceQuota, resourceQuota } from '../../../apiserver/api/core/resource-quota.ts';
@@ -52,6 +52,8 @@ export function resourceQuotaController(client: ApiClient): ControllerRecord {
       seen.set(key, { version, sinceMs });
       const status = await recount(client, quota, { nowMs, follow: deletions.follow });
       if (resourcesOf(quota).some((resource) => !MEASURED.includes(resource))) tools.again(RECOUNT_MS);
+      const nextMs = tools.list(pod, namespace).reduce((ms, one) => Math.min(ms, untilExpiryMs(one, nowMs)), Infinity);
+      if (nextMs < Infinity) tools.again(Math.min(nextMs, RECOUNT_MS));
       if (same(status, quota.status)) return;
       if (isLess(status, quota.status) && nowMs < sinceMs + SETTLE_MS) return tools.again(SETTLE_MS);
       await tools.update<ResourceQuota>(
@@ -65,6 +67,15 @@ export function resourceQuotaController(client: ApiClient): ControllerRecord {
       );
     },
   });
+}
+
+/** Returns the time until a Pod that is stuck terminating stops counting, or Infinity. No event announces that. */
+function untilExpiryMs(
+  { metadata: { deletionTimestamp, deletionGracePeriodSeconds = 0 } }: Pod,
+  nowMs: number,
+): number {
+  const leftMs = Date.parse(deletionTimestamp ?? '') + Number(deletionGracePeriodSeconds) * 1000 - nowMs;
+  return leftMs >= 0 ? leftMs + 1 : Infinity;
 }
 
 /** Returns the resources that the bounds are about: `pods`, `deployments.apps`. */
