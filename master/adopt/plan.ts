@@ -35,8 +35,8 @@ interface Adopter {
 }
 
 /**
- * Plans the first start of a master with --adopt. The first one founds the cluster, and records that in etcd; the others
- * join it. Errors: UsageError for a blocker; ExitError.
+ * Plans the first start of a master with --adopt. The first one founds the cluster, and records that in etcd; the
+ * others join it. Errors: UsageError for a blocker; ExitError.
  */
 export async function planAdoption(command: MasterCommand, say: Say): Promise<MasterPlan> {
   const directory = command.settings.get('adopt');

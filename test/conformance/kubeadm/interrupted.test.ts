@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { temporaryFolder } from '../../kit/cluster.ts';
 import { createNetwork } from '../../kit/hosts.ts';
-import { output, WAIT } from '../masters-kit.ts';
+import { joinArgs, output, WAIT } from '../masters-kit.ts';
 import { ADOPT, assertRejected, startKeelson, Writer } from './adoption-kit.ts';
 import { startKubeadmCluster, untilReady } from './cluster.ts';
 
@@ -34,10 +34,17 @@ test('an adoption resumes after a crash, and can be abandoned', async (t) => {
   assert.equal(await shell(`cd /etc/kubernetes/pki; etcdctl ${tls} get --prefix --keys-only /keelson/`), '');
 });
 
-test('an export can be undone, and going back needs a restored etcd', async () => {
+test('a master joins after the switch, and an export stops it until it is undone', async () => {
   await shell('rm -r keelson-server');
   await startKeelson(master, ADOPT);
-  await shell('keelson adopt --finish; keelson adopt --export back.db');
+  const ports =
+    '--secure-port 7443 --listen-client-urls https://192.0.2.1:2579 --listen-peer-urls https://192.0.2.1:2580';
+  const join = `${joinArgs(await shell('keelson token create')).join(' ')} --data-dir joined ${ports}`;
+  await assertRejected(master, join, /--join is possible only after keelson adopt --finish/);
+  await shell('keelson adopt --finish');
+  await startKeelson(master, join);
+  await shell('keelson adopt --export back.db');
+  assert.match((await master.shell('kubectl --server https://192.0.2.1:7443 get --raw /livez')).stderr, /refused/);
   await assertRejected(master, 'adopt --revert back.db', /etcd does not have the data/);
   await shell('keelson adopt --finish');
   await assertRejected(master, 'adopt --revert back.db', /run keelson adopt --export/);
