@@ -2,7 +2,7 @@ import { type Node, type NodeCondition, node as nodeShape, type Taint } from '..
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { setPodCondition } from '../../../apiserver/api/core/pod-conditions.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
-import { forEachBounded, isNotFound, timestamp, unless } from '../../../apiserver/client/calls.ts';
+import { failureOf, forEachBounded, isNotFound, timestamp, unless } from '../../../apiserver/client/calls.ts';
 import { type ControllerRecord, defineController, type Tools } from '../../../apiserver/client/record.ts';
 import { keyOf, related } from '../../../apiserver/client/watches.ts';
 import type { Clock } from '../../../io/interfaces.ts';
@@ -61,11 +61,13 @@ export function nodeLifecycleController(
       const ready = readyCondition(node);
       const isSilent = silence.isSilent(name, ready && (ready.lastHeartbeatTime ?? ''));
       const current = isSilent && ready?.status !== 'Unknown' ? await giveUp(tools, node) : node;
+      // The taint comes first, so that no Pod is scheduled to the node while its Pods are marked.
+      const failure = await failureOf(taint(tools, current));
       if (failed.has(name) || current !== node) {
         await markPodsNotReady(tools, current);
         failed.delete(name);
       }
-      await taint(tools, current);
+      if (failure !== undefined) throw failure;
     },
   });
 }
