@@ -94,8 +94,8 @@ async function settle(pair: Pair, [own, real]: readonly [Player, Player], patien
     const before = countChanges();
     await pair.tick();
     quiet = countChanges() === before ? quiet + 1 : 0;
-    if (quiet !== QUIET_TICKS) continue;
     if (await awaitSilence([own.state, real.state])) return settle(pair, [own, real], patienceMs);
+    if (quiet !== QUIET_TICKS) continue;
     if (isDeepStrictEqual(own.state.snapshot(), real.state.snapshot())) return;
     if (!isResynced) await resync(real);
     isResynced = true;
