@@ -17,7 +17,7 @@ const CREATE_FLAGS = {
     type: 'urls',
     value: 'URL',
     lastWins: true,
-    help: "the address of the API in the command (default: this master's)",
+    help: "the address of the API in the command (default: this master's, or for nodes kubeadm's controlPlaneEndpoint)",
   },
 } as const;
 

@@ -1,6 +1,8 @@
+import { isIPv6 } from 'node:net';
 import type { JsonObject } from '../../apiserver/scheme/json.ts';
 import { yaml } from '../../apiserver/scheme/yaml-library.ts';
 import { KUBERNETES_RELEASE } from '../../apiserver/version.ts';
+import { formatAddress } from '../../io/node/address.ts';
 
 /** The group of the tokens that kubeadm creates. Its name and those of the objects below are kubeadm's. */
 export const NODE_TOKEN_GROUP = 'system:bootstrappers:kubeadm:default-node-token';
@@ -50,6 +52,14 @@ export function kubeadmObjects(serviceSubnet: string, podSubnet: string): readon
     configMap('kubeadm-config', 'ClusterConfiguration', cluster),
     configMap('kubelet-config', 'kubelet', kubelet),
   ];
+}
+
+/** Returns the URL of a ClusterConfiguration's `controlPlaneEndpoint`. Its host and port default to those of `apiUrl`. */
+export function controlPlaneUrl(configuration: string, apiUrl: string): string {
+  const endpoint = yaml().parseDocument(configuration).get('controlPlaneEndpoint');
+  if (typeof endpoint !== 'string' || endpoint === '') return apiUrl;
+  const hasPort = !isIPv6(endpoint) && endpoint.includes(':');
+  return `https://${hasPort ? endpoint : formatAddress(endpoint, Number(new URL(apiUrl).port || 443))}`;
 }
 
 const clusterBinding = (name: string, role: string, subject: JsonObject): Placed => [

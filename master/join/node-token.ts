@@ -5,6 +5,7 @@ import {
   bootstrapTokenOf,
   signedClusterInfo,
 } from '../../apiserver/api/core/bootstrap-token.ts';
+import type { ConfigMap } from '../../apiserver/api/core/config-map.ts';
 import type { Secret } from '../../apiserver/api/core/secret.ts';
 import { yaml } from '../../apiserver/scheme/yaml-library.ts';
 import { apiOf, CONFLICT, editConfigMap, NOT_FOUND } from '../admin-api.ts';
@@ -12,9 +13,10 @@ import { type MasterPaths, requireRecord } from '../directory.ts';
 import { readAuthorities } from '../pki/authorities.ts';
 import { readCopy } from '../settings/copy.ts';
 import { textIn } from '../settings/values.ts';
-import { kubeadmObjects, NODE_TOKEN_GROUP } from './kubeadm-objects.ts';
+import { controlPlaneUrl, kubeadmObjects, NODE_TOKEN_GROUP } from './kubeadm-objects.ts';
 import { caHashOf } from './token.ts';
 
+const KUBEADM_CONFIG = '/api/v1/namespaces/kube-system/configmaps/kubeadm-config';
 const SECRETS = '/api/v1/namespaces/kube-system/secrets';
 const TOKENS = `${SECRETS}?fieldSelector=type%3D${BOOTSTRAP_TOKEN_TYPE}`;
 
@@ -32,12 +34,19 @@ export async function prepareForNodes(paths: MasterPaths): Promise<void> {
   await api('POST', '/api/v1/namespaces/kube-public/configmaps', { body, tolerated: CONFLICT });
 }
 
-/** Creates a bootstrap token, and publishes `server` as the address for nodes. Errors: UsageError, ExitError. */
+/**
+ * Creates a bootstrap token, and publishes the address for nodes: `server`, or else kubeadm's control plane endpoint,
+ * or else this master's. Errors: UsageError, ExitError.
+ */
 export async function createNodeToken(
   paths: MasterPaths,
-  { server, expires }: { readonly server: string; readonly expires: string },
+  { server: given, expires }: { readonly server: string | undefined; readonly expires: string },
 ): Promise<{ readonly id: string; readonly token: string; readonly command: string }> {
-  await prepareForNodes(paths);
+  const { apiUrl, adoption } = requireRecord(paths);
+  // An adopted cluster lacks one of kubeadm's bindings only on purpose, such as to approve nodes by hand.
+  if (adoption === undefined) await prepareForNodes(paths);
+  const config = await apiOf(paths)<ConfigMap>('GET', KUBEADM_CONFIG, { tolerated: NOT_FOUND });
+  const server = given ?? controlPlaneUrl(config?.data?.['ClusterConfiguration'] ?? '', apiUrl);
   const [id, secret] = [randomText(6), randomText(16)];
   const stringData = {
     'token-id': id,

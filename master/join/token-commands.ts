@@ -25,14 +25,14 @@ export interface CreatedToken {
   readonly command: string;
 }
 
-/** Creates a token through the master in `root`. `server` defaults to its URL. Errors: UsageError, ExitError. */
+/** Creates a token through the master in `root`. Errors: UsageError, ExitError. */
 export async function createFor(
   root: string,
   wanted: { readonly ttlMs: number; readonly isForNode: boolean; readonly server: string | undefined },
 ): Promise<CreatedToken> {
   const paths = pathsOf(root);
   const { apiUrl } = requireRecord(paths);
-  const { ttlMs, server = apiUrl } = wanted;
+  const { ttlMs, server } = wanted;
   const options = { caPem: readAuthorities(paths)['ca.crt'], nowMs: Date.now(), ttlMs };
   const expires = new Date(options.nowMs + ttlMs).toISOString();
   const details = { joins: wanted.isForNode ? 'node' : 'master', expires };
@@ -40,7 +40,7 @@ export async function createFor(
   return runAudited(root, { verb: 'post', path: 'tokens', details, detailsOf }, async () => {
     if (wanted.isForNode) return { ...(await createNodeToken(paths, { server, expires })), expires };
     const token = await onStore(root, 'cannot create a token', (kv) => createToken(kv, options));
-    return { id: token.id, token: tokenText(token), expires, command: joinCommand(server, token) };
+    return { id: token.id, token: tokenText(token), expires, command: joinCommand(server ?? apiUrl, token) };
   });
 }
 

@@ -17,6 +17,7 @@ import { freePorts } from '../../io/node/free-ports.ts';
 import { compareCredentials } from '../../master/apiserver/compare-credentials.ts';
 import type { MasterRecord } from '../../master/directory.ts';
 import { findCluster, requestGrant } from '../../master/join/client.ts';
+import { controlPlaneUrl } from '../../master/join/kubeadm-objects.ts';
 import { registerToken } from '../../master/join/preshared-token.ts';
 import type { JoinGrant, JoinRequest } from '../../master/join/protocol.ts';
 import { joinRoutes } from '../../master/join/routes.ts';
@@ -304,4 +305,12 @@ describe('adding the member', () => {
       await second.close();
     }
   });
+});
+
+it("nodes get kubeadm's control plane endpoint, if there is one", () => {
+  const own = 'https://m1:7443';
+  const hosts = { lb: 'lb:7443', 'lb:443': 'lb:443', 'fd00::1': '[fd00::1]:7443', '[fd00::1]:80': '[fd00::1]:80' };
+  for (const [endpoint, host] of Object.entries(hosts))
+    assert.equal(controlPlaneUrl(`controlPlaneEndpoint: "${endpoint}"`, own), `https://${host}`);
+  for (const text of ['', '{', 'a: b', 'controlPlaneEndpoint: ""']) assert.equal(controlPlaneUrl(text, own), own);
 });
