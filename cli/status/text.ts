@@ -46,7 +46,14 @@ function memberRow(member: MemberStatus): readonly string[] {
   return [...who, role, ...cells, sizeText(sizeBytes), sizeText(inUseBytes), ...expiry];
 }
 
-function* summaryLines({ members, alarms, controllers, backup, notChecked }: Observation): Iterable<string> {
+const ADOPTION = {
+  following: 'etcd is still the store. When all masters run Keelson, run keelson adopt --finish',
+  abandoned: 'it was abandoned. Run keelson adopt --abandon on each master',
+  stopped: 'keelson adopt --export has stopped the API servers. Continue with --revert, or undo it with --finish',
+};
+
+function* summaryLines({ members, alarms, controllers, backup, adoption, notChecked }: Observation): Iterable<string> {
+  if (adoption !== undefined && adoption !== 'adopted') yield `Adoption: ${ADOPTION[adoption]}.`;
   if (alarms.length > 0) yield `Alarms: ${alarms.map(({ member, alarm }) => `${alarm} of ${member}`).join(', ')}.`;
   else if (!notChecked.some(({ subject }) => subject === 'alarms')) yield 'No alarms.';
   if (controllers !== undefined)

@@ -158,7 +158,7 @@ function reasonOf(error: StoreError): string {
   const { text } = statusOf(error);
   const problem = problemIn(error.message);
   if (problem !== undefined)
-    return `no connection to --endpoints (${problem.cause}): ${problem.advice ?? 'check the URLs and that the members are running'}`;
+    return `no connection to the store (${problem.cause}): ${problem.advice ?? 'check that the members are running at these addresses'}`;
   return WITHOUT_QUORUM.has(error.code) ? `${text}. Without a quorum nothing can be changed` : text;
 }
 

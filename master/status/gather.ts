@@ -8,6 +8,7 @@ import type { CallOptions, KvClient } from '../../client/kv-client.ts';
 import { statusOf } from '../../client/status.ts';
 import type { Access } from '../../kube/access.ts';
 import { AlarmAction, AlarmType, type Member } from '../../proto/gen/etcd.ts';
+import { readProgress } from '../adopt/progress.ts';
 import { type RecordedStore, recordedStores } from '../apiserver/store-record.ts';
 import type { MasterRecord } from '../directory.ts';
 import { readBackupRecord } from '../proof/records.ts';
@@ -147,12 +148,13 @@ async function observeControlPlane(
   const hasMasters = servers === ofMasters;
   const prefix =
     listed.map(({ peerURLs: [url = ''] }) => registrations.get(url)).find(Boolean)?.storePrefix ?? '/registry';
-  const [apiServers, controllers, routes = [], step, settingsProblems] = await Promise.all([
+  const [apiServers, controllers, routes = [], step, settingsProblems, progress] = await Promise.all([
     Promise.all(servers.map((server) => probeApiServer(server, { access, timeoutMs }))),
     read('controllers', (kv, call) => readControllers(kv, prefix, call)),
     read('routes to Pods', readRouteReports),
     hasMasters ? read('the rotation of the CAs', readRotationStep) : undefined,
     hasMasters ? read('settings', (kv) => readSettingsProblems(kv)) : undefined,
+    master?.adoption && read('the adoption', (kv) => readProgress(kv, { serializable: true })),
   ]);
   return {
     apiServers,
@@ -163,6 +165,7 @@ async function observeControlPlane(
       ),
     }),
     rotationStep: step || undefined,
+    adoption: progress?.step?.stage,
     settingsProblems,
   };
 }

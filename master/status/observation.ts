@@ -2,6 +2,7 @@ import type { MissingRoute } from '../../apiserver/admission/extensions/route-mo
 import type { Pause } from '../../apiserver/controllers/pauses.ts';
 import type { ControllersReport } from '../../apiserver/controllers/report.ts';
 import type { UnreadableReport } from '../../apiserver/store/unreadable-report.ts';
+import type { Step } from '../adopt/progress.ts';
 import type { RecordedStore } from '../apiserver/store-record.ts';
 import type { ProofRecord } from '../proof/records.ts';
 import type { SettingsProblem } from '../settings/report.ts';
@@ -26,6 +27,8 @@ export interface Observation {
   readonly missingRoutes?: readonly (MissingRoute & { readonly server: string })[];
   /** The step, from 1, of an unfinished rotation of the CAs. */
   readonly rotationStep?: number | undefined;
+  /** Set on a master of a cluster that comes from kubeadm. */
+  readonly adoption?: Step['stage'] | undefined;
   readonly settingsProblems?: readonly SettingsProblem[] | undefined;
   /** The stores of --etcd-servers-overrides. Absent if there are none. */
   readonly otherStores?: readonly OtherStoreStatus[];

@@ -97,6 +97,12 @@ test('alarms that were not read are not reported as absent', () => {
   assert.doesNotMatch(formatStatus({ ...HEALTHY, notChecked: [gap] }, []), /No alarms/);
 });
 
+test('an adoption is shown until it is finished, and on the way back', () => {
+  assert.match(formatStatus({ ...HEALTHY, adoption: 'following' }, []), /Adoption: etcd is still the store/);
+  assert.match(formatStatus({ ...HEALTHY, adoption: 'stopped' }, []), /--export has stopped the API servers/);
+  assert.doesNotMatch(formatStatus({ ...HEALTHY, adoption: 'adopted' }, []), /Adoption/);
+});
+
 test('a leader without a backup is not reported as silent', () => {
   const textOf = (change: Partial<MemberStatus>): string =>
     formatStatus({ ...HEALTHY, ...member({ ...change, backup: undefined }, 'm1'), backup: undefined }, []);
