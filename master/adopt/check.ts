@@ -17,6 +17,7 @@ import { using } from '../store-client.ts';
 import { Findings } from './findings.ts';
 import { etcdAccess, type Kubeadm, readKubeadm } from './kubeadm.ts';
 import { ADOPT_LIMITS } from './limits.ts';
+import { isReplaced } from './manifests.ts';
 import { readProgress } from './progress.ts';
 
 const OWN_MINOR = Number(versionDocument()['minor']);
@@ -33,6 +34,10 @@ export interface Check {
 export async function checkAdoption(directory: string): Promise<Check> {
   const findings = new Findings();
   const kubeadm = readKubeadm(directory, findings);
+  if (isReplaced(directory)) {
+    findings.block(directory, 'this master is adopted already; keelson server needs the --data-dir that it had then');
+    return { kubeadm, findings, objects: 0 };
+  }
   checkVersion(kubeadm, findings);
   const etcd = findings.attempt('etcd', () => etcdAccess({ directory }));
   return { kubeadm, findings, objects: etcd === undefined ? 0 : await checkData(etcd, { kubeadm, findings }) };

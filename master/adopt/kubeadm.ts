@@ -1,4 +1,4 @@
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import type { KvClientOptions } from '../../client/grpc-client.ts';
 import { apiServerSettings } from '../../config/apiserver/options.ts';
 import { readClientTls } from '../../config/files.ts';
@@ -99,6 +99,7 @@ export const clusterValuesOf = ({ settings }: Kubeadm): Values =>
 function requireApiServer(directory: string): Manifest {
   const manifest = readManifest(directory, 'kube-apiserver');
   if (manifest !== undefined) return manifest;
+  if (basename(directory) === ACTIVE) throw new UsageError(`name ${dirname(directory)}, not its folder ${ACTIVE}`);
   throw new UsageError(
     `${join(directory, ACTIVE, 'kube-apiserver.yaml')} is missing, or this user may not read it; run this as root on a kubeadm master`,
   );
@@ -140,9 +141,18 @@ function translateApiServer(
     texts['disable-admission-plugins'] = `${texts['disable-admission-plugins'] ?? ''},NodeRestriction`;
   for (const name of ['proxy-client-cert-file', 'kubelet-client-certificate'].filter((each) => pki && each in texts))
     findings.note(subject, `--${name} stays in use, and Keelson does not renew it`);
+  for (const name of reloadedFiles(flags))
+    findings.note(subject, `the file of --${name} is copied, and no longer watched; change it with keelson config set`);
   if (variables.length > 0) findings.note(subject, `its variables are not taken over: ${variables.join(', ')}`);
   for (const name of sidecars) findings.block(subject, `the container ${name} would stop; give it a Pod of its own`);
   return texts;
+}
+
+/** Returns the flags whose files a kube-apiserver reads again when they change. */
+function reloadedFiles(flags: Manifest['flags']): readonly string[] {
+  const keys =
+    flags.get('encryption-provider-config-automatic-reload') === 'true' ? ['encryption-provider-config'] : [];
+  return ['authentication-config', 'authorization-config', ...keys].filter((name) => flags.has(name));
 }
 
 function translateManager(manager: Manifest | undefined, apiServer: Manifest): Texts {

@@ -3,7 +3,7 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { after, beforeEach, test } from 'node:test';
 import { createPki, servingCertificate } from '../../apiserver/pki/store.ts';
-import { checkVersion } from '../../master/adopt/check.ts';
+import { checkAdoption, checkVersion } from '../../master/adopt/check.ts';
 import { Findings } from '../../master/adopt/findings.ts';
 import { readKubeadm } from '../../master/adopt/kubeadm.ts';
 import { ASIDE, COMPONENTS, moveManifests } from '../../master/adopt/manifests.ts';
@@ -82,6 +82,7 @@ const CASES: readonly (readonly [name: string, change: () => void, findings: Reg
   ['an ignored flag', () => placeApiServer('--profiling=false'), /^difference: --profiling has no effect/],
   ['a missing feature', () => placeApiServer('--egress-selector-config-file=/a'), /^blocker: .* is not supported/],
   ['a missing file', () => placeApiServer('--token-auth-file=/certs/t'), /^blocker: .*cannot read .*pki\/t/],
+  ['a watched file', () => placeApiServer('--authentication-config=/a'), /^difference: .*no longer watched/],
   ['a second etcd', () => placeApiServer('--etcd-servers-overrides=/events#https://a:1'), /^blocker: .*only one etcd/],
   ['a scheduler without a lease', () => place('kube-scheduler', '--leader-elect=false'), /^blocker: it must hold/],
   ['an old release', () => placeApiServer('', 'v1.32.9'), /^blocker: this is 1\.32/],
@@ -96,6 +97,16 @@ for (const [name, change, findings] of CASES)
     change();
     assert.match(read().findings, findings);
   });
+
+test('the check recognizes a master that is adopted already', async () => {
+  place('kube-scheduler', '--leader-elect');
+  await moveManifests(folder.path, COMPONENTS, ASIDE);
+  assert.match((await checkAdoption(folder.path)).findings.blockers[0]?.message ?? '', /adopted already/);
+});
+
+test('the folder of the manifests is not taken for a lack of permissions', async () => {
+  await assert.rejects(checkAdoption(join(folder.path, 'manifests')), /not its folder manifests/);
+});
 
 test('a damaged manifest is a usage error', () => {
   for (const text of ['', '{', 'spec: {containers: 3}', 'spec: {containers: [{command: [sh, -c, etcd]}]}']) {

@@ -84,6 +84,7 @@ test('the masters are adopted one at a time', async (t) => {
   writer.takeLongestPauseMs();
   servers.push(await startKeelson(m1, ADOPT));
   await assertRejected(m1, 'adopt --finish', /not adopted yet: 192.0.2.2, 192.0.2.3;/);
+  assert.match(await output(m1.shell('keelson status')), /Adoption: etcd is still the store/);
   await assertRejected(m1, 'config set secrets-encryption=true', /only after keelson adopt --finish/);
   for (const master of [m2, m3]) servers.push(await startKeelson(master, ADOPT));
   await output(m2.shell('keelson adopt --finish'));
@@ -93,6 +94,15 @@ test('the masters are adopted one at a time', async (t) => {
   await assertRejected(m1, 'adopt --abandon', /the adoption is finished/);
   await eventually('a healthy cluster', () => output(m3.shell('keelson status --check >&2')), WAIT);
   assert.match(await output(m3.shell('keelson config get service-cluster-ip-range')), /10\.96\.0\.0\/12/);
+});
+
+test("a node's token keeps the balancer's address, and an approval by hand", async () => {
+  const binding = 'clusterrolebinding kubeadm:node-autoapprove-bootstrap';
+  await kubectl(`delete ${binding}`);
+  const balancer = new RegExp(`${network.outside.address}:6443`);
+  assert.match(await output(m2.shell('keelson token create --node')), balancer);
+  assert.match(await kubectl('-n kube-public get configmap cluster-info -o yaml'), balancer);
+  assert.equal(await kubectl(`get ${binding} --ignore-not-found`), '');
 });
 
 test('the cluster works without one master', async (t) => {
