@@ -9,7 +9,17 @@ export interface Trigger {
   /** With its subresource, if any: `databases/status`. */
   readonly resource: string;
   readonly nth: number;
+  /** If set, `nth` skips the requests that fail or change nothing, whose number depends on timing. */
+  readonly counts?: 'changes';
+  /** If set, a fault that begins before the write waits for a request with this name. */
+  readonly name?: string;
+  /** The object that was written, for readers. */
+  readonly object?: string;
 }
+
+/** Returns a text that is equal for the same write or disturbance in every run. */
+export const identityOf = (value: Trigger | Disturbance): string =>
+  JSON.stringify(value, (field, part: unknown) => (field === 'name' || field === 'object' ? undefined : part));
 
 export const OUTAGES = [
   'kill-leader',
@@ -41,9 +51,9 @@ export type Disturbance = { readonly at: Trigger } & (
 );
 
 /** Returns a phrase such as `the program's 2nd create of secrets in step 1`. */
-export function describeTrigger({ step, by, verb, resource, nth }: Trigger): string {
+export function describeTrigger({ step, by, verb, resource, nth, object }: Trigger): string {
   const suffix = nth % 100 >= 11 && nth % 100 <= 13 ? 'th' : (['th', 'st', 'nd', 'rd'][nth % 10] ?? 'th');
-  return `the ${by}'s ${nth === 1 ? '' : `${nth}${suffix} `}${verb} of ${resource} ${step === 0 ? 'at its start' : `in step ${step}`}`;
+  return `the ${by}'s ${nth === 1 ? '' : `${nth}${suffix} `}${verb} of ${resource} ${step === 0 ? 'at its start' : `in step ${step}`}${object ? ` (${object})` : ''}`;
 }
 
 const OUTAGE_TEXTS: Readonly<Record<Outage, string>> = {
@@ -84,28 +94,21 @@ export function describeDisturbance(disturbance: Disturbance): string {
   }
 }
 
-/** Returns what a program has to do to survive a disturbance. */
-export function adviceFor(disturbance: Disturbance): string {
-  return ADVICE[disturbance.kind];
-}
-
-const ADVICE: Readonly<Record<Disturbance['kind'], string>> = {
-  kill: 'A program can stop between any two writes. Give children deterministic names, and remove a finalizer last.',
-  'lose-response': 'A write that returns an error may have been applied. A retry must not apply it a second time.',
-  reject: 'Any write can fail. Return the error, so that the object is reconciled again.',
-  'lose-lease': 'A leader that cannot renew its lease must stop writing, or exit, before the lease expires.',
-  freeze: 'A paused leader resumes with an old view. Make its writes conditional on a resourceVersion or UID.',
-  'hold-watch':
-    'A watch can lag, skip states and expire. List again after 410, handle DeletedFinalStateUnknown, and act on the current state instead of on events.',
-  'stale-list':
-    'After a restart, a cache can show the past. Before deleting, read from the API server or set a UID precondition.',
-  'control-plane': 'During a failover, requests fail and watches end. Retry with a backoff, and list again after 410.',
-};
+const KINDS = [
+  'kill',
+  'lose-response',
+  'reject',
+  'lose-lease',
+  'freeze',
+  'hold-watch',
+  'stale-list',
+  'control-plane',
+] as const;
 
 /** Checks a disturbance of a replay file. Errors: TypeError that names the field. */
 export function parseDisturbance(value: Json, steps: number): Disturbance {
   const fields = objectOf(value, 'a fault');
-  const kind = oneOf(fields, 'kind', Object.keys(ADVICE) as Disturbance['kind'][]);
+  const kind = oneOf(fields, 'kind', KINDS);
   const at = parseTrigger(objectOf(fields['at'], '"at"'), steps);
   switch (kind) {
     case 'kill':
@@ -128,12 +131,16 @@ export function parseDisturbance(value: Json, steps: number): Disturbance {
 }
 
 function parseTrigger(fields: JsonObject, steps: number): Trigger {
+  const { counts, name, object } = fields;
   return {
     step: count(fields, 'step', [0, steps]),
     by: oneOf(fields, 'by', ['program', 'workload'] as const),
     verb: word(fields, 'verb'),
     resource: word(fields, 'resource'),
     nth: count(fields, 'nth', [1, 1_000_000]),
+    ...(counts !== undefined && { counts: oneOf(fields, 'counts', ['changes'] as const) }),
+    ...(typeof name === 'string' && { name }),
+    ...(typeof object === 'string' && { object }),
   };
 }
 

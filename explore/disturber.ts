@@ -1,13 +1,14 @@
 import type { ClientFault, InjectedFault, RecordedRequest } from '../inject/types.d.ts';
-import { type Disturbance, describeDisturbance, type Trigger } from './disturbance.ts';
+import { type Disturbance, describeDisturbance } from './disturbance.ts';
 import type { FaultContext, Moment } from './fault-context.ts';
 import { schedule } from './faults.ts';
 import type { Finding } from './finding.ts';
 import { RUNNER_LIMITS } from './limits.ts';
 import { restart } from './recovery.ts';
 import type { Replica } from './replica.ts';
-import { isWork, targetOf, WORKLOAD_USER } from './requests.ts';
+import { isSuccess, isWork, objectOf, WORKLOAD_USER } from './requests.ts';
 import type { Stage } from './stage.ts';
+import { WriteCounter } from './write-counter.ts';
 
 /** A run in progress. */
 export interface Run {
@@ -32,9 +33,7 @@ export class Disturber {
   /** Set if a fault could not be carried out, which makes the run worthless. */
   problem: string | undefined;
   readonly #stage: Stage;
-  readonly #counts = new Map<string, number>();
-  /** The place of each write that is in progress, by request ID. */
-  readonly #places = new Map<number, Trigger>();
+  readonly #counter: WriteCounter;
   readonly #appointments = new Set<Appointment>();
   readonly #tasks = new Set<{ readonly spansSteps: () => boolean }>();
   readonly #excuses: ((replica: Replica) => boolean)[] = [];
@@ -42,6 +41,7 @@ export class Disturber {
 
   constructor(stage: Stage) {
     this.#stage = stage;
+    this.#counter = new WriteCounter(stage);
   }
 
   /** Whether a fault is in effect, or the cluster or the program is still coming back from one. */
@@ -57,6 +57,9 @@ export class Disturber {
   /** Installs the hooks at all writes, and schedules the disturbances. */
   async install(disturbances: readonly Disturbance[]): Promise<void> {
     const { faults, replicas } = this.#stage;
+    faults.onRequest((request) => {
+      if (!isSuccess(request)) this.#counter.end(request);
+    });
     for (const user of [WORKLOAD_USER, ...replicas.map(({ name }) => name)]) {
       await faults.aim(user, { kind: 'delay', verb: 'write', ms: 1, times: 'always' }, (request) =>
         this.#before(request),
@@ -82,21 +85,14 @@ export class Disturber {
   }
 
   async #before(request: RecordedRequest): Promise<void> {
-    if (!isWork(request)) return;
-    const by = request.user === WORKLOAD_USER ? 'workload' : 'program';
-    const place = { step: this.#stage.activity.step, by, verb: request.verb, resource: targetOf(request) } as const;
-    const nth = (this.#counts.get(keyOf(place)) ?? 0) + 1;
-    this.#counts.set(keyOf(place), nth);
-    this.#places.set(request.id, { ...place, nth });
-    await this.#keep((due) => due.type === 'before' && isReached(due.write, { ...place, nth }), request);
+    if (!isWork(request) || this.#stage.activity.isForLock(request)) return;
+    const reaches = this.#counter.begin(request);
+    await this.#keep((due) => due.type === 'before' && reaches(due.write), request);
   }
 
   async #after(request: RecordedRequest): Promise<void> {
-    const place = this.#places.get(request.id);
-    if (place === undefined) return;
-    this.#places.delete(request.id);
-    this.#stage.activity.writes.push(place);
-    await this.#keep((due) => due.type === 'after' && isReached(due.write, place), request);
+    const reaches = await this.#counter.commit(request);
+    await this.#keep((due) => due.type === 'after' && reaches(due.write), request);
   }
 
   async #keep(isDue: (moment: Moment) => boolean, request: RecordedRequest | undefined): Promise<boolean> {
@@ -133,17 +129,13 @@ export class Disturber {
       excuseExits: (excuses) => void this.#excuses.push(excuses),
       aimAtAll: (fault: ClientFault, onFired): Promise<InjectedFault[]> =>
         Promise.all(replicas.map(({ name }) => faults.aim(name, fault, onFired))),
-      begin: () => {
-        this.fired.push(disturbance);
-        timeline.add({ kind: 'fault', source: 'fault', text: describeDisturbance(disturbance) });
+      begin: (request) => {
+        const object = request && objectOf(request);
+        const fired = object ? { ...disturbance, at: { ...disturbance.at, object } } : disturbance;
+        this.fired.push(fired);
+        timeline.add({ kind: 'fault', source: 'fault', text: describeDisturbance(fired) });
         this.#stage.activity.touch();
       },
     };
   }
 }
-
-const keyOf = ({ step, by, verb, resource }: Omit<Trigger, 'nth'>): string => `${step} ${by} ${verb} ${resource}`;
-
-/** If the intended write fails, the next one of its kind takes its place. */
-const isReached = (wanted: Trigger, place: Trigger): boolean =>
-  keyOf(wanted) === keyOf(place) && place.nth >= wanted.nth;

@@ -1,5 +1,6 @@
 import { Prng } from '../base/prng.ts';
 import { type Disturbance, OUTAGES, REJECTIONS, type Trigger } from './disturbance.ts';
+import { RUNNER_LIMITS } from './limits.ts';
 
 /** What an undisturbed run did. */
 export interface Trace {
@@ -29,13 +30,16 @@ interface Family {
  * Returns runs that together try each fault at each write of the trace. The state is compared after every step, so a
  * run has one fault in each step and they cannot hide one another.
  */
-export function systematicRuns(trace: Trace, groups: readonly FaultGroup[]): readonly (readonly Disturbance[])[] {
-  const ranked = familiesOf(trace, groups).flatMap(({ members, spacing, isLasting }) =>
-    (isLasting === true ? members.map((one) => [one]) : packed(members)).map((run, i) => ({
-      run,
-      rank: (i + 0.5) * spacing,
-    })),
-  );
+export function systematicRuns(
+  trace: Trace,
+  groups: readonly FaultGroup[],
+  isWanted: (fault: Disturbance) => boolean = () => true,
+): readonly (readonly Disturbance[])[] {
+  const ranked = familiesOf(trace, groups).flatMap(({ members, spacing, isLasting }) => {
+    const wanted = members.filter(isWanted);
+    const runs = isLasting === true ? wanted.map((one) => [one]) : packed(wanted);
+    return runs.map((run, i) => ({ run, rank: (i + 0.5) * spacing }));
+  });
   return ranked.sort((a, b) => a.rank - b.rank).map(({ run }) => run);
 }
 
@@ -55,7 +59,8 @@ export function* randomRuns(
       const disturbance = random.pick(random.pick(isOutage ? outages : families).members);
       // A write has at most one fault, and two faults of the leader could leave no replica that works.
       const isExclusive = ['lose-lease', 'freeze'].includes(disturbance.kind);
-      run.set(isExclusive ? 'leader' : JSON.stringify(disturbance.at), disturbance);
+      if (fits([...run.values()], disturbance))
+        run.set(isExclusive ? 'leader' : JSON.stringify(disturbance.at), disturbance);
     }
     yield [...run.values()].sort((a, b) => a.at.step - b.at.step);
   }
@@ -71,7 +76,8 @@ function familiesOf(trace: Trace, groups: readonly FaultGroup[]): readonly Famil
   const families: readonly Family[] = [
     { group: 'kill', spacing: 1, members: own.map((at) => ({ kind: 'kill', at })) },
     { group: 'watch', spacing: 1, members: held('expire') },
-    { group: 'stale', spacing: 2, members: staleListsOf(trace), isLasting: true },
+    { group: 'stale', spacing: 1, members: staleListsOf(trace, 'workload'), isLasting: true },
+    { group: 'stale', spacing: 8, members: staleListsOf(trace, 'program'), isLasting: true },
     {
       group: 'leader',
       spacing: 3,
@@ -148,11 +154,10 @@ function skipsOf({ writes, watched }: Trace): readonly Disturbance[] {
 }
 
 /** Returns the past states that a restarted program can see: those after any write to a resource but the last. */
-function staleListsOf({ writes, watched }: Trace): readonly Disturbance[] {
+function staleListsOf({ writes, watched }: Trace, side: Trigger['by']): readonly Disturbance[] {
   const lastOf = new Map(writes.map((write) => [resourceOf(write), write]));
   const past = writes.filter((at) => watched.has(resourceOf(at)) && lastOf.get(resourceOf(at)) !== at);
-  const ofSide = (side: Trigger['by']): readonly Trigger[] => deletionsFirst(past.filter(({ by }) => by === side));
-  return [...ofSide('workload'), ...ofSide('program').filter(({ nth }) => nth === 1)].map((at) => ({
+  return deletionsFirst(past.filter(({ by, nth }) => by === side && (by === 'workload' || nth === 1))).map((at) => ({
     kind: 'stale-list',
     at,
     resource: resourceOf(at),
@@ -169,11 +174,28 @@ function outagesOf(writes: readonly Trigger[]): readonly Disturbance[] {
   );
 }
 
-/** Puts the nth disturbance of every step into the nth run. */
+/** Fills each run with the next disturbance of every step that fits into it. Later steps delete, so they go first. */
 function packed(members: readonly Disturbance[]): readonly (readonly Disturbance[])[] {
-  const steps = byStep(members, ({ at }) => at);
-  const length = Math.max(0, ...steps.map((ofStep) => ofStep.length));
-  return Array.from({ length }, (_, i) => steps.flatMap((ofStep) => ofStep[i] ?? []));
+  const queues = byStep(members, ({ at }) => at).map((ofStep) => ofStep.toReversed());
+  const runs: Disturbance[][] = [];
+  while (queues.some((queue) => queue.length > 0)) {
+    const run: Disturbance[] = [];
+    for (const queue of queues.toReversed()) {
+      const next = queue.at(-1);
+      if (next !== undefined && fits(run, next)) run.unshift(...queue.splice(-1));
+    }
+    runs.push(run);
+  }
+  return runs;
+}
+
+/** Reports whether a run can take another fault without driving up the backoff of one of the program's watches. */
+function fits(run: readonly Disturbance[], next: Disturbance): boolean {
+  const breaks = (one: Disturbance): boolean =>
+    one.kind === 'control-plane' || (one.kind === 'hold-watch' && one.ending !== 'deliver');
+  const isSameWatch = (one: Disturbance): boolean =>
+    !('resource' in one && 'resource' in next) || one.resource === next.resource;
+  return !breaks(next) || run.filter((one) => breaks(one) && isSameWatch(one)).length < RUNNER_LIMITS.watchBreaks;
 }
 
 function byStep<T>(items: readonly T[], triggerOf: (item: T) => Trigger): readonly (readonly T[])[] {

@@ -23,6 +23,6 @@ export interface FaultContext {
   /** Declares from now on for which replicas an exit is a correct reaction. */
   excuseExits(excuses: (replica: Replica) => boolean): void;
   aimAtAll(fault: ClientFault, onFired?: FaultHook): Promise<InjectedFault[]>;
-  /** Records that the disturbance has begun. */
-  begin(): void;
+  /** Records that the disturbance has begun, and at which request. */
+  begin(request?: RecordedRequest): void;
 }

@@ -1,4 +1,4 @@
-import type { InjectedFault } from '../inject/types.d.ts';
+import type { InjectedFault, Match } from '../inject/types.d.ts';
 import { type Disturbance, ENDING_TEXTS, type Trigger } from './disturbance.ts';
 import type { FaultContext } from './fault-context.ts';
 import { RUNNER_LIMITS } from './limits.ts';
@@ -45,11 +45,17 @@ const replicaNamed = ({ replicas }: Stage, user: string | undefined): Replica | 
 const healAll = (faults: readonly InjectedFault[]): Promise<unknown> =>
   Promise.all(faults.map((fault) => fault.heal()));
 
+const selectorOf = ({ verb, resource, name }: Trigger): Match => ({
+  verb,
+  ...matchOf(resource),
+  ...(name && { name }),
+});
+
 function kill(write: Trigger, { stage, at, background, begin }: FaultContext): void {
   at({ type: 'after', write }, async (request) => {
     const replica = replicaNamed(stage, request?.user);
     if (replica === undefined) return;
-    begin();
+    begin(request);
     await replica.kill();
     background(() => restart(stage, [replica]));
   });
@@ -57,18 +63,19 @@ function kill(write: Trigger, { stage, at, background, begin }: FaultContext): v
 
 function loseResponse(write: Trigger, { stage, at, begin }: FaultContext): void {
   at({ type: 'before', write }, async (request) => {
-    const fault = { kind: 'lose-response', verb: write.verb, ...matchOf(write.resource) } as const;
+    const fault = { kind: 'lose-response', ...selectorOf(write) } as const;
     if (request !== undefined) await stage.faults.aim(request.user, fault, begin);
   });
 }
 
-/** An error must be aimed before its request arrives, so it is aimed when the preceding one does. */
+/** An error must be aimed before its request arrives, so it is aimed at the preceding one. */
 function reject({ at: write, status }: Of<'reject'>, { at, aimAtAll, begin }: FaultContext): void {
   const previous = { ...write, nth: write.nth - 1 };
-  at(previous.nth === 0 ? { type: 'start', step: write.step } : { type: 'before', write: previous }, async () => {
-    const fault = { kind: 'error', code: status, verb: write.verb, ...matchOf(write.resource) } as const;
-    const aimed: readonly InjectedFault[] = await aimAtAll(fault, () => {
-      begin();
+  const type = write.counts === 'changes' ? 'after' : 'before';
+  at(previous.nth === 0 ? { type: 'start', step: write.step } : { type, write: previous }, async () => {
+    const fault = { kind: 'error', code: status, ...selectorOf(write) } as const;
+    const aimed: readonly InjectedFault[] = await aimAtAll(fault, (request) => {
+      begin(request);
       return healAll(aimed);
     });
     at({ type: 'settled', step: write.step }, async () => void (await healAll(aimed)));
@@ -78,8 +85,8 @@ function reject({ at: write, status }: Of<'reject'>, { at, aimAtAll, begin }: Fa
 function holdWatch({ at: write, through, resource, ending }: Of<'hold-watch'>, context: FaultContext): void {
   const { stage, at, background, aimAtAll, begin } = context;
   const { activity, settings, timeline } = stage;
-  at({ type: 'before', write }, async () => {
-    begin();
+  at({ type: 'before', write }, async (request) => {
+    begin(request);
     const holds = await aimAtAll({ kind: 'delay-watch', ...matchOf(resource) });
     const endBar = timeline.begin(
       { kind: 'process', source: 'fault', text: `the watch of ${resource} stalls` },
@@ -107,7 +114,7 @@ function holdWatch({ at: write, through, resource, ending }: Of<'hold-watch'>, c
       endBar();
       timeline.add({ kind: 'process', source: 'fault', text: `the watch of ${resource} ${ENDING_TEXTS[ending]}` });
       if (endings.some(({ fired }) => fired > 0))
-        await stage.until(() => (activity.watchedAtMs.get(resource) ?? 0) > sinceMs, settings.recoveryMs / 3);
+        await stage.until(() => (activity.watchedAtMs.get(resource) ?? 0) > sinceMs, settings.recoveryMs);
     };
     background(release, () => isWaiting);
   });
@@ -124,7 +131,7 @@ function staleList(
     if (request?.revision === undefined) await observer.catchUp();
     const revision = request?.revision ?? observer.revision;
     at({ type: 'settled', step: settings.workload.length }, async () => {
-      begin();
+      begin(request);
       await Promise.all(replicas.map((replica) => replica.kill()));
       const stopLooking = onLostObject(stage, (finding) => findings.push(finding));
       const match = matchOf(resource);
@@ -179,7 +186,7 @@ function freeze(write: Trigger, { stage, frozen, at, background, begin, excuseEx
   at({ type: 'after', write }, async (request) => {
     const leader = replicaNamed(stage, request?.user);
     if (leader === undefined || leader.name !== leadership.leader()) return;
-    begin();
+    begin(request);
     leader.freeze();
     frozen.add(leader.name);
     excuseExits((replica) => replica === leader);

@@ -1,10 +1,9 @@
-const DIFFERENCES = ['missing', 'duplicated', 'leaked', 'different'] as const;
+const DIFFERENCES = ['missing', 'duplicated', 'leaked', 'different', 'deleted', 'diverged', 'regenerated'] as const;
 
 /** One problem that a run showed. */
 export interface Finding {
   readonly kind:
     | (typeof DIFFERENCES)[number]
-    | 'deleted'
     | 'exited'
     | 'never-settles'
     | 'two-leaders'
@@ -22,6 +21,9 @@ export interface Finding {
 
 /** Reports whether a finding comes from a comparison with the baseline. */
 export const isDifference = ({ kind }: Finding): boolean => DIFFERENCES.some((one) => one === kind);
+
+/** Returns the name of a finding, as `--accept` takes it. */
+export const nameOf = ({ kind, subject }: Finding): string => `${kind}: ${subject}`;
 
 /** Reports whether two runs have a finding in common. */
 export function overlap(a: readonly Finding[], b: readonly Finding[]): boolean {

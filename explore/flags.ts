@@ -53,12 +53,12 @@ export const CHAOS_TEST_FLAGS = {
       'settle-time': {
         type: 'duration',
         default: '1s',
-        help: 'time without changes after which an undisturbed step is complete',
+        help: 'time without changes after which a run that has the expected state is complete',
       },
       'recovery-time': {
         type: 'duration',
         default: '10s',
-        help: 'time without changes after which a wrong state is reported',
+        help: 'longest pause of the program: the wait after each undisturbed step, and in a wrong state',
       },
       'step-timeout': {
         type: 'duration',
@@ -72,6 +72,13 @@ export const CHAOS_TEST_FLAGS = {
 /** The flags that `run` and `replay` share. */
 export const CHAOS_SESSION_FLAGS = {
   timeout: { type: 'duration', default: '10m', help: 'limit for the whole command', group: 'Waiting' },
+  jobs: {
+    type: 'integer',
+    min: 1,
+    max: 64,
+    help: 'most runs at a time (default: 6 per core, up to 16; 1 with --setup or --check)',
+    group: 'The search',
+  },
   'report-dir': {
     type: 'directory',
     default: 'chaos-report',
@@ -95,6 +102,12 @@ export const CHAOS_SEARCH_FLAGS = section(
       help: 'groups of faults to use: kill, write, watch, stale, leader, control-plane (default: all)',
     },
     seed: { type: 'integer', min: 0, max: 2 ** 32 - 1, default: '1', help: 'seed of the random runs' },
+    shard: { type: 'text', value: 'I/N', default: '1/1', help: 'try only the Ith of N parts of the faults' },
+    accept: {
+      ...REPEATED,
+      value: "'KIND: SUBJECT'",
+      help: 'finding that does not fail the test, as the report names it; * matches any text; repeatable',
+    },
     'keep-going': { type: 'switch', help: 'continue after a failure, and report each distinct one' },
   },
 );

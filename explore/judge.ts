@@ -1,133 +1,166 @@
+import { assert } from '../base/assert.ts';
 import type { Disturbance } from './disturbance.ts';
+import { checkExercised, describeStep, summarize } from './exercise.ts';
 import type { Trace } from './explore.ts';
-import { CannotTest, type Finding, isDifference } from './finding.ts';
+import { CannotTest, type Finding } from './finding.ts';
+import { ruleOf } from './heartbeats.ts';
 import { RUNNER_LIMITS } from './limits.ts';
+import { type Reference, referenceOf } from './reference.ts';
 import type { Settings } from './settings.ts';
-import { Baseline } from './state/baseline.ts';
-import { type Reference, runTrial, type TrialResult } from './trial.ts';
-import { counted, seconds } from './verdict.ts';
+import { titleOf } from './state/entry.ts';
+import { runTrial, type TrialResult } from './trial.ts';
+import { type StepSummary, seconds } from './verdict.ts';
 
-/** Compares runs with the baseline. A difference that also occurs without faults is not reported. */
+export interface JudgeOptions {
+  readonly jobs: number;
+  /** Called with each line of progress. */
+  readonly report: (line: string) => void;
+  readonly signal: AbortSignal;
+}
+
+/** Records the baseline, compares runs with it, and corrects it by what control runs show. */
 export class Judge {
+  /** How many runs may be in progress. It drops to 1 if they seem to disturb one another. */
+  jobs: number;
+  /** What the program did in the first undisturbed run. */
+  steps: readonly StepSummary[] = [];
   readonly #signal: AbortSignal;
   readonly #report: (line: string) => void;
+  readonly #undisturbed: TrialResult[] = [];
   #settings: Settings;
-  #undisturbed: TrialResult[] = [];
   #reference: Reference | undefined;
-  /** The steps whose baseline a patient run has confirmed. */
-  readonly #confirmed = new Set<number>();
   #corrections = 0;
 
-  /** `report` is called with each line of progress. */
-  constructor(settings: Settings, report: (line: string) => void, signal: AbortSignal) {
+  constructor(settings: Settings, { jobs, report, signal }: JudgeOptions) {
+    this.jobs = jobs;
     this.#settings = settings;
     this.#report = report;
     this.#signal = signal;
   }
 
   get notCompared(): readonly string[] {
-    return this.#reference?.baseline.varying() ?? [];
+    const beats = this.#undisturbed.flatMap(({ heartbeats }) => heartbeats);
+    const texts = beats.map((beat) => `${titleOf(beat)}: ${beat.path || 'whether it exists'} (changes on a timer)`);
+    return [...new Set(texts), ...(this.#reference?.baseline.varying() ?? [])];
   }
 
   /** The writes that every complete undisturbed run made, and the watches of the first one. */
   get trace(): Trace {
-    const [first, ...others] = this.#undisturbed.slice(0, RUNNER_LIMITS.baselineRuns).map(({ trace }) => trace);
-    const known = others.map(({ writes }) => new Set(writes.map((write) => JSON.stringify(write))));
-    const writes = first?.writes.filter((write) => known.every((ofRun) => ofRun.has(JSON.stringify(write)))) ?? [];
-    return { writes, watched: first?.watched ?? new Map(), hasElection: first?.hasElection ?? false };
+    assert(this.#reference !== undefined, 'the baseline is recorded first');
+    return this.#reference.trace;
   }
 
   /** Records the baseline. Returns the run if it had two leaders without any fault. Errors: CannotTest. */
   async record(): Promise<TrialResult | undefined> {
-    this.#undisturbed = [];
-    for (let i = 1; i <= RUNNER_LIMITS.baselineRuns; i++) {
-      const result = await runTrial(this.#settings, { disturbances: [] }, this.#signal);
+    const { recoveryMs, settleMs } = this.#settings;
+    this.#report(`undisturbed runs: each step ends after ${seconds(recoveryMs + settleMs)} without a change`);
+    const problem = this.jobs > 1 ? await this.#recordTogether() : undefined;
+    while (this.#undisturbed.length < 2) {
+      const result = await this.run([]);
       if (result.findings[0]?.kind === 'two-leaders') return result;
-      this.#add(result);
-      const writes = result.trace.writes.filter(({ by }) => by === 'program').length;
-      const detail =
-        this.#settings.replicas === 0
-          ? ''
-          : `the program made ${counted(writes, 'write')} and watches ${listed([...result.trace.watched.keys()])}`;
-      this.#report(`undisturbed run ${i}: ok (${seconds(result.timeline.now())})${detail && `; ${detail}`}`);
+      this.#add([result]);
     }
+    if (problem !== undefined) this.#serialize(problem);
+    const [first] = this.#undisturbed;
+    if (first === undefined || this.#settings.replicas === 0) return undefined;
+    this.steps = summarize(first, this.#settings);
+    for (const step of this.steps) this.#report(`  ${describeStep(step)}`);
+    this.#report(`  the program watches ${listed([...first.trace.watched.keys()])}`);
+    checkExercised(first, this.#settings);
     return undefined;
   }
 
-  /** Runs the test with faults. Errors: CannotTest. */
-  async run(disturbances: readonly Disturbance[]): Promise<TrialResult> {
-    for (;;) {
-      const reference = this.#reference;
-      const result = await runTrial(this.#settings, { disturbances, ...(reference && { reference }) }, this.#signal);
-      const isCompared = result.findings.length > 0 && result.findings.every(isDifference);
-      if (!isCompared) return result;
-      if (!(await this.#confirm(result))) continue;
-      if (result.fired.length > 0) return result;
-      return {
-        ...result,
-        findings: [],
-        inconclusive: `before any fault, ${result.findings[0]?.text}; is the machine overloaded?`,
-      };
-    }
+  /** Runs the test. Errors: CannotTest, and the reason of either signal. */
+  async run(disturbances: readonly Disturbance[], signal?: AbortSignal): Promise<TrialResult> {
+    const result = await runTrial(this.#settings, { disturbances, reference: this.#reference }, this.#or(signal));
+    if (disturbances.length > 0 && result.findings.some(lacksPort)) this.#serialize('a port was in use');
+    return result;
+  }
+
+  /** Runs the test up to a step, with longer waits. Errors: as for `run`. */
+  runPatiently(disturbances: readonly Disturbance[], lastStep: number, signal?: AbortSignal): Promise<TrialResult> {
+    const { recoveryMs, stepTimeoutMs } = this.#settings;
+    const { patienceFactor: factor } = RUNNER_LIMITS;
+    const settings = { ...this.#settings, recoveryMs: factor * recoveryMs, stepTimeoutMs: factor * stepTimeoutMs };
+    return runTrial(settings, { disturbances, reference: this.#reference, lastStep }, this.#or(signal));
   }
 
   /**
-   * Reports whether the baseline of a failed run's step holds. An undisturbed run that waits as long as the failed one
-   * shows if the baseline was recorded too early, or if more of it varies than was known; it is then corrected.
+   * Reports whether the baseline holds in an undisturbed run that waits long after a step. If not, the baseline is
+   * corrected, and earlier findings are void. Errors: as for `run`.
    */
-  async #confirm({ step, fired }: TrialResult): Promise<boolean> {
-    if (this.#confirmed.has(step) && fired.length > 0) return true;
-    this.#report('  the state differs; checking that it does not without faults');
-    const control = await runTrial(this.#settings, { disturbances: [], patientStep: step }, this.#signal);
-    const [difference] = this.#reference?.baseline.compare(step, control.snapshots[step] ?? []) ?? [];
-    if (control.findings.length === 0 && difference === undefined) {
-      this.#confirmed.add(step);
-      return true;
+  async control(step: number, signal?: AbortSignal): Promise<boolean> {
+    const result = await this.runPatiently([], step, signal);
+    const {
+      findings: [finding],
+      variations: [variation],
+      heartbeats,
+      pace,
+    } = result;
+    if (finding === undefined && variation === undefined && heartbeats.length === 0) return true;
+    if (finding !== undefined && this.jobs > 1) {
+      this.#serialize(finding.text);
+      return false;
     }
-    this.#add(control);
+    this.#add([result]);
+    const what = variation?.text ?? 'a field changes on a timer';
     if (++this.#corrections > RUNNER_LIMITS.baselineCorrections)
       throw new CannotTest(
-        `undisturbed runs keep ending in different states (${difference?.text}): use --ignore, or a longer --settle-time`,
+        `undisturbed runs keep ending in different states (${what}): use --ignore, or a longer --recovery-time`,
       );
-    if (control.longestGapMs > this.#settings.settleMs) {
-      const settleMs = Math.min(1.5 * control.longestGapMs, this.#settings.recoveryMs);
-      this.#report(
-        `  a change came after ${seconds(control.longestGapMs)} of idleness; starting over with --settle-time ${seconds(settleMs).replace(' ', '')}`,
-      );
-      this.#settings = { ...this.#settings, settleMs };
-      await this.record();
-    } else this.#report(`  it also varies without faults, and is no longer compared: ${difference?.text}`);
+    this.#report(`  this also varies without faults, and is no longer compared: ${what}`);
+    const gapMs = pace[step]?.gapMs ?? 0;
+    if (gapMs > this.#settings.recoveryMs)
+      this.#report(`  a change came after a pause of ${seconds(gapMs)}; a longer --recovery-time would test it`);
     return false;
   }
 
-  #add(result: TrialResult): void {
-    const [finding] = result.findings;
-    if (finding !== undefined)
-      throw new CannotTest(`without any fault, ${finding.text}${adviceFor(finding)}`, finding.output);
-    const [first = result] = this.#undisturbed;
-    this.#undisturbed.push(result);
-    const baseline = new Baseline(
-      this.#undisturbed.map(({ snapshots }) => snapshots),
-      this.#settings.ignore,
-    );
-    const { firstWatches, commandMs } = first;
-    const secrets = first.snapshots.flat().filter(({ kind }) => kind === 'Secret');
-    this.#reference = {
-      baseline,
-      secrets,
-      writes: first.trace.writes,
-      firstWatches,
-      commandMs,
-      electsByKey: first.electsByKey && (result.electsByKey || result.step < first.step),
+  /** Records undisturbed runs at the same time, which shows whether that works. If not, returns the problem. */
+  async #recordTogether(): Promise<string | undefined> {
+    const failed = new AbortController();
+    const record = async (): Promise<TrialResult> => {
+      const result = await this.run([], failed.signal);
+      if (result.findings[0] !== undefined) throw cannotTest(result.findings[0]);
+      return result;
     };
+    const length = Math.min(this.jobs, RUNNER_LIMITS.baselineRuns);
+    const results = await Promise.all(Array.from({ length }, () => record().catch((error) => failed.abort(error))));
+    if (failed.signal.reason instanceof CannotTest) return failed.signal.reason.message;
+    failed.signal.throwIfAborted();
+    this.#add(results.flatMap((result) => result ?? []));
+    return undefined;
+  }
+
+  #serialize(problem: string): void {
+    if (this.jobs > 1) this.#report(`making one run at a time, because parallel ones failed: ${problem}`);
+    this.jobs = 1;
+  }
+
+  #add(results: readonly TrialResult[]): void {
+    const [finding] = results.flatMap(({ findings }) => findings);
+    if (finding !== undefined) throw cannotTest(finding);
+    const ignore = [...this.#settings.ignore, ...results.flatMap(({ heartbeats }) => heartbeats.map(ruleOf))];
+    this.#settings = { ...this.#settings, ignore };
+    this.#undisturbed.push(...results);
+    const [first, ...others] = this.#undisturbed;
+    this.#reference = first && referenceOf([first, ...others], ignore);
+  }
+
+  #or(signal: AbortSignal | undefined): AbortSignal {
+    return AbortSignal.any([this.#signal, signal ?? []].flat());
   }
 }
 
-function adviceFor({ kind, text, output = [] }: Finding): string {
+const cannotTest = (finding: Finding): CannotTest =>
+  new CannotTest(`without any fault, ${finding.text}${adviceFor(finding)}`, finding.output);
+
+const lacksPort = ({ output = [] }: Finding): boolean => output.some((line) => /address already in use/i.test(line));
+
+function adviceFor(finding: Finding): string {
+  const { kind, text, output = [] } = finding;
   if (/did not finish in \d+ s$/.test(text)) return ' (--step-timeout)';
   if (kind === 'never-settles') return '; if that is intended, pass --ignore KIND:FIELD';
-  if (output.some((line) => /address already in use/i.test(line)))
-    return '; write {port} in its arguments to give each replica a free port';
+  if (lacksPort(finding)) return '; write {port} in its arguments to give each replica a free port';
   if (output.some((line) => /unable to find leader election namespace/.test(line)))
     return '; set LeaderElectionNamespace in the options of its manager';
   return kind === 'exited' ? '; it must keep running' : '';

@@ -14,8 +14,30 @@ export const RUNNER_LIMITS = {
   outageMs: 1500,
   /** A former leader's request that arrives this soon after a takeover may have been sent before it. */
   takeoverGraceMs: 500,
-  /** Undisturbed runs before the first fault, and how often their result may turn out to be incomplete. */
-  baselineRuns: 2,
+  /** Longest delay of a simulated Pod's probes and hooks. */
+  podDelayMs: 200,
+  /** Time for which the response to a write is held to see whether it changed anything. After it, it counts. */
+  effectMs: 500,
+  /** Changes that repeat at shorter intervals are a loop, not a heartbeat. */
+  minPeriodMs: 200,
+  /** An undisturbed step that keeps making progress may take this many times `--step-timeout`. */
+  progressFactor: 5,
+  /** Factor of the waiting times when a finding is confirmed. By default it gives client-go's longest backoff. */
+  patienceFactor: 3,
+  /** Faults of one run that end the same watch. Each doubles the client's pause before it lists again. */
+  watchBreaks: 2,
+  /** Runs in which a fault may fail to occur before it is left untried. */
+  chances: 2,
+  /** Random values per step whose copies are compared. */
+  maxRandomValues: 1000,
+  /** Default number of runs at a time. All their clusters share one thread. */
+  jobsPerCore: 6,
+  defaultJobs: 16,
+  /** A further run starts only after an interval in which that thread was busy for less than this share. */
+  maxUtilization: 0.8,
+  admissionMs: 400,
+  /** Undisturbed runs before the first fault, if that many can run at once, and corrections of their result. */
+  baselineRuns: 3,
   baselineCorrections: 5,
   /** Runs with random faults after the systematic ones, unless `--runs` is set. */
   randomRuns: 20,

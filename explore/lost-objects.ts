@@ -2,8 +2,9 @@ import { isPluralOf } from './activity.ts';
 import type { Finding } from './finding.ts';
 import { isSuccess } from './requests.ts';
 import type { Stage } from './stage.ts';
-import { titleOf } from './state/entry.ts';
+import { ETCD_KEY, titleOf } from './state/entry.ts';
 import { comparedPart } from './state/ignore.ts';
+import { isReplaceable } from './state/lifetimes.ts';
 
 /**
  * Reports each object of the current, settled state that the program deletes. Creating it again would hide the loss
@@ -19,7 +20,7 @@ export function onLostObject(
       .snapshot()
       .filter(
         (entry) =>
-          entry.kind !== 'Pod' &&
+          (entry.kind === ETCD_KEY || !isReplaceable(entry)) &&
           entry.createRevision > activity.startRevision &&
           comparedPart(entry, settings.ignore) !== undefined,
       ),

@@ -1,8 +1,9 @@
 import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Given, givenOf } from '../config/flag.ts';
-import { UsageError } from '../config/usage-error.ts';
+import { invalidValue, UsageError } from '../config/usage-error.ts';
 import { type Flags, parseFlags } from '../config/values.ts';
 import { FAULT_GROUPS } from './explore.ts';
 import { CannotTest } from './finding.ts';
@@ -12,7 +13,9 @@ import { RUNNER_LIMITS } from './limits.ts';
 import { readReplay } from './replay-file.ts';
 import { type Report, writeReports } from './report/files.ts';
 import { Search, type SearchOptions } from './search.ts';
-import { positiveMs, settingsOf, type TestDefinition } from './settings.ts';
+import { positiveMs, type Settings, settingsOf, type TestDefinition } from './settings.ts';
+import { withShortDelays } from './simulation.ts';
+import { glob } from './state/ignore.ts';
 import { counted, seconds, type Verdict } from './verdict.ts';
 
 /** Runs `keelson chaos run`. `flags` has the search's and the session's flags. Errors: UsageError. */
@@ -23,10 +26,9 @@ export function chaosRun(test: TestDefinition, flags: Given): Promise<Report> {
 
 /** Runs `keelson chaos replay`. A `program` that is not empty replaces the file's. Errors: UsageError. */
 export function chaosReplay(path: string, program: readonly string[], flags: Given): Promise<Report> {
-  const { test, faults } = readReplay(path);
+  const { test, faults } = readReplay(path, program);
   if (test.directory !== process.cwd()) progress(`running in ${test.directory}`);
-  const chosen = program.length === 0 ? test : { ...test, program };
-  return session({ command: 'replay', test: chosen }, flags, (search) => search.replay(faults));
+  return session({ command: 'replay', test }, flags, (search) => search.replay(faults));
 }
 
 function searchOptions(flags: Flags<typeof CHAOS_SEARCH_FLAGS>): SearchOptions {
@@ -41,7 +43,27 @@ function searchOptions(flags: Flags<typeof CHAOS_SEARCH_FLAGS>): SearchOptions {
     groups,
     seed: flags.get('seed'),
     keepsGoing: flags.get('keep-going'),
+    shard: parseShard(flags.get('shard')),
+    accept: flags.get('accept').map(parseAccepted),
   };
+}
+
+function parseShard(text: string): SearchOptions['shard'] {
+  const [, index = 0, count = 0] = /^(\d{1,4})\/(\d{1,4})$/.exec(text)?.map(Number) ?? [];
+  if (index < 1 || index > count) throw invalidValue('shard', text, 'must be I/N with I from 1 to N, such as 2/4');
+  return { index, count };
+}
+
+function parseAccepted(text: string): RegExp {
+  if (!/^[a-z*-]+: \S/.test(text))
+    throw invalidValue('accept', text, "must be KIND: SUBJECT, such as 'leaked: Secret default/db-*'");
+  return glob(text, 's');
+}
+
+/** `--setup` and `--check` may use state outside the cluster, which parallel runs would share. */
+function defaultJobs({ setup, check }: Settings): number {
+  if (setup.length + check.length > 0) return 1;
+  return Math.min(RUNNER_LIMITS.jobsPerCore * availableParallelism(), RUNNER_LIMITS.defaultJobs);
 }
 
 const progress = (line: string): void => void process.stderr.write(`${line}\n`);
@@ -62,33 +84,46 @@ async function session(
   const interrupt = (): void => cancel.abort(INTERRUPTED);
   for (const signal of SIGNALS) process.on(signal, interrupt);
   const timer = setTimeout(() => cancel.abort(TIMED_OUT), timeoutMs);
+  const options = { jobs: flags.get('jobs') ?? defaultJobs(settings), report: progress, signal: cancel.signal };
+  try {
+    const found = await withShortDelays(settings, (quick) => conduct(new Judge(quick, options), work, cancel.signal));
+    // The report names its files as the user named the folder.
+    return await writeReports(
+      { ...what, ...found },
+      given.get('report-dir') ?? CHAOS_SESSION_FLAGS['report-dir'].default,
+    );
+  } finally {
+    clearTimeout(timer);
+    for (const signal of SIGNALS) process.off(signal, interrupt);
+  }
+}
+
+async function conduct(
+  judge: Judge,
+  work: (search: Search) => Promise<void>,
+  signal: AbortSignal,
+): Promise<Omit<Verdict, 'command' | 'test'>> {
   const startMs = performance.now();
-  const judge = new Judge(settings, progress, cancel.signal);
   const search = new Search(judge, progress);
-  const abandoned = once(cancel.signal, 'abort')
+  const abandoned = once(signal, 'abort')
     .then(() => sleep(RUNNER_LIMITS.stopMs))
-    .then(() => cancel.signal.throwIfAborted());
+    .then(() => signal.throwIfAborted());
   const error = await Promise.race([work(search), abandoned]).then(
     () => undefined,
-    (thrown: unknown): unknown => (cancel.signal.aborted ? cancel.signal.reason : thrown),
+    (thrown: unknown): unknown => (signal.aborted ? signal.reason : thrown),
   );
-  clearTimeout(timer);
-  const durationMs = performance.now() - startMs;
-  const { runs, failures } = search;
-  const output = error instanceof CannotTest ? error.output : [];
-  const verdict = {
-    ...what,
-    ...conclusion(search, error, durationMs),
-    output,
-    runs,
-    failures,
+  const found = {
+    output: error instanceof CannotTest ? error.output : [],
+    runs: search.runs,
+    failures: search.failures,
+    unconfirmed: search.unconfirmed,
+    accepted: [...search.accepted],
+    baseline: judge.steps,
+    coverage: search.plan?.coverage() ?? [],
     notCompared: judge.notCompared,
-    durationMs,
+    durationMs: performance.now() - startMs,
   };
-  // The report names its files as the user named the folder.
-  return writeReports(verdict, given.get('report-dir') ?? CHAOS_SESSION_FLAGS['report-dir'].default).finally(() => {
-    for (const signal of SIGNALS) process.off(signal, interrupt);
-  });
+  return { ...found, ...conclusion(search, error, found) };
 }
 
 function createDirectory(path: string): void {
@@ -100,11 +135,10 @@ function createDirectory(path: string): void {
 }
 
 function conclusion(
-  { runs, failures, planned }: Search,
+  { runs, failures, unconfirmed, accepted, suspect, plan }: Search,
   error: unknown,
-  durationMs: number,
+  { durationMs, coverage }: Pick<Verdict, 'durationMs' | 'coverage'>,
 ): Pick<Verdict, 'outcome' | 'summary'> {
-  const passed = runs.filter(({ result }) => result === 'passed');
   const unclear = runs.filter(({ result }) => result === 'inconclusive');
   const done = `${counted(runs.length, 'run')} with ${counted(runs.flatMap(({ faults }) => faults).length, 'fault')} in ${seconds(durationMs)}`;
   if (failures.length > 0)
@@ -112,7 +146,12 @@ function conclusion(
   if (error === INTERRUPTED) return { outcome: 'interrupted', summary: `no failure in ${done}` };
   if (error !== undefined && error !== TIMED_OUT)
     return { outcome: 'error', summary: error instanceof Error ? error.message : String(error) };
-  if (passed.length === 0 && (error === TIMED_OUT || runs.length > 0))
+  if (suspect !== undefined)
+    return {
+      outcome: 'error',
+      summary: `--timeout passed before a finding was confirmed: ${suspect.findings[0]?.text}`,
+    };
+  if (unclear.length === runs.length && (error === TIMED_OUT || runs.length > 0))
     return {
       outcome: 'error',
       summary:
@@ -120,7 +159,13 @@ function conclusion(
           ? '--timeout passed before the first run with faults was complete'
           : `every run was inconclusive: ${unclear[0].text}`,
     };
+  const tried = coverage.reduce((sum, group) => sum + group.tried, 0);
+  const all = tried + coverage.flatMap(({ untried }) => untried).length;
+  const planned = plan?.size ?? RUNNER_LIMITS.attempts;
   const remarks = [
+    ...(all > 0 ? [`${tried} of ${counted(all, 'systematic fault')} tried`] : []),
+    ...(unconfirmed.length > 0 ? [`${unconfirmed.length} unconfirmed`] : []),
+    ...(accepted.size > 0 ? [counted(accepted.size, 'accepted finding')] : []),
     ...(unclear.length > 0 ? [`${unclear.length} inconclusive`] : []),
     ...(error === TIMED_OUT ? [`--timeout left ${counted(planned - runs.length, 'run')} untried`] : []),
   ];

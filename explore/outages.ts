@@ -21,8 +21,8 @@ const OUTAGE_FAULTS: Readonly<Record<Exclude<Outage, 'restore'>, ControlPlaneFau
 
 function interrupt(write: Trigger, fault: ControlPlaneFault, context: FaultContext): void {
   const { stage, at, background, begin } = context;
-  at({ type: 'after', write }, async () => {
-    begin();
+  at({ type: 'after', write }, async (request) => {
+    begin(request);
     // The program's write is still in progress when the fault begins. The workload's gets its response.
     const delayed = write.by === 'workload' ? stage.pause(RUNNER_LIMITS.pollMs) : Promise.resolve();
     const isLasting = fault.kind !== 'restart' && fault.kind !== 'compact';

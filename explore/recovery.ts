@@ -2,7 +2,16 @@ import { CompareTarget, EMPTY_COMPARE, EMPTY_PUT_REQUEST } from '../proto/gen/et
 import { RUNNER_LIMITS } from './limits.ts';
 import type { Replica } from './replica.ts';
 import type { Stage } from './stage.ts';
-import { ETCD_KEY, isObject } from './state/entry.ts';
+import {
+  type Entry,
+  ETCD_KEY,
+  isLock,
+  isObject,
+  type JsonObject,
+  LOCK_ANNOTATION,
+  textAt,
+  valueAt,
+} from './state/entry.ts';
 
 /** Restarts replicas whose processes are gone, and waits until the program is working again. */
 export async function restart(
@@ -28,17 +37,17 @@ export async function restart(
 async function releaseLeases({ observer, leadership }: Stage, { name }: Replica): Promise<void> {
   await observer.catchUp();
   const held = leadership.leasesOf(name);
+  const mayLead = [undefined, name].includes(leadership.leader());
   const options = { timeoutMs: RUNNER_LIMITS.storeCallMs };
   const calls = observer.snapshot().flatMap((entry): Promise<unknown>[] => {
-    const { kind, key, body, lease, modRevision } = entry;
+    const { kind, key, lease, modRevision } = entry;
     if (kind === ETCD_KEY)
       return lease !== 0n && leadership.ownerOf(entry) === name
         ? [observer.kv.leaseRevoke({ ID: lease }, options)]
         : [];
-    if (kind !== 'Lease' || !held.includes(`${entry.namespace}/${entry.name}`) || !isObject(body['spec'])) return [];
-    // This is how client-go releases a Lease.
-    const spec = { ...body['spec'], holderIdentity: '', leaseDurationSeconds: 1 };
-    const requestPut = { ...EMPTY_PUT_REQUEST, key, value: Buffer.from(JSON.stringify({ ...body, spec })) };
+    const isHeld = kind === 'Lease' ? held.includes(`${entry.namespace}/${entry.name}`) : mayLead && isLock(entry);
+    if (!isHeld) return [];
+    const requestPut = { ...EMPTY_PUT_REQUEST, key, value: Buffer.from(JSON.stringify(released(entry))) };
     const compare = {
       ...EMPTY_COMPARE,
       key,
@@ -53,4 +62,13 @@ async function releaseLeases({ observer, leadership }: Stage, { name }: Replica)
     ];
   });
   await Promise.allSettled(calls);
+}
+
+/** Returns a Lease or another lock as client-go releases it. */
+function released({ kind, body }: Entry): JsonObject {
+  const fields = (...path: string[]): JsonObject => [valueAt(body, ...path)].find(isObject) ?? {};
+  if (kind === 'Lease') return { ...body, spec: { ...fields('spec'), holderIdentity: '', leaseDurationSeconds: 1 } };
+  const record = textAt(body, 'metadata', 'annotations', LOCK_ANNOTATION).replace(/("holderIdentity":\s*")[^"]*/, '$1');
+  const annotations = { ...fields('metadata', 'annotations'), [LOCK_ANNOTATION]: record };
+  return { ...body, metadata: { ...fields('metadata'), annotations } };
 }

@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { dirname, isAbsolute, relative, resolve } from 'node:path';
 import { readText } from '../config/files.ts';
 import { rowOf } from '../config/setting.ts';
 import { UsageError } from '../config/usage-error.ts';
@@ -16,16 +17,41 @@ export interface Replay {
   readonly faults: readonly Disturbance[];
 }
 
-/** Returns the contents of a failure's replay file. `found` is for its readers. */
-export function replayText({ directory, program, flags }: TestDefinition, { faults, findings }: Failure): string {
+/** Returns the contents of a failure's replay file at `path`. `found` is for its readers. */
+export function replayText(test: TestDefinition, { faults, findings }: Failure, path: string): string {
+  const portable = (word: string): string =>
+    word.startsWith(`${test.directory}/`) ? `.${word.slice(test.directory.length)}` : word;
   const isRepeated = (name: string): boolean => rowOf(CHAOS_TEST_FLAGS, name)?.type === 'list';
-  const given = [...flags].map(([name, value]) => [name, isRepeated(name) ? value.split(COMMAND_SEPARATOR) : value]);
+  const given = [...test.flags].map(([name, value]) => [
+    name,
+    isRepeated(name) ? value.split(COMMAND_SEPARATOR).map(portable) : portable(value),
+  ]);
   const found = findings.slice(0, RUNNER_LIMITS.shownFindings).map(({ kind, text }) => `${kind}: ${text}`);
+  const [directory, program] = [relative(dirname(path), test.directory) || '.', test.program.map(portable)];
   return `${JSON.stringify({ format: FORMAT, found, directory, program, flags: Object.fromEntries(given), faults }, undefined, 2)}\n`;
 }
 
-/** Reads a replay file. If its directory does not exist, the current one is used. Errors: UsageError. */
-export function readReplay(path: string): Replay {
+/** Reads a replay file. A `program` that is not empty replaces the file's. Errors: UsageError. */
+export function readReplay(path: string, program: readonly string[] = []): Replay {
+  const { test, faults } = parseFile(path);
+  const directory = directoryOf(test, path);
+  const isLocal = (word: string): boolean => directory !== process.cwd() && /[./]/.test(word) && existsSync(word);
+  const given = program.map((word) => (isLocal(word) ? resolve(word) : word));
+  return { test: { ...test, directory, program: given.length > 0 ? given : test.program }, faults };
+}
+
+/** Returns the current directory, which may be another checkout, unless the recorded one has more of the test's files. */
+function directoryOf({ directory, program, flags }: TestDefinition, path: string): string {
+  const recorded = resolve(dirname(path), directory);
+  if (directory === '' || !existsSync(recorded)) return process.cwd();
+  const words = [...program, ...flags.values()].flatMap((text) => text.match(/[^\s\0'"=;<>]+/g) ?? []);
+  const filesIn = (folder: string): number =>
+    words.filter((word) => /\w/.test(word) && !isAbsolute(word) && existsSync(resolve(folder, word))).length;
+  // A relative directory is wrong in a file that was moved, so it needs evidence.
+  return filesIn('.') >= Math.max(filesIn(recorded), Number(isAbsolute(directory))) ? process.cwd() : recorded;
+}
+
+function parseFile(path: string): Replay {
   const text = readText(path, 'replay');
   try {
     if (text.trim() === '') throw new TypeError('the file is empty');
@@ -51,9 +77,12 @@ function replayOf(file: Json): Replay {
     if (values.length > 0) given.set(name, values.join(COMMAND_SEPARATOR));
   }
   const steps = wordsOf(flags['workload'] ?? [], 'workload').length;
-  const isUsable = typeof directory === 'string' && existsSync(directory);
   return {
-    test: { directory: isUsable ? directory : process.cwd(), program: wordsOf(program, 'program'), flags: given },
+    test: {
+      directory: typeof directory === 'string' ? directory : '',
+      program: wordsOf(program, 'program'),
+      flags: given,
+    },
     faults: faults.map((fault, i) => {
       try {
         return parseDisturbance(fault, steps);

@@ -37,3 +37,9 @@ export function describeRequest(request: RecordedRequest): string {
   const object = name === '' || namespace === '' ? name : `${namespace}/${name}`;
   return [verb, api === 'etcd' ? '' : targetOf(request), object].filter((word) => word !== '').join(' ');
 }
+
+/** Returns `namespace/name`, with `*` for the random part of a name; '' if the request names no object yet. */
+export function objectOf({ namespace, name, generateName }: RecordedRequest): string {
+  const isGenerated = generateName && name.length === generateName.length + 5;
+  return name === '' ? '' : [namespace || [], isGenerated ? `${generateName}*` : name].flat().join('/');
+}

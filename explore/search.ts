@@ -1,71 +1,66 @@
+import { confirm } from './confirm.ts';
 import { type Disturbance, describeDisturbance } from './disturbance.ts';
-import { type FaultGroup, randomRuns, systematicRuns } from './explore.ts';
-import { CannotTest, overlap } from './finding.ts';
+import { systematicRuns } from './explore.ts';
+import { CannotTest, type Finding, nameOf, overlap } from './finding.ts';
 import type { Judge } from './judge.ts';
 import { RUNNER_LIMITS } from './limits.ts';
-import { reduce } from './reduce.ts';
+import { Plan, type PlanOptions } from './plan.ts';
+import { inParallel } from './pool.ts';
 import type { TrialResult } from './trial.ts';
 import { counted, type Failure, type RunRecord, seconds } from './verdict.ts';
 
-export interface SearchOptions {
-  /** Undefined: all systematic runs, then `RUNNER_LIMITS.randomRuns`. */
-  readonly runs: number | undefined;
-  readonly groups: readonly FaultGroup[];
-  readonly seed: number;
+export interface SearchOptions extends PlanOptions {
   readonly keepsGoing: boolean;
+  /** Patterns for the names of findings that do not fail the test. */
+  readonly accept: readonly RegExp[];
 }
+
+type Runner = Pick<Judge, 'jobs' | 'trace' | 'record' | 'run' | 'runPatiently' | 'control'>;
+type Source = Pick<Plan, 'size' | 'take' | 'note'>;
 
 /** Runs faults and collects the results, which stay available if it is cancelled. */
 export class Search {
   readonly runs: RunRecord[] = [];
   readonly failures: Failure[] = [];
-  /** The number of runs that are intended. */
-  planned = 0;
-  readonly #judge: Judge;
+  /** Findings that did not recur. */
+  readonly unconfirmed: Failure[] = [];
+  /** The names of the accepted findings that occurred. */
+  readonly accepted = new Set<string>();
+  /** The finding that is being confirmed. */
+  suspect: Failure | undefined;
+  plan: Plan | undefined;
+  readonly #judge: Runner;
   readonly #report: (line: string) => void;
+  #accept: readonly RegExp[] = [];
 
   /** `report` is called with each line of progress. */
-  constructor(judge: Judge, report: (line: string) => void) {
+  constructor(judge: Runner, report: (line: string) => void) {
     this.#judge = judge;
     this.#report = report;
   }
 
   /** Tries the systematic runs, then random ones. Errors: CannotTest. */
-  async explore({ runs, groups, seed, keepsGoing }: SearchOptions): Promise<void> {
+  async explore(options: SearchOptions): Promise<void> {
     if (!(await this.#recordBaseline())) return;
-    const { trace } = this.#judge;
-    const queue = [...systematicRuns(trace, groups)];
-    if (queue.length === 0)
+    const { trace, jobs } = this.#judge;
+    const all = systematicRuns(trace, options.groups);
+    if (all.length === 0)
       throw new CannotTest(
         'the undisturbed runs have no write or watch that the chosen faults could hit: does the workload give the program any work?',
       );
-    const random = randomRuns(trace, groups, seed);
-    this.planned = runs ?? queue.length + RUNNER_LIMITS.randomRuns;
+    this.plan = new Plan(trace, options);
+    this.#accept = options.accept;
     this.#report(
-      `${counted(queue.flat().length, 'fault')} fit into ${counted(queue.length, 'systematic run')}; random ones follow`,
+      `${counted(all.flat().length, 'fault')} fit into ${counted(all.length, 'systematic run')}; random ones follow; up to ${jobs} at a time`,
     );
-    while (this.runs.length < this.planned && (keepsGoing || this.failures.length === 0)) {
-      const systematic = queue.shift();
-      const disturbances: readonly Disturbance[] = systematic ?? random.next().value ?? [];
-      const result = await this.#run(disturbances);
-      const untried = systematic?.filter(({ at }) => at.step > result.step) ?? [];
-      if (untried.length > 0 && untried.length < disturbances.length) {
-        queue.push(untried);
-        if (runs === undefined) this.planned++;
-      }
-      if (result.findings.length > 0 && !this.#isKnown(result)) await this.#reduce(result);
-    }
+    await this.#runAll(this.plan, options);
   }
 
   /** Runs the given faults until they cause a failure, a few times at most. Errors: CannotTest. */
   async replay(disturbances: readonly Disturbance[]): Promise<void> {
     if (!(await this.#recordBaseline()) || disturbances.length === 0) return;
-    this.planned = RUNNER_LIMITS.attempts;
-    while (this.runs.length < this.planned && this.failures.length === 0) {
-      const result = await this.#run(disturbances);
-      if (result.findings.length > 0)
-        this.failures.push(failureOf(result, { run: this.runs.length, isReproduced: true }));
-    }
+    const left = Array.from({ length: RUNNER_LIMITS.attempts }, () => disturbances);
+    await this.#runAll({ size: left.length, take: () => left.pop(), note: () => undefined }, { keepsGoing: false });
   }
 
   /** Reports whether there is a baseline; if not, an undisturbed run has failed. */
@@ -75,32 +70,47 @@ export class Search {
     return failed === undefined;
   }
 
-  async #run(disturbances: readonly Disturbance[]): Promise<TrialResult> {
-    const startMs = performance.now();
-    const trial = await this.#judge.run(disturbances);
-    const {
-      findings,
-      fired: faults,
-      inconclusive = faults.length === 0 ? 'the write that the fault is aimed at did not occur' : undefined,
-    } = trial;
-    const result = findings.length > 0 ? 'failed' : inconclusive === undefined ? 'passed' : 'inconclusive';
-    const run = {
-      number: this.runs.length + 1,
-      faults,
-      result,
-      text: findings[0]?.text ?? inconclusive ?? '',
-      durationMs: performance.now() - startMs,
-    } as const;
-    this.runs.push(run);
-    const shown = faults.at(-1) ?? disturbances[0];
-    const what =
-      shown === undefined
-        ? ''
-        : `${describeDisturbance(shown)}${faults.length > 1 ? ` (and ${faults.length - 1} more)` : ''}`;
-    this.#report(
-      `run ${run.number}/${this.planned}: ${RESULT_WORDS[result]} (${seconds(run.durationMs)}); ${what}${run.text && `\n  ${run.text}`}`,
-    );
-    return trial;
+  async #runAll(source: Source, { keepsGoing }: Pick<SearchOptions, 'keepsGoing'>): Promise<void> {
+    const start = (signal: AbortSignal) => {
+      const [faults, startMs] = [source.take(), performance.now()];
+      return (
+        faults &&
+        this.#judge.run(faults, signal).then((trial) => ({ faults, trial, durationMs: performance.now() - startMs }))
+      );
+    };
+    for await (const { faults, trial, durationMs } of inParallel(start, () => this.#judge.jobs)) {
+      source.note(faults, trial);
+      const rest = this.#withoutAccepted(trial);
+      const run = { number: this.runs.length + 1, faults: trial.fired, durationMs, ...this.#classify(trial, rest) };
+      this.runs.push(run);
+      this.#report(`run ${run.number}/${source.size}: ${describeRun(run, faults)}`);
+      if (run.result === 'unconfirmed') await this.#investigate(run, rest);
+      // A finding before the first fault shows that the baseline may be incomplete.
+      else if (trial.fired.length === 0 && trial.findings.length > 0) await this.#judge.control(trial.step);
+      if (this.failures.length > 0 && !keepsGoing) return;
+    }
+  }
+
+  #withoutAccepted(trial: TrialResult): TrialResult {
+    const isAccepted = (finding: Finding): boolean =>
+      this.#accept.some((pattern) => pattern.test(nameOf(finding)) || pattern.test(`${finding.kind}: ${finding.text}`));
+    for (const finding of trial.findings.filter(isAccepted)) this.accepted.add(nameOf(finding));
+    return { ...trial, findings: trial.findings.filter((finding) => !isAccepted(finding)) };
+  }
+
+  #classify(
+    { fired, findings: [any], inconclusive }: TrialResult,
+    rest: TrialResult,
+  ): Pick<RunRecord, 'result' | 'text'> {
+    const [finding] = rest.findings;
+    if (fired.length === 0) {
+      const text =
+        any === undefined ? 'the write that the fault is aimed at did not occur' : `before any fault, ${any.text}`;
+      return { result: 'inconclusive', text: inconclusive ?? text };
+    }
+    if (finding !== undefined) return { result: this.#isKnown(rest) ? 'failed' : 'unconfirmed', text: finding.text };
+    if (any !== undefined) return { result: 'accepted', text: any.text };
+    return { result: inconclusive === undefined ? 'passed' : 'inconclusive', text: inconclusive ?? '' };
   }
 
   #isKnown({ findings, fired }: TrialResult): boolean {
@@ -110,26 +120,35 @@ export class Search {
     );
   }
 
-  /** Records a failure at once, and replaces it with each smaller run that shows it again. */
-  async #reduce(first: TrialResult): Promise<void> {
-    const run = this.runs.length;
-    const index = this.failures.push(failureOf(first, { run, isReproduced: false })) - 1;
-    const fails = async (disturbances: readonly Disturbance[]): Promise<boolean> => {
-      const result = await this.#judge.run(disturbances);
-      const isSame = overlap(first.findings, result.findings);
-      this.#report(
-        `  again with ${counted(disturbances.length, 'fault')}: ${isSame ? 'fails the same way' : 'does not fail that way'}`,
-      );
-      if (isSame) this.failures[index] = failureOf(result, { run, isReproduced: true });
-      return isSame;
-    };
-    await reduce(first.fired, fails);
-    for (let left = RUNNER_LIMITS.attempts; left > 0 && this.failures[index]?.isReproduced === false; left--)
-      await fails(first.fired);
+  async #investigate(record: RunRecord, trial: TrialResult): Promise<void> {
+    const [run, index] = [record.number, this.failures.length];
+    this.suspect = failureOf(trial, { run, isReproduced: false });
+    const others = this.unconfirmed.push(this.suspect) - 1;
+    await confirm(this.#judge, trial, {
+      report: this.#report,
+      onConfirmed: (result) => {
+        this.unconfirmed.length = others;
+        this.failures[index] = failureOf(this.#withoutAccepted(result), { run, isReproduced: true });
+        this.runs[run - 1] = { ...record, result: 'failed' };
+      },
+    });
+    this.suspect = undefined;
   }
 }
 
-const RESULT_WORDS = { passed: 'ok', failed: 'FAILED', inconclusive: 'inconclusive' } as const;
+const RESULT_WORDS = {
+  passed: 'ok',
+  failed: 'FAILED',
+  unconfirmed: 'suspect',
+  accepted: 'accepted',
+  inconclusive: 'inconclusive',
+} as const;
+
+function describeRun({ result, durationMs, faults, text }: RunRecord, planned: readonly Disturbance[]): string {
+  const shown = faults.at(-1) ?? planned[0];
+  const more = faults.length > 1 ? ` (and ${faults.length - 1} more)` : '';
+  return `${RESULT_WORDS[result]} (${seconds(durationMs)}); ${shown && describeDisturbance(shown)}${more}${text && `\n  ${text}`}`;
+}
 
 function failureOf(
   { fired, findings, step, timeline }: TrialResult,

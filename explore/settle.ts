@@ -1,53 +1,81 @@
+import { identityOf } from './disturbance.ts';
 import type { Run } from './disturber.ts';
 import type { Finding } from './finding.ts';
 import { RUNNER_LIMITS } from './limits.ts';
+import type { Reference } from './reference.ts';
+import { isPending } from './simulation.ts';
 import type { Stage } from './stage.ts';
-import type { Baseline } from './state/baseline.ts';
+import type { Checkpoint } from './state/baseline.ts';
 
 export interface SettleOptions {
-  /** Undefined in an undisturbed run. */
-  readonly baseline: Baseline | undefined;
-  /** Whether to wait for the whole recovery time. */
+  /** Undefined while nothing is known about the step. */
+  readonly reference: Reference | undefined;
+  readonly since: Checkpoint | undefined;
+  /** Whether to wait for the whole recovery time even in the expected state. */
   readonly isPatient: boolean;
+  readonly isUndisturbed: boolean;
 }
 
 /**
  * Waits until the cluster is idle, and returns the differences from the baseline. A state that matches ends the wait
- * early; one that does not is given the whole recovery time.
+ * early; any other is given the whole recovery time.
  */
-export async function settle(
-  { stage, disturber }: Run,
-  { baseline, isPatient }: SettleOptions,
-): Promise<readonly Finding[]> {
+export async function settle(run: Run, options: SettleOptions): Promise<readonly Finding[]> {
+  const { stage, disturber } = run;
   const { activity, observer, settings, timeline } = stage;
-  const isLast = activity.step === settings.workload.length;
-  const usualMs =
-    baseline === undefined || isLast ? settings.settleMs : Math.min(settings.settleMs, RUNNER_LIMITS.matchedQuietMs);
-  const quietMs = isPatient ? settings.recoveryMs : usualMs;
-  // A program that polls is never silent, so its requests extend the wait only up to a limit.
-  const isQuiet = (): boolean =>
-    !disturber.isBusy && activity.idleMs >= quietMs && (activity.silentMs >= usualMs || activity.idleMs >= 3 * usualMs);
-  let compared: { readonly changes: number; readonly findings: readonly Finding[] } | undefined;
+  const { reference, since, isPatient } = options;
+  const patienceMs = settings.recoveryMs + Math.max(settings.settleMs, reference?.pace[activity.step]?.gapMs ?? 0);
+  const isOver = (): boolean =>
+    activity.idleMs >= patienceMs &&
+    (reference !== undefined || activity.idleMs >= settings.stepTimeoutMs || !observer.snapshot().some(isPending));
+  let wrongAt: number | undefined;
+  const isDue = (): boolean =>
+    !disturber.isBusy &&
+    (isOver() || (reference !== undefined && !isPatient && wrongAt !== activity.changes && isQuiet(run, reference)));
   let { changes } = activity;
   activity.touch();
   for (let calmSinceMs = timeline.now(); stage.exited === undefined; await stage.pause(RUNNER_LIMITS.pollMs)) {
     if (disturber.problem !== undefined) return [];
     if (disturber.isBusy) calmSinceMs = timeline.now();
-    if (activity.changes > changes && timeline.now() - calmSinceMs > settings.stepTimeoutMs)
+    if (activity.changes > changes && givesUp(stage, timeline.now() - calmSinceMs, options))
       return [neverSettles(stage)];
     changes = activity.changes;
-    const isKnownWrong = compared?.changes === activity.changes && activity.idleMs < settings.recoveryMs;
-    if (!isQuiet() || isKnownWrong) continue;
+    if (!isDue()) continue;
     await observer.catchUp();
-    if (!isQuiet() || stage.exited !== undefined) continue;
-    if (baseline === undefined || disturber.spansSteps) return [];
-    compared = {
-      changes: activity.changes,
-      findings: baseline.compare(activity.step, observer.snapshot()),
-    };
-    if (compared.findings.length === 0 || activity.idleMs >= settings.recoveryMs) return compared.findings;
+    if (!isDue() || stage.exited !== undefined) continue;
+    if (reference === undefined || disturber.spansSteps) return [];
+    const findings = reference.baseline.compare(activity.step, observer.snapshot(), since);
+    if (findings.length === 0 || isOver()) return findings;
+    wrongAt = activity.changes;
   }
   return [stage.exited];
+}
+
+/** Reports whether a step can be complete: its usual writes were made, or its usual pauses have passed. */
+function isQuiet({ stage: { activity, settings }, disturber }: Run, { pace, trace }: Reference): boolean {
+  const { step, idleMs, silentMs } = activity;
+  const isLast = step === settings.workload.length;
+  const quietMs = isLast ? settings.settleMs : Math.min(settings.settleMs, RUNNER_LIMITS.matchedQuietMs);
+  // A program that polls is never silent, so its requests extend the wait only up to a limit.
+  if (idleMs < quietMs || (silentMs < quietMs && idleMs < 3 * quietMs)) return false;
+  if (disturber.spansSteps) return true;
+  // A fault may have made the program repeat the delayed work of any step.
+  if (isLast) return pace.every(({ gapMs }) => idleMs >= quietMs + gapMs);
+  if (idleMs >= quietMs + (pace[step]?.gapMs ?? 0)) return true;
+  const made = new Set(activity.writes.filter((write) => write.step === step).map(identityOf));
+  return trace.writes.every((write) => write.step !== step || made.has(identityOf(write)));
+}
+
+/** Decides after a change whether to stop waiting. What only repeats in an undisturbed run is ignored instead. */
+function givesUp(
+  { activity, settings }: Stage,
+  waitedMs: number,
+  { reference, isUndisturbed }: SettleOptions,
+): boolean {
+  const limitMs = settings.stepTimeoutMs;
+  if (!isUndisturbed) return waitedMs > limitMs + 2 * (reference?.pace[activity.step]?.workMs ?? 0);
+  if (waitedMs > RUNNER_LIMITS.progressFactor * limitMs) return true;
+  return activity.repeatingMs > limitMs && !activity.learnHeartbeats();
 }
 
 function neverSettles({ activity, settings }: Stage): Finding {

@@ -2,40 +2,29 @@ import type { RecordedRequest } from '../inject/types.d.ts';
 import { type FailedCommand, runChecks, runCommand } from './commands.ts';
 import type { Disturbance, Trigger } from './disturbance.ts';
 import { Disturber, type Run } from './disturber.ts';
-import type { Trace } from './explore.ts';
-import { CannotTest, type Finding, isDifference } from './finding.ts';
+import { CannotTest, type Finding, isDifference, overlap } from './finding.ts';
 import type { Exit } from './process-group.ts';
+import type { Pace, Recording, Reference } from './reference.ts';
 import type { Replica } from './replica.ts';
 import { isForLease, isWork, WORKLOAD_USER } from './requests.ts';
 import type { Settings } from './settings.ts';
 import { settle } from './settle.ts';
 import { Stage } from './stage.ts';
-import type { Baseline } from './state/baseline.ts';
-import type { Entry, Snapshot } from './state/entry.ts';
+import type { Checkpoint } from './state/baseline.ts';
+import type { Snapshot } from './state/entry.ts';
 import type { Timeline } from './timeline.ts';
-
-/** What undisturbed runs have shown. */
-export interface Reference {
-  readonly baseline: Baseline;
-  readonly secrets: readonly Entry[];
-  readonly writes: readonly Trigger[];
-  /** The resources that the program watches once it has started. */
-  readonly firstWatches: readonly string[];
-  /** How long each step's command took. */
-  readonly commandMs: readonly number[];
-  /** Whether etcd keys with leases act as a lock: no replica wrote while another held them. */
-  readonly electsByKey: boolean;
-}
 
 export interface TrialPlan {
   readonly disturbances: readonly Disturbance[];
-  /** Absent for an undisturbed run, which only records. */
-  readonly reference?: Reference;
-  /** For an undisturbed run: the step after which to wait for the whole recovery time, and stop. */
-  readonly patientStep?: number;
+  /** Without it, every step waits for the whole recovery time. */
+  readonly reference: Reference | undefined;
+  /** The step after which to stop. An undisturbed run waits there for the whole recovery time. */
+  readonly lastStep?: number;
 }
 
-export interface TrialResult extends Omit<Reference, 'baseline' | 'secrets' | 'writes'> {
+export interface TrialResult extends Recording {
+  /** The differences of an undisturbed run from the baseline, which do not end it. */
+  readonly variations: readonly Finding[];
   /** The problems of the first step that had any. */
   readonly findings: readonly Finding[];
   /** The last step that ran. */
@@ -43,10 +32,6 @@ export interface TrialResult extends Omit<Reference, 'baseline' | 'secrets' | 'w
   /** Why the run proves nothing, if it does not. */
   readonly inconclusive: string | undefined;
   readonly fired: readonly Disturbance[];
-  /** The state after each step, from step 0. */
-  readonly snapshots: readonly Snapshot[];
-  readonly trace: Trace;
-  readonly longestGapMs: number;
   readonly timeline: Timeline;
 }
 
@@ -69,7 +54,9 @@ class Trial {
   readonly #disturber: Disturber;
   readonly #run: Run;
   readonly #snapshots: Snapshot[] = [];
-  readonly #commandMs: number[] = [0];
+  readonly #pace: Pace[] = [];
+  readonly #variations: Finding[] = [];
+  #checkpoint: Checkpoint | undefined;
   #firstWatches: readonly string[] = [];
   #inconclusive: string | undefined;
 
@@ -83,11 +70,12 @@ class Trial {
   async run(): Promise<TrialResult> {
     const { activity, leadership, redactor, settings, timeline } = this.#stage;
     await this.#prepare();
+    const setupRevision = this.#stage.observer.revision;
     let findings = await this.#step(0);
-    const last = this.#plan.patientStep ?? settings.workload.length;
+    const last = this.#plan.lastStep ?? settings.workload.length;
     while (findings.length === 0 && this.#inconclusive === undefined && activity.step < last)
       findings = await this.#step(activity.step + 1);
-    if (findings.length === 0 && this.#inconclusive === undefined && this.#plan.patientStep === undefined)
+    if (findings.length === 0 && this.#inconclusive === undefined && last === settings.workload.length)
       findings = await runChecks(this.#run);
     for (const { text } of findings) timeline.add({ kind: 'finding', source: 'finding', text });
     timeline.maskOutput(redactor.text);
@@ -104,9 +92,11 @@ class Trial {
         watched: activity.watched(),
         hasElection: leadership.electsByLease || electsByKey,
       },
-      longestGapMs: activity.longestGapMs,
+      setupRevision,
+      variations: this.#variations.map(redactor.finding),
+      heartbeats: activity.heartbeats,
       firstWatches: this.#firstWatches,
-      commandMs: this.#commandMs,
+      pace: this.#pace,
       electsByKey,
       timeline,
     };
@@ -140,7 +130,9 @@ class Trial {
       ({ kind, field }) =>
         field === undefined && [request.resource, request.resource.slice(0, -1)].some((one) => kind.test(one)),
     );
-    leadership.noteRequest(request, { needsLead: isWork(request) && !isExempt && !isIgnored });
+    leadership.noteRequest(request, {
+      needsLead: isWork(request) && !isExempt && !isIgnored && !activity.isForLock(request),
+    });
     if (request.isWrite && isForLease(request))
       for (const one of replicas) one.setLeading(one.name === leadership.leader());
   }
@@ -155,7 +147,7 @@ class Trial {
     const { activity, leadership, observer, settings, timeline } = this.#stage;
     const { reference } = this.#plan;
     const command = settings.workload[step - 1];
-    activity.step = step;
+    activity.beginStep(step);
     const endBar = timeline.begin(
       { kind: 'step', source: step === 0 ? 'start' : `step ${step}`, text: command ?? 'the program starts' },
       'step',
@@ -167,28 +159,43 @@ class Trial {
     const failed =
       command === undefined
         ? await this.#startProgram()
-        : await runCommand(this.#run, command, { user: WORKLOAD_USER, usualMs: reference?.commandMs[step] });
+        : await runCommand(this.#run, command, { user: WORKLOAD_USER, usualMs: reference?.pace[step]?.commandMs });
     activity.isCommandRunning = false;
-    this.#commandMs[step] = timeline.now() - startMs;
-    if (failed !== undefined && reference === undefined) return [this.#stage.exited ?? failed.finding];
+    const commandMs = timeline.now() - startMs;
+    if (failed !== undefined && this.#plan.disturbances.length === 0) return [this.#stage.exited ?? failed.finding];
     const findings = await this.#conclude(failed);
     endBar();
-    this.#snapshots.push(observer.snapshot());
+    this.#pace.push({ commandMs, workMs: timeline.now() - startMs - activity.idleMs, gapMs: activity.longestGapMs });
+    const snapshot = observer.snapshot();
+    this.#snapshots.push(snapshot);
+    if (!this.#disturber.spansSteps) this.#checkpoint = { step, snapshot };
     if (step === 0) {
       this.#firstWatches = [...activity.watchedAtMs.keys()];
       activity.startRevision = observer.revision;
     }
     const twoLeaders = leadership.checkLeases() ?? (reference?.electsByKey ? leadership.checkKeys() : undefined);
-    return [twoLeaders ?? [], this.#disturber.findings, findings].flat();
+    const seen = this.#disturber.findings;
+    return [twoLeaders ?? [], seen, findings.filter((one) => !overlap(seen, [one]))].flat();
   }
 
   /** Waits for the end of a step. Returns its findings, unless the workload or a fault is to blame for them. */
   async #conclude(failed: FailedCommand | undefined): Promise<readonly Finding[]> {
     const { activity } = this.#stage;
     const { step, changes } = activity;
-    const options = { baseline: this.#plan.reference?.baseline, isPatient: step === this.#plan.patientStep };
+    const { reference, disturbances, lastStep } = this.#plan;
+    const isUndisturbed = disturbances.length === 0;
+    const options = {
+      reference,
+      since: this.#checkpoint,
+      isUndisturbed,
+      isPatient: isUndisturbed && step === lastStep,
+    };
     await this.#disturber.reach({ type: 'exit', step });
     let findings = await settle(this.#run, options);
+    if (isUndisturbed) {
+      this.#variations.push(...findings.filter(isDifference));
+      return findings.filter((finding) => !isDifference(finding));
+    }
     if (failed !== undefined && findings.some(isDifference)) {
       // The rest of the command did not run, so the differences say nothing about the program.
       if (failed.wasIdle && activity.changes === changes) return [failed.finding];
@@ -208,7 +215,7 @@ class Trial {
       all.flatMap(({ by, step, verb, resource }) =>
         by === 'workload' && step <= current ? `${verb} of ${resource} in step ${step}` : [],
       );
-    const [usual, made] = [new Set(kindsOf(this.#plan.reference?.writes ?? [])), new Set(kindsOf(writes))];
+    const [usual, made] = [new Set(kindsOf(this.#plan.reference?.trace.writes ?? [])), new Set(kindsOf(writes))];
     const other = [...usual, ...made].find((kind) => usual.has(kind) !== made.has(kind));
     return other && `the workload made other writes than without faults (${other})`;
   }

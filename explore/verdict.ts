@@ -1,4 +1,5 @@
 import type { Disturbance } from './disturbance.ts';
+import type { FaultGroup } from './explore.ts';
 import type { Finding } from './finding.ts';
 import type { TestDefinition } from './settings.ts';
 import type { Timeline } from './timeline.ts';
@@ -9,7 +10,7 @@ export interface RunRecord {
   /** The faults that occurred. */
   readonly faults: readonly Disturbance[];
   /** A run is inconclusive if its workload failed during a fault, or if none of its faults occurred. */
-  readonly result: 'passed' | 'failed' | 'inconclusive';
+  readonly result: 'passed' | 'failed' | 'inconclusive' | 'unconfirmed' | 'accepted';
   /** The first finding, or why the run is inconclusive. */
   readonly text: string;
   readonly durationMs: number;
@@ -28,6 +29,26 @@ export interface Failure {
   readonly timeline: Timeline;
 }
 
+/** What the program did in a step without faults. */
+export interface StepSummary {
+  readonly step: number;
+  /** The time until the last change. */
+  readonly durationMs: number;
+  /** The verb and resource of each write that changed something. */
+  readonly writes: readonly string[];
+  /** The last of the errors that continued after the last change. */
+  readonly error: string | undefined;
+}
+
+export type UntriedReason = 'not reached' | 'did not occur' | 'inconclusive' | 'not in --faults' | 'in other shards';
+
+/** The systematic faults of one group. */
+export interface Coverage {
+  readonly group: FaultGroup;
+  readonly tried: number;
+  readonly untried: readonly { readonly fault: Disturbance; readonly reason: UntriedReason }[];
+}
+
 /** The result of `keelson chaos run` or `replay`. */
 export interface Verdict {
   readonly command: 'run' | 'replay';
@@ -39,6 +60,13 @@ export interface Verdict {
   readonly output: readonly string[];
   readonly runs: readonly RunRecord[];
   readonly failures: readonly Failure[];
+  /** Findings that did not recur with a longer wait. They do not fail the test. */
+  readonly unconfirmed: readonly Failure[];
+  /** The names of the accepted findings that occurred. */
+  readonly accepted: readonly string[];
+  readonly baseline: readonly StepSummary[];
+  /** Empty for a replay. */
+  readonly coverage: readonly Coverage[];
   /** What differs between undisturbed runs, and is therefore not compared. */
   readonly notCompared: readonly string[];
   readonly durationMs: number;

@@ -2,7 +2,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describeDisturbance } from '../disturbance.ts';
 import { replayText } from '../replay-file.ts';
-import type { Verdict } from '../verdict.ts';
+import type { Failure, Verdict } from '../verdict.ts';
 import { reportHtml } from './html.ts';
 import { reportJunit } from './junit.ts';
 import { reportText } from './text.ts';
@@ -17,15 +17,17 @@ export interface Report {
 
 /** Writes the HTML page, the JUnit file and, for `run`, a replay file per failure. Errors: system errors. */
 export async function writeReports(verdict: Verdict, directory: string): Promise<Report> {
-  const { command, outcome, summary, failures, test, notCompared, output } = verdict;
+  const { command, outcome, summary, failures, unconfirmed, accepted, baseline, test, notCompared, output } = verdict;
   const [html, junit] = [join(directory, 'report.html'), join(directory, 'junit.xml')];
-  const replays =
-    command === 'run' ? failures.map((_, i) => join(directory, i === 0 ? 'replay.json' : `replay-${i + 1}.json`)) : [];
+  const all = [...failures, ...unconfirmed];
+  const paths = (name: string, list: readonly unknown[]): readonly string[] =>
+    list.map((_, i) => join(directory, i === 0 ? `${name}.json` : `${name}-${i + 1}.json`));
+  const replays = command === 'run' ? [...paths('replay', failures), ...paths('unconfirmed', unconfirmed)] : [];
   await Promise.all([
     writeFile(html, reportHtml(verdict, replays)),
     writeFile(junit, reportJunit(verdict, replays)),
-    ...failures.flatMap((failure, i) =>
-      replays[i] === undefined ? [] : writeFile(replays[i], replayText(test, failure)),
+    ...all.flatMap((failure, i) =>
+      replays[i] === undefined ? [] : writeFile(replays[i], replayText(test, failure, replays[i])),
     ),
   ]);
   const data = {
@@ -33,13 +35,13 @@ export async function writeReports(verdict: Verdict, directory: string): Promise
     summary,
     ...(output.length > 0 && { output }),
     durationMs: Math.round(verdict.durationMs),
-    failures: failures.map(({ run, step, isReproduced, faults, findings }, i) => ({
-      run,
-      step,
-      reproduced: isReproduced,
-      faults: faults.map((fault) => ({ ...fault, text: describeDisturbance(fault) })),
-      findings,
-      replayFile: replays[i],
+    failures: failures.map((failure, i) => failureData(failure, replays[i])),
+    unconfirmed: unconfirmed.map((failure, i) => failureData(failure, replays[failures.length + i])),
+    accepted,
+    baseline,
+    coverage: verdict.coverage.map(({ untried, ...rest }) => ({
+      ...rest,
+      untried: untried.map(({ fault, reason }) => ({ fault: describeDisturbance(fault), reason })),
     })),
     runs: verdict.runs.map((run) => ({
       ...run,
@@ -51,3 +53,12 @@ export async function writeReports(verdict: Verdict, directory: string): Promise
   };
   return { outcome, text: reportText(verdict, { replays, html }), data };
 }
+
+const failureData = ({ run, step, isReproduced, faults, findings }: Failure, replayFile: string | undefined) => ({
+  run,
+  step,
+  reproduced: isReproduced,
+  faults: faults.map((fault) => ({ ...fault, text: describeDisturbance(fault) })),
+  findings,
+  replayFile,
+});

@@ -1,12 +1,14 @@
 import { lineDiff } from '../../kube/objects/line-diff.ts';
-import { adviceFor, describeDisturbance } from '../disturbance.ts';
+import { describeDisturbance } from '../disturbance.ts';
 import { escaped } from '../drawing/drawing.ts';
-import { type Finding, isDifference } from '../finding.ts';
+import { describeStep } from '../exercise.ts';
+import type { Finding } from '../finding.ts';
 import { COMMAND_SEPARATOR } from '../flags.ts';
 import type { TestDefinition } from '../settings.ts';
-import { counted, type Failure, type RunRecord, seconds, type Verdict } from '../verdict.ts';
+import { type Coverage, counted, type Failure, type RunRecord, seconds, type Verdict } from '../verdict.ts';
+import { hintFor } from './hints.ts';
 import { STYLE } from './style.ts';
-import { commandLine, excerpt, HEADINGS, MAY_BE_SLOW, NOT_REPRODUCED } from './text.ts';
+import { commandLine, excerpt, explainUntried, HEADINGS, NOT_REPRODUCED } from './text.ts';
 import { timelineHtml } from './timeline.ts';
 
 /** Findings of one failure that are shown unfolded, and lines of output per finding. */
@@ -14,7 +16,20 @@ const [OPEN_FINDINGS, OUTPUT_LINES] = [3, 40];
 
 /** Returns the report as one page without scripts or external resources. */
 export function reportHtml(verdict: Verdict, replays: readonly string[]): string {
-  const { outcome, summary, output, failures, runs, notCompared, test, command } = verdict;
+  const {
+    outcome,
+    summary,
+    output,
+    failures,
+    unconfirmed,
+    accepted,
+    baseline,
+    coverage,
+    runs,
+    notCompared,
+    test,
+    command,
+  } = verdict;
   return `<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width,initial-scale=1">
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
@@ -22,7 +37,10 @@ export function reportHtml(verdict: Verdict, replays: readonly string[]): string
 <header class="${outcome}"><p class="muted">keelson chaos ${command}</p><h1>${HEADINGS[outcome]}</h1>
 <p>${escaped(summary.charAt(0).toUpperCase() + summary.slice(1))}.</p>${outputHtml(output)}
 <details${failures.length === 0 ? ' open' : ''}><summary>The test</summary><pre>${escaped(testText(test))}</pre></details></header>
-${failures.map((failure, i) => failureHtml(failure, { id: `f${i}`, replay: replays[i] })).join('\n')}
+${[...failures, ...unconfirmed].map((failure, i) => failureHtml(failure, { id: `f${i}`, replay: replays[i] })).join('\n')}
+${coverage.length === 0 ? '' : `<section><h2>Coverage</h2><table><tr><th>Faults<th>Notes<th>Tried<th>Untried${coverage.map(coverageHtml).join('\n')}</table></section>`}
+${accepted.length === 0 ? '' : `<section><h2>Accepted findings</h2>${list(accepted)}</section>`}
+${baseline.length === 0 ? '' : `<section><h2>The program without faults</h2><pre>${escaped(baseline.map(describeStep).join('\n'))}</pre></section>`}
 ${runs.length === 0 ? '' : `<section><h2>Runs</h2><table><tr><th>Run<th>Result<th>Faults<th>Time${runs.map(runHtml).join('\n')}</table></section>`}
 ${notCompared.length === 0 ? '' : `<section><h2>Not compared</h2><p>These differ between undisturbed runs:</p>${list(notCompared)}</section>`}
 </body></html>
@@ -43,7 +61,8 @@ function failureHtml(
   { id, replay }: { readonly id: string; readonly replay: string | undefined },
 ): string {
   const { faults, findings, run, step, isReproduced, timeline } = failure;
-  const last = faults.at(-1);
+  const hint = hintFor(failure);
+  const isUnconfirmed = !isReproduced && run > 0;
   const facts = [
     [
       faults.length > 1 ? 'Faults' : 'Fault',
@@ -51,12 +70,12 @@ function failureHtml(
     ],
     [
       'Seen',
-      `${step === 0 ? 'after the start of the program' : `after step ${step}`} of ${run === 0 ? 'an undisturbed run' : `run ${run}`}. ${isReproduced ? 'Another run reproduced it.' : NOT_REPRODUCED}`,
+      `${step === 0 ? 'after the start of the program' : `after step ${step}`} of ${run === 0 ? 'an undisturbed run' : `run ${run}`}. ${isReproduced ? 'It recurred with a longer wait, and not in a control run.' : ''}${isUnconfirmed ? NOT_REPRODUCED : ''}`,
     ],
-    ['Hint', last && escaped(`${adviceFor(last)} ${findings.every(isDifference) ? MAY_BE_SLOW : ''}`)],
+    ['Hint', hint && escaped(hint)],
     ['Replay', replay && `<code>${escaped(commandLine(['keelson', 'chaos', 'replay', replay]))}</code>`],
   ];
-  return `<section><h2>${escaped(findings[0]?.text ?? '')}</h2>
+  return `<section><h2>${isUnconfirmed ? 'Unconfirmed: ' : ''}${escaped(findings[0]?.text ?? '')}</h2>
 <dl>${facts.flatMap(([name, html]) => (html === undefined ? [] : `<dt>${name}<dd>${html}`)).join('')}</dl>
 <h3>${counted(findings.length, 'finding')}</h3>${findings.map((finding, i) => findingHtml(finding, i < OPEN_FINDINGS)).join('\n')}
 ${timelineHtml(timeline, id)}</section>`;
@@ -80,6 +99,14 @@ function diffHtml({ expected, actual }: NonNullable<Finding['objects']>): string
 
 function outputHtml(output: readonly string[]): string {
   return output.length === 0 ? '' : `<pre>${escaped(excerpt(output, OUTPUT_LINES).join('\n'))}</pre>`;
+}
+
+function coverageHtml(coverage: Coverage): string {
+  const { group, tried, untried } = coverage;
+  const faults = list(untried.map(({ fault, reason }) => `${describeDisturbance(fault)}: ${reason}`));
+  const why = explainUntried(coverage);
+  const notes = untried.length === 0 ? why : `<details><summary>${why}</summary>${faults}</details>`;
+  return `<tr><td>${group}<td>${notes}<td>${tried}<td>${untried.length}`;
 }
 
 function runHtml({ number, result, faults, text, durationMs }: RunRecord): string {

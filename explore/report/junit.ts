@@ -19,7 +19,7 @@ export function reportJunit(
   ];
   const count = (result: RunRecord['result']): number => runs.filter((run) => run.result === result).length;
   const failed = count('failed') + (undisturbed === undefined ? 0 : 1);
-  const totals = `tests="${cases.length}" failures="${failed}" errors="${Number(hasError)}" skipped="${count('inconclusive')}" time="${time(durationMs)}"`;
+  const totals = `tests="${cases.length}" failures="${failed}" errors="${Number(hasError)}" skipped="${runs.length - count('passed') - count('failed')}" time="${time(durationMs)}"`;
   return `<?xml version="1.0" encoding="UTF-8"?>
 <testsuites ${totals}>
   <testsuite name="keelson chaos" ${totals}>
@@ -34,7 +34,7 @@ const nameOf = ({ number, faults }: RunRecord): string =>
 
 function resultOf({ result, text }: RunRecord, details: string): string | undefined {
   if (result === 'passed') return undefined;
-  return element(result === 'failed' ? 'failure' : 'skipped', text, details);
+  return result === 'failed' ? element('failure', text, details) : element('skipped', `${result}: ${text}`, details);
 }
 
 const testCase = (name: string, ms: number, result = ''): string =>

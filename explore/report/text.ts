@@ -1,7 +1,8 @@
-import { adviceFor, describeDisturbance } from '../disturbance.ts';
-import { isDifference } from '../finding.ts';
+import { describeDisturbance } from '../disturbance.ts';
+import { nameOf } from '../finding.ts';
 import { RUNNER_LIMITS } from '../limits.ts';
-import type { Failure, Verdict } from '../verdict.ts';
+import type { Coverage, Failure, Verdict } from '../verdict.ts';
+import { hintFor } from './hints.ts';
 
 export const HEADINGS: Readonly<Record<Verdict['outcome'], string>> = {
   passed: 'PASSED',
@@ -15,28 +16,66 @@ export function reportText(
   verdict: Verdict,
   files: { readonly replays: readonly string[]; readonly html: string },
 ): string {
-  const { outcome, summary, failures, output } = verdict;
+  const { outcome, summary, failures, unconfirmed, accepted, baseline, coverage, output } = verdict;
   if (outcome === 'error') return [`keelson: ${summary}`, ...quoted(output)].join('\n');
   const sections = failures.map((failure, i) => `${failureText(failure, files.replays[i])}\n`);
-  return ['', ...sections, `${HEADINGS[outcome]}: ${summary}`, `Report: ${files.html}`].join('\n');
-}
-
-export function failureText({ faults, findings, isReproduced }: Failure, replay: string | undefined): string {
-  const shown = findings.slice(0, RUNNER_LIMITS.shownFindings);
-  const last = faults.at(-1);
+  const doubts = unconfirmed.flatMap(({ run, findings }, i) => [
+    `Unconfirmed: run ${run}: ${findings[0]?.text}`,
+    `  ${[NOT_REPRODUCED, files.replays[failures.length + i] ?? []].flat().join(' Its faults: ')}`,
+  ]);
+  const failing = baseline.filter(({ error }) => error !== undefined).map(({ step }) => step);
   return [
-    ...(last === undefined ? ['Fault:   none'] : faults.map((fault) => `Fault:   ${describeDisturbance(fault)}`)),
-    ...shown.flatMap(({ kind, text, output = [] }) => [`Finding: ${kind}: ${text}`, ...quoted(output)]),
-    ...(findings.length > shown.length ? [`         and ${findings.length - shown.length} more`] : []),
-    ...(isReproduced || last === undefined ? [] : [`Note:    ${NOT_REPRODUCED}`]),
-    ...(last === undefined ? [] : [`Hint:    ${adviceFor(last)}`]),
-    ...(findings.every(isDifference) ? [`         ${MAY_BE_SLOW}`] : []),
-    ...(replay === undefined ? [] : [`Replay:  ${commandLine(['keelson', 'chaos', 'replay', replay])}`]),
+    '',
+    ...sections,
+    ...doubts,
+    ...accepted.map((name) => `Accepted: ${name}`),
+    ...(failing.length > 0
+      ? [
+          `Warning: without faults, the program keeps failing in step ${failing.join(', ')}; work after that error is not tested`,
+        ]
+      : []),
+    ...(failures.length === 0 && coverage.length > 0 ? [...coverageTable(coverage), ''] : []),
+    `${HEADINGS[outcome]}: ${summary}`,
+    `Report: ${files.html}`,
   ].join('\n');
 }
 
-export const MAY_BE_SLOW = 'If the program only retries later than --recovery-time, raise that instead.';
-export const NOT_REPRODUCED = 'This failure was seen only once, so it may depend on timing.';
+function coverageTable(coverage: readonly Coverage[]): readonly string[] {
+  const rows = coverage.map(
+    (one) => [one.group, String(one.tried), String(one.untried.length), explainUntried(one)] as const,
+  );
+  return [['FAULTS', 'TRIED', 'UNTRIED', ''] as const, ...rows].map(([group, tried, untried, why]) =>
+    `${group.padEnd(13)}${tried.padStart(7)}${untried.padStart(9)}  ${why}`.trimEnd(),
+  );
+}
+
+/** Returns, for example, `12 not reached, 1 did not occur`. */
+export function explainUntried({ group, tried, untried }: Coverage): string {
+  if (tried + untried.length === 0)
+    return group === 'leader' ? 'needs --replicas 2 and an election' : 'nothing to aim at';
+  const reasons = untried.map(({ reason }) => reason);
+  return [...new Set(reasons)]
+    .map((reason) => `${reasons.filter((one) => one === reason).length} ${reason}`)
+    .join(', ');
+}
+
+export function failureText(failure: Failure, replay: string | undefined): string {
+  const { faults, findings } = failure;
+  const shown = findings.slice(0, RUNNER_LIMITS.shownFindings);
+  const hint = hintFor(failure);
+  const accept = [...new Set(findings.map(nameOf))].flatMap((name) => ['--accept', name]);
+  return [
+    ...(faults.length === 0 ? ['Fault:   none'] : faults.map((fault) => `Fault:   ${describeDisturbance(fault)}`)),
+    ...shown.flatMap(({ kind, text, output = [] }) => [`Finding: ${kind}: ${text}`, ...quoted(output)]),
+    ...(findings.length > shown.length ? [`         and ${findings.length - shown.length} more`] : []),
+    ...(hint === undefined ? [] : [`Hint:    ${hint}`]),
+    ...(replay === undefined ? [] : [`Replay:  ${commandLine(['keelson', 'chaos', 'replay', replay])}`]),
+    ...(replay === undefined || faults.length === 0 ? [] : [`Accept:  ${commandLine(accept)}`]),
+  ].join('\n');
+}
+
+export const NOT_REPRODUCED =
+  'No run with a longer wait confirmed it: the program may be slow to recover, or have a rare race.';
 
 const quoted = (output: readonly string[]): readonly string[] =>
   excerpt(output, RUNNER_LIMITS.shownOutputLines).map((line) => `  | ${line}`);

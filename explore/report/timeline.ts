@@ -18,11 +18,13 @@ const FILTERS = [
   ['output', 'output', true],
   ['read', 'reads and watches', false],
   ['lease', 'leases', false],
-  ['early', 'steps before the first fault', false],
+  ['early', 'events before the first fault', false],
 ] as const;
 
 /** Time that is drawn after the last write, change or fault. The rest of a run is waiting. */
 const MARGIN_MS = 600;
+/** The list opens at the write before the first fault, but at most this many lines before it. */
+const LEAD_LINES = 5;
 
 /** Returns the picture and the list of a run's events. `id` makes the anchors unique on the page. */
 export function timelineHtml(timeline: Timeline, id: string): string {
@@ -36,10 +38,13 @@ export function timelineHtml(timeline: Timeline, id: string): string {
       `<input type="checkbox" class="${kind}" id="${id}${kind}"${isOn ? ' checked' : ''}><label for="${id}${kind}">${label}</label>`,
   );
   const firstFault = lines.findIndex(({ kind }) => kind === 'fault');
-  const start = lines.findLastIndex(({ kind }, i) => kind === 'step' && i < firstFault);
+  const start = Math.max(
+    firstFault - LEAD_LINES,
+    lines.findLastIndex(({ kind }, i) => kind === 'write' && i < firstFault),
+  );
   const rows = lines.map(
     ({ atMs, kind, source, text }, i) =>
-      `<div class="${kind}${i < start && kind !== 'step' ? ' early' : ''}" id="${id}l${i}"><time>${(atMs / 1000).toFixed(3)}</time><b>${escaped(source)}</b><span>${escaped(text)}</span></div>`,
+      `<div class="${kind}${i < start ? ' early' : ''}" id="${id}l${i}"><time>${(atMs / 1000).toFixed(3)}</time><b>${escaped(source)}</b><span>${escaped(text)}</span></div>`,
   );
   const omitted =
     timeline.omitted === 0 ? '' : `<p class="muted">${counted(timeline.omitted, 'later event')} not recorded.</p>`;

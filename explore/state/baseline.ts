@@ -1,8 +1,10 @@
+import { assert } from '../../base/assert.ts';
 import type { Finding } from '../finding.ts';
 import { describeDifference } from './difference.ts';
 import {
   differingPaths,
   type Entry,
+  isList,
   isObject,
   type JsonObject,
   type Path,
@@ -10,10 +12,23 @@ import {
   valueAt,
   without,
 } from './entry.ts';
-import type { IgnoreRule } from './ignore.ts';
-import { type Normal, normalize, sorted } from './normalize.ts';
+import { glob, type IgnoreRule } from './ignore.ts';
+import { findReplaced } from './lifetimes.ts';
+import { type Groups, type Normal, normalize, sorted } from './normalize.ts';
+import { RandomValues } from './random-values.ts';
 
-type Groups = ReadonlyMap<string, readonly Normal[]>;
+/** The last state of a run that matched the baseline. */
+export interface Checkpoint {
+  readonly step: number;
+  readonly snapshot: Snapshot;
+}
+
+interface Step {
+  readonly groups: Groups;
+  /** The ids whose number of entries differs between the runs. */
+  readonly uncertain: ReadonlySet<string>;
+  readonly random: RandomValues;
+}
 
 /** The states that undisturbed runs reached after each step. Whatever differs between those runs is not compared. */
 export class Baseline {
@@ -24,32 +39,66 @@ export class Baseline {
   readonly #constantNames = new Set<string>();
   /** By id: the paths whose values differ between the runs. */
   readonly #varying = new Map<string, Set<string>>();
-  readonly #steps: readonly { readonly groups: Groups; readonly uncertain: ReadonlySet<string> }[];
+  readonly #steps: readonly Step[];
+  /** By run and step. */
+  readonly #runs: readonly (readonly Groups[])[];
+  /** The kinds whose conditions record the way to a state. */
+  readonly #withHistory: readonly string[];
+  readonly #renewed: ReadonlySet<string>;
 
-  /** `runs` has a snapshot per step for each run. The first run is complete; others may end early. */
-  constructor(runs: readonly (readonly Snapshot[])[], ignore: readonly IgnoreRule[]) {
-    this.#ignore = ignore;
+  /**
+   * `runs` has a snapshot per step for each run. The first run is complete; others may end early.
+   * `startup` has the keys that the program wrote when the first run started; it may renew them at any start.
+   */
+  constructor(
+    runs: readonly (readonly Snapshot[])[],
+    ignore: readonly IgnoreRule[],
+    startup: ReadonlySet<string> = new Set(),
+  ) {
+    this.#withHistory = [...new Set(runs.flat(2).flatMap((entry) => (hasHistory(entry) ? entry.kind : [])))];
+    const [name, field] = [glob('*'), glob('status.conditions')];
+    this.#ignore = [...ignore, ...this.#withHistory.map((kind) => ({ kind: glob(kind), name, field }))];
     const steps = (runs[0] ?? []).map((_, step) => runs.flatMap((run) => run.slice(step, step + 1)));
     // Names often contain the name of their namespace.
     const kinds = new Set(['Namespace', ...steps.flat(2).map(({ kind }) => kind)]);
     for (const snapshots of steps) this.#learnNames(snapshots, kinds);
-    this.#steps = steps.map((snapshots) => this.#learnFields(snapshots.map((snapshot) => this.#grouped(snapshot))));
+    this.#runs = runs.map((run) => run.map((snapshot) => this.#grouped(snapshot)));
+    this.#steps = steps.map((_, step) => {
+      const ofStep = this.#runs.flatMap((run) => run.slice(step, step + 1));
+      return { ...this.#learnFields(ofStep), random: new RandomValues(ofStep) };
+    });
+    const first = [...(this.#steps[0]?.groups.values() ?? [])].flat();
+    const renewed = first.filter(({ kind, entry }) => startup.has(entry.key) && !kind.startsWith('PersistentVolume'));
+    this.#renewed = new Set(renewed.map(({ id }) => id));
   }
 
-  /** Returns the differences between a snapshot and the undisturbed runs after the same step. */
-  compare(step: number, snapshot: Snapshot): readonly Finding[] {
-    const { groups, uncertain } = this.#steps[step] ?? { groups: new Map(), uncertain: new Set() };
+  /** Returns the differences between a snapshot and the undisturbed runs after the same step, and the losses since. */
+  compare(step: number, snapshot: Snapshot, since?: Checkpoint): readonly Finding[] {
+    const expected = this.#steps[step];
+    assert(expected !== undefined, 'the first undisturbed run has every step');
+    const { groups, uncertain, random } = expected;
     const found = this.#grouped(snapshot);
-    return [...new Set([...groups.keys(), ...found.keys()])].flatMap((id) => {
+    const differences = [...new Set([...groups.keys(), ...found.keys()])].flatMap((id) => {
       if (uncertain.has(id)) return [];
       return describeDifference(this.#stable(groups.get(id) ?? []), this.#stable(found.get(id) ?? [])) ?? [];
     });
+    if (since === undefined) return [...differences, ...random.compare(found)];
+    const from = new Map([...this.#grouped(since.snapshot)].filter(([id]) => !this.#renewed.has(id)));
+    const usual = this.#runs.flatMap(({ [since.step]: start, [step]: to }) => (start && to ? { from: start, to } : []));
+    const actual = { from, to: found };
+    return [
+      ...findReplaced(usual, actual),
+      ...differences,
+      ...random.compare(found),
+      ...random.findRegenerated(usual, actual),
+    ];
   }
 
   /** Lists the names and fields that are not compared because they differ between undisturbed runs. */
   varying(): readonly string[] {
     const title = (id: string): string => id.replace(/\.\S* \/?/, ' ');
     return [
+      ...this.#withHistory.map((kind) => `${kind}: status.conditions (a history)`),
       ...[...this.#prefixes].flatMap(([kind, prefixes]) => prefixes.map((prefix) => `${kind} ${prefix}*: the name`)),
       ...new Set(this.#steps.flatMap(({ uncertain }) => [...uncertain].map((id) => `${title(id)}: whether it exists`))),
       ...[...this.#varying].map(([id, paths]) => `${title(id)}: ${[...paths].join(', ')}`),
@@ -125,6 +174,11 @@ export class Baseline {
     if (paths === undefined) return inOrder(group);
     return inOrder(group.map((normal) => ({ ...normal, body: without(normal.body, (path) => paths.has(path)) })));
   }
+}
+
+function hasHistory({ body }: Entry): boolean {
+  const conditions = valueAt(body, 'status', 'conditions');
+  return isList(conditions) && new Set(conditions.map((one) => valueAt(one, 'type'))).size < conditions.length;
 }
 
 const inOrder = (group: readonly Normal[]): readonly Normal[] =>

@@ -63,7 +63,10 @@ export const isObject = (value: Json | undefined): value is JsonObject =>
   typeof value === 'object' && value !== null && !isList(value);
 
 export function valueAt(value: Json | undefined, ...path: readonly string[]): Json | undefined {
-  return path.reduce((at, field) => (isObject(at) && Object.hasOwn(at, field) ? at[field] : undefined), value);
+  return path.reduce((at, field) => {
+    if (isList(at)) return at[Number(field)];
+    return isObject(at) && Object.hasOwn(at, field) ? at[field] : undefined;
+  }, value);
 }
 
 /** Returns the string at a path, or '' if there is none. */
@@ -101,3 +104,9 @@ export function without(object: JsonObject, isDropped: (path: string) => boolean
     }),
   );
 }
+
+/** The annotation in which older versions of client-go keep the lock of an election. */
+export const LOCK_ANNOTATION = 'control-plane.alpha.kubernetes.io/leader';
+
+/** Reports whether an entry is a ConfigMap or an Endpoints object that serves as a Lease. */
+export const isLock = ({ body }: Entry): boolean => textAt(body, 'metadata', 'annotations', LOCK_ANNOTATION) !== '';

@@ -1,4 +1,4 @@
-import { type Entry, type JsonObject, textAt, valueAt, without } from './entry.ts';
+import { type Entry, isLock, type JsonObject, textAt, valueAt, without } from './entry.ts';
 
 /** Objects, or one field of them, that are left out of comparisons. */
 export interface IgnoreRule {
@@ -15,7 +15,9 @@ export function parseIgnoreRule(text: string): IgnoreRule | undefined {
 }
 
 export const literally = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
-const glob = (text: string, flags = ''): RegExp => new RegExp(`^${text.split('*').map(literally).join('.*')}$`, flags);
+/** Returns the pattern of a text in which `*` matches anything. */
+export const glob = (text: string, flags = ''): RegExp =>
+  new RegExp(`^${text.split('*').map(literally).join('.*')}$`, flags);
 
 /** Records of what happened on the way, and allocations of the control plane. By `Kind.group`. */
 const IGNORED_KINDS: ReadonlySet<string> = new Set([
@@ -31,7 +33,7 @@ const IGNORED_KINDS: ReadonlySet<string> = new Set([
 
 /** Returns the part of an entry that is compared, or undefined if the whole entry is ignored. */
 export function comparedPart(entry: Entry, rules: readonly IgnoreRule[]): JsonObject | undefined {
-  if (isAlwaysIgnored(entry)) return undefined;
+  if (isAlwaysIgnored(entry) || isLock(entry)) return undefined;
   const matching = rules.filter((rule) => matches(rule, entry));
   if (matching.some(({ field }) => field === undefined)) return undefined;
   if (matching.length === 0) return entry.body;

@@ -22,6 +22,9 @@ export interface Normal {
   readonly entry: Entry;
 }
 
+/** The entries of a snapshot by `id`. */
+export type Groups = ReadonlyMap<string, readonly Normal[]>;
+
 export interface NormalizeOptions {
   readonly ignore: readonly IgnoreRule[];
   /** Returns the constant prefix of a name that the program generates itself, or undefined for other names. */
@@ -45,7 +48,7 @@ export function normalize(snapshot: Snapshot, { ignore, prefixOf }: NormalizeOpt
 }
 
 const DROPPED =
-  /^metadata\.(?:uid|generation|creationTimestamp|managedFields|annotations\.(?:deployment\.kubernetes\.io\/revision.*|endpoints\.kubernetes\.io\/last-change-trigger-time))$|(?:^|\.)resourceVersion$/;
+  /^metadata\.(?:uid|generation|creationTimestamp|managedFields|annotations\.(?:simulation\.keelson\/(?:from-file|max-delay-seconds)|deployment\.kubernetes\.io\/revision.*|endpoints\.kubernetes\.io\/last-change-trigger-time))$|(?:^|\.)resourceVersion$/;
 
 /** Fields of built-in kinds that depend on the order of events. */
 const DROPPED_BY_KIND: ReadonlyMap<string, RegExp> = new Map([
@@ -65,8 +68,17 @@ const UNORDERED: ReadonlySet<string> = new Set([
   'addresses',
 ]);
 
+const DATE_TIME = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z| ?[+-]\d\d:?\d\d(?: \w+ m=\+[\d.]+)?)?/g;
+const UNIX_TIME = /\b\d{10}(?:\.\d+|(?:\d{3}){0,3})\b/g;
+const DAY_SECONDS = 86_400;
+
+const isRecent = (digits: string): boolean => Math.abs(Number(digits.slice(0, 10)) - Date.now() / 1000) < DAY_SECONDS;
+
+/** Replaces dates with a time, and Unix times within a day of now, with a constant. */
+export const withoutTimes = (text: string): string =>
+  text.replace(DATE_TIME, '<time>').replace(UNIX_TIME, (digits) => (isRecent(digits) ? '<time>' : digits));
+
 const PATTERNS: readonly (readonly [RegExp, string])[] = [
-  [/\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z| ?[+-]\d\d:?\d\d)?/g, '<time>'],
   [/[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g, '<uid>'],
   [/kube-api-access-\w{5}/g, 'kube-api-access-*'],
   [/\breplica-\d\b/g, '<replica>'],
@@ -85,7 +97,8 @@ function replacer(snapshot: Snapshot, prefixOf: NormalizeOptions['prefixOf']): (
   const mention = new RegExp(`(?<![a-zA-Z0-9])(?:${words.map(literally).join('|') || '(?!)'})(?![a-zA-Z0-9])`, 'g');
   const named = (text: string): string =>
     text.replace(mention, (word) => (addresses.has(word) ? '<ip>' : `${named(prefixes.get(word) ?? '')}*`));
-  return (text) => PATTERNS.reduce((done, [pattern, constant]) => done.replace(pattern, constant), named(text));
+  return (text) =>
+    PATTERNS.reduce((done, [pattern, constant]) => done.replace(pattern, constant), withoutTimes(named(text)));
 }
 
 /** Returns the prefix of a name that the API server generated, or of an etcd key that ends with its lease's ID. */
@@ -119,6 +132,7 @@ function normalObject(object: JsonObject, context: Context): JsonObject {
 function normalValue(field: string, value: Json, context: Context): Json {
   if (field === 'observedGeneration') return value === context.generation ? '<current>' : '<outdated>';
   if (typeof value === 'string') return context.constant(value);
+  if (typeof value === 'number' && isRecent(String(value))) return '<time>';
   if (isObject(value)) return normalObject(value, context);
   if (!isList(value)) return value;
   const items = value.map((item) => normalValue('', item, context));

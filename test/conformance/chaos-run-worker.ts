@@ -1,5 +1,7 @@
 // A program under test that uses only the etcd API: it counts the jobs under /jobs/ and removes them.
 // With the argument `atomic` it does both in one transaction; otherwise a fault between them counts a job twice.
+// A second argument is a port to listen on.
+import { createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connectKvClient } from '../../client/grpc-client.ts';
 import {
@@ -9,6 +11,7 @@ import {
   EMPTY_RANGE_REQUEST,
 } from '../../proto/gen/etcd.ts';
 
+if (process.argv[3] !== undefined) createServer().listen(Number(process.argv[3]), '127.0.0.1');
 const kv = connectKvClient({ endpoints: (process.env['ETCD_ENDPOINTS'] ?? '').split(',') });
 
 async function first(key: string, rangeEnd = '') {

@@ -4,10 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import type { Finding } from '../../explore/finding.ts';
+import { freePorts } from '../../io/node/free-ports.ts';
 import { eventually, run, start } from '../kit/process.ts';
 import { comparable, linkPrograms, MAIN, skip, stepsOf } from './doc-steps.ts';
 
 const WORKER = join(import.meta.dirname, 'chaos-run-worker.js');
+/** These programs retry at once. */
+const BRIEF = ['--recovery-time', '2s', '--jobs', '2'];
 const timeoutMs = 540_000;
 
 interface Report {
@@ -22,7 +25,7 @@ describe('keelson chaos run', { skip, concurrency: 6 }, async () => {
   await cp('examples', join(folder, 'examples'), { recursive: true });
   const env = { PATH: `${await linkPrograms(folder)}:${process.env['PATH']}` };
   const chaos = async (...args: readonly string[]) =>
-    run(process.execPath, [MAIN, 'chaos', 'run', ...args], {
+    run(process.execPath, [MAIN, 'chaos', 'run', ...BRIEF, ...args], {
       cwd: await mkdtemp(join(folder, 'test-')),
       env,
       timeoutMs,
@@ -43,15 +46,15 @@ describe('keelson chaos run', { skip, concurrency: 6 }, async () => {
         assert.ok(answers[2 * i]?.split('\n').map(comparable).includes(comparable(line)), `${line}\n${stdout}`);
   });
 
-  for (const [bug, expected] of [
-    ['stale-delete', 'deleted: ConfigMap default/orders-data'],
-    ['no-fencing', 'two-leaders: the program'],
-    ['missed-delete', 'missing: Secret default/orders-password'],
-    ['double-create', 'duplicated: Secret default/orders-password-*'],
-    ['crash-on-410', 'exited: the program'],
+  for (const [bug, group, expected] of [
+    ['stale-delete', 'stale', 'deleted: ConfigMap default/orders-data'],
+    ['no-fencing', 'leader', 'two-leaders: the program'],
+    ['missed-delete', 'watch', 'missing: Secret default/orders-password'],
+    ['double-create', 'kill', 'duplicated: Secret default/orders-password-*'],
+    ['crash-on-410', 'watch', 'exited: the program'],
   ] as const)
     it(`finds the example's bug ${bug}, and reduces it to one fault`, async () => {
-      const flags = { ...env, CHAOS_FLAGS: `--report-dir ${bug} -o json` };
+      const flags = { ...env, CHAOS_FLAGS: `${BRIEF.join(' ')} --faults ${group} --report-dir ${bug} -o json` };
       const { code, stdout, stderr } = await run('examples/operator/chaos.sh', ['--bug', bug], {
         cwd: folder,
         env: flags,
@@ -74,7 +77,7 @@ describe('keelson chaos run', { skip, concurrency: 6 }, async () => {
     assert.match(stdout, /^Finding: different: Key \/total differs in value$/m);
   });
 
-  it('passes a correct program with a check', async () => {
+  it('passes a correct program with a check and a fixed port', async () => {
     const check = ['--check', 'test "$(etcdctl get /total --print-value-only)" = 1'];
     const { code, stdout, stderr } = await chaos(
       ...ETCD_TEST,
@@ -85,13 +88,18 @@ describe('keelson chaos run', { skip, concurrency: 6 }, async () => {
       process.execPath,
       WORKER,
       'atomic',
+      String(await freePorts(1)),
     );
     assert.equal(code, 0, stderr);
-    assert.match(stdout, /^PASSED: no failure in 1 run with 1 fault in /m);
+    assert.match(stdout, /^PASSED: no failure in 1 run with 1 fault in .*; 1 of \d+ systematic faults tried$/m);
+    assert.match(stdout, /^kill +1 +0$/m);
+    assert.match(stderr, /^making one run at a time/m);
   });
 
   for (const [args, message] of [
     [['--workload', 'true'], /^keelson: name the program after --/],
+    [['--workload', 'true', '--no-program', '--shard', '3/2'], /--shard: must be I\/N/],
+    [['--workload', 'etcdctl put /other x', '--', process.execPath, WORKER], /^keelson: inconclusive: /m],
     [
       ['--workload', 'true', '--', 'sh', '-c', 'echo oops; exit 3'],
       /^keelson: without any fault, the program exited with code 3.*\n {2}\| oops$/m,
@@ -101,8 +109,8 @@ describe('keelson chaos run', { skip, concurrency: 6 }, async () => {
       /^keelson: without any fault, --workload "echo oops; false" exited with code 1\n {2}\| oops$/m,
     ],
     [
-      ['--workload', 'true', '--recovery-time', '1s', '--step-timeout', '2s', '--', 'sleep', '600'],
-      /^keelson: the program sent no request within 2 s/m,
+      ['--workload', 'true', '--step-timeout', '3s', '--', 'sleep', '600'],
+      /^keelson: the program sent no request within 3 s/m,
     ],
   ] as const)
     it(`gives no verdict for ${args.join(' ')}`, async () => {

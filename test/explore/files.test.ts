@@ -13,10 +13,12 @@ import type { Failure, Verdict } from '../../explore/verdict.ts';
 const directory = mkdtempSync(join(tmpdir(), 'keelson-replay-'));
 after(() => rmSync(directory, { recursive: true }));
 
+writeFileSync(join(directory, 'operator.sh'), '');
+
 const MARKUP = '</pre><script>"&\u0007';
 const test = {
   directory,
-  program: ['sh', MARKUP],
+  program: ['sh', 'operator.sh', MARKUP],
   flags: new Map([
     ['workload', `echo 'a, ü'\0${MARKUP}`],
     ['replicas', '2'],
@@ -29,7 +31,20 @@ const failure: Failure = {
   run: 1,
   step: 2,
   isReproduced: true,
-  faults: [{ kind: 'kill', at: { step: 2, by: 'program', verb: 'create', resource: 'secrets', nth: 1 } }],
+  faults: [
+    {
+      kind: 'kill',
+      at: {
+        step: 2,
+        by: 'program',
+        verb: 'create',
+        resource: 'secrets',
+        nth: 1,
+        counts: 'changes',
+        object: '<script>',
+      },
+    },
+  ],
   findings: [
     { kind: 'different', subject: MARKUP, text: MARKUP, objects: { expected: 'a: 1', actual: `a: ${MARKUP}` } },
     { kind: 'exited', subject: MARKUP, text: MARKUP, output: [MARKUP] },
@@ -38,7 +53,7 @@ const failure: Failure = {
 };
 
 describe('a replay file', () => {
-  const text = replayText(test, failure);
+  const text = replayText(test, failure, join(directory, 'replay.json'));
   const read = (contents: string | Buffer) => {
     writeFileSync(join(directory, 'replay.json'), contents);
     return readReplay(join(directory, 'replay.json'));
@@ -52,9 +67,23 @@ describe('a replay file', () => {
   ] as const)
     it(`is read ${name}`, () => assert.deepEqual(read(contents), { test, faults: failure.faults }));
 
-  it('runs in the current directory on another machine', () => {
-    assert.equal(read(text.replace(directory, join(directory, 'absent'))).test.directory, process.cwd());
+  it('has no path of this checkout', () => {
+    const program = [join(directory, 'operator.sh')];
+    const file = JSON.parse(replayText({ ...test, program }, failure, join(directory, 'report', 'replay.json')));
+    assert.deepEqual([file.directory, file.program], ['..', ['./operator.sh']]);
   });
+
+  for (const [name, recorded, program, expected] of [
+    ['its directory if the files are only there', directory, 'operator.sh', directory],
+    ['the current directory on another machine', join(directory, 'absent'), 'operator.sh', process.cwd()],
+    ['the current directory if that is another checkout', directory, 'package.json', process.cwd()],
+    ['the current directory after it was moved', '..', 'make', process.cwd()],
+  ] as const)
+    it(`runs in ${name}`, () => {
+      writeFileSync(join(directory, 'package.json'), '');
+      const file = { ...JSON.parse(text), directory: recorded, program: [program] };
+      assert.equal(read(JSON.stringify(file)).test.directory, expected);
+    });
 
   for (const [contents, message] of [
     ['\n', /the file is empty/],
@@ -96,6 +125,10 @@ describe('the reports', () => {
     output: [MARKUP],
     runs,
     failures: [failure],
+    unconfirmed: [{ ...failure, isReproduced: false }],
+    accepted: [MARKUP],
+    baseline: [{ step: 1, durationMs: 1, writes: [MARKUP], error: MARKUP }],
+    coverage: [{ group: 'kill', tried: 1, untried: failure.faults.map((fault) => ({ fault, reason: 'not reached' })) }],
     notCompared: [MARKUP],
     durationMs: 1,
   };
@@ -117,7 +150,7 @@ describe('the reports', () => {
     assert.match(xml, /tests="2" failures="1" errors="0" skipped="0"/);
     assert.match(
       xml,
-      /name="run 1: SIGKILL right after the program's create of secrets in step 2" time="0.001"><failure /,
+      /name="run 1: SIGKILL right after the program's create of secrets in step 2 \(&lt;script&gt;\)" time="0.001"><failure /,
     );
   });
 });

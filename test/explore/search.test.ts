@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { describeDisturbance, parseDisturbance, type Trigger } from '../../explore/disturbance.ts';
+import { confirm } from '../../explore/confirm.ts';
+import { type Disturbance, describeDisturbance, parseDisturbance, type Trigger } from '../../explore/disturbance.ts';
 import { FAULT_GROUPS, randomRuns, systematicRuns, type Trace } from '../../explore/explore.ts';
 import { Leadership } from '../../explore/leadership.ts';
+import { Plan, type PlanOptions } from '../../explore/plan.ts';
 import { reduce } from '../../explore/reduce.ts';
+import type { TrialResult } from '../../explore/trial.ts';
 import type { RecordedRequest } from '../../inject/types.d.ts';
 import { key } from './entries.ts';
 
@@ -69,6 +72,21 @@ describe('the choice of runs', () => {
     assert.ok(runs.flat().some((one) => one.kind === 'hold-watch' && one.resource === 'secrets' && one.at.step === 2));
   });
 
+  it('ends the same watch at most twice in a run', () => {
+    const writes = [1, 2, 3, 4, 5].map((step) => write(step, 'workload', 'create', 'things'));
+    const expiries = systematicRuns({ ...TRACE, writes }, ['watch'])
+      .map((run) =>
+        run.filter(
+          (one) => one.kind === 'hold-watch' && one.resource === 'things' && one.ending === 'expire' && !one.through,
+        ),
+      )
+      .filter((run) => run.length > 0);
+    assert.deepEqual(
+      expiries.map((run) => run.length),
+      [2, 2, 1],
+    );
+  });
+
   it('uses only the chosen groups', () => {
     assert.deepEqual(
       new Set(
@@ -92,6 +110,81 @@ describe('the choice of runs', () => {
   it('yields faults that a replay file can hold', () => {
     for (const fault of runs.flat()) assert.deepEqual(parseDisturbance(JSON.parse(JSON.stringify(fault)), 2), fault);
   });
+});
+
+describe('a plan', () => {
+  /** Returns the untried faults after all runs, in each of which `fire` selects the faults that occur. */
+  function untriedOf(options: Partial<PlanOptions>, fire = (faults: readonly Disturbance[]) => faults) {
+    const plan = new Plan(TRACE, {
+      runs: undefined,
+      groups: FAULT_GROUPS,
+      seed: 1,
+      shard: { index: 1, count: 1 },
+      ...options,
+    });
+    for (let faults = plan.take(); faults !== undefined; faults = plan.take()) {
+      const fired = fire(faults);
+      plan.note(faults, { fired, step: fired.at(-1)?.at.step ?? 2, inconclusive: undefined });
+    }
+    return plan.coverage().flatMap(({ untried }) => untried);
+  }
+  const all = systematicRuns(TRACE, FAULT_GROUPS).flat();
+
+  it('gives each fault to one shard', () => {
+    const left = [1, 2].flatMap((index) => untriedOf({ shard: { index, count: 2 } }));
+    assert.deepEqual(left.map(({ fault }) => describeDisturbance(fault)).sort(), all.map(describeDisturbance).sort());
+  });
+
+  it('tries the later faults of a run that ended early', () =>
+    assert.deepEqual(
+      untriedOf({}, (faults) => faults.slice(0, 1)),
+      [],
+    ));
+
+  it('says why faults are untried', () => {
+    assert.deepEqual(
+      untriedOf({ runs: 1 }).map(({ reason }) => reason),
+      all.slice(2).map(() => 'not reached'),
+    );
+    assert.deepEqual(
+      untriedOf({}, () => []).map(({ reason }) => reason),
+      all.map(() => 'did not occur'),
+    );
+  });
+});
+
+describe('confirming a finding', () => {
+  const [faults = []] = systematicRuns(TRACE, ['kill']);
+  const resultOf = (fired: readonly Disturbance[], fails: boolean) => {
+    const result: Partial<TrialResult> = {
+      fired,
+      step: 2,
+      findings: fails ? [{ kind: 'missing', subject: 'a', text: '' }] : [],
+    };
+    return result as TrialResult;
+  };
+  for (const jobs of [1, 2])
+    for (const [name, cause, isUpheld, expected] of [
+      ['that the last fault causes', faults[1], true, [faults[1]]],
+      ['that an earlier fault causes', faults[0], true, [faults[0]]],
+      ['that a longer wait resolves', undefined, true, undefined],
+      ['that the control run has too', faults[1], false, undefined],
+    ] as const)
+      it(`${name}, with --jobs ${jobs}`, async () => {
+        let isCompared = true;
+        let confirmed: TrialResult | undefined;
+        const runPatiently = async (fired: readonly Disturbance[]) =>
+          resultOf(fired, isCompared && fired.some((one) => one === cause));
+        const control = async () => {
+          isCompared = await Promise.resolve(isUpheld);
+          return isUpheld;
+        };
+        const onConfirmed = (result: TrialResult): void => {
+          confirmed = result;
+        };
+        await confirm({ jobs, runPatiently, control }, resultOf(faults, true), { report: () => {}, onConfirmed });
+        assert.deepEqual(confirmed?.fired, expected);
+      });
 });
 
 describe('reduction', () => {

@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { Activity } from '../../explore/activity.ts';
+import { Repetitions } from '../../explore/heartbeats.ts';
 import { Redactor } from '../../explore/redact.ts';
 import { Baseline } from '../../explore/state/baseline.ts';
 import type { Entry, JsonObject, Snapshot } from '../../explore/state/entry.ts';
 import { parseIgnoreRule } from '../../explore/state/ignore.ts';
+import { Timeline } from '../../explore/timeline.ts';
 import { key, object } from './entries.ts';
 
 const map = (name: string, data: JsonObject = {}, metadata: JsonObject = {}): Entry =>
@@ -56,6 +59,7 @@ describe('comparing a state with two undisturbed runs', () => {
       ['different: Thing default/t differs in status.observedGeneration'],
     ],
     ['another generation', same([ready(1, 1)], [ready(3, 3)]), []],
+    ['a history of conditions', same([conditions('A', 'B', 'A')], [conditions('Error', 'A')]), []],
     ['the order of conditions', same([conditions('A', 'B')], [conditions('B', 'A')]), []],
     [
       'times in texts',
@@ -160,4 +164,78 @@ describe('comparing a state with two undisturbed runs', () => {
     for (const value of ['first-token', 'second-token'])
       assert.ok(!shown.includes(value) && !shown.includes(btoa(value)));
   });
+});
+
+describe('data loss', () => {
+  const secret = (password: string): Entry => object('Secret', { name: 's' }, { data: { password: btoa(password) } });
+  const copies = (password: string, copy = password): Snapshot => [
+    secret(password),
+    map('a', { url: `db://${copy}@db` }),
+  ];
+  const born = (kind: string, createRevision: number): Snapshot => [
+    { ...object(kind, { name: 'a' }, {}), createRevision },
+  ];
+  const kept = (value: string) => [copies(value), copies(value)];
+  const lives = (kind: string, last: number) => () => [born(kind, 1), born(kind, last)];
+
+  for (const [name, usual, [before = [], after = []], expected] of [
+    ['another password', kept, kept('third-value'), []],
+    ['a copy that differs', kept, [[], copies('third-value', 'other-value')], ['diverged: ConfigMap default/a']],
+    ['an empty password', kept, [[], copies('')], ['different: Secret default/s']],
+    ['a new password', kept, [copies('third-value'), copies('other-value')], ['regenerated: Secret default/s']],
+    [
+      'a usual rotation',
+      (value: string) => [copies(`old-${value}`), copies(value)],
+      [copies('third-value'), copies('other-value')],
+      [],
+    ],
+    [
+      'a new claim',
+      lives('PersistentVolumeClaim', 1),
+      lives('PersistentVolumeClaim', 2)(),
+      ['deleted: PersistentVolumeClaim default/a'],
+    ],
+    ['a claim that is always replaced', lives('PersistentVolumeClaim', 2), lives('PersistentVolumeClaim', 3)(), []],
+    ['a new Pod', lives('Pod', 1), lives('Pod', 2)(), []],
+  ] as const)
+    it(name, () => {
+      const baseline = new Baseline([usual('first-value'), usual('second-value')], []);
+      const findings = baseline.compare(1, after, { step: 0, snapshot: before });
+      assert.deepEqual(
+        findings.map(({ kind, subject }) => `${kind}: ${subject}`),
+        expected,
+      );
+    });
+});
+
+describe('changes that are no work', () => {
+  const holding = (x: string | number | undefined) => map('a', { x }, { uid: 'a' });
+  const lock = (record: string) =>
+    map('a', {}, { annotations: { 'control-plane.alpha.kubernetes.io/leader': record } });
+  for (const [name, before, after, changes] of [
+    ['a renewed time', holding('2026-01-01T00:00:00Z'), holding('2026-01-01T00:00:01Z'), 0],
+    ['a renewed Unix time', holding(Date.now()), holding(Date.now() + 500), 0],
+    ['a lock', lock('{"leaderTransitions":1}'), lock('{"leaderTransitions":2}'), 0],
+    ['but not a first time', holding(undefined), holding('2026-01-01T00:00:00Z'), 1],
+    ['but not a size', holding(2 ** 30), holding(2 ** 32), 1],
+  ] as const)
+    it(name, () => {
+      const activity = new Activity(new Timeline(), []);
+      activity.noteChange({ before, after, revision: 2 });
+      assert.equal(activity.changes, changes);
+    });
+
+  for (const [periodMs, expected] of [
+    [4000, ['data.count']],
+    [50, []],
+  ] as const)
+    it(`a counter that changes every ${periodMs} ms`, () => {
+      const [repetitions, entry] = [new Repetitions(), map('a')];
+      for (const atMs of [0, 1, 2]) repetitions.note(entry, 'data.phase', atMs);
+      for (let atMs = 3; atMs < 30_000; atMs += periodMs) repetitions.note(entry, 'data.count', atMs);
+      assert.deepEqual(
+        repetitions.heartbeats(30_000).map(({ path }) => path),
+        expected,
+      );
+    });
 });

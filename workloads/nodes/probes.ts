@@ -21,16 +21,18 @@ const NEVER = Number.POSITIVE_INFINITY;
  */
 export function probed(
   { startupProbe, readinessProbe, livenessProbe }: Container,
-  overrides: Pick<Overrides, 'ready' | 'readyMs'>,
+  overrides: Pick<Overrides, 'ready' | 'readyMs' | 'maxDelayMs'>,
 ): Probed {
   const isSet = overrides.readyMs !== undefined || overrides.ready === true;
   if (!isSet && startupProbe !== undefined && fails(startupProbe))
     return { startedMs: NEVER, readyMs: NEVER, killedMs: failedMs(startupProbe, 0) };
-  const startedMs = Math.min(succeededMs(startupProbe, 0), overrides.readyMs ?? NEVER);
+  const startedMs = Math.min(succeededMs(startupProbe, 0), overrides.readyMs ?? overrides.maxDelayMs);
   const isUnready = overrides.ready === false || (!isSet && readinessProbe !== undefined && fails(readinessProbe));
   return {
     startedMs,
-    readyMs: isUnready ? NEVER : (overrides.readyMs ?? succeededMs(readinessProbe, startedMs)),
+    readyMs: isUnready
+      ? NEVER
+      : (overrides.readyMs ?? Math.min(succeededMs(readinessProbe, startedMs), overrides.maxDelayMs)),
     killedMs: livenessProbe !== undefined && fails(livenessProbe) ? failedMs(livenessProbe, startedMs) : NEVER,
   };
 }

@@ -63,6 +63,7 @@ const TYPES = new Map<string, Type<unknown>>([
   ['exit-code', WHOLE],
   ['restart-seconds', SECONDS],
   ['stop-seconds', SECONDS],
+  ['max-delay-seconds', SECONDS],
   ['image-error', TEXT],
   ['ignore-missing', SWITCH],
   ['cpu', QUANTITY],
@@ -119,8 +120,10 @@ export interface Behaviour {
 export const behaviourOf = (pod: Pod): Behaviour => ({
   startMs: read(SECONDS, textOf(pod, 'start-seconds')) ?? 300,
   restartMs: read(SECONDS, textOf(pod, 'restart-seconds')) ?? 10_000,
-  stopMs: read(SECONDS, textOf(pod, 'stop-seconds')) ?? 300 + preStopMs(pod),
+  stopMs: read(SECONDS, textOf(pod, 'stop-seconds')) ?? 300 + Math.min(preStopMs(pod), maxDelayMs(pod)),
 });
+
+const maxDelayMs = (pod: Pod): number => read(SECONDS, textOf(pod, 'max-delay-seconds')) ?? Number.POSITIVE_INFINITY;
 
 /** Returns the time that the longest `preStop` hook of a running container takes. */
 function preStopMs(pod: Pod): number {
@@ -138,6 +141,8 @@ export interface Overrides {
   readonly ready: boolean | undefined;
   /** The time from running to ready. */
   readonly readyMs: number | undefined;
+  /** The longest time that probes take to succeed. */
+  readonly maxDelayMs: number;
   readonly runMs: number | undefined;
   readonly exitCode: number | undefined;
   /** The reason why the image cannot be pulled. */
@@ -160,6 +165,7 @@ export function overridesOf(
   return {
     ready: current('ready', SWITCH),
     readyMs: current('ready-seconds', SECONDS),
+    maxDelayMs: maxDelayMs(pod),
     runMs: current('run-seconds', RUN_TIME),
     exitCode: current('exit-code', WHOLE),
     imageError: (textOf(pod, `image-error.${name}`) ?? textOf(pod, 'image-error')) || undefined,

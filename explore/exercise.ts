@@ -1,0 +1,64 @@
+import { CannotTest } from './finding.ts';
+import type { Settings } from './settings.ts';
+import type { Line } from './timeline.ts';
+import type { TrialResult } from './trial.ts';
+import { counted, type StepSummary, seconds } from './verdict.ts';
+
+/** An error as klog, zap, slog and logrus print it. */
+const LOGGED_ERROR = /^E\d{4} |\bERROR\b|level"?[=:] ?"?error|Reconciler error|^\w*Error: /;
+/** Conflicts and absent objects are routine. */
+const REJECTED = /→ (?:400|401|403|422|5\d\d)$/;
+
+/** Returns what the program did in each step of an undisturbed run. */
+export function summarize({ trace, pace, timeline }: TrialResult, { settleMs }: Settings): readonly StepSummary[] {
+  const starts = timeline.lines.filter(({ kind }) => kind === 'step');
+  const errors = timeline.lines.filter(isError);
+  return pace.map(({ workMs }, step) => {
+    const [fromMs, toMs] = [(starts[step]?.atMs ?? 0) + workMs + settleMs, starts[step + 1]?.atMs ?? Infinity];
+    const lasting = errors.filter(({ atMs }) => atMs > fromMs && atMs < toMs);
+    const own = trace.writes.filter((write) => write.step === step && write.by === 'program');
+    return {
+      step,
+      durationMs: Math.round(workMs),
+      writes: own.map(({ verb, resource }) => `${verb} ${resource}`),
+      error: lasting.length > 1 ? lasting.at(-1)?.text : undefined,
+    };
+  });
+}
+
+const isError = ({ kind, source, text }: Line): boolean =>
+  source.startsWith('replica-') && (kind === 'output' ? LOGGED_ERROR : REJECTED).test(text);
+
+/** Returns a line such as `step 1: 3 writes in 0.4 s: create secrets, update databases`, and another for an error. */
+export function describeStep({ step, durationMs, writes, error }: StepSummary): string {
+  const what = `${counted(writes.length, 'write')} in ${seconds(durationMs)}: ${[...new Set(writes)].join(', ')}`;
+  const failing = error === undefined ? '' : `\n    keeps failing: ${error.slice(0, SHOWN_ERROR_LENGTH)}`;
+  return `${step === 0 ? 'start' : `step ${step}`}: ${writes.length === 0 ? 'no writes' : what}${failing}`;
+}
+
+const SHOWN_ERROR_LENGTH = 400;
+
+/** Checks that an undisturbed run made the program work. A `--check` may test work elsewhere. Errors: CannotTest. */
+export function checkExercised(run: TrialResult, settings: Settings): void {
+  if (settings.replicas === 0 || settings.check.length > 0) return;
+  const { writes } = run.trace;
+  const given = new Set(writes.filter(({ by }) => by === 'workload').map(({ resource }) => resource));
+  const own = writes.filter(({ by, step }) => by === 'program' && (step > 0 || given.size === 0));
+  const output = run.timeline.lines
+    .filter((line) => isError(line) || (line.kind === 'output' && line.source.startsWith('replica-')))
+    .map(({ text }) => text);
+  if (own.length === 0)
+    throw new CannotTest(
+      'inconclusive: the workload makes the program change nothing; if it works outside the cluster, add a --check',
+      output,
+    );
+  const error = summarize(run, settings).find((one) => one.step > 0 && one.error !== undefined)?.error;
+  const onlyMarks = own.every(
+    ({ verb, resource }) => /update|patch/.test(verb) && given.has(resource.replace(/\/.*/, '')),
+  );
+  if (error !== undefined && onlyMarks)
+    throw new CannotTest(
+      'inconclusive: without any fault, the program keeps failing and creates nothing; if that is intended, add a --check',
+      [error],
+    );
+}

@@ -1,0 +1,76 @@
+import { identityOf, type Trigger } from './disturbance.ts';
+import type { Trace } from './explore.ts';
+import type { Heartbeat } from './heartbeats.ts';
+import { Baseline } from './state/baseline.ts';
+import type { Entry, Snapshot } from './state/entry.ts';
+import type { IgnoreRule } from './state/ignore.ts';
+
+/** The durations of a step. */
+export interface Pace {
+  readonly commandMs: number;
+  /** From its start to its last change. */
+  readonly workMs: number;
+  /** The longest pause before a change. */
+  readonly gapMs: number;
+}
+
+interface Behavior {
+  readonly trace: Trace;
+  /** By step. */
+  readonly pace: readonly Pace[];
+  /** The resources that the program watches once it has started. */
+  readonly firstWatches: readonly string[];
+  /** Whether etcd keys with leases act as a lock: no replica wrote while another held them. */
+  readonly electsByKey: boolean;
+}
+
+/** What one run did. */
+export interface Recording extends Behavior {
+  /** The state after each step, from step 0. */
+  readonly snapshots: readonly Snapshot[];
+  /** The store's revision before the program started. */
+  readonly setupRevision: number;
+  readonly heartbeats: readonly Heartbeat[];
+}
+
+/** What undisturbed runs have in common. */
+export interface Reference extends Behavior {
+  readonly baseline: Baseline;
+  readonly secrets: readonly Entry[];
+}
+
+/** Combines undisturbed runs. The first is complete; others may end early. */
+export function referenceOf(runs: readonly [Recording, ...Recording[]], ignore: readonly IgnoreRule[]): Reference {
+  const [first] = runs;
+  const complete = runs.filter(({ snapshots }) => snapshots.length === first.snapshots.length);
+  const startup = first.snapshots[0]?.filter(({ modRevision }) => modRevision > first.setupRevision);
+  const longest = (step: number, field: keyof Pace): number =>
+    Math.max(...runs.map(({ pace }) => pace[step]?.[field] ?? 0));
+  return {
+    baseline: new Baseline(
+      runs.map(({ snapshots }) => snapshots),
+      ignore,
+      new Set(startup?.map(({ key }) => key)),
+    ),
+    secrets: first.snapshots.flat().filter(({ kind }) => kind === 'Secret'),
+    trace: { ...first.trace, writes: commonWrites(first, complete) },
+    pace: first.pace.map((_, i) => ({
+      commandMs: longest(i, 'commandMs'),
+      workMs: longest(i, 'workMs'),
+      gapMs: longest(i, 'gapMs'),
+    })),
+    firstWatches: first.firstWatches,
+    electsByKey: complete.every(({ electsByKey }) => electsByKey),
+  };
+}
+
+/** Returns the writes that all runs made. A write keeps its name only if that is the same in all. */
+function commonWrites(first: Recording, runs: readonly Recording[]): readonly Trigger[] {
+  const known = runs.map(({ trace }) => new Map(trace.writes.map((write) => [identityOf(write), write])));
+  return first.trace.writes.flatMap((write) => {
+    const { name, ...unnamed } = write;
+    const same = known.map((ofRun) => ofRun.get(identityOf(write)));
+    if (same.includes(undefined)) return [];
+    return same.every((other) => other?.name === name) ? write : unnamed;
+  });
+}

@@ -1,0 +1,97 @@
+import type { Finding } from '../finding.ts';
+import { RUNNER_LIMITS } from '../limits.ts';
+import { differingPaths, ETCD_KEY, type Path, textAt, titleOf, valueAt } from './entry.ts';
+import { type Interval, isReplaceable } from './lifetimes.ts';
+import { type Groups, type Normal, withoutTimes } from './normalize.ts';
+
+/** A field of an object. */
+interface Place {
+  readonly object: Normal;
+  readonly path: Path;
+}
+
+/** Shorter values can be equal by chance. */
+const MIN_LENGTH = 6;
+/** Identities and messages, which may name a predecessor, and lists whose order varies. */
+const INCIDENTAL = /^metadata\.(?!annotations|labels)|\bconditions\.|uid$/i;
+
+/** What holds in all undisturbed runs, after one step, for values that differ in each of them, such as passwords. */
+export class RandomValues {
+  readonly #places: readonly Place[];
+  /** Pairs of which the second contains the first. */
+  readonly #copies: readonly (readonly [Place, Place])[];
+
+  constructor(runs: readonly Groups[]) {
+    const names = new Set([...(runs[0]?.values() ?? [])].flat().map(({ entry }) => entry.name));
+    const isRandom = (value: string): boolean =>
+      value.length >= MIN_LENGTH &&
+      withoutTimes(value) === value &&
+      !names.has(value) &&
+      !/^\d+(?:\.\d+){3}/.test(value);
+    const found = differingPlaces(runs)
+      .map((place) => ({ place, values: runs.map((run) => read(run, place) ?? '') }))
+      .filter(({ values }) => new Set(values).size === runs.length && values.every(isRandom))
+      .slice(0, RUNNER_LIMITS.maxRandomValues);
+    this.#places = found.map(({ place }) => place);
+    this.#copies = found.flatMap((source, i) =>
+      found
+        .filter(({ values }, k) => k > i || values[0] !== source.values[0])
+        .filter(({ values }) => source.values.every((value, run) => values[run]?.includes(value)))
+        .map(({ place }) => [source.place, place] as const),
+    );
+  }
+
+  /** Reports values that are absent, and copies that differ. */
+  compare(groups: Groups): readonly Finding[] {
+    const absent = this.#places.filter((place) => read(groups, place) === '');
+    const diverged = this.#copies.filter(([source, copy]) => {
+      const [value, text] = [read(groups, source), read(groups, copy)];
+      return value && text && !text.includes(value);
+    });
+    return [
+      ...absent.map((place) => findingOf('different', place, 'is empty or absent')),
+      ...diverged.map(([{ object, path }, copy]) =>
+        findingOf(
+          'diverged',
+          copy,
+          `does not match ${path.join('.')} of ${titleOf(object)}, as it does without faults`,
+        ),
+      ),
+    ];
+  }
+
+  /** Reports values of Secrets that have changed, although they stay in the same steps of each undisturbed run. */
+  findRegenerated(usual: readonly Interval[], actual: Interval): readonly Finding[] {
+    const stays = ({ from, to }: Interval, place: Place): boolean => read(from, place) === read(to, place);
+    return this.#places
+      .filter((place) => isSecret(place) && read(actual.from, place) && read(actual.to, place))
+      .filter((place) => !stays(actual, place) && usual.every((interval) => stays(interval, place)))
+      .map((place) => findingOf('regenerated', place, 'has a new random value, but keeps its value without faults'));
+  }
+}
+
+/** Returns the fields that differ between the first two runs, apart from ignored ones. */
+function differingPlaces([first, second]: readonly Groups[]): readonly Place[] {
+  return [...(first ?? [])].flatMap(([id, [object]]) => {
+    const [other] = second?.get(id) ?? [];
+    if (object === undefined || other === undefined) return [];
+    if (object.kind === ETCD_KEY ? object.entry.lease !== 0n : isReplaceable(object)) return [];
+    return differingPaths(object.entry.body, other.entry.body)
+      .filter((path) => valueAt(object.body, ...path) !== undefined && !INCIDENTAL.test(path.join('.')))
+      .map((path) => ({ object, path }));
+  });
+}
+
+const isSecret = ({ object, path }: Place): boolean => object.kind === 'Secret' && path[0] === 'data';
+
+/** Returns the decoded value, or undefined unless exactly one object has the id. */
+function read(groups: Groups, place: Place): string | undefined {
+  const group = groups.get(place.object.id);
+  if (group?.length !== 1) return undefined;
+  const text = textAt(group[0]?.entry.body, ...place.path);
+  return isSecret(place) || place.path.at(-1) === 'caBundle' ? Buffer.from(text, 'base64').toString('latin1') : text;
+}
+
+function findingOf(kind: Finding['kind'], { object, path }: Place, problem: string): Finding {
+  return { kind, subject: titleOf(object), text: `${path.join('.')} of ${titleOf(object)} ${problem}` };
+}
