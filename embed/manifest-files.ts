@@ -7,26 +7,36 @@ const KUSTOMIZATION = /^(?:kustomization\.ya?ml|Kustomization)$/;
 /** Fields of a kustomization that change no object. */
 const UNDERSTOOD = ['apiVersion', 'kind', 'metadata', 'resources', 'configurations'];
 
+export interface ReadOptions {
+  /** Builds a kustomization, given its file. Without it, only `resources` are supported. */
+  readonly build?: (file: string) => Promise<readonly object[]>;
+  /** The real paths that are being read. */
+  readonly parents?: readonly string[];
+}
+
 /**
  * Reads manifests from files and from folders with their sub-folders, in the order of their names. A folder with a
  * kustomization stands for the `resources` that it lists. Errors: one line that names the file.
  */
-export async function readManifests(paths: readonly string[], parents: readonly string[] = []): Promise<object[]> {
+export async function readManifests(paths: readonly string[], options: ReadOptions = {}): Promise<object[]> {
   const found: (readonly object[])[] = [];
-  for (const path of paths) found.push(await manifestsAt(path, parents));
+  for (const path of paths) found.push(await manifestsAt(path, options));
   return found.flat();
 }
 
-async function manifestsAt(path: string, parents: readonly string[]): Promise<readonly object[]> {
+async function manifestsAt(path: string, options: ReadOptions): Promise<readonly object[]> {
+  const { build, parents = [] } = options;
   const real = await realpath(path);
   if (parents.includes(real)) throw new TypeError(`${path}: includes itself`);
-  if ((await stat(path)).isDirectory()) return readManifests(await entriesOf(path), [...parents, real]);
+  const inner = { ...options, parents: [...parents, real] };
+  if ((await stat(path)).isDirectory()) return readManifests(await entriesOf(path), inner);
   const content = userText(await readFile(path));
   if ('fault' in content) throw new TypeError(`${path}: ${content.fault}`);
   const documents = parseManifests(content.text, path);
   if (!KUSTOMIZATION.test(basename(path))) return documents.flatMap((document) => itemsOf(document, path));
+  if (build !== undefined) return build(path);
   const resources = documents.flatMap((document) => resourcesOf(document, path));
-  return readManifests(resources, [...parents, real]);
+  return readManifests(resources, inner);
 }
 
 /** Returns the paths to read in a folder. Hidden folders, such as `.git`, are left out. */

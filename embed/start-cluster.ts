@@ -8,6 +8,7 @@ import { writeKubeconfig } from '../apiserver/pki/kubeconfig.ts';
 import { createPki, type Pki } from '../apiserver/pki/store.ts';
 import { type LogLevel, logLevelOf } from '../config/log-level.ts';
 import type { Settings } from '../config/settings.ts';
+import type { InterceptorHooks } from '../inject/api-interceptor.ts';
 import type { Injector } from '../inject/injector.ts';
 import { createMemoryNetwork } from '../io/memory/network.ts';
 import { freePorts } from '../io/node/free-ports.ts';
@@ -40,16 +41,16 @@ const HOST = '127.0.0.1';
 
 /**
  * Starts a cluster in this process; see keelson.d.ts. Errors: TypeError and UsageError for invalid options, and system
- * errors.
+ * errors. `hooks` is for `keelson chaos`, and is not part of the package's interface.
  */
-export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
+export async function startCluster(options: ClusterOptions = {}, hooks: InterceptorHooks = {}): Promise<Cluster> {
   checkOptions(options);
   const settings = parseSettings(options);
   const manifests = await readManifests([options.manifests ?? []].flat());
   const directory = await workDirectory(options.dataDir);
   const cluster = new EmbeddedCluster(options, directory);
   try {
-    await cluster.start(options.members ?? 1, settings);
+    await cluster.start(options.members ?? 1, settings, hooks);
     if (manifests.length > 0) await cluster.apply(manifests);
     return cluster;
   } catch (error) {
@@ -144,7 +145,7 @@ class EmbeddedCluster implements Cluster {
     return this.#injector ?? NO_FAULTS;
   }
 
-  async start(count: number, settings: Settings): Promise<void> {
+  async start(count: number, settings: Settings, hooks: InterceptorHooks): Promise<void> {
     const { path, isKept } = this.#directory;
     const names = Array.from({ length: count }, (_, i) => `member-${i + 1}`);
     const network = createMemoryNetwork();
@@ -175,7 +176,7 @@ class EmbeddedCluster implements Cluster {
       }),
     );
     if (this.#options.faults === true) {
-      const made = machinesWithFaults(machines, { network, servers: this.#servers, directory: path });
+      const made = machinesWithFaults(machines, { network, servers: this.#servers, directory: path, hooks });
       [this.#machines, this.#injector] = [made.machines, made.injector];
     } else this.#machines = machines.map((machine) => new EmbeddedMachine(machine));
     this.#servers.replace(this.urls);

@@ -6,6 +6,24 @@ import { RUNNER_LIMITS } from './limits.ts';
 export const COMMAND_SEPARATOR = '\0';
 const REPEATED = { type: 'list', separator: COMMAND_SEPARATOR } as const;
 
+/** The file that `keelson chaos init` writes. */
+export const TEST_FILE = 'keelson-chaos.yaml';
+
+/** The flags of `keelson chaos init`. */
+export const CHAOS_INIT_FLAGS = {
+  deploy: {
+    ...REPEATED,
+    value: 'PATH',
+    help: "the operator's manifests (default: config/default, or those that are found); repeatable",
+  },
+  sample: {
+    type: 'text',
+    value: 'FILE',
+    help: 'custom resource to test with (default: the smallest that can be varied)',
+  },
+  force: { type: 'switch', help: `replace ${TEST_FILE}` },
+} as const;
+
 /** The flags of `keelson chaos run` that define the test. A replay file stores them. */
 export const CHAOS_TEST_FLAGS = {
   ...section(
@@ -48,6 +66,28 @@ export const CHAOS_TEST_FLAGS = {
     },
   ),
   ...section(
+    { group: "The program's environment" },
+    {
+      deploy: {
+        ...REPEATED,
+        value: 'PATH',
+        help: "the operator's manifests or kustomization; the program runs as their Deployment would; repeatable",
+      },
+      deployment: {
+        type: 'text',
+        value: 'NAME[/CONTAINER]',
+        help: 'container that the program replaces (default: the one that is named like an operator)',
+      },
+      'host-network': { type: 'switch', help: "with --deploy: use this machine's network instead of a private one" },
+      env: { ...REPEATED, value: 'NAME=VALUE', help: 'variable of the program and all commands; repeatable' },
+      exec: {
+        type: 'text',
+        value: 'CMD',
+        help: 'shell command that responds to pods/exec; "$@" is the requested command',
+      },
+    },
+  ),
+  ...section(
     { group: 'Waiting' },
     {
       'settle-time': {
@@ -76,7 +116,7 @@ export const CHAOS_SESSION_FLAGS = {
     type: 'integer',
     min: 1,
     max: 64,
-    help: 'most runs at a time (default: 6 per core, up to 16; 1 with --setup or --check)',
+    help: 'most runs at a time (default: 6 per core, up to 16; 1 if they may share ports or state)',
     group: 'The search',
   },
   'report-dir': {

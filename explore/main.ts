@@ -60,9 +60,9 @@ function parseAccepted(text: string): RegExp {
   return glob(text, 's');
 }
 
-/** `--setup` and `--check` may use state outside the cluster, which parallel runs would share. */
-function defaultJobs({ setup, check }: Settings): number {
-  if (setup.length + check.length > 0) return 1;
+/** Parallel runs would share the state that commands keep outside the cluster, and a Deployment's fixed ports. */
+function defaultJobs({ setup, check, deploy }: Settings): number {
+  if (check.length > 0 || (deploy === undefined ? setup.length > 0 : deploy.isolation !== 'full')) return 1;
   return Math.min(RUNNER_LIMITS.jobsPerCore * availableParallelism(), RUNNER_LIMITS.defaultJobs);
 }
 

@@ -1,24 +1,37 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import type { Readable } from 'node:stream';
+import type { Readable, Writable } from 'node:stream';
 import { stripVTControlCharacters } from 'node:util';
 import { RUNNER_LIMITS } from './limits.ts';
+
+/** The other ends of a process's standard streams. */
+export interface Streams {
+  readonly stdin: Readable;
+  readonly stdout: Writable;
+  readonly stderr: Writable;
+}
 
 export interface GroupOptions {
   readonly env: NodeJS.ProcessEnv;
   readonly cwd: string;
   /** Called with each line of standard output and standard error. */
   readonly onLine: (line: string) => void;
+  /** Provides the input, and receives the output instead of `onLine`. The caller ends the outputs. */
+  readonly streams?: Streams | undefined;
 }
 
 /** How a process ended. */
 export interface Exit {
   readonly isSuccess: boolean;
+  /** The exit code; 1 if the process has none. */
+  readonly code: number;
   /** For example `exited with code 1`. */
   readonly text: string;
 }
 
 /** Time for the last output of a process to arrive, in case a descendant keeps its pipes open. */
 const DRAIN_MS = 500;
+/** The same for output that a slow client reads. */
+const STREAM_DRAIN_MS = 10_000;
 
 /**
  * Runs a command as the leader of a new process group. Signals go to the whole group, so they also reach the program
@@ -31,33 +44,43 @@ export class ProcessGroup {
   readonly #output: string[] = [];
   #isGone = false;
 
-  constructor(command: readonly string[], { env, cwd, onLine }: GroupOptions) {
+  constructor(command: readonly string[], { env, cwd, onLine, streams }: GroupOptions) {
     // The command starts only once its guard exists. If this process dies before that, the shell's input closes.
-    const gate = 'read keelson_gate && exec "$@" </dev/null';
+    const gate = `read keelson_gate && exec "$@"${streams ? '' : ' </dev/null'}`;
     const child = spawn('/bin/sh', ['-c', gate, 'sh', ...command], { env, cwd, detached: true, stdio: 'pipe' });
     this.#child = child;
     const guard = child.pid === undefined ? undefined : guardOf(child.pid);
-    child.stdin.on('error', () => {}).end('\n');
-    for (const stream of [child.stdout, child.stderr]) {
-      readLines(stream, (line) => {
-        if (this.#output.push(line) > RUNNER_LIMITS.maxOutputLines) this.#output.shift();
-        onLine(line);
-      });
+    child.stdin.on('error', () => {}).write('\n');
+    if (streams === undefined) child.stdin.end();
+    else streams.stdin.pipe(child.stdin);
+    const keep = (line: string): void => {
+      if (this.#output.push(line) > RUNNER_LIMITS.maxOutputLines) this.#output.shift();
+      onLine(line);
+    };
+    for (const name of ['stdout', 'stderr'] as const) {
+      if (streams === undefined) readLines(child[name], keep);
+      else child[name].pipe(streams[name], { end: false });
     }
     this.exited = new Promise((resolve) => {
-      child.once('error', (error) => resolve({ isSuccess: false, text: `could not be started (${error.message})` }));
+      child.once('error', (error) =>
+        resolve({ isSuccess: false, code: 1, text: `could not be started (${error.message})` }),
+      );
       child.once('exit', (code, signal) => {
         this.signal('SIGKILL');
         this.#isGone = true;
         guard?.kill('SIGKILL');
-        const timer = setTimeout(() => {
-          child.stdout.destroy();
-          child.stderr.destroy();
-        }, DRAIN_MS);
+        const timer = setTimeout(
+          () => {
+            child.stdout.destroy();
+            child.stderr.destroy();
+          },
+          streams ? STREAM_DRAIN_MS : DRAIN_MS,
+        );
         child.once('close', () => {
           clearTimeout(timer);
           resolve({
             isSuccess: code === 0,
+            code: code ?? 1,
             text: signal === null ? `exited with code ${code}` : `was ended by ${signal}`,
           });
         });

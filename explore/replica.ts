@@ -1,12 +1,18 @@
 import { type Exit, ProcessGroup } from './process-group.ts';
 import type { Timeline } from './timeline.ts';
 
-export interface ReplicaOptions {
-  /** Its name, which is also its user. */
-  readonly name: string;
+/** How to run one copy of the program. */
+export interface Launch {
   readonly command: readonly string[];
   readonly env: NodeJS.ProcessEnv;
   readonly cwd: string;
+  /** Called with true when it starts or thaws, and with false when it is frozen. */
+  readonly onReady?: (isReady: boolean) => void;
+}
+
+export interface ReplicaOptions extends Launch {
+  /** The name by which its requests are recorded. */
+  readonly name: string;
   readonly timeline: Timeline;
   /** Called when the program exits by itself. */
   readonly onExit: (replica: Replica, exit: Exit) => void;
@@ -47,6 +53,7 @@ export class Replica {
     this.#running = group;
     this.#last = group;
     this.isConnected = false;
+    this.#options.onReady?.(true);
     void group.exited.then((exit) => {
       end();
       this.setLeading(false);
@@ -75,11 +82,13 @@ export class Replica {
 
   freeze(): void {
     this.#running?.signal('SIGSTOP');
+    this.#options.onReady?.(false);
     this.#endPause = this.#options.timeline.begin({ kind: 'process', source: this.name, text: 'frozen' }, 'paused');
   }
 
   thaw(): void {
     this.#running?.signal('SIGCONT');
+    this.#options.onReady?.(true);
     this.#endPause?.();
   }
 

@@ -1,12 +1,16 @@
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { delimiter, resolve } from 'node:path';
+import { LOCAL_PORT } from '../apiserver/api/simulation.ts';
 import type { Given } from '../config/flag.ts';
 import { rowOf } from '../config/setting.ts';
 import { tableOf } from '../config/settings.ts';
 import { invalidValue, UsageError } from '../config/usage-error.ts';
 import { collectFlag, formatValue } from '../config/value-types.ts';
-import { parseFlags } from '../config/values.ts';
+import { type Flags, parseFlags } from '../config/values.ts';
 import { CHAOS_TEST_FLAGS, COMMAND_SEPARATOR } from './flags.ts';
+import { findIsolation, type Isolation } from './pod/isolation.ts';
+import { renderManifests } from './pod/manifests.ts';
+import { type Release, releaseOf } from './pod/release.ts';
 import { type IgnoreRule, parseIgnoreRule } from './state/ignore.ts';
 
 /** A test as the user wrote it, and as a replay file stores it. */
@@ -34,6 +38,18 @@ export interface Settings {
   readonly settleMs: number;
   readonly recoveryMs: number;
   readonly stepTimeoutMs: number;
+  /** Variables of the program and all commands. */
+  readonly env: Readonly<Record<string, string>>;
+  /** The script for `pods/exec`, or empty. */
+  readonly exec: string;
+  /** Present if the program runs as the container of a Deployment. */
+  readonly deploy?: {
+    readonly isolation: Isolation;
+    /** Reads the manifests on the first call. Errors: UsageError. */
+    readonly release: () => Promise<Release>;
+  };
+  /** Prints a remark about the test, once for all of its runs. */
+  readonly note: (text: string) => void;
 }
 
 /** Checks a test. Errors: UsageError. */
@@ -59,6 +75,9 @@ export function settingsOf({ directory, program, flags }: TestDefinition): Setti
     settleMs: positiveMs(reader.get('settle-time'), 'settle-time'),
     recoveryMs: positiveMs(reader.get('recovery-time'), 'recovery-time'),
     stepTimeoutMs: positiveMs(reader.get('step-timeout'), 'step-timeout'),
+    env: Object.fromEntries(each('env').map(parseVariable)),
+    exec: reader.get('exec'),
+    note: createNotes(),
   };
   if (settings.workload.length === 0)
     throw new UsageError("--workload is required, such as --workload 'kubectl apply -f sample.yaml'");
@@ -68,7 +87,46 @@ export function settingsOf({ directory, program, flags }: TestDefinition): Setti
   if (absent !== undefined) throw new UsageError(`--manifests: ${absent} does not exist`);
   // A setup command may build the program.
   if (program[0] !== undefined && settings.setup.length === 0) checkExecutable(program[0], directory);
+  const paths = each('deploy').map((path) => resolve(directory, path));
+  if (paths.length > 0) return withDeploy(settings, paths, reader);
+  for (const name of ['deployment', 'host-network'])
+    if (flags.has(name)) throw new UsageError(`--${name} needs --deploy`);
   return settings;
+}
+
+function withDeploy(settings: Settings, paths: readonly string[], flags: Flags<typeof CHAOS_TEST_FLAGS>): Settings {
+  const { replicas, nodes, ignore, note } = settings;
+  const absent = paths.find((path) => !existsSync(path));
+  if (absent !== undefined) throw new UsageError(`--deploy: ${absent} does not exist`);
+  if (replicas === 0 || nodes === 0) throw new UsageError('--deploy needs a program, and a node for its Pod');
+  let read: Promise<Release> | undefined;
+  const release = (): Promise<Release> => {
+    read ??= renderManifests(paths).then((objects) =>
+      releaseOf(objects, { choice: flags.get('deployment'), replicas, note }),
+    );
+    return read;
+  };
+  return {
+    ...settings,
+    ignore: [...ignore, ignoreRule(`Service:metadata.annotations.${LOCAL_PORT}`)],
+    deploy: { isolation: findIsolation(flags.get('host-network') ? 'files' : 'full', note), release },
+  };
+}
+
+function createNotes(): Settings['note'] {
+  const printed = new Set<string>();
+  return (text) => {
+    if (!printed.has(text)) process.stderr.write(`note: ${text}\n`);
+    printed.add(text);
+  };
+}
+
+function parseVariable(text: string): readonly [string, string] {
+  const [, name, value = ''] = /^([^=\s]+)=(.*)$/s.exec(text) ?? [];
+  if (name === undefined) throw new UsageError('--env must be NAME=VALUE');
+  if (/^(?:KUBECONFIG|ETCD(?:CTL)?_ENDPOINTS)$/.test(name))
+    throw new UsageError(`--env cannot set ${name}, which leads to each run's own cluster`);
+  return [name, value];
 }
 
 /** Timers cannot wait for longer. */

@@ -1,8 +1,10 @@
 import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { assert } from '../base/assert.ts';
 import type { Cluster } from '../embed/keelson.d.ts';
 import { startCluster } from '../embed/start-cluster.ts';
+import type { InterceptorHooks } from '../inject/api-interceptor.ts';
 import type { Faults } from '../inject/types.d.ts';
 import { freePorts } from '../io/node/free-ports.ts';
 import { Activity } from './activity.ts';
@@ -10,6 +12,8 @@ import { CannotTest, type Finding } from './finding.ts';
 import { Leadership } from './leadership.ts';
 import { RUNNER_LIMITS } from './limits.ts';
 import { Observer } from './observer.ts';
+import { type ExecScript, scriptedExec } from './pod/exec.ts';
+import { Installation } from './pod/installation.ts';
 import { ProcessGroup } from './process-group.ts';
 import { Redactor } from './redact.ts';
 import { Replica, type ReplicaOptions } from './replica.ts';
@@ -32,15 +36,40 @@ export class Stage {
   exited: Finding | undefined;
   readonly #closed = new AbortController();
   readonly #commands: ProcessGroup[] = [];
+  readonly #environments = new Map<string, NodeJS.ProcessEnv>();
+  /** Present with `--deploy`. */
+  installation: Installation | undefined;
   #lastExclusive: Promise<unknown> = Promise.resolve();
 
   /** Errors: CannotTest if the manifests or the API server's flags are rejected. */
   static async start(settings: Settings, members: number, signal: AbortSignal): Promise<Stage> {
-    const { nodes, manifests, apiServerFlags: flags } = settings;
-    const cluster = await startCluster({ members, nodes, manifests, flags, faults: true }).catch((error: unknown) => {
-      throw new CannotTest(`the cluster did not start: ${error instanceof Error ? error.message : String(error)}`);
-    });
-    return new Stage(settings, cluster, signal);
+    const { nodes, manifests, apiServerFlags: flags, deploy, exec } = settings;
+    const release = await deploy?.release();
+    let stage: Stage | undefined;
+    const script: ExecScript = async (call) => {
+      assert(stage !== undefined, 'a cluster has no clients before its stage exists');
+      return stage.shell('exec', exec, call);
+    };
+    const hooks: InterceptorHooks = {
+      senderOf: ({ request }) => stage?.installation?.replicaOf(request.headers.authorization),
+      filter: scriptedExec(exec === '' ? undefined : script, () =>
+        settings.note('a call of pods/exec failed, because no container runs; --exec scripts the responses'),
+      ),
+    };
+    const cluster = await startCluster({ members, nodes, manifests, flags, faults: true }, hooks).catch(
+      (error: unknown) => {
+        throw new CannotTest(`the cluster did not start: ${error instanceof Error ? error.message : String(error)}`);
+      },
+    );
+    stage = new Stage(settings, cluster, signal);
+    try {
+      if (deploy && release) stage.installation = new Installation(stage, release, deploy.isolation);
+      await stage.installation?.apply();
+      return stage;
+    } catch (error) {
+      await stage.close();
+      throw error;
+    }
   }
 
   private constructor(settings: Settings, cluster: Cluster, signal: AbortSignal) {
@@ -56,7 +85,9 @@ export class Stage {
       (change) => {
         this.activity.noteChange(change);
         this.leadership.noteChange(change);
-        if (change.after !== undefined) this.redactor.note(change.after);
+        if (change.after === undefined) return;
+        this.redactor.note(change.after);
+        this.installation?.noteChange(change.after);
       },
       this.signal,
     );
@@ -91,11 +122,17 @@ export class Stage {
   /** Creates the replicas of the program, without starting them. */
   async addReplicas(onExit: ReplicaOptions['onExit']): Promise<void> {
     const { program, replicas, directory: cwd } = this.settings;
+    await this.installation?.complete();
     const portsEach = program.join(' ').split('{port}').length - 1;
     const ports = [...(await freePorts(replicas * portsEach, '127.0.0.1'))];
     for (let i = 1; i <= replicas; i++) {
       const name = `replica-${i}`;
-      const env: NodeJS.ProcessEnv = { ...(await this.#environmentOf(name)), POD_NAME: name, POD_NAMESPACE: 'default' };
+      const env: NodeJS.ProcessEnv = {
+        ...(await this.#environmentOf(name)),
+        POD_NAME: name,
+        POD_NAMESPACE: 'default',
+        ...this.settings.env,
+      };
       const values: Readonly<Record<string, string | undefined>> = {
         kubeconfig: env['KUBECONFIG'],
         etcd: env['ETCD_ENDPOINTS'],
@@ -104,16 +141,20 @@ export class Stage {
       const command = program.map((word) =>
         word.replace(/\{(kubeconfig|etcd|replica|port)\}/g, (_, key: string) => values[key] ?? String(ports.pop())),
       );
-      this.replicas.push(new Replica({ name, command, env, cwd, timeline: this.timeline, onExit }));
+      const launch = (await this.installation?.admit(name, { command, env, cwd })) ?? { command, env, cwd };
+      this.replicas.push(new Replica({ name, ...launch, timeline: this.timeline, onExit }));
     }
   }
 
   /** Starts a shell command as a user. It is killed at the end of the run. */
-  async shell(user: string, command: string): Promise<ProcessGroup> {
-    const env = await this.#environmentOf(user);
+  async shell(user: string, command: string, call?: Parameters<ExecScript>[0]): Promise<ProcessGroup> {
+    const own = this.#environments.get(user) ?? (await this.#environmentOf(user));
+    this.#environments.set(user, own);
+    const env = { ...own, ...call?.env };
     this.signal.throwIfAborted();
     const onLine = (text: string): void => this.timeline.add({ kind: 'output', source: user, text });
-    const group = new ProcessGroup(['/bin/sh', '-c', command], { env, cwd: this.settings.directory, onLine });
+    const words = ['/bin/sh', '-c', command, ...(call ? [user, ...call.args] : [])];
+    const group = new ProcessGroup(words, { env, cwd: this.settings.directory, onLine, streams: call?.streams });
     this.#commands.push(group);
     return group;
   }
@@ -124,6 +165,7 @@ export class Stage {
       ...this.replicas.map((replica) => replica.stop()),
       ...this.#commands.map((group) => group.kill()),
     ]);
+    await this.installation?.close();
     await this.observer.close();
     await this.cluster.stop();
   }
@@ -140,6 +182,7 @@ export class Stage {
     );
     return {
       ...Object.fromEntries(inherited),
+      ...this.settings.env,
       KUBECONFIG: kubeconfig,
       KUBECACHEDIR: join(dirname(kubeconfig), 'kubectl-cache'),
       ETCD_ENDPOINTS: endpoints,

@@ -5,11 +5,19 @@ import { isObject, type Json } from '../apiserver/scheme/json.ts';
 import { discard, InterceptedWatch } from './api-watch.ts';
 import type { Admission, InjectorLink, InterceptedCall, RequestFacts, RequestResult } from './link.ts';
 
+/** Adapts the interception of API requests to a test runner. */
+export interface InterceptorHooks {
+  /** Returns the name by which a request is recorded and aimed at, if that is not its user's. */
+  readonly senderOf?: (exchange: Exchange) => string | undefined;
+  /** Sees the requests that the injector lets pass. */
+  readonly filter?: Filter;
+}
+
 /** Returns the filter that reports an API server's requests to the injector and applies its decisions. */
 export const apiInterceptor =
-  (link: InjectorLink): Filter =>
+  (link: InjectorLink, { senderOf, filter }: InterceptorHooks = {}): Filter =>
   async (exchange, next) => {
-    const facts = factsOf(exchange);
+    const facts = factsOf(exchange, senderOf?.(exchange) ?? exchange.user.name);
     const { signal } = exchange.request;
     const watch = facts.stream === undefined ? undefined : new InterceptedWatch(exchange, facts);
     const call = link.begin(facts, (order) => watch?.follow(order));
@@ -17,7 +25,7 @@ export const apiInterceptor =
     if (signal.aborted) call.end();
     let isOpen = false;
     try {
-      const reply = await intercepted(exchange, next, call);
+      const reply = await intercepted(exchange, filter ? (passed) => filter(passed, next) : next, call);
       if (watch === undefined || reply.type !== 'stream') return reply;
       isOpen = true;
       return { ...reply, run: (sink) => watch.run(reply, sink).finally(call.end) };
@@ -51,14 +59,14 @@ const RESET: Reply = { type: 'tunnel', status: 499, headers: {}, open: async (cl
 const TIMED_OUT = 'request did not complete within the allotted timeout';
 const WRITES: readonly string[] = ['create', 'update', 'patch', 'delete', 'deletecollection'];
 
-function factsOf(exchange: Exchange): RequestFacts {
-  const { info, user, query, route } = exchange;
+function factsOf(exchange: Exchange, user: string): RequestFacts {
+  const { info, query, route } = exchange;
   const { verb, group, resource, subresource } = info;
   // Reviews and token requests use `create` too, but store nothing.
   const isStored =
     route.type !== 'connect' && subresource !== 'token' && (route.type !== 'objects' || route.definition.stored);
   return {
-    user: user.name,
+    user,
     api: 'kubernetes',
     verb,
     isWrite: info.isResourceRequest && WRITES.includes(verb) && isStored && !query.has('dryRun'),

@@ -62,7 +62,7 @@ const MAY_IMPORT = {
   inject: ['base', 'io', 'proto', 'client', 'member', 'rpc', 'apiserver'],
   master: [...CORE, 'kube', 'config'],
   embed: [...CORE, 'kube', 'config', 'master', 'inject'],
-  explore: [...CORE, 'kube', 'config', 'master', 'inject', 'embed'],
+  explore: [...CORE, 'websocket', 'kube', 'config', 'master', 'inject', 'embed'],
   cli: [...CORE, 'kube', 'console', 'config', 'master', 'inject', 'explore'],
   chaos: [...CORE, 'kube', 'config', 'master', 'inject', 'explore', 'chaos', 'test/kit'],
   // An entry point: the `member` command with a faulty disk.

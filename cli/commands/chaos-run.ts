@@ -1,6 +1,13 @@
+import { existsSync } from 'node:fs';
 import { Command } from 'commander';
 import { EXIT, UsageError } from '../../config/usage-error.ts';
-import { CHAOS_SEARCH_FLAGS, CHAOS_SESSION_FLAGS, CHAOS_TEST_FLAGS } from '../../explore/flags.ts';
+import {
+  CHAOS_INIT_FLAGS,
+  CHAOS_SEARCH_FLAGS,
+  CHAOS_SESSION_FLAGS,
+  CHAOS_TEST_FLAGS,
+  TEST_FILE,
+} from '../../explore/flags.ts';
 import type { Report } from '../../explore/report/files.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { addOutput } from './output.ts';
@@ -15,15 +22,35 @@ const EXIT_CODES: Readonly<Record<Report['outcome'], number>> = {
   interrupted: 130,
 };
 
+/** `keelson chaos init`: writes the test file of an operator's project. */
+export function chaosInitCommand(exit: Exit): Command {
+  const command = new Command('init')
+    .summary('write a test for the operator in this directory')
+    .usage('[options] [-- PROGRAM [ARGUMENT...]]')
+    .argument('[PROGRAM...]')
+    .description(
+      `Finds the operator's manifests and samples, derives a workload from a sample and its schema, and writes ${TEST_FILE} for keelson chaos run. The default program is bin/manager.`,
+    );
+  const flags = addSettings(command, CHAOS_INIT_FLAGS);
+  return command.action(async (program: readonly string[]) => {
+    const { chaosInit } = await import('../../explore/init/init.ts');
+    process.stdout.write(`${await chaosInit(process.cwd(), { program, flags })}\n`);
+    exit(EXIT.ok);
+  });
+}
+
 /** `keelson chaos run`: tests a program under faults. */
 export function chaosRunCommand(exit: Exit): Command {
   const command = new Command('run')
     .summary('test an operator or an etcd client under faults')
-    .usage('[options] -- PROGRAM [ARGUMENT...]')
+    .usage('[options] [-- PROGRAM [ARGUMENT...]]')
     .argument('[PROGRAM...]')
     .description(
       'Runs the program and the workload on a new cluster, first undisturbed and then many times under faults, and compares the states that they reach. The program gets KUBECONFIG and ETCD_ENDPOINTS; {kubeconfig}, {etcd}, {replica} and {port} in its arguments are replaced. The exit code is 0 if nothing was found, 1 for a failure, and 2 if the test could not run.',
     );
+  command
+    .optionsGroup('The test:')
+    .option('-f, --file <FILE>', `test file with the program and flags (default without --workload: ${TEST_FILE})`);
   const test = addSettings(command, CHAOS_TEST_FLAGS);
   command.optionsGroup('The test:').option('--no-program', "test the cluster's own controllers instead of a program");
   const flags = addSettings(command, { ...CHAOS_SEARCH_FLAGS, ...CHAOS_SESSION_FLAGS });
@@ -31,19 +58,33 @@ export function chaosRunCommand(exit: Exit): Command {
   command.addHelpText(
     'after',
     `
-Example:
+Examples:
+  keelson chaos init && keelson chaos run
   keelson chaos run --manifests config/crd \\
     --workload 'kubectl apply -k config/samples' \\
     --workload 'kubectl delete -k config/samples' \\
     -- bin/manager --health-probe-bind-address=:{port}`,
   );
-  return command.action(async (program: readonly string[], { program: hasProgram }: { readonly program: boolean }) => {
-    if (hasProgram && program.length === 0)
-      throw new UsageError('name the program after --, as in: keelson chaos run --workload CMD -- ./my-operator');
-    if (!hasProgram && program.length > 0) throw new UsageError('--no-program and a program exclude each other');
-    const { chaosRun } = await import('../../explore/main.ts');
-    await finish(await chaosRun({ directory: process.cwd(), program, flags: test }, flags));
-  });
+  return command.action(
+    async (words: readonly string[], options: { readonly program: boolean; readonly file?: string }) => {
+      const { file = !test.has('workload') && existsSync(TEST_FILE) ? TEST_FILE : undefined } = options;
+      const { readTestFile } = await import('../../explore/test-file.ts');
+      const read =
+        file === undefined
+          ? { test: { directory: process.cwd(), program: [], flags: test }, flags }
+          : readTestFile(file, new Map([...test, ...flags]));
+      const program = options.program && words.length === 0 ? read.test.program : words;
+      if (options.program && program.length === 0)
+        throw new UsageError(
+          file === undefined
+            ? 'name the program after --, as in: keelson chaos run --workload CMD -- ./my-operator; or run keelson chaos init'
+            : `${file}: "program" is required`,
+        );
+      if (!options.program && program.length > 0) throw new UsageError('--no-program and a program exclude each other');
+      const { chaosRun } = await import('../../explore/main.ts');
+      await finish(await chaosRun({ ...read.test, program }, read.flags));
+    },
+  );
 }
 
 /** `keelson chaos replay`: runs the faults of a failure again. */

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
+import { shellWord } from '../../base/shell-word.ts';
 import { ExitError } from '../../config/usage-error.ts';
-import { shellWord } from './welcome.ts';
 
 /** Set for the `keelson up` that `--detach` has started. */
 export const DETACHED = 'KEELSON_DETACHED';

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { shellWord } from '../../base/shell-word.ts';
 import type { Endpoints } from './endpoints.ts';
 
 /** Returns the cluster's URLs and suggested commands, which use the same variables as the README. */
@@ -22,9 +23,4 @@ Try, in another terminal:
   kubectl get pods
 
 ${isDetached ? '' : 'Ctrl-C stops it.\n'}`;
-}
-
-/** Quotes the text as one shell word. */
-export function shellWord(text: string): string {
-  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }

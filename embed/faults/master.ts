@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import type { KvClient } from '../../client/kv-client.ts';
-import { apiInterceptor } from '../../inject/api-interceptor.ts';
+import { apiInterceptor, type InterceptorHooks } from '../../inject/api-interceptor.ts';
 import { type Master, setAside } from '../../inject/control-plane.ts';
 import { etcdInterceptor } from '../../inject/etcd-interceptor.ts';
 import { INJECT_LIMITS } from '../../inject/limits.ts';
@@ -21,6 +21,7 @@ import type { CuttableNetwork } from './network.ts';
 export interface MasterParts {
   readonly network: CuttableNetwork;
   readonly link: InjectorLink;
+  readonly hooks: InterceptorHooks;
   /** Called when the balancer should, or should not, prefer this master. */
   readonly onReady: (isReady: boolean) => void;
 }
@@ -62,7 +63,7 @@ export class EmbeddedMaster implements Master {
           ...world.serverIo,
           clock: this.#freezable(clock ?? world.clock),
           storeClock: this.#freezable(storeClock),
-          interceptor: apiInterceptor(parts.link),
+          interceptor: apiInterceptor(parts.link, parts.hooks),
         },
       },
       front: {

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import type { InterceptorHooks } from '../../inject/api-interceptor.ts';
 import { Injector } from '../../inject/injector.ts';
 import type { Network } from '../../io/interfaces.ts';
 import type { Servers } from '../../master/balance/servers.ts';
@@ -9,7 +10,12 @@ import { CuttableNetwork } from './network.ts';
 /** Creates the machines of a cluster with faults, and their injector. */
 export function machinesWithFaults(
   options: readonly MachineOptions[],
-  cluster: { readonly network: Network; readonly servers: Servers; readonly directory: string },
+  cluster: {
+    readonly network: Network;
+    readonly servers: Servers;
+    readonly directory: string;
+    readonly hooks: InterceptorHooks;
+  },
 ): { readonly machines: readonly EmbeddedMachine[]; readonly injector: Injector } {
   const network = new CuttableNetwork(cluster.network);
   const masters: EmbeddedMaster[] = [];
@@ -20,7 +26,7 @@ export function machinesWithFaults(
   });
   for (const [i, each] of options.entries()) {
     const onReady = (isReady: boolean): void => cluster.servers.setReady(master.machine.url, isReady);
-    const master = new EmbeddedMaster(each, { network, link: injector.linkOf(i), onReady });
+    const master = new EmbeddedMaster(each, { network, link: injector.linkOf(i), hooks: cluster.hooks, onReady });
     masters.push(master);
   }
   return { machines: masters.map(({ machine }) => machine), injector };

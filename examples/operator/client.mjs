@@ -7,10 +7,10 @@ import { createInterface } from 'node:readline';
 import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-// Supports a kubeconfig with one cluster, one user and embedded certificates.
+// Supports a kubeconfig with one cluster, and one user with an embedded certificate or a token.
 const kubeconfig = readFileSync(process.env.KUBECONFIG, 'utf8');
-const setting = (name) => new RegExp(`${name}: (\\S+)`).exec(kubeconfig)[1];
-const pem = (name) => Buffer.from(setting(`${name}-data`), 'base64');
+const setting = (name) => new RegExp(`${name}: (\\S+)`).exec(kubeconfig)?.[1];
+const pem = (name) => setting(`${name}-data`) && Buffer.from(setting(`${name}-data`), 'base64');
 const agent = new Agent({
   keepAlive: true,
   ca: pem('certificate-authority'),
@@ -18,9 +18,12 @@ const agent = new Agent({
   key: pem('client-key'),
 });
 
+const headers = { 'content-type': 'application/json' };
+if (setting('token')) headers.authorization = `Bearer ${setting('token')}`;
+
 function open(method, path, body, timeout) {
   return new Promise((resolve, reject) => {
-    const options = { method, agent, timeout, headers: { 'content-type': 'application/json' } };
+    const options = { method, agent, timeout, headers };
     const sent = request(setting('server') + path, options, resolve);
     sent.on('timeout', () => sent.destroy(new Error(`${method} ${path}: timeout`)));
     sent.on('error', reject).end(body && JSON.stringify(body));

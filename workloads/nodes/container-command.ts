@@ -42,7 +42,8 @@ export function expander(lookUp: (name: string) => string | undefined): (text: s
     });
 }
 
-function fieldOf({ metadata, spec, status }: Pod, path: string): string | undefined {
+/** Returns the value of a `fieldRef`. */
+export function fieldOf({ metadata, spec, status }: Pod, path: string): string | undefined {
   const [, map, key = ''] = /^metadata\.(labels|annotations)\['(.*)'\]$/.exec(path) ?? [];
   if (map === 'labels' || map === 'annotations') return ownOf(metadata[map] ?? {}, key) ?? '';
   const fields = {

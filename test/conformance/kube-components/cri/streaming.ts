@@ -1,10 +1,12 @@
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Duplex } from 'node:stream';
+import { text as readText } from 'node:stream/consumers';
 import { WebSocketServer } from 'ws';
+import { exitStatusOf } from '../../../../explore/pod/exec.ts';
+import { type SpdyStream, serveSpdy } from '../../../../explore/pod/spdy.ts';
 import { outcomeOf } from './commands.ts';
 import type { StreamingUrl } from './runtime.ts';
-import { type SpdyStream, serveSpdy } from './spdy.ts';
 
 interface Command {
   readonly cmd?: readonly string[];
@@ -43,18 +45,6 @@ export async function serveStreams(): Promise<{ readonly urlOf: StreamingUrl; cl
   };
 }
 
-/** How a command ended, as clients read it from the error stream. */
-function statusOf(exitCode: number): string {
-  if (exitCode === 0) return JSON.stringify({ metadata: {}, status: 'Success' });
-  return JSON.stringify({
-    metadata: {},
-    status: 'Failure',
-    message: `command terminated with non-zero exit code: exit status ${exitCode}`,
-    reason: 'NonZeroExitCode',
-    details: { causes: [{ reason: 'ExitCode', message: String(exitCode) }] },
-  });
-}
-
 function overWebSocket(request: IncomingMessage, socket: Duplex, { cmd = [] }: Command): void {
   if (!(request.headers['sec-websocket-protocol'] ?? '').split(/,\s*/).includes(COMMANDS)) {
     socket.end('HTTP/1.1 400 Bad Request\r\ncontent-length: 0\r\n\r\n');
@@ -65,7 +55,7 @@ function overWebSocket(request: IncomingMessage, socket: Duplex, { cmd = [] }: C
     const { stdout, stderr, exitCode } = outcomeOf(cmd);
     webSocket.on('error', () => socket.destroy());
     // Channels 1 to 3.
-    for (const [i, text] of [stdout, stderr, statusOf(exitCode)].entries())
+    for (const [i, text] of [stdout, stderr, exitStatusOf(exitCode)].entries())
       webSocket.send(Buffer.concat([Buffer.from([i + 1]), Buffer.from(text)]));
     webSocket.close(1000);
   });
@@ -77,32 +67,36 @@ async function overSpdy(
   { kind, what }: { readonly kind: string; readonly what: Command },
 ): Promise<void> {
   const protocol = kind === 'portforward' ? PORTS : COMMANDS;
-  const lines = ['connection: Upgrade', 'upgrade: SPDY/3.1', `x-stream-protocol-version: ${protocol}`];
-  socket.write(`HTTP/1.1 101 Switching Protocols\r\n${lines.join('\r\n')}\r\n\r\n`);
   const streams = new Map<string, SpdyStream>();
   const wanted = ['error', ...(['stdin', 'stdout', 'stderr'] as const).filter((name) => what[name] === true)];
-  await serveSpdy(socket, head, (stream) => {
+  const onStream = (stream: SpdyStream): void => {
     const type = stream.headers.get('streamtype') ?? '';
     if (kind === 'portforward') {
       if (type === 'data') void answerHttp(stream);
-      else stream.end();
+      else stream.output.end();
       return;
     }
     streams.set(type, stream);
     if (wanted.every((name) => streams.has(name))) void runCommand(streams, what);
-  });
+  };
+  await serveSpdy(socket, { head, protocol, onStream });
 }
 
 async function runCommand(streams: ReadonlyMap<string, SpdyStream>, { cmd = [] }: Command): Promise<void> {
-  const { stdout, stderr, exitCode } = outcomeOf(cmd, (await streams.get('stdin')?.read()) ?? '');
-  streams.get('stdout')?.end(stdout);
-  streams.get('stderr')?.end(stderr);
-  streams.get('error')?.end(statusOf(exitCode));
+  const stdin = streams.get('stdin')?.input;
+  const { stdout, stderr, exitCode } = outcomeOf(cmd, stdin ? await readText(stdin) : '');
+  streams.get('stdout')?.output.end(stdout);
+  streams.get('stderr')?.output.end(stderr);
+  streams.get('error')?.output.end(exitStatusOf(exitCode));
 }
 
 /** Every port of a fake Pod has a web server that returns the port number. */
 async function answerHttp(stream: SpdyStream): Promise<void> {
-  await stream.read((text) => text.includes('\r\n\r\n'));
+  let request = '';
+  for await (const chunk of stream.input) {
+    request += chunk;
+    if (request.includes('\r\n\r\n')) break;
+  }
   const body = `port ${stream.headers.get('port')}`;
-  stream.end(`HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: ${body.length}\r\n\r\n${body}`);
+  stream.output.end(`HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: ${body.length}\r\n\r\n${body}`);
 }

@@ -1,4 +1,5 @@
-import type { Duplex } from 'node:stream';
+import { once } from 'node:events';
+import { type Duplex, PassThrough, Writable } from 'node:stream';
 import { constants, createDeflate, createInflate, type Deflate, type Inflate } from 'node:zlib';
 
 /** The subset of SPDY/3.1 that a server needs for the streams of `exec` and `port-forward` clients. */
@@ -7,44 +8,24 @@ const TYPE = { synStream: 1, synReply: 2, rstStream: 3, ping: 6, goAway: 7 } as 
 const FIN = 1;
 
 /** One stream that the client has opened. */
-export class SpdyStream {
+export interface SpdyStream {
   readonly headers: ReadonlyMap<string, string>;
-  readonly #send: (data: Buffer, isLast: boolean) => void;
-  readonly #chunks: Buffer[] = [];
-  #isEnded = false;
-  #wake: (() => void) | undefined;
-
-  constructor(headers: ReadonlyMap<string, string>, send: (data: Buffer, isLast: boolean) => void) {
-    this.headers = headers;
-    this.#send = send;
-  }
-
-  /** All that the client sends until it ends its side; `isEnough` stops earlier. */
-  async read(isEnough: (text: string) => boolean = () => false): Promise<string> {
-    for (;;) {
-      const text = Buffer.concat(this.#chunks).toString('utf8');
-      if (this.#isEnded || isEnough(text)) return text;
-      await new Promise<void>((resolve) => {
-        this.#wake = resolve;
-      });
-    }
-  }
-
-  /** Sends the text and ends our side. */
-  end(text = ''): void {
-    if (text !== '') this.#send(Buffer.from(text), false);
-    this.#send(Buffer.alloc(0), true);
-  }
-
-  took(data: Buffer, isLast: boolean): void {
-    this.#chunks.push(data);
-    this.#isEnded ||= isLast;
-    this.#wake?.();
-  }
+  readonly input: PassThrough;
+  readonly output: Writable;
 }
 
-/** Serves SPDY on an upgraded connection; calls `onStream` for each stream once its headers have arrived. */
-export async function serveSpdy(socket: Duplex, head: Buffer, onStream: (stream: SpdyStream) => void): Promise<void> {
+export interface SpdyOptions {
+  /** The bytes that the client sent after its request. */
+  readonly head: Buffer;
+  readonly protocol: string;
+  /** Called for each stream once its headers have arrived. */
+  readonly onStream: (stream: SpdyStream) => void;
+}
+
+/** Accepts an upgrade, and serves SPDY until the connection ends. Errors: those of a malformed frame. */
+export async function serveSpdy(socket: Duplex, { head, protocol, onStream }: SpdyOptions): Promise<void> {
+  const lines = ['connection: Upgrade', 'upgrade: SPDY/3.1', `x-stream-protocol-version: ${protocol}`];
+  socket.write(`HTTP/1.1 101 Switching Protocols\r\n${lines.join('\r\n')}\r\n\r\n`);
   const streams = new Map<number, SpdyStream>();
   const inflate = createInflate({ dictionary: DICTIONARY });
   const deflate = createDeflate({ dictionary: DICTIONARY });
@@ -53,40 +34,53 @@ export async function serveSpdy(socket: Duplex, head: Buffer, onStream: (stream:
   const take = async (first: Buffer, payload: Buffer, flags: number): Promise<void> => {
     const id = payload.length >= 4 ? payload.readUInt32BE(0) & 0x7fffffff : 0;
     if ((first.readUInt8(0) & 0x80) === 0) {
-      streams.get(first.readUInt32BE(0))?.took(payload, (flags & FIN) !== 0);
+      const input = streams.get(first.readUInt32BE(0))?.input;
+      if (input?.writable && !input.write(payload)) await once(input, 'drain');
+      if ((flags & FIN) !== 0) input?.end();
       return;
     }
     const type = first.readUInt16BE(2);
     if (type === TYPE.ping) control(TYPE.ping, payload);
-    if (type === TYPE.rstStream) streams.get(id)?.took(Buffer.alloc(0), true);
+    if (type === TYPE.rstStream) streams.get(id)?.input.end();
     if (type === TYPE.goAway) socket.end();
     if (type !== TYPE.synStream) return;
     const headers = headersOf(await inflated(inflate, payload.subarray(10)));
-    const stream = new SpdyStream(headers, (data, isLast) => {
-      if (socket.writable) socket.write(Buffer.concat([uint32(id), lengthWith(isLast ? FIN : 0, data.length), data]));
-    });
+    const stream = { headers, input: new PassThrough(), output: outputOf(socket, id) };
     streams.set(id, stream);
     control(TYPE.synReply, Buffer.concat([uint32(id), await deflated(deflate, uint32(0))]));
-    if ((flags & FIN) !== 0) stream.took(Buffer.alloc(0), true);
+    if ((flags & FIN) !== 0) stream.input.end();
     onStream(stream);
   };
-  let held = head;
   try {
-    for (;;) {
-      while (held.length >= 8) {
-        const length = held.readUInt32BE(4) & 0xffffff;
-        if (held.length < 8 + length) break;
-        await take(held.subarray(0, 4), held.subarray(8, 8 + length), held.readUInt8(4));
-        held = held.subarray(8 + length);
-      }
-      const chunk = await nextChunk(socket);
-      if (chunk === undefined) return;
-      held = Buffer.concat([held, chunk]);
-    }
+    for await (const frame of framesOf(socket, head))
+      await take(frame.subarray(0, 4), frame.subarray(8), frame.readUInt8(4));
   } finally {
-    for (const stream of streams.values()) stream.took(Buffer.alloc(0), true);
+    for (const stream of streams.values()) stream.input.end();
     socket.destroy();
   }
+}
+
+async function* framesOf(socket: Duplex, head: Buffer): AsyncGenerator<Buffer> {
+  let held = Buffer.alloc(0);
+  for (let chunk: Buffer | undefined = head; chunk !== undefined; chunk = await nextChunk(socket)) {
+    held = Buffer.concat([held, chunk]);
+    while (held.length >= 8) {
+      const end = 8 + (held.readUInt32BE(4) & 0xffffff);
+      if (held.length < end) break;
+      yield held.subarray(0, end);
+      held = held.subarray(end);
+    }
+  }
+}
+
+/** Output for a client that has gone is dropped. */
+function outputOf(socket: Duplex, id: number): Writable {
+  const send = (data: Buffer, flags: number, done: () => void): void =>
+    void socket.write(Buffer.concat([uint32(id), lengthWith(flags, data.length), data]), () => done());
+  return new Writable({
+    write: (data, _, done) => send(data, 0, done),
+    final: (done) => send(Buffer.alloc(0), FIN, done),
+  });
 }
 
 const uint32 = (value: number): Buffer => {
@@ -137,7 +131,10 @@ async function passed(through: Inflate | Deflate, feed: (done: () => void) => vo
   const chunks: Buffer[] = [];
   const onData = (chunk: Buffer): void => void chunks.push(chunk);
   through.on('data', onData);
-  await new Promise<void>((resolve) => feed(resolve));
+  await new Promise<void>((resolve, reject) => {
+    through.removeAllListeners('error').on('error', reject);
+    feed(resolve);
+  });
   await new Promise((resolve) => setImmediate(resolve));
   through.off('data', onData);
   return Buffer.concat(chunks);
