@@ -32,11 +32,17 @@ const isError = ({ kind, source, text }: Line): boolean =>
 /** Returns a line such as `step 1: 3 writes in 0.4 s: create secrets, update databases`, and another for an error. */
 export function describeStep({ step, durationMs, writes, error }: StepSummary): string {
   const what = `${counted(writes.length, 'write')} in ${seconds(durationMs)}: ${[...new Set(writes)].join(', ')}`;
-  const failing = error === undefined ? '' : `\n    keeps failing: ${error.slice(0, SHOWN_ERROR_LENGTH)}`;
+  const failing =
+    error === undefined ? '' : `\n    keeps failing: ${error.slice(0, SHOWN_ERROR_LENGTH)}${adviceFor(error)}`;
   return `${step === 0 ? 'start' : `step ${step}`}: ${writes.length === 0 ? 'no writes' : what}${failing}`;
 }
 
 const SHOWN_ERROR_LENGTH = 400;
+
+const adviceFor = (error: string): string =>
+  /dial (?:tcp|udp)|ENETUNREACH|ENOTFOUND|EAI_AGAIN/.test(error)
+    ? "\n    no server runs in a simulated Pod; if the program connects to those that are ready, pass --unready '*'"
+    : '';
 
 /** Checks that an undisturbed run made the program work. A `--check` may test work elsewhere. Errors: CannotTest. */
 export function checkExercised(run: TrialResult, settings: Settings): void {

@@ -80,6 +80,11 @@ export const CHAOS_TEST_FLAGS = {
       },
       'host-network': { type: 'switch', help: "with --deploy: use this machine's network instead of a private one" },
       env: { ...REPEATED, value: 'NAME=VALUE', help: 'variable of the program and all commands; repeatable' },
+      unready: {
+        ...REPEATED,
+        value: 'IMAGE',
+        help: 'keep Pods with this image unready, so that the program does not connect to them; * matches any text; repeatable',
+      },
       exec: {
         type: 'text',
         value: 'CMD',

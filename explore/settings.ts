@@ -42,6 +42,8 @@ export interface Settings {
   readonly env: Readonly<Record<string, string>>;
   /** The script for `pods/exec`, or empty. */
   readonly exec: string;
+  /** Patterns for the images of Pods that never become ready. */
+  readonly unready: readonly string[];
   /** Present if the program runs as the container of a Deployment. */
   readonly deploy?: {
     readonly isolation: Isolation;
@@ -77,12 +79,17 @@ export function settingsOf({ directory, program, flags }: TestDefinition): Setti
     stepTimeoutMs: positiveMs(reader.get('step-timeout'), 'step-timeout'),
     env: Object.fromEntries(each('env').map(parseVariable)),
     exec: reader.get('exec'),
+    unready: each('unready'),
     note: createNotes(),
   };
   if (settings.workload.length === 0)
     throw new UsageError("--workload is required, such as --workload 'kubectl apply -f sample.yaml'");
   if (settings.stepTimeoutMs <= Math.max(settings.recoveryMs, settings.settleMs))
     throw new UsageError('--step-timeout must be longer than --recovery-time and --settle-time');
+  if (settings.unready.length > 0 && 'simulation-file' in settings.apiServerFlags)
+    throw new UsageError(
+      '--unready and a simulation-file exclude each other: add a rule with "ready: false" to the file',
+    );
   const absent = settings.manifests.find((path) => !existsSync(path));
   if (absent !== undefined) throw new UsageError(`--manifests: ${absent} does not exist`);
   // A setup command may build the program.

@@ -10,7 +10,8 @@ export async function withShortDelays<T>(settings: Settings, work: (settings: Se
   const folder = await mkdtemp(join(tmpdir(), 'keelson-'));
   try {
     const path = join(folder, 'simulation.yaml');
-    await writeFile(path, `- max-delay-seconds: ${RUNNER_LIMITS.podDelayMs / 1000}\n`);
+    const unready = settings.unready.map((image) => ({ image, ready: false }));
+    await writeFile(path, JSON.stringify([...unready, { 'max-delay-seconds': RUNNER_LIMITS.podDelayMs / 1000 }]));
     return await work({ ...settings, apiServerFlags: { 'simulation-file': path, ...settings.apiServerFlags } });
   } finally {
     await rm(folder, { recursive: true, force: true });
@@ -26,6 +27,7 @@ export function isPending({ kind, group, body }: Entry): boolean {
     );
   if (kind !== 'Pod') return false;
   const isStopping = textAt(body, 'metadata', 'deletionTimestamp') !== '';
+  if (!isStopping && textAt(body, 'metadata', 'annotations', 'simulation.keelson/ready') === 'false') return false;
   return [status('initContainerStatuses'), status('containerStatuses')]
     .flatMap((list) => (isList(list) ? list : []))
     .some((one) => valueAt(one, 'state', 'running') !== undefined && (isStopping || !valueAt(one, 'ready')));

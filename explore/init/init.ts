@@ -100,11 +100,18 @@ function workloadLines({ samples, objects }: Project, { setup, scenarios, nodes 
 }
 
 const CLOSING = [
+  '# No server runs in a Pod. If the operator fails because it connects to ready Pods, name their images.',
+  '# unready: ["*"]',
+  '',
   '# The script that responds to pods/exec. "$@" is the command.',
   '# exec: echo ok',
   '',
   '# Fields that may differ after a fault, such as Database:status.attempts.',
   'ignore:',
+  '',
+  '# Report every distinct failure that is found in this time.',
+  'keep-going: true',
+  'timeout: 20m',
   '',
   '# Known findings that do not fail the test, as the report prints them.',
   'accept:',
