@@ -22,8 +22,8 @@ export interface Finding {
 /** Reports whether a finding comes from a comparison with the baseline. */
 export const isDifference = ({ kind }: Finding): boolean => DIFFERENCES.some((one) => one === kind);
 
-/** Returns the name of a finding, as `--accept` takes it. */
-export const nameOf = ({ kind, subject }: Finding): string => `${kind}: ${subject}`;
+/** Returns the name of a finding, as `--accept` takes it. That of a difference includes its fields. */
+export const nameOf = ({ kind, subject, text }: Finding): string => `${kind}: ${kind === 'different' ? text : subject}`;
 
 /** Reports whether two runs have a finding in common. */
 export function overlap(a: readonly Finding[], b: readonly Finding[]): boolean {

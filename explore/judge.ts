@@ -9,7 +9,7 @@ import { type Reference, referenceOf } from './reference.ts';
 import type { Settings } from './settings.ts';
 import { titleOf } from './state/entry.ts';
 import { runTrial, type TrialResult } from './trial.ts';
-import { type StepSummary, seconds } from './verdict.ts';
+import { counted, type StepSummary, seconds } from './verdict.ts';
 
 export interface JudgeOptions {
   readonly jobs: number;
@@ -20,7 +20,7 @@ export interface JudgeOptions {
 
 /** Records the baseline, compares runs with it, and corrects it by what control runs show. */
 export class Judge {
-  /** How many runs may be in progress. It drops to 1 if they seem to disturb one another. */
+  /** How many runs may be in progress. It drops if they seem to disturb one another. */
   jobs: number;
   /** What the program did in the first undisturbed run. */
   steps: readonly StepSummary[] = [];
@@ -60,7 +60,7 @@ export class Judge {
       if (result.findings[0]?.kind === 'two-leaders') return result;
       this.#add([result]);
     }
-    if (problem !== undefined) this.#serialize(problem);
+    if (problem !== undefined) this.#limitJobs(1, problem);
     const [first] = this.#undisturbed;
     if (first === undefined || this.#settings.replicas === 0) return undefined;
     this.steps = summarize(first, this.#settings);
@@ -73,7 +73,7 @@ export class Judge {
   /** Runs the test. Errors: CannotTest, and the reason of either signal. */
   async run(disturbances: readonly Disturbance[], signal?: AbortSignal): Promise<TrialResult> {
     const result = await runTrial(this.#settings, { disturbances, reference: this.#reference }, this.#or(signal));
-    if (disturbances.length > 0 && result.findings.some(lacksPort)) this.#serialize('a port was in use');
+    if (disturbances.length > 0 && result.findings.some(lacksPort)) this.#limitJobs(1, 'a port was in use');
     return result;
   }
 
@@ -90,6 +90,7 @@ export class Judge {
    * corrected, and earlier findings are void. Errors: as for `run`.
    */
   async control(step: number, signal?: AbortSignal): Promise<boolean> {
+    const { jobs } = this;
     const result = await this.runPatiently([], step, signal);
     const {
       findings: [finding],
@@ -98,8 +99,8 @@ export class Judge {
       pace,
     } = result;
     if (finding === undefined && variation === undefined && heartbeats.length === 0) return true;
-    if (finding !== undefined && this.jobs > 1) {
-      this.#serialize(finding.text);
+    if (finding !== undefined && jobs > 1) {
+      this.#limitJobs(Math.floor(jobs / 2), finding.text);
       return false;
     }
     this.#add([result]);
@@ -113,6 +114,13 @@ export class Judge {
     if (gapMs > this.#settings.recoveryMs)
       this.#report(`  a change came after a pause of ${seconds(gapMs)}; a longer --recovery-time would test it`);
     return false;
+  }
+
+  /** Corrects the baseline after a run that had findings before its first fault. Errors: as for `run`. */
+  async learnFrom(result: TrialResult, signal: AbortSignal): Promise<void> {
+    // A rare value may not recur in a control run. Any other finding is likelier to come from an overloaded machine.
+    if (result.findings.every(({ kind }) => kind === 'different')) this.#add([{ ...result, findings: [] }]);
+    else await this.control(result.step, signal);
   }
 
   /** Records undisturbed runs at the same time, which shows whether that works. If not, returns the problem. */
@@ -131,9 +139,10 @@ export class Judge {
     return undefined;
   }
 
-  #serialize(problem: string): void {
-    if (this.jobs > 1) this.#report(`making one run at a time, because parallel ones failed: ${problem}`);
-    this.jobs = 1;
+  #limitJobs(jobs: number, problem: string): void {
+    if (jobs >= this.jobs) return;
+    this.#report(`making ${counted(jobs, 'run')} at a time, because parallel ones failed: ${problem}`);
+    this.jobs = jobs;
   }
 
   #add(results: readonly TrialResult[]): void {
@@ -162,7 +171,7 @@ function adviceFor(finding: Finding): string {
   if (kind === 'never-settles') return '; if that is intended, pass --ignore KIND:FIELD';
   if (lacksPort(finding)) return '; write {port} in its arguments to give each replica a free port';
   if (output.some((line) => /unable to find leader election namespace/.test(line)))
-    return '; set LeaderElectionNamespace in the options of its manager';
+    return '; pass its manifests with --deploy, or set LeaderElectionNamespace in the options of its manager';
   return kind === 'exited' ? '; it must keep running' : '';
 }
 

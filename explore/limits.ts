@@ -28,6 +28,8 @@ export const RUNNER_LIMITS = {
   watchBreaks: 2,
   /** Runs in which a fault may fail to occur before it is left untried. */
   chances: 2,
+  /** Runs that may wait for their confirmation before the search pauses. */
+  maxSuspects: 30,
   /** Random values per step whose copies are compared. */
   maxRandomValues: 1000,
   /** Default number of runs at a time. All their clusters share one thread. */

@@ -116,7 +116,7 @@ async function conduct(
     output: error instanceof CannotTest ? error.output : [],
     runs: search.runs,
     failures: search.failures,
-    unconfirmed: search.unconfirmed,
+    unconfirmed: [...search.unconfirmed, ...search.undecided],
     accepted: [...search.accepted],
     baseline: judge.steps,
     coverage: search.plan?.coverage() ?? [],
@@ -135,7 +135,7 @@ function createDirectory(path: string): void {
 }
 
 function conclusion(
-  { runs, failures, unconfirmed, accepted, suspect, plan }: Search,
+  { runs, failures, unconfirmed, accepted, undecided: [suspect], plan }: Search,
   error: unknown,
   { durationMs, coverage }: Pick<Verdict, 'durationMs' | 'coverage'>,
 ): Pick<Verdict, 'outcome' | 'summary'> {

@@ -2,30 +2,29 @@ import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RUNNER_LIMITS } from './limits.ts';
 
-/** Runs tasks at the same time, and passes their results to one consumer. No task starts while the consumer is busy. */
-export async function* inParallel<T>(
-  start: (signal: AbortSignal) => Promise<T> | undefined,
-  limit: () => number,
-): AsyncGenerator<T> {
-  const unneeded = new AbortController();
+export interface Tasks {
+  /** Starts a task, if there is one now. The signal is aborted when it is no longer needed. */
+  start(signal: AbortSignal): Promise<void> | undefined;
+  /** Returns how many may run at a time. 0 cancels those that run. */
+  limit(): number;
+}
+
+/** Runs tasks at the same time until none is left. Errors: that of the first task that fails. */
+export async function runInParallel({ start, limit }: Tasks): Promise<void> {
+  const over = new AbortController();
   const running = new Set<Promise<void>>();
-  const ended: Promise<T>[] = [];
-  const add = (task: Promise<T> | undefined): void => {
-    if (task === undefined) return;
-    const watched = Promise.allSettled([task]).then(() => {
-      running.delete(watched);
-      ended.push(task);
-    });
-    running.add(watched);
-  };
   try {
-    for (let hasRoom = true; ; hasRoom = await measureRoom()) {
-      for (let task = ended.shift(); task !== undefined; task = ended.shift()) yield await task;
-      if (running.size === 0 || (hasRoom && running.size < limit())) add(start(unneeded.signal));
-      if (running.size === 0) return;
+    for (let hasRoom = true; limit() > 0; hasRoom = await measureRoom()) {
+      over.signal.throwIfAborted();
+      if (running.size > 0 && (!hasRoom || running.size >= limit())) continue;
+      const task = start(over.signal)?.catch((error: unknown) => over.abort(error));
+      if (task !== undefined) {
+        running.add(task);
+        void task.then(() => running.delete(task));
+      } else if (running.size === 0) return;
     }
   } finally {
-    unneeded.abort();
+    over.abort();
     await Promise.all(running);
   }
 }

@@ -5,7 +5,7 @@ import { CannotTest, type Finding, nameOf, overlap } from './finding.ts';
 import type { Judge } from './judge.ts';
 import { RUNNER_LIMITS } from './limits.ts';
 import { Plan, type PlanOptions } from './plan.ts';
-import { inParallel } from './pool.ts';
+import { runInParallel } from './pool.ts';
 import type { TrialResult } from './trial.ts';
 import { counted, type Failure, type RunRecord, seconds } from './verdict.ts';
 
@@ -15,7 +15,13 @@ export interface SearchOptions extends PlanOptions {
   readonly accept: readonly RegExp[];
 }
 
-type Runner = Pick<Judge, 'jobs' | 'trace' | 'record' | 'run' | 'runPatiently' | 'control'>;
+/** A run whose findings are not yet confirmed. */
+interface Suspect {
+  readonly record: RunRecord;
+  readonly trial: TrialResult;
+  isInProgress: boolean;
+}
+
 type Source = Pick<Plan, 'size' | 'take' | 'note'>;
 
 /** Runs faults and collects the results, which stay available if it is cancelled. */
@@ -26,17 +32,23 @@ export class Search {
   readonly unconfirmed: Failure[] = [];
   /** The names of the accepted findings that occurred. */
   readonly accepted = new Set<string>();
-  /** The finding that is being confirmed. */
-  suspect: Failure | undefined;
   plan: Plan | undefined;
-  readonly #judge: Runner;
+  readonly #judge: Judge;
   readonly #report: (line: string) => void;
+  readonly #suspects = new Set<Suspect>();
   #accept: readonly RegExp[] = [];
 
   /** `report` is called with each line of progress. */
-  constructor(judge: Runner, report: (line: string) => void) {
+  constructor(judge: Judge, report: (line: string) => void) {
     this.#judge = judge;
     this.#report = report;
+  }
+
+  /** The findings whose confirmation is not complete. */
+  get undecided(): readonly Failure[] {
+    return [...this.#suspects]
+      .filter(({ record, trial }) => !this.#isKnown(trial) && !this.failures.some(({ run }) => run === record.number))
+      .map(({ record, trial }) => failureOf(trial, { run: record.number, isReproduced: false }));
   }
 
   /** Tries the systematic runs, then random ones. Errors: CannotTest. */
@@ -71,29 +83,39 @@ export class Search {
   }
 
   async #runAll(source: Source, { keepsGoing }: Pick<SearchOptions, 'keepsGoing'>): Promise<void> {
-    const start = (signal: AbortSignal) => {
-      const [faults, startMs] = [source.take(), performance.now()];
-      return (
-        faults &&
-        this.#judge.run(faults, signal).then((trial) => ({ faults, trial, durationMs: performance.now() - startMs }))
-      );
-    };
-    for await (const { faults, trial, durationMs } of inParallel(start, () => this.#judge.jobs)) {
-      source.note(faults, trial);
-      const rest = this.#withoutAccepted(trial);
-      const run = { number: this.runs.length + 1, faults: trial.fired, durationMs, ...this.#classify(trial, rest) };
-      this.runs.push(run);
-      this.#report(`run ${run.number}/${source.size}: ${describeRun(run, faults)}`);
-      if (run.result === 'unconfirmed') await this.#investigate(run, rest);
-      // A finding before the first fault shows that the baseline may be incomplete.
-      else if (trial.fired.length === 0 && trial.findings.length > 0) await this.#judge.control(trial.step);
-      if (this.failures.length > 0 && !keepsGoing) return;
-    }
+    const inProgress = (): readonly Suspect[] => [...this.#suspects].filter(({ isInProgress }) => isInProgress);
+    // A similar finding waits, because it may turn out to be known.
+    const isDue = ({ trial }: Suspect): boolean =>
+      inProgress().every((other) => keepsGoing && !overlap(other.trial.findings, trial.findings));
+    await runInParallel({
+      limit: () => (keepsGoing || this.failures.length === 0 || inProgress().length > 0 ? this.#judge.jobs : 0),
+      start: (signal) => {
+        const suspect = [...this.#suspects].find(isDue);
+        if (suspect !== undefined) return this.#investigate(suspect, signal);
+        const isPaused = this.#suspects.size >= (keepsGoing ? RUNNER_LIMITS.maxSuspects : 1);
+        const faults = isPaused ? undefined : source.take();
+        return faults && this.#run(faults, source, signal);
+      },
+    });
+    for (const { record, trial } of this.#suspects) if (this.#isKnown(trial)) this.#markFailed(record);
+    this.#suspects.clear();
+  }
+
+  async #run(faults: readonly Disturbance[], source: Source, signal: AbortSignal): Promise<void> {
+    const startMs = performance.now();
+    const trial = await this.#judge.run(faults, signal);
+    source.note(faults, trial);
+    const [rest, durationMs] = [this.#withoutAccepted(trial), performance.now() - startMs];
+    const record = { number: this.runs.length + 1, faults: trial.fired, durationMs, ...this.#classify(trial, rest) };
+    this.runs.push(record);
+    this.#report(`run ${record.number}/${source.size}: ${describeRun(record, faults)}`);
+    if (record.result === 'unconfirmed') this.#suspects.add({ record, trial: rest, isInProgress: false });
+    else if (trial.fired.length === 0 && trial.findings.length > 0) await this.#judge.learnFrom(trial, signal);
   }
 
   #withoutAccepted(trial: TrialResult): TrialResult {
-    const isAccepted = (finding: Finding): boolean =>
-      this.#accept.some((pattern) => pattern.test(nameOf(finding)) || pattern.test(`${finding.kind}: ${finding.text}`));
+    const isAccepted = ({ kind, subject, text }: Finding): boolean =>
+      this.#accept.some((pattern) => pattern.test(`${kind}: ${subject}`) || pattern.test(`${kind}: ${text}`));
     for (const finding of trial.findings.filter(isAccepted)) this.accepted.add(nameOf(finding));
     return { ...trial, findings: trial.findings.filter((finding) => !isAccepted(finding)) };
   }
@@ -113,26 +135,37 @@ export class Search {
     return { result: inconclusive === undefined ? 'passed' : 'inconclusive', text: inconclusive ?? '' };
   }
 
+  /** A part of a failure's findings can have a cause of its own, so it is known only after a fault in the same step. */
   #isKnown({ findings, fired }: TrialResult): boolean {
-    return this.failures.some(
-      (known) =>
-        overlap(known.findings, findings) && known.faults.every(({ kind }) => fired.some((one) => one.kind === kind)),
-    );
+    const names = new Set(findings.map(nameOf));
+    return this.failures.some((failure) => {
+      const known = new Set(failure.findings.map(nameOf));
+      const isSameStep = failure.faults.at(-1)?.at.step === fired.at(-1)?.at.step;
+      return [...names].every((name) => known.has(name)) && (isSameStep || known.size === names.size);
+    });
   }
 
-  async #investigate(record: RunRecord, trial: TrialResult): Promise<void> {
-    const [run, index] = [record.number, this.failures.length];
-    this.suspect = failureOf(trial, { run, isReproduced: false });
-    const others = this.unconfirmed.push(this.suspect) - 1;
-    await confirm(this.#judge, trial, {
-      report: this.#report,
-      onConfirmed: (result) => {
-        this.unconfirmed.length = others;
-        this.failures[index] = failureOf(this.#withoutAccepted(result), { run, isReproduced: true });
-        this.runs[run - 1] = { ...record, result: 'failed' };
-      },
-    });
-    this.suspect = undefined;
+  async #investigate(suspect: Suspect, signal: AbortSignal): Promise<void> {
+    const { record, trial } = suspect;
+    const run = record.number;
+    let index: number | undefined;
+    const onConfirmed = (result: TrialResult): void => {
+      const rest = this.#withoutAccepted(result);
+      this.#markFailed(record);
+      if (index === undefined && this.#isKnown(rest)) return;
+      index ??= this.failures.length;
+      this.failures[index] = failureOf(rest, { run, isReproduced: true });
+    };
+    suspect.isInProgress = true;
+    if (this.#isKnown(trial)) this.#markFailed(record);
+    else
+      await confirm(this.#judge, trial, { signal, report: (line) => this.#report(`run ${run} ${line}`), onConfirmed });
+    if (this.runs[run - 1]?.result !== 'failed') this.unconfirmed.push(failureOf(trial, { run, isReproduced: false }));
+    this.#suspects.delete(suspect);
+  }
+
+  #markFailed(record: RunRecord): void {
+    this.runs[record.number - 1] = { ...record, result: 'failed' };
   }
 }
 

@@ -75,7 +75,7 @@ export function failureText(failure: Failure, replay: string | undefined): strin
 }
 
 export const NOT_REPRODUCED =
-  'No run with a longer wait confirmed it: the program may be slow to recover, or have a rare race.';
+  'No run with a longer wait confirmed it: the cause may be a slow recovery, a rare race or the end of the search.';
 
 const quoted = (output: readonly string[]): readonly string[] =>
   excerpt(output, RUNNER_LIMITS.shownOutputLines).map((line) => `  | ${line}`);

@@ -14,7 +14,7 @@ import {
 } from './entry.ts';
 import { glob, type IgnoreRule } from './ignore.ts';
 import { findReplaced } from './lifetimes.ts';
-import { type Groups, type Normal, normalize, sorted } from './normalize.ts';
+import { type Groups, type Normal, type NormalizeOptions, normalize, sorted } from './normalize.ts';
 import { RandomValues } from './random-values.ts';
 
 /** The last state of a run that matched the baseline. */
@@ -44,6 +44,8 @@ export class Baseline {
   readonly #runs: readonly (readonly Groups[])[];
   /** The kinds whose conditions record the way to a state. */
   readonly #withHistory: readonly string[];
+  readonly #cache: NormalizeOptions['cache'] = new WeakMap();
+  /** The ids that the program may replace whenever it starts. */
   readonly #renewed: ReadonlySet<string>;
 
   /**
@@ -80,7 +82,10 @@ export class Baseline {
     const found = this.#grouped(snapshot);
     const differences = [...new Set([...groups.keys(), ...found.keys()])].flatMap((id) => {
       if (uncertain.has(id)) return [];
-      return describeDifference(this.#stable(groups.get(id) ?? []), this.#stable(found.get(id) ?? [])) ?? [];
+      const [usual = [], actual = []] = [groups.get(id), found.get(id)];
+      // A history may get its second entry only under faults.
+      const skipped = actual.some(({ entry }) => hasHistory(entry)) ? 'status.conditions' : undefined;
+      return describeDifference(this.#stable(usual, skipped), this.#stable(actual, skipped)) ?? [];
     });
     if (since === undefined) return [...differences, ...random.compare(found)];
     const from = new Map([...this.#grouped(since.snapshot)].filter(([id]) => !this.#renewed.has(id)));
@@ -107,7 +112,8 @@ export class Baseline {
 
   #grouped(snapshot: Snapshot): Groups {
     const groups = new Map<string, Normal[]>();
-    for (const normal of normalize(snapshot, { ignore: this.#ignore, prefixOf: (entry) => this.#prefixOf(entry) })) {
+    const prefixOf = (entry: Entry): string | undefined => this.#prefixOf(entry);
+    for (const normal of normalize(snapshot, { ignore: this.#ignore, prefixOf, cache: this.#cache })) {
       const group = groups.get(normal.id);
       if (group === undefined) groups.set(normal.id, [normal]);
       else group.push(normal);
@@ -169,10 +175,15 @@ export class Baseline {
     }
   }
 
-  #stable(group: readonly Normal[]): readonly Normal[] {
+  #stable(group: readonly Normal[], skipped: string | undefined): readonly Normal[] {
     const paths = this.#varying.get(group[0]?.id ?? '');
-    if (paths === undefined) return inOrder(group);
-    return inOrder(group.map((normal) => ({ ...normal, body: without(normal.body, (path) => paths.has(path)) })));
+    if (paths === undefined && skipped === undefined) return inOrder(group);
+    return inOrder(
+      group.map((normal) => ({
+        ...normal,
+        body: without(normal.body, (path) => path === skipped || paths?.has(path) === true),
+      })),
+    );
   }
 }
 

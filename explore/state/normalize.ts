@@ -29,21 +29,27 @@ export interface NormalizeOptions {
   readonly ignore: readonly IgnoreRule[];
   /** Returns the constant prefix of a name that the program generates itself, or undefined for other names. */
   readonly prefixOf: (entry: Entry) => string | undefined;
+  /** Results for the same `ignore` that depend on no other entry, each with the text that shows this. */
+  readonly cache: WeakMap<Entry, { readonly text: string; readonly normal: Normal }>;
 }
 
 /** Returns the entries of a snapshot without UIDs, times, generated names, allocated addresses and ignored parts. */
-export function normalize(snapshot: Snapshot, { ignore, prefixOf }: NormalizeOptions): readonly Normal[] {
-  const constant = replacer(snapshot, prefixOf);
+export function normalize(snapshot: Snapshot, { ignore, prefixOf, cache }: NormalizeOptions): readonly Normal[] {
+  const { constant, mentionsAny } = replacer(snapshot, prefixOf);
   return snapshot.flatMap((entry) => {
+    const [prefix, known] = [prefixOf(entry), cache.get(entry)];
+    if (prefix === undefined && known !== undefined && !mentionsAny(known.text)) return [known.normal];
     const part = comparedPart(entry, ignore);
     if (part === undefined) return [];
-    const prefix = prefixOf(entry);
     const name = prefix === undefined ? constant(entry.name) : `${constant(prefix)}*`;
     const [{ kind, group }, namespace] = [entry, constant(entry.namespace)];
     const dropped = DROPPED_BY_KIND.get(`${kind}.${group}`);
     const kept = without(part, (path) => DROPPED.test(path) || dropped?.test(path) === true);
     const body = normalObject(kept, { constant, generation: valueAt(entry.body, 'metadata', 'generation') });
-    return [{ id: `${kind}.${group} ${namespace}/${name}`, kind, namespace, name, body, entry }];
+    const normal = { id: `${kind}.${group} ${namespace}/${name}`, kind, namespace, name, body, entry };
+    const text = `${entry.name} ${JSON.stringify(entry.body)}`;
+    if (prefix === undefined && !mentionsAny(text)) cache.set(entry, { text, normal });
+    return [normal];
   });
 }
 
@@ -55,7 +61,9 @@ const DROPPED_BY_KIND: ReadonlyMap<string, RegExp> = new Map([
   ['Pod.', /^spec\.nodeName$|\.(?:containerID|hostIPs?)$/],
   ['Service.', /\.(?:nodePort|healthCheckNodePort)$/],
   ['Endpoints.', /\.nodeName$/],
-  ['EndpointSlice.discovery.k8s.io', /\.nodeName$/],
+  ['EndpointSlice.discovery.k8s.io', /\.(?:nodeName|zone|hints)$/],
+  ['PodDisruptionBudget.policy', /^status$/],
+  ['PersistentVolumeClaim.', /\/selected-node$/],
   ['Deployment.apps', /^status\.conditions\.\d+\.message$/],
 ]);
 
@@ -84,8 +92,13 @@ const PATTERNS: readonly (readonly [RegExp, string])[] = [
   [/\breplica-\d\b/g, '<replica>'],
 ];
 
-/** Returns a function that replaces generated names and allocated addresses wherever a text mentions them. */
-function replacer(snapshot: Snapshot, prefixOf: NormalizeOptions['prefixOf']): (text: string) => string {
+interface Replacer {
+  /** Replaces generated names and allocated addresses wherever a text mentions them. */
+  readonly constant: (text: string) => string;
+  readonly mentionsAny: (text: string) => boolean;
+}
+
+function replacer(snapshot: Snapshot, prefixOf: NormalizeOptions['prefixOf']): Replacer {
   const [prefixes, addresses] = [new Map<string, string>(), new Set<string>()];
   for (const entry of snapshot) {
     const prefix = generatedPrefix(entry) ?? prefixOf(entry);
@@ -94,11 +107,15 @@ function replacer(snapshot: Snapshot, prefixOf: NormalizeOptions['prefixOf']): (
       if (/[.:]/.test(address)) addresses.add(address);
   }
   const words = [...prefixes.keys(), ...addresses].sort((a, b) => b.length - a.length);
-  const mention = new RegExp(`(?<![a-zA-Z0-9])(?:${words.map(literally).join('|') || '(?!)'})(?![a-zA-Z0-9])`, 'g');
+  const anyWord = new RegExp(words.map(literally).join('|') || '(?!)');
+  const mention = new RegExp(`(?<![a-zA-Z0-9])(?:${anyWord.source})(?![a-zA-Z0-9])`, 'g');
   const named = (text: string): string =>
     text.replace(mention, (word) => (addresses.has(word) ? '<ip>' : `${named(prefixes.get(word) ?? '')}*`));
-  return (text) =>
-    PATTERNS.reduce((done, [pattern, constant]) => done.replace(pattern, constant), withoutTimes(named(text)));
+  return {
+    constant: (text) =>
+      PATTERNS.reduce((done, [pattern, constant]) => done.replace(pattern, constant), withoutTimes(named(text))),
+    mentionsAny: (text) => anyWord.test(text),
+  };
 }
 
 /** Returns the prefix of a name that the API server generated, or of an etcd key that ends with its lease's ID. */

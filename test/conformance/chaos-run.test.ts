@@ -93,7 +93,7 @@ describe('keelson chaos run', { skip, concurrency: 6 }, async () => {
     assert.equal(code, 0, stderr);
     assert.match(stdout, /^PASSED: no failure in 1 run with 1 fault in .*; 1 of \d+ systematic faults tried$/m);
     assert.match(stdout, /^kill +1 +0$/m);
-    assert.match(stderr, /^making one run at a time/m);
+    assert.match(stderr, /^making 1 run at a time/m);
   });
 
   for (const [args, message] of [

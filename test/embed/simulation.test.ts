@@ -85,6 +85,17 @@ test('a resize waits until it fits, also after another server has taken over', a
   assert.match(await eventsOf('growing'), /ResizeDeferred: .*used: 10000.*ResizeCompleted/s);
 });
 
+test('max-delay-seconds shortens probes and hooks', async () => {
+  const probe = { tcpSocket: { port: 80 }, initialDelaySeconds: 60 };
+  const container = { startupProbe: probe, readinessProbe: probe, lifecycle: { preStop: { sleep: { seconds: 20 } } } };
+  await run('hasty', container, {}, { 'simulation.keelson/max-delay-seconds': '1' });
+  await cluster.advance(2_000);
+  assert.equal((await statusOf('hasty')).containerStatuses?.[0]?.ready, true);
+  await ask(cluster.kubeconfig, 'DELETE', `${PODS}/hasty`);
+  await cluster.advance(3_000);
+  assert.equal((await ask(cluster.kubeconfig, 'GET', `${PODS}/hasty`)).status, 404);
+});
+
 test('delays have their full length, whatever the fraction of the second', async () => {
   const readinessProbe = { tcpSocket: { port: 80 }, initialDelaySeconds: 1 };
   const isReady = async (): Promise<boolean | undefined> => (await statusOf('brief')).containerStatuses?.[0]?.ready;
@@ -221,7 +232,7 @@ test('a file defines how Pods behave, and their own annotations take precedence'
   await own.advance(5_000);
   assert.equal((await stateOf('after-mistake')).terminated.exitCode, 5);
   const events = JSON.stringify((await ask(own.kubeconfig, 'GET', '/api/v1/namespaces/default/events')).body);
-  assert.match(events, /rule 1: unknown setting .{1,200}; the previous rules remain in use/);
+  assert.match(events, /rule 1: unknown setting .{1,250}; the previous rules remain in use/);
 });
 
 test('a mistake in the file is reported', async (t) => {

@@ -182,7 +182,11 @@ describe('confirming a finding', () => {
         const onConfirmed = (result: TrialResult): void => {
           confirmed = result;
         };
-        await confirm({ jobs, runPatiently, control }, resultOf(faults, true), { report: () => {}, onConfirmed });
+        await confirm({ jobs, runPatiently, control }, resultOf(faults, true), {
+          signal: new AbortController().signal,
+          report: () => {},
+          onConfirmed,
+        });
         assert.deepEqual(confirmed?.fired, expected);
       });
 });

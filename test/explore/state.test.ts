@@ -16,6 +16,8 @@ const pod = (name: string, podIP: string): Entry =>
   object('Pod', { name, generateName: 'web-' }, { spec: { nodeName: podIP }, status: { podIP } });
 const ready = (generation: number, observedGeneration: number): Entry =>
   object('Thing', { name: 't', generation }, { status: { observedGeneration } });
+const slice = (zone: string): Entry =>
+  object('EndpointSlice', { name: 'e' }, { apiVersion: 'discovery.k8s.io/v1', endpoints: [{ zone, ready: true }] });
 const conditions = (...types: readonly string[]): Entry =>
   object('Thing', { name: 't' }, { status: { conditions: types.map((type) => ({ type })) } });
 
@@ -60,6 +62,8 @@ describe('comparing a state with two undisturbed runs', () => {
     ],
     ['another generation', same([ready(1, 1)], [ready(3, 3)]), []],
     ['a history of conditions', same([conditions('A', 'B', 'A')], [conditions('Error', 'A')]), []],
+    ['the zone of an endpoint', same([slice('a')], [slice('b')]), []],
+    ['a history that a fault starts', same([conditions('A')], [conditions('A', 'Error', 'A')]), []],
     ['the order of conditions', same([conditions('A', 'B')], [conditions('B', 'A')]), []],
     [
       'times in texts',
