@@ -68,8 +68,8 @@ export function selects(service: JsonObject, deployment: JsonObject): boolean {
   const selector = Object.entries(valueAt(service, 'spec', 'selector') ?? {});
   const labels = valueAt(deployment, 'spec', 'template', 'metadata', 'labels');
   const isMatch = ([key, value]: [string, unknown]): boolean => valueAt(labels, key) === value;
-  // The hash is in the selector of a program that copies the labels of its own Pod.
-  const stable = selector.filter(([key]) => key !== 'pod-template-hash');
+  // A program that copies the labels of its own Pod also copies those that the cluster added.
+  const stable = selector.filter(([key]) => !/^pod-template-hash$|^topology\.kubernetes\.io\//.test(key));
   return namespaceOf(service) === namespaceOf(deployment) && stable.length > 0 && stable.every(isMatch);
 }
 

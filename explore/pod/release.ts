@@ -89,7 +89,7 @@ const ADMINISTRATOR: readonly JsonObject[] = [
 const patched = (object: JsonObject, patch: JsonObject): JsonObject =>
   applyMergePatch(object as MutableJson, patch as MutableJson) as JsonObject;
 
-/** Returns a Deployment whose Pods fit on any simulated node, and are ready at once and for good. */
+/** Returns a Deployment whose Pods are on the same node in every run, and are ready at once and for good. */
 function simulated(deployment: JsonObject, replicas: number): JsonObject {
   const settings = {
     'start-seconds': '0',
@@ -101,7 +101,7 @@ function simulated(deployment: JsonObject, replicas: number): JsonObject {
   const annotations = Object.fromEntries(
     Object.entries(settings).map(([key, value]) => [`simulation.keelson/${key}`, value]),
   );
-  const spec = { affinity: null, nodeSelector: null, topologySpreadConstraints: null };
+  const spec = { nodeName: 'node-1', hostNetwork: null, affinity: null, nodeSelector: null, topologySpreadConstraints: null };
   return patched(deployment, {
     spec: { replicas, minReadySeconds: null, template: { metadata: { annotations }, spec } },
   });
