@@ -79,6 +79,7 @@ async function session(
 ): Promise<Report> {
   const flags = parseFlags(CHAOS_SESSION_FLAGS, givenOf(CHAOS_SESSION_FLAGS, given));
   const [settings, timeoutMs] = [settingsOf(what.test), positiveMs(flags.get('timeout'), 'timeout')];
+  await settings.deploy?.release();
   createDirectory(flags.get('report-dir'));
   const cancel = new AbortController();
   const interrupt = (): void => cancel.abort(INTERRUPTED);

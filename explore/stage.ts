@@ -34,11 +34,11 @@ export class Stage {
   readonly signal: AbortSignal;
   /** Set when the program has exited without a reason. That decides the run, so `until` stops waiting. */
   exited: Finding | undefined;
+  /** Present with `--deploy`. */
+  installation: Installation | undefined;
   readonly #closed = new AbortController();
   readonly #commands: ProcessGroup[] = [];
   readonly #environments = new Map<string, NodeJS.ProcessEnv>();
-  /** Present with `--deploy`. */
-  installation: Installation | undefined;
   #lastExclusive: Promise<unknown> = Promise.resolve();
 
   /** Errors: CannotTest if the manifests or the API server's flags are rejected. */

@@ -22,13 +22,14 @@ export interface Workload {
 /** Each step lengthens every run, so only the most promising variations are active. */
 const MAX_SWITCHES = 2;
 const MAX_SUGGESTIONS = 4;
+const MAX_COMPANIONS = 4;
 const NODES = { min: 3, max: 10 };
 
 /** Derives a workload from the best sample of a project. */
 export function workloadOf(project: Project): Workload {
   const [sample] = project.samples;
   const { file, object, definition, variations } = sample;
-  const companions = companionsOf(project);
+  const companions = companionsOf(project).slice(0, MAX_COMPANIONS);
   const scopeOf = (one: Sample): string => {
     const namespace = namespaceFor(one, project);
     return namespace === 'default' ? '' : ` -n ${shellWord(namespace)}`;
@@ -43,17 +44,8 @@ export function workloadOf(project: Project): Workload {
   const switches = variations.filter(({ type }) => type === 'switch').filter(({ rank }, i) => i === 0 || rank === 0);
   const active = [...scales, ...switches.slice(0, MAX_SWITCHES)];
   const suggested = variations.filter((one) => !active.includes(one)).slice(0, MAX_SUGGESTIONS);
-  const existing = new Set([
-    'default',
-    'kube-system',
-    ...project.objects.map(namespaceOf),
-    ...ofKind(project.objects, 'Namespace').map(nameOf),
-  ]);
-  const needed = new Set([sample, ...companions].map((one) => namespaceFor(one, project)));
   return {
-    setup: [...needed]
-      .filter((name) => !existing.has(name))
-      .map((name) => `kubectl create namespace ${shellWord(name)}`),
+    setup: setupOf([sample, ...companions], project),
     scenarios: [
       {
         title: `Create the ${object['kind']}, delete it, and create it again`,
@@ -69,6 +61,15 @@ export function workloadOf(project: Project): Workload {
     ],
     nodes: Math.min(NODES.max, Math.max(NODES.min, ...scales.flatMap(({ values }) => values.map(Number)))),
   };
+}
+
+function setupOf(samples: readonly Sample[], project: Project): readonly string[] {
+  const { objects } = project;
+  const existing = ['default', 'kube-system', ...objects.map(namespaceOf), ...ofKind(objects, 'Namespace').map(nameOf)];
+  const needed = new Set(samples.map((one) => namespaceFor(one, project)));
+  return [...needed]
+    .filter((name) => !existing.includes(name))
+    .map((name) => `kubectl create namespace ${shellWord(name)}`);
 }
 
 /** Returns the sample's namespace, or else one that the operator watches. */

@@ -55,7 +55,7 @@ export class Installation {
     const { objects } = this.#release;
     const groups = new Set([
       '',
-      ...objectsAt(await this.#get('/apis'), 'groups').map((group) => textAt(group, 'name')),
+      ...objectsAt((await this.#api.get('/apis')) as Json, 'groups').map((group) => textAt(group, 'name')),
       ...ofKind(objects, 'CustomResourceDefinition').map((definition) => textAt(definition, 'spec', 'group')),
     ]);
     const unknown = new Set(objects.filter((object) => !groups.has(groupOf(object))).map(({ kind }) => kind));
@@ -162,9 +162,5 @@ export class Installation {
     const path = `/api/v1/namespaces/${this.#namespace}/serviceaccounts/${spec.serviceAccountName}/token`;
     const body = { spec: { expirationSeconds: POD_LIMITS.tokenSeconds } };
     return textAt(successOf(await this.#api.send({ method: 'POST', path, body })) as Json, 'status', 'token');
-  }
-
-  async #get(path: string): Promise<Json> {
-    return (await this.#api.get(path)) as Json;
   }
 }

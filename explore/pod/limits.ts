@@ -7,7 +7,7 @@ export const POD_LIMITS = {
   setupMs: 60_000,
   /** How long a call of a webhook waits for a replica that listens: the longest timeout of a webhook. */
   listenMs: 30_000,
-  /** Interval between attempts to reach a replica or to read the Deployment's status. */
+  /** Interval between attempts to reach a replica, and between checks of the Deployment's Pods. */
   retryMs: 100,
   /** Validity of a token. It exceeds the duration of any run, so tokens are not rotated. */
   tokenSeconds: 86_400,

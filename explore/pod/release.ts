@@ -101,7 +101,13 @@ function simulated(deployment: JsonObject, replicas: number): JsonObject {
   const annotations = Object.fromEntries(
     Object.entries(settings).map(([key, value]) => [`simulation.keelson/${key}`, value]),
   );
-  const spec = { nodeName: 'node-1', hostNetwork: null, affinity: null, nodeSelector: null, topologySpreadConstraints: null };
+  const spec = {
+    nodeName: 'node-1',
+    hostNetwork: null,
+    affinity: null,
+    nodeSelector: null,
+    topologySpreadConstraints: null,
+  };
   return patched(deployment, {
     spec: { replicas, minReadySeconds: null, template: { metadata: { annotations }, spec } },
   });
