@@ -141,7 +141,9 @@ function staleList(
       await restart(stage, replicas);
       await stage.until(() => (activity.watchedAtMs.get(resource) ?? 0) > sinceMs, settings.recoveryMs);
       activity.touch();
-      await stage.until(() => activity.idleMs > settings.settleMs, settings.recoveryMs);
+      // A program that has just started fills further caches before it acts, and its first attempt may fail.
+      const quietMs = (): number => settings.settleMs + (findings.length > 0 ? 0 : settings.recoveryMs / 2);
+      await stage.until(() => activity.idleMs > quietMs(), settings.recoveryMs);
       stopLooking();
       await healAll([...reads, ...holds]);
       stage.timeline.add({
