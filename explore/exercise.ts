@@ -1,6 +1,6 @@
 import { CannotTest } from './finding.ts';
 import type { Settings } from './settings.ts';
-import type { Line } from './timeline.ts';
+import type { Line, Timeline } from './timeline.ts';
 import type { TrialResult } from './trial.ts';
 import { counted, type StepSummary, seconds } from './verdict.ts';
 
@@ -32,17 +32,34 @@ const isError = ({ kind, source, text }: Line): boolean =>
 /** Returns a line such as `step 1: 3 writes in 0.4 s: create secrets, update databases`, and another for an error. */
 export function describeStep({ step, durationMs, writes, error }: StepSummary): string {
   const what = `${counted(writes.length, 'write')} in ${seconds(durationMs)}: ${[...new Set(writes)].join(', ')}`;
-  const failing =
-    error === undefined ? '' : `\n    keeps failing: ${error.slice(0, SHOWN_ERROR_LENGTH)}${adviceFor(error)}`;
+  const failing = error === undefined ? '' : `\n    keeps failing: ${explain(error).join('\n    ')}`;
   return `${step === 0 ? 'start' : `step ${step}`}: ${writes.length === 0 ? 'no writes' : what}${failing}`;
 }
 
-const SHOWN_ERROR_LENGTH = 400;
+/** Returns lines about the program's last error in a run's last step, which may explain why a command failed. */
+export function describeLastError({ lines }: Timeline): readonly string[] {
+  const error = lines.slice(lines.findLastIndex(({ kind }) => kind === 'step')).findLast(isError);
+  return error === undefined ? [] : explain(`the program's last error: ${error.text}`);
+}
 
-const adviceFor = (error: string): string =>
-  /dial (?:tcp|udp)|ENETUNREACH|ENOTFOUND|EAI_AGAIN/.test(error)
-    ? "\n    no server runs in a simulated Pod; if the program connects to those that are ready, pass --unready '*'"
-    : '';
+const SHOWN_ERROR_LENGTH = 600;
+
+const ADVICE: readonly (readonly [RegExp, string])[] = [
+  [
+    /dial (?:tcp|udp)|ENETUNREACH|ENOTFOUND|EAI_AGAIN/,
+    "no server runs in a simulated Pod; if the program connects to those that are ready, pass --unready '*'",
+  ],
+  [
+    /no matches for |failed to get API group resources/,
+    'the cluster lacks this kind; add its CustomResourceDefinition to --deploy or --manifests',
+  ],
+];
+
+/** Returns the start of an error, and any advice that fits it. */
+const explain = (error: string): readonly string[] => [
+  error.slice(0, SHOWN_ERROR_LENGTH),
+  ...ADVICE.flatMap(([pattern, advice]) => (pattern.test(error) ? advice : [])),
+];
 
 /** Checks that an undisturbed run made the program work. A `--check` may test work elsewhere. Errors: CannotTest. */
 export function checkExercised(run: TrialResult, settings: Settings): void {

@@ -1,6 +1,6 @@
 import { assert } from '../base/assert.ts';
 import type { Disturbance } from './disturbance.ts';
-import { checkExercised, describeStep, summarize } from './exercise.ts';
+import { checkExercised, describeLastError, describeStep, summarize } from './exercise.ts';
 import type { Trace } from './explore.ts';
 import { CannotTest, type Finding } from './finding.ts';
 import { ruleOf } from './heartbeats.ts';
@@ -52,9 +52,13 @@ export class Judge {
 
   /** Records the baseline. Returns the run if it had two leaders without any fault. Errors: CannotTest. */
   async record(): Promise<TrialResult | undefined> {
-    const { recoveryMs, settleMs } = this.#settings;
-    this.#report(`undisturbed runs: each step ends after ${seconds(recoveryMs + settleMs)} without a change`);
+    const { recoveryMs, settleMs, workload } = this.#settings;
+    const waitMs = recoveryMs + settleMs;
+    this.#report(
+      `undisturbed runs: each step ends after ${seconds(waitMs)} without a change, so they take over ${seconds((workload.length + 1) * waitMs)}`,
+    );
     const problem = this.jobs > 1 ? await this.#recordTogether() : undefined;
+    if (problem !== undefined) this.#report(`trying one run alone: ${problem}`);
     while (this.#undisturbed.length < 2) {
       const result = await this.run([]);
       if (result.findings[0]?.kind === 'two-leaders') return result;
@@ -128,7 +132,7 @@ export class Judge {
     const failed = new AbortController();
     const record = async (): Promise<TrialResult> => {
       const result = await this.run([], failed.signal);
-      if (result.findings[0] !== undefined) throw cannotTest(result.findings[0]);
+      checkUndisturbed(result);
       return result;
     };
     const length = Math.min(this.jobs, RUNNER_LIMITS.baselineRuns);
@@ -146,8 +150,7 @@ export class Judge {
   }
 
   #add(results: readonly TrialResult[]): void {
-    const [finding] = results.flatMap(({ findings }) => findings);
-    if (finding !== undefined) throw cannotTest(finding);
+    for (const result of results) checkUndisturbed(result);
     const ignore = [...this.#settings.ignore, ...results.flatMap(({ heartbeats }) => heartbeats.map(ruleOf))];
     this.#settings = { ...this.#settings, ignore };
     this.#undisturbed.push(...results);
@@ -160,8 +163,12 @@ export class Judge {
   }
 }
 
-const cannotTest = (finding: Finding): CannotTest =>
-  new CannotTest(`without any fault, ${finding.text}${adviceFor(finding)}`, finding.output);
+function checkUndisturbed({ findings: [finding], timeline }: TrialResult): void {
+  if (finding === undefined) return;
+  const { kind, text, output = [] } = finding;
+  const cause = kind === 'exited' ? [] : describeLastError(timeline);
+  throw new CannotTest(`without any fault, ${text}${adviceFor(finding)}`, [...output, ...cause]);
+}
 
 const lacksPort = ({ output = [] }: Finding): boolean => output.some((line) => /address already in use/i.test(line));
 
@@ -172,7 +179,8 @@ function adviceFor(finding: Finding): string {
   if (lacksPort(finding)) return '; write {port} in its arguments to give each replica a free port';
   if (output.some((line) => /unable to find leader election namespace/.test(line)))
     return '; pass its manifests with --deploy, or set LeaderElectionNamespace in the options of its manager';
-  return kind === 'exited' ? '; it must keep running' : '';
+  if (kind !== 'exited') return '';
+  return text.endsWith('code 127') ? '; build it, or correct its path' : '; it must keep running';
 }
 
 const listed = (resources: readonly string[]): string =>

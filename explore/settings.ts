@@ -172,8 +172,14 @@ function checkExecutable(command: string, directory: string): void {
   const folders = command.includes('/') ? [''] : (process.env['PATH'] ?? '').split(delimiter);
   const files = folders.map((folder) => resolve(directory, folder, command)).filter((path) => existsSync(path));
   if (files.some(isExecutable)) return;
-  const advice = /\s/.test(command) ? '; pass the program and its arguments as separate words' : '';
-  throw new UsageError(`the program ${command} ${files.length === 0 ? 'was not found' : 'is not executable'}${advice}`);
+  throw new UsageError(
+    `the program ${command} ${files.length === 0 ? 'was not found' : 'is not executable'}${adviceFor(command)}`,
+  );
+}
+
+function adviceFor(command: string): string {
+  if (/\s/.test(command)) return '; pass the program and its arguments as separate words';
+  return /\.ya?ml$/.test(command) ? '; name a test file with --file' : '';
 }
 
 function isExecutable(path: string): boolean {

@@ -77,7 +77,7 @@ Examples:
       if (options.program && program.length === 0)
         throw new UsageError(
           file === undefined
-            ? 'name the program after --, as in: keelson chaos run --workload CMD -- ./my-operator; or run keelson chaos init'
+            ? `name the program after --, as in: keelson chaos run --workload CMD -- ./my-operator; or run in a directory with the ${TEST_FILE} of keelson chaos init`
             : `${file}: "program" is required`,
         );
       if (!options.program && program.length > 0) throw new UsageError('--no-program and a program exclude each other');

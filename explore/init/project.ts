@@ -98,7 +98,7 @@ async function findYaml(directory: string, folder = '', depth = 0): Promise<read
   return paths.sort();
 }
 
-/** Returns a file that installs everything, or else the definitions and their neighbors, without variants. */
+/** Returns a file that installs everything, or else the definitions and the operator's files, without variants. */
 function chooseInstallation(files: readonly ManifestFile[]): readonly string[] {
   const has = ({ objects }: ManifestFile, kind: RegExp): boolean =>
     objects.some((one) => kind.test(textAt(one, 'kind')));
@@ -106,20 +106,34 @@ function chooseInstallation(files: readonly ManifestFile[]): readonly string[] {
   const hasStatus = ({ objects }: ManifestFile): boolean =>
     objects.flatMap((one) => objectsAt(one, 'spec', 'versions')).some((one) => valueAt(one, 'subresources', 'status'));
   const sorted = sortBy(files, (file) => [!hasStatus(file), file.path.length]);
-  const bundle = sorted.find((file) => hasDefinition(file) && has(file, /^Deployment$/));
+  const bundle = sorted.find((file) => hasDefinition(file) && hasDeployment(file));
   if (bundle !== undefined) return [bundle.path];
   const topOf = (file: ManifestFile | undefined): string | undefined => file && dirname(file.path).split(sep)[0];
   const top = topOf(sorted.find(hasDefinition));
   const taken = new Set<string>();
-  return sorted.flatMap((file) => {
+  const near = sorted.filter((file) => {
     const ids = file.objects.map((object) => `${object['kind']} ${nameOf(object)}`);
     const installs =
       hasDefinition(file) ||
       has(file, /^(?:Deployment|Service|ServiceAccount|(?:Cluster)?Role(?:Binding)?|\w+WebhookConfiguration)$/);
-    if (!installs || topOf(file) !== top || ids.some((id) => taken.has(id))) return [];
+    if (!installs || topOf(file) !== top || ids.some((id) => taken.has(id))) return false;
     for (const id of ids) taken.add(id);
-    return file.path;
+    return true;
   });
+  const definitions = near.filter(hasDefinition);
+  const distant = near.some(hasDeployment) ? undefined : sorted.find((file) => runsOperatorOf(file, definitions));
+  return (distant === undefined ? near : [...definitions, distant]).map(({ path }) => path);
+}
+
+/** A Deployment without a selector is only a part of a kustomization. */
+const hasDeployment = ({ objects }: ManifestFile): boolean =>
+  ofKind(objects, 'Deployment').some((one) => valueAt(one, 'spec', 'selector'));
+
+/** Reports whether a file has a Deployment, and a role for the API group of one of the definitions. */
+function runsOperatorOf(file: ManifestFile, definitions: readonly ManifestFile[]): boolean {
+  const granted = file.objects.flatMap((one) => objectsAt(one, 'rules')).flatMap(({ apiGroups }) => apiGroups);
+  const groups = definitions.flatMap(({ objects }) => ofKind(objects, CRD)).map((one) => textAt(one, 'spec', 'group'));
+  return hasDeployment(file) && groups.some((group) => granted.includes(group));
 }
 
 function samplesIn(file: ManifestFile, definitions: readonly JsonObject[]): readonly Sample[] {

@@ -1,5 +1,6 @@
 import { execFile } from 'node:child_process';
-import { dirname } from 'node:path';
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { UsageError } from '../../config/usage-error.ts';
 import { readManifests } from '../../embed/manifest-files.ts';
@@ -25,6 +26,11 @@ export function objectsAt(value: Json | undefined, ...path: readonly string[]): 
 
 /** Reads files and folders, and builds kustomizations with kubectl. Errors: UsageError. */
 export async function renderManifests(paths: readonly string[]): Promise<readonly JsonObject[]> {
+  const chart = paths.find(
+    (path) => existsSync(join(path, 'Chart.yaml')) && !existsSync(join(path, 'kustomization.yaml')),
+  );
+  if (chart !== undefined)
+    throw new UsageError(`${chart} is a Helm chart: pass a file with the output of "helm template --include-crds"`);
   try {
     return (await readManifests(paths, { build: kustomize })) as JsonObject[];
   } catch (error) {

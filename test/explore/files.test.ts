@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
+import { describeLastError } from '../../explore/exercise.ts';
 import { readReplay, replayText } from '../../explore/replay-file.ts';
 import { reportHtml } from '../../explore/report/html.ts';
 import { reportJunit } from '../../explore/report/junit.ts';
@@ -106,6 +107,7 @@ describe('a test is rejected', () => {
     ['sh', { manifests: 'absent' }, /absent does not exist/],
     ['sh', { 'apiserver-flag': 'colour=blue' }, /has no flag --colour/],
     ['./absent', {}, /the program .\/absent was not found/],
+    ['test.yaml', {}, /name a test file with --file/],
     ['go run .', {}, /separate words/],
     [directory, {}, /is not executable/],
   ] as const)
@@ -113,6 +115,16 @@ describe('a test is rejected', () => {
       const given = new Map(Object.entries({ workload: 'true', ...flags }));
       assert.throws(() => settingsOf({ directory, program: [program], flags: given }), { name: 'UsageError', message });
     });
+});
+
+it("explains a failed command by the program's last error in that step", () => {
+  const timeline = new Timeline();
+  timeline.add({ kind: 'step', source: 'step 1', text: 'kubectl delete' });
+  for (const text of ['ERROR conflict', 'ERROR no matches for kind "Route"', 'INFO retrying'])
+    timeline.add({ kind: 'output', source: 'replica-1', text });
+  assert.match(describeLastError(timeline).join('\n'), /last error: .*"Route"\n.*add its CustomResourceDefinition/);
+  timeline.add({ kind: 'step', source: 'step 2', text: 'false' });
+  assert.deepEqual(describeLastError(timeline), []);
 });
 
 describe('the reports', () => {

@@ -69,6 +69,23 @@ describe('the test file', async () => {
     await assert.rejects(init, /exists already; --force/);
   });
 
+  it('is written from complete manifests, not from the parts of a kustomization or a chart', async () => {
+    const project = join(folder, 'parts');
+    await cp('examples/operator/crd.yaml', join(project, 'manifests/crd.yaml'));
+    for (const name of ['deployment.yaml', 'orders.yaml'])
+      await cp(join('examples/operator', name), join(project, 'examples', name));
+    await writeFile(
+      join(project, 'manifests/a.yaml'),
+      '{ apiVersion: apps/v1, kind: Deployment, metadata: { name: a } }',
+    );
+    await writeFile(join(project, 'Chart.yaml'), 'name: a');
+    await assert.rejects(chaosInit(project, { program: [], flags: new Map([['deploy', '.']]) }), /helm template/);
+    assert.match(
+      await chaosInit(project, { program: [], flags: new Map() }),
+      /from manifests\/crd.yaml, examples\/deployment.yaml and/,
+    );
+  });
+
   it('yields to the command line, and may be saved as UTF-16', async () => {
     await writeFile(
       path,
