@@ -58,7 +58,7 @@ const DROPPED =
 
 /** Fields of built-in kinds that depend on the order of events. */
 const DROPPED_BY_KIND: ReadonlyMap<string, RegExp> = new Map([
-  ['Pod.', /^spec\.nodeName$|\.(?:containerID|hostIPs?)$/],
+  ['Pod.', /^spec\.nodeName$|^metadata\.labels\.topology\.kubernetes\.io\/|\.(?:containerID|hostIPs?)$/],
   ['Service.', /\.(?:nodePort|healthCheckNodePort)$/],
   ['Endpoints.', /\.nodeName$/],
   ['EndpointSlice.discovery.k8s.io', /\.(?:nodeName|zone|hints)$/],

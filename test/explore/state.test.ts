@@ -18,6 +18,7 @@ const ready = (generation: number, observedGeneration: number): Entry =>
   object('Thing', { name: 't', generation }, { status: { observedGeneration } });
 const slice = (zone: string): Entry =>
   object('EndpointSlice', { name: 'e' }, { apiVersion: 'discovery.k8s.io/v1', endpoints: [{ zone, ready: true }] });
+const placed = (zone: string): Entry => object('Pod', { name: 'p', labels: { 'topology.kubernetes.io/zone': zone } });
 const conditions = (...types: readonly string[]): Entry =>
   object('Thing', { name: 't' }, { status: { conditions: types.map((type) => ({ type })) } });
 
@@ -63,6 +64,7 @@ describe('comparing a state with two undisturbed runs', () => {
     ['another generation', same([ready(1, 1)], [ready(3, 3)]), []],
     ['a history of conditions', same([conditions('A', 'B', 'A')], [conditions('Error', 'A')]), []],
     ['the zone of an endpoint', same([slice('a')], [slice('b')]), []],
+    ['the zone of a Pod', same([placed('a')], [placed('b')]), []],
     ['a history that a fault starts', same([conditions('A')], [conditions('A', 'Error', 'A')]), []],
     ['the order of conditions', same([conditions('A', 'B')], [conditions('B', 'A')]), []],
     [
