@@ -18,7 +18,8 @@ const ready = (generation: number, observedGeneration: number): Entry =>
   object('Thing', { name: 't', generation }, { status: { observedGeneration } });
 const slice = (zone: string): Entry =>
   object('EndpointSlice', { name: 'e' }, { apiVersion: 'discovery.k8s.io/v1', endpoints: [{ zone, ready: true }] });
-const placed = (zone: string): Entry => object('Pod', { name: 'p', labels: { 'topology.kubernetes.io/zone': zone } });
+const placed = (zone: string): Entry =>
+  object('Pod', { name: 'p', labels: { 'topology.kubernetes.io/zone': zone } }, {});
 const conditions = (...types: readonly string[]): Entry =>
   object('Thing', { name: 't' }, { status: { conditions: types.map((type) => ({ type })) } });
 
