@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
+import { describeLastError } from '../../explore/exercise.ts';
 import { readReplay, replayText } from '../../explore/replay-file.ts';
 import { reportHtml } from '../../explore/report/html.ts';
 import { reportJunit } from '../../explore/report/junit.ts';
@@ -13,10 +14,12 @@ import type { Failure, Verdict } from '../../explore/verdict.ts';
 const directory = mkdtempSync(join(tmpdir(), 'keelson-replay-'));
 after(() => rmSync(directory, { recursive: true }));
 
+writeFileSync(join(directory, 'operator.sh'), '');
+
 const MARKUP = '</pre><script>"&\u0007';
 const test = {
   directory,
-  program: ['sh', MARKUP],
+  program: ['sh', 'operator.sh', MARKUP],
   flags: new Map([
     ['workload', `echo 'a, ü'\0${MARKUP}`],
     ['replicas', '2'],
@@ -29,7 +32,20 @@ const failure: Failure = {
   run: 1,
   step: 2,
   isReproduced: true,
-  faults: [{ kind: 'kill', at: { step: 2, by: 'program', verb: 'create', resource: 'secrets', nth: 1 } }],
+  faults: [
+    {
+      kind: 'kill',
+      at: {
+        step: 2,
+        by: 'program',
+        verb: 'create',
+        resource: 'secrets',
+        nth: 1,
+        counts: 'changes',
+        object: '<script>',
+      },
+    },
+  ],
   findings: [
     { kind: 'different', subject: MARKUP, text: MARKUP, objects: { expected: 'a: 1', actual: `a: ${MARKUP}` } },
     { kind: 'exited', subject: MARKUP, text: MARKUP, output: [MARKUP] },
@@ -38,7 +54,7 @@ const failure: Failure = {
 };
 
 describe('a replay file', () => {
-  const text = replayText(test, failure);
+  const text = replayText(test, failure, join(directory, 'replay.json'));
   const read = (contents: string | Buffer) => {
     writeFileSync(join(directory, 'replay.json'), contents);
     return readReplay(join(directory, 'replay.json'));
@@ -52,9 +68,23 @@ describe('a replay file', () => {
   ] as const)
     it(`is read ${name}`, () => assert.deepEqual(read(contents), { test, faults: failure.faults }));
 
-  it('runs in the current directory on another machine', () => {
-    assert.equal(read(text.replace(directory, join(directory, 'absent'))).test.directory, process.cwd());
+  it('has no path of this checkout', () => {
+    const program = [join(directory, 'operator.sh')];
+    const file = JSON.parse(replayText({ ...test, program }, failure, join(directory, 'report', 'replay.json')));
+    assert.deepEqual([file.directory, file.program], ['..', ['./operator.sh']]);
   });
+
+  for (const [name, recorded, program, expected] of [
+    ['its directory if the files are only there', directory, 'operator.sh', directory],
+    ['the current directory on another machine', join(directory, 'absent'), 'operator.sh', process.cwd()],
+    ['the current directory if that is another checkout', directory, 'package.json', process.cwd()],
+    ['the current directory after it was moved', '..', 'make', process.cwd()],
+  ] as const)
+    it(`runs in ${name}`, () => {
+      writeFileSync(join(directory, 'package.json'), '');
+      const file = { ...JSON.parse(text), directory: recorded, program: [program] };
+      assert.equal(read(JSON.stringify(file)).test.directory, expected);
+    });
 
   for (const [contents, message] of [
     ['\n', /the file is empty/],
@@ -77,6 +107,7 @@ describe('a test is rejected', () => {
     ['sh', { manifests: 'absent' }, /absent does not exist/],
     ['sh', { 'apiserver-flag': 'colour=blue' }, /has no flag --colour/],
     ['./absent', {}, /the program .\/absent was not found/],
+    ['test.yaml', {}, /name a test file with --file/],
     ['go run .', {}, /separate words/],
     [directory, {}, /is not executable/],
   ] as const)
@@ -84,6 +115,16 @@ describe('a test is rejected', () => {
       const given = new Map(Object.entries({ workload: 'true', ...flags }));
       assert.throws(() => settingsOf({ directory, program: [program], flags: given }), { name: 'UsageError', message });
     });
+});
+
+it("explains a failed command by the program's last error in that step", () => {
+  const timeline = new Timeline();
+  timeline.add({ kind: 'step', source: 'step 1', text: 'kubectl delete' });
+  for (const text of ['ERROR conflict', 'ERROR no matches for kind "Route"', 'INFO retrying'])
+    timeline.add({ kind: 'output', source: 'replica-1', text });
+  assert.match(describeLastError(timeline).join('\n'), /last error: .*"Route"\n.*add its CustomResourceDefinition/);
+  timeline.add({ kind: 'step', source: 'step 2', text: 'false' });
+  assert.deepEqual(describeLastError(timeline), []);
 });
 
 describe('the reports', () => {
@@ -96,6 +137,10 @@ describe('the reports', () => {
     output: [MARKUP],
     runs,
     failures: [failure],
+    unconfirmed: [{ ...failure, isReproduced: false }],
+    accepted: [MARKUP],
+    baseline: [{ step: 1, durationMs: 1, writes: [MARKUP], error: MARKUP }],
+    coverage: [{ group: 'kill', tried: 1, untried: failure.faults.map((fault) => ({ fault, reason: 'not reached' })) }],
     notCompared: [MARKUP],
     durationMs: 1,
   };
@@ -117,7 +162,7 @@ describe('the reports', () => {
     assert.match(xml, /tests="2" failures="1" errors="0" skipped="0"/);
     assert.match(
       xml,
-      /name="run 1: SIGKILL right after the program's create of secrets in step 2" time="0.001"><failure /,
+      /name="run 1: SIGKILL right after the program's create of secrets in step 2 \(&lt;script&gt;\)" time="0.001"><failure /,
     );
   });
 });
