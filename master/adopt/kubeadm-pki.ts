@@ -24,7 +24,7 @@ export interface KubeadmPki {
 
 const FRONT_PROXY = ['proxy-client-cert-file', 'proxy-client-key-file'];
 const KUBELET_CLIENT = ['kubelet-client-certificate', 'kubelet-client-key'];
-/** With these values, which are kubeadm's, a master tells aggregated servers the same without any flag. */
+/** With these values, which are kubeadm's, a master needs no flag to send aggregated servers the same headers. */
 const REQUEST_HEADERS = {
   'requestheader-allowed-names': 'front-proxy-client',
   'requestheader-extra-headers-prefix': 'X-Remote-Extra-',
