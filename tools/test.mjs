@@ -12,6 +12,10 @@ const args = process.argv.slice(2);
 const conformance = args.includes('--conformance');
 const wanted = args.filter((arg) => !arg.startsWith('--'));
 
+/** The conformance files that need both cores of a small machine, or judge clients' progress during faults. */
+const RUN_ALONE =
+  /\/(?:adoption|chaos|chaos-run|etcdctl-differential|extremes|faults|kube-chaos|leader-kill|masters|masters-upgrade|packaged|rolling-restart|sick-masters)\.test\.js$/;
+
 /** @param {string} path */
 const isConformance = (path) => path.startsWith(join('dist', 'test', 'conformance'));
 
@@ -44,11 +48,20 @@ if (conformance) {
     env[name] = value;
   }
 }
-// One conformance file runs at a time, because each starts whole clusters. Many other tests mostly wait.
-const concurrency = conformance ? 1 : 4;
-const flags = ['--test', `--test-concurrency=${concurrency}`, `--test-timeout=${conformance ? 600_000 : 180_000}`];
+const flags = ['--test', `--test-timeout=${conformance ? 600_000 : 180_000}`];
 // This reporter repeats the failures at the end, because some CI systems keep only the end of a long output.
 const reporters = ['spec', ...(conformance && env.CI ? [new URL('no-skips.mjs', import.meta.url).href] : [])];
 flags.push(...reporters.flatMap((name) => [`--test-reporter=${name}`, '--test-reporter-destination=stdout']));
-const { status } = spawnSync(process.execPath, [...flags, ...files], { cwd: root, env, stdio: 'inherit' });
-process.exit(status ?? 1);
+
+// Many tests mostly wait, so several files run at a time.
+const batches = conformance
+  ? [
+      { concurrency: 2, paths: files.filter((path) => !RUN_ALONE.test(path)) },
+      { concurrency: 1, paths: files.filter((path) => RUN_ALONE.test(path)) },
+    ]
+  : [{ concurrency: 4, paths: files }];
+for (const { concurrency, paths } of batches.filter((batch) => batch.paths.length > 0)) {
+  const command = [...flags, `--test-concurrency=${concurrency}`, ...paths];
+  const { status } = spawnSync(process.execPath, command, { cwd: root, env, stdio: 'inherit' });
+  if (status !== 0) process.exit(status ?? 1);
+}
