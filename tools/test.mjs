@@ -14,7 +14,7 @@ const wanted = args.filter((arg) => !arg.startsWith('--'));
 
 /** The conformance files that need both cores of a small machine, or judge clients' progress during faults. */
 const RUN_ALONE =
-  /\/(?:adoption|chaos|chaos-run|etcdctl-differential|extremes|faults|kube-chaos|leader-kill|masters|masters-upgrade|packaged|rolling-restart|sick-masters)\.test\.js$/;
+  /\/(?:adoption|backup-masters|chaos|chaos-run|etcdctl-differential|extremes|faults|kube-chaos|leader-kill|masters|masters-upgrade|packaged|rolling-restart|sick-masters|status)\.test\.js$/;
 
 /** @param {string} path */
 const isConformance = (path) => path.startsWith(join('dist', 'test', 'conformance'));
