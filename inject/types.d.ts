@@ -1,4 +1,4 @@
-/** The published types of fault injection. Faults are plain JSON values. See docs/operating/faults.md. */
+/** The published types of fault injection. Faults are plain JSON values. See docs/testing/faults.md. */
 
 /** The faults of a cluster that was started with `faults: true`. */
 export interface Faults {

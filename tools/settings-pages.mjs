@@ -16,7 +16,7 @@ const { SETTINGS, tableOf } = await import(join(root, 'dist/config/settings.js')
 const { FEATURE_GATES, SERVED_GATES } = await import(join(root, 'dist/config/member/feature-gates.js'));
 
 /** @type {Readonly<Record<string, Mode>>} */
-const PAGES = { 'flags.md': 'member', 'apiserver-flags.md': 'apiserver', 'master-settings.md': 'master' };
+const PAGES = { 'member-flags.md': 'member', 'apiserver-flags.md': 'apiserver', 'master-settings.md': 'master' };
 
 /** @type {Readonly<Record<string, (mode: Mode) => string>>} */
 const BLOCKS = {
@@ -85,7 +85,7 @@ function reasonsTable(mode, reasonOf) {
 }
 
 for (const [page, mode] of Object.entries(PAGES)) {
-  const path = join(root, 'docs', 'operating', page);
+  const path = join(root, 'docs', 'reference', page);
   const before = readFileSync(path, 'utf8');
   const text = before.replace(/<!-- ([a-z ]+) -->\n.*?<!-- end -->/gs, (_, name) => {
     const block = BLOCKS[name];
@@ -94,7 +94,7 @@ for (const [page, mode] of Object.entries(PAGES)) {
   });
   if (text === before) continue;
   if (process.argv.includes('--check')) {
-    process.stderr.write(`  docs/operating/${page} differs from the table of settings: run \`npm run fix\`\n`);
+    process.stderr.write(`  docs/reference/${page} differs from the table of settings: run \`npm run fix\`\n`);
     process.exitCode = 1;
   } else writeFileSync(path, text);
 }

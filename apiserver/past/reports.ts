@@ -1,6 +1,6 @@
 import type { KubeObject } from '../scheme/json.ts';
 
-/** The responses of /keelson/v1. docs/operating/undelete.md describes them. */
+/** The responses of /keelson/v1. docs/backup/undelete.md describes them. */
 
 export type PointReport = {
   readonly revision: number;

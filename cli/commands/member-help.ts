@@ -9,7 +9,7 @@ export function memberHelp(name: string): string {
   return `Usage: ${name} [flags]
 
 Runs one member of the store. It speaks the etcd v3 API: any etcd client works, etcdctl and kube-apiserver included.
-It takes etcd's flags; each can also be set in the environment (as in ETCD_NAME) or in --config-file. Other etcd flags\nare either ignored or rejected; docs/operating/flags.md lists them all.
+It takes etcd's flags; each can also be set in the environment (as in ETCD_NAME) or in --config-file. Other etcd flags\nare either ignored or rejected; docs/reference/member-flags.md lists them all.
 
 ${sections}Examples:
   keelson member --name m1 --data-dir ./m1

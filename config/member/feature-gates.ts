@@ -7,7 +7,7 @@ export const SERVED_GATES: readonly string[] = ['CompactHashCheck', 'InitialCorr
 
 /**
  * The gates of etcd 3.6 and 3.7. Only `SERVED_GATES` have an effect;
- * docs/operating/flags.md explains why.
+ * docs/reference/member-flags.md explains why.
  */
 export const MEMBER_GATES: readonly string[] = [
   'CompactHashCheck',

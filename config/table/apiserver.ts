@@ -148,7 +148,7 @@ const OTHER = section(
     'feature-gates': {
       type: 'map',
       value: 'NAME=BOOL,...',
-      help: 'features of Kubernetes to switch off, such as WatchList=false; see docs/operating/feature-gates.md',
+      help: 'features of Kubernetes to switch off, such as WatchList=false; see docs/reference/feature-gates.md',
     },
     'log-level': {
       type: 'text',

@@ -62,7 +62,7 @@ export const PROBLEMS = {
   'skipped-object': { alert: 'KeelsonSkippedObjects', remedy: 'change or delete the object' },
   'no-route-to-pods': {
     alert: 'KeelsonNoRouteToPods',
-    remedy: 'join that master as a node, or check its routes and firewalls (docs/operating/pod-network.md)',
+    remedy: 'join that master as a node, or check its routes and firewalls (docs/operating/nodes.md)',
   },
   'unreadable-objects': {
     alert: 'ApiServerUnreadableObjects',

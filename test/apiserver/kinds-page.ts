@@ -2,7 +2,7 @@ import { builtInResources } from '../../apiserver/api/built-ins.ts';
 import type { ResourceDefinition } from '../../apiserver/registry/definition.ts';
 import { echoServices } from './services.ts';
 
-/** docs/operating/api-kinds.md, from the definitions that the API server serves. */
+/** docs/reference/kinds.md, from the definitions that the API server serves. */
 export function kindsPage(): string {
   const definitions = [...builtInResources(echoServices)].sort((a, b) => (a.kind < b.kind ? -1 : 1));
   const groups = [...new Set(definitions.map(({ group }) => group))].sort();

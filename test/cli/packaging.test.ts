@@ -58,5 +58,5 @@ test('the unit, the container file and the manual name the settings that `keelso
   for (const unit of ['etcd.service', 'keelson-server.service'])
     assert.deepEqual(given(read(unit), /^Environment=(UV_.*)$/m), wanted);
   assert.deepEqual(given(read('Containerfile'), /^ENV (UV_.*)$/m), wanted);
-  assert.deepEqual(given(readFileSync('docs/operating/running.md', 'utf8'), /^ *export (UV_.*)$/m), wanted);
+  assert.deepEqual(given(readFileSync('docs/replacing/running.md', 'utf8'), /^ *export (UV_.*)$/m), wanted);
 });

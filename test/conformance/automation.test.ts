@@ -8,7 +8,7 @@ import { createNetwork } from '../kit/hosts.ts';
 import { eventually } from '../kit/process.ts';
 import { Load, Machine, output, WAIT } from './masters-kit.ts';
 
-/** docs/operating/automation.md, and the moves of masters.md, with the shipped file. The tests build on each other. */
+/** docs/operating/masters.md, and the moves of masters.md, with the shipped file. The tests build on each other. */
 
 const folder = await temporaryFolder();
 const network = await createNetwork(4);

@@ -165,7 +165,7 @@ test('a full disk rejects writes, and the cluster stops with a master frozen', O
 });
 
 test('the example in the manual runs', OPTIONS, async (t) => {
-  const [, text = ''] = /^```js test\n(.*?)^```$/ms.exec(await readFile('docs/operating/faults.md', 'utf8')) ?? [];
+  const [, text = ''] = /^```js test\n(.*?)^```$/ms.exec(await readFile('docs/testing/faults.md', 'utf8')) ?? [];
   // It imports the package by its name, which a file inside the package may do.
   const file = join('dist', `faults-example-${process.pid}.mjs`);
   await writeFile(file, text);

@@ -32,7 +32,7 @@ describe('keelson chaos run', { skip, concurrency: 6 }, async () => {
     });
 
   it('works as the tutorial shows', async () => {
-    const steps = stepsOf(await readFile('docs/operating/chaos-tutorial.md', 'utf8'), 'chaos');
+    const steps = stepsOf(await readFile('docs/testing/chaos-tutorial.md', 'utf8'), 'chaos');
     const script = steps.map(({ command }) => `${command}\necho "@@ $?"`).join('\n');
     const { stdout } = await run('bash', ['-c', `exec 2>&1\n${script}`], { cwd: folder, env, timeoutMs });
     const answers = stdout.split(/@@ (\d+)\n/);

@@ -66,9 +66,11 @@ async function check(steps: readonly Step[]): Promise<void> {
   }
 }
 
-const operating = (await readdir(join(ROOT, 'docs', 'operating'))).filter((name) => name.endsWith('.md')).sort();
-const pages = operating.map((name) => join('docs', 'operating', name));
-const TOUR = join('docs', 'operating', 'tour.md');
+const pages = (await readdir(join(ROOT, 'docs'), { recursive: true }))
+  .filter((name) => name.endsWith('.md'))
+  .sort()
+  .map((name) => join('docs', name));
+const TOUR = join('docs', 'start', 'tour.md');
 /** The pages of one session share a cluster: a reader takes the tour on the cluster of the README. */
 const sessions = [['README.md', TOUR], ...pages.filter((path) => path !== TOUR).map((path) => [path])];
 

@@ -34,7 +34,7 @@ test('the package has the program, its manual and its licence, and no tests', ()
   const files = execFileSync('tar', ['tzf', join(scratch, `keelson-${versionOf(ROOT)}.tgz`)], {
     encoding: 'utf8',
   }).split('\n');
-  const operating = ['automation.md', 'prometheus-rules.yml', 'grafana-dashboard.json', 'keelson-backup.sh'];
+  const operating = ['masters.md', 'prometheus-rules.yml', 'grafana-dashboard.json', 'keelson-backup.sh'];
   for (const name of ['LICENSE', 'packaging/config.yaml', ...operating.map((each) => `docs/operating/${each}`)])
     assert.ok(files.includes(`package/${name}`), name);
   assert.deepEqual(

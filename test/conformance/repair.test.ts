@@ -8,7 +8,7 @@ import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { eventually, type Running, start } from '../kit/process.ts';
 
-/** Corrupts a stopped member's disk and repairs it as docs/operating/corruption.md describes, with real processes. */
+/** Corrupts a stopped member's disk and repairs it as docs/backup/recovery.md describes, with real processes. */
 
 const TIMEOUT = { timeout: 180_000 };
 const NAMES = ['m1', 'm2', 'm3'] as const;

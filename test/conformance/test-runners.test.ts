@@ -8,7 +8,7 @@ import { run } from '../kit/process.ts';
 /** The real Vitest and Jest run the manual's examples, and a cluster under their fake timers. */
 
 async function exampleOf(fence: string): Promise<string> {
-  const page = await readFile('docs/operating/testing.md', 'utf8');
+  const page = await readFile('docs/testing/start-cluster.md', 'utf8');
   const [, example] = new RegExp(`^\`\`\`${fence}\n(.*?)^\`\`\`$`, 'ms').exec(page) ?? [];
   assert.ok(example, `the manual has no example for ${fence}`);
   return example;

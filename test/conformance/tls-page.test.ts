@@ -7,11 +7,11 @@ import { client, KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { run } from '../kit/process.ts';
 
 /**
- * Runs the commands of docs/operating/tls.md in order, from the first CA to an administrator's read through an API
+ * Runs the commands of docs/replacing/tls.md in order, from the first CA to an administrator's read through an API
  * server.
  */
 
-const PAGE = join('docs', 'operating', 'tls.md');
+const PAGE = join('docs', 'replacing', 'tls.md');
 
 test('the commands of the page on TLS work when they are pasted', { timeout: 180_000 }, async () => {
   const folder = await temporaryFolder();

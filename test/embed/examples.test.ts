@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 
-const PAGE = 'docs/operating/testing.md';
+const PAGE = 'docs/testing/start-cluster.md';
 
 const run = promisify(execFile);
 

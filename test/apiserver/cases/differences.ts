@@ -1,6 +1,6 @@
 /**
  * Cases in which Keelson answers otherwise than the real server, by table. Why is told in
- * docs/internals/kubernetes-differences.md.
+ * docs/replacing/kubernetes-differences.md.
  */
 export const KNOWN_DIFFERENCES: Readonly<Record<string, readonly string[]>> = {
   'apiextensions/custom-resource': ['create kind="Other"', 'create apiVersion="case-parts.io/v9"'],

@@ -1,4 +1,4 @@
-// Follows docs/operating/adoption.md on three kubeadm masters with a real node, while clients write.
+// Follows docs/replacing/adoption.md on three kubeadm masters with a real node, while clients write.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
