@@ -1,3 +1,5 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
@@ -9,25 +11,49 @@ export const skip = Object.values(PROGRAMS).includes(undefined)
 
 /** A command of a page, with the output lines that the page shows. */
 export interface Step {
+  /** The text before the prompt, as in `m1$`, or empty. */
+  readonly host: string;
   readonly command: string;
   readonly shown: readonly string[];
 }
 
-/** The steps of the blocks that begin with "```console" and a tag, in order. */
-export function stepsOf(page: string, tag: string): readonly Step[] {
-  const blocks = [...page.matchAll(new RegExp(`^\`{3}console ${tag}\\n(.*?)^\`{3}$`, 'gms'))].map(
-    ([, block = '']) => block,
-  );
-  return blocks.flatMap((block) =>
+/** Returns the steps of the blocks that begin with "```console" and, if one is given, a tag. */
+export function stepsOf(page: string, tag?: string): readonly Step[] {
+  const fence = new RegExp(`^( *)\`{3}console${tag === undefined ? '' : ` ${tag}`}\\n(.*?)^\\1\`{3}$`, 'gms');
+  return [...page.matchAll(fence)].flatMap(([, indent, block = '']) =>
     block
-      .split(/^\$ /m)
-      .filter((step) => step.trim() !== '')
+      .replace(new RegExp(`^${indent}`, 'gm'), '')
+      .split(/^(?=\w*\$ )/m)
       .map((step) => {
-        const lines = step.trimEnd().split('\n');
+        const [, host = '', text = step] = /^(\w*)\$ (.*)/s.exec(step) ?? [];
+        const lines = text.trimEnd().split('\n');
         const end = lines.findIndex((line) => !line.endsWith('\\')) + 1;
-        return { command: lines.slice(0, end).join('\n'), shown: lines.slice(end) };
+        return { host, command: lines.slice(0, end).join('\n'), shown: lines.slice(end) };
       }),
   );
+}
+
+/** Returns a page below `docs/`, or for `PAGE#Heading` its text from that heading to the next of any level. */
+export function readManual(place: string): string {
+  const [path = '', heading] = place.split('#');
+  const page = readFileSync(join('docs', path), 'utf8');
+  if (heading === undefined) return page;
+  const section = page.split(/(?:^|\n\n)#+ /).find((text) => text.startsWith(`${heading}\n`));
+  return section ?? assert.fail(`the manual has no section ${place}`);
+}
+
+/** Asserts that a step printed the lines that its page shows, and failed only if one of them is an error. */
+export function assertAsShown({ host, command, shown }: Step, printed: string, code: number | null): void {
+  const about = `${host}$ ${command}\n${printed}`;
+  const isRefusal = shown.some((line) => /^(?:Error|keelson: )/.test(line));
+  assert.equal(code === 0, !isRefusal, `${about}exit code ${code}`);
+  const lines = printed.split('\n').map(comparable);
+  for (const line of shown) {
+    // A word that ends in an ellipsis stands for the rest of its line.
+    const [start = '', rest] = comparable(line).split(/\S*…/);
+    const isPrinted = lines.some((each) => (rest === undefined ? each === start : each.startsWith(start)));
+    assert.ok(isPrinted, `${about}should print: ${line}`);
+  }
 }
 
 /** Lines are compared without the parts that vary between runs: numbers, ids and column padding. */

@@ -1,11 +1,10 @@
-import assert from 'node:assert/strict';
 import { mkdtemp, readdir, readFile, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import type { Endpoints } from '../../cli/up/endpoints.ts';
 import { type Running, run, start } from '../kit/process.ts';
-import { comparable, linkPrograms, MAIN, type Step, skip, stepsOf } from './doc-steps.ts';
+import { assertAsShown, linkPrograms, MAIN, type Step, skip, stepsOf } from './doc-steps.ts';
 
 const ROOT = process.cwd();
 
@@ -52,14 +51,7 @@ async function check(steps: readonly Step[]): Promise<void> {
       timeoutMs: 240_000,
     });
     const answers = stdout.split(/@@ (\d+)\n/);
-    for (const [i, { command, shown }] of steps.entries()) {
-      const [answer = '', code = 'no answer'] = answers.slice(2 * i, 2 * i + 2);
-      const isRefusal = shown.some((line) => /^(?:Error|keelson: )/.test(line));
-      assert.equal(code === '0', !isRefusal, `$ ${command}\n${answer}exit code ${code}`);
-      const lines = answer.split('\n').map(comparable);
-      for (const line of shown)
-        assert.ok(lines.includes(comparable(line)), `$ ${command}\nshould print: ${line}\nprints:\n${answer}`);
-    }
+    for (const [i, step] of steps.entries()) assertAsShown(step, answers[2 * i] ?? '', Number(answers[2 * i + 1]));
   } finally {
     await cluster.stop();
     await rm(folder, { recursive: true, force: true });

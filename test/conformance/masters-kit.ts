@@ -31,9 +31,15 @@ export class Machine {
   }
 
   /** Starts the master and returns its output. */
-  async start(args = this.args): Promise<string> {
+  start(args = this.args): Promise<string> {
     this.args = args;
     this.server = this.host.start(process.execPath, [KEELSON, ...args], { cwd: this.home });
+    return this.untilReady();
+  }
+
+  /** Waits until the started master is ready, and returns its output. */
+  async untilReady(): Promise<string> {
+    assert.ok(this.server);
     await this.server.waitFor(READY, WAIT.timeoutMs);
     this.name = READY.exec(this.server.output())?.[1] ?? '';
     return this.server.output();

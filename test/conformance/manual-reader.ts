@@ -1,0 +1,100 @@
+import assert from 'node:assert/strict';
+import { assertAsShown, readManual, type Step, stepsOf } from './doc-steps.ts';
+import { type Machine, WAIT } from './masters-kit.ts';
+
+/** What a reader does differently from the page. */
+export interface Choices {
+  /** Runs only the commands that match, so that a test can act between those of one section. */
+  readonly only?: RegExp;
+  /** Runs the commands on this machine, whichever their prompt names. */
+  readonly on?: Machine;
+  /** Real values for the page's examples. */
+  readonly replace?: Readonly<Record<string, string>>;
+}
+
+/**
+ * Types the manual's commands into the machines that their prompts name: `m1$` is the first. The addresses `10.0.0.N`
+ * become those of the test's network, and an abbreviated join token becomes the one that was printed last.
+ */
+export class ManualReader {
+  readonly #machines: readonly Machine[];
+  readonly #path: string;
+  readonly #exports = new Map<Machine, string>();
+  readonly #followed = new Set<string>();
+  readonly #starting: { readonly machine: Machine; readonly step: Step }[] = [];
+  #token = '';
+
+  /** `programs` comes first in PATH; see `linkPrograms`. */
+  constructor(machines: readonly Machine[], programs: string) {
+    this.#machines = machines;
+    this.#path = `${programs}:${process.env['PATH']}`;
+  }
+
+  /**
+   * Runs the commands of `PAGE#Heading`, asserts that they behave as shown, and returns their output. `keelson server`
+   * keeps running as its machine's `server`; consecutive ones start together, and are ready before the next command.
+   */
+  async follow(place: string, { only = /^/, on, replace = {} }: Choices = {}): Promise<string> {
+    const steps = stepsOf(readManual(place)).filter(({ command }) => only.test(command));
+    assert.ok(steps.length > 0, `${place} has no command that matches ${only}`);
+    let printed = '';
+    for (const step of steps) {
+      const machine = on ?? this.#machines[Number(step.host.slice(1) || 1) - 1] ?? assert.fail(`no ${step.host}`);
+      const isServer = step.command.startsWith('keelson server');
+      if (!isServer || step.command.includes('…')) printed += await this.#untilStarted();
+      const command = Object.entries({ ...replace, '10.0.0.': '192.0.2.' })
+        .reduce((text, [example, real]) => text.replaceAll(example, real), step.command)
+        .replace(/keelson1\.\w*…/, this.#token);
+      if (isServer) this.#start(machine, { ...step, command });
+      else printed += await this.#run(machine, { ...step, command });
+      this.#followed.add(step.command);
+    }
+    return printed + (await this.#untilStarted());
+  }
+
+  /** Runs a command that the page describes in words, and returns its output. It must succeed. */
+  type(machine: Machine, command: string): Promise<string> {
+    return this.#run(machine, { host: this.#nameOf(machine), command, shown: [] });
+  }
+
+  /** Returns the commands of a page or section that were not run. */
+  skipped(place: string): readonly string[] {
+    return stepsOf(readManual(place)).flatMap(({ command }) => (this.#followed.has(command) ? [] : [command]));
+  }
+
+  async #run(machine: Machine, step: Step): Promise<string> {
+    const { code, stdout, stderr } = await machine.host.run(...this.#shell(machine, step.command));
+    if (step.command.startsWith('export '))
+      this.#exports.set(machine, `${this.#exports.get(machine) ?? ''}${step.command}\n`);
+    return this.#check(step, stdout + stderr, code);
+  }
+
+  #start(machine: Machine, step: Step): void {
+    machine.args = step.command.split(/[\s\\]+/).slice(1);
+    machine.server = machine.host.start(...this.#shell(machine, `exec ${step.command}`));
+    this.#starting.push({ machine, step });
+  }
+
+  async #untilStarted(): Promise<string> {
+    let printed = '';
+    for (const { machine, step } of this.#starting.splice(0))
+      printed += this.#check(step, await machine.untilReady(), 0);
+    return printed;
+  }
+
+  #check(step: Step, printed: string, code: number | null): string {
+    assertAsShown(step, printed, code);
+    this.#token = /keelson1\.\S+/.exec(printed)?.[0] ?? this.#token;
+    return printed;
+  }
+
+  #shell(machine: Machine, command: string): Parameters<Machine['host']['run']> {
+    const script = `hostname ${this.#nameOf(machine)}\n${this.#exports.get(machine) ?? ''}${command}`;
+    const env = { PATH: this.#path, HOME: machine.home };
+    return ['unshare', ['--uts', 'bash', '-eo', 'pipefail', '-c', script], { cwd: machine.home, env, ...WAIT }];
+  }
+
+  #nameOf(machine: Machine): string {
+    return `m${this.#machines.indexOf(machine) + 1}`;
+  }
+}
