@@ -8,11 +8,13 @@ import { SWITCHABLE_CONTROLLERS } from '../../../config/apiserver/options.ts';
 import { type Answer, sendTo } from '../../apiserver/kit/server.ts';
 import { client, KEELSON, Kubectl, temporaryFolder } from '../../kit/cluster.ts';
 import { eventually, type Running, run, start } from '../../kit/process.ts';
+import { readManual } from '../doc-steps.ts';
 import { LocalMaster, WAIT } from '../local-master.ts';
 import { output } from '../masters-kit.ts';
 import { CONTROLLER_MANAGER, SCHEDULER, SKIP } from './kit.ts';
 
-const PAGE = readFileSync(join(import.meta.dirname, '../../../../docs/operating/controllers.md'), 'utf8');
+const PAGE = readManual('operating/controllers.md');
+const TABLE = readManual('reference/controllers.md');
 const [DEFAULT, SYSTEM, NODES] = ['/api/v1/namespaces/default', '/api/v1/namespaces/kube-system', '/api/v1/nodes'];
 const LEASES = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases';
 const podsOf = (label: string): string => `/api/v1/pods?labelSelector=${label}`;
@@ -91,10 +93,10 @@ describe("a master with Kubernetes' programs alongside", { skip: SKIP }, () => {
     );
     const plugins = readFileSync(at('full'), 'utf8').match(/(?<=- name: )[A-Z]\w+/g) ?? assert.fail('no plugins');
     assert.deepEqual(
-      [...controllers, ...plugins].filter((name) => !PAGE.includes(`\n| \`${name}\` |`)),
+      [...controllers, ...plugins].filter((name) => !TABLE.includes(`\n| \`${name}\` |`)),
       [],
     );
-    const own = PAGE.match(/(?<=^\| `[\w-]+` \|)[^|]*/gm)
+    const own = TABLE.match(/(?<=^\| `[\w-]+` \|)[^|]*/gm)
       ?.join()
       .match(/[\w-]+/g);
     assert.deepEqual(new Set(own), new Set(SWITCHABLE_CONTROLLERS));
