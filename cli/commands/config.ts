@@ -70,7 +70,10 @@ function diffCommand(exit: (code: number) => void): Command {
       .map((setting) => ({ ...setting, masters: setting.masters.filter(({ differs }) => differs) }))
       .filter(({ masters }) => masters.length > 0);
     const isEqual = settings.length === 0 && listing.warnings.length === 0;
-    print({ ...listing, settings }, isEqual ? "All masters run with the cluster's settings." : formatTable(settings));
+    const verdict = isEqual
+      ? "All masters run with the cluster's settings."
+      : 'No difference was found, but the comparison is incomplete.';
+    print({ ...listing, settings }, settings.length > 0 ? formatTable(settings) : verdict);
     exit(isEqual ? EXIT.ok : EXIT.failure);
   });
 }
