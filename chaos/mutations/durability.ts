@@ -134,14 +134,14 @@ export const DURABILITY_MUTATIONS: readonly Mutation[] = [
       'const { applied: index, appliedTerm: term } = replica.machine;\n        return openSnapshotSource(disk, dir, view, { clusterId, meta: { ...meta, index, term } });',
   }),
   planted('copy-without-the-last-writes', {
-    story: 'a backend is replaced by its copy, without the revisions that were written while it was made',
+    story: 'etcd #14685: a backend is replaced by its copy, without the revisions written during the copying',
     profile: 'snapshots',
     file: 'member/upkeep/live-copy.js',
     find: 'await this.#copyRevisions(0);',
     replace: '',
   }),
   planted('copy-in-force-unsynced', {
-    story: 'a backend is replaced by its copy before the copy is durable, and the earlier log is released',
+    story: 'etcd #14685: a backend is replaced by its copy before the copy is durable, and the earlier log is released',
     profile: 'snapshots',
     file: 'storage/snapshots/backend-directory.js',
     find: 'await copy.sync();',

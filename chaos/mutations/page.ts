@@ -1,30 +1,32 @@
-import { PROFILES } from '../profiles/catalogue.ts';
 import type { MutationResult } from './run.ts';
 
 /** Returns the page of results. `maxSeeds` is the number of seeds that each bug was given. */
 export function mutationPage(results: readonly MutationResult[], maxSeeds: number): string {
-  const rows = results.map(({ mutation, checker, seeds, seconds }) => {
-    const by = checker ?? '**not found**';
-    return `| ${mutation.name} | ${mutation.story} | ${by} | ${mutation.profile} | ${seeds} | ${seconds.toFixed(1)} |`;
-  });
   const found = results.filter(({ checker }) => checker !== undefined);
-  const most = Math.max(0, ...found.map(({ seeds }) => seeds));
-  const profiles = [...new Set(results.map(({ mutation }) => mutation.profile))].sort();
+  const checkers = [...new Set(results.map(({ checker }) => checker))].sort();
+  const rows = checkers.map((name) => {
+    const bugs = results.filter(({ checker }) => checker === name);
+    return `| ${name ?? '**not found**'} | ${bugs.length} | ${mostSeeds(bugs)} |`;
+  });
   return `# Planted bugs
 
-\`npm run mutations\` generates this page. It plants each known bug in a copy of the build (\`chaos/mutations\`), and
-runs the simulator with the seeds 1 to ${maxSeeds} of the bug's profile until a checker reports a violation. A detection counts
-only if the same seed passes without the bug. **${found.length} of ${results.length} are found, each within ${most} seeds.**
+\`npm run mutations\` tests the simulator, and generates this page. It plants each known bug in a copy of the build, and
+runs up to ${maxSeeds} seeds until a checker reports a violation. A detection counts only if the same seed passes without the
+bug. **${found.length} of ${results.length} bugs are found, each within ${mostSeeds(found)} seeds.**
 
-*members* means that a member stopped, failed an assertion, could not start or made no progress. The seconds were
-measured on a busy machine, and include the run without the bug.
+The catalogue in \`chaos/mutations\` describes each bug, and [mutations.json](mutations.json) records how it was found.
+It includes every bug from the
+[track record of etcd's robustness tests](https://github.com/etcd-io/etcd/blob/main/tests/robustness/README.md) that
+this design can have. It omits bugs that two independent checks prevent, such as a backend written ahead of its log.
 
-| bug | description | found by | profile | seeds | seconds |
-|---|---|---|---|---|---|
+| checker | bugs | most seeds needed |
+|---|---|---|
 ${rows.join('\n')}
 
-| profile | scenario |
-|---|---|
-${profiles.map((name) => `| ${name} | ${PROFILES[name].story} |`).join('\n')}
+*members* means that a member stopped, failed an assertion, could not start or made no progress.
 `;
+}
+
+function mostSeeds(results: readonly MutationResult[]): number {
+  return Math.max(0, ...results.map(({ seeds }) => seeds));
 }
