@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import type { Running } from '../kit/process.ts';
 import { assertAsShown, readManual, type Step, stepsOf } from './doc-steps.ts';
 import { type Machine, WAIT } from './masters-kit.ts';
 
@@ -39,17 +40,24 @@ export class ManualReader {
     assert.ok(steps.length > 0, `${place} has no command that matches ${only}`);
     let printed = '';
     for (const step of steps) {
-      const machine = on ?? this.#machines[Number(step.host.slice(1) || 1) - 1] ?? assert.fail(`no ${step.host}`);
+      const machine = on ?? this.#machineOf(step);
       const isServer = step.command.startsWith('keelson server');
       if (!isServer || step.command.includes('…')) printed += await this.#untilStarted();
-      const command = Object.entries({ ...replace, '10.0.0.': '192.0.2.' })
-        .reduce((text, [example, real]) => text.replaceAll(example, real), step.command)
-        .replace(/keelson1\.\w*…/, this.#token);
+      const command = this.#adapt(step, replace);
       if (isServer) this.#start(machine, { ...step, command });
       else printed += await this.#run(machine, { ...step, command });
       this.#followed.add(step.command);
     }
     return printed + (await this.#untilStarted());
+  }
+
+  /** Starts the one selected command of `PAGE#Heading` as in another terminal, without waiting for it. */
+  launch(place: string, { only = /^/, on, replace = {} }: Choices = {}): Running {
+    const [step, second] = stepsOf(readManual(place)).filter(({ command }) => only.test(command));
+    assert.ok(step && !second, `${place} must have one command that matches ${only}`);
+    const machine = on ?? this.#machineOf(step);
+    this.#followed.add(step.command);
+    return machine.host.start(...this.#shell(machine, `exec ${this.#adapt(step, replace)}`));
   }
 
   /** Runs a command that the page describes in words, and returns its output. It must succeed. */
@@ -92,6 +100,16 @@ export class ManualReader {
     const script = `hostname ${this.#nameOf(machine)}\n${this.#exports.get(machine) ?? ''}${command}`;
     const env = { PATH: this.#path, HOME: machine.home };
     return ['unshare', ['--uts', 'bash', '-eo', 'pipefail', '-c', script], { cwd: machine.home, env, ...WAIT }];
+  }
+
+  #adapt({ command }: Step, replace: Choices['replace']): string {
+    return Object.entries({ ...replace, '10.0.0.': '192.0.2.' })
+      .reduce((text, [example, real]) => text.replaceAll(example, real), command)
+      .replace(/keelson1\.\w*…/, this.#token);
+  }
+
+  #machineOf({ host }: Step): Machine {
+    return this.#machines[Number(host.slice(1) || 1) - 1] ?? assert.fail(`no ${host}`);
   }
 
   #nameOf(machine: Machine): string {
