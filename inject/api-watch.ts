@@ -1,14 +1,10 @@
 import { expired } from '../apiserver/errors.ts';
 import type { Exchange } from '../apiserver/filters/exchange.ts';
-import { formFor } from '../apiserver/handlers/forms.ts';
-import { PLAIN_JSON } from '../apiserver/handlers/negotiation.ts';
-import { PROTOBUF, protobufEvents } from '../apiserver/handlers/protobuf.ts';
+import { PROTOBUF, PROTOBUF_FRAMING } from '../apiserver/handlers/protobuf.ts';
 import type { Reply, Sink } from '../apiserver/handlers/reply.ts';
-import { errorLine, jsonEvents } from '../apiserver/handlers/watch-events.ts';
-import type { ResourceDefinition } from '../apiserver/registry/definition.ts';
+import { errorLine, JSON_FRAMING } from '../apiserver/handlers/watch-events.ts';
 import { WATCH_EXPIRED } from '../apiserver/store/store-failure.ts';
 import { Cancellation } from '../base/cancel.ts';
-import { nodeClock } from '../io/node/clock.ts';
 import type { RequestFacts, StreamOrder } from './link.ts';
 import { PacedQueue } from './paced-queue.ts';
 
@@ -22,8 +18,7 @@ export class InterceptedWatch {
   );
   /** Ends the watch behind this one. */
   readonly #closed = new Cancellation();
-  /** Undefined for an aggregated API. */
-  readonly #definition: ResourceDefinition | undefined;
+  readonly #isAggregated: boolean;
   #client: Sink | undefined;
   #ending: 'cut' | 'expire' | undefined;
   #isCutOff = false;
@@ -31,7 +26,7 @@ export class InterceptedWatch {
   #isInInitialState: boolean;
 
   constructor({ route }: Exchange, { stream }: RequestFacts) {
-    this.#definition = route.type === 'objects' ? route.definition : undefined;
+    this.#isAggregated = route.type !== 'objects';
     this.#isInInitialState = stream === 'watch' && route.type === 'objects';
   }
 
@@ -56,8 +51,8 @@ export class InterceptedWatch {
     await this.#queue.emptied();
     if (this.#ending === undefined) return;
     // The stream of an aggregated server may have ended in the middle of an event.
-    if (this.#ending === 'cut' || this.#definition === undefined) client.destroy();
-    else client.write(expiredEvent(this.#definition, reply));
+    if (this.#ending === 'cut' || this.#isAggregated) client.destroy();
+    else client.write(expiredEvent(reply));
   }
 
   readonly #close = (): void => {
@@ -91,9 +86,7 @@ export function discard(reply: StreamReply): Promise<void> {
   return running;
 }
 
-function expiredEvent(definition: ResourceDefinition, { headers }: StreamReply): Buffer {
-  const objects = formFor(definition, PLAIN_JSON, 'None', nodeClock);
+function expiredEvent({ headers }: StreamReply): Buffer {
   const isBinary = String(headers['content-type']).startsWith(PROTOBUF);
-  const form = isBinary ? protobufEvents(objects, definition.schema) : jsonEvents(objects);
-  return errorLine(form, expired(WATCH_EXPIRED).toStatus());
+  return errorLine(isBinary ? PROTOBUF_FRAMING : JSON_FRAMING, expired(WATCH_EXPIRED).toStatus());
 }

@@ -35,7 +35,7 @@ export class Writer {
     this.#position = 0;
   }
 
-  /** Returns the written bytes without copying. The writer must not be used afterwards. */
+  /** Returns the written bytes without copying. They are valid until the writer is used again. */
   take(): Uint8Array {
     return this.#bytes.subarray(0, this.#position);
   }
@@ -94,6 +94,21 @@ export class Writer {
     this.#varint32(value.length);
     this.#bytes.set(value, this.#position);
     this.#position += value.length;
+  }
+
+  /** Writes `source[start, end)` as a field of bytes. */
+  slice(tag: number, source: Uint8Array, start: number, end: number): void {
+    const sizeBytes = end - start;
+    if (sizeBytes > SHORT) {
+      this.bytes(tag, source.subarray(start, end));
+      return;
+    }
+    this.#begin(tag, sizeBytes);
+    const bytes = this.#bytes;
+    let position = this.#position;
+    bytes[position++] = sizeBytes;
+    for (let at = start; at < end; at++) bytes[position++] = source[at] as number;
+    this.#position = position;
   }
 
   byteString(tag: number, value: string): void {

@@ -1,16 +1,15 @@
 import { ageOf } from '../printers/duration.ts';
-import type { Column } from '../registry/column.ts';
-import type { Json } from '../scheme/json.ts';
+import type { Cell, Column } from '../registry/column.ts';
 import type { ObjectMeta } from '../scheme/meta-v1.ts';
 
 /** A column of `kubectl get`, on the kind's own type. */
-export type ColumnOf<T> = Omit<Column, 'of'> & { readonly of: (object: T, nowMs: number) => Json };
+export type ColumnOf<T> = Omit<Column, 'of'> & { readonly of: (object: T) => Cell };
 
 /** A column of text, or of the type `options.type`. `priority` 1: only with `-o wide`. */
 export function column<T>(
   name: string,
   description: string,
-  of: (object: T, nowMs: number) => Json,
+  of: (object: T) => Cell,
   options: { readonly type?: Column['type']; readonly format?: string; readonly priority?: number } = {},
 ): ColumnOf<T> {
   const { type = 'string', format, priority = 0 } = options;
@@ -43,5 +42,5 @@ export const createdAtColumn: ColumnOf<AnyObject> = {
 export const ageColumn: ColumnOf<AnyObject> = column(
   'Age',
   'Time elapsed since the object was created.',
-  ({ metadata }, nowMs) => ageOf(metadata?.creationTimestamp, nowMs),
+  ({ metadata }) => ageOf(metadata?.creationTimestamp),
 );

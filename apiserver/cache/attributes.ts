@@ -1,5 +1,5 @@
 import { ownOf } from '../scheme/json.ts';
-import { textAt } from '../store/json-bytes.ts';
+import { textAt } from '../scheme/json-bytes.ts';
 import type { Attribute, CachedObject } from './types.ts';
 
 export const NAME: Attribute = { id: 'metadata.name', isLabel: false, of: ({ name }) => name };

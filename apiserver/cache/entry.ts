@@ -2,7 +2,7 @@ import { readJson } from '../scheme/exact-json.ts';
 import { isArray, type Json, type KubeObject } from '../scheme/json.ts';
 import { FROM_STORE, parseWithFieldSets } from '../scheme/shared-field-sets.ts';
 import { objectPath } from '../store/keys.ts';
-import { bodyStart, isPartial, labelsIn, replaceResourceVersion } from '../store/served-bytes.ts';
+import { bodyStart, isPartial, labelsIn, metadataSpan, replaceResourceVersion } from '../store/served-bytes.ts';
 import { applyDelta } from './delta.ts';
 import type { CachedObject } from './types.ts';
 
@@ -29,6 +29,7 @@ export class Entry implements CachedObject {
   #bytes: Buffer;
   #delta: string | undefined;
   #bodyStart = 0;
+  #metadataEnd = 0;
   #labels: Readonly<Record<string, string>> | undefined;
   #decoded: WeakRef<KubeObject> | undefined;
   #remembered: Remembered | undefined;
@@ -66,6 +67,11 @@ export class Entry implements CachedObject {
   get bodyStart(): number {
     if (this.#bodyStart === 0) this.#bodyStart = bodyStart(this.bytes);
     return this.#bodyStart;
+  }
+
+  get metadataEnd(): number {
+    if (this.#metadataEnd === 0) this.#metadataEnd = metadataSpan(this.bytes).end;
+    return this.#metadataEnd;
   }
 
   object(): KubeObject {

@@ -22,6 +22,8 @@ export interface CachedObject {
   readonly labels: Readonly<Record<string, string>>;
   /** The offset after kind and apiVersion. */
   readonly bodyStart: number;
+  /** The offset after the metadata. */
+  readonly metadataEnd: number;
   /** This server encoded the object, so it has no fields that are unknown here. */
   readonly isOwn: boolean;
   /** Frozen; copy before changing. */

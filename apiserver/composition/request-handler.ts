@@ -12,6 +12,7 @@ import type { Fairness } from '../filters/fairness/fairness.ts';
 import { readOnlyCopy } from '../filters/read-only-copy.ts';
 import { handlerChain } from '../handler-chain.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
+import { FormCache } from '../handlers/form-cache.ts';
 import type { Reply } from '../handlers/reply.ts';
 import { OpenApi } from '../openapi/open-api.ts';
 import type { Catalog } from '../registry/catalog.ts';
@@ -75,6 +76,7 @@ export function buildRequestHandler(
     registry,
     clock,
     random,
+    formCache: new FormCache(clock, endOfWatches),
     components: () => componentsOf(settings),
     ...(kubelets === undefined ? {} : { kubelets }),
     isSimulatedNode: settings.extension?.simulation?.hasNode,

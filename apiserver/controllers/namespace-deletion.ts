@@ -5,7 +5,7 @@ import { forEachBounded, isConflict, isNotFound, unless } from '../client/calls.
 import { type ControllerRecord, defineController, type Tools } from '../client/record.ts';
 import { each } from '../client/watches.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
-import { findProperty } from '../store/json-bytes.ts';
+import { findProperty } from '../scheme/json-bytes.ts';
 import { metadataStart } from '../store/served-bytes.ts';
 import type { ControllerServices } from './controller.ts';
 import { ownershipOf } from './garbage-collection/ownership.ts';

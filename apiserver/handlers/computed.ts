@@ -30,6 +30,6 @@ export async function readComputed(
   validateListOptions(options);
   const selection = select(definition, namespace, options);
   const chosen = objects.map(entryOf).filter((object) => selection.matches(object));
-  const form = formFor(definition, output, includeObjectOf(context.query), deps.clock);
-  return listReply(form, {}, chosen, { ...layoutOf(call, output), clock: deps.clock });
+  const form = formFor(definition, output, includeObjectOf(context.query), deps);
+  return listReply(form, {}, chosen, { ...layoutOf(call, output), services: deps });
 }

@@ -75,9 +75,9 @@ export async function deleteCollection(call: ResourceCall): Promise<Reply> {
     }
   };
   await Promise.all(Array.from({ length: REGISTRY_LIMITS.deleteCollectionWorkers }, worker));
-  return listReply(formFor(definition, output, includeObject, deps.clock), meta, objects, {
+  return listReply(formFor(definition, output, includeObject, deps), meta, objects, {
     ...layoutOf(call, output),
-    clock: call.deps.clock,
+    services: deps,
     ownsObjects: true,
   });
 }

@@ -4,10 +4,19 @@ import type { ResourceDefinition } from '../registry/definition.ts';
 import { bytesInVersion, isCachedVersion, objectInVersion } from '../registry/stored-form.ts';
 import { apiVersionOf } from '../scheme/decode.ts';
 import { writeJson } from '../scheme/exact-json.ts';
-import type { Json, JsonObject } from '../scheme/json.ts';
-import { bodyStart, metadataSpan } from '../store/served-bytes.ts';
+import type { Json, JsonObject, KubeObject } from '../scheme/json.ts';
+import { bodyStart } from '../store/served-bytes.ts';
+import type { FormCache } from './form-cache.ts';
 import type { OutputForm } from './negotiation.ts';
-import { type IncludeObject, type MetaVersion, partialMetadata, tableHead, tableRow } from './table.ts';
+import {
+  type IncludeObject,
+  type MetaVersion,
+  partialMetadata,
+  printRow,
+  type RowTemplate,
+  rowTemplate,
+  tableHead,
+} from './table.ts';
 
 export interface ListMeta {
   /** Absent if the objects have no history. */
@@ -48,18 +57,28 @@ export interface ObjectForm {
   bookmark(resourceVersion: number, annotations: JsonObject | undefined): Buffer;
 }
 
+/** The parts of a server that forms use. */
+export interface FormServices {
+  readonly clock: Clock;
+  readonly formCache: FormCache;
+}
+
 /** Returns the form that was negotiated. */
 export function formFor(
   definition: ResourceDefinition,
   output: OutputForm,
   includeObject: IncludeObject,
-  clock: Clock,
+  services: FormServices,
 ): ObjectForm {
   switch (output.as) {
     case undefined:
       return plainForm(definition);
     case 'Table':
-      return tableForm(definition, { metaVersion: output.metaVersion, includeObject, clock }, tableHead(definition));
+      return tableForm(
+        definition,
+        { metaVersion: output.metaVersion, includeObject, columns: tableHead(definition) },
+        services,
+      );
     case 'PartialObjectMetadata':
     case 'PartialObjectMetadataList':
       return partialForm(definition, output.metaVersion);
@@ -67,6 +86,8 @@ export function formFor(
 }
 
 const OPEN = Buffer.from('{');
+const CLOSE = Buffer.from('}');
+const CLOSE_BOTH = Buffer.from('}}');
 const NOTHING = Buffer.alloc(0);
 
 export const wholeItem = (bytes: Buffer): Item => ({
@@ -79,6 +100,8 @@ export const wholeItem = (bytes: Buffer): Item => ({
 
 export const textOfItem = ({ before, bytes, start, end, after }: Item): string =>
   `${before.toString('utf8')}${bytes.toString('utf8', start, end)}${after.toString('utf8')}`;
+
+const partsOf = ({ before, bytes, start, end, after }: Item): Buffer[] => [before, bytes.subarray(start, end), after];
 
 function plainForm(definition: ResourceDefinition): ObjectForm {
   const apiVersion = apiVersionOf(definition);
@@ -115,21 +138,15 @@ function plainForm(definition: ResourceDefinition): ObjectForm {
 
 function partialForm(definition: ResourceDefinition, metaVersion: string): ObjectForm {
   const apiVersion = `meta.k8s.io/${metaVersion}`;
-  const opening = Buffer.from(`${head('PartialObjectMetadata', apiVersion)}"metadata":`);
-  const closing = Buffer.from('}');
+  const opening = Buffer.from(head('PartialObjectMetadata', apiVersion));
   const makesItems = definition.internalAnnotations !== undefined;
   const item = (object: CachedObject): Item => {
-    const { bytes } = object;
-    if (!makesItems) return { before: opening, bytes, ...metadataSpan(bytes), after: closing };
-    const metadata = Buffer.from(writeJson(partialMetadata(definition, object.object())));
-    return { ...wholeItem(metadata), before: opening, after: closing };
+    const { bytes, start, end } = makesItems ? cleanMetadata(definition, object.object()) : storedMetadata(object);
+    return { before: opening, bytes, start, end, after: CLOSE };
   };
   return {
     key: `partial ${metaVersion} ${makesItems}`,
-    object: (object) => {
-      const { before, bytes, start, end, after } = item(object);
-      return Buffer.concat([before, bytes.subarray(start, end), after]);
-    },
+    object: (object) => Buffer.concat(partsOf(item(object))),
     listHead: (meta) => `${head('PartialObjectMetadataList', apiVersion)}"metadata":${JSON.stringify(meta)},"items":[`,
     item,
     makesItems,
@@ -140,25 +157,38 @@ function partialForm(definition: ResourceDefinition, metaVersion: string): Objec
   };
 }
 
+type Slice = Pick<Item, 'bytes' | 'start' | 'end'>;
+
+/** Returns an object's `"metadata":{…}`. */
+const storedMetadata = ({ bytes, bodyStart: start, metadataEnd: end }: CachedObject): Slice => ({ bytes, start, end });
+
+/** Like `storedMetadata`, without the kind's internal annotations. */
+const cleanMetadata = (definition: ResourceDefinition, object: KubeObject): Slice =>
+  wholeItem(Buffer.from(`"metadata":${writeJson(partialMetadata(definition, object))}`));
+
 interface TableOptions {
   readonly metaVersion: MetaVersion;
   readonly includeObject: IncludeObject;
-  readonly clock: Clock;
+  /** The value of columnDefinitions. */
+  readonly columns: readonly JsonObject[] | null;
 }
 
-/** Returns the form of a Table whose columnDefinitions are `definitions`. */
+/** Returns the form of a Table. */
 export function tableForm(
   definition: ResourceDefinition,
-  { metaVersion, includeObject, clock }: TableOptions,
-  definitions: readonly JsonObject[] | null,
+  { metaVersion, includeObject, columns }: TableOptions,
+  { clock, formCache }: FormServices,
 ): ObjectForm {
   const apiVersion = `meta.k8s.io/${metaVersion}`;
-  const columns = JSON.stringify(definitions);
+  const definitions = JSON.stringify(columns);
   const listHead = (meta: ListMeta): string =>
-    `${head('Table', apiVersion)}"metadata":${JSON.stringify(meta)},"columnDefinitions":${columns},"rows":[`;
-  const row = (object: CachedObject): Buffer => {
-    const decoded = objectInVersion(definition, object);
-    return Buffer.from(writeJson(tableRow(definition, decoded, { includeObject, metaVersion, nowMs: clock.wallMs() })));
+    `${head('Table', apiVersion)}"metadata":${JSON.stringify(meta)},"columnDefinitions":${definitions},"rows":[`;
+  const templateOf = (object: CachedObject): RowTemplate =>
+    rowTemplate(definition, objectInVersion(definition, object));
+  const { opening, sliceOf, after } = rowEnding(definition, includeObject, apiVersion);
+  const row = (object: CachedObject, template: RowTemplate): Item => {
+    const { bytes, start, end } = sliceOf(object);
+    return { before: Buffer.from(printRow(template, clock.wallMs()) + opening), bytes, start, end, after };
   };
   return {
     // Ages change over time, so rows are shared only within one event.
@@ -166,11 +196,11 @@ export function tableForm(
     object: (object) =>
       Buffer.concat([
         Buffer.from(listHead({ resourceVersion: String(object.resourceVersion) })),
-        row(object),
+        ...partsOf(row(object, templateOf(object))),
         Buffer.from(']}'),
       ]),
     listHead,
-    item: (object) => wholeItem(row(object)),
+    item: (object) => row(object, formCache.value(definition, object, templateOf)),
     makesItems: true,
     listTail: ']}\n',
     bookmark: (resourceVersion, annotations) => {
@@ -182,6 +212,23 @@ export function tableForm(
       const rows = [{ cells: tableHead(definition).map(({ type }) => (type === 'integer' ? 0 : '')), object }];
       return Buffer.from(`${listHead({ resourceVersion: String(resourceVersion) })}${JSON.stringify(rows).slice(1)}}`);
     },
+  };
+}
+
+/** Returns the end of a table row, from its object on: the text before a slice of that object, and the bytes after it. */
+function rowEnding(
+  definition: ResourceDefinition,
+  includeObject: IncludeObject,
+  apiVersion: string,
+): { readonly opening: string; readonly sliceOf: (object: CachedObject) => Slice; readonly after: Buffer } {
+  if (includeObject === 'None') return { opening: 'null', sliceOf: () => wholeItem(NOTHING), after: CLOSE };
+  if (includeObject === 'Object')
+    return { opening: '', sliceOf: (object) => wholeItem(bytesInVersion(definition, object)), after: CLOSE };
+  const isAsStored = isCachedVersion(definition) && definition.internalAnnotations === undefined;
+  return {
+    opening: head('PartialObjectMetadata', apiVersion),
+    sliceOf: isAsStored ? storedMetadata : (object) => cleanMetadata(definition, objectInVersion(definition, object)),
+    after: CLOSE_BOTH,
   };
 }
 

@@ -21,7 +21,7 @@ export async function get(call: ResourceCall): Promise<Reply> {
   if (call.subresource?.type === 'view') return getView(call, call.subresource.view);
   const output = outputOf(call, { forms: ['Table', 'PartialObjectMetadata'] });
   const includeObject = includeObjectOf(call.context.query);
-  const form = formFor(call.definition, output, includeObject, call.deps.clock);
+  const form = formFor(call.definition, output, includeObject, call.deps);
   const object = await read(call);
   return documentReply(200, form.object(object), layoutOf(call, output));
 }

@@ -9,6 +9,10 @@ export const HANDLER_LIMITS = {
   gzipThresholdBytes: 128 * 1024,
   /** Lists and bursts of events are written in pieces of this size. */
   chunkBytes: 128 * 1024,
+  /** The memory for the protobuf and table rows of listed objects. Beyond it, each list derives them again. */
+  formCacheBytes: 128 * 1024 * 1024,
+  /** That memory is released this long after its first use. */
+  formCacheLifetimeMs: 120_000,
   /** How long a read with a resourceVersion waits for the cache. Source: cacher blockTimeout. */
   blockTimeoutMs: 3_000,
   /** A page at an older revision is served from the watch cache if at most this many events must be undone. */

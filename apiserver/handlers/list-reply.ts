@@ -1,10 +1,10 @@
-import type { Clock } from '../../io/interfaces.ts';
 import { Pacer } from '../../io/pacer.ts';
 import type { CachedObject } from '../cache/types.ts';
+import { ENVELOPE_TAIL } from '../scheme/envelope.ts';
 import { documentReply, indented, type Layout, yamlItem, yamlOf } from './encode.ts';
-import { type Item, type ListMeta, type ObjectForm, textOfItem, wholeItem } from './forms.ts';
+import { type FormServices, type Item, type ListMeta, type ObjectForm, textOfItem, wholeItem } from './forms.ts';
 import { HANDLER_LIMITS } from './limits.ts';
-import { listInProtobuf, PROTOBUF } from './protobuf.ts';
+import { PROTOBUF, protobufItems, protobufListHead } from './protobuf.ts';
 import { bytesReply, type Reply } from './reply.ts';
 
 /** The body of a list: `head`, the items with `separator` between them, and `tail`. */
@@ -18,7 +18,7 @@ interface List {
 }
 
 interface ListLayout extends Layout {
-  readonly clock: Clock;
+  readonly services: FormServices;
   /** Whether the objects were read for this response, and are not those of a cache. */
   readonly ownsObjects?: boolean | undefined;
 }
@@ -33,9 +33,9 @@ export async function listReply(
   form: ObjectForm,
   meta: ListMeta,
   objects: readonly CachedObject[],
-  { clock, ownsObjects = false, ...layout }: ListLayout,
+  { services, ownsObjects = false, ...layout }: ListLayout,
 ): Promise<Reply> {
-  const pacer = new Pacer(clock);
+  const pacer = new Pacer(services.clock);
   const isNull = form.nullWhenEmpty === true && objects.length === 0;
   const made: Item[] = [];
   const list: List = {
@@ -46,7 +46,7 @@ export async function listReply(
     itemAt: (index) => made[index] ?? form.item(objects[index] as CachedObject),
     sizeAt: (index) => form.itemSize?.(objects[index] as CachedObject),
   };
-  const document = (): Buffer => Buffer.concat([...listChunks(list)].flat());
+  const document = (): Buffer => wholeList(list);
   const stream = (sent: List, sizeBytes: number | undefined, madeBytes: number): Reply => ({
     type: 'chunks',
     status: 200,
@@ -58,10 +58,10 @@ export async function listReply(
     document,
   });
   if (layout.mediaType === PROTOBUF) {
-    const { parts, madeBytes } = await listInProtobuf(form, meta, objects, { schema: layout.schema, pacer });
-    const sizeBytes = parts.reduce((sum, { length }) => sum + length, 0);
-    if (sizeBytes > HANDLER_LIMITS.chunkBytes) return stream(listOfParts(parts), sizeBytes, madeBytes);
-    return { ...bytesReply(200, PROTOBUF, Buffer.concat(parts)), document };
+    const itemOf = protobufItems(form, layout.schema, services.formCache);
+    const { binary, sizeBytes } = await protobufList(form, meta, objects, { itemOf, pacer });
+    if (sizeBytes > HANDLER_LIMITS.chunkBytes) return stream(binary, sizeBytes, 0);
+    return { ...bytesReply(200, PROTOBUF, wholeList(binary)), document };
   }
   // Costly items are made in advance only as far as the choice of a layout needs their size.
   let madeBytes = 0;
@@ -102,13 +102,27 @@ async function sizeOf({ head, separator, tail, count, itemAt, sizeAt }: List, pa
 
 const sizeOfItem = ({ before, start, end, after }: Item): number => before.length + end - start + after.length;
 
-const listOfParts = (parts: readonly Buffer[]): List => ({
-  head: NOTHING,
-  separator: NOTHING,
-  tail: NOTHING,
-  count: parts.length,
-  itemAt: (index) => wholeItem(parts[index] as Buffer),
-});
+const wholeList = (list: List): Buffer => Buffer.concat([...listChunks(list)].flat());
+
+/**
+ * Returns a list in protobuf, whose size precedes its items. The response holds none of them: those that the cache does
+ * not keep are encoded once for their size, and again when they are sent.
+ */
+async function protobufList(
+  form: ObjectForm,
+  meta: ListMeta,
+  objects: readonly CachedObject[],
+  { itemOf, pacer }: { readonly itemOf: (object: CachedObject) => Buffer; readonly pacer: Pacer },
+): Promise<{ readonly binary: List; readonly sizeBytes: number }> {
+  let itemsBytes = 0;
+  await pacer.each(objects, (object) => {
+    itemsBytes += itemOf(object).length;
+  });
+  const [head, tail] = [protobufListHead(form, meta, itemsBytes), ENVELOPE_TAIL];
+  const itemAt = (index: number): Item => wholeItem(itemOf(objects[index] as CachedObject));
+  const binary = { head, separator: NOTHING, tail, count: objects.length, itemAt };
+  return { binary, sizeBytes: head.length + itemsBytes + tail.length };
+}
 
 /** Indents a list that has items, one item at a time. */
 function indentedList({ head, tail, count, itemAt }: List): List {
@@ -142,11 +156,11 @@ function* listChunks({ head, separator, tail, count, itemAt }: List, pacer?: Pac
   let sizeBytes = head.length;
   for (let index = 0; index < count; index++) {
     const { before, bytes, start, end, after } = itemAt(index);
-    if (index > 0) parts.push(separator);
+    if (index > 0 && separator.length > 0) parts.push(separator);
     if (before.length > 0) parts.push(before);
-    parts.push(bytes.subarray(start, end));
+    parts.push(end - start === bytes.length ? bytes : bytes.subarray(start, end));
     if (after.length > 0) parts.push(after);
-    sizeBytes += end - start;
+    sizeBytes += before.length + end - start;
     if (sizeBytes < HANDLER_LIMITS.chunkBytes && !pacer?.isDue()) continue;
     yield parts;
     parts = [];

@@ -33,8 +33,8 @@ export async function list(call: ResourceCall): Promise<Reply> {
   validateListOptions(options);
   const selection = select(definition, placeOf(call).namespace, options);
   const { objects, meta, ownsObjects } = await readPage(call, options, selection);
-  const form = formFor(definition, output, includeObject, deps.clock);
-  return listReply(form, meta, objects, { ...layoutOf(call, output), clock: deps.clock, ownsObjects });
+  const form = formFor(definition, output, includeObject, deps);
+  return listReply(form, meta, objects, { ...layoutOf(call, output), services: deps, ownsObjects });
 }
 
 function isList({ definition }: ResourceCall): ApiError {

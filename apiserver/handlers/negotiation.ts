@@ -28,23 +28,15 @@ interface Clause {
 }
 
 /**
- * Returns the first acceptable form, by quality, then by order. Whole objects are sent as protobuf only if JSON has a
- * lower preference, because they are stored as the JSON that is served. That does not hold for metadata alone, where a
- * client sees the difference: the items of a list have a kind only in JSON. Errors: ApiError 406.
+ * Returns the first acceptable form, by quality, then by order. Errors: ApiError 406.
  * Source: apiserver handlers/negotiation.
  */
 export function negotiateOutput(accept: string | undefined, choice: OutputChoice): OutputForm {
   if (accept === undefined || accept.trim() === '') return PLAIN_JSON;
-  let binary: { readonly form: OutputForm; readonly quality: number } | undefined;
   for (const clause of parseAccept(accept)) {
-    if (binary !== undefined && clause.quality < binary.quality) break;
     const form = formOf(clause, choice);
-    if (form === undefined) continue;
-    if (form.mediaType === PROTOBUF && form.as !== undefined && binary === undefined) return form;
-    if (form.mediaType === PROTOBUF) binary ??= { form, quality: clause.quality };
-    else if (binary === undefined || form.as === binary.form.as) return form;
+    if (form !== undefined) return form;
   }
-  if (binary !== undefined) return binary.form;
   const types = choice.stream
     ? 'application/json;stream=watch, application/vnd.kubernetes.protobuf;stream=watch'
     : 'application/json, application/yaml, application/vnd.kubernetes.protobuf';

@@ -17,7 +17,7 @@ import { includeObjectOf } from './table.ts';
 export function objectReply(call: ResourceCall, status: number, object: KubeObject, output: OutputForm): Reply {
   const layout = layoutOf(call, output);
   if (output.as === undefined) return documentReply(status, servedForm(object), layout);
-  const form = formFor(unconverted(call.definition), output, includeObjectOf(call.context.query), call.deps.clock);
+  const form = formFor(unconverted(call.definition), output, includeObjectOf(call.context.query), call.deps);
   return documentReply(status, form.object(entryOf(object)), layout);
 }
 

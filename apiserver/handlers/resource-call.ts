@@ -11,6 +11,7 @@ import type { RequestContext } from '../request.ts';
 import type { Schema } from '../scheme/schema.ts';
 import type { QuorumMonitor } from '../store/quorum-monitor.ts';
 import type { Layout } from './encode.ts';
+import type { FormCache } from './form-cache.ts';
 import { negotiateOutput, type OutputChoice, type OutputForm } from './negotiation.ts';
 import { isPretty } from './pretty.ts';
 import { partialObjectMetadata } from './protobuf.ts';
@@ -33,6 +34,7 @@ export interface HandlerDeps {
   readonly registry: StoreRegistry;
   readonly clock: Clock;
   readonly random: Random;
+  readonly formCache: FormCache;
   /** Aborted when the server begins to stop: watches end. */
   readonly stopping: CancelSignal;
   /** Its signal also ends the watches when the store is out of reach. */

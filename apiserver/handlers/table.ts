@@ -1,16 +1,18 @@
 import { badRequest } from '../errors.ts';
-import { ageOf } from '../printers/duration.ts';
-import type { Column } from '../registry/column.ts';
+import { Age, ageOf } from '../printers/duration.ts';
+import type { Cell, Column } from '../registry/column.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
-import { isObject, type Json, type JsonObject, type KubeObject } from '../scheme/json.ts';
+import { writeJson } from '../scheme/exact-json.ts';
+import { isObject, type JsonObject, type KubeObject } from '../scheme/json.ts';
 
 export type IncludeObject = 'None' | 'Metadata' | 'Object';
 export type MetaVersion = 'v1' | 'v1beta1';
 
-export interface RowOptions {
-  readonly includeObject: IncludeObject;
-  readonly metaVersion: MetaVersion;
-  readonly nowMs: number;
+/** The JSON of a Table row up to the value of `object`. It does not depend on the time, so it can be cached. */
+export interface RowTemplate {
+  readonly pieces: readonly (string | Age)[];
+  /** An estimate of its memory. */
+  readonly sizeBytes: number;
 }
 
 /** Parses the `includeObject` parameter of table requests. Errors: ApiError 400. */
@@ -34,18 +36,31 @@ export function tableHead(definition: ResourceDefinition): readonly JsonObject[]
     }));
 }
 
-/** Returns one row of a Table. */
-export function tableRow(definition: ResourceDefinition, object: KubeObject, options: RowOptions): JsonObject {
-  const cells = definition.columns.map((column) => cellOf(column, object, options.nowMs));
+/** The memory of a piece of a template, apart from its characters. */
+const PIECE_BYTES = 48;
+
+/** Computes the cells and conditions of an object's row. */
+export function rowTemplate(definition: ResourceDefinition, object: KubeObject): RowTemplate {
+  const pieces: (string | Age)[] = [];
+  const texts = ['{"cells":['];
+  for (const [index, column] of definition.columns.entries()) {
+    const cell = cellOf(column, object);
+    if (index > 0) texts.push(',');
+    if (cell instanceof Age) pieces.push(texts.splice(0).join(''), cell);
+    else texts.push(writeJson(cell ?? null));
+  }
   const conditions = definition.rowConditions?.(object) ?? [];
-  const row: JsonObject = { cells, ...(conditions.length === 0 ? {} : { conditions: [...conditions] }) };
-  if (options.includeObject === 'None') return { ...row, object: null };
-  if (options.includeObject === 'Object') return { ...row, object };
-  const apiVersion = `meta.k8s.io/${options.metaVersion}`;
-  return {
-    ...row,
-    object: { kind: 'PartialObjectMetadata', apiVersion, metadata: partialMetadata(definition, object) },
-  };
+  texts.push(']', conditions.length === 0 ? '' : `,"conditions":${writeJson(conditions)}`, ',"object":');
+  pieces.push(texts.join(''));
+  const sizeBytes = pieces.reduce((sum, one) => sum + PIECE_BYTES + (one instanceof Age ? 0 : 2 * one.length), 0);
+  return { pieces, sizeBytes };
+}
+
+/** Returns the text of a template with its ages as of `nowMs`. */
+export function printRow({ pieces }: RowTemplate, nowMs: number): string {
+  let text = '';
+  for (const piece of pieces) text += typeof piece === 'string' ? piece : JSON.stringify(piece.at(nowMs));
+  return text;
 }
 
 /** Returns the metadata of an object as a PartialObjectMetadata has it. */
@@ -60,8 +75,8 @@ export function partialMetadata(
 }
 
 /** Dates are shown as ages, unless the column specifies otherwise. */
-function cellOf(column: Column, object: KubeObject, nowMs: number): Json {
-  const value = column.of(object, nowMs);
+function cellOf(column: Column, object: KubeObject): Cell {
+  const value = column.of(object);
   const isAge = column.type === 'date' && column.isMoment !== true && typeof value === 'string';
-  return isAge ? ageOf(value, nowMs) : value;
+  return isAge ? ageOf(value) : value;
 }

@@ -6,7 +6,13 @@ import type { ObjectForm } from './forms.ts';
 import type { Selection } from './selection.ts';
 
 /** A form of objects, and how events with them are written to the stream. */
-export interface EventForm extends ObjectForm {
+export interface EventForm extends Pick<ObjectForm, 'key' | 'object' | 'bookmark'>, Framing {
+  /** Like `object`, for an object of the initial state. */
+  initialObject(object: CachedObject): Buffer;
+}
+
+/** The encoding of a stream of events. */
+export interface Framing {
   /** Returns the last event of a watch that has failed. */
   status(error: JsonObject): Buffer;
   /** Returns an event's frame in parts, so that an event that is written once need not be concatenated. */
@@ -94,18 +100,15 @@ function makeBurst(events: readonly CacheEvent[], selection: Selection, form: Ev
 
 const joined = (parts: readonly Buffer[]): Buffer => (parts.length === 1 ? (parts[0] as Buffer) : Buffer.concat(parts));
 
-/**
- * Returns the event for an object of the initial state, in parts. It is not cached, because it is rarely sent twice.
- */
+/** Returns the event for an object of the initial state, in parts. */
 export const stateLine = (object: CachedObject, form: EventForm): readonly Buffer[] =>
-  form.frame('ADDED', form.object(object));
+  form.frame('ADDED', form.initialObject(object));
 
 export function bookmarkLine(form: EventForm, resourceVersion: number, annotations?: JsonObject): Buffer {
   return joined(form.frame('BOOKMARK', form.bookmark(resourceVersion, annotations)));
 }
 
-export const errorLine = (form: EventForm, error: JsonObject): Buffer =>
-  joined(form.frame('ERROR', form.status(error)));
+export const errorLine = (form: Framing, error: JsonObject): Buffer => joined(form.frame('ERROR', form.status(error)));
 
 const open = (type: WatchType): Buffer => Buffer.from(`{"type":"${type}","object":`);
 const OPEN: Readonly<Record<WatchType, Buffer>> = {
@@ -118,8 +121,10 @@ const OPEN: Readonly<Record<WatchType, Buffer>> = {
 const CLOSE = Buffer.from('}\n');
 
 /** Events in JSON, one a line. */
-export const jsonEvents = (form: ObjectForm): EventForm => ({
-  ...form,
+export const JSON_FRAMING: Framing = {
   status: (error) => Buffer.from(JSON.stringify(error)),
   frame: (type, object) => [OPEN[type], object, CLOSE],
-});
+};
+
+/** Encodes objects as watch events in JSON. */
+export const jsonEvents = (form: ObjectForm): EventForm => ({ ...form, ...JSON_FRAMING, initialObject: form.object });

@@ -30,12 +30,12 @@ export async function watch(call: ResourceCall): Promise<Reply> {
   const selection = select(definition, placeOf(call).namespace, options);
   const isTable = output.as === 'Table';
   const objects = isTable
-    ? tableForm(definition, { metaVersion: output.metaVersion, includeObject, clock: deps.clock }, null)
-    : formFor(definition, output, includeObject, deps.clock);
+    ? tableForm(definition, { metaVersion: output.metaVersion, includeObject, columns: null }, deps)
+    : formFor(definition, output, includeObject, deps);
   const isBinary = output.mediaType === PROTOBUF;
   // Wait for a future revision, and reject it if it does not arrive, before the stream begins.
   if (typeof start.atLeast === 'number') await freshen(deps.registry.cache(definition), start.atLeast);
-  const form = isBinary ? protobufEvents(objects, schemaOf(call, output)) : jsonEvents(objects);
+  const form = isBinary ? protobufEvents(objects, schemaOf(call, output), deps.formCache) : jsonEvents(objects);
   const past = start.initialState
     ? await pastState(call, selection, { form, endBookmark: start.endBookmark })
     : undefined;

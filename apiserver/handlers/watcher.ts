@@ -75,7 +75,7 @@ export class Watcher {
       this.#options.onBegun?.();
       await this.#replayStoreHistory(stop);
       unsubscribe = cache.subscribe(
-        (events) => this.#take(events),
+        (events) => this.#takeOrEnd(events),
         (reason) => this.#gap(reason),
         narrowestTerm(this.#options.selection),
       );
@@ -134,7 +134,15 @@ export class Watcher {
     }
   }
 
-  /** Called by the cache with new events. */
+  /** Called by the cache with new events. One that cannot be encoded ends the watch, so that none is skipped. */
+  #takeOrEnd(events: readonly CacheEvent[]): void {
+    try {
+      this.#take(events);
+    } catch (error) {
+      this.#gap(asStatus(error));
+    }
+  }
+
   #take(events: readonly CacheEvent[]): void {
     if (!this.#live) return;
     const { selection, form } = this.#options;

@@ -28,12 +28,27 @@ export function humanDuration(ms: number): string {
   return `${years}y`;
 }
 
-/** Returns the age of an RFC 3339 time, or `<unknown>` if there is none. */
-export function ageOf(timestamp: unknown, nowMs: number): string {
-  if (typeof timestamp !== 'string' || timestamp === '') return '<unknown>';
-  const ms = Date.parse(timestamp);
-  return Number.isNaN(ms) ? '<invalid>' : humanDuration(nowMs - ms);
+/** A cell that shows the time since a moment, between two texts. */
+export class Age {
+  readonly #sinceMs: number;
+  readonly #before: string;
+  readonly #after: string;
+
+  constructor(sinceMs: number, { before = '', after = '' } = {}) {
+    this.#sinceMs = sinceMs;
+    this.#before = before;
+    this.#after = after;
+  }
+
+  at(nowMs: number): string {
+    const age = Number.isNaN(this.#sinceMs) ? '<invalid>' : humanDuration(nowMs - this.#sinceMs);
+    return this.#before + age + this.#after;
+  }
 }
+
+/** Returns the age of an RFC 3339 time, or `<unknown>` if there is none. */
+export const ageOf = (timestamp: unknown): Age | string =>
+  typeof timestamp !== 'string' || timestamp === '' ? '<unknown>' : new Age(Date.parse(timestamp));
 
 const two = (big: number, bigUnit: string, small: number, smallUnit: string): string =>
   small === 0 ? `${big}${bigUnit}` : `${big}${bigUnit}${small}${smallUnit}`;

@@ -1,4 +1,8 @@
+import type { Age } from '../printers/duration.ts';
 import type { Json, KubeObject } from '../scheme/json.ts';
+
+/** The value of a column for one object. An age is computed when the row is sent. */
+export type Cell = Json | Age;
 
 /** A column of `kubectl get`. Source: meta/v1 TableColumnDefinition. */
 export interface Column {
@@ -12,6 +16,6 @@ export interface Column {
   readonly isUnnamed?: boolean;
   /** Whether a date is shown as a timestamp rather than as an age. */
   readonly isMoment?: boolean;
-  /** The cell. `nowMs` for ages. Cells of type date given as RFC 3339 are shown as an age by the printer. */
-  readonly of: (object: KubeObject, nowMs: number) => Json;
+  /** The cell. Cells of type date given as RFC 3339 are shown as an age by the printer. */
+  readonly of: (object: KubeObject) => Cell;
 }

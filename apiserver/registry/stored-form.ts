@@ -3,9 +3,9 @@ import { apiVersionOf, applySchemaDefaults } from '../scheme/decode.ts';
 import { applyDefaults, copyJson } from '../scheme/defaults.ts';
 import { readJson } from '../scheme/exact-json.ts';
 import type { KubeObject } from '../scheme/json.ts';
+import { findProperty } from '../scheme/json-bytes.ts';
 import { prune } from '../scheme/prune.ts';
 import { withConversions } from '../scheme/remote-conversion.ts';
-import { findProperty } from '../store/json-bytes.ts';
 import {
   encodeServed,
   encodeStored,

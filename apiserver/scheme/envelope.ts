@@ -42,24 +42,29 @@ export function encodeEnvelope(object: KubeObject, schema: Schema): Uint8Array {
   return Buffer.concat(envelopeAround(object, [writer.take()]));
 }
 
+/** The type of an envelope's content. */
+export type TypeMeta = Pick<KubeObject, 'apiVersion' | 'kind'>;
+
 const OPENING = Uint8Array.from(MAGIC);
-/** An empty contentEncoding and an empty contentType. */
-const CLOSING = Uint8Array.of(field(3), 0, field(4), 0);
+/** The bytes after the message: an empty contentEncoding and an empty contentType. */
+export const ENVELOPE_TAIL = Buffer.of(field(3), 0, field(4), 0);
 
 /** Returns the pieces of an envelope around the pieces of an encoded message, which are not copied. */
-export function envelopeAround(
-  { apiVersion = '', kind = '' }: Pick<KubeObject, 'apiVersion' | 'kind'>,
-  message: readonly Uint8Array[],
-): readonly Uint8Array[] {
+export function envelopeAround(type: TypeMeta, message: readonly Uint8Array[]): readonly Uint8Array[] {
+  const sizeBytes = message.reduce((sum, { length }) => sum + length, 0);
+  return [...envelopeHead(type, sizeBytes), ...message, ENVELOPE_TAIL];
+}
+
+/** Returns the pieces before a message of `sizeBytes`. */
+export function envelopeHead({ apiVersion = '', kind = '' }: TypeMeta, sizeBytes: number): readonly Uint8Array[] {
   const writer = new Writer(128);
   const typeMeta = writer.open(field(1));
   writer.text(field(1), apiVersion);
   writer.text(field(2), kind);
   writer.close(typeMeta);
   // The tag and the length of `raw` are two varints, like the tag and the value of a number.
-  const sizeBytes = message.reduce((sum, { length }) => sum + length, 0);
   writer.uint64(field(2), sizeBytes);
-  return [OPENING, writer.take(), ...message, CLOSING];
+  return [OPENING, writer.take()];
 }
 
 /** runtime.Unknown: typeMeta = 1 {apiVersion = 1, kind = 2}, raw = 2, contentEncoding = 3, contentType = 4. */

@@ -38,6 +38,8 @@ function zeroOf(proto: ProtoField): Json {
       return 0;
     case 'message':
       return {};
+    case 'raw-json':
+      return null;
     default:
       return '';
   }
@@ -56,7 +58,8 @@ function writeMap(value: Json | undefined, schema: Schema, writer: Writer): void
   }
 }
 
-function writeValue(value: Json, proto: ProtoField, schema: Schema, writer: Writer): void {
+/** Writes one value of a field. */
+export function writeValue(value: Json, proto: ProtoField, schema: Schema, writer: Writer): void {
   const tag = (wireType: number): number => ((proto.number << 3) | wireType) >>> 0;
   switch (proto.type) {
     case 'string':
@@ -104,7 +107,8 @@ function writeNested(value: Json, proto: ProtoField, schema: Schema, writer: Wri
       writeTime(String(value), proto.type === 'micro-time', writer);
       return;
     case 'raw-json':
-      writer.text(FIRST, isRawExtension(schema) ? rawText(value) : writeJson(value));
+      if (!isRawExtension(schema)) writer.text(FIRST, writeJson(value));
+      else if (value !== null) writer.text(FIRST, rawText(value));
       return;
     case 'string-list':
       for (const item of isArray(value) ? value : []) writer.text(FIRST, String(item));

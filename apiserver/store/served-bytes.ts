@@ -1,8 +1,8 @@
 import { writeJson } from '../scheme/exact-json.ts';
 import type { JsonObject, KubeObject } from '../scheme/json.ts';
+import { findProperty, type Span, skipValue, startsWithAt } from '../scheme/json-bytes.ts';
 import { rawPathsOf, writeWithRawTexts } from '../scheme/raw-extension.ts';
 import { writeWithFieldSets } from '../scheme/shared-field-sets.ts';
-import { findProperty, type Span, skipValue, startsWithAt } from './json-bytes.ts';
 
 /**
  * The two forms of an object in bytes. *Stored*: `{"kind":…,"apiVersion":…,"metadata":{…},…}` without a

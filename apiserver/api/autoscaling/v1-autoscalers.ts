@@ -36,7 +36,7 @@ export const horizontalPodAutoscalersV1 = defineKind(horizontalPodAutoscaler, {
   definition: { storageVersion: 'v2', convert: convertAutoscaler, internalAnnotations: CONVERSION_ANNOTATIONS },
   columns: autoscalerColumns.map((one) => ({
     ...one,
-    of: (object: HorizontalPodAutoscaler, nowMs: number) => one.of(toV2(object), nowMs),
+    of: (object: HorizontalPodAutoscaler) => one.of(toV2(object)),
   })),
 });
 

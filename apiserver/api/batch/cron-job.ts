@@ -108,8 +108,8 @@ export const cronJobs = defineKind(cronJob, {
       { type: 'boolean' },
     ),
     column('Active', 'Number of running Jobs.', ({ status }) => status.active?.length ?? 0, { type: 'integer' }),
-    column('Last Schedule', 'Time since a Job was last scheduled.', ({ status: { lastScheduleTime } }, nowMs) =>
-      lastScheduleTime === undefined ? '<none>' : ageOf(lastScheduleTime, nowMs),
+    column('Last Schedule', 'Time since a Job was last scheduled.', ({ status: { lastScheduleTime } }) =>
+      lastScheduleTime === undefined ? '<none>' : ageOf(lastScheduleTime),
     ),
     ageColumn,
     ...containerColumns(({ spec }: CronJob) => spec.jobTemplate.spec.template.spec),

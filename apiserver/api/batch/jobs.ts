@@ -1,4 +1,4 @@
-import { humanDuration } from '../../printers/duration.ts';
+import { Age, humanDuration } from '../../printers/duration.ts';
 import { podNameWarnings } from '../apps/replicated-template.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { setPodTemplateDefaults } from '../core/pod-spec/defaults.ts';
@@ -146,7 +146,8 @@ function completionsOf({ spec: { completions, parallelism = 0 }, status: { succe
   return parallelism > 1 ? `${succeeded}/1 of ${parallelism}` : `${succeeded}/1`;
 }
 
-function durationOf({ status: { startTime, completionTime } }: Job, nowMs: number): string {
+function durationOf({ status: { startTime, completionTime } }: Job): Age | string {
   if (startTime === undefined) return '';
-  return humanDuration((completionTime === undefined ? nowMs : Date.parse(completionTime)) - Date.parse(startTime));
+  const startMs = Date.parse(startTime);
+  return completionTime === undefined ? new Age(startMs) : humanDuration(Date.parse(completionTime) - startMs);
 }

@@ -1,4 +1,4 @@
-import { ageOf } from '../../printers/duration.ts';
+import { type Age, ageOf } from '../../printers/duration.ts';
 import { type ColumnOf, column, nameColumn } from '../columns.ts';
 import type { Event } from './event.ts';
 
@@ -28,13 +28,13 @@ export const eventColumns: readonly ColumnOf<Event>[] = [
   { ...nameColumn, priority: 1 },
 ];
 
-function firstSeen({ firstTimestamp, eventTime }: Event, nowMs: number): string {
-  return ageOf(firstTimestamp ?? eventTime, nowMs);
+function firstSeen({ firstTimestamp, eventTime }: Event): Age | string {
+  return ageOf(firstTimestamp ?? eventTime);
 }
 
-function lastSeen(event: Event, nowMs: number): string {
+function lastSeen(event: Event): Age | string {
   const last = event.series?.lastObservedTime ?? event.lastTimestamp;
-  return last ? ageOf(last, nowMs) : firstSeen(event, nowMs);
+  return last ? ageOf(last) : firstSeen(event);
 }
 
 // Earlier versions stored events without a source.

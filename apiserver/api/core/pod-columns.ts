@@ -1,4 +1,4 @@
-import { ageOf } from '../../printers/duration.ts';
+import { Age } from '../../printers/duration.ts';
 import type { JsonObject } from '../../scheme/json.ts';
 import type { ContainerStateTerminated, ContainerStatus, Pod } from './pod.ts';
 import type { Container } from './pod-spec/containers.ts';
@@ -12,9 +12,10 @@ export const readyText = (pod: Pod): string => {
 
 export const statusText = (pod: Pod): string => summaryOf(pod).reason;
 
-export function restartsText(pod: Pod, nowMs: number): string {
+export function restartsText(pod: Pod): Age | string {
   const { restarts, lastRestart } = summaryOf(pod);
-  return restarts === 0 || lastRestart === '' ? String(restarts) : `${restarts} (${ageOf(lastRestart, nowMs)} ago)`;
+  if (restarts === 0 || lastRestart === '') return String(restarts);
+  return new Age(Date.parse(lastRestart), { before: `${restarts} (`, after: ' ago)' });
 }
 
 export function readinessGatesText({ spec, status }: Pod): string {

@@ -81,7 +81,7 @@ export const eventsV1 = defineKind(eventV1, {
   definition: { storageGroup: '', convert },
   columns: eventColumns.map((column) => ({
     ...column,
-    of: (object: EventV1, nowMs: number) => column.of(coreForm(object), nowMs),
+    of: (object: EventV1) => column.of(coreForm(object)),
   })),
 });
 

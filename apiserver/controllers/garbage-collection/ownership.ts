@@ -1,5 +1,5 @@
 import { isObject, type Json, type JsonObject } from '../../scheme/json.ts';
-import { findProperty } from '../../store/json-bytes.ts';
+import { findProperty } from '../../scheme/json-bytes.ts';
 import { metadataStart, metadataWithoutManagers } from '../../store/served-bytes.ts';
 
 /** One entry of metadata.ownerReferences. */

@@ -7,6 +7,7 @@ import { CachedState } from '../../../apiserver/cache/cached-state.ts';
 import { applyDelta, DeltaEncoder, MAX_DELTA_BYTES } from '../../../apiserver/cache/delta.ts';
 import { Entry } from '../../../apiserver/cache/entry.ts';
 import { CACHE_LIMITS } from '../../../apiserver/cache/limits.ts';
+import { FormCache } from '../../../apiserver/handlers/form-cache.ts';
 import { formFor } from '../../../apiserver/handlers/forms.ts';
 import { listReply } from '../../../apiserver/handlers/list-reply.ts';
 import { markPartial } from '../../../apiserver/store/served-bytes.ts';
@@ -93,10 +94,11 @@ it('packing changes neither the bytes of a list nor its announced size', async (
   const entries = Array.from({ length: 40 }, (_, i) => put(`web-${i}`, served(`web-${i}`)));
   const [configMaps, clock] = [KINDS.find(({ plural }) => plural === 'configmaps'), new ManualClock(0)];
   assert.ok(configMaps !== undefined);
+  const services = { clock, formCache: new FormCache(clock, new AbortController().signal) };
   const list = async (builtIn: boolean): Promise<Buffer> => {
     const output = { mediaType: 'application/json', as: undefined, metaVersion: 'v1' } as const;
-    const form = formFor({ ...configMaps, builtIn }, output, 'None', clock);
-    const reply = await listReply(form, {}, entries, { ...output, pretty: false, schema: configMaps.schema, clock });
+    const form = formFor({ ...configMaps, builtIn }, output, 'None', services);
+    const reply = await listReply(form, {}, entries, { ...output, pretty: false, schema: configMaps.schema, services });
     assert.ok(reply.type === 'chunks');
     const body = Buffer.concat([...reply.chunks].flat());
     assert.equal(reply.sizeBytes, body.length);

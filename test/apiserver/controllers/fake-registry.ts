@@ -108,6 +108,7 @@ export class FakeCache implements ResourceCache {
       labels: {},
       isOwn: false,
       bodyStart: 0,
+      metadataEnd: 0,
       object: () => object,
       remember: (_, read) => read(cached),
     };

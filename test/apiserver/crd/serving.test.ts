@@ -68,7 +68,7 @@ describe('the API that a CRD serves', () => {
       ],
     );
     assert.deepEqual(
-      definition.columns.map((column) => column.of(widget(), 0)),
+      definition.columns.map((column) => column.of(widget())),
       ['w', 3, 'True'],
     );
     assert.equal(definition.fieldSelectors['spec.color']?.({ spec: { color: 'red' } }), 'red');

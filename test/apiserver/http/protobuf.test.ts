@@ -108,6 +108,16 @@ describe('clients that accept only protobuf', () => {
     assert.deepEqual(decoded(frames.subarray(start), configMap)['data'], { k: 'a' });
   });
 
+  it('get an error, and no gap, if a stored value cannot be transcoded', async () => {
+    const answer = await ask('GET', '/api/v1/namespaces/damaged/configmaps?watch=1&timeoutSeconds=60', PROTOBUF);
+    await api.call('GET', MAPS);
+    const value = '{"kind":"ConfigMap","apiVersion":"v1","metadata":{"name":"x"},"data":{"a" "secret"}}';
+    kv.put1('/registry/configmaps/damaged/x', Buffer.from(value));
+    const frames = Buffer.from(await answer.arrayBuffer());
+    const { code, message } = decoded(frames.subarray(frames.indexOf('k8s\0')), status);
+    assert.deepEqual([code, message], [500, 'Internal error occurred: a stored object is not valid JSON']);
+  });
+
   it('receive errors in the stream', async () => {
     const { resourceVersion } = (await api.call('GET', MAPS)).json.metadata;
     await api.call('PATCH', `${MAPS}/b`, { data: { k: 'c' } }, { 'content-type': 'application/merge-patch+json' });

@@ -10,6 +10,7 @@ import { Discovery } from '../../../apiserver/discovery/discovery.ts';
 import { InFlight, inFlightLimit } from '../../../apiserver/filters/in-flight.ts';
 import { RequestMetrics } from '../../../apiserver/filters/metrics.ts';
 import { handlerChain } from '../../../apiserver/handler-chain.ts';
+import { FormCache } from '../../../apiserver/handlers/form-cache.ts';
 import { serveApi } from '../../../apiserver/http/serve.ts';
 import { clusterObjects } from '../../../apiserver/lookup.ts';
 import { OpenApi } from '../../../apiserver/openapi/open-api.ts';
@@ -175,6 +176,7 @@ export async function startApi(
     registry,
     clock,
     random,
+    formCache: new FormCache(clock, stopping.signal),
     stopping: stopping.signal,
     countWatchEvents: (definition, events) => metrics.watchEvents(definition, events),
     authenticator: tokens,

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ageOf, humanDuration } from '../../../apiserver/printers/duration.ts';
+import { cellAt } from './cells.ts';
 
 const SECOND = 1000;
 const MINUTE = 60 * SECOND;
@@ -40,8 +41,8 @@ test('time spans as kubectl shows them', () => {
 
 test('ages of timestamps', () => {
   const now = Date.parse('2020-01-01T00:01:00Z');
-  assert.equal(ageOf('2020-01-01T00:00:00Z', now), '60s');
-  assert.equal(ageOf(undefined, now), '<unknown>');
-  assert.equal(ageOf('', now), '<unknown>');
-  assert.equal(ageOf('yesterday', now), '<invalid>');
+  assert.equal(cellAt(ageOf('2020-01-01T00:00:00Z'), now), '60s');
+  assert.equal(cellAt(ageOf(undefined), now), '<unknown>');
+  assert.equal(cellAt(ageOf(''), now), '<unknown>');
+  assert.equal(cellAt(ageOf('yesterday'), now), '<invalid>');
 });

@@ -4,6 +4,7 @@ import { builtInResources } from '../../../apiserver/api/built-ins.ts';
 import type { ResourceDefinition } from '../../../apiserver/registry/definition.ts';
 import { applySchemaDefaults, conform } from '../../../apiserver/scheme/decode.ts';
 import type { Json, KubeObject } from '../../../apiserver/scheme/json.ts';
+import { cellAt } from '../printers/cells.ts';
 import { echoServices } from '../services.ts';
 
 const resources = builtInResources(echoServices);
@@ -248,11 +249,11 @@ test('events are one resource in two groups', () => {
   const now = Date.parse('2020-01-01T00:10:00Z');
   const cells = ['60s', 'Normal', 'Started', 'pod/p', '', 'kubelet, n1', 'it runs', '10m', 3, 'e'];
   assert.deepEqual(
-    core.columns.map((column) => column.of(stored, now)),
+    core.columns.map((column) => cellAt(column.of(stored), now)),
     cells,
   );
   assert.deepEqual(
-    modern.columns.map((column) => column.of(shown, now)),
+    modern.columns.map((column) => cellAt(column.of(shown), now)),
     cells,
   );
   assert.equal(core.fieldSelectors['involvedObject.kind']?.(stored), 'Pod');
@@ -358,6 +359,9 @@ test('columns of kubectl get', () => {
     ],
   ];
   for (const [definition, object, cells] of rows) {
-    assert.deepEqual(Object.fromEntries(definition.columns.map((one) => [one.name, one.of(object, now)])), cells);
+    assert.deepEqual(
+      Object.fromEntries(definition.columns.map((one) => [one.name, cellAt(one.of(object), now)])),
+      cells,
+    );
   }
 });

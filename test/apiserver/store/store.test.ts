@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { findProperty } from '../../../apiserver/scheme/json-bytes.ts';
 import { decodeContinue, encodeContinue } from '../../../apiserver/store/continue.ts';
-import { findProperty } from '../../../apiserver/store/json-bytes.ts';
 import { objectKey, parseObjectPath, resourcePrefix } from '../../../apiserver/store/keys.ts';
 import { LeasePool } from '../../../apiserver/store/lease-pool.ts';
 import { ObjectStore } from '../../../apiserver/store/object-store.ts';

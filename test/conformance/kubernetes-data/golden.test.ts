@@ -2,8 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { tokenRequest } from '../../../apiserver/api/authentication/token-request.ts';
 import { builtInResources } from '../../../apiserver/api/built-ins.ts';
+import { documentInProtobuf } from '../../../apiserver/handlers/protobuf.ts';
 import { conform, decodeBody, type WantedKind } from '../../../apiserver/scheme/decode.ts';
 import { decodeEnvelope, encodeEnvelope } from '../../../apiserver/scheme/envelope.ts';
+import { writeJson } from '../../../apiserver/scheme/exact-json.ts';
 import type { KubeObject } from '../../../apiserver/scheme/json.ts';
 import {
   createOptions,
@@ -44,6 +46,11 @@ for (const kind of kinds) {
     const object = { kind: opened.kind, apiVersion: opened.apiVersion, ...opened.object };
     assert.deepEqual(object, expected);
     assert.deepEqual(Buffer.from(encodeEnvelope(expected, kind.schema)), bytes);
+    const transcoded = documentInProtobuf(Buffer.from(writeJson(expected)), kind.schema);
+    assert.deepEqual(
+      decodeEnvelope(transcoded, () => kind.schema),
+      opened,
+    );
   });
 
   test(`${name}: the golden JSON has no field that is unknown or of another type`, { skip: noKubernetesData }, () => {

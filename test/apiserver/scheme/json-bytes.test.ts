@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { findProperty } from '../../../apiserver/store/json-bytes.ts';
+import { findProperty } from '../../../apiserver/scheme/json-bytes.ts';
 
 it('a property is found after strings of any length, with escapes at any position', () => {
   for (const escaped of ['"', '\\', '\\"', '\\\\', '"}', 'é'])
