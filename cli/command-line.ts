@@ -40,7 +40,7 @@ export async function runCommandLine(
  * Formats flags like `keelson member --help`: the name on one line, the description on the next. Commands are listed in
  * columns.
  */
-const HELP: HelpConfiguration = {
+export const HELP: HelpConfiguration = {
   optionTerm: ({ flags }) => flags.replace(/ <(.*)>$/, ' $1').replace(/ \[true\|false\]$/, ''),
   optionDescription: ({ description, defaultValue }) =>
     defaultValue === undefined ? description : `${description} (default: ${String(defaultValue)})`,

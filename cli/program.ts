@@ -34,7 +34,8 @@ export function main(args: readonly string[]): Promise<number> {
   return runCommandLine(args, addCommands);
 }
 
-function addCommands(program: Command, exit: (code: number) => void): void {
+/** Registers all commands, which report their exit codes through `exit`. */
+export function addCommands(program: Command, exit: (code: number) => void): void {
   program.description('A replicated store that speaks etcd v3, and a Kubernetes API server on top of it.').addHelpText(
     'after',
     `

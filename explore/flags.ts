@@ -121,7 +121,7 @@ export const CHAOS_SESSION_FLAGS = {
     type: 'integer',
     min: 1,
     max: 64,
-    help: 'most runs at a time (default: 6 per core, up to 16; 1 if they may share ports or state)',
+    help: 'maximum number of parallel runs (default: 6 per core, up to 16; 1 if they may share ports or state)',
     group: 'The search',
   },
   'report-dir': {

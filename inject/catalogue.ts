@@ -77,7 +77,7 @@ export const FAULT_KINDS: Readonly<Record<Fault['kind'], { summary: string; fiel
   'cut-watch': { summary: 'break watches', fields: OBJECTS },
   'expire-watch': { summary: 'end watches with 410 Gone, or as compacted', fields: OBJECTS },
   'stale-read': { summary: 'serve old data to reads that allow it', fields: [...REQUESTS, 'revision'] },
-  'cut-off': { summary: 'let nothing pass between a user and the cluster', fields: ['user', 'forMs'] },
+  'cut-off': { summary: 'block all traffic between a user and the cluster', fields: ['user', 'forMs'] },
 };
 
 const REQUIRED: readonly Field[] = ['user', 'code'];

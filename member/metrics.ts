@@ -186,20 +186,20 @@ export class MemberMetrics {
       gauge('keelson_quota_used_bytes', 'Bytes of live data, which count towards the quota.', size.usedBytes),
       counter('etcd_mvcc_put_total', 'Puts applied.', this.#puts),
       counter('etcd_mvcc_delete_total', 'Deletes applied.', this.#deletes),
-      counter('etcd_mvcc_txn_total', 'Revisions of more than one change.', this.#txns),
+      counter('etcd_mvcc_txn_total', 'Revisions with more than one change.', this.#txns),
       counter('etcd_mvcc_range_total', 'Ranges read by clients.', this.ranges),
-      counter('etcd_debugging_mvcc_events_total', 'Changes that watchers could see.', this.#events),
+      counter('etcd_debugging_mvcc_events_total', 'Events produced by writes.', this.#events),
       gauge('etcd_debugging_mvcc_keys_total', 'Live keys.', size.keys),
       gauge('etcd_debugging_mvcc_current_revision', 'The revision of the store.', revision),
-      gauge('etcd_debugging_mvcc_compact_revision', 'History begins after this revision.', compactRevision),
-      gauge('etcd_debugging_mvcc_watcher_total', 'Watchers.', watch.watchers),
-      gauge('etcd_debugging_mvcc_watch_stream_total', 'Watch streams.', watch.streams),
+      gauge('etcd_debugging_mvcc_compact_revision', 'The revision of the last compaction.', compactRevision),
+      gauge('etcd_debugging_mvcc_watcher_total', 'Active watchers.', watch.watchers),
+      gauge('etcd_debugging_mvcc_watch_stream_total', 'Open watch streams.', watch.streams),
       gauge('etcd_debugging_mvcc_slow_watcher_total', 'Watchers that are behind.', watch.behind),
       gauge('etcd_debugging_mvcc_pending_events_total', 'Events waiting to be sent to watchers.', watch.pendingEvents),
       gauge('etcd_disk_defrag_inflight', 'Always 0: space is reclaimed in the background.', 0),
       gauge('keelson_watch_recent_bytes', 'Bytes of recent changes kept for watchers.', watch.recentBytes),
-      histogram('etcd_disk_wal_fsync_duration_seconds', 'Durations of fsync of the log.', this.walFsync),
-      histogram('etcd_disk_backend_commit_duration_seconds', 'Durations of writes to the backend.', this.backendCommit),
+      histogram('etcd_disk_wal_fsync_duration_seconds', 'Latency of syncing the log to disk.', this.walFsync),
+      histogram('etcd_disk_backend_commit_duration_seconds', 'Latency of writes to the backend.', this.backendCommit),
     ];
   }
 
@@ -240,7 +240,7 @@ export class MemberMetrics {
         ),
       ),
       ...[...this.#roundTrips].map(([peer, from]) =>
-        histogram('etcd_network_peer_round_trip_time_seconds', 'Round trips to another member.', from, to(peer)),
+        histogram('etcd_network_peer_round_trip_time_seconds', 'Round-trip time to another member.', from, to(peer)),
       ),
     ];
   }

@@ -87,7 +87,7 @@ export function methodsText(methods: readonly MethodCounts[]): string {
     each('grpc_server_msg_sent_total', 'Messages sent.', (method) => method.sentMessages),
     head('grpc_server_handled_total', 'Calls that ended, by status.', 'counter'),
     ...methods.map(handledText),
-    head('grpc_server_handling_seconds', 'Duration of calls, including the whole life of streams.', 'histogram'),
+    head('grpc_server_handling_seconds', 'Duration of calls, including the lifetime of streams.', 'histogram'),
     ...methods.map(durationsText),
     total('etcd_network_client_grpc_received_bytes_total', 'Bytes received from gRPC clients.', (m) => m.receivedBytes),
     total('etcd_network_client_grpc_sent_bytes_total', 'Bytes sent to gRPC clients.', (m) => m.sentBytes),

@@ -41,13 +41,13 @@ export class RpcMetrics {
     ]);
     this.#healthCheck = new Gauge({
       name: 'etcd_server_healthcheck',
-      help: 'The last result of each health check: 1 is good.',
+      help: 'Whether a health check passed when it last ran.',
       labelNames: ['type', 'name'],
       registers,
     });
     this.connections = new Gauge({
       name: 'keelson_client_connections',
-      help: 'Open connections of clients.',
+      help: 'Open client connections.',
       registers,
     });
   }

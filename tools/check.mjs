@@ -46,7 +46,7 @@ function lintShellScripts() {
 
 const results = [
   step('generated files', () => {
-    const generators = [join(root, 'proto', 'generate.mjs'), join(root, 'tools', 'settings-pages.mjs')];
+    const generators = [join(root, 'proto', 'generate.mjs'), join(root, 'dist', 'test', 'reference', 'main.js')];
     return generators.map((path) => run(process.execPath, path, ...(fix ? [] : ['--check']))).every(Boolean);
   }),
   step('format and lint', () =>

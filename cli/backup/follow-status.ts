@@ -13,7 +13,15 @@ export interface FollowParts {
   archiver: Archiver | undefined;
 }
 
-const NO_ARCHIVER: ArchiverStatus = {
+/** The metric that `keelson backup follow` adds to the archiver's. */
+export const SOURCE_METRIC = {
+  name: `${METRIC_PREFIX}source_reachable`,
+  help: 'Whether the followed store answered the last linearizable request.',
+  type: 'gauge',
+} as const;
+
+/** The status while no archiver runs. */
+export const NO_ARCHIVER: ArchiverStatus = {
   isLeader: true,
   timeline: 0,
   timelineId: undefined,
@@ -69,10 +77,8 @@ function respond(response: ServerResponse, path: string | undefined, parts: Foll
 }
 
 function metricsOf(parts: FollowParts): string {
-  const name = `${METRIC_PREFIX}source_reachable`;
-  const help = 'Whether the followed store answered the last linearizable request.';
   const value = Number(parts.source.isReachable);
-  return metricsText([...archiverMetrics(statusOf(parts)), { name, help, type: 'gauge', value }]);
+  return metricsText([...archiverMetrics(statusOf(parts)), { ...SOURCE_METRIC, value }]);
 }
 
 /** Returns the archiver's status, with the failures and the lag of the copy included. */

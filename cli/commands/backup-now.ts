@@ -15,7 +15,7 @@ const FLAGS = {
 export function nowCommand(): Command {
   const command = new Command('now')
     .summary('archive a base of running masters')
-    .description('Has the leader upload the whole state, and waits for it. The masters then prove the new base.');
+    .description('Asks the leader to upload the whole state, and waits for it. The masters then prove the new base.');
   const given = addSettings(command, FLAGS);
   const print = addOutput(command);
   return command.allowExcessArguments(false).action(async () => {

@@ -106,7 +106,7 @@ export function backupCommand(exit: (code: number) => void): Command {
   const command = new Command('backup')
     .summary('list, restore, verify and prune a continuous backup')
     .description(
-      'Works on the archive that members write with --backup-url. Only now and follow need a running cluster.',
+      'Works on the archive that members write with --backup-url. Only `now` and `follow` need a running cluster.',
     );
   for (const subcommand of SUBCOMMANDS) command.addCommand(commandOf(subcommand, exit));
   return command.addCommand(drillCommand(exit)).addCommand(nowCommand()).addCommand(followCommand(exit));

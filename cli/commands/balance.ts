@@ -27,7 +27,7 @@ const BALANCE_FLAGS = {
 /** `keelson balance`: one address for all API servers. */
 export function balanceCommand(exit: (code: number) => void): Command {
   const command = new Command('balance')
-    .summary('one address for all API servers')
+    .summary('serve one address for all API servers')
     .description('Forwards each connection to a ready API server. TLS passes through unchanged.');
   const given = addSettings(command, BALANCE_FLAGS);
   command.addHelpText(

@@ -7,7 +7,7 @@ export function completionCommand(program: () => Command): Command {
   return new Command('completion')
     .summary('print a shell completion script')
     .description('Prints a shell script for Tab completion of commands, flags and file names.')
-    .addArgument(new Argument('<shell>', `${SHELLS.join(', ')}`).choices(SHELLS))
+    .addArgument(new Argument('<shell>', 'name of the shell').choices(SHELLS))
     .addHelpText(
       'after',
       `

@@ -23,6 +23,7 @@ const CONSOLE_FLAGS = {
   port: { ...PORT, help: 'port on 127.0.0.1; 0 picks a free one', default: CONSOLE_PORT },
   'log-level': { type: 'text', value: 'LEVEL', help: 'minimum level of the log on standard error', default: 'info' },
   ...STORE_CONNECTION,
+  'etcd-servers': { ...STORE_CONNECTION['etcd-servers'], help: 'client URLs of the Keelson or etcd members to show' },
 } as const;
 
 /** `keelson console`: the web console for a cluster that was not started by `keelson up`. */

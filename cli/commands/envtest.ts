@@ -10,7 +10,7 @@ export function envtestCommand(): Command {
   return new Command('envtest')
     .summary("print a folder for KUBEBUILDER_ASSETS, for controller-runtime's envtest")
     .description('Creates a folder in which etcd and kube-apiserver are links to Keelson, and prints its path.')
-    .option('--dir <path>', 'the folder (default: in keelson under $XDG_CACHE_HOME or ~/.cache)')
+    .option('--dir <DIR>', 'folder to create (default: one in $XDG_CACHE_HOME/keelson or ~/.cache/keelson)')
     .addHelpText('after', '\nExample:\n  KUBEBUILDER_ASSETS="$(keelson envtest)" go test ./...')
     .allowExcessArguments(false)
     .action(async ({ dir }: { readonly dir?: string }) => {

@@ -28,7 +28,7 @@ export function historyCommand(): Command {
     .argument('<object...>', 'KIND/NAME, with any name of the kind that kubectl accepts')
     .option('-n, --namespace <NAME>', OF_OBJECT)
     .option('--since <TIME>', `go back to this time: ${TIME}`)
-    .option('--limit <N>', 'most versions to show', '20')
+    .option('--limit <N>', 'maximum number of versions to show', '20')
     .option('--status', 'also show changes of the status')
     .option(...SECRETS)
     .addHelpText(
@@ -63,7 +63,7 @@ export function undeleteCommand(exit: (code: number) => void): Command {
   const command = clusterCommand('undelete')
     .summary('bring back deleted objects by name, label or time, with their dependents')
     .description(
-      'Restores a deleted object and everything that was deleted with it, with the same UIDs, owners and status. Without a name, it restores what --selector and --since select, except what controllers delete in the ordinary course. It never changes an existing object, and can be repeated after an interruption.\nIt needs the verbs "undelete" and "create" for every object. The exit code is 1 if a name is taken, an object is rejected or nothing is selected.',
+      'Restores a deleted object and everything that was deleted with it, with the same UIDs, owners and status. Without a name, it restores what --selector and --since select, except what controllers delete routinely. It never changes an existing object, and can be repeated after an interruption.\nIt needs the verbs "undelete" and "create" for every object. The exit code is 1 if a name is taken, an object is rejected or nothing is selected.',
     )
     .argument('[object...]', 'KIND/NAME, with any name of the kind that kubectl accepts')
     .option('-n, --namespace <NAME>', `${OF_OBJECT}, or of a selection (default: the whole cluster)`)

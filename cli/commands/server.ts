@@ -7,7 +7,7 @@ import { addSettings } from '../flags/add-flags.ts';
 /** `keelson server`: a member and an API server on it. */
 export function serverCommand(exit: (code: number) => void): Command {
   const command = new Command('server')
-    .summary('run a member and an API server')
+    .summary('run a master, or a plain member with an API server')
     .description(
       'Runs one store member and one API server on it. Takes the flags of `keelson member` and of `keelson apiserver`.\nWith --init, --join or --adopt it is a master of a highly available cluster: it manages its own certificates and membership in --data-dir, and runs the workload controllers and the scheduler.\nEach flag is also a key of --config-file and a variable, such as KEELSON_DATA_DIR.',
     );

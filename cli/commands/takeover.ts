@@ -17,9 +17,9 @@ export function takeoverCommand(): Command {
     .description(
       'Members that are started with --takeover-endpoints copy a running etcd and forward writes to it. Move all clients to the members, then switch. Every command can be interrupted and repeated.',
     )
-    .addCommand(subcommand('status', 'takeoverStatus').description('show which store decides the writes'))
-    .addCommand(subcommand('switch', 'switchTakeover').description('fence etcd, and let the members decide the writes'))
-    .addCommand(subcommand('abandon', 'abandonTakeover').description('stay on etcd for good, and lift its fence'))
+    .addCommand(subcommand('status', 'takeoverStatus').description('show which store commits writes'))
+    .addCommand(subcommand('switch', 'switchTakeover').description('fence etcd, and let the members commit writes'))
+    .addCommand(subcommand('abandon', 'abandonTakeover').description('stay on etcd permanently, and lift its fence'))
     .addCommand(freezeCommand());
 }
 

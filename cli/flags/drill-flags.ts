@@ -12,7 +12,7 @@ export const DRILL_FLAGS = {
     default: 'latest',
   },
   keep: { type: 'switch', help: 'serve the restored cluster read-only on loopback until interrupted' },
-  'temp-dir': { type: 'directory', help: 'where the temporary copy goes (default: TMPDIR)' },
+  'temp-dir': { type: 'directory', help: 'directory for the temporary copy (default: TMPDIR)' },
   'etcd-prefix': {
     type: 'text',
     value: 'PREFIX',

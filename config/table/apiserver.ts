@@ -64,8 +64,8 @@ const STORE = section(
       help: 'reload --encryption-provider-config when it changes',
       cluster: 'encryption',
     },
-    'etcd-healthcheck-timeout': { type: 'duration', help: 'time limit of the health check etcd', default: '2s' },
-    'etcd-readycheck-timeout': { type: 'duration', help: 'time limit of the check etcd-readiness', default: '2s' },
+    'etcd-healthcheck-timeout': { type: 'duration', help: 'time limit of the etcd health check', default: '2s' },
+    'etcd-readycheck-timeout': { type: 'duration', help: 'time limit of the etcd-readiness check', default: '2s' },
   },
 );
 

@@ -79,7 +79,7 @@ const MEMBER = section(
     'quota-backend-bytes': {
       type: 'integer',
       value: 'BYTES',
-      help: 'database size at which writes are rejected; 0 means 2 GiB, a negative value no limit',
+      help: 'size of the live data at which writes are rejected; 0 means 2 GiB, a negative value no limit',
       default: '0',
     },
     'max-request-bytes': {

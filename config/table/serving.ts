@@ -74,7 +74,7 @@ export const SERVING_SETTINGS = section(
     },
     'http2-max-streams-per-connection': {
       type: 'integer',
-      help: 'concurrent requests on one HTTP/2 connection; 0: 1000',
+      help: 'concurrent requests on one HTTP/2 connection; 0 means 1000',
       default: '0',
       min: 0,
       max: 2 ** 31 - 1,
@@ -119,12 +119,12 @@ export const LIMIT_SETTINGS = section(
     'min-request-timeout': {
       type: 'integer',
       value: 'SECONDS',
-      help: 'a watch without timeoutSeconds ends after one to two times this',
+      help: 'minimum duration of a watch without timeoutSeconds; the maximum is twice as long',
       default: '1800',
       min: 0,
       max: MAX_TIMEOUT_SECONDS,
     },
-    'event-ttl': { type: 'duration', help: 'how long Events are kept; 0: forever', default: '1h' },
+    'event-ttl': { type: 'duration', help: 'how long Events are kept; 0 keeps them forever', default: '1h' },
     'shutdown-delay-duration': {
       type: 'duration',
       help: 'how long the server keeps serving after SIGTERM while /readyz fails, so that balancers stop using it',

@@ -12,7 +12,7 @@ import type { Master } from '../voter.ts';
 import { serveBases } from './bases.ts';
 import { PROOF_LIMITS, PROOF_TIMES } from './limits.ts';
 import type { Assignment, Report } from './program.ts';
-import { type ProofStatus, Prover } from './prover.ts';
+import { Prover } from './prover.ts';
 import type { Verdict } from './records.ts';
 import type { Goal } from './verdict.ts';
 
@@ -74,14 +74,19 @@ async function runDrill(assignment: Assignment, signal: AbortSignal): Promise<Ve
   throw new Error(report?.obstacle ?? `its process ended with ${killedBy ?? `exit code ${code}`}`);
 }
 
-function proofMetrics(status: ProofStatus | undefined): readonly MetricSample[] {
+/** Returns the metrics of the last proof, or none without a status. */
+export function proofMetrics(
+  status:
+    | { readonly isProven: boolean; readonly last: Readonly<Record<'ageMs' | 'tookMs', number>> | undefined }
+    | undefined,
+): readonly MetricSample[] {
   if (status === undefined) return [];
   const gauge = (name: string, value: number | undefined, help: string): readonly MetricSample[] =>
     value === undefined ? [] : [{ name: METRIC_PREFIX + name, type: 'gauge', value, help }];
   const { isProven, last } = status;
   return [
-    ...gauge('proven', Number(isProven), 'Whether the last restore that was tried has worked, and is recent.'),
-    ...gauge('proof_age_seconds', last && last.ageMs / 1000, 'Time since that restore began.'),
-    ...gauge('proof_duration_seconds', last && last.tookMs / 1000, 'Time that it took.'),
+    ...gauge('proven', Number(isProven), 'Whether the last trial restore succeeded and is recent.'),
+    ...gauge('proof_age_seconds', last && last.ageMs / 1000, 'Time since the last trial restore began.'),
+    ...gauge('proof_duration_seconds', last && last.tookMs / 1000, 'Duration of the last trial restore.'),
   ];
 }

@@ -99,7 +99,8 @@ export async function startSettings(
   };
 }
 
-const PROBLEMS_METRIC = {
+/** The metric behind the alert on differing settings. */
+export const PROBLEMS_METRIC = {
   name: 'keelson_master_settings_problems',
   help: "Differences between the masters' settings and the cluster's.",
   type: 'gauge',

@@ -23,7 +23,11 @@ export async function collectMasterMetrics(
   return [
     ...certificates,
     ...gauge('ca_rotation_step', 'The step of an unfinished rotation of the CAs, or 0.', step),
-    ...gauge('learners', 'Learners, running or not.', list?.members.filter(({ isLearner }) => isLearner).length),
+    ...gauge(
+      'learners',
+      'Number of learners, including stopped ones.',
+      list?.members.filter(({ isLearner }) => isLearner).length,
+    ),
     ...gauge('apiserver_ready', "Whether the master's API server is ready.", Number(isReady)),
   ];
 }

@@ -6,6 +6,7 @@ import { after, before, suite, test } from 'node:test';
 import { freePorts } from '../../../io/node/free-ports.ts';
 import { KEELSON, temporaryFolder } from '../../kit/cluster.ts';
 import { eventually, type Running, start } from '../../kit/process.ts';
+import { assertDocumented } from '../../reference/documented.ts';
 import { type Members, startMembers } from '../../rpc/members.ts';
 
 /**
@@ -139,6 +140,10 @@ suite('metrics of an API server', { timeout: 90_000 }, () => {
     await server?.stop();
     await members?.stop();
     await folder?.remove();
+  });
+
+  test('the manual lists every metric', async () => {
+    assertDocumented(text + (await (await fetch(`${members.urls[0]}/metrics`)).text()));
   });
 
   test('the Grafana dashboard reads only metrics that exist', async () => {

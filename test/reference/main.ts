@@ -1,0 +1,31 @@
+// Writes the generated parts of docs/reference, each between `<!-- NAME -->` and `<!-- end -->`. With `--check`, only
+// reports the pages that are out of date.
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { commandBlocks } from './commands.ts';
+import { kindBlocks } from './kinds.ts';
+import { metricBlocks } from './metrics.ts';
+import { flagBlocks, masterBlocks } from './settings.ts';
+
+const PAGES = {
+  commands: commandBlocks(),
+  'master-settings': masterBlocks(),
+  'member-flags': flagBlocks('member'),
+  'apiserver-flags': flagBlocks('apiserver'),
+  kinds: kindBlocks(),
+  metrics: await metricBlocks(),
+};
+
+for (const [page, blocks] of Object.entries(PAGES)) {
+  const path = `docs/reference/${page}.md`;
+  const before = readFileSync(path, 'utf8');
+  const text = before.replace(/<!-- ([a-z ]+) -->\n.*?<!-- end -->/gs, (_, name: string) => {
+    assert.ok(blocks[name], `${path}: the block "${name}" is unknown or empty`);
+    return `<!-- ${name} -->\n${blocks[name]}\n<!-- end -->`;
+  });
+  if (text === before) continue;
+  if (process.argv.includes('--check')) {
+    process.stderr.write(`  ${path} differs from the code: run \`npm run fix\`\n`);
+    process.exitCode = 1;
+  } else writeFileSync(path, text);
+}
