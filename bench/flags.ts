@@ -64,5 +64,4 @@ export const anyText: Flag<string | undefined> = (given) => given;
 export const isGiven: Flag<boolean> = (given) => given !== undefined;
 
 /** The value of `--save`: undefined for `none`. */
-export const saveFolder: Flag<string | undefined> = (given = 'docs/benchmarks') =>
-  given === 'none' ? undefined : given;
+export const saveFolder: Flag<string | undefined> = (given) => (given === 'none' ? undefined : given);

@@ -9,13 +9,14 @@ import { TOOL_VARIABLE } from './etcd-tool.ts';
 import { benchFailover, FAILOVER_HELP } from './failover/main.ts';
 import { UsageError } from './flags.ts';
 import { GROWTH_PARTS, measureGrowth } from './growth/growth.ts';
+import { growthTable } from './growth/table.ts';
+import { benchHeadline, HEADLINE_HELP } from './headline/main.ts';
 import { benchKube, KUBE_HELP } from './kube/main.ts';
 import { benchLatency, LATENCY_HELP } from './latency/main.ts';
 import { measureLoads } from './loads.ts';
 import { help, type Options, optionsOf } from './options.ts';
 import { explanations } from './report/explain.ts';
 import { machineText, stampOf, thisMachine } from './report/machine.ts';
-import { growthTable } from './report/page.ts';
 import { jsonOf, type Results } from './report/results.ts';
 import { save } from './report/save.ts';
 import { table } from './report.ts';
@@ -95,6 +96,7 @@ const COMMANDS = new Map([
   ['cluster', { help: CLUSTER_HELP, run: benchCluster }],
   ['envelope', { help: ENVELOPE_HELP, run: benchEnvelope }],
   ['failover', { help: FAILOVER_HELP, run: benchFailover }],
+  ['headline', { help: HEADLINE_HELP, run: benchHeadline }],
   ['kube', { help: KUBE_HELP, run: benchKube }],
   ['latency', { help: LATENCY_HELP, run: benchLatency }],
   ['request-cost', { help: REQUEST_COST_HELP, run: benchRequestCost }],

@@ -5,12 +5,13 @@ const HELP = `keelson bench: the same loads against Keelson and Debian's etcd, t
 
   npm run bench                                        all loads, then growth; the loads alone take over an hour
   npm run bench -- put --clients 1000 --against etcd   one load at one size (10 clients a connection)
-  npm run bench -- put range --rounds 3                selected loads; replaces their rows in the results
+  npm run bench -- put range --rounds 3                selected loads
   npm run bench -- fresh                               the first ten seconds of a store that has just been started
   npm run bench -- tool                                use etcd's benchmark tool, named by KEELSON_TEST_ETCD_BENCHMARK
   npm run bench -- growth                              how cost grows with the number of keys, up to a million
   npm run bench -- growth-puts --keys 10000000         one part of that, up to ten million
-  npm run bench -- range --against none --save none    Keelson alone, nothing written
+  npm run bench -- range --against none                Keelson alone
+  npm run bench -- headline                            the published results: see npm run bench -- headline --help
   npm run bench -- kube                                the API servers: see npm run bench -- kube --help
   npm run bench -- latency                             members 2 and 20 ms apart: see npm run bench -- latency --help
   npm run bench -- failover                            each kind of fault: see npm run bench -- failover --help
@@ -22,7 +23,7 @@ const HELP = `keelson bench: the same loads against Keelson and Debian's etcd, t
   --extra-rounds N  maximum number of extra rounds that replace disturbed ones (5)
   --warm-up S     maximum warm-up of each side before its first measured run of a load (60)
   --connections C, --clients C                     --against etcd or none (etcd)
-  --save FOLDER   folder for results.json, results.md and results.svg (docs/benchmarks); none writes nothing
+  --save FOLDER   merge the rows into results.json and results.md there (none)
   --json FILE     write only these runs as JSON    --profile FOLDER   folder for CPU profiles; implies --save none
   --keys N        maximum number of keys for growth (1000000)
 

@@ -75,7 +75,10 @@ const MAY_IMPORT = {
   'chaos/checkers': ['base', 'backup', 'proto', 'storage', 'chaos/models'],
   'chaos/models': ['base', 'proto', 'chaos/checkers'],
   'test/kit': ['base', 'io', 'proto', 'client', 'kube'],
-  bench: ['base', 'io', 'proto', 'http2', 'client', 'rpc', 'kube', 'test/kit', 'chaos/checkers', 'chaos/cluster/site'],
+  bench: [
+    ...['base', 'io', 'proto', 'http2', 'client', 'rpc', 'kube', 'test/kit', 'chaos/checkers', 'chaos/cluster/site'],
+    'apiserver', // for the protobuf form of the kinds
+  ],
   test: [
     ...CORE,
     'test/kit',

@@ -1,11 +1,8 @@
-import { randomBytes } from 'node:crypto';
-import { writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { temporaryFolder } from '../../test/kit/cluster.ts';
 import { parseFlags, positives } from '../flags.ts';
 import { machineText, thisMachine } from '../report/machine.ts';
 import { measureRestore, RESTORE_VALUE_BYTES } from './restore.ts';
-import { DEFAULTS } from './setup.ts';
+import { DEFAULTS, writeKey } from './setup.ts';
 import { measureWrites } from './writes.ts';
 
 export const BACKUP_HELP = `keelson bench backup: what continuous backup costs writes, and a restore beside etcdutl
@@ -28,7 +25,7 @@ export async function benchBackup(args: readonly string[]): Promise<number> {
     if (positionals.length > 0 && !positionals.includes(name)) continue;
     const folder = await temporaryFolder();
     try {
-      await writeFile(join(folder.path, 'key'), randomBytes(32).toString('hex'));
+      await writeKey(folder.path);
       const lines = await measure(folder.path, values);
       process.stdout.write(`\n${lines.join('\n')}\n`);
     } finally {

@@ -24,6 +24,23 @@ interface Cost {
 
 /** Restores an archive and a snapshot of the same state in turns, and returns a table. */
 export async function measureRestore(folder: string, sizes: Sizes): Promise<readonly string[]> {
+  const pairs = await compareRestores(folder, sizes);
+  const [base, log, snapshot] = await Promise.all(
+    ['archive/00000001/base', 'archive/00000001/log', 'final.db'].map((name) => megabytesOf(join(folder, name))),
+  );
+  return [
+    `| restore of ${sizes.keys} keys and ${sizes.changes} changes | Keelson | etcdutl | ratio | range |`,
+    '|---|--:|--:|--:|--:|',
+    rowOf('time, s', pairs, 'seconds'),
+    rowOf('CPU time, s', pairs, 'cpuSeconds'),
+    rowOf('peak resident memory, MB', pairs, 'peakMegabytes'),
+    '',
+    `The base has ${base} MB, the log ${log} MB and the snapshot ${snapshot} MB.`,
+  ];
+}
+
+/** Returns the costs of Keelson and of etcdutl in each round. */
+export async function compareRestores(folder: string, sizes: Sizes): Promise<readonly (readonly [Cost, Cost])[]> {
   installClients();
   await writeInputs(folder, sizes);
   const dataDir = join(folder, 'restored');
@@ -37,18 +54,7 @@ export async function measureRestore(folder: string, sizes: Sizes): Promise<read
     const first = round % 2 === 0 ? await etcd() : undefined;
     pairs.push([await own(), first ?? (await etcd())]);
   }
-  const [base, log, snapshot] = await Promise.all(
-    ['archive/00000001/base', 'archive/00000001/log', 'final.db'].map((name) => megabytesOf(join(folder, name))),
-  );
-  return [
-    `| restore of ${sizes.keys} keys and ${sizes.changes} changes | Keelson | etcdutl | ratio | range |`,
-    '|---|--:|--:|--:|--:|',
-    rowOf('time, s', pairs, 'seconds'),
-    rowOf('CPU time, s', pairs, 'cpuSeconds'),
-    rowOf('peak resident memory, MB', pairs, 'peakMegabytes'),
-    '',
-    `The base has ${base} MB, the log ${log} MB and the snapshot ${snapshot} MB.`,
-  ];
+  return pairs;
 }
 
 /** Writes an archive whose only base has all keys and whose log has all changes, and the snapshot `final.db`. */

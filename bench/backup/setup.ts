@@ -1,3 +1,5 @@
+import { randomBytes } from 'node:crypto';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Store } from '../../test/kit/etcd.ts';
 
@@ -6,6 +8,10 @@ export type Sizes = typeof DEFAULTS;
 
 export const QUOTA = `--quota-backend-bytes=${16 * 1024 ** 3}`;
 export const PUTS = { path: '/etcdserverpb.KV/Put', connections: 10, clients: 100 } as const;
+
+/** Creates the key of the archives in a folder. */
+export const writeKey = (folder: string): Promise<void> =>
+  writeFile(join(folder, 'key'), randomBytes(32).toString('hex'));
 
 /** Returns the flags for the encrypted archive `name` in a folder that has the file `key`. */
 export function archiveIn(folder: string, name: string): readonly string[] {

@@ -23,6 +23,19 @@ const message = putsOver(10_000);
 
 /** Measures the rate and the CPU time of puts with and without an archive, and returns a table. */
 export async function measureWrites(folder: string, sizes: Sizes): Promise<readonly string[]> {
+  const { pairs, uploads } = await compareWrites(folder, sizes);
+  return [
+    `| puts of ${VALUE_BYTES} bytes | with backup | without | ratio | 95 % interval |`,
+    '|---|--:|--:|--:|--:|',
+    rowOf('per second', pairs, ({ puts, seconds }) => [puts, seconds]),
+    rowOf('CPU time of all members per put, µs', pairs, ({ cpuSeconds, puts }) => [1e6 * cpuSeconds, puts]),
+    '',
+    `${pairs.length} pairs of turns; ${uploads.segments} segments, ${uploads.bases} bases, ${uploads.gaps} gaps.`,
+  ];
+}
+
+/** Returns the turns of all clusters, and the numbers of their uploads. */
+export async function compareWrites(folder: string, sizes: Sizes) {
   const pairs: Pair[] = [];
   const uploads = { segments: 0, bases: 0, gaps: 0 };
   for (let n = 0; n < sizes.clusters; n++) {
@@ -35,14 +48,7 @@ export async function measureWrites(folder: string, sizes: Sizes): Promise<reado
       }),
     );
   }
-  return [
-    `| puts of ${VALUE_BYTES} bytes | with backup | without | ratio | 95 % interval |`,
-    '|---|--:|--:|--:|--:|',
-    rowOf('per second', pairs, ({ puts, seconds }) => [puts, seconds]),
-    rowOf('CPU time of all members per put, µs', pairs, ({ cpuSeconds, puts }) => [1e6 * cpuSeconds, puts]),
-    '',
-    `${pairs.length} pairs of turns; ${uploads.segments} segments, ${uploads.bases} bases, ${uploads.gaps} gaps.`,
-  ];
+  return { pairs, uploads };
 }
 
 async function withCluster(path: string, args: readonly string[], use: (store: Store) => Promise<void>): Promise<void> {

@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
 import { KEELSON, temporaryFolder } from '../../test/kit/cluster.ts';
 import { installClients } from '../clients.ts';
 import * as cluster from '../cluster/measure.ts';
 import { SCHEDULING } from '../cluster/scheduling.ts';
-import { type ClusterSide, clustersOf } from '../cluster/sides.ts';
+import { clustersOf } from '../cluster/sides.ts';
 import { FRESH_SECONDS } from '../compare.ts';
 import { TOOL_VARIABLE } from '../etcd-tool.ts';
 import { GROWTH_PARTS, measureGrowth } from '../growth/growth.ts';
@@ -29,10 +28,8 @@ const namesOf = (loads: readonly { readonly name: string }[]): readonly string[]
 const STORE_LOADS = WORKLOADS.filter(({ needsTool }) => needsTool !== true || TOOL_VARIABLE in process.env);
 const STORES = sidesAgainst('etcd');
 const MEMBERS = 3;
-/** A process has written its code cache after this time. */
-const CACHED_MS = 2_500;
 
-/** The loads of the pages on the store, the API server and the start of a cluster. */
+/** The loads of the store, the API server and the start of a cluster. */
 export const GROUPS: Readonly<Record<string, Group>> = {
   store: { names: namesOf(STORE_LOADS.filter(({ isFresh }) => isFresh !== true)), run: warmStores },
   fresh: { names: namesOf(STORE_LOADS.filter(({ isFresh }) => isFresh === true)), run: freshStores },
@@ -98,7 +95,7 @@ async function clusters({ names, baseline }: Options, pairs: Pairs): Promise<voi
   installClients();
   for (const { name } of clustersOf()) {
     const sides = [...clustersOf(), ...clustersOf(baseline)].filter((side) => side.name === name);
-    for (const side of sides) await writeCodeCaches(side);
+    for (const side of sides) await cluster.writeCodeCaches(side);
     if (names.includes('cluster-start'))
       await pairs.take(`cluster-start ${name}`, sides, async (side) => {
         const run = await cluster.measure(side);
@@ -112,17 +109,6 @@ async function clusters({ names, baseline }: Options, pairs: Pairs): Promise<voi
       await pairs.take(`cluster-scheduling ${name} ${load.name}`, sides, async (side) => ({
         [RATE]: (await cluster.schedule(side, load, cluster.DEFAULT_SCALE)).podsPerSecond,
       }));
-  }
-}
-
-async function writeCodeCaches(side: ClusterSide): Promise<void> {
-  const folder = await temporaryFolder();
-  try {
-    const { stop } = await side.start(join(folder.path, side.name));
-    await pause(CACHED_MS);
-    await stop();
-  } finally {
-    await folder.remove();
   }
 }
 

@@ -19,7 +19,7 @@ export const CLUSTER_HELP = `keelson bench cluster: how soon a new cluster is re
   npm run bench -- cluster --against none   Keelson alone
 
   --nodes N (1000)  --pods N (3000) of each run that measures the scheduler; --pods 0: none
-  --rounds N (5)    --save FOLDER    cluster.json and cluster.md there (docs/benchmarks); none: nowhere
+  --rounds N (5)    --save FOLDER    cluster.json and cluster.md there (none)
 `;
 
 const FLAGS = {

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import { temporaryFolder } from '../../test/kit/cluster.ts';
 import type { ClusterRun } from './report.ts';
 import { registerNodes, type SchedulingLoad, type SchedulingRun, targetOf, warmUp } from './scheduling.ts';
@@ -49,6 +50,21 @@ export async function measure(side: ClusterSide, podStart: PodStart = 'default')
     } finally {
       await cluster.stop();
     }
+  } finally {
+    await folder.remove();
+  }
+}
+
+/** A process has written its code cache after this time. */
+const CACHED_MS = 2_500;
+
+/** Runs a cluster once, so that later starts find its code caches. */
+export async function writeCodeCaches(side: ClusterSide): Promise<void> {
+  const folder = await temporaryFolder();
+  try {
+    const { stop } = await side.start(join(folder.path, side.name));
+    await pause(CACHED_MS);
+    await stop();
   } finally {
     await folder.remove();
   }

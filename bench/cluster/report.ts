@@ -1,8 +1,6 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { sources } from '../report/format.ts';
 import type { Machine, Stamp } from '../report/machine.ts';
-import { jsonOf } from '../report/results.ts';
+import { writeSaved } from '../report/save.ts';
 import type { SchedulingRun } from './scheduling.ts';
 
 export interface ClusterRun {
@@ -94,27 +92,9 @@ export function saveClusters(
   machine: Machine,
   { rows, scheduling, scale, stamp }: SavedClusters,
 ): void {
-  mkdirSync(folder, { recursive: true });
-  writeFileSync(join(folder, 'cluster.json'), jsonOf({ machine, ...stamp, rows, scale, scheduling }));
-  const page = [
-    '# The start of a cluster',
-    'Figures are medians of new clusters, started one after the other. Pods run on simulated nodes: unlike with k3s and kind,\nno image is pulled and no container starts. An empty cell means that no published figure was found.',
-    clusterTable(rows),
-    ...(scheduling.length === 0 ? [] : schedulingPage(scheduling, scale)),
-    sources(machine, [stamp]),
-  ];
-  writeFileSync(join(folder, 'cluster.md'), `${page.join('\n\n')}\n`);
+  const page = [clusterTable(rows), schedulingTable(scheduling), sources(machine, [stamp])];
+  writeSaved(folder, 'cluster', { results: { machine, ...stamp, rows, scale, scheduling }, page });
 }
-
-const schedulingPage = (rows: readonly SchedulingRow[], { nodes, pods }: SavedClusters['scale']): readonly string[] => [
-  '## Scheduling',
-  [
-    `Each new cluster has ${nodes} nodes without kubelets, and schedules ${pods} Pods after a warm-up of 1000. The time begins`,
-    'when the scheduler may start, or when the first Pod or the Deployment is sent. It ends when a watch has reported a node',
-    'for every Pod. CPU time is the sum of all processes of the cluster.',
-  ].join('\n'),
-  schedulingTable(rows),
-];
 
 function median(values: readonly number[]): number {
   const sorted = [...values].sort((a, b) => a - b);

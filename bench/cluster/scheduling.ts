@@ -50,6 +50,12 @@ export function targetOf(kubeconfig: string): ApiTarget {
 
 /** Registers nodes without a kubelet, so that a Pod's only cost is its scheduling. */
 export async function registerNodes(target: ApiTarget, count: number): Promise<void> {
+  await createNodes(target, count);
+  await untilNodesAreReady(target, count);
+}
+
+/** Creates the nodes `bench-0`, `bench-1` and so on. They are tainted until a controller has seen them. */
+export async function createNodes(target: ApiTarget, count: number): Promise<void> {
   const amounts = { cpu: '32', memory: '256Gi', pods: '110' };
   const body = (n: number): Buffer =>
     Buffer.from(
@@ -65,7 +71,6 @@ export async function registerNodes(target: ApiTarget, count: number): Promise<v
       }),
     );
   await createAll(target, '/api/v1/nodes', count, body);
-  await untilNodesAreReady(target, count);
 }
 
 /** Resolves when there are this many nodes and none has a taint, which new nodes have. */
@@ -167,7 +172,7 @@ async function sent(connection: ApiConnection, method: Method, path: string, obj
 }
 
 /** Measures from `begin` until a watch has reported a node for every Pod of the namespace. */
-async function scheduled(
+export async function scheduled(
   { target, usage, namespace, pods }: SchedulingScale,
   begin: () => Promise<unknown>,
 ): Promise<SchedulingRun> {

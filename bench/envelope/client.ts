@@ -1,5 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { ApiConnection, type Method } from '../kube/api-connection.ts';
+import { type Codec, JSON_CODEC } from '../kube/codecs.ts';
 
 export const ADMIN_TOKEN = 'a-token-of-the-benchmark';
 export const nodeName = (index: number): string => `node-${index}`;
@@ -9,9 +10,11 @@ export const tokenOf = (node: string): string => `the-token-of-${node}`;
 export class Client {
   readonly #ports: readonly number[];
   readonly #token: string;
+  readonly #codec: Codec;
   #opening: Promise<ApiConnection | undefined> | undefined;
 
-  constructor(ports: readonly number[], token = ADMIN_TOKEN) {
+  constructor(ports: readonly number[], { token = ADMIN_TOKEN, codec = JSON_CODEC } = {}) {
+    this.#codec = codec;
     this.#ports = ports;
     this.#token = token;
   }
@@ -26,8 +29,13 @@ export class Client {
   }
 
   /** The status is 0 if there was no response. */
-  async send(method: Method, path: string, body?: object): Promise<{ status: number; body: string }> {
-    return (await this.connection())?.fetch(method, path, body) ?? { status: 0, body: '' };
+  async send(method: Method, path: string, body?: object): Promise<{ status: number; bytes: Buffer }> {
+    return (
+      (await this.connection())?.exchange(method, path, body && this.#codec.encode(body)) ?? {
+        status: 0,
+        bytes: Buffer.alloc(0),
+      }
+    );
   }
 
   /** Reads a response of any size without keeping it, and returns its status. */
@@ -38,18 +46,18 @@ export class Client {
 
   /** Returns undefined unless the request succeeds. */
   async read<T>(path: string): Promise<T | undefined> {
-    const { status, body } = await this.send('GET', path);
-    return status === 200 ? (JSON.parse(body) as T) : undefined;
+    const { status, bytes } = await this.send('GET', path);
+    return status === 200 ? (this.#codec.decode(bytes) as T) : undefined;
   }
 
   /** Repeats the request while the server is unavailable. Errors: Error if the object is rejected, or after a time. */
   async create(path: string, object: object): Promise<void> {
     for (const endMs = performance.now() + CREATE_MS; ; await pause(RETRY_MS)) {
-      const { status, body } = await this.send('POST', path, object);
+      const { status, bytes } = await this.send('POST', path, object);
       if (status === 201 || status === 409) return;
       // A server that has just started may reject requests until it has loaded the roles and namespaces.
       if (status === 400 || status === 422 || performance.now() > endMs)
-        throw new Error(`POST ${path}: ${status} ${body}`);
+        throw new Error(`POST ${path}: ${status} ${bytes}`);
     }
   }
 
@@ -58,10 +66,15 @@ export class Client {
   }
 
   async #open(): Promise<ApiConnection | undefined> {
+    const { type } = this.#codec;
     for (const port of this.#ports) {
-      const connection = await ApiConnection.open({ host: '127.0.0.1', port, token: this.#token }).catch(
-        () => undefined,
-      );
+      const connection = await ApiConnection.open({
+        host: '127.0.0.1',
+        port,
+        token: this.#token,
+        accept: type,
+        contentType: type,
+      }).catch(() => undefined);
       if (connection !== undefined) return connection;
     }
     return undefined;

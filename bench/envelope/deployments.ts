@@ -19,8 +19,8 @@ const namespaceOf = (index: number): string => `team-${Math.floor(index / DEPLOY
 const collectionOf = (namespace: string): string => `/apis/apps/v1/namespaces/${namespace}/deployments`;
 const pathOf = (index: number): string => `${collectionOf(namespaceOf(index))}/app-${index}`;
 
-/** Returns a Deployment whose Pods are about as large as real ones: 4 to 5 KB as JSON. */
-function deployment(name: string, replicas: number): object {
+/** Returns the template of Pods that are about as large as real ones: 4 to 5 KB as JSON when they run. */
+export function podTemplate(app: string): { readonly metadata: object; readonly spec: object } {
   const container = {
     name: 'main',
     image: 'registry.example/store/service:2.4.1',
@@ -29,10 +29,11 @@ function deployment(name: string, replicas: number): object {
     resources: { requests: { cpu: '10m', memory: '16Mi' } },
     readinessProbe: { httpGet: { path: '/ready', port: 'http' } },
   };
-  const template = {
-    metadata: { labels: { app: name, tier: 'backend', team: 'store' } },
-    spec: { containers: [container] },
-  };
+  return { metadata: { labels: { app, tier: 'backend', team: 'store' } }, spec: { containers: [container] } };
+}
+
+function deployment(name: string, replicas: number): object {
+  const template = podTemplate(name);
   return { metadata: { name }, spec: { replicas, selector: { matchLabels: { app: name } }, template } };
 }
 

@@ -1,4 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
+import { PROTOBUF_CODEC, readEvents } from '../kube/codecs.ts';
 import { Client, tokenOf } from './client.ts';
 
 const LEASES = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
@@ -16,7 +17,7 @@ interface ApiObject {
 
 /**
  * Makes a kubelet's requests with a node's identity on its own connection: it registers the node, renews its lease,
- * watches the node, its Pods and the Services, reports each Pod as ready, and removes deleted ones.
+ * watches the node, its Pods and the Services, reports each Pod as ready, and removes deleted ones. It speaks protobuf.
  */
 export class Kubelet {
   readonly #name: string;
@@ -29,7 +30,7 @@ export class Kubelet {
 
   constructor(name: string, ports: readonly number[]) {
     this.#name = name;
-    this.#client = new Client(ports, tokenOf(name));
+    this.#client = new Client(ports, { token: tokenOf(name), codec: PROTOBUF_CODEC });
   }
 
   /** Whether all three watches are open and the lease is renewed. */
@@ -43,10 +44,17 @@ export class Kubelet {
     const now = new Date().toISOString();
     const ready = { type: 'Ready', status: 'True', lastHeartbeatTime: now, lastTransitionTime: now };
     await this.#client.create('/api/v1/nodes', {
+      apiVersion: 'v1',
+      kind: 'Node',
       metadata: { name, labels: { 'kubernetes.io/hostname': name, 'kubernetes.io/os': 'linux' } },
       status: { capacity: RESOURCES, allocatable: RESOURCES, conditions: [ready] },
     });
-    await this.#client.create(LEASES, { metadata: { name }, spec: { holderIdentity: name, leaseDurationSeconds: 40 } });
+    await this.#client.create(LEASES, {
+      apiVersion: 'coordination.k8s.io/v1',
+      kind: 'Lease',
+      metadata: { name },
+      spec: { holderIdentity: name, leaseDurationSeconds: 40 },
+    });
     void this.#keepLease();
     void this.#follow(`/api/v1/pods?fieldSelector=spec.nodeName%3D${name}`, (pod) => void this.#sync(pod));
     void this.#follow(`/api/v1/nodes?fieldSelector=metadata.name%3D${name}`);
@@ -72,8 +80,8 @@ export class Kubelet {
     const lease = this.#lease ?? (await this.#client.read<ApiObject>(path));
     if (lease === undefined) return false;
     const renewTime = new Date().toISOString().replace('Z', '000Z');
-    const { status, body } = await this.#client.send('PUT', path, { ...lease, spec: { ...lease.spec, renewTime } });
-    this.#lease = status === 200 ? (JSON.parse(body) as ApiObject) : undefined;
+    const { status, bytes } = await this.#client.send('PUT', path, { ...lease, spec: { ...lease.spec, renewTime } });
+    this.#lease = status === 200 ? (PROTOBUF_CODEC.decode(bytes) as ApiObject) : undefined;
     return status === 200;
   }
 
@@ -97,17 +105,11 @@ export class Kubelet {
     const connection = await this.#client.connection();
     if (connection === undefined) return from;
     let version: string | undefined = from;
-    let rest = '';
-    const onData = (bytes: Buffer): void => {
-      if (!this.#watching.has(path)) return;
-      const lines = (rest + bytes.toString('latin1')).split('\n');
-      rest = lines.pop() ?? '';
-      for (const line of lines) {
-        const { type, object } = JSON.parse(line) as { type: string; object: ApiObject };
-        version = type === 'ERROR' ? undefined : object.metadata.resourceVersion;
-        if (type === 'ADDED' || type === 'MODIFIED') onObject(object);
-      }
-    };
+    const read = readEvents<ApiObject>((type, object) => {
+      version = type === 'ERROR' ? undefined : object.metadata.resourceVersion;
+      if (type === 'ADDED' || type === 'MODIFIED') onObject(object);
+    });
+    const onData = (bytes: Buffer): void => void (this.#watching.has(path) && read(bytes));
     const onStatus = (code: number): void => void (code === 200 && this.#watching.add(path));
     const url = `${path}&watch=true&allowWatchBookmarks=true&resourceVersion=${from}`;
     const status = await new Promise((onEnd) => connection.request('GET', url, undefined, { onStatus, onData, onEnd }));
@@ -150,5 +152,5 @@ function running(pod: ApiObject): object {
     ...{ phase: 'Running', hostIP: '192.0.2.1', podIP: '198.51.100.1', startTime: now, containerStatuses },
     conditions: [...(pod.status?.conditions ?? []), ...conditions],
   };
-  return { ...pod, status };
+  return { ...pod, apiVersion: 'v1', kind: 'Pod', status };
 }

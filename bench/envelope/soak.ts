@@ -3,7 +3,7 @@ import { markdown } from '../report.ts';
 import { REPLICAS, rollOut } from './deployments.ts';
 import { type Options, PATIENCE_MS } from './options.ts';
 import type { ControlPlane } from './plane.ts';
-import { measureFilling, megabytes, seconds } from './table.ts';
+import { fillCluster, megabytes, seconds } from './table.ts';
 
 const ROLLOUTS_AT_ONCE = 2;
 /** Each of them starts this often, so that the load is the same throughout and on every side. */
@@ -17,7 +17,7 @@ const HEAD = ['minute', 'rollouts', 'unfinished', 'small read: p99', 'longest', 
 export async function soak(plane: ControlPlane, options: Options): Promise<{ table: string; isSound: boolean }> {
   const { client, probe, masters } = plane;
   const { soakMs, killEveryMs } = options;
-  const deployments = Math.ceil((await measureFilling(plane, options, () => undefined)) / REPLICAS);
+  const deployments = Math.ceil((await fillCluster(plane, options)).ready / REPLICAS);
   await masters[1].start();
   const startMs = performance.now();
   const counts = { started: 0, finished: 0, unfinished: 0 };

@@ -3,6 +3,7 @@ import { until } from './client.ts';
 import { deleteNamespace, deploy, fill } from './deployments.ts';
 import { type Options, PATIENCE_MS } from './options.ts';
 import type { ControlPlane } from './plane.ts';
+import type { Latencies } from './probe.ts';
 
 /** Records one row of a side's column. */
 export type Report = (row: string, figure: string) => void;
@@ -43,8 +44,14 @@ export async function measureColumn(plane: ControlPlane, options: Options, repor
   report('programs that exited by themselves', String(first.exits + second.exits));
 }
 
-/** Fills the cluster. Returns the number of ready Pods. */
-export async function measureFilling(plane: ControlPlane, options: Options, report: Report): Promise<number> {
+/** The result of filling a cluster, with the latencies of the small read meanwhile. */
+interface Filling extends Latencies, Readonly<Record<'before' | 'after', ReturnType<ControlPlane['usage']>>> {
+  readonly ready: number;
+  readonly elapsedMs: number;
+}
+
+/** Fills the cluster until all Pods are ready or the time is over. */
+export async function fillCluster(plane: ControlPlane, options: Options): Promise<Filling> {
   const { client, probe } = plane;
   const [before, startMs] = [plane.usage(), performance.now()];
   const progress = progressLog(startMs);
@@ -56,8 +63,12 @@ export async function measureFilling(plane: ControlPlane, options: Options, repo
       return `${count} Pods are ready, ${megabytes(masters.residentBytes)} + ${megabytes(store.residentBytes)}`;
     }),
   );
-  const elapsedMs = performance.now() - startMs;
-  const [{ masters, store }, { p99Ms, maxMs, rejected }] = [plane.usage(), probe.take()];
+  return { ready, elapsedMs: performance.now() - startMs, before, after: plane.usage(), ...probe.take() };
+}
+
+async function measureFilling(plane: ControlPlane, options: Options, report: Report): Promise<void> {
+  const { ready, elapsedMs, before, after, p99Ms, maxMs, rejected } = await fillCluster(plane, options);
+  const { masters, store } = after;
   const perPod = (cpuSeconds: number): string => `${((1000 * cpuSeconds) / ready).toFixed(2)} ms`;
   report('ready Pods', ready.toLocaleString('en'));
   report('Pods made ready per second', ((1000 * ready) / elapsedMs).toFixed(0));
@@ -70,7 +81,6 @@ export async function measureFilling(plane: ControlPlane, options: Options, repo
   report('memory when full: master and store', megabytes(masters.residentBytes + store.residentBytes));
   report('memory when full: store', megabytes(store.residentBytes));
   report('disk when full', megabytes(await plane.diskBytes()));
-  return ready;
 }
 
 async function measureList({ client, probe }: ControlPlane, path: string, report: Report): Promise<void> {

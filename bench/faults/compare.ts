@@ -36,7 +36,7 @@ export async function* compareFaults(
 }
 
 /** Runs trials in lockstep, so that no cluster starts or stops while another is measured. */
-async function runTogether(trials: readonly Trial[]): Promise<readonly Stalls[]> {
+export async function runTogether(trials: readonly Trial[]): Promise<readonly Stalls[]> {
   const command = ['--net', '--mount', process.execPath, join(import.meta.dirname, 'trial.js')];
   const children = trials.map((trial) =>
     spawn('unshare', [...command, JSON.stringify(trial)], {

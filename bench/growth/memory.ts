@@ -13,7 +13,7 @@ const SETTLE_MS = 1000;
 const MAX_SETTLES = 20;
 const LITTLE = 1.02;
 /** The idle time after which V8 has released all the memory that it will release. */
-const IDLE_MS = 45_000;
+export const IDLE_MS = 45_000;
 
 /**
  * Measures a member's memory with all keys, immediately and when idle, and its restart time and memory after the

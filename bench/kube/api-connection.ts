@@ -107,14 +107,17 @@ export class ApiConnection extends FrameConnection {
 
   /** Returns the complete response, for requests that are not measured. */
   async fetch(method: Method, path: string, body?: object): Promise<{ status: number; body: string }> {
+    const { status, bytes } = await this.exchange(method, path, body && Buffer.from(JSON.stringify(body)));
+    return { status, body: bytes.toString('utf8') };
+  }
+
+  /** Like `fetch`, for bodies in any encoding. */
+  async exchange(method: Method, path: string, body?: Uint8Array): Promise<{ status: number; bytes: Buffer }> {
     const parts: Buffer[] = [];
-    const status = await new Promise<number>((resolve) => {
-      this.request(method, path, body === undefined ? undefined : Buffer.from(JSON.stringify(body)), {
-        onData: (bytes) => parts.push(Buffer.from(bytes)),
-        onEnd: resolve,
-      });
+    const status = await new Promise<number>((onEnd) => {
+      this.request(method, path, body, { onData: (bytes) => parts.push(Buffer.from(bytes)), onEnd });
     });
-    return { status, body: Buffer.concat(parts).toString('utf8') };
+    return { status, bytes: Buffer.concat(parts) };
   }
 
   #blockOf(method: Method, path: string): Buffer {

@@ -3,7 +3,8 @@ import { ApiConnection } from './api-connection.ts';
 import { createAll } from './objects.ts';
 import type { Side } from './servers.ts';
 
-const CRDS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
+/** The path of the collection. */
+export const CRDS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 /** One document with every group, version and kind, as kubectl and client-go request it. */
 export const AGGREGATED = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
 const GROUP = 'bench.example.com';

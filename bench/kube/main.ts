@@ -25,7 +25,7 @@ export const KUBE_HELP = `keelson bench kube: the same loads against Keelson's A
   --objects N of lists and gets (10000)                --nodes N that renew leases and report their status (5000)
   --watchers W (1000; half of them for Pods)           --updates U of each run (200)
   --crds N that discovery lists (1000)
-  --save FOLDER        kube.json, kube.md and kube.svg there (docs/benchmarks); none: nowhere
+  --save FOLDER        merges the rows into kube.json and kube.md there (none)
   --json FILE          writes every run
 
 Both sides: TLS, HTTP/2, a static token of system:masters, --authorization-mode=RBAC, everything else at its defaults.

@@ -1,7 +1,8 @@
 import { type LoadResult, Meter } from '../load.ts';
 import { ApiConnection, type ApiTarget } from './api-connection.ts';
 
-const WATCH_LIST = 'watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true';
+/** The query of a streaming list. */
+export const WATCH_LIST = 'watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true';
 /** An annotation of the bookmark after the last object, and how far from the end of that event it begins at most. */
 const END_MARK = '"k8s.io/initial-events-end":"true"';
 const END_BYTES = 512;

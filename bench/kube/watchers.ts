@@ -91,8 +91,8 @@ function countLines(piece: Buffer): number {
   return lines;
 }
 
-/** In protobuf, each event has a four-byte length prefix. */
-function frameCounter(): (piece: Buffer) => number {
+/** Returns a function that counts the protobuf events that end in a piece. Each has a four-byte length prefix. */
+export function frameCounter(): (piece: Buffer) => number {
   let length = 0;
   let lengthBytes = 0;
   let left = 0;

@@ -2,7 +2,7 @@ import type { GrowthRow } from '../growth/row.ts';
 import { type Comparison, isDisturbed, nameOf } from '../report.ts';
 import type { Machine, Stamp } from './machine.ts';
 
-/** All measurements of one machine, as stored in docs/benchmarks/results.json. */
+/** All measurements of one machine, as `--save` stores them. */
 export interface Results {
   readonly machine: Machine;
   readonly loads: readonly (Comparison & Stamp)[];

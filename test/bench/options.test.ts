@@ -5,10 +5,10 @@ import { help, optionsOf } from '../../bench/options.ts';
 
 const KNOWN = { loads: ['put', 'range'], growth: ['growth-reads', 'growth-puts'] };
 
-test('without arguments everything is measured, and saved', () => {
+test('without arguments everything is measured, and nothing is saved', () => {
   const options = optionsOf([], KNOWN);
   assert.deepEqual(options.names, ['put', 'range', 'growth-reads', 'growth-puts']);
-  assert.deepEqual([options.rounds, options.against, options.saveFolder], [5, 'etcd', 'docs/benchmarks']);
+  assert.deepEqual([options.rounds, options.against, options.saveFolder], [5, 'etcd', undefined]);
 });
 
 test('one load at one size', () => {
@@ -29,7 +29,7 @@ test('a group is all names that begin with it, and no group is one that has none
 });
 
 test('a result without a counterpart is not saved', () => {
-  assert.equal(optionsOf(['--against', 'none'], KNOWN).saveFolder, undefined);
+  assert.equal(optionsOf(['--against', 'none', '--save', 'there'], KNOWN).saveFolder, undefined);
   assert.equal(optionsOf(['--save', 'none'], KNOWN).saveFolder, undefined);
   assert.equal(optionsOf(['--save', 'there'], KNOWN).saveFolder, 'there');
 });

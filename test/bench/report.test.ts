@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { growthTable } from '../../bench/growth/table.ts';
 import { sampleIn } from '../../bench/metrics.ts';
 import { batchOf, explanations } from '../../bench/report/explain.ts';
-import { growthTable } from '../../bench/report/page.ts';
 import { MEASURES, median, pairRatios, ratios, table } from '../../bench/report.ts';
 import { puts, run } from './runs.ts';
 

@@ -3,11 +3,8 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { page } from '../../bench/report/page.ts';
-import { picture } from '../../bench/report/picture.ts';
 import { merged, type Results } from '../../bench/report/results.ts';
 import { save } from '../../bench/report/save.ts';
-import { chart } from '../../bench/report/svg.ts';
 import { puts, run } from './runs.ts';
 
 const MACHINE = { cpu: 'a <CPU>', cores: 2, memoryBytes: 2 ** 34, kernel: '6', node: 'v20' };
@@ -90,55 +87,9 @@ test('saved results are loaded and completed', () => {
     assert.deepEqual([loads.length, growth.length], [1, 1]);
     const text = read('results.md');
     assert.match(text, /\| 2026-01-01 \| old \| `npm run bench` \|\n\| 2026-01-01 \| new \| `npm run bench` \|\n$/);
-    assert.match(text, /\| put \| 100 \| 3 \| 1 \| 1\.50 \(1\.50–3\.00\) \| 4 \/ 4 \|/);
+    assert.match(text, /\| put 10x100 \| 3\/s .* 1\.50 \(1\.50–3\.00\) \|/);
     assert.match(text, /\| memory \| 10 \| 50 MB \|/);
-    assert.match(read('results.svg'), /^<svg /);
   } finally {
     rmSync(folder, { recursive: true });
   }
-});
-
-test('the page puts each load in its section, and marks figures that cannot be trusted', () => {
-  const keelson = [run({ errors: 2, generatorCpuSeconds: 1.9 })];
-  const load = { ...puts([1, 1], [1, 1]), workload: 'fresh-tool-range', keelson, ...stamp('x') };
-  const text = page(results({ loads: [load] }));
-  assert.deepEqual(text.match(/^## .*/gm), [
-    "## With etcd's benchmark tool, in the first ten seconds",
-    '## Growth',
-    '## Machine and commands',
-  ]);
-  assert.match(text, /^\| linearizable read \(generator-bound\) \*\*errors: 2 \/ 0\*\* \| 100 \|/m);
-});
-
-test('in the picture further right is better for rates and for costs alike', () => {
-  const svg = picture(
-    results({ loads: [{ ...puts([200, 200], [100, 100]), ...stamp('x') }], growth: [growthRow('x', 10)] }),
-  );
-  const titles = [...svg.matchAll(/<g><title>([^<]*)<\/title>/g)].map(([, title]) => title);
-  assert.deepEqual(titles, [
-    'put 10x100: 2.00x (2.00x to 2.00x)',
-    'put 10x100: 1.00x (1.00x to 1.00x)',
-    'put 10x100: 1.00x (1.00x to 1.00x)',
-    'memory, 10 keys: 2.00x (2.00x to 2.00x)',
-  ]);
-  assert.match(svg, /a &lt;CPU&gt;/);
-});
-
-test('bars begin at 1x, and their colour shows whether the result is better', () => {
-  const bars = [
-    { label: 'twice', min: 1.5, median: 2, max: 3 },
-    { label: 'half', min: 0.4, median: 0.5, max: 0.6 },
-  ];
-  const svg = chart({ title: 't', subtitle: '', panels: [{ title: 'p', bars }] });
-  const drawn = [...svg.matchAll(/<rect class="(better|worse)" x="([\d.]+)" y="\d+" width="([\d.]+)"/g)].map(
-    ([, kind, x, width]) => ({ kind, left: Number(x), right: Number(x) + Number(width) }),
-  );
-  const [twice, half] = drawn;
-  assert.deepEqual(
-    drawn.map(({ kind }) => kind),
-    ['better', 'worse'],
-  );
-  assert.ok(twice && half);
-  assert.ok(Math.abs(twice.left - half.right) < 0.2, 'both touch the line at 1x');
-  assert.ok(Math.abs(twice.right - twice.left - (half.right - half.left)) < 0.2, 'twice is as far as half');
 });

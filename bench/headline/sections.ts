@@ -1,0 +1,105 @@
+import type { SideName } from '../kube/servers.ts';
+import { measureOrdinary } from '../ordinary/loads.ts';
+import { measureFill, measureRollout, measureTestCluster } from './clusters.ts';
+import { measureFaults, measureLostLeader, measureLostMaster } from './failover.ts';
+import type { Run } from './results.ts';
+import { measureBackup, measureMemory, measureRates, measureRestores } from './store.ts';
+
+/** One table of the results page. */
+export interface Section {
+  readonly title: string;
+  readonly text: string;
+  /** The headings of our column and, if there is one, of theirs. */
+  readonly sides: readonly string[];
+  /** Each part runs in its own process, and fails alone. */
+  readonly parts: Readonly<Record<string, (run: Run) => Promise<void>>>;
+  /** The deadline of each part. */
+  readonly limitSeconds: number;
+  /** Whether the parts create their own namespaces, in processes that must outlive them to undo a fault. */
+  readonly isolatesItself?: true;
+}
+
+const onBothSides = (measure: (run: Run, side: SideName) => Promise<void>): Pick<Section, 'sides' | 'parts'> => ({
+  sides: ['Keelson', 'Kubernetes'],
+  parts: { Keelson: (run) => measure(run, 'keelson'), Kubernetes: (run) => measure(run, 'kubernetes') },
+});
+
+/** The sections, in the order in which they are measured and shown. */
+export const SECTIONS: Readonly<Record<string, Section>> = {
+  ordinary: {
+    title: 'An ordinary cluster',
+    text: '`keelson server --init` beside etcd, kube-apiserver, kube-controller-manager and kube-scheduler.',
+    ...onBothSides(measureOrdinary),
+    limitSeconds: 360,
+  },
+  rollout: {
+    title: "Kubernetes' own controllers",
+    text: 'The real controller manager and scheduler start on each API server, and give every Pod of a Deployment a node.',
+    ...onBothSides(measureRollout),
+    limitSeconds: 240,
+  },
+  store: {
+    title: 'The store',
+    text: 'Rates are those of three members, and memory is that of one. Values have 256 bytes.',
+    sides: ['Keelson', 'etcd'],
+    parts: { rates: measureRates, memory: measureMemory },
+    limitSeconds: 330,
+  },
+  'test-cluster': {
+    title: 'A new cluster for a test',
+    text: '`startCluster()` in a new Node process, beside etcd and kube-apiserver as envtest starts them.',
+    ...onBothSides(measureTestCluster),
+    limitSeconds: 90,
+  },
+  leader: {
+    title: 'The store loses its leader',
+    text: 'The longest time without an acknowledged write. After a freeze, both sides wait for a random election timeout.',
+    sides: ['Keelson', 'etcd'],
+    parts: { stores: measureLostLeader },
+    limitSeconds: 180,
+  },
+  master: {
+    title: 'One of three masters is killed',
+    text: 'The master leads the store and runs the controllers. The client uses another one.',
+    ...onBothSides(measureLostMaster),
+    limitSeconds: 180,
+  },
+  faults: {
+    title: 'One of three masters is sick',
+    text: 'The longest stall of any write, read or watch behind `keelson balance`, within 20 s of a fault that stays.',
+    sides: ['Keelson', 'Kubernetes'],
+    parts: {
+      network: (run) => measureFaults(run, ['unplugged', 'loss']),
+      machine: (run) => measureFaults(run, ['starved', 'full-disk']),
+    },
+    limitSeconds: 200,
+    isolatesItself: true,
+  },
+  backup: {
+    title: 'The cost of continuous backup',
+    text: 'Three members of Keelson, with and without an encrypted archive on their disk.',
+    sides: ['with backup', 'without'],
+    parts: { writes: measureBackup },
+    limitSeconds: 120,
+  },
+  restore: {
+    title: 'A restore',
+    text: '`keelson backup restore` reads a base and its log, and `etcdutl` a snapshot of the same state.',
+    sides: ['Keelson', 'etcdutl'],
+    parts: { restores: measureRestores },
+    limitSeconds: 200,
+  },
+  kubelets: {
+    title: 'Kubelet clients',
+    text: "One master runs Deployments on clients that make a kubelet's requests in protobuf.",
+    ...onBothSides((run, side) => measureFill(run, side, { nodes: 500, pods: 3_000, limitSeconds: 150 })),
+    limitSeconds: 200,
+  },
+  'full-size': {
+    title: "Kubernetes' full size",
+    text: 'One master runs Deployments on simulated nodes.',
+    sides: ['Keelson'],
+    parts: { fill: (run) => measureFill(run, 'simulated', { nodes: 5_000, pods: 150_000, limitSeconds: 660 }) },
+    limitSeconds: 750,
+  },
+};

@@ -1,0 +1,82 @@
+import { once } from 'node:events';
+import type { IncomingMessage } from 'node:http';
+import { Agent, request } from 'node:https';
+import { join } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { PROCESS_SETTINGS } from '../../io/node/process-settings.ts';
+import { client, KEELSON } from '../../test/kit/cluster.ts';
+import { spawnKubeApiserver, spawnKubeProgram, writeKubeconfig } from '../../test/kit/kubernetes.ts';
+import { eventually, type Running, start } from '../../test/kit/process.ts';
+import { ADMIN_TOKEN } from '../envelope/client.ts';
+import { writeCredentials } from '../envelope/master.ts';
+import type { Method } from '../kube/api-connection.ts';
+import { JSON_CODEC } from '../kube/codecs.ts';
+import type { SideName } from '../kube/servers.ts';
+
+/** The address that the master advertises. The network namespace must have it. */
+export const ADVERTISED = '192.0.2.10';
+/** The master has a network namespace to itself, and so uses the default ports. */
+export const TARGET = { host: '127.0.0.1', port: 6443, token: ADMIN_TOKEN };
+const SERVER = `https://${TARGET.host}:${TARGET.port}`;
+
+/** Starts a master with default settings, and returns its programs when its controllers work. */
+export async function startMaster(side: SideName, folder: string): Promise<readonly Running[]> {
+  await writeCredentials(folder, 0);
+  const data = `--data-dir=${join(folder, 'data')}`;
+  const flags = [`--advertise-address=${ADVERTISED}`, `--token-auth-file=${join(folder, 'tokens')}`];
+  const programs: Running[] = [];
+  const about = (): string => programs.map((program) => program.errors().slice(-1000)).join('\n');
+  const waitFor = (path: string) => eventually(path, () => send(path), { timeoutMs: 120_000, about });
+  if (side === 'keelson') {
+    programs.push(start(process.execPath, [KEELSON, 'server', '--init', data, ...flags], { env: PROCESS_SETTINGS }));
+  } else {
+    flags.push('--etcd-servers=http://127.0.0.1:2379', `--cert-dir=${folder}`, '--authorization-mode=Node,RBAC');
+    programs.push(start(client('ETCD'), [data]), spawnKubeApiserver(folder, flags));
+    await waitFor('/readyz');
+    const kubeconfig = writeKubeconfig(join(folder, 'kubeconfig'), { server: SERVER, token: ADMIN_TOKEN });
+    const common = [`--kubeconfig=${kubeconfig}`, '--secure-port=0'];
+    programs.push(spawnKubeProgram('kube-controller-manager', common), spawnKubeProgram('kube-scheduler', common));
+  }
+  await waitFor('/api/v1/namespaces/default/serviceaccounts/default');
+  return programs;
+}
+
+/** A request. The default is a GET of JSON. */
+export interface Call {
+  readonly method?: Method;
+  /** The media type of the body and of the response. */
+  readonly type?: string;
+  readonly encoding?: 'gzip' | 'identity';
+  readonly body?: Buffer;
+  /** Ends a watch after the piece for which it returns true. */
+  readonly isLast?: (piece: Buffer) => boolean;
+}
+
+const agent = new Agent({ keepAlive: true, rejectUnauthorized: false });
+
+/** Returns the pieces of a response as they arrived. Rejects unless the request succeeds. */
+export async function send(path: string, call: Call = {}): Promise<readonly Buffer[]> {
+  const { method = 'GET', type = JSON_CODEC.type, encoding = 'identity', body, isLast } = call;
+  const headers = {
+    authorization: `Bearer ${ADMIN_TOKEN}`,
+    accept: type,
+    'accept-encoding': encoding,
+    ...(body && { 'content-type': type }),
+  };
+  const [response] = (await once(request(SERVER + path, { method, headers, agent }).end(body), 'response')) as [
+    IncomingMessage,
+  ];
+  const pieces: Buffer[] = [];
+  for await (const piece of response) {
+    pieces.push(piece);
+    if (isLast?.(piece)) break;
+  }
+  if (response.statusCode === 200 || response.statusCode === 201) return pieces;
+  throw new Error(`${method} ${path}: ${response.statusCode} ${Buffer.concat(pieces)}`);
+}
+
+/** Closes the connections before a pause, so that no request meets one that the server is just closing. */
+export async function disconnect(): Promise<void> {
+  await nextTurn(); // the connection of the last response returns to the pool
+  agent.destroy();
+}
