@@ -121,7 +121,7 @@ export class Mirror {
     this.#wasVerified = true;
   }
 
-  /** Asks the store for its revision, to tell an idle store from a dead stream, and reports when the copy has it. */
+  /** Asks the store for its revision, to detect a dead stream, and reports when the copy has it. */
   async #monitor(kv: KvClient, signal: AbortSignal): Promise<void> {
     const { source } = this.#options;
     let goal: { readonly revision: number; readonly atMs: number } | undefined;

@@ -11,7 +11,7 @@ import type { OwnerReference } from '../scheme/meta-v1.ts';
 const COLLECTOR = 'generic-garbage-collector';
 
 /**
- * Rejects a decision of kube-controller-manager's garbage collector that rests on an owner being gone when that owner
+ * Rejects a decision of kube-controller-manager's garbage collector that relies on an owner being gone when that owner
  * exists. The collector remembers deleted UIDs and never checks them again, but an undelete brings them back. Source:
  * pkg/controller/garbagecollector, absentOwnerCache.
  */

@@ -178,7 +178,7 @@ class Search {
   }
 
   /**
-   * Adds a release as it was before its uninstall, in all namespaces. Its records tell Helm that it is installed, so
+   * Adds a release as it was before its uninstall, in all namespaces. Its records mark it as installed for Helm, so
    * they come back only if the selector matches them, or all its objects.
    */
   async #addRelease(release: string, record: Selected & { readonly isSelected: boolean }): Promise<void> {

@@ -48,7 +48,7 @@ export interface RuleCases {
   readonly value: Json;
   readonly expressions: readonly string[];
   /**
-   * The value lies in a list of so many lists of so many, so that the refusal of the schema tells what the expression
+   * Nests the value in two lists of this length, so that the rejection of the schema reports what the expression
    * may cost. Nothing is evaluated.
    */
   readonly times?: number;
@@ -85,7 +85,7 @@ export interface CaseTable {
   /** Requests that build on each other, and the managers of each field after each request. */
   readonly sequences?: Sequences;
   readonly rules?: RuleCases;
-  /** An object that is refused as soon as what the table needs is at work; it is tried until then. */
+  /** An object that is rejected once the table's prerequisites take effect; it is tried until then. */
   readonly until?: Changes;
   /** The real server goes through fields in no order, so that its causes have none. */
   readonly unordered?: true;

@@ -1,5 +1,5 @@
 /**
- * Cases in which Keelson answers otherwise than the real server, by table. Why is told in
+ * Cases in which Keelson responds differently from the real server, by table. The reasons are in
  * docs/replacing/kubernetes-differences.md.
  */
 export const KNOWN_DIFFERENCES: Readonly<Record<string, readonly string[]>> = {

@@ -6,7 +6,7 @@ import type { Answer } from '../kit/server.ts';
 export interface Outcome {
   readonly code: number;
   readonly reason?: string;
-  /** For refusals: `field: reason: message`, in the server's order; the message where there are none. */
+  /** For rejections: `field: reason: message`, in the server's order; the message where there are none. */
   readonly causes?: readonly string[];
   /** For objects: the differences from the answer to the unchanged base, as path and value. */
   readonly values?: Readonly<Record<string, Json>>;

@@ -10,7 +10,7 @@ const TOGETHER = 40;
 
 /**
  * Lets a server judge expressions as rules of a CRD: first each in a schema of its own, then on the value, where the
- * refusal tells what the expression says.
+ * rejection reports the expression's result.
  */
 export async function runRules(cases: RuleCases, send: Send): Promise<ReadonlyMap<string, Outcome>> {
   const outcomes = new Map<string, Outcome>();
@@ -62,7 +62,7 @@ async function evaluated(
   return outcomes;
 }
 
-/** Without the parts that every refusal has: the path, the rule itself, and the advice. */
+/** Without the parts that every rejection has: the path, the rule itself, and the advice. */
 function shortened(answer: Answer): Outcome {
   const { code, causes = [] } = refusalOf(answer);
   const texts = causes.map((cause) =>
@@ -76,7 +76,7 @@ function shortened(answer: Answer): Outcome {
       // What a parser finds after its first mistake is its own.
       .replace(/(Syntax error.*?)\nERROR: .*$/s, '$1'),
   );
-  // Costs beyond what a double tells apart are in no order.
+  // Costs beyond a double's precision have no order.
   return { code, causes: [...new Set(texts)].sort() };
 }
 

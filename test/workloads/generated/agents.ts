@@ -4,7 +4,7 @@ import type { Body } from './kinds.ts';
 import type { State } from './state.ts';
 import { create, patchStatus, remove, type Write } from './steps.ts';
 
-/** The Pod annotation that tells the kubelet what the container does: `ready`, `unready`, `restart` or an exit code. */
+/** The Pod annotation that sets the container's behavior: `ready`, `unready`, `restart` or an exit code. */
 export const BEHAVIOR = 'example.com/behavior';
 
 const STARTED_MS = Date.now();
@@ -56,7 +56,7 @@ function runPod(pod: Body, address: string | undefined): readonly Write[] {
 }
 
 function statusOf({ spec, status }: Body, behavior: string, address: string | undefined): Body {
-  // Times lie in the past, so that no backoff is waited for, and differ by node, so that a scale-down meets no tie.
+  // Times are in the past, so that no backoff is waited for, and differ by node, so that a scale-down meets no tie.
   const time = hoursAgo(4 ** Number(spec.nodeName.at(-1)));
   const exitCode = Number(behavior);
   const isRunning = Number.isNaN(exitCode);

@@ -349,7 +349,7 @@ function needed(
 }
 
 function policyTable(kind: 'validating' | 'mutating', policies: Readonly<Record<string, PolicyCase>>): CaseTable {
-  // Refuses as soon as the server knows parameters.
+  // Rejects as soon as the server knows parameters.
   const refuses =
     kind === 'validating'
       ? { validations: [{ expression: 'false' }] }

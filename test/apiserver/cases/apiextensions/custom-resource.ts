@@ -167,7 +167,7 @@ const SAMPLES: Readonly<Record<string, readonly string[]>> = {
 
 const quoted = (field: string): string => `spec['${field}']`;
 
-/** Objects of a kind whose schema has every word: what is refused, filled in and left out. */
+/** Objects of a kind whose schema has every keyword: what is rejected, defaulted and pruned. */
 export const customResourceCases: CaseTable = {
   group: 'apiextensions.k8s.io',
   kind: 'Part',

@@ -16,7 +16,7 @@ export const workload = (kind: string, name: string, spec: JsonObject = {}): Jso
   },
 });
 
-/** Fields of features that a server has only when it is told so. `template`: where the template of the Pods is. */
+/** Fields of features that are off by default. `template`: where the template of the Pods is. */
 export const unservedFields = (template: string): readonly Changes[] => [
   { [`${template}.spec.schedulingGroup`]: { podGroupName: 'x' } },
   { [`${template}.spec.containers[0].lifecycle`]: { stopSignal: 'SIGTERM' } },
@@ -31,7 +31,7 @@ export const unservedFields = (template: string): readonly Changes[] => [
   },
 ];
 
-/** Creations that every workload accepts or refuses. `app`: the value of its label. */
+/** Creations that every workload accepts or rejects. `app`: the value of its label. */
 export const commonCreations = (app: string): readonly Changes[] => [
   {},
   { 'spec.selector': undefined },
