@@ -23,10 +23,7 @@ export function membersView({ kill }: SessionInfo): View {
     h('h1', {}, 'Members'),
     summary,
     table,
-    h('h2', {}, 'API servers'),
-    servers,
-    h('h2', {}, 'Backup'),
-    backup,
+    h('div', { class: 'panels' }, panel('API servers', servers), panel('Backup', backup)),
     writes?.element,
   );
   const refresh = async (): Promise<void> => {
@@ -57,6 +54,10 @@ export function membersView({ kill }: SessionInfo): View {
   return { title: 'Members', element, run };
 }
 
+function panel(title: string, content: HTMLElement): HTMLElement {
+  return h('div', {}, h('h2', {}, title), content);
+}
+
 function sentence(state: StoreState): readonly (Node | string)[] {
   const { mark, text } = storeVerdict(state);
   return [
@@ -81,7 +82,7 @@ function serverLine({ url, state, problem }: ApiServerState): HTMLElement {
 }
 
 function tableOf({ members }: StoreState, kill: boolean): HTMLElement {
-  const heads = ['Member', 'Role', 'Log index', 'Lag', 'Size', 'In use', 'Version'];
+  const heads = ['Member', 'Role', 'Log index', 'Lag', 'Size', 'In use', 'etcd API'];
   return h(
     'table',
     { class: 'members' },
@@ -101,8 +102,7 @@ function tableOf({ members }: StoreState, kill: boolean): HTMLElement {
 
 function rowOf(member: MemberState, kill: boolean): HTMLElement {
   const { name, id, role, error, version = '', logIndex = 0, lag, sizeBytes = 0, inUseBytes = 0 } = member;
-  const cell = (label: string, text: string, className = 'number'): HTMLElement =>
-    h('td', { 'data-label': label, class: className }, text);
+  const cell = (label: string, text: string): HTMLElement => h('td', { 'data-label': label, class: 'number' }, text);
   const values =
     role === 'down'
       ? [h('td', { colspan: 5, class: 'why', 'data-label': 'Error' }, error ?? '')]
@@ -111,7 +111,7 @@ function rowOf(member: MemberState, kill: boolean): HTMLElement {
           cell('Lag', lag?.toLocaleString('en') ?? ''),
           cell('Size', size(sizeBytes)),
           cell('In use', size(inUseBytes)),
-          cell('Version', version, ''),
+          cell('etcd API', version),
         ];
   return h(
     'tr',
