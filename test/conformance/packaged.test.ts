@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -35,12 +35,25 @@ test('the package has the program, its manual and its licence, and no tests', ()
     encoding: 'utf8',
   }).split('\n');
   const operating = ['masters.md', 'prometheus-rules.yml', 'grafana-dashboard.json', 'keelson-backup.sh'];
-  for (const name of ['LICENSE', 'packaging/config.yaml', ...operating.map((each) => `docs/operating/${each}`)])
+  for (const name of ['LICENSE', 'CHANGELOG.md', 'packaging/config.yaml', ...operating.map((each) => `docs/operating/${each}`)])
     assert.ok(files.includes(`package/${name}`), name);
   assert.deepEqual(
     files.filter((name) => /\/(test|tools|chaos\/(sim|cluster|mutations))\/|\.map$/.test(name)),
     [],
   );
+});
+
+test('every relative link in the package leads to one of its files', () => {
+  const root = join(program, '..', '..');
+  const names = readdirSync(root, { recursive: true, encoding: 'utf8' });
+  const pages = names.filter((name) => name.endsWith('.md') && !name.includes('node_modules'));
+  const links = pages.flatMap((page) => {
+    const targets = readFileSync(join(root, page), 'utf8').match(/(?<=\]\(|src=")(?!https?:)[^)"#\s]+/g) ?? [];
+    return targets.map((target) => ({ page, target }));
+  });
+  assert.ok(links.length > 100);
+  const dead = links.filter(({ page, target }) => !existsSync(join(root, page, '..', target)));
+  assert.deepEqual(dead, []);
 });
 
 test('Node of this machine: acknowledged writes survive a kill', { timeout: 120_000 }, () =>
