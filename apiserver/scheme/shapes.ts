@@ -246,6 +246,8 @@ const RAW_EXTENSION: Schema = {
 /** Timestamps, in seconds or microseconds; null when unset. */
 export const time = struct<string, null>('time', TIME, null);
 export const microTime = struct<string, null>('micro-time', MICRO_TIME, null);
+/** A number of seconds, such as `10s`. */
+export const duration = struct<string, string>('duration', { type: 'string' }, '0s');
 /** An integer or a string. */
 export const intOrString = struct<number | string, number>('int-or-string', INT_OR_STRING, 0);
 /** A decimal number with a suffix, in canonical form. */

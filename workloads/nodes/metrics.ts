@@ -8,7 +8,7 @@ import type { EncodedObject } from '../../apiserver/client/informer.ts';
 import type { KubeObject } from '../../apiserver/scheme/json.ts';
 import { type ObjectMeta, objectMeta } from '../../apiserver/scheme/meta-v1.ts';
 import { formatQuantity } from '../../apiserver/scheme/quantity.ts';
-import { kind, list, map, message, shape, text, time } from '../../apiserver/scheme/shapes.ts';
+import { duration, kind, list, map, message, shape, text, time } from '../../apiserver/scheme/shapes.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { Pacer } from '../../io/pacer.ts';
 import { simulatedUsage } from './usage.ts';
@@ -25,7 +25,7 @@ const WINDOW = '10s';
 const common = {
   metadata: message(1, objectMeta, 'Name and labels of the measured object.'),
   timestamp: time(2, 'Time at which the measurement window ended.'),
-  window: text(3, 'Length of the window over which usage was measured.'),
+  window: duration(3, 'Length of the window over which usage was measured.'),
 };
 const containerMetrics = shape(`${PACKAGE}.ContainerMetrics`, 'Resource usage of a container.', {
   name: text(1, "Name of the container, as in the Pod's spec.", { required: true }),
@@ -59,7 +59,7 @@ export function simulatedMetrics(measured: Measured): readonly ComputedKind[] {
       columns: [
         nameColumn,
         ageColumn,
-        column('Window', 'Length of the window over which usage was measured.', ({ window }) => window ?? ''),
+        column('Window', 'Length of the window over which usage was measured.', ({ window }) => window),
       ],
       definition: { ...facts, compute: () => metricsOfNodes(measured) },
     }),
@@ -70,7 +70,7 @@ export function simulatedMetrics(measured: Measured): readonly ComputedKind[] {
       columns: [
         nameColumn,
         ageColumn,
-        column('Window', 'Length of the window over which usage was measured.', ({ window }) => window ?? ''),
+        column('Window', 'Length of the window over which usage was measured.', ({ window }) => window),
       ],
       definition: { ...facts, compute: () => metricsOfPods(measured) },
     }),

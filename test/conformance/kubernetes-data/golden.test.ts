@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { tokenRequest } from '../../../apiserver/api/authentication/token-request.ts';
+import { scale } from '../../../apiserver/api/autoscaling/scale.ts';
 import { builtInResources } from '../../../apiserver/api/built-ins.ts';
+import { OLD_VERSIONS } from '../../../apiserver/api/old-versions.ts';
 import { documentInProtobuf } from '../../../apiserver/handlers/protobuf.ts';
 import { conform, decodeBody, type WantedKind } from '../../../apiserver/scheme/decode.ts';
 import { decodeEnvelope, encodeEnvelope } from '../../../apiserver/scheme/envelope.ts';
@@ -25,6 +27,8 @@ const kinds: readonly WantedKind[] = [
   // There are no golden encodings of these two.
   ...builtInResources(echoServices).filter(({ kind }) => !['CustomResourceDefinition', 'APIService'].includes(kind)),
   { group: 'authentication.k8s.io', version: 'v1', kind: 'TokenRequest', schema: tokenRequest, builtIn: true },
+  { group: 'autoscaling', version: 'v1', kind: 'Scale', schema: scale, builtIn: true },
+  ...OLD_VERSIONS,
   core('DeleteOptions', deleteOptions),
   core('CreateOptions', createOptions),
   core('UpdateOptions', updateOptions),
