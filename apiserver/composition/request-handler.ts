@@ -9,6 +9,7 @@ import type { Authorizer } from '../authz/authorizer.ts';
 import { Discovery } from '../discovery/discovery.ts';
 import type { PastServices } from '../endpoints/past.ts';
 import type { Fairness } from '../filters/fairness/fairness.ts';
+import type { MemoryPressure } from '../filters/memory.ts';
 import { readOnlyCopy } from '../filters/read-only-copy.ts';
 import { handlerChain } from '../handler-chain.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
@@ -69,6 +70,7 @@ export function buildRequestHandler(
   // Every watch listens, which is too many for an AbortSignal.
   const endOfWatches = new Cancellation();
   stopping.addEventListener('abort', () => endOfWatches.abort());
+  const formCache = new FormCache(clock, endOfWatches);
   return handlerChain({
     ...settings.tuning,
     catalog,
@@ -76,7 +78,7 @@ export function buildRequestHandler(
     registry,
     clock,
     random,
-    formCache: new FormCache(clock, endOfWatches),
+    formCache,
     components: () => componentsOf(settings),
     ...(kubelets === undefined ? {} : { kubelets }),
     isSimulatedNode: settings.extension?.simulation?.hasNode,
@@ -93,7 +95,7 @@ export function buildRequestHandler(
     past,
     interceptor: settings.isReadOnlyCopy ? readOnlyCopy : settings.interceptor,
     limit,
-    memoryPressure: settings.memoryPressure,
+    memoryPressure: settings.memoryPressure && releasing(formCache, settings.memoryPressure),
     metrics,
     health: healthChecks({ ...settings, stopping: retiring, problem }),
     version,
@@ -113,6 +115,13 @@ export function buildRequestHandler(
     logger,
   });
 }
+
+/** Empties the cache whenever a request finds memory short, so that it does not prolong the shortage. */
+const releasing = (cache: FormCache, pressure: () => MemoryPressure) => (): MemoryPressure => {
+  const level = pressure();
+  if (level !== 'none') cache.clear();
+  return level;
+};
 
 const exposedKinds = (catalog: Catalog, config: RuntimeConfig = new Map()): Catalog =>
   config.size === 0 ? catalog : catalog.filtered((definition) => isExposed(definition, config));

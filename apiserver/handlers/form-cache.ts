@@ -33,7 +33,7 @@ export class FormCache {
     this.#budgetBytes = budgetBytes;
     whenAborted(stopping, () => {
       this.#budgetBytes = 0;
-      this.#clear();
+      this.clear();
     });
   }
 
@@ -62,10 +62,19 @@ export class FormCache {
     return copy;
   }
 
+  /** Releases all values. */
+  clear(): void {
+    this.#cancelExpiry?.();
+    this.#cancelExpiry = undefined;
+    this.#forms.clear();
+    this.#slab = Buffer.alloc(0);
+    this.#usedBytes = 0;
+  }
+
   #reserve(sizeBytes: number): boolean {
     if (this.#usedBytes + sizeBytes + OVERHEAD_BYTES > this.#budgetBytes) return false;
     this.#usedBytes += sizeBytes + OVERHEAD_BYTES;
-    this.#cancelExpiry ??= this.#clock.after(HANDLER_LIMITS.formCacheLifetimeMs, () => this.#clear());
+    this.#cancelExpiry ??= this.#clock.after(HANDLER_LIMITS.formCacheLifetimeMs, () => this.clear());
     return true;
   }
 
@@ -80,13 +89,5 @@ export class FormCache {
     const slab = sizeBytes > this.#slab.length ? Buffer.allocUnsafeSlow(SLAB_BYTES) : this.#slab;
     this.#slab = slab.subarray(sizeBytes);
     return slab.subarray(0, sizeBytes);
-  }
-
-  #clear(): void {
-    this.#cancelExpiry?.();
-    this.#cancelExpiry = undefined;
-    this.#forms.clear();
-    this.#slab = Buffer.alloc(0);
-    this.#usedBytes = 0;
   }
 }

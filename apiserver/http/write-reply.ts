@@ -19,8 +19,11 @@ export interface ReplyContext {
   readonly acceptEncoding: string | undefined;
 }
 
-/** Fast rather than small: the server's time costs more than the network. Source: apiserver writers.go. */
-const GZIP = { level: 1 } as const;
+/**
+ * Fast rather than small: the server's time costs more than the network. Source: apiserver writers.go. zlib runs in the
+ * thread pool, but needs a turn of this thread for each piece of its output, so the pieces are large.
+ */
+const GZIP = { level: 1, chunkSize: HANDLER_LIMITS.chunkBytes } as const;
 const GZIPPED: Headers = { 'content-encoding': 'gzip', vary: 'Accept-Encoding' };
 /** A longer timer would fire immediately. */
 const MAX_TIMER_MS = 2 ** 31 - 1;

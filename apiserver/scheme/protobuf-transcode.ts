@@ -66,9 +66,17 @@ interface Field {
   table: Table | undefined;
 }
 
-const [QUOTE, BACKSLASH, COLON, COMMA, SPACE] = [0x22, 0x5c, 0x3a, 0x2c, 0x20];
-const [OPEN_OBJECT, CLOSE_OBJECT, OPEN_ARRAY, CLOSE_ARRAY] = [0x7b, 0x7d, 0x5b, 0x5d];
-const [FIRST_OF_NULL, ZERO] = [0x6e, 0x30];
+const QUOTE = 0x22;
+const BACKSLASH = 0x5c;
+const COLON = 0x3a;
+const COMMA = 0x2c;
+const SPACE = 0x20;
+const OPEN_OBJECT = 0x7b;
+const CLOSE_OBJECT = 0x7d;
+const OPEN_ARRAY = 0x5b;
+const CLOSE_ARRAY = 0x5d;
+const FIRST_OF_NULL = 0x6e;
+const ZERO = 0x30;
 const DELIMITED = 2;
 const FIRST = (1 << 3) | DELIMITED;
 /** Longer strings are searched by native code. */
@@ -120,7 +128,7 @@ function copyValue(json: Buffer, start: number, field: Field): number {
     return end;
   }
   const end = endOfValue(json, start);
-  writeValue(decodeValue(json, start, end), field.proto, field.schema, writer);
+  writeValue(decodeValue(json, start, end, type === 'bytes' ? 'latin1' : 'utf8'), field.proto, field.schema, writer);
   return end;
 }
 
@@ -139,12 +147,13 @@ function copyString(json: Buffer, start: number, tag: number): number {
     return quote + 1;
   }
   const end = endOfValue(json, start);
-  writer.text(tag, decodeValue(json, start, end) as string);
+  writer.text(tag, decodeValue(json, start, end, 'utf8') as string);
   return end;
 }
 
-function decodeValue(json: Buffer, start: number, end: number): Json {
-  if (json[start] === QUOTE && plainEnd(json, start + 1) >= 0) return json.toString('utf8', start + 1, end - 1);
+/** `encoding` is that of a string without escapes. Base64 is read much faster as Latin-1. */
+function decodeValue(json: Buffer, start: number, end: number, encoding: 'latin1' | 'utf8'): Json {
+  if (json[start] === QUOTE && plainEnd(json, start + 1) >= 0) return json.toString(encoding, start + 1, end - 1);
   return smallInteger(json, start, end) ?? readJson(json.toString('utf8', start, end));
 }
 
