@@ -11,7 +11,6 @@ import { acceptedNames, settleNames } from '../crd/names.ts';
 import { CLEANUP_FINALIZER } from '../crd/strategy.ts';
 import { timestamp } from '../registry/object-meta.ts';
 import { copyJson } from '../scheme/defaults.ts';
-import type { JsonObject } from '../scheme/json.ts';
 import type { RecordServices } from './runner.ts';
 
 /** A CRD's name is `<plural>.<group>`. */
@@ -63,7 +62,7 @@ export function crdLifecycle({
       const reported = reportConformance(draft, now);
       return settleNames(draft, othersOf(draft, tools), now) || reported;
     };
-    if (!give(copyJson(crd as JsonObject) as CustomResourceDefinition)) return;
+    if (!give({ ...crd, status: copyJson(crd.status) })) return;
     // The cache may be behind our own last write; names must be settled on the stored state.
     await tools.fresh(customResourceDefinition);
     await changeStatus(crd, tools, give);

@@ -5,21 +5,17 @@ import { isTrue } from '../crd/conditions.ts';
 import { webhookConverter } from '../crd/conversion/webhook-converter.ts';
 import { definitionsOf } from '../crd/definitions-of.ts';
 import { acceptedNames } from '../crd/names.ts';
+import { sameJson } from '../patch/json-patch.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import { writeJson } from '../scheme/exact-json.ts';
+import type { Json } from '../scheme/json.ts';
 import type { RemoteConverter } from '../scheme/remote-conversion.ts';
-import type { Schema } from '../scheme/schema.ts';
 import { builtIn, type Controller, type ControllerServices } from './controller.ts';
 
 interface Served {
-  /** A serialization of everything that the definitions depend on. Equal strings mean equal definitions. */
-  readonly facts: string;
+  /** The CRD from which the definitions were derived. */
+  readonly crd: CustomResourceDefinition;
   readonly definitions: readonly ResourceDefinition[];
-  /**
-   * Schemas by version with their source text, because a change of names or conditions must not restart the watch cache
-   * of the objects.
-   */
-  readonly schemas: ReadonlyMap<string, { readonly text: string; readonly schema: Schema }>;
   /** The converter's source settings. Reusing the converter preserves the watch caches of the versions. */
   readonly conversion: string;
   readonly converter: RemoteConverter | undefined;
@@ -59,16 +55,8 @@ export function crdServing(services: ControllerServices, objects: ClusterObjects
     const { name } = cached;
     const crd = cached.object() as CustomResourceDefinition;
     const before = served.get(name);
-    const facts = writeJson([
-      crd.metadata.uid,
-      crd.spec,
-      acceptedNames(crd),
-      isTrue(crd, 'Established'),
-      isTrue(crd, 'Terminating'),
-    ]);
-    if (before?.facts === facts) return;
     try {
-      const texts = schemaTexts(crd);
+      if (before !== undefined && sameJson(factsOf(before.crd), factsOf(crd))) return;
       const conversion = writeJson([
         crd.spec.conversion,
         (crd.spec.versions ?? []).map(({ name: version }) => version),
@@ -77,17 +65,10 @@ export function crdServing(services: ControllerServices, objects: ClusterObjects
       const definitions = definitionsOf(crd, converter)
         .filter(isFree)
         .filter(({ version }) => objects !== undefined || converter === undefined || mayBeStored(crd, version))
-        .map((definition) => {
-          const old = before?.schemas.get(definition.version);
-          return old !== undefined && old.text === texts.get(definition.version)
-            ? { ...definition, schema: old.schema }
-            : definition;
-        });
-      const schemas = new Map(
-        definitions.map(({ version, schema }) => [version, { text: texts.get(version) ?? '', schema }]),
-      );
-      served.set(name, { facts, definitions, schemas, conversion, converter });
-      services.catalog.replace(before?.definitions ?? [], definitions);
+        .map((definition) => (before === undefined ? definition : withKnownSchema(definition, crd, before)));
+      served.set(name, { crd, definitions, conversion, converter });
+      const replaced = before?.definitions ?? [];
+      if (replaced.length + definitions.length > 0) services.catalog.replace(replaced, definitions);
     } catch (error) {
       services.onError(`custom resource definition ${name}`, error);
     }
@@ -109,13 +90,24 @@ const mayBeStored = ({ spec, status }: CustomResourceDefinition, version: string
   status.storedVersions?.includes(version) === true ||
   spec.versions?.some(({ name, storage }) => storage && name === version) === true;
 
-/** Returns the inputs of each version's schema: the schema itself and the names that label it. */
-function schemaTexts(crd: CustomResourceDefinition): ReadonlyMap<string, string> {
-  const { kind } = acceptedNames(crd);
-  return new Map(
-    (crd.spec.versions ?? []).map(({ name, schema }) => [
-      name,
-      writeJson([kind, schema, crd.spec.preserveUnknownFields]),
-    ]),
-  );
+/** Returns everything that the definitions depend on, with the largest part last. */
+const factsOf = (crd: CustomResourceDefinition): Json =>
+  [crd.metadata.uid, acceptedNames(crd), isTrue(crd, 'Established'), isTrue(crd, 'Terminating'), crd.spec] as Json;
+
+/** Keeps an unchanged schema, because a change of names or conditions must not restart the objects' watch cache. */
+function withKnownSchema(
+  definition: ResourceDefinition,
+  crd: CustomResourceDefinition,
+  before: Served,
+): ResourceDefinition {
+  const inputsOf = (one: CustomResourceDefinition): Json =>
+    [
+      acceptedNames(one).kind,
+      one.spec.preserveUnknownFields,
+      one.spec.versions?.find(({ name }) => name === definition.version)?.schema,
+    ] as Json;
+  const old = before.definitions.find(({ version }) => version === definition.version);
+  return old !== undefined && sameJson(inputsOf(before.crd), inputsOf(crd))
+    ? { ...definition, schema: old.schema }
+    : definition;
 }

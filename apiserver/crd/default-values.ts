@@ -11,7 +11,7 @@ import { below, NO_FIELD } from '../scheme/value-rules.ts';
 import { evaluateRules } from './rule-evaluation.ts';
 import { ruleTree } from './rule-tree.ts';
 import { schemaOf } from './schema-of.ts';
-import { childrenOf } from './schema-tree.ts';
+import { childrenOf, hasRules } from './schema-tree.ts';
 
 /**
  * Validates the defaults of a structural schema against their own schemas. Source: apiextensions
@@ -75,7 +75,7 @@ function contentErrors(found: Default): readonly FieldError[] {
   if (metadata.length > 0) return metadata;
   const errors = valueErrors(value, withoutIntOrString(schema));
   if (errors.length > 0) return errors.map((error) => below(path, error));
-  const tree = ruleTree(props, schema.embeddedResource === true);
+  const tree = hasRules(props) ? ruleTree(props, schema.embeddedResource === true) : undefined;
   if (tree === undefined) return [];
   // A default must pass both as an unchanged value and as a new one.
   const onUpdate = evaluateRules(tree, value, { old: value, ratchets: false });

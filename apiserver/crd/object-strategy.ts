@@ -8,19 +8,18 @@ import { evaluateRules } from './rule-evaluation.ts';
 import { type RuleNode, ruleTree } from './rule-tree.ts';
 import { scaleErrors, scaleStatusErrors, scaleSubresource } from './scale.ts';
 import { schemaOf } from './schema-of.ts';
-import { isSet, someSchema } from './schema-tree.ts';
+import { hasRules } from './schema-tree.ts';
 
 /** Returns the rules for the custom resources of a version. Source: apiextensions registry/customresource. */
 export function strategyOf({ schema, subresources }: CustomResourceDefinitionVersion): Strategy {
   const props = schema?.openAPIV3Schema;
   const hasStatus = subresources?.status !== undefined;
-  const hasRules = props !== undefined && someSchema(props, (one) => isSet(one, 'x-kubernetes-validations'));
   const scale = subresources?.scale;
   return {
     allowUnconditionalUpdate: false,
     warnings: finalizerWarnings,
     ...(scale === undefined ? {} : { validate: (object) => scaleErrors(object, scale) }),
-    ...(hasRules ? { rules: rulesOf(props) } : {}),
+    ...(props !== undefined && hasRules(props) ? { rules: rulesOf(props) } : {}),
     // Everything but metadata is desired state, except the status where it is a subresource.
     generationOf: (object) => {
       const { metadata: _m, apiVersion: _v, kind: _k, ...content } = object;

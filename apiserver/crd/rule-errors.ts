@@ -4,7 +4,7 @@ import { type FieldError, fieldForbidden, fieldInvalid, fieldNotSupported, field
 import type { JsonObject } from '../scheme/json.ts';
 import { findField } from './field-path.ts';
 import { type Rule, type RuleNode, ruleTree } from './rule-tree.ts';
-import { isSet, someSchema } from './schema-tree.ts';
+import { hasRules } from './schema-tree.ts';
 
 /** Validates the x-kubernetes-validations of a CRD. Source: apiextensions apis/apiextensions/validation. */
 
@@ -51,7 +51,7 @@ interface RuleChecks {
 
 /** Compiles every rule, and rejects those that may cost too much. */
 export function ruleErrors(schema: JSONSchemaProps, path: string, checks: RuleChecks): readonly FieldError[] {
-  if (!someSchema(schema, (one) => isSet(one, WORD))) return [];
+  if (!hasRules(schema)) return [];
   const untyped = untypedRules(schema, path);
   if (untyped.length > 0) return untyped;
   const tree = ruleTree(schema, true);

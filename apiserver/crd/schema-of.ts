@@ -1,5 +1,4 @@
 import type { JSONSchemaProps } from '../api/apiextensions/crd-schema.ts';
-import type { Json } from '../scheme/json.ts';
 import { objectMeta } from '../scheme/meta-v1.ts';
 import type { Schema } from '../scheme/schema.ts';
 
@@ -73,19 +72,22 @@ const EXTENSIONS = {
   'x-kubernetes-map-type': 'mapType',
 } as const satisfies Partial<Record<keyof JSONSchemaProps, keyof Schema>>;
 
+/** The keywords that are copied, with their names in a Schema. */
+const COPIED = new Map<string, string>([
+  ...SCALARS.map((name) => [name, name] as const),
+  ...Object.entries(EXTENSIONS),
+]);
+
 /** Returns the Schema of JSONSchemaProps that passed validation. */
 export function schemaOf(props: JSONSchemaProps | undefined): Schema {
   if (props === undefined) return {};
   const schema: Record<string, unknown> = {};
-  for (const name of SCALARS) {
-    const value: Json | undefined = props[name];
-    if (value === undefined || value === null) continue;
+  for (const keyword in props) {
+    const name = COPIED.get(keyword);
+    const value = props[keyword as keyof JSONSchemaProps];
+    if (name === undefined || value === undefined || value === null) continue;
     // Bounds are floats, however large; only a default is a value of its own type.
     schema[name] = typeof value === 'bigint' && name !== 'default' ? Number(value) : value;
-  }
-  for (const [name, ours] of Object.entries(EXTENSIONS)) {
-    const value = props[name as keyof typeof EXTENSIONS];
-    if (value !== undefined) schema[ours] = value;
   }
   const { properties, items, additionalProperties: values, not } = props;
   if (properties !== undefined)

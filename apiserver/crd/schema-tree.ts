@@ -14,7 +14,7 @@ export interface Child {
 /** Returns the schemas directly inside a schema, in the order in which kube-apiserver validates them. */
 export function childrenOf(parent: JSONSchemaProps): readonly Child[] {
   const children: Child[] = [];
-  for (const keyword of KEYWORDS) {
+  for (const keyword of holdersOf(parent)) {
     const held = parent[keyword];
     if (typeof held !== 'object') continue;
     if (Array.isArray(held)) {
@@ -38,10 +38,23 @@ const KEYWORDS = [
   'items',
   'dependencies',
 ] as const;
+type Holder = (typeof KEYWORDS)[number];
+const HOLDERS: ReadonlySet<string> = new Set(KEYWORDS);
+
+/** Returns the KEYWORDS that a schema may have. Most have one or none, and looking up an absent property is slow. */
+function holdersOf(schema: JSONSchemaProps): readonly Holder[] {
+  const found: Holder[] = [];
+  for (const keyword in schema) if (HOLDERS.has(keyword)) found.push(keyword as Holder);
+  return found.length > 1 ? KEYWORDS : found;
+}
 
 /** Reports whether a schema, or any schema inside it, passes the test. Stops at the first one that does. */
 export const someSchema = (schema: JSONSchemaProps, test: (schema: JSONSchemaProps) => boolean): boolean =>
   test(schema) || childrenOf(schema).some((child) => someSchema(child.schema, test));
+
+/** Reports whether a schema, or any schema inside it, has CEL rules. */
+export const hasRules = (schema: JSONSchemaProps): boolean =>
+  someSchema(schema, (one) => isSet(one, 'x-kubernetes-validations'));
 
 /** Reports whether schemas are nested more than `levels` deep. */
 export const isDeeperThan = (schema: JSONSchemaProps, levels: number): boolean =>

@@ -50,7 +50,7 @@ function fill(value: Json, lazy: Schema, growth: Growth): void {
 /** Whether a shape has a default, in itself or below. */
 function hasDefaults(schema: Schema): boolean {
   // Only lazy shapes contain themselves.
-  if (schema.lazy !== undefined) return true;
+  if (schema.lazy !== undefined) return reachesDefault(schema);
   if (schema.default !== undefined) return !isOmittedZero(schema);
   let known = withDefaults.get(schema);
   if (known === undefined) {
@@ -64,6 +64,21 @@ function hasDefaults(schema: Schema): boolean {
   return known;
 }
 const withDefaults = new WeakMap<Schema, boolean>();
+
+/** Like `hasDefaults`, for a shape that contains itself. */
+function reachesDefault(lazy: Schema): boolean {
+  let known = withDefaults.get(lazy);
+  if (known !== undefined) return known;
+  const reached = new Set([lazy]);
+  for (const schema of reached) {
+    const { properties = {}, items, additionalProperties } = shapeOf(schema);
+    for (const inner of [...Object.values(properties), items, additionalProperties])
+      if (typeof inner === 'object') reached.add(inner);
+  }
+  known = [...reached].some((schema) => schema.default !== undefined && !isOmittedZero(schema));
+  withDefaults.set(lazy, known);
+  return known;
+}
 
 /** A built-in field that is not a pointer and defaults to its zero value is left out, like every zero (omitempty). */
 const isOmittedZero = ({ proto, default: value }: Schema): boolean => proto?.always === true && !value;
