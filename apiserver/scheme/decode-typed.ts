@@ -226,14 +226,16 @@ function text(value: string, schema: Schema): string | null {
 }
 
 function base64(value: string): string {
+  // Nearly all values are canonical, and the native codec proves that many times faster than the pattern.
+  if (canonical(value) === value) return value;
   const compact = value.includes('\n') || value.includes('\r') ? value.replace(/[\r\n]/g, '') : value;
   // The unused bits before the padding are dropped.
-  if (BASE64.test(compact)) return compact.endsWith('=') ? compact.slice(0, -4) + lastGroup(compact) : compact;
+  if (BASE64.test(compact)) return canonical(compact);
   const bad = compact.search(/[^A-Za-z0-9+/]/);
   throw new TypeMismatch(`illegal base64 data at input byte ${bad < 0 ? compact.length : bad}`);
 }
 
-const lastGroup = (text: string): string => Buffer.from(text.slice(-4), 'base64').toString('base64');
+const canonical = (text: string): string => Buffer.from(text, 'base64').toString('base64');
 
 /** Go's zero time is the same as no time. */
 function moment(value: string, isMicro: boolean): string | null {

@@ -4,10 +4,12 @@ import { isNothing } from './decode-typed.ts';
 import { wholeNumber } from './exact-json.ts';
 import { type Json, type JsonObject, setOwn } from './json.ts';
 import { parseJson, TextError } from './json-text.ts';
+import { fieldsV1 } from './meta-v1.ts';
 import { ProtobufError } from './protobuf-error.ts';
 import { type PlannedField, planOf } from './protobuf-plan.ts';
 import { isRawExtension, keepRawText } from './raw-extension.ts';
 import { type ProtoField, type Schema, shapeOf } from './schema.ts';
+import { findFieldSet } from './shared-field-sets.ts';
 import { hasSpace, isRetiredField } from './unknown-fields.ts';
 import { fillUnset } from './unset.ts';
 
@@ -207,6 +209,9 @@ function rawJson(reader: MessageReader, schema: Schema): Json {
     return true;
   });
   if (raw === '') return null;
+  // Clients send back the field sets that they were given.
+  const shared = schema.definition === fieldsV1 ? findFieldSet(raw) : undefined;
+  if (shared !== undefined) return shared;
   const { value: parsed } = parseJson(raw);
   if (isRawExtension(schema)) keepRawText(parsed, raw);
   return parsed;

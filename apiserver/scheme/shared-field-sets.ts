@@ -27,7 +27,7 @@ let newerCharacters = 0;
 export function shareFieldSet(set: JsonObject): JsonObject {
   if (texts.has(set)) return set;
   const text = JSON.stringify(set);
-  return find(text) ?? keep(text, set);
+  return findFieldSet(text) ?? keep(text, set);
 }
 
 export const isSharedFieldSet = (value: Json | undefined): value is JsonObject => isObject(value) && texts.has(value);
@@ -35,7 +35,8 @@ export const isSharedFieldSet = (value: Json | undefined): value is JsonObject =
 /** The length of a shared set's JSON. */
 export const fieldSetCharacters = (set: JsonObject): number => texts.get(set)?.length ?? 0;
 
-function find(text: string): JsonObject | undefined {
+/** Returns the shared set that has this JSON text, if there is one. */
+export function findFieldSet(text: string): JsonObject | undefined {
   const found = newer.get(text);
   if (found !== undefined) return found;
   const old = older.get(text);
@@ -121,7 +122,7 @@ function recentAt(text: string, start: number): string | undefined {
 }
 
 function knownSet(text: string, learns: boolean): JsonObject | undefined {
-  const known = find(text);
+  const known = findFieldSet(text);
   if (known !== undefined || !learns) return known;
   try {
     // A substring would keep the whole text in memory.

@@ -11,8 +11,9 @@ import {
   type WantedKind,
 } from '../../../apiserver/scheme/decode.ts';
 import { decodeEnvelope, encodeEnvelope } from '../../../apiserver/scheme/envelope.ts';
-import type { Json, KubeObject } from '../../../apiserver/scheme/json.ts';
+import { at, type Json, type KubeObject } from '../../../apiserver/scheme/json.ts';
 import { decodeMessage } from '../../../apiserver/scheme/protobuf-decode.ts';
+import { shareFieldSet } from '../../../apiserver/scheme/shared-field-sets.ts';
 import { echoServices } from '../services.ts';
 
 const builtIn = (kind: string, group = ''): WantedKind =>
@@ -81,12 +82,29 @@ test('a value of another type is rejected with the message of the real server', 
     ],
     [{ immutable: 'no' }, 'json: cannot unmarshal string into Go struct field ConfigMap.immutable of type bool'],
     [{ binaryData: { a: '!!' } }, 'illegal base64 data at input byte 0'],
+    [{ binaryData: { a: 'YW-_' } }, 'illegal base64 data at input byte 2'],
+    [{ binaryData: { a: 'YW Jj' } }, 'illegal base64 data at input byte 2'],
+    [{ binaryData: { a: 'YWJ\u0161' } }, 'illegal base64 data at input byte 3'],
   ];
   for (const [body, text] of rows)
     assert.equal(
       refusal(() => decodeBody(utf8(body), 'json', configMap)),
       cannot(text),
     );
+});
+
+test('base64 loses its line breaks and unused bits', () => {
+  const { object } = decodeBody(utf8({ binaryData: { a: 'YWI=', b: 'YW\r\nI=', c: 'YWJ=' } }), 'json', configMap);
+  assert.deepEqual(object['binaryData'], { a: 'YWI=', b: 'YWI=', c: 'YWI=' });
+});
+
+test('a body in protobuf shares the field sets that are known, and adds none', () => {
+  const fieldsV1 = { 'f:immutable': {} };
+  const body = encodeEnvelope({ metadata: { managedFields: [{ manager: 'm', fieldsV1 }] } }, configMap.schema);
+  const read = () => at(decodeBody(body, 'protobuf', configMap).object.metadata?.managedFields?.[0], 'fieldsV1');
+  assert.deepEqual(read(), fieldsV1);
+  assert.notEqual(read(), read());
+  assert.equal(shareFieldSet(fieldsV1), read());
 });
 
 test('another kind or version, or a value that is not an object, is rejected', () => {
