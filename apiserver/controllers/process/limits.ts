@@ -4,6 +4,12 @@ export const GUEST_LIMITS = {
   batchBytes: 256 * 1024,
   /** Number of batches that may be unacknowledged. Further messages wait on the host. */
   openBatches: 16,
+  /**
+   * After this many batches in a row without an answer, the controllers evidently only observe the changes. These are
+   * then sent at most once per `gatherMs`, because each batch wakes both processes.
+   */
+  observedBatches: 16,
+  gatherMs: 20,
   /** A guest for which this many bytes of changes wait is restarted. Initial states do not count. */
   backlogBytes: 256 * 1024 * 1024,
   /** A guest that acknowledges no batch during this many consecutive checks is restarted. */

@@ -18,6 +18,9 @@ export class Outbox {
   #waiting: (Outgoing | Iterator<Outgoing>)[] = [];
   #backlogBytes = 0;
   #openBatches = 0;
+  /** The batches since the last message that was not a change. */
+  #observedBatches = 0;
+  #isGathering = false;
   #isScheduled = false;
   #isClosed = false;
 
@@ -39,6 +42,7 @@ export class Outbox {
     if (this.#isClosed) return;
     this.#waiting.push(body === undefined ? { message } : { message, body });
     this.#backlogBytes += body?.length ?? 0;
+    if (message.type !== 'put' && message.type !== 'delete') this.#observedBatches = 0;
     this.#schedule();
   }
 
@@ -46,6 +50,7 @@ export class Outbox {
   sendAll(messages: Iterator<Outgoing>): void {
     if (this.#isClosed) return;
     this.#waiting.push(messages);
+    this.#observedBatches = 0;
     this.#schedule();
   }
 
@@ -60,7 +65,12 @@ export class Outbox {
     this.#backlogBytes = 0;
   }
 
+  get #isObserving(): boolean {
+    return this.#observedBatches >= GUEST_LIMITS.observedBatches;
+  }
+
   get #maySend(): boolean {
+    if (this.#isGathering && this.#isObserving && this.#backlogBytes < GUEST_LIMITS.batchBytes) return false;
     return this.#waiting.length > 0 && this.#openBatches < GUEST_LIMITS.openBatches;
   }
 
@@ -70,6 +80,18 @@ export class Outbox {
     void this.#clock.turn().then(() => {
       this.#isScheduled = false;
       while (this.#maySend) this.#sendBatch();
+      // An initial state or a backlog is sent as fast as the guest takes it.
+      if (this.#waiting.length > 0) return;
+      this.#observedBatches++;
+      if (this.#isObserving && !this.#isGathering) this.#gather();
+    });
+  }
+
+  #gather(): void {
+    this.#isGathering = true;
+    this.#clock.after(GUEST_LIMITS.gatherMs, () => {
+      this.#isGathering = false;
+      this.#schedule();
     });
   }
 

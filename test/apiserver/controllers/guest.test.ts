@@ -22,6 +22,7 @@ import {
   EMPTY_RANGE_REQUEST,
 } from '../../../proto/gen/etcd.ts';
 import { eventually } from '../../kit/process.ts';
+import { HandClock } from '../../member/hand-clock.ts';
 import { startLocalGuest } from '../kit/guest.ts';
 import { MemoryKv } from '../kit/memory-kv.ts';
 import { startWholeServer, type WholeServer } from '../kit/server.ts';
@@ -208,6 +209,34 @@ it('the outbox sends a bounded number of batches until they are acknowledged', a
   outbox.acknowledge(1);
   assert.deepEqual(await settle(), [openBatches + 1, batchBytes]);
   for (const [i, { bodies }] of batches.entries()) assert.equal(bodies.at(-1), i);
+});
+
+it('the outbox gathers changes that are only observed, but delays no answer, full batch or lone change', async () => {
+  const clock = new HandClock();
+  const counts: number[] = [];
+  const outbox = new Outbox({ send: ({ messages }) => void counts.push(messages.length), listen() {} }, clock);
+  const { observedBatches, gatherMs, batchBytes } = GUEST_LIMITS;
+  const sentAfter = async (act: () => void): Promise<readonly number[]> => {
+    act();
+    await turn();
+    outbox.acknowledge(counts.length);
+    return counts.splice(0);
+  };
+  const change = (sizeBytes = 1): void => outbox.send({ type: 'put', feed: 1, revision: 1 }, Buffer.alloc(sizeBytes));
+  const wait = (): void => clock.pass(gatherMs);
+  for (let i = 0; i < observedBatches; i++) assert.deepEqual(await sentAfter(change), [1]);
+  const steps: readonly (readonly [act: () => void, batches: readonly number[]])[] = [
+    [change, []],
+    [change, []],
+    [wait, [2]],
+    [wait, []],
+    [change, [1]],
+    [() => change(batchBytes), [1]],
+    [change, []],
+    [() => outbox.send({ type: 'answer', id: 1, value: null }), [2]],
+    [change, [1]],
+  ];
+  for (const [i, [act, batches]] of steps.entries()) assert.deepEqual(await sentAfter(act), batches, `step ${i}`);
 });
 
 it('sharing values changes no value, and keeps one copy of equal parts', () => {
