@@ -35,3 +35,28 @@ export function every(clock: Clock, intervalMs: number, run: () => void): () => 
   arm();
   return () => cancel();
 }
+
+/** Runs any number of periodic tasks on one timer, so that an idle process wakes once for all of them. */
+export class Ticker {
+  readonly #clock: Clock;
+  readonly #intervalMs: number;
+  readonly #tasks = new Set<() => void>();
+  #stop = (): void => undefined;
+
+  constructor(clock: Clock, intervalMs: number) {
+    this.#clock = clock;
+    this.#intervalMs = intervalMs;
+  }
+
+  /** Calls `task` at each tick until the returned function is called. Without tasks there is no timer. */
+  add(task: () => void): () => void {
+    if (this.#tasks.size === 0)
+      this.#stop = every(this.#clock, this.#intervalMs, () => {
+        for (const run of this.#tasks) run();
+      });
+    this.#tasks.add(task);
+    return () => {
+      if (this.#tasks.delete(task) && this.#tasks.size === 0) this.#stop();
+    };
+  }
+}

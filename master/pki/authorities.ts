@@ -91,6 +91,9 @@ export function readAuthorities({ pki }: MasterPaths): Authorities {
   return Object.fromEntries(files) as Authorities;
 }
 
+/** Reads only `seal.key`. Errors: UsageError. */
+export const readSealKey = ({ pki }: MasterPaths): string => readBytes(join(pki, 'seal.key'), '--data-dir').toString();
+
 /** Reads the shared files from `disk`. Errors: DiskError. */
 export async function loadAuthorities({ pki }: MasterPaths, disk: Disk): Promise<Authorities> {
   const files = SHARED_FILES.map(async (name) => [name, utf8Text(await disk.readFile(join(pki, name)))]);

@@ -9,7 +9,7 @@ import { nodeClock } from '../../io/node/clock.ts';
 import { assertFinished } from '../adopt/local.ts';
 import { runAudited } from '../audit/queue.ts';
 import { pathsOf, requireRecord } from '../directory.ts';
-import { readAuthorities } from '../pki/authorities.ts';
+import { readSealKey } from '../pki/authorities.ts';
 import { memberResponds, onStore } from '../store-client.ts';
 import { type ChangeIo, type ChangeOptions, changeSettings, rotateSecretKey } from './change.ts';
 import { captureValue, isShareable, resolveSettings } from './convert.ts';
@@ -66,7 +66,7 @@ function withIo<T>(root: string, say: Say, work: (io: ChangeIo) => Promise<T>): 
   const paths = pathsOf(root);
   const responds = (urls: readonly string[]): Promise<boolean> => memberResponds(paths, urls);
   assertFinished(requireRecord(paths), "a change of the cluster's settings");
-  const sealKey = readAuthorities(paths)['seal.key'];
+  const sealKey = readSealKey(paths);
   return onStore(root, "cannot change the cluster's settings", (kv) =>
     work({ kv, clock: nodeClock, sealKey, responds, say }),
   );

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type SettingName, Settings } from '../../config/settings.ts';
 import { pathsOf, requireRecord } from '../directory.ts';
-import { readAuthorities } from '../pki/authorities.ts';
+import { readSealKey } from '../pki/authorities.ts';
 import { memberResponds, onStore } from '../store-client.ts';
 import { initialSettings } from './convert.ts';
 import { readCopy } from './copy.ts';
@@ -34,7 +34,7 @@ export interface Listing {
 export async function listSettings(root: string): Promise<Listing> {
   const paths = pathsOf(root);
   const { shared } = requireRecord(paths);
-  const sealKey = readAuthorities(paths)['seal.key'];
+  const sealKey = readSealKey(paths);
   const timeoutMs = SETTINGS_LIMITS.respondMs;
   const state = await onStore(root, '', (kv) => readState(kv, { timeoutMs })).catch(() => undefined);
   const { version, values } =

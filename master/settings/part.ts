@@ -3,7 +3,7 @@ import { nodeClock } from '../../io/node/clock.ts';
 import type { MasterApiServer } from '../api-server.ts';
 import { auditOwn } from '../audit/queue.ts';
 import type { RunningMember } from '../member/run.ts';
-import { readAuthorities } from '../pki/authorities.ts';
+import { readSealKey } from '../pki/authorities.ts';
 import type { Task } from '../upkeep.ts';
 import { type Master, updateRecord } from '../voter.ts';
 import { sharedOf } from './convert.ts';
@@ -32,7 +32,7 @@ export async function startSettings(
 ): Promise<(server: MasterApiServer) => readonly Task[]> {
   const { paths, logger } = master;
   const { kv } = member;
-  const sealKey = (): string => readAuthorities(paths)['seal.key'];
+  const sealKey = (): string => readSealKey(paths);
   const starting = { kv, clock: nodeClock, sealKey: sealKey(), copy: local.copy, overrides: local.overrides };
   const start = await (master.record.state === 'founding'
     ? foundSettings(starting, paths.pki)

@@ -3,6 +3,7 @@ import type { ClusterClient } from '../../client/cluster-client.ts';
 import type { CallCredentials, CallOptions, KvClient, WatchStream } from '../../client/kv-client.ts';
 import { formatShortage } from '../../client/shortage.ts';
 import { WRONG_CLOCK, WRONG_DATE } from '../../client/wrong-clock.ts';
+import { Ticker } from '../../io/timers.ts';
 import type { CommandBody } from '../../proto/command.ts';
 import type { Identity } from '../../proto/gen/command.ts';
 import {
@@ -80,6 +81,7 @@ class LocalClient implements KvClient {
   readonly #access: Access;
   readonly #snapshots: EtcdSnapshots;
   readonly #cluster: LocalCluster;
+  readonly #ticker: Ticker;
   readonly #readsAsLearner: boolean;
 
   constructor(member: Member, access: Access, { readsAsLearner = false } = {}) {
@@ -87,6 +89,7 @@ class LocalClient implements KvClient {
     this.#access = access;
     this.#snapshots = new EtcdSnapshots(member);
     this.#cluster = new LocalCluster(member);
+    this.#ticker = new Ticker(member.io.clock, member.times.tickMs);
     this.#readsAsLearner = readsAsLearner;
   }
 
@@ -145,6 +148,7 @@ class LocalClient implements KvClient {
     const { requireLeader = false, credentials } = options ?? {};
     return new LocalWatchStream(this.#member, {
       requireLeader,
+      ticker: this.#ticker,
       access: this.#access,
       ...(credentials !== undefined && { credentials }),
     });

@@ -1,5 +1,6 @@
 import { StoreError } from '../../base/store-error.ts';
 import type { CallCredentials, WatchStream } from '../../client/kv-client.ts';
+import type { Ticker } from '../../io/timers.ts';
 import type { Identity } from '../../proto/gen/command.ts';
 import type { WatchCreateRequest, WatchResponse } from '../../proto/gen/etcd.ts';
 import { checkWatch } from '../../storage/auth/authorize.ts';
@@ -24,6 +25,8 @@ const LEADERLESS_ELECTIONS = 3;
 
 export interface LocalWatchOptions {
   readonly requireLeader: boolean;
+  /** Paces the checks for a leader. An API server has a stream for each resource. */
+  readonly ticker: Ticker;
   readonly access: Access;
   readonly credentials?: CallCredentials;
 }
@@ -48,7 +51,7 @@ export class LocalWatchStream implements WatchStream {
     this.#credentials = options.credentials;
     this.#stream = member.watches.open(() => this.#wakeUp());
     if (options.requireLeader && member.leader === 0n) this.#failure = new StoreError('NO_LEADER');
-    this.#cancelGuard = options.requireLeader ? this.#guardLeader() : () => undefined;
+    this.#cancelGuard = options.requireLeader ? this.#guardLeader(options.ticker) : () => undefined;
   }
 
   create(request: WatchCreateRequest): void {
@@ -171,23 +174,16 @@ export class LocalWatchStream implements WatchStream {
   }
 
   /** Checks on every tick that the member keeps up with a leader. Returns a function that stops the checks. */
-  #guardLeader(): () => void {
+  #guardLeader(ticker: Ticker): () => void {
     const { clock } = this.#member.io;
-    const { tickMs, electionMs } = this.#member.times;
+    const { electionMs } = this.#member.times;
     let lostMs: number | undefined;
-    let cancel = (): void => undefined;
-    const look = (): void => {
-      if (this.#isOver) return;
-      if (this.#member.keepsUp) lostMs = undefined;
-      else lostMs ??= clock.nowMs();
-      if (lostMs !== undefined && clock.nowMs() - lostMs >= LEADERLESS_ELECTIONS * electionMs) {
-        this.#failure = new StoreError('NO_LEADER');
-        this.#wakeUp();
-      } else {
-        cancel = clock.after(tickMs, look);
-      }
-    };
-    look();
-    return () => cancel();
+    const cancel = ticker.add(() => {
+      if (this.#isOver) return cancel();
+      lostMs = this.#member.keepsUp ? undefined : (lostMs ?? clock.nowMs());
+      if (lostMs !== undefined && clock.nowMs() - lostMs >= LEADERLESS_ELECTIONS * electionMs)
+        this.#fail(new StoreError('NO_LEADER'));
+    });
+    return cancel;
   }
 }
