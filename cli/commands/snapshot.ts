@@ -34,8 +34,9 @@ function saveCommand(): Command {
   return command.allowExcessArguments(false).action(async (argument?: string) => {
     const file = requireFile(argument);
     const settings = await (await import('../flags/snapshot-source.ts')).findSnapshotSource(given);
-    const { saveSnapshot } = await import('../run/snapshot-save.ts');
+    const { saveSnapshot, warnOfKeys } = await import('../run/snapshot-save.ts');
     await saveSnapshot(file, settings);
+    await warnOfKeys(settings);
     process.stdout.write(`Snapshot saved at ${file}\n`);
   });
 }

@@ -4,6 +4,7 @@ import type { KvClient } from '../../client/kv-client.ts';
 import { type Disk, DiskError, type DiskFile } from '../../io/interfaces.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import { readState } from '../../master/settings/record.ts';
+import { using } from '../../master/store-client.ts';
 import { assertDigest, digestOf } from '../../storage/etcd-file/digest.ts';
 
 /**
@@ -19,7 +20,6 @@ export async function saveSnapshot(file: string, options: KvClientOptions, disk:
   const kv = connectKvClient(options);
   try {
     await write(disk, part, kv);
-    await warnOfKeys(kv);
   } catch (error) {
     if (await disk.exists(part)) await disk.remove(part);
     throw error;
@@ -30,9 +30,12 @@ export async function saveSnapshot(file: string, options: KvClientOptions, disk:
   await disk.syncDirectory(dirname(path));
 }
 
-async function warnOfKeys(kv: KvClient): Promise<void> {
+/** Warns if masters cannot restore the Secrets in a snapshot of this store without their pki/. */
+export async function warnOfKeys(options: KvClientOptions): Promise<void> {
   // Only masters have the record, and their credentials may read it.
-  const state = await readState(kv, { serializable: true }).catch(() => undefined);
+  const state = await using(connectKvClient(options), (kv) =>
+    readState(kv, { serializable: true }).catch(() => undefined),
+  );
   if (state?.record?.encrypts !== true) return;
   process.stderr.write(
     "keelson: warning: the Secrets in this snapshot are encrypted. To restore them you need a master's pki/cluster.json, as it is now or later. Keep a copy of pki/ apart from the snapshot.\n",
