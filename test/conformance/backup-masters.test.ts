@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
-import { copyFile, mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { Observation } from '../../master/status/observation.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 import { createNetwork } from '../kit/hosts.ts';
 import { eventually } from '../kit/process.ts';
+import { linkPrograms } from './doc-steps.ts';
+import { ManualReader } from './manual-reader.ts';
 import { joinArgs, Load, Machine, output, WAIT } from './masters-kit.ts';
 import { S3_SECRET, startMinio } from './minio.ts';
 
@@ -37,11 +38,10 @@ test('three masters are destroyed under load, and one command restores the contr
   const { outside, hosts } = network;
   const minio = await startMinio(folder.path, { address: outside.address, port: 9000, spawn: outside.start });
   Object.assign(process.env, minio.env);
-  await writeFile(at('key'), randomBytes(32).toString('base64'));
-  const backup = ['--backup-url=s3://backups/prod', `--backup-key-file=${at('key')}`];
   const machines = hosts.map((host) => new Machine(host, { folder: folder.path, clients: outside }));
   for (const { home } of machines) await mkdir(home);
   const [first, second, third, blank] = machines as [Machine, Machine, Machine, Machine];
+  const reader = new ManualReader(machines, await linkPrograms(folder.path));
   const old = [first, second, third];
   const logs: string[] = [];
   const kill = async ({ server }: Machine): Promise<void> => {
@@ -49,8 +49,10 @@ test('three masters are destroyed under load, and one command restores the contr
     logs.push(`${server?.output()}${server?.errors()}`);
   };
 
-  const founded = await first.start(['server', '--init', '--service-cluster-ip-range=10.200.0.0/24', ...backup]);
-  for (const machine of [second, third]) await machine.start([...joinArgs(founded), ...backup]);
+  const founded = await first.start(['server', '--init', '--service-cluster-ip-range=10.200.0.0/24']);
+  for (const machine of [second, third]) await machine.start(joinArgs(founded));
+  await reader.follow('backup/continuous.md#Turn it on');
+  await copyFile(join(first.home, 'backup.key'), join(blank.home, 'backup.key'));
   await copyFile(join(first.dataDir, 'kubeconfig'), at('old.kubeconfig'));
   await copyFile(join(first.dataDir, 'pki', 'ca.crt'), at('old-ca.crt'));
   await output(first.kubectl('create serviceaccount robot'));
@@ -65,6 +67,7 @@ test('three masters are destroyed under load, and one command restores the contr
     () => statusOn(first).then((status) => old.find(({ name }) => name === status.leader)),
     WAIT,
   );
+  const earlier = new Date().toISOString();
   await kill(leader);
   await leader.start();
   const safe = load.acknowledged();
@@ -75,7 +78,7 @@ test('three masters are destroyed under load, and one command restores the contr
   await load.stop();
   for (const { dataDir } of old) await rm(dataDir, { recursive: true });
 
-  const restored = await blank.start(['server', '--restore=latest', ...backup]);
+  const restored = await reader.follow('backup/recovery.md#From the archive', { on: blank });
   assert.equal((await stat(join(blank.dataDir, 'pki', 'ca.key'))).mode & 0o777, 0o600);
   const stored = new Set((await output(blank.kubectl('get configmaps -o name'))).split('\n'));
   const lost = load.acknowledged().filter((name) => !stored.has(`configmap/${name}`));
@@ -95,7 +98,7 @@ test('three masters are destroyed under load, and one command restores the contr
     assert.deepEqual(gone, all.slice(all.length - gone.length), 'only the last writes may be lost');
   }
 
-  for (const machine of [first, second]) await machine.start([...joinArgs(restored), ...backup]);
+  for (const machine of [first, second]) await machine.start(joinArgs(restored));
   const roles = async (): Promise<string> => String((await statusOn(blank)).members.map(({ role }) => role).sort());
   await eventually('three voters', async () => (await roles()) === 'follower,follower,leader' || undefined, WAIT);
   assert.deepEqual(await readFile(join(first.dataDir, 'pki', 'ca.crt')), await readFile(at('old-ca.crt')));
@@ -106,7 +109,12 @@ test('three masters are destroyed under load, and one command restores the contr
 
   assert.equal(await archived(blank), 2);
   await Promise.all([blank, first, second].map(kill));
-  assert.match(await output(blank.keelson('backup', 'verify', ...backup)), /in timeline 2\.\nThe archive is sound/);
-  assert.match(await output(blank.keelson('backup', 'list', ...backup)), /Timeline 2 \(.*, from timeline 1\)/);
+  const printed = await reader.follow('backup/continuous.md#Restore', { replace: { '10m ago': earlier } });
+  assert.match(printed, /Timeline 2 \(.*, from timeline 1\)/);
+  assert.match(printed, /of timeline 2 into .*restored.* of timeline 1 into .*before\.db/s);
+  await output(first.keelson('snapshot', 'inspect', 'before.db', 'serviceaccount/robot', '-n', 'default'));
+  assert.match(await reader.follow('backup/continuous.md#Verify'), /in timeline 2\.\nThe archive is sound/);
+  await reader.follow('backup/continuous.md#Prune');
+  assert.deepEqual(reader.skipped('backup/continuous.md'), []);
   assert.ok(!logs.join().includes(S3_SECRET));
 });
