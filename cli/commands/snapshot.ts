@@ -85,6 +85,8 @@ Examples:
     const settings = restoreSettings(given);
     const { restoreSnapshot, restoredText } = await import('../../master/archive/snapshot-restore.ts');
     process.stdout.write(restoredText(settings, await restoreSnapshot(resolve(file), settings)));
+    if (!given.has('name') && !given.has('data-dir'))
+      process.stderr.write('keelson: this is the directory of a plain member. To restore a master, add --pki.\n');
   });
 }
 

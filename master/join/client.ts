@@ -90,6 +90,8 @@ export const NO_QUORUM = 'it cannot read its store, which may have no quorum';
 /** Describes a failed connection. */
 export function reasonOf(error: unknown): string {
   const { code = '', message } = error as NodeJS.ErrnoException;
+  if (code.endsWith('ALERT_CERTIFICATE_REQUIRED'))
+    return "it requires a client certificate, as the store does; use the API's port, by default 6443";
   return code === 'ETIMEDOUT' ? 'no response' : message;
 }
 

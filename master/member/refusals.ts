@@ -9,7 +9,7 @@ const MAX_KINDS = 100;
 const ADVICE: readonly (readonly [part: string, advice: string])[] = [
   [
     'cluster id ',
-    'the two belong to different clusters: give both the same --initial-cluster and --initial-cluster-token, restore both from the same file, and start neither on an empty directory when the other has data',
+    'the two belong to different clusters: a master from before a restore must join again with an empty directory; for plain members, give both the same --initial-cluster and --initial-cluster-token, restore both from the same file, and start neither on an empty directory when the other has data',
   ],
   [
     'meant for member ',

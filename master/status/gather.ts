@@ -56,8 +56,17 @@ export const observeCluster = (target: StatusTarget): Promise<Observation> =>
         .read('other stores', recordedStores)
         .then((stores = []) => Promise.all(stores.map((store) => observeOtherStore(target, store)))),
     ]);
-    return { ...controlPlane, ...(otherStores.length > 0 && { otherStores }) };
+    const { master } = target;
+    return {
+      ...controlPlane,
+      ...(otherStores.length > 0 && { otherStores }),
+      ...(master !== undefined && !isListed(master, survey.listed) && { unlistedMaster: master.name }),
+    };
   });
+
+/** A master that is joining has no name in the list yet, and one that is moving has its old URL there. */
+const isListed = (master: MasterRecord, listed: readonly Member[]): boolean =>
+  listed.some(({ name, peerURLs }) => name === master.name || peerURLs.includes(master.peerUrl));
 
 /** Like `observeCluster`, for the store and its backup alone. */
 export async function observeStore(

@@ -26,7 +26,13 @@ const problemOf = (kind: ProblemKind, problem: string, remedy: string = PROBLEMS
   remedy,
 });
 
-function* judgeStore({ leader, alarms }: Observation): Iterable<Problem> {
+function* judgeStore({ leader, alarms, unlistedMaster }: Observation): Iterable<Problem> {
+  if (unlistedMaster !== undefined)
+    yield problemOf(
+      'member-down',
+      `${unlistedMaster}, the master of this directory, is not a member of the cluster`,
+      'if it was removed, or the cluster was restored or recovered, move its data away and join again',
+    );
   if (leader === null) yield problemOf('no-quorum', 'the reachable members have no leader, so they accept no writes');
   for (const { member, alarm } of alarms)
     yield problemOf(alarm === 'NOSPACE' ? 'no-space' : 'corrupt', `${member} has the alarm ${alarm}`);

@@ -27,6 +27,8 @@ export interface Observation {
   readonly missingRoutes?: readonly (MissingRoute & { readonly server: string })[];
   /** The step, from 1, of an unfinished rotation of the CAs. */
   readonly rotationStep?: number | undefined;
+  /** The name of this machine's master, if the cluster does not list it. */
+  readonly unlistedMaster?: string;
   /** Set on a master of a cluster that comes from kubeadm. */
   readonly adoption?: Step['stage'] | undefined;
   readonly settingsProblems?: readonly SettingsProblem[] | undefined;

@@ -37,6 +37,7 @@ const controllers = (change: object): Partial<Observation> => ({
 
 const CASES: readonly (readonly [Partial<Observation>, ProblemKind, string])[] = [
   [member({ role: 'down', error: 'refused' }), 'member-down', 'm2 is unreachable: refused'],
+  [{ unlistedMaster: 'm4' }, 'member-down', 'm4, the master of this directory, is not a member'],
   [member({ role: 'down', isFrozen: true }), 'member-frozen', 'm2 accepts connections, but does not respond'],
   [{ ...member({ leaderId: null }), leader: null, notChecked: [gap] }, 'no-quorum', 'members have no leader'],
   [member({ leaderId: null }), 'member-leaderless', 'm2 knows no leader'],
