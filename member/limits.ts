@@ -248,7 +248,7 @@ export const FITNESS_LIMITS = {
   dateOffsetMs: 60_000,
 } as const;
 
-/** The estimate of a member's memory (docs/reference/limits.md). Unlike its resident size, it falls with a deletion. */
+/** The estimate of a member's memory (docs/operating/sizing.md). Unlike its resident size, it falls with a deletion. */
 export const MEMORY_LIMITS = {
   /** The memory for the process and its load, which is at most `mostReservedShare` of the limit. The rest is for data. */
   reservedBytes: 320 * 1024 * 1024,

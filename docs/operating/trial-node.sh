@@ -24,6 +24,7 @@ mount_files() {
   mkdir -p /etc/{kubernetes/manifests,kubernetes/kubelet.d,containerd,cni/net.d} /run/bin
   touch /etc/resolv.conf
   hostname "$name"
+  # Legacy iptables needs no nftables modules.
   for suffix in '' -save -restore; do ln -s "$(command -v "iptables-legacy$suffix")" "/run/bin/iptables$suffix"; done
   export PATH=/run/bin:$PATH
 }
@@ -42,6 +43,7 @@ configure_network() {
 END
 }
 
+# The node may not create cgroups, and overlay mounts may be denied, so the native snapshotter copies files.
 start_containerd() {
   cat > /etc/containerd/config.toml <<END
 version = 2
@@ -90,6 +92,7 @@ boot() {
   configure_network
   start_containerd
   import_image
+  # The kubelet may neither set sysctls of the machine nor create cgroups, so it enforces no limits.
   cat > /etc/kubernetes/kubelet.d/trial.conf <<END
 apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration
