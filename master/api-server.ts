@@ -12,6 +12,7 @@ import { deriveApiServerSettings } from './derived-settings.ts';
 import type { Exits, PartName } from './part-metrics.ts';
 import { digestOf, readAuthorities } from './pki/authorities.ts';
 import { writeAdminKubeconfig } from './pki/credentials.ts';
+import { HeadStart } from './process/head-start.ts';
 import { PROCESS_LIMITS } from './process/limits.ts';
 import { MemoryMonitor } from './process/memory-monitor.ts';
 import { FIRST_PIPE, HEARTBEAT, killIfHung, spawnPart } from './process/part-process.ts';
@@ -27,7 +28,11 @@ interface Dependencies {
   /** The client that the process is served. */
   readonly kv: KvClient;
   readonly log: LogOptions;
+  readonly processes: HeadStart;
 }
+
+/** Creates the API server's process, which waits for its settings. */
+export const preloadApiServer = (): HeadStart => new HeadStart(() => spawnPart(SCRIPT, { pipes: 1 }));
 
 /** Supervises the process of a master's API server. */
 export class MasterApiServer {
@@ -52,7 +57,7 @@ export class MasterApiServer {
     this.#digest = digestOf(readAuthorities(master.paths));
     this.ready = once(this.#events, 'ready');
     this.#child = new SupervisedChild({
-      spawn: () => spawnPart(SCRIPT, { pipes: 1 }),
+      spawn: () => dependencies.processes.take(),
       onExit: (exit) => this.#onExit(exit),
     });
     this.#child.onSpawn((child) => this.#connect(child, dependencies));

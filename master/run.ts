@@ -10,7 +10,7 @@ import { nodeClock } from '../io/node/clock.ts';
 import { nodeDisk } from '../io/node/disk.ts';
 import { followAdoption } from './adopt/follower.ts';
 import { assertNotRetired, stopReplaced, untilRetired, withKubeadmSettings } from './adopt/local.ts';
-import { MasterApiServer } from './api-server.ts';
+import { MasterApiServer, preloadApiServer } from './api-server.ts';
 import { servingHosts } from './apiserver/serving-hosts.ts';
 import { auditOwn } from './audit/queue.ts';
 import { completeStart } from './complete-start.ts';
@@ -60,10 +60,12 @@ export function masterPlacement({ environment, notices, print }: Invocation): Pl
     const command = { settings, paths: pathsOf(settings.get('data-dir')), environment };
     const { master, leaves, local } = await openDirectory(command, { log, parts });
     logNotices(master.logger, notices);
+    const processes = preloadApiServer();
+    parts.defer(() => processes.discard());
     const retired = untilRetired(master, parts);
     const member = await startVoter(master, { names: namesOf(settings, master.record), parts });
     const tasksOf = await startSettings(master, { local, member, issueLeaves: () => ensureLeaves(leavesOf(master)) });
-    const server = new MasterApiServer(master, { kv: member.kv, log });
+    const server = new MasterApiServer(master, { kv: member.kv, log, processes });
     const tasks = tasksOf(server);
     member.addMetrics(() => partMetrics(server));
     member.addMetrics(() => collectMasterMetrics(member.kv, { paths: master.paths, apiUrl: master.record.apiUrl }));
@@ -85,6 +87,7 @@ export function masterPlacement({ environment, notices, print }: Invocation): Pl
     );
     const ended = Promise.race([member.ended, failed, retired]);
     await Promise.race([server.start(), ended]);
+    processes.discard(); // An adoption may hold the server back.
     return {
       logger: master.logger,
       ended,
