@@ -49,7 +49,7 @@ function statusCommand(): Command {
       'Verifies the SHA-256, pages and rows of a snapshot file. Prints the content hash, the revision, the number of keys and the database size.',
     )
     .argument('<file>', 'file to read')
-    .addOption(new Option('-w, --write-out <FORMAT>', 'output format').choices(formats).default('simple'))
+    .addOption(new Option('-w, --write-out <FORMAT>', formats.join(', ')).choices(formats).default('simple'))
     .addOption(new Option('-o, --output <FORMAT>', 'text or json').choices(['text', 'json']).conflicts('writeOut'))
     .allowExcessArguments(false)
     .action(

@@ -35,7 +35,12 @@ test('the package has the program, its manual and its licence, and no tests', ()
     encoding: 'utf8',
   }).split('\n');
   const operating = ['masters.md', 'prometheus-rules.yml', 'grafana-dashboard.json', 'keelson-backup.sh'];
-  for (const name of ['LICENSE', 'CHANGELOG.md', 'packaging/config.yaml', ...operating.map((each) => `docs/operating/${each}`)])
+  for (const name of [
+    'LICENSE',
+    'CHANGELOG.md',
+    'packaging/config.yaml',
+    ...operating.map((each) => `docs/operating/${each}`),
+  ])
     assert.ok(files.includes(`package/${name}`), name);
   assert.deepEqual(
     files.filter((name) => /\/(test|tools|chaos\/(sim|cluster|mutations))\/|\.map$/.test(name)),
