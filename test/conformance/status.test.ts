@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { VERSION } from '../../base/version.ts';
@@ -9,9 +9,14 @@ import type { Problem } from '../../master/status/problems.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { createNetwork } from '../kit/hosts.ts';
 import { eventually } from '../kit/process.ts';
+import { assertDocumented } from '../reference/documented.ts';
+import { linkPrograms } from './doc-steps.ts';
+import { ManualReader } from './manual-reader.ts';
 import { joinArgs, Machine, output, WAIT } from './masters-kit.ts';
 
 const RULES = join(import.meta.dirname, '../../../docs/operating/prometheus-rules.yml');
+const NIGHTLY = join(RULES, '../keelson-backup.sh');
+const RECOVERY = 'backup/recovery.md';
 
 /** Waits until the kinds of the problems match, and checks the exit code. */
 async function waitForProblems({ host, home }: Machine, kinds: RegExp, env = {}): Promise<Observation> {
@@ -27,7 +32,7 @@ async function waitForProblems({ host, home }: Machine, kinds: RegExp, env = {})
   return eventually(`the problems ${kinds}`, probe, { ...WAIT, about: () => printed });
 }
 
-test('masters are inspected, repaired and restored from their directories', async (t) => {
+test('masters are inspected, repaired and restored with the commands of the manual', async (t) => {
   const folder = await temporaryFolder();
   const network = await createNetwork(4);
   t.after(async () => {
@@ -45,7 +50,8 @@ test('masters are inspected, repaired and restored from their directories', asyn
   await m2.start([...joining, '--name=m2']);
   await m3.start([...joining, '--name=m3', '--secure-port=7443']);
   const urls = [m1.url, m2.url, m3.url.replace('6443', '7443')];
-  const snapshot = join(folder.path, 'backup.db');
+  const reader = new ManualReader(machines, await linkPrograms(folder.path));
+  const usual = { 'server --init': m1.args.join(' ') };
 
   await t.test('a healthy cluster', async () => {
     const { apiServers, members, controllers, notChecked } = await waitForProblems(m2, /^$/);
@@ -53,12 +59,14 @@ test('masters are inspected, repaired and restored from their directories', asyn
     assert.ok(members.every(({ keelsonVersion, certificate }) => keelsonVersion === VERSION && certificate));
     assert.match(controllers?.leader ?? '', /^m\d$/);
     const metrics = await output(m1.host.run('curl', ['-s', '--noproxy', '*', `${metricsUrl}/metrics`]));
+    assertDocumented(metrics);
     for (const [name] of (await readFile(RULES, 'utf8')).matchAll(/keelson_(?:master|backup)_\w+/g))
       assert.ok(metrics.includes(`\n${name}`), name);
     await output(m1.kubectl('create secret generic kept --from-literal=a=b'));
     const env = { HOME: m1.home, KUBECONFIG: '' };
     await output(m1.host.run(process.execPath, [KEELSON, 'history', 'secret/kept'], { cwd: m1.home, env, ...WAIT }));
-    await output(m1.keelson('snapshot', 'save', snapshot));
+    await reader.follow('backup/snapshots.md#Save', { on: m2 });
+    assert.match(await reader.type(m3, `BACKUP_DIR=nightly sh '${NIGHTLY}'`), /^Snapshot saved at nightly/);
   });
 
   await t.test('backup now archives a base, which a master proves', async () => {
@@ -82,14 +90,14 @@ test('masters are inspected, repaired and restored from their directories', asyn
     const { code, stderr } = await m1.keelson(...m1.args);
     assert.equal(code, 5, stderr);
     await waitForProblems(m1, /^member-down apiserver-down$/, { ETCDCTL_ENDPOINTS: 'https://127.0.0.1:2379' });
-    await output(m1.keelson(...(/cluster rebuild --data-dir \S+/.exec(stderr)?.[0].split(' ') ?? [stderr])));
-    await m1.start();
+    assert.ok(stderr.includes(`keelson cluster rebuild --data-dir ${m1.dataDir}`), stderr);
+    await reader.follow(`${RECOVERY}#A disk is damaged`, { replace: usual });
     assert.equal((await waitForProblems(m1, /^$/)).members.length, 3);
   });
 
   await t.test('without a quorum, dead API servers stay in the list', async () => {
-    await Promise.all([m1, m3].map(({ server }) => server?.stop('SIGKILL')));
-    const { apiServers, notChecked } = await waitForProblems(m2, /^no-quorum member-down member-down apiserver-down/);
+    await Promise.all([m2, m3].map(({ server }) => server?.stop('SIGKILL')));
+    const { apiServers, notChecked } = await waitForProblems(m1, /^no-quorum member-down member-down .*apiserver-down/);
     assert.deepEqual(
       apiServers.map(({ url }) => url),
       urls,
@@ -97,10 +105,26 @@ test('masters are inspected, repaired and restored from their directories', asyn
     assert.ok(notChecked.some(({ subject }) => subject === 'controllers'));
   });
 
+  await t.test('the survivor is recovered, and the others join it', async () => {
+    await m1.server?.stop();
+    await rm(m3.dataDir, { recursive: true });
+    await reader.follow(`${RECOVERY}#A majority is lost`, { replace: usual });
+    await reader.follow(`${RECOVERY}#Join the other masters`);
+    await output(m3.kubectl('get secret kept'));
+  });
+
+  await t.test('a lost master is replaced, and the backup has continued', async () => {
+    await m3.server?.stop('SIGKILL');
+    await reader.follow(`${RECOVERY}#A master is lost`);
+    const { members, backup } = await waitForProblems(blank, /^$/);
+    assert.deepEqual(members.map(({ name }) => name).sort(), ['m1', 'm2', 'm4']);
+    assert.equal(backup?.proof?.last?.ok, true);
+  });
+
   await t.test('a snapshot and pki/ restore the cluster on another machine', async () => {
-    await m2.server?.stop('SIGKILL');
-    await output(blank.keelson('snapshot', 'restore', snapshot, '--pki', join(m2.dataDir, 'pki')));
-    await blank.start(['server', '--init', '--name=m4']);
+    await Promise.all(machines.map(({ server }) => server?.stop('SIGKILL')));
+    await reader.type(blank, `rm -r keelson-server; cp -a '${m2.home}'/{backup.db,saved} .`);
+    await reader.follow(`${RECOVERY}#From a snapshot`, { on: blank });
     const kubeconfig = join(m1.dataDir, 'kubeconfig');
     assert.match(
       await output(blank.kubectl(`--server=${blank.url} get secret kept -o yaml`, { kubeconfig })),
