@@ -1,100 +1,190 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { readFile, writeFile } from 'node:fs/promises';
-import { Agent } from 'node:https';
+import { chmod, cp, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { test } from 'node:test';
-import { setTimeout as pause } from 'node:timers/promises';
-import { prefixEnd, utf8Text } from '../../base/bytes.ts';
-import { freePorts } from '../../io/node/free-ports.ts';
-import { onStore } from '../../master/store-client.ts';
-import { decodeKeyValue, EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';
-import { sendTo } from '../apiserver/kit/server.ts';
-import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
-import { eventually, run, start } from '../kit/process.ts';
-import { LocalMaster, WAIT } from './local-master.ts';
-import { joinArgs, output } from './masters-kit.ts';
+import { after, test } from 'node:test';
+import { VERSION } from '../../base/version.ts';
+import { client, temporaryFolder } from '../kit/cluster.ts';
+import { createNetwork } from '../kit/hosts.ts';
+import { eventually, type Running, run } from '../kit/process.ts';
+import { assertAsShown, readManual, stepsOf } from './doc-steps.ts';
+import { ManualReader } from './manual-reader.ts';
+import { joinArgs, Machine, WAIT } from './masters-kit.ts';
 import { buildCommit } from './old-version.ts';
+import { bootSystem, SYSTEM_PATH } from './system-host.ts';
 
-/** The last build whose masters are one process and have no record of the cluster's settings. */
+/** The manual's pages on installing, upgrading, systemd and uninstalling. The tests build on each other. */
+
+/** Version 0.2.0, whose masters are one process and have no record of the cluster's settings. */
 const OLD_COMMIT = '7df6e1bd';
-const SECRETS = '/api/v1/namespaces/default/secrets';
+const PACKAGE = `keelson-${VERSION}.tgz`;
+const DATA = '/var/lib/keelson';
 
-const keelson = (...args: readonly string[]): Promise<string> => output(run(process.execPath, [KEELSON, ...args]));
+const folder = await temporaryFolder();
+const at = (name: string): string => join(folder.path, name);
+const network = await createNetwork(3);
+after(() => network.close().then(folder.remove));
+const hosts = await Promise.all(network.hosts.map(bootSystem));
+const masters = hosts.map((host) => new Machine(host, { folder: folder.path, clients: network.outside }));
+const [first, second, third] = masters as [Machine, Machine, Machine];
+const reader = new ManualReader(masters, SYSTEM_PATH);
+const BACKUP = `--backup-url=file://${at('archive')} --backup-key-file=${at('backup.key')}`;
+let written: readonly string[] = [];
 
-test('three masters are upgraded one at a time under load, and no request fails', { timeout: 900_000 }, async (t) => {
-  const folder = await temporaryFolder();
-  const at = (name: string): string => join(folder.path, name);
-  const masters: LocalMaster[] = [];
-  t.after(async () => {
-    await Promise.all(masters.map((master) => master.process?.stop('SIGKILL')));
-    await folder.remove();
-  });
-  const program = await buildCommit(OLD_COMMIT, at('old'));
-  await writeFiles(at);
-  const backup = [`--backup-url=file://${at('archive')}`, `--backup-key-file=${at('backup.key')}`];
-  for (const name of ['m1', 'm2', 'm3']) {
-    const founded = masters[0]?.process?.output();
-    const master = await LocalMaster.create(at(name), [
-      ...(founded === undefined ? ['server', '--init', '--service-cluster-ip-range=10.200.0.0/24'] : joinArgs(founded)),
-      ...[`--name=${name}`, '--shutdown-delay-duration=2s', `--encryption-provider-config=${at('encryption.yaml')}`],
-      ...[`--audit-policy-file=${at('policy.yaml')}`, `--audit-log-path=${at(`${name}.audit`)}`, ...backup],
-    ]);
-    masters.push(master);
-    await master.start({ program });
-  }
-  const [first] = masters as [LocalMaster];
-  const address = `127.0.0.1:${await freePorts(1)}`;
-  const servers = masters.map(({ url }) => url).join();
-  const balancer = start(process.execPath, [program, 'balance', `--listen=${address}`, `--servers=${servers}`]);
-  t.after(() => balancer.stop('SIGKILL'));
-  await balancer.waitFor(/(?:API server is ready[\s\S]*){3}/, WAIT.timeoutMs);
-
-  const load = startLoad(`https://${address}`, new Agent({ keepAlive: true, ...first.credentials() }));
-  try {
-    await load.progress();
-    // The steps of docs/operating/upgrading.md.
-    await keelson('snapshot', 'save', at('before.db'), `--data-dir=${first.dataDir}`);
-    for (const master of masters) {
-      assert.equal(await master.process?.stop(), 0, master.process?.errors());
-      await master.start();
-      await load.progress();
+test('the package is built, and installed in a project', async () => {
+  await mkdir(at('project'));
+  await writeFile(at('project/package.json'), '{}');
+  // These run on this machine, which reaches the registry, and so fill npm's cache for the hosts.
+  const env = {
+    npm_config_pack_destination: at('project'),
+    npm_config_audit: 'false',
+    npm_config_prefer_offline: 'true',
+  };
+  for (const [heading, cwd] of Object.entries({
+    'Build the package': '.',
+    'As a dependency of a project': at('project'),
+  }))
+    for (const step of stepsOf(readManual(`start/install.md#${heading}`))) {
+      const { code, stdout, stderr } = await run('bash', ['-c', step.command], { cwd, env, timeoutMs: 400_000 });
+      assertAsShown(step, stdout + stderr, code);
     }
-    await eventually('a healthy cluster', () => keelson('status', '--check', `--data-dir=${first.dataDir}`), WAIT);
-  } finally {
-    await load.stop();
-  }
-  assert.deepEqual(load.failures, []);
-  t.diagnostic(`${3 * load.names.length} requests`);
+  for (const { home } of masters) await cp(at(`project/${PACKAGE}`), join(home, PACKAGE));
+});
 
-  const names = load.names.toSorted();
-  for (const master of masters) {
-    const items: { metadata: { name: string } }[] = (await master.send('GET', SECRETS)).body.items;
-    assert.deepEqual(
-      items.map(({ metadata }) => metadata.name),
-      names,
-    );
+test('three masters are upgraded one at a time under load, and no request fails', async (t) => {
+  const program = await buildCommit(OLD_COMMIT, at('old'));
+  await startOldMasters();
+  const load = await startLoad(program);
+  const names = (): readonly string[] => load.output().split('\n').slice(0, -1);
+  const progress = async (): Promise<void> => {
+    const wanted = names().length + 40;
+    await eventually('more writes', () => names().length >= wanted || load.errors() || undefined, WAIT);
+    assert.equal(load.errors(), '');
+  };
+  t.after(() => load.stop());
+  await progress();
+  await reader.follow('operating/upgrading.md#Prepare');
+  for (const on of masters) {
+    await reader.follow('operating/upgrading.md#Upgrade one master at a time', { on });
+    await progress();
   }
-  const key = '/registry/secrets/default/';
-  const all = { ...EMPTY_RANGE_REQUEST, key, rangeEnd: prefixEnd(key) };
-  const { kvs, header } = await onStore(first.dataDir, 'cannot read', (kv) => kv.range(all));
-  const prefixes = kvs.map((bytes) => utf8Text(decodeKeyValue(bytes).value.subarray(0, 22)));
+  const status = await eventually('health', () => reader.follow('operating/upgrading.md#Check the result'), WAIT);
+  assert.ok(status.includes(VERSION), status);
+  load.child.stdin?.end();
+  assert.equal(await load.exited, 0, load.errors());
+  written = names().toSorted();
+  t.diagnostic(`${3 * written.length} requests`);
+});
+
+test('every write of the upgrade was stored, encrypted, archived and audited', async () => {
+  const list = `'${client('KUBECTL')}' --kubeconfig=${DATA}/kubeconfig get secrets -o name`;
+  for (const master of masters) assert.deepEqual((await reader.type(master, list)).match(/(?<=secret\/).*/g), written);
+  const store = ({ host }: Machine, path: string): string =>
+    `cd ${DATA}/pki; curl -sS --noproxy '*' --cacert store-ca.crt --cert store-client.crt --key store-client.key https://${host.address}:2379${path}`;
+  const range = JSON.stringify({
+    key: btoa('/registry/secrets/default/'),
+    range_end: btoa('/registry/secrets/default0'),
+  });
+  const { kvs, header } = JSON.parse(await reader.type(first, `${store(first, '/v3/kv/range')} -d '${range}'`));
+  const prefixes = kvs.map(({ value }: { value: string }) => atob(value).slice(0, 22));
   assert.deepEqual([...new Set(prefixes)], ['k8s:enc:aescbc:v1:one:']);
   const isArchived = async (): Promise<true | undefined> => {
-    const revisions = await Promise.all(masters.map((master) => master.metric('keelson_backup_revision')));
-    return revisions.some((revision) => revision >= Number(header?.revision)) || undefined;
+    const pages = await Promise.all(masters.map((master) => reader.type(master, store(master, '/metrics'))));
+    const revisions = pages.map((page) => Number(/^keelson_backup_revision (.*)/m.exec(page)?.[1]));
+    return revisions.some((revision) => revision >= Number(header.revision)) || undefined;
   };
   await eventually('the archive has the last write', isArchived, WAIT);
-  assert.match(await keelson('backup', 'verify', ...backup), /in timeline 1\.\nThe archive is sound/);
-  const audited = (await Promise.all(masters.map(({ dataDir }) => readFile(`${dataDir}.audit`, 'utf8')))).join();
+  assert.match(await reader.type(first, `keelson backup verify ${BACKUP}`), /in timeline 1\.\nThe archive is sound/);
+  const audited = (await Promise.all(masters.map((master) => reader.type(master, `cat ${DATA}/audit.log`)))).join();
   assert.deepEqual(
-    names.filter((name) => !audited.includes(`${SECRETS}/${name}"`)),
+    written.filter((name) => !audited.includes(`/secrets/${name}"`)),
     [],
   );
 });
 
-async function writeFiles(at: (name: string) => string): Promise<void> {
+test('erased machines form a new cluster with the unattended file and the shipped unit', async () => {
+  await Promise.all(
+    masters.map((on) => reader.follow('operating/uninstall.md#Remove the service and its data', { on })),
+  );
+  const section = 'operating/masters.md#Unattended set-up';
+  await reader.follow(section);
+  const config = /```yaml\n([^`]+)/.exec(readManual(section))?.[1] ?? assert.fail('no file');
+  for (const on of masters) {
+    if (on !== first) await cp(join(first.home, 'token'), join(on.home, 'token'));
+    await writeFile(join(on.home, 'edited'), config.replaceAll('10.0.0.', '192.0.2.'));
+    await reader.follow('operating/systemd.md#A master', { on });
+  }
+  for (const master of masters) await reader.type(master, 'systemctl start keelson-server');
+  const status = await eventually('health', () => reader.follow('operating/systemd.md#Running commands'), WAIT);
+  assert.match(status, /3 of 3 members/);
+});
+
+test('a master leaves nothing but the program behind, and the others continue', async () => {
+  await reader.follow('operating/uninstall.md#Leave the cluster');
+  await reader.follow('operating/uninstall.md#Remove the service and its data', { on: third });
+  assert.equal(await reader.type(third, 'find /etc /var/lib -name "*keelson*"'), '');
+  assert.match(await reader.type(second, 'keelson status'), /2 of 2 members/);
+});
+
+test('the units of the balancer and of a member serve', async () => {
+  const get = (url: string): Promise<string> => reader.type(third, `curl -sSk --noproxy '*' ${url}`);
+  await reader.follow('operating/systemd.md#A master', { on: third, only: /useradd/ });
+  await reader.follow('operating/systemd.md#The balancer', { on: third });
+  assert.equal(await get('https://127.0.0.1:6443/readyz'), 'ok');
+  await reader.follow('start/install.md#In the place of etcd and kube-apiserver', { on: third });
+  await reader.follow('operating/systemd.md#A member', { on: third });
+  assert.match(await get('http://127.0.0.1:2379/health'), /"health":"true"/);
+});
+
+test('the program is removed, and no command of the pages was left out', async () => {
+  // The upgrade has run the same command to install it.
+  const installing = 'start/install.md#As a command';
+  assert.ok((await reader.follow(installing, { on: third, only: /^keelson/ })).includes(VERSION));
+  await reader.follow('operating/uninstall.md#Remove the program', { on: third });
+  assert.equal(await reader.type(third, 'find /usr/local -maxdepth 3 -name keelson'), '');
+  for (const place of [installing, 'operating/upgrading.md', 'operating/systemd.md', 'operating/uninstall.md'])
+    assert.deepEqual(reader.skipped(place), []);
+});
+
+/** Version 0.2.0 shipped no unit and read no file, so its masters get today's unit with their flags. */
+async function startOldMasters(): Promise<void> {
+  await writeFiles();
+  const unit = await readFile('packaging/keelson-server.service', 'utf8');
+  const flags = [
+    `--data-dir=${DATA} --shutdown-delay-duration=2s --encryption-provider-config=${at('encryption.yaml')}`,
+    `--audit-policy-file=${at('policy.yaml')} --audit-log-path=${DATA}/audit.log ${BACKUP}`,
+  ];
+  let args: readonly string[] = ['server', '--init', '--service-cluster-ip-range=10.200.0.0/24'];
+  for (const master of masters) {
+    const command = ['keelson', ...args, ...flags].join(' ');
+    await writeFile(at('keelson-server.service'), unit.replace(/(?<=^ExecStart=).*/m, command));
+    await reader.type(
+      master,
+      `mkdir -p /usr/local/lib/node_modules
+      ln -s '${at('old')}' /usr/local/lib/node_modules/keelson
+      ln -s ../lib/node_modules/keelson/dist/cli/main.js /usr/local/bin/keelson
+      useradd --system --user-group keelson
+      install -d -o keelson ../archive
+      cp ../keelson-server.service /etc/systemd/system
+      systemctl enable --now keelson-server`,
+    );
+    if (master === first) args = joinArgs(await reader.type(first, `keelson token create --data-dir=${DATA}`));
+  }
+}
+
+/** Starts the writers behind the balancer of `program`. */
+async function startLoad(program: string): Promise<Running> {
+  const servers = masters.map(({ url }) => url).join();
+  const balancer = network.outside.start(process.execPath, [program, 'balance', `--servers=${servers}`]);
+  await balancer.waitFor(/(?:API server is ready[\s\S]*){3}/, WAIT.timeoutMs);
+  await reader.type(first, `cp -r ${DATA}/pki ..`);
+  const args = [join(import.meta.dirname, 'masters-upgrade-load.js'), at('pki'), 'https://127.0.0.1:6443'];
+  return network.outside.start(process.execPath, args);
+}
+
+async function writeFiles(): Promise<void> {
   const createKey = (): string => randomBytes(32).toString('base64');
+  await chmod(folder.path, 0o755);
   await writeFile(at('backup.key'), createKey());
   await writeFile(
     at('encryption.yaml'),
@@ -107,39 +197,4 @@ resources: [{ resources: [secrets], providers: [{ aescbc: { keys: [{ name: one, 
     at('policy.yaml'),
     'apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [{ level: Metadata, verbs: [update] }]\n',
   );
-}
-
-/** Creates, updates and reads Secrets from four writers, without any retry. */
-function startLoad(url: string, agent: Agent) {
-  const names: string[] = [];
-  const failures: string[] = [];
-  let isDone = false;
-  const send = async (method: string, path: string, body?: unknown) => {
-    const reply = await sendTo(url, agent, { method, path, body, headers: undefined });
-    assert.ok(reply.code < 300, `${method} ${path}: ${JSON.stringify(reply.body)}`);
-    return reply.body;
-  };
-  const write = async (name: string): Promise<void> => {
-    const created = await send('POST', SECRETS, { metadata: { name } });
-    await send('PUT', `${SECRETS}/${name}`, { ...created, data: { a: 'Yg==' } });
-    assert.deepEqual((await send('GET', `${SECRETS}/${name}`)).data, { a: 'Yg==' });
-    names.push(name);
-  };
-  const writers = [...'abcd'].map(async (writer) => {
-    for (let i = 0; !isDone; i++, await pause(20))
-      await write(`${writer}-${i}`).catch((error: unknown) => failures.push(`${new Date().toISOString()} ${error}`));
-  });
-  const progress = async (): Promise<void> => {
-    const wanted = names.length + 40;
-    await eventually('more writes', () => names.length >= wanted || undefined, {
-      ...WAIT,
-      about: () => `${failures[0]}`,
-    });
-  };
-  const stop = async (): Promise<void> => {
-    isDone = true;
-    await Promise.all(writers);
-    agent.destroy();
-  };
-  return { names, failures, progress, stop };
 }
