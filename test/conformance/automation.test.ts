@@ -6,9 +6,11 @@ import { after, test } from 'node:test';
 import { temporaryFolder } from '../kit/cluster.ts';
 import { createNetwork } from '../kit/hosts.ts';
 import { eventually } from '../kit/process.ts';
+import { linkPrograms } from './doc-steps.ts';
+import { ManualReader } from './manual-reader.ts';
 import { Load, Machine, output, WAIT } from './masters-kit.ts';
 
-/** docs/operating/masters.md, and the moves of masters.md, with the shipped file. The tests build on each other. */
+/** The unattended set-up with the shipped file, and the moves of the manual. The tests build on each other. */
 
 const folder = await temporaryFolder();
 const network = await createNetwork(4);
@@ -20,6 +22,8 @@ const masters = [first, second, third];
 const load = new Load(network.outside, masters);
 const [configFile, tokenFile] = [join(folder.path, 'config.yaml'), join(folder.path, 'token')];
 const SERVER = ['server', '--config-file', configFile];
+const reader = new ManualReader(masters, await linkPrograms(folder.path));
+const MOVING = 'operating/masters.md#Moving to new addresses';
 
 async function configure(addresses: readonly string[]): Promise<void> {
   const shipped = await readFile(join(import.meta.dirname, '../../../packaging/config.yaml'), 'utf8');
@@ -99,7 +103,8 @@ test('a renumbered cluster, in which two masters swap addresses, keeps every wri
   for (const [i, machine] of masters.entries()) await renumber(machine, `${moved[i]}/24`);
   await ip({ host: network.outside }, 'neigh flush dev hub');
   await configure(moved);
-  await Promise.all(masters.map((machine) => machine.start()));
+  for (const machine of masters) await reader.type(machine, `export KEELSON_CONFIG_FILE='${configFile}'`);
+  await reader.follow(MOVING, { only: /--join/, replace: { '10.1.0.1,10.1.0.2,10.1.0.3': moved.join() } });
   for (const machine of masters) await load.assertStoredOn(machine);
   assert.match(await clusterInfo(second), /server: https:\/\/192.0.2.11:6443\n/);
 });
@@ -112,7 +117,8 @@ test('a restart does not bring a deleted token back', async () => {
 test('one master of three moves by starting at its new address, and the endpoints follow all moves', async () => {
   await third.server?.stop();
   await renumber(third, '192.0.2.33/24');
-  await third.start([...SERVER, '--advertise-address=192.0.2.33']);
+  await reader.follow(MOVING, { only: /--advertise-address/ });
+  assert.deepEqual(reader.skipped(MOVING), []);
   await expectAddresses(third, ['192.0.2.11', '192.0.2.3', '192.0.2.33']);
   await Promise.all(masters.map(({ server }) => server?.stop('SIGKILL')));
 });

@@ -6,6 +6,8 @@ import { test } from 'node:test';
 import { client, temporaryFolder } from '../kit/cluster.ts';
 import { createNetwork } from '../kit/hosts.ts';
 import { eventually } from '../kit/process.ts';
+import { linkPrograms } from './doc-steps.ts';
+import { ManualReader } from './manual-reader.ts';
 import { joinArgs, Machine, output, WAIT } from './masters-kit.ts';
 
 function runEtcdctl({ host, dataDir }: Machine, ...args: readonly string[]): Promise<string> {
@@ -84,6 +86,8 @@ test('masters share their settings, change them together, and are restored with 
     assert.equal(code, 2);
     assert.match(stderr, /--service-account-issuer differs .* keelson config set/);
     assert.match((await first.keelson('config', 'set', 'anonymous-auth=false')).stderr, /does not respond/);
+    const diff = await first.keelson('config', 'diff');
+    assert.deepEqual([diff.code, diff.stdout], [1, 'No difference was found, but the comparison is incomplete.\n']);
     await third.start();
   });
 
@@ -101,17 +105,14 @@ test('masters share their settings, change them together, and are restored with 
     assert.doesNotMatch(await output(first.keelson('config', 'get')), /audit|backup/);
   });
 
+  await t.test("the manual's change is applied", async () => {
+    const reader = new ManualReader(masters, await linkPrograms(folder.path));
+    await reader.follow("operating/configuration.md#The cluster's settings");
+  });
+
   await t.test('one change starts the backup and encrypts the existing Secrets, whose key then rotates', async () => {
     await output(first.kubectl('create secret generic db --from-literal=a=hidden'));
-    await output(
-      second.keelson(
-        'config',
-        'set',
-        'secrets-encryption=true',
-        'enable-admission-plugins=AlwaysPullImages',
-        ...backup,
-      ),
-    );
+    await output(second.keelson('config', 'set', 'secrets-encryption=true', ...backup));
     assert.match(await readStored(first), /^k8s:enc:aesgcm:v1:key1:/);
     await output(third.keelson('secrets', 'rotate'));
     assert.match(await readStored(first), /^k8s:enc:aesgcm:v1:key2:/);

@@ -2,23 +2,26 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { cp, mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import type { Pod } from '../../apiserver/api/core/pod.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { createNetwork, type Host, type Network } from '../kit/hosts.ts';
 import { eventually, type RunResult } from '../kit/process.ts';
+import { linkPrograms, readManual, stepsOf } from './doc-steps.ts';
+import { ManualReader } from './manual-reader.ts';
 import { joinArgs, Load, Machine, output, startHaproxy, WAIT } from './masters-kit.ts';
 import { startTrialNode, type TrialNode } from './trial-node.ts';
 
 /**
- * masters.md, nodes.md and one-address.md of docs/operating, on three hosts and a node with real containers. The tests
- * build on each other.
+ * masters.md, certificates.md, nodes.md and one-address.md of docs/operating, on three hosts and a node with real
+ * containers. The tests build on each other.
  */
 
 /** The address of `keelson balance` on the node. */
 const BALANCER = 'https://127.0.0.1:6443';
 const AUDITED = ['--audit-policy-file=../policy', '--audit-log-path=audit.log'];
+const ROTATION = 'operating/certificates.md#Replacing the CAs and the service-account key';
 
 let folder: Awaited<ReturnType<typeof temporaryFolder>>;
 let network: Network;
@@ -29,6 +32,7 @@ let third: Machine;
 let node: TrialNode;
 let nodeToken: string;
 let load: Load;
+let reader: ManualReader;
 
 before(async () => {
   folder = await temporaryFolder();
@@ -37,6 +41,7 @@ before(async () => {
   for (const { home } of machines) await mkdir(home);
   [first, second, third] = machines as [Machine, Machine, Machine];
   load = new Load(network.outside, machines);
+  reader = new ManualReader(machines, await linkPrograms(folder.path));
 });
 after(async () => {
   await network?.close();
@@ -88,9 +93,22 @@ async function addPod(machine: Machine): Promise<string> {
 
 /** Gives the balancer and kube-proxy on the node new credentials. */
 async function issueNodeKubeconfigs(): Promise<void> {
-  await writeFile(file('balancer'), await output(first.keelson('kubeconfig', '--user=balancer')));
+  await reader.follow('operating/one-address.md#Learning new masters', { only: /^keelson/ });
   const proxy = await output(first.keelson('kubeconfig', '--user=system:kube-proxy', `--server=${BALANCER}`));
   await output(node.shell('cat > /run/new; mv /run/new /etc/kubernetes/kube-proxy.conf', proxy));
+}
+
+/** Follows the manual. The node has no SSH and no systemd: its script restarts a program that exits. */
+async function renewKubelet(): Promise<void> {
+  for (const { host, command } of stepsOf(readManual('operating/certificates.md#New credentials for a node'))) {
+    const [, from, to] = /^scp (\S+) n1:(\S+)$/.exec(command) ?? [];
+    if (from !== undefined)
+      await output(node.shell(`cat > ${to}${basename(from)}`, await readFile(join(first.home, from), 'utf8')));
+    else if (host === 'n1')
+      await output(node.shell(command.replace(/^systemctl restart (\w+)$/, 'kill $(cat /run/$1.pid)')));
+    else await reader.type(first, command.replace(':n1', ':node1'));
+  }
+  await output(node.shell('kill $(cat /run/kube-proxy.pid)'));
 }
 
 test('three commands make a cluster of three voters', async () => {
@@ -99,13 +117,14 @@ test('three commands make a cluster of three voters', async () => {
     { level: 'RequestResponse', resources: [{ resources: ['secrets'] }] },
   ];
   await writeFile(file('policy'), JSON.stringify({ apiVersion: 'audit.k8s.io/v1', kind: 'Policy', rules }));
-  const printed = await first.start(['server', '--init', ...AUDITED]);
-  await Promise.all([second, third].map((machine) => machine.start([...joinArgs(printed), ...AUDITED])));
+  const replace = { 'keelson server': `keelson server ${AUDITED.join(' ')}` };
+  await reader.follow('operating/masters.md#Three commands', { replace });
+  await reader.follow('operating/masters.md#Check the cluster');
   const status = JSON.parse(await output(third.keelson('status', '--json', '--timeout=60s'))) as {
     readonly members: readonly { readonly name: string; readonly role: string }[];
   };
   assert.deepEqual(status.members.map(({ role }) => role).sort(), ['follower', 'follower', 'leader']);
-  assert.equal(new Set(status.members.map(({ name }) => name)).size, 3);
+  assert.deepEqual(status.members.map(({ name }) => name).sort(), ['m1', 'm2', 'm3']);
   for (const name of ['kubeconfig', 'token', 'pki/ca.key'])
     assert.equal((await stat(join(first.dataDir, name))).mode & 0o777, 0o600, name);
   const secret = (await readFile(join(first.dataDir, 'token'), 'utf8')).trim().slice(-32);
@@ -113,13 +132,18 @@ test('three commands make a cluster of three voters', async () => {
   assert.match(await output(third.kubectl('-n kube-public get configmap cluster-info -o yaml')), /server: https:/);
 });
 
+test('a token is created, listed and deleted', async () => {
+  const listed = await reader.follow('operating/masters.md#Tokens', { only: /^(?!.*delete)/ });
+  const id = /^\w{8}(?= +master)/m.exec(listed)?.[0] ?? assert.fail(listed);
+  await reader.follow('operating/masters.md#Tokens', { only: /delete/, replace: { a5da2d2e: id } });
+  assert.ok(!(await output(second.keelson('token', 'list'))).includes(id));
+});
+
 test("every master accepts the others' users and tokens", async () => {
-  const kubeconfig = file('alice');
-  await writeFile(
-    kubeconfig,
-    await output(second.keelson('kubeconfig', '--user=alice', '--group=dev', `--server=${third.url}`)),
-  );
-  assert.match(await output(first.kubectl('auth whoami', { kubeconfig })), /alice\n.*\[dev system:authenticated\]/);
+  await reader.follow('operating/masters.md#Users');
+  const kubeconfig = join(first.home, 'alice.kubeconfig');
+  const user = await output(first.kubectl(`--server=${third.url} auth whoami`, { kubeconfig }));
+  assert.match(user, /alice\n.*\[developers system:authenticated\]/);
   assert.match((await first.kubectl('get secrets', { kubeconfig })).stderr, /Forbidden/);
   await output(first.kubectl('create serviceaccount robot'));
   const token = (await output(first.kubectl('create token robot'))).trim();
@@ -142,15 +166,14 @@ test("the store accepts its own client's certificate, and not the administrator'
 
 test('a node joins with the printed command, through a balancer that learns the masters', async () => {
   node = await startTrialNode(network, folder.path);
-  await output(first.kubectl('create role balancer --verb=get --resource=endpointslices --resource-name=kubernetes'));
-  await output(first.kubectl('create rolebinding balancer --role=balancer --user=balancer'));
+  await reader.follow('operating/one-address.md#Learning new masters');
   await issueNodeKubeconfigs();
-  const flags = [`--servers=${first.url}`, `--kubeconfig=${file('balancer')}`];
+  const flags = [`--servers=${first.url}`, `--kubeconfig=${join(first.home, 'balancer.kubeconfig')}`];
   const balancer = node.start(process.execPath, [KEELSON, 'balance', ...flags]);
   for (const { url } of machines)
     await balancer.waitFor(new RegExp(`${url}","msg":"API server is ready`), WAIT.timeoutMs);
 
-  const command = (await output(second.keelson('token', 'create', '--node', `--server=${BALANCER}`))).trim();
+  const command = (await reader.follow('operating/nodes.md#Joining a node', { on: second })).split('\n')[0] ?? '';
   nodeToken = /^kubeadm join .* --token (\S+)/.exec(command)?.[1] ?? '';
   // That check needs the kernel's configuration file, which not every machine has.
   const joined = await node.shell(`${command} --ignore-preflight-errors=SystemVerification`);
@@ -227,12 +250,13 @@ test('each master is killed and replaced under load, and nothing is lost', async
     await output(helper.keelson('cluster', 'remove', victim.name));
     await victim.start([...args, ...AUDITED]);
   }
+  assert.equal(new Set(machines.map(({ name }) => name)).size, 3, 'the new masters have one host name');
   await load.continues();
   for (const machine of machines) await load.assertStoredOn(machine);
 });
 
 test('rotated certificates are used without a restart', async () => {
-  await output(first.keelson('certs', 'rotate'));
+  await reader.follow('operating/certificates.md#Renewing certificates');
   const issued = (await readFile(pki('apiserver.crt'), 'utf8')).trim();
   const connect = ['s_client', '-connect', `${first.host.address}:6443`];
   await until('the new certificate', async () =>
@@ -245,7 +269,7 @@ test('the CAs and the service-account key are rotated under load, and the Pods k
   await cp(join(third.dataDir, 'kubeconfig'), kubeconfig);
   const newToken = async (): Promise<string> => (await output(first.kubectl('create token default'))).trim();
   const oldToken = await newToken();
-  await output(second.keelson('certs', 'rotate', '--ca'));
+  await reader.follow(ROTATION, { on: second, only: /^(?!.*--finish)/ });
   assert.doesNotMatch(await output(first.keelson('token', 'list')), /master/);
   await output(first.keelson('token', 'create', '--node', `--server=${BALANCER}`));
   await load.continues();
@@ -255,16 +279,12 @@ test('the CAs and the service-account key are rotated under load, and the Pods k
   await addPod(first);
 
   await issueNodeKubeconfigs();
-  const identity = ['--user=system:node:node1', '--group=system:nodes', `--server=${BALANCER}`];
-  await output(node.shell('cat > /etc/kubernetes/pki/ca.crt', await readFile(pki('ca.crt'), 'utf8')));
-  const renew = `cd /etc/kubernetes; cat > bootstrap-kubelet.conf; rm kubelet.conf /var/lib/kubelet/pki/kubelet-client-*
-    kill $(cat /run/kubelet.pid /run/kube-proxy.pid)`;
-  await output(node.shell(renew, await output(first.keelson('kubeconfig', ...identity))));
+  await renewKubelet();
   const renewed = 'test -s /var/lib/kubelet/pki/kubelet-client-current.pem';
   await until("the kubelet's new certificate", async () => (await node.shell(renewed)).code === 0);
   await load.startWith(first);
 
-  await output(third.keelson('certs', 'rotate', '--ca', '--finish'));
+  await reader.follow(ROTATION, { on: third, only: /--finish/ });
   assert.doesNotMatch(await output(first.keelson('token', 'list')), /master|node/);
   const rejected = await first.kubectl('get namespaces --insecure-skip-tls-verify', { kubeconfig });
   assert.match(rejected.stderr, /logged in|credentials/);
