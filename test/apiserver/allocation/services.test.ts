@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { JsonObject } from '../../../apiserver/scheme/json.ts';
+import { soon } from '../../kit/process.ts';
 import { MemoryKv } from '../kit/memory-kv.ts';
 import { startWholeServer, type WholeServer } from '../kit/server.ts';
 
@@ -12,6 +13,25 @@ const serviceOf = (name: string, spec: JsonObject): JsonObject => ({
   kind: 'Service',
   metadata: { name },
   spec: { ports: [{ port: 80 }], ...spec },
+});
+
+it('a Service that is created before the first ServiceCIDR gets an address from the range of the flags', async (t) => {
+  const kv = new MemoryKv();
+  const txn = kv.txn.bind(kv);
+  let release = (): void => undefined;
+  const released = new Promise<void>((resolve) => (release = resolve));
+  kv.txn = async (request) => {
+    if (request.compare.some(({ key }) => key.includes('/servicecidrs/'))) await released;
+    return txn(request);
+  };
+  const { send, close } = await startWholeServer({ kv, ranges: '10.7.0.0/24', waitsUntilReady: false });
+  t.after(() => release());
+  t.after(close);
+  await soon('the namespace', async () => assert.equal((await send('GET', '/api/v1/namespaces/default')).code, 200));
+  const { code, body } = await send('POST', SERVICES, serviceOf('early', {}));
+  assert.equal(code, 201, body.message);
+  assert.match(body.spec.clusterIP, /^10\.7\.0\.\d+$/);
+  assert.deepEqual((await send('GET', '/apis/networking.k8s.io/v1/servicecidrs')).body.items, []);
 });
 
 describe('addresses and ports of Services, allocated by two API servers on one store', () => {

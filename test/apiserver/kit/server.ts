@@ -67,7 +67,7 @@ export async function startWholeServer(
       | 'authorizationModes'
       | 'tuning'
     > & { readonly simulatedNodes: number }
-  > & { readonly ranges?: string } = {},
+  > & { readonly ranges?: string; readonly waitsUntilReady?: boolean } = {},
 ): Promise<WholeServer> {
   const now = Date.now();
   const ca = createCa('test', now);
@@ -127,7 +127,7 @@ export async function startWholeServer(
     hasOwnMember: wanted.hasOwnMember ?? false,
     storeClock: wanted.storeClock ?? machineClock,
   });
-  await server.ready;
+  if (wanted.waitsUntilReady !== false) await server.ready;
   const agent = new Agent({
     ca: ca.certificatePem,
     key: client.keyPem,
