@@ -264,7 +264,9 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
       async () => {
         const { body } = await page.get<ObjectTree>('/api/objects', { namespace: 'default' });
         const found = body.roots.find(({ kind, name }) => kind === 'Deployment' && name === 'web');
-        return found?.columns.some(({ value }) => value === '2/2') ? found : undefined;
+        // Each kind is listed at another moment.
+        const isComplete = found?.owned[0]?.owned.length === 2 && found.events.length > 0;
+        return isComplete && found.columns.some(({ value }) => value === '2/2') ? found : undefined;
       },
       { timeoutMs: 30_000 },
     );

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { connect, createServer, type Socket } from 'node:net';
-import { after, test } from 'node:test';
+import { after, mock, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { Prng } from '../../base/prng.ts';
 import { PeerNetwork } from '../../inject/peer-network.ts';
@@ -112,24 +112,33 @@ test('two cuts must both be healed', async () => {
   await untilIs(heard, 'late');
 });
 
+/** Runs `send` while the network's clock stands still, and returns what has arrived when that clock is `ms` further. */
+async function heardAfter(ms: number, send: () => void, heard: () => string): Promise<string> {
+  let nowMs = performance.now();
+  const clock = mock.method(performance, 'now', () => nowMs);
+  send();
+  await pause(50);
+  nowMs += ms;
+  await pause(ms);
+  clock.mock.restore();
+  return heard();
+}
+
 test('delayed bytes come late and in order', async () => {
   const { network, a, heard } = await scene();
   network.impair({ from: ['a'], to: ['b'], delayMs: [150, 200] });
-  const startMs = performance.now();
-  for (const part of ['1', '2', '3']) a.write(part);
+  assert.equal(await heardAfter(149, () => a.write('1'), heard), '');
+  for (const part of ['2', '3']) a.write(part);
   await untilIs(heard, '123');
-  assert.ok(performance.now() - startMs >= 149);
 });
 
 test('lost segments are retransmitted, and later data waits for them', async () => {
   const { network, a, heard } = await scene();
   const heal = network.impair({ from: ['a'], to: ['b'], loss: 0.99 });
-  const startMs = performance.now();
-  a.write('x');
-  await pause(100);
+  assert.equal(await heardAfter(199, () => a.write('x'), heard), '', 'the first wait of TCP');
   heal();
-  await untilIs(heard, 'x');
-  assert.ok(performance.now() - startMs >= 199, 'the first wait of TCP');
+  a.write('y');
+  await untilIs(heard, 'xy');
 });
 
 test('the close of a connection does not cross a cut before it is healed', async () => {

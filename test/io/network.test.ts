@@ -121,9 +121,14 @@ test('the clock advances, its timers fire and can be cancelled; random values di
   const cancel = nodeClock.after(5, () => assert.fail('was cancelled'));
   cancel();
   nodeClock.after(2 ** 40, () => assert.fail('far away'))();
-  await new Promise<void>((resolve) => nodeClock.after(20, resolve));
-  assert.ok(nodeClock.nowMs() - start >= 19);
-  assert.ok(Math.abs(nodeClock.wallMs() - Date.now()) < 1000);
+  const fired: number[] = [];
+  await Promise.all(
+    [500, 20].map((ms) => new Promise((resolve) => nodeClock.after(ms, () => resolve(fired.push(ms))))),
+  );
+  assert.deepEqual(fired, [20, 500]);
+  assert.ok(nodeClock.nowMs() > start);
+  const [earlier, wallMs, later] = [Date.now(), nodeClock.wallMs(), Date.now()];
+  assert.ok(earlier <= wallMs && wallMs <= later);
   assert.equal(nodeRandom.bytes(16).length, 16);
   assert.ok(new Set(Array.from({ length: 1000 }, () => nodeRandom.uint32())).size > 990);
 });

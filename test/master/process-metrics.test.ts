@@ -1,22 +1,20 @@
 import assert from 'node:assert/strict';
+import hooks from 'node:perf_hooks';
 import { test } from 'node:test';
-import { setTimeout as pause } from 'node:timers/promises';
 import { Registry } from 'prom-client';
 import { collectProcessMetrics } from '../../master/process/process-metrics.ts';
 
-test('event loop delays are reported as if sampled every 10 ms', async () => {
+test('event loop delays are reported as if sampled every 10 ms', async (t) => {
+  const delays = Object.assign(hooks.createHistogram(), { enable: () => true });
+  const monitor = t.mock.method(hooks, 'monitorEventLoopDelay', () => delays);
   const registry = new Registry();
   collectProcessMetrics(registry);
-  const secondsOf = (text: string, name: string): number => Number(new RegExp(`^${name} (\\S+)$`, 'm').exec(text)?.[1]);
-  await pause(350);
-  const untilMs = performance.now() + 250;
-  while (performance.now() < untilMs);
-  await pause(120);
+  assert.deepEqual(monitor.mock.calls[0]?.arguments, [{ resolution: 100 }]);
+  for (const ms of [100, 350]) delays.record(ms * 1e6);
   const text = await registry.metrics();
-  const least = secondsOf(text, 'nodejs_eventloop_lag_min_seconds');
-  const greatest = secondsOf(text, 'nodejs_eventloop_lag_max_seconds');
-  assert.ok(least >= 0 && least < 0.09, `${least} s`);
-  assert.ok(greatest > 0.1, `${greatest} s`);
+  const seconds = (which: string): string =>
+    Number(new RegExp(`^nodejs_eventloop_lag_${which}_seconds (\\S+)$`, 'm').exec(text)?.[1]).toFixed(2);
+  assert.deepEqual(['min', 'max'].map(seconds), ['0.01', '0.26']);
 });
 
 test('all servers of a process share its metrics: process observers never stop', () => {

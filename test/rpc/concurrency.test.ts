@@ -82,10 +82,11 @@ eachTransport('locks and elections on three members', {}, (_, transport) => {
   });
 
   test('a holder that died is waited for no longer than its lease', TIMEOUT, async () => {
-    await at(0).call(LockService.Lock, { name: 'dead', lease: await lease(2) });
-    const started = Date.now();
-    await at(1).call(LockService.Lock, { name: 'dead', lease: await lease() });
-    assert.ok(Date.now() - started > 500, 'the lock was still held');
+    const ID = await lease(2);
+    await at(0).call(LockService.Lock, { name: 'dead', lease: ID });
+    const { key } = await at(1).call(LockService.Lock, { name: 'dead', lease: await lease() });
+    assert.deepEqual(await keysUnder('dead/'), [key]);
+    assert.equal((await kv.leaseTimeToLive({ ID, keys: false })).TTL, -1);
   });
 
   test('a waiter that cancels leaves the queue, and those behind it move up', TIMEOUT, async () => {

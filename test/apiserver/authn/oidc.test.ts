@@ -7,6 +7,7 @@ import { configurationErrors } from '../../../apiserver/authn/oidc/config-errors
 import { Issuers } from '../../../apiserver/authn/oidc/issuers.ts';
 import { OidcAuthenticator, SIGNING_ALGORITHMS } from '../../../apiserver/authn/oidc/oidc-authenticator.ts';
 import { ConfigFileError, refuseFieldErrors } from '../../../apiserver/scheme/config-file.ts';
+import { soon } from '../../kit/process.ts';
 import { type Issuer, startIssuer } from '../kit/issuer.ts';
 
 const AUDIENCES = ['https://kubernetes.default.svc'];
@@ -50,7 +51,8 @@ describe('tokens of an issuer', { timeout: 60_000 }, () => {
         onError: (what, error) => void problems.push(`${what}: ${(error as Error).message}`),
       },
     );
-    await Promise.race([made.keys.discovered(), pause(500)]);
+    // The other issuers are broken, so their discovery never ends.
+    if (from === issuer) await made.keys.discovered();
     return made;
   }
   const ask = (of: OidcAuthenticator | Issuers, bearerToken: string, audiences = AUDIENCES) =>
@@ -142,7 +144,6 @@ describe('tokens of an issuer', { timeout: 60_000 }, () => {
 
   it('with claims of odd types or sizes get the verdict of kube-apiserver', async () => {
     const made = await authenticator(`username: { claim: email, prefix: '' }, groups: { claim: groups, prefix: 'g:' }`);
-    await made.keys.discovered();
     const later = Math.floor(Date.now() / 1000) + 3600;
     const rows: readonly (readonly [claim: string, accepted: readonly unknown[], rejected: readonly unknown[]])[] = [
       [
@@ -172,7 +173,6 @@ describe('tokens of an issuer', { timeout: 60_000 }, () => {
 
   it('with an empty key ID are checked against every key', async () => {
     const made = await authenticator(SUB);
-    await made.keys.discovered();
     assert.equal((await ask(made, await issuer.token({}, { kid: '' }))).type, 'user');
   });
 
@@ -212,9 +212,9 @@ describe('tokens of an issuer', { timeout: 60_000 }, () => {
       other.interfere = interfere;
       const reads = issuer.received.length;
       const made = await authenticator(SUB, '', other);
+      await soon('the problem is reported', async () => assert.match(problems.join('\n'), new RegExp(why, 'm')));
       const result = await ask(made, await other.token());
       assert.deepEqual(result, { type: 'rejected', why: 'oidc: authenticator not initialized' });
-      assert.match(problems.at(-1) ?? '', why);
       assert.equal(issuer.received.length, reads);
       await other.close();
     }
