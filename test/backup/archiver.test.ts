@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { cp, rm } from 'node:fs/promises';
-import { type TestContext, test } from 'node:test';
+import { after, type TestContext, test } from 'node:test';
 import { ArchiveError } from '../../backup/archive-error.ts';
 import { chainsOf } from '../../backup/chains.ts';
 import { type ArchiverLimits, CLOCK_LIMITS } from '../../backup/limits.ts';
@@ -15,8 +15,10 @@ import { nodeClock } from '../../io/node/clock.ts';
 import { MemberBackup } from '../../master/archive/archiver.ts';
 import { STATE_HASH_FORMAT } from '../../storage/machine/commands/cluster-format.ts';
 import { putOf } from '../kit/writers.ts';
-import { type RealCluster, runningCluster, until } from '../member/kit.ts';
+import { destroyClusters, type RealCluster, runningCluster, until } from '../member/kit.ts';
 import { archiveOn, keysOf } from './kit.ts';
+
+after(destroyClusters);
 
 const QUICK = { tickMs: 5, segmentMs: 5, retryMs: 5, baseRetryMs: 5, auditMs: 50, blockBytes: 1024 };
 const quiet = (): void => undefined;

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { after, test } from 'node:test';
 import { MIRROR_LIMITS } from '../../backup/limits.ts';
 import { Mirror } from '../../backup/mirror.ts';
 import { compareWithStore } from '../../backup/mirror-compare.ts';
@@ -9,8 +9,10 @@ import { MemoryStore } from '../../backup/stores/memory-store.ts';
 import { Archiver } from '../../backup/write/archiver.ts';
 import { sleep } from '../../io/timers.ts';
 import { putOf } from '../kit/writers.ts';
-import { runningCluster, until } from '../member/kit.ts';
+import { destroyClusters, runningCluster, until } from '../member/kit.ts';
 import { archiveOn, keysOf } from './kit.ts';
+
+after(destroyClusters);
 
 const quiet = (): void => undefined;
 const logger = { info: quiet, warn: quiet, error: quiet };

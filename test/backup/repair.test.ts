@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type TestContext, test } from 'node:test';
+import { after, type TestContext, test } from 'node:test';
 import { Archive } from '../../backup/archive.ts';
 import { newestFiles } from '../../backup/files.ts';
 import { type ArchiveKey, archiveKey } from '../../backup/format/keys.ts';
@@ -14,8 +14,10 @@ import { MemoryStore } from '../../backup/stores/memory-store.ts';
 import { Archiver, type ArchiverOptions } from '../../backup/write/archiver.ts';
 import { nodeRandom } from '../../io/node/random.ts';
 import { putOf } from '../kit/writers.ts';
-import { type RealCluster, runningCluster, until } from '../member/kit.ts';
+import { destroyClusters, type RealCluster, runningCluster, until } from '../member/kit.ts';
 import { archiveOn, keysOf } from './kit.ts';
+
+after(destroyClusters);
 
 const LIMITS = { tickMs: 5, segmentMs: 5, retryMs: 5, baseRetryMs: 5, auditMs: 20, filesMs: 20, pruneMs: 20 };
 const [OLD, NEW] = [archiveKey(Buffer.alloc(32, 1)), archiveKey(Buffer.alloc(32, 2))];

@@ -46,7 +46,7 @@ function run(script: string, args: readonly string[], env: Readonly<Record<strin
 test('the bundles mean the same when they are read as one byte per character', async () => {
   for (const name of BUNDLES) {
     const code = await readFile(join(ROOT, 'dist', 'bundle', `${name}.cjs`), 'latin1');
-    assert.equal(code.match(/.{0,20}[\u0080-\u00ff].{0,20}/)?.[0], undefined, name);
+    assert.equal(code.match(/[\u0080-\u00ff].{0,40}/)?.[0], undefined, name);
   }
 });
 

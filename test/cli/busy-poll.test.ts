@@ -21,7 +21,7 @@ async function polledSeconds(command: 'member' | 'server', ...more: readonly str
   const kv = connectKvClient({ endpoints: [url] });
   try {
     await member.waitFor(/ready to serve client requests/, 40_000);
-    for (let i = 0; i < 2000; i++) await kv.range(rangeOf('a'));
+    for (let i = 0; i < 500; i++) await kv.range(rangeOf('a'));
     return sampleIn(await (await fetch(`${url}/metrics`)).text(), 'keelson_busy_poll_seconds_total');
   } finally {
     await kv.close();

@@ -65,10 +65,13 @@ for (const shell of SHELLS) {
       () => false,
     );
     const skip = isThere ? false : `${shell} is not installed`;
+    let script = '';
+    before(async () => {
+      script = join(folder, `keelson.${shell}`);
+      await writeFile(script, (await run(process.execPath, [MAIN, 'completion', shell])).stdout);
+    });
     for (const [line, offered] of ROWS) {
       it(`keelson ${line.join(' ')}`, { skip }, async () => {
-        const script = join(folder, `keelson.${shell}`);
-        await writeFile(script, (await run(process.execPath, [MAIN, 'completion', shell])).stdout);
         const { code, stdout, stderr } = await run(shell, ASK[shell](script, line), { cwd: folder });
         assert.equal(stderr, '');
         assert.equal(code, 0);

@@ -1,18 +1,15 @@
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import { chmod, mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { connectKvClient } from '../../client/grpc-client.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
-import { Authority, type Identity, pemOf } from '../kit/authority.ts';
+import { Authority, type Identity, NO_OPENSSL, pemOf } from '../kit/authority.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { run, start } from '../kit/process.ts';
 import { putOf, rangeOf } from '../kit/writers.ts';
 
-const skip = spawnSync('openssl', ['version']).status !== 0;
-
-suite('a program called etcd', { skip }, () => {
+suite('a program called etcd', { skip: NO_OPENSSL }, () => {
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   let etcd: string;
   let authority: Authority;

@@ -12,9 +12,11 @@ import { rocksStore } from '../../storage/backend/rocks.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { type RunResult, run } from '../kit/process.ts';
 import { putOf } from '../kit/writers.ts';
-import { RealCluster } from '../member/kit.ts';
+import { destroyClusters, RealCluster } from '../member/kit.ts';
 import { fakeKv, serveFake } from '../rpc/fake-kv.ts';
 import { fileBytes } from '../storage/etcd-file/kit.ts';
+
+after(destroyClusters);
 
 /** `keelson snapshot` as a user types it, without any other program. */
 

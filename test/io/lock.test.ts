@@ -16,7 +16,7 @@ import { lockBySocket } from '../../io/node/lock-socket.ts';
  */
 
 const LOCKER = fileURLToPath(new URL('./locker.js', import.meta.url));
-const TIMEOUT = { timeout: 60_000, skip: process.platform === 'win32' };
+const TIMEOUT = { timeout: 60_000, skip: process.platform === 'win32' && 'needs POSIX signals' };
 const started: ChildProcess[] = [];
 let root: string;
 

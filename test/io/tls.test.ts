@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { connect as connectTcp, type Server, type Socket } from 'node:net';
@@ -14,14 +13,13 @@ import { revokedSerials } from '../../io/node/tls/revocation.ts';
 import { createSecureServer, type RejectedConnection, type SecureServerOptions } from '../../io/node/tls/server.ts';
 import type { TlsSettings } from '../../io/node/tls/settings.ts';
 import { type TlsFact, TlsSource } from '../../io/node/tls/source.ts';
-import { Authority, type Identity, inSeconds, pemOf } from '../kit/authority.ts';
+import { Authority, type Identity, inSeconds, NO_OPENSSL, pemOf } from '../kit/authority.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 import { eventually } from '../kit/process.ts';
 
 const TIMEOUT = { timeout: 20_000 };
-const skip = spawnSync('openssl', ['version']).status !== 0;
 
-suite('which clients TLS accepts', { skip }, () => {
+suite('which clients TLS accepts', { skip: NO_OPENSSL }, () => {
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   let authority: Authority;
   let stranger: Authority;

@@ -1,6 +1,10 @@
+import { spawnSync } from 'node:child_process';
 import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run } from './process.ts';
+
+/** The reason to skip tests that need an `Authority`, or false. */
+export const NO_OPENSSL = spawnSync('openssl', ['version']).status !== 0 && 'openssl is not installed';
 
 /** A certificate and its key, as files. */
 export interface Identity {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { after, test } from 'node:test';
 import { ArchiveError } from '../../backup/archive-error.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { requestBase, serveBases } from '../../master/proof/bases.ts';
@@ -7,7 +7,9 @@ import { PROOF_TIMES } from '../../master/proof/limits.ts';
 import { type OwnBackup, Prover } from '../../master/proof/prover.ts';
 import { readBackupRecord, type Verdict } from '../../master/proof/records.ts';
 import { judgeDrill } from '../../master/proof/verdict.ts';
-import { runningCluster, until } from '../member/kit.ts';
+import { destroyClusters, runningCluster, until } from '../member/kit.ts';
+
+after(destroyClusters);
 
 const HOUR_MS = 3_600_000;
 const PASS: Verdict = { ok: true, revision: 5, objects: 1 };

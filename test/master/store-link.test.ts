@@ -1,13 +1,15 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
-import { test } from 'node:test';
+import { after, test } from 'node:test';
 import { connectStore } from '../../master/store-link/client.ts';
 import { LINK_LIMITS } from '../../master/store-link/limits.ts';
 import { serveStore } from '../../master/store-link/server.ts';
 import { EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST, EMPTY_WATCH_CREATE_REQUEST } from '../../proto/gen/etcd.ts';
 import { kvClientSuite } from '../client/suite.ts';
-import { RealCluster } from '../member/kit.ts';
+import { destroyClusters, RealCluster } from '../member/kit.ts';
+
+after(destroyClusters);
 
 const TIMEOUT = { timeout: 60_000 };
 

@@ -11,7 +11,9 @@ import {
   type TxnRequest,
 } from '../../proto/gen/etcd.ts';
 import { CHEAP_AUTH, comesTo, guard, login, watchComesTo } from './auth-kit.ts';
-import { RealCluster } from './kit.ts';
+import { destroyClusters, RealCluster } from './kit.ts';
+
+after(destroyClusters);
 
 /**
  * The permissions of each operation, one per line; each operation is tried without a user, as bob (no role), as alice

@@ -2,13 +2,15 @@ import assert from 'node:assert/strict';
 import { createSecretKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { after, test } from 'node:test';
 import { SignJWT } from 'jose';
 import type { CallOptions } from '../../client/kv-client.ts';
 import type { MemberAuthConfig } from '../../member/config.ts';
 import { EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';
 import { CHEAP_AUTH, comesTo, guard, login, PASSWORDS } from './auth-kit.ts';
-import { RealCluster, until } from './kit.ts';
+import { destroyClusters, RealCluster, until } from './kit.ts';
+
+after(destroyClusters);
 
 const TIMEOUT = { timeout: 30_000 };
 const a1 = { ...EMPTY_RANGE_REQUEST, key: 'a1' };

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { after, test } from 'node:test';
 import { utf8Bytes, utf8Text } from '../../base/bytes.ts';
 import { ClientActivity } from '../../member/clients/client-activity.ts';
 import type { MemberConfig } from '../../member/config.ts';
@@ -11,7 +11,9 @@ import {
   EMPTY_WATCH_CREATE_REQUEST,
 } from '../../proto/gen/etcd.ts';
 import type { ProgressStatus } from '../../raft/types.ts';
-import { type RealCluster, runningCluster, until } from './kit.ts';
+import { destroyClusters, type RealCluster, runningCluster, until } from './kit.ts';
+
+after(destroyClusters);
 
 const TIMEOUT = { timeout: 40_000 };
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { after, test } from 'node:test';
 import { utf8Bytes, utf8Text } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
 import { DiskError, type DiskFile } from '../../io/interfaces.ts';
@@ -17,7 +17,9 @@ import {
   EMPTY_WATCH_CREATE_REQUEST,
 } from '../../proto/gen/etcd.ts';
 import { healthReason } from '../../rpc/health-checks.ts';
-import { freePort, RealCluster, realIo, runningCluster, until } from './kit.ts';
+import { destroyClusters, freePort, RealCluster, realIo, runningCluster, until } from './kit.ts';
+
+after(destroyClusters);
 
 const TIMEOUT = { timeout: 40_000 };
 async function put(cluster: RealCluster, name: string, key: string, value: string): Promise<number> {

@@ -9,7 +9,9 @@ import { kindOfDirectory, takeDirectories } from '../../member/start/data-direct
 import { rejoinId, setDirectoryAside } from '../../member/start/rejoin.ts';
 import { putOf, rangeOf } from '../kit/writers.ts';
 import { temporaryDirectory } from '../storage/etcd-file/kit.ts';
-import { RealCluster, realIo } from './kit.ts';
+import { destroyClusters, RealCluster, realIo } from './kit.ts';
+
+after(destroyClusters);
 
 /** A member that finds an incomplete or foreign data directory reports it and leaves it unchanged. */
 

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { after, test } from 'node:test';
 import { EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';
-import { RealCluster, until } from './kit.ts';
+import { destroyClusters, RealCluster, until } from './kit.ts';
+
+after(destroyClusters);
 
 const TIMEOUT = { timeout: 60_000 };
 /** Formats of earlier versions, and the forms of their backends. */

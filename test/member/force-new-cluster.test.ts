@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { after, test } from 'node:test';
 import { startMember } from '../../member/member.ts';
 import { putOf, rangeOf } from '../kit/writers.ts';
-import { RealCluster, realIo, until } from './kit.ts';
+import { destroyClusters, RealCluster, realIo, until } from './kit.ts';
+
+after(destroyClusters);
 
 test('a member of a lost cluster continues alone with all acknowledged writes', { timeout: 60_000 }, async () => {
   const cluster = await RealCluster.create(3);

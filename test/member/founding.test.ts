@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { readdir, rename, rm } from 'node:fs/promises';
-import { test } from 'node:test';
+import { after, test } from 'node:test';
 import { missingText } from '../../member/start/forgotten.ts';
 import { EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';
-import { freePort, RealCluster, until } from './kit.ts';
+import { destroyClusters, freePort, RealCluster, until } from './kit.ts';
+
+after(destroyClusters);
 
 const TIMEOUT = { timeout: 60_000 };
 

@@ -1,7 +1,6 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after } from 'node:test';
 import type { AuthClient } from '../../client/auth-client.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import type { Disk } from '../../io/interfaces.ts';
@@ -37,9 +36,11 @@ export function realIo(facts: MemberFact[] = []): MemberIo {
   };
 }
 
-/** All clusters are removed after the last test of the file. */
 const created: RealCluster[] = [];
-after(() => Promise.all(created.map((cluster) => cluster.destroy())));
+
+/** Removes all clusters. Every file that creates one passes this to `after`. */
+export const destroyClusters = (): Promise<unknown> =>
+  Promise.all(created.splice(0).map((cluster) => cluster.destroy()));
 
 /** Members in this process, on real files and real sockets, with short elections. */
 export class RealCluster {

@@ -1,5 +1,7 @@
 import { kvClientSuite } from '../client/suite.ts';
-import { RealCluster } from './kit.ts';
+import { destroyClusters, RealCluster } from './kit.ts';
+
+after(destroyClusters);
 
 kvClientSuite('local client of a single member', async () => {
   const cluster = await RealCluster.create(1);

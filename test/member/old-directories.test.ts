@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { test } from 'node:test';
+import { after, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { brotliDecompressSync } from 'node:zlib';
 import { utf8Bytes } from '../../base/bytes.ts';
 import { EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';
-import { RealCluster } from './kit.ts';
+import { destroyClusters, RealCluster } from './kit.ts';
+
+after(destroyClusters);
 
 /** Data directories as earlier builds wrote them; tools/old-directories.mjs makes them. */
 const DIRECTORIES = fileURLToPath(new URL('../../../test/member/directories/', import.meta.url));

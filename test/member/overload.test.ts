@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { after, test } from 'node:test';
 import { utf8Bytes } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
 import type { KvClient } from '../../client/kv-client.ts';
@@ -8,7 +8,9 @@ import type { MemberConfig } from '../../member/config.ts';
 import { EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';
 import type { Backend, BackendStore, KeyOrder } from '../../storage/backend/backend.ts';
 import { rocksStore } from '../../storage/backend/rocks.ts';
-import { RealCluster, until } from './kit.ts';
+import { destroyClusters, RealCluster, until } from './kit.ts';
+
+after(destroyClusters);
 
 const TIMEOUT = { timeout: 60_000 };
 const MIB = 1024 * 1024;

@@ -1,20 +1,19 @@
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { suite, test } from 'node:test';
+import { after, suite, test } from 'node:test';
 import { createNodeNetwork } from '../../io/node/network.ts';
 import type { RejectedConnection } from '../../io/node/tls/server.ts';
 import { TlsSource } from '../../io/node/tls/source.ts';
 import { startMember } from '../../member/member.ts';
-import { Authority, type Identity } from '../kit/authority.ts';
+import { Authority, type Identity, NO_OPENSSL } from '../kit/authority.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 import { putOf, rangeOf } from '../kit/writers.ts';
-import { RealCluster, realIo, until } from './kit.ts';
+import { destroyClusters, RealCluster, realIo, until } from './kit.ts';
 
-const skip = spawnSync('openssl', ['version']).status !== 0;
+after(destroyClusters);
 
-suite('members with TLS', { skip }, () => {
+suite('members with TLS', { skip: NO_OPENSSL }, () => {
   test('keep running while every certificate and the CA are replaced; a non-member is rejected', {
     timeout: 90_000,
   }, async () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
-import { test } from 'node:test';
+import { after, test } from 'node:test';
 import type { Index, MemberId, Term } from '../../base/brand.ts';
 import { utf8Bytes } from '../../base/bytes.ts';
 import { Prng } from '../../base/prng.ts';
@@ -11,7 +11,9 @@ import { nextAddress } from '../../member/peers/peers.ts';
 import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
 import { decodePeerFrame, encodePeerFrame, type PeerFrame } from '../../proto/gen/peer.ts';
 import type { Entry, Message } from '../../raft/types.ts';
-import { freePort, RealCluster, until } from './kit.ts';
+import { destroyClusters, freePort, RealCluster, until } from './kit.ts';
+
+after(destroyClusters);
 
 test('frames round-trip, however the stream is split', () => {
   const prng = new Prng(1);

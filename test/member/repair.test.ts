@@ -1,13 +1,15 @@
 import assert from 'node:assert/strict';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type TestContext, test } from 'node:test';
+import { after, type TestContext, test } from 'node:test';
 import { utf8Bytes } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
 import type { MemberConfig } from '../../member/config.ts';
 import { AlarmType, EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';
 import type { StateHash } from '../../storage/machine/state-hash.ts';
-import { RealCluster, until } from './kit.ts';
+import { destroyClusters, RealCluster, until } from './kit.ts';
+
+after(destroyClusters);
 
 const TIMEOUT = { timeout: 60_000 };
 const LIMITS = { stateHashMs: 100, compactEveryEntries: 50, catchUpEntries: 10 };

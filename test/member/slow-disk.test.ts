@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { after, test } from 'node:test';
 import type { Disk, DiskFile } from '../../io/interfaces.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
-import { RealCluster, until } from './kit.ts';
+import { destroyClusters, RealCluster, until } from './kit.ts';
+
+after(destroyClusters);
 
 const TIMEOUT = { timeout: 60_000 };
 

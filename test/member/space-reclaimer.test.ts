@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { after, test } from 'node:test';
 import { DiskError } from '../../io/interfaces.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import { MEMBER_LIMITS } from '../../member/limits.ts';
@@ -11,7 +11,9 @@ import { EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts'
 import type { BackendRange, BackendStore } from '../../storage/backend/backend.ts';
 import { rocksStore } from '../../storage/backend/rocks.ts';
 import { encodeRevisionKey } from '../../storage/mvcc/revision-key.ts';
-import { RealCluster, realIo, until } from './kit.ts';
+import { destroyClusters, RealCluster, realIo, until } from './kit.ts';
+
+after(destroyClusters);
 
 const MIB = 1024 * 1024;
 const ALL_ROWS = { limit: 1e6, maxBytes: 1e9 };

@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { after, test } from 'node:test';
 import { type MemberId, NO_MEMBER } from '../../base/brand.ts';
 import { SimClock } from '../../chaos/sim/clock.ts';
 import { MEMBER_LIMITS } from '../../member/limits.ts';
 import { StartElection } from '../../member/start/start-election.ts';
 import type { RaftStatus } from '../../raft/types.ts';
-import { RealCluster } from './kit.ts';
+import { destroyClusters, RealCluster } from './kit.ts';
+
+after(destroyClusters);
 
 const id = (n: number): MemberId => BigInt(n) as MemberId;
 

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { connect } from 'node:http2';
 import { request as httpsRequest } from 'node:https';
@@ -26,11 +25,13 @@ import {
 import type { Method } from '../../proto/method.ts';
 import type { TransportName } from '../../rpc/connection-options.ts';
 import { type EtcdServer, type EtcdServerOptions, serveEtcd } from '../../rpc/server.ts';
-import { Authority, pemOf } from '../kit/authority.ts';
+import { Authority, NO_OPENSSL, pemOf } from '../kit/authority.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 import { CHEAP_AUTH, guard, login, PASSWORDS, watchComesTo } from '../member/auth-kit.ts';
-import { RealCluster } from '../member/kit.ts';
+import { destroyClusters, RealCluster } from '../member/kit.ts';
 import { framed, RawGrpc, type RawResult, resultOf } from './raw-grpc.ts';
+
+after(destroyClusters);
 
 const TIMEOUT = { timeout: 20_000 };
 const NAMELESS = 'etcdserver: user name is empty';
@@ -226,7 +227,7 @@ test('health checks require no authentication, but the JSON gateway does', TIMEO
   assert.equal((await post('/v3/kv/range', range, { Authorization: String(json['token']) })).json['count'], '1');
 });
 
-suite('certificates', { skip: spawnSync('openssl', ['version']).status !== 0 }, () => {
+suite('certificates', { skip: NO_OPENSSL }, () => {
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   let identity: { readonly cert: Buffer; readonly key: Buffer };
   let ca: Buffer;

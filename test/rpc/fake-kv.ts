@@ -77,7 +77,7 @@ export async function serveFake(kv: KvClient, member?: MemberView, transport?: T
 /** A suite that every transport must pass; `serveFake` serves with the transport that is being tested. */
 export function eachTransport(
   name: string,
-  options: { readonly skip?: boolean },
+  options: { readonly skip?: string | false },
   body: (serveFake: (kv: KvClient, member?: MemberView) => Promise<FakeServer>, transport: TransportName) => void,
 ): void {
   for (const transport of TRANSPORT_NAMES) {

@@ -13,8 +13,10 @@ import {
   SortTarget,
 } from '../../proto/gen/etcd.ts';
 import { TRANSPORT_NAMES } from '../../rpc/connection-options.ts';
-import { RealCluster } from '../member/kit.ts';
+import { destroyClusters, RealCluster } from '../member/kit.ts';
 import { type FakeServer, serveFake } from './fake-kv.ts';
+
+after(destroyClusters);
 
 const TIMEOUT = { timeout: 30_000 };
 const KEYS = 300;

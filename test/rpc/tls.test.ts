@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { get } from 'node:https';
@@ -12,14 +11,13 @@ import type { TlsSettings } from '../../io/node/tls/settings.ts';
 import { TlsSource } from '../../io/node/tls/source.ts';
 import { EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';
 import { type EtcdServer, serveEtcd } from '../../rpc/server.ts';
-import { Authority, pemOf } from '../kit/authority.ts';
+import { Authority, NO_OPENSSL, pemOf } from '../kit/authority.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 import { eachTransport, fakeKv } from './fake-kv.ts';
 
 const TIMEOUT = { timeout: 20_000 };
-const skip = spawnSync('openssl', ['version']).status !== 0;
 
-eachTransport('TLS on the client port', { skip }, (_, transport) => {
+eachTransport('TLS on the client port', { skip: NO_OPENSSL }, (_, transport) => {
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   let identity: { readonly cert: Buffer; readonly key: Buffer };
   let ca: Buffer;

@@ -44,7 +44,7 @@ eachTransport('many watchers on a member', {}, (_, transport) => {
 
   test('unread streams use bounded memory, and lose no events', {
     ...TIMEOUT,
-    skip: process.platform !== 'linux',
+    skip: process.platform !== 'linux' && 'needs /proc',
   }, async (t) => {
     const late = await watching(connect(), 20);
     const unread = await Promise.all(Array.from({ length: 4 }, () => watching(connect(), 250)));

@@ -2,10 +2,12 @@ import assert from 'node:assert/strict';
 import { after, before, suite, test } from 'node:test';
 import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
 import { authorizationOf } from '../../rpc/websocket/handshake.ts';
-import { RealCluster } from '../member/kit.ts';
+import { destroyClusters, RealCluster } from '../member/kit.ts';
 import { type FakeServer, serveFake } from './fake-kv.ts';
 import { exchange } from './raw-http.ts';
 import { clientFrame, type WebSocketAnswer, type WebSocketScript, webSocket } from './raw-websocket.ts';
+
+after(destroyClusters);
 
 const TIMEOUT = { timeout: 30_000 };
 const create = (startRevision: number): string =>

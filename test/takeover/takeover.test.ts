@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { after, test } from 'node:test';
 import { Cancellation } from '../../base/cancel.ts';
 import { runSeed } from '../../chaos/sim/run-seed.ts';
 import type { GrpcClient } from '../../client/grpc-client.ts';
@@ -12,7 +12,9 @@ import { AlarmType, EMPTY_DELETE_RANGE_REQUEST, EMPTY_PUT_REQUEST, EMPTY_RANGE_R
 import { followEtcd } from '../../takeover/follow.ts';
 import { serveRequest } from '../../takeover/requests.ts';
 import { seedFounder } from '../../takeover/seed.ts';
-import { RealCluster, realIo, runningCluster, until } from '../member/kit.ts';
+import { destroyClusters, RealCluster, realIo, runningCluster, until } from '../member/kit.ts';
+
+after(destroyClusters);
 
 const { FOLLOWING, SWITCHING, SWITCHED, FAILED } = TakeoverPhase;
 const quiet = (): void => undefined;

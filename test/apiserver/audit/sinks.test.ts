@@ -81,7 +81,7 @@ describe('the file of the audit log', { timeout: 30_000 }, () => {
     assert.deepEqual(failures, []);
   });
 
-  it('is not rotated when it is a device', { skip: !existsSync('/dev/null') }, async () => {
+  it('is not rotated when it is a device', { skip: !existsSync('/dev/null') && 'needs /dev/null' }, async () => {
     // Use a symlink, so that a mistaken rotation renames only the link.
     await symlink('/dev/null', join(folder, 'device.log'));
     const file = await open('device.log', { maxBytes: 10 });
@@ -93,7 +93,7 @@ describe('the file of the audit log', { timeout: 30_000 }, () => {
   });
 
   it('allows or fails requests when the disk is full, depending on the mode', {
-    skip: !existsSync('/dev/full'),
+    skip: !existsSync('/dev/full') && 'needs /dev/full',
   }, async () => {
     const lost: unknown[] = [];
     const file = await LogFile.open(

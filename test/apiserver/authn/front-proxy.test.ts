@@ -1,15 +1,14 @@
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { request } from 'node:https';
 import { after, before, describe, it } from 'node:test';
 import { clientChains } from '../../../apiserver/pki/client-chain.ts';
-import { Authority, type IssueOptions, pemOf } from '../../kit/authority.ts';
+import { Authority, type IssueOptions, NO_OPENSSL, pemOf } from '../../kit/authority.ts';
 import { temporaryFolder } from '../../kit/cluster.ts';
 import { startWholeServer, type WholeServer } from '../kit/server.ts';
 
-describe("a front proxy's certificate", { skip: spawnSync('openssl', ['version']).status !== 0 }, () => {
+describe("a front proxy's certificate", { skip: NO_OPENSSL }, () => {
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   let issuers: Readonly<Record<'root' | 'intermediate' | 'stranger', Authority>>;
   let server: WholeServer;

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { connect } from 'node:http2';
@@ -10,12 +9,10 @@ import { bytesReply } from '../../../apiserver/handlers/reply.ts';
 import { type ApiServer, serveApi } from '../../../apiserver/http/serve.ts';
 import type { ServingTls } from '../../../apiserver/http/serving-tls.ts';
 import { nodeClock } from '../../../io/node/clock.ts';
-import { Authority, type Identity, inSeconds, pemOf } from '../../kit/authority.ts';
+import { Authority, type Identity, inSeconds, NO_OPENSSL, pemOf } from '../../kit/authority.ts';
 import { temporaryFolder } from '../../kit/cluster.ts';
 
-const skip = spawnSync('openssl', ['version']).status !== 0;
-
-describe('client certificates of an API server', { skip, timeout: 30_000 }, () => {
+describe('client certificates of an API server', { skip: NO_OPENSSL, timeout: 30_000 }, () => {
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   let authority: Authority;
   let tls: ServingTls;

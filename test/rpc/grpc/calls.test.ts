@@ -217,38 +217,34 @@ eachTransport('gRPC: calls as grpc-go answers them', {}, (serveFake, transport) 
 
   // From Node 24 on, a closing node:http2 session, on which grpc-js is built, reports that it has accepted no stream
   // (GOAWAY with stream 0), so clients abandon calls that it still answers.
-  test('closing lets calls in flight finish, and accepts no new ones', {
-    ...TIMEOUT,
-    skip: transport !== 'own' && Number.parseInt(process.versions.node, 10) >= 24,
-  }, async () => {
-    const fake = await serveFake(
-      fakeKv({ range: () => new Promise((resolve) => setTimeout(resolve, 300, EMPTY_RANGE_RESPONSE)) }),
-    );
-    const raw = new RawGrpc(fake.url);
-    const underway = raw.call(RANGE, framed(range));
-    await new Promise((resolve) => setTimeout(resolve, 100));
-    const goAway = new Promise((resolve) => raw.session.once('goaway', resolve));
-    const closed = fake.server.close();
-    await goAway;
-    assert.equal((await underway).code, GrpcCode.OK);
-    await closed;
-    raw.close();
-  });
+  if (transport === 'own' || Number.parseInt(process.versions.node, 10) < 24)
+    test('closing lets calls in flight finish, and accepts no new ones', TIMEOUT, async () => {
+      const fake = await serveFake(
+        fakeKv({ range: () => new Promise((resolve) => setTimeout(resolve, 300, EMPTY_RANGE_RESPONSE)) }),
+      );
+      const raw = new RawGrpc(fake.url);
+      const underway = raw.call(RANGE, framed(range));
+      await new Promise((resolve) => setTimeout(resolve, 100));
+      const goAway = new Promise((resolve) => raw.session.once('goaway', resolve));
+      const closed = fake.server.close();
+      await goAway;
+      assert.equal((await underway).code, GrpcCode.OK);
+      await closed;
+      raw.close();
+    });
 
   // grpc-js sends nothing before the client has half-closed.
-  test('the server ends a stream that the client has not closed', {
-    ...TIMEOUT,
-    skip: transport !== 'own',
-  }, async (t) => {
-    const fake = await serveFake(fakeKv());
-    const raw = new RawGrpc(fake.url);
-    t.after(() => fake.server.close());
-    t.after(() => raw.close());
-    const stream = raw.open(WATCH);
-    stream.write(framed(new Uint8Array()));
-    const result = await resultOf(stream);
-    assert.deepEqual([result.code, result.text], [GrpcCode.UNAVAILABLE, 'etcdserver: no leader']);
-  });
+  if (transport === 'own')
+    test('the server ends a stream that the client has not closed', TIMEOUT, async (t) => {
+      const fake = await serveFake(fakeKv());
+      const raw = new RawGrpc(fake.url);
+      t.after(() => fake.server.close());
+      t.after(() => raw.close());
+      const stream = raw.open(WATCH);
+      stream.write(framed(new Uint8Array()));
+      const result = await resultOf(stream);
+      assert.deepEqual([result.code, result.text], [GrpcCode.UNAVAILABLE, 'etcdserver: no leader']);
+    });
 
   test('an idle client is not disconnected, and one that vanishes is cleaned up', TIMEOUT, async (t) => {
     const fake = await serveFake(fakeKv());

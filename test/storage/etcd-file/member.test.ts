@@ -15,8 +15,10 @@ import type { HashKVResponse } from '../../../proto/gen/etcd.ts';
 import { ETCD_FILE_LIMITS } from '../../../storage/etcd-file/limits.ts';
 import { etcdFileStatus } from '../../../storage/etcd-file/status.ts';
 import { putOf, rangeOf } from '../../kit/writers.ts';
-import { RealCluster, realIo, until } from '../../member/kit.ts';
+import { destroyClusters, RealCluster, realIo, until } from '../../member/kit.ts';
 import { hashOfFile, memoryFile, temporaryDirectory } from './kit.ts';
+
+after(destroyClusters);
 
 /** A member with a history, its snapshot, and the result of restoring it. */
 
