@@ -16,6 +16,7 @@ import {
   encodeRangeRequest,
 } from '../../../proto/gen/etcd.ts';
 import { callFields, FrameClient, headers } from '../../http2/frames.ts';
+import { eventually } from '../../kit/process.ts';
 import { eachTransport, fakeKv } from '../fake-kv.ts';
 import { framed, RawGrpc, resultOf } from '../raw-grpc.ts';
 
@@ -219,15 +220,17 @@ eachTransport('gRPC: calls as grpc-go answers them', {}, (serveFake, transport) 
   // (GOAWAY with stream 0), so clients abandon calls that it still answers.
   if (transport === 'own' || Number.parseInt(process.versions.node, 10) < 24)
     test('closing lets calls in flight finish, and accepts no new ones', TIMEOUT, async () => {
+      let respond: (() => void) | undefined;
       const fake = await serveFake(
-        fakeKv({ range: () => new Promise((resolve) => setTimeout(resolve, 300, EMPTY_RANGE_RESPONSE)) }),
+        fakeKv({ range: () => new Promise((resolve) => (respond = () => resolve(EMPTY_RANGE_RESPONSE))) }),
       );
       const raw = new RawGrpc(fake.url);
       const underway = raw.call(RANGE, framed(range));
-      await new Promise((resolve) => setTimeout(resolve, 100));
+      const finish = await eventually('the call arrives', () => respond, { timeoutMs: 20_000 });
       const goAway = new Promise((resolve) => raw.session.once('goaway', resolve));
       const closed = fake.server.close();
       await goAway;
+      finish();
       assert.equal((await underway).code, GrpcCode.OK);
       await closed;
       raw.close();
