@@ -1,3 +1,4 @@
+import { after } from 'node:test';
 import { kvClientSuite } from '../client/suite.ts';
 import { destroyClusters, RealCluster } from './kit.ts';
 
