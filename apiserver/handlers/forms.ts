@@ -3,8 +3,9 @@ import type { CachedObject } from '../cache/types.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import { bytesInVersion, isCachedVersion, objectInVersion } from '../registry/stored-form.ts';
 import { apiVersionOf } from '../scheme/decode.ts';
-import { writeJson } from '../scheme/exact-json.ts';
+import { readJson, writeJson } from '../scheme/exact-json.ts';
 import type { Json, JsonObject, KubeObject } from '../scheme/json.ts';
+import { FROM_STORE, parseWithFieldSets } from '../scheme/shared-field-sets.ts';
 import { bodyStart } from '../store/served-bytes.ts';
 import type { FormCache } from './form-cache.ts';
 import type { OutputForm } from './negotiation.ts';
@@ -184,7 +185,7 @@ export function tableForm(
   const listHead = (meta: ListMeta): string =>
     `${head('Table', apiVersion)}"metadata":${JSON.stringify(meta)},"columnDefinitions":${definitions},"rows":[`;
   const templateOf = (object: CachedObject): RowTemplate =>
-    rowTemplate(definition, objectInVersion(definition, object));
+    rowTemplate(definition, decodeOnce(bytesInVersion(definition, object)));
   const { opening, sliceOf, after } = rowEnding(definition, includeObject, apiVersion);
   const row = (object: CachedObject, template: RowTemplate): Item => {
     const { bytes, start, end } = sliceOf(object);
@@ -214,6 +215,10 @@ export function tableForm(
     },
   };
 }
+
+/** Unlike `CachedObject.object`, it neither freezes nor shares its result, which can therefore be collected young. */
+const decodeOnce = (bytes: Buffer): KubeObject =>
+  parseWithFieldSets(bytes.toString('utf8'), readJson, FROM_STORE) as KubeObject;
 
 /** Returns the end of a table row, from its object on: the text before a slice of that object, and the bytes after it. */
 function rowEnding(
