@@ -82,7 +82,7 @@ function withEncryptionOf(current: ClusterSettings, next: ClusterSettings): Clus
 
 /** Checks that every master can take part, and waits for an earlier change. */
 async function prepare(io: ChangeIo): Promise<Settled> {
-  const { masters, record } = await readState(io.kv);
+  const { masters, record } = await readWhenReported(io);
   for (const { name, clientUrls, report } of masters) {
     if (!(await io.responds(clientUrls)))
       throw createFailure(
@@ -95,6 +95,16 @@ async function prepare(io: ChangeIo): Promise<Settled> {
     throw createFailure('the masters have not agreed on their settings yet; see keelson config diff');
   if (record.changeVersion !== undefined) io.say('waiting for an earlier change');
   return waitUntil(io, () => true);
+}
+
+/** Reads the state. A new master is ready a moment before its first report, so this waits briefly for missing ones. */
+async function readWhenReported({ kv, clock }: ChangeIo): Promise<SettingsState> {
+  const untilMs = clock.nowMs() + SETTINGS_LIMITS.firstReportMs;
+  for (; ; await sleep(clock, MASTER_LIMITS.retryMs)) {
+    const state = await readState(kv);
+    const isComplete = state.record !== undefined && state.masters.every(({ report }) => report !== undefined);
+    if (isComplete || clock.nowMs() >= untilMs) return state;
+  }
 }
 
 function checkOverrides(

@@ -16,6 +16,8 @@ export const SETTINGS_LIMITS = {
   rewriteBatch: 32,
   /** How long a command waits for one master to respond. */
   respondMs: 5_000,
+  /** How long a command waits for the first report of a new master. */
+  firstReportMs: 10_000,
   /** How long a command waits without progress. The masters continue without it. */
   commandMs: 600_000,
 } as const;
