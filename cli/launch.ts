@@ -15,7 +15,18 @@ export async function launch(given: readonly string[], calledAs = 'keelson'): Pr
   // A restore, like a member, passes many buffers through a small heap.
   if (name === 'member-program' || args[0] === 'backup') setCollector();
   const program = openBundle(name, args[0]) ?? (await MODULES[name]());
-  return program.main(args, calledAs);
+  const code = await program.main(args, calledAs);
+  if (calledAs !== 'etcd' && !SERVERS.includes(args[0] ?? '')) await flushOutput();
+  return code;
+}
+
+/** These must be able to stop although the reader of their log hangs. */
+const SERVERS = ['member', 'apiserver', 'server', 'balance', 'up'];
+
+/** Waits until a pipe has taken all output or is closed, because `process.exit` drops the rest. */
+async function flushOutput(): Promise<void> {
+  const { stdout } = process;
+  if (stdout.writableLength > 0) await new Promise((resolve) => stdout.on('error', resolve).write('', resolve));
 }
 
 const MODULES: Readonly<Record<ProgramName, () => Promise<Program>>> = {

@@ -81,3 +81,15 @@ for (const shell of SHELLS) {
     }
   });
 }
+
+it('output that exceeds a pipe reaches a slow reader whole, and a reader may leave early', async () => {
+  const pipeTo = (reader: string) =>
+    run('bash', ['-o', 'pipefail', '-c', `"$@" ${reader}`, '-', process.execPath, MAIN, 'completion', 'fish'], {
+      cwd: folder,
+    });
+  await pipeTo('> whole');
+  for (const reader of ['| (dd bs=1 count=1 2>/dev/null; sleep 0.3; cat) | cmp - whole', '| head -c 1']) {
+    const { code, stderr } = await pipeTo(reader);
+    assert.deepEqual([code, stderr], [0, ''], reader);
+  }
+});
