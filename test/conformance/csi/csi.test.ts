@@ -49,7 +49,9 @@ before(async () => {
   network = await createNetwork(0);
   master = new Machine(network.outside, { folder: folder.path, clients: network.outside });
   await mkdir(master.home);
-  [node] = await Promise.all([startTrialNode(network, folder.path), master.start(['server', '--init'])]);
+  // The bridge has no carrier while the node's port is down, and a master would not find its address then.
+  const init = ['server', '--init', `--advertise-address=${network.outside.address}`];
+  [node] = await Promise.all([startTrialNode(network, folder.path), master.start(init)]);
   // The kubelet reports the volumes in use with its status, by default every ten seconds.
   await output(node.shell('echo "nodeStatusUpdateFrequency: 1s" >> /etc/kubernetes/kubelet.d/trial.conf'));
   const command = (await output(master.keelson('token', 'create', '--node'))).trim();
