@@ -111,7 +111,9 @@ async function assertCanJoin({ paths, record }: Master, kv: KvClient): Promise<v
 export function startMember(master: Master, more: Partial<SettingValues> = {}): Promise<RunningMember> {
   const options = memberOptions(deriveMemberSettings(master.settings, master).with(more));
   logNotices(master.logger, options.notices);
-  const config = { ...options.config, movedPeerHosts: master.record.move?.hosts ?? [] };
+  // No older cluster has a founder's random token, so there is none to listen for.
+  const limits = { ...options.config.limits, ...(more['initial-cluster-token'] && { foundingListenMs: 0 }) };
+  const config = { ...options.config, limits, movedPeerHosts: master.record.move?.hosts ?? [] };
   const { kubeadm, adoption } = master.record;
   const takeover = kubeadm && isOnEtcd(adoption) && { takeover: etcdAccess(kubeadm) };
   return runMember(
