@@ -137,3 +137,15 @@ test('a sole master on an IPv6-only machine has an IPv6 range, and moves', async
   assert.equal(await field(spare, 'service/kubernetes', '.spec.clusterIP'), 'fd00:10:96::1');
   assert.match(await clusterInfo(spare), /server: https:\/\/\[fd00::44\]:6443\n/);
 });
+
+test('a master that starts without a network reports it, and moves when the network is up', async () => {
+  await spare.server?.stop('SIGKILL');
+  await rm(spare.dataDir, { recursive: true });
+  await ip(spare, 'link set eth0 down');
+  assert.match(await spare.start(['server', '--init']), /ready at https:\/\/127.0.0.1:6443/);
+  assert.match(spare.server?.errors() ?? '', /no network interface is up/);
+  await spare.server?.stop();
+  await ip(spare, 'link set eth0 up', 'addr add 192.0.2.4/24 dev eth0');
+  await spare.start(['server', '--init', '--advertise-address=192.0.2.4']);
+  assert.match(await output(spare.keelson('token', 'create', '--node')), /^kubeadm join 192.0.2.4:6443 /);
+});
