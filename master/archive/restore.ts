@@ -7,6 +7,7 @@ import { type Base, pointText } from '../../backup/format/names.ts';
 import { CLOCK_LIMITS } from '../../backup/limits.ts';
 import { type Plan, planRestore } from '../../backup/read/plan.ts';
 import { fromAnyBase, type Restored, raisedRevision, restoreInto } from '../../backup/read/restore.ts';
+import { started } from '../../backup/read/row-state.ts';
 import { findRunningSource } from '../../backup/read/source.ts';
 import type { BackupRestoreSettings } from '../../config/backup-command-options.ts';
 import type { CertDirectory } from '../../config/backup-options.ts';
@@ -38,13 +39,16 @@ export async function restoreReport(archive: Archive, settings: BackupRestoreSet
   );
   const { member, certDir, command } = destinationOf(settings, layoutOf(files));
   if (certDir !== undefined) checkCertificates(files, certDir);
-  if (snapshotFile === undefined) await checkSource(archive, settings);
+  // The check takes seconds. Where it only warns, the restore proceeds meanwhile.
+  const checked = snapshotFile === undefined ? started(checkSource(archive, settings)) : undefined;
+  if (settings.startsMaster === true) await checked;
   for (const warning of plan.warnings) warn(warning);
   const raiseTo = raisedRevision(plan, member.bumpRevision);
   const attempt = (base: Base): Promise<Restored> => {
     const fill: Fill = async (backend) => {
       const options = { archive, backend, raiseTo, dropAuth: member.dropAuth, onProgress: progressOf('Restoring') };
       const restored = await restoreInto(plan, base, options);
+      await checked;
       // Before the data takes effect, so that no server starts on it and creates another CA.
       if (certDir !== undefined) await writeCertificates(files, certDir);
       return restored;
