@@ -1,8 +1,10 @@
 import { writePrivate } from '../apiserver/pki/store.ts';
 import type { KvClient } from '../client/kv-client.ts';
+import { isLoopback } from '../config/member/exposure.ts';
 import { nodeClock } from '../io/node/clock.ts';
 import { forgetAdoption } from './adopt/progress.ts';
 import { auditOwn } from './audit/queue.ts';
+import { givenAddress } from './derived-settings.ts';
 import { familyMismatch } from './ip-families.ts';
 import { prepareForNodes } from './join/node-token.ts';
 import { type PresharedToken, registerToken } from './join/preshared-token.ts';
@@ -22,6 +24,9 @@ export async function completeStart(master: Master, kv: KvClient): Promise<strin
     `The master ${record.name} is ready at ${record.apiUrl}.`,
     `  export KUBECONFIG=${paths.kubeconfig}`,
   ];
+  const hasChosenAddress = record.state === 'founding' && givenAddress(settings) === undefined;
+  if (hasChosenAddress && isLoopback(record.address))
+    paragraphs.push('Only this machine reaches that address. To change it, start again with --advertise-address.');
   // A restored store has the URL that was given to the restore command.
   if (record.state === 'founding' || record.move !== undefined)
     await adoptPeerUrl({ cluster: kv, clock: nodeClock }, record.peerUrl);

@@ -88,12 +88,8 @@ async function planFirstStart(
   const { settings, paths } = command;
   const { urls, token, preshared } = input;
   const given = givenAddress(settings);
-  if (urls.length === 0 || settings.has('restore') || settings.get('init')) {
-    const address = given ?? (await findListedAddress(urls)) ?? defaultAddress(settings);
-    if (given === undefined && isLoopback(address))
-      say(`no network interface is up, so only this machine reaches the master at ${address}; see --advertise-address`);
-    return planFounding(command, address);
-  }
+  if (urls.length === 0 || settings.has('restore') || settings.get('init'))
+    return planFounding(command, given ?? (await findListedAddress(urls)) ?? defaultAddress(settings));
   if (existsSync(paths.store))
     throw new UsageError(
       `--data-dir: ${paths.store} exists already. If you have restored it, start once with --init; a master joins with an empty directory`,

@@ -142,8 +142,10 @@ test('a master that starts without a network reports it, and moves when the netw
   await spare.server?.stop('SIGKILL');
   await rm(spare.dataDir, { recursive: true });
   await ip(spare, 'link set eth0 down');
-  assert.match(await spare.start(['server', '--init']), /ready at https:\/\/127.0.0.1:6443/);
-  assert.match(spare.server?.errors() ?? '', /no network interface is up/);
+  assert.match(
+    await spare.start(['server', '--init']),
+    /ready at https:\/\/127.0.0.1:6443.*Only this machine reaches/s,
+  );
   await spare.server?.stop();
   await ip(spare, 'link set eth0 up', 'addr add 192.0.2.4/24 dev eth0');
   await spare.start(['server', '--init', '--advertise-address=192.0.2.4']);
