@@ -37,10 +37,11 @@ export async function restoreReport(archive: Archive, settings: BackupRestoreSet
   const files = await newestFiles(archive, timeline, ({ message }) =>
     warn(`${message}; using earlier certificates and keys`),
   );
-  const { member, certDir, command } = destinationOf(settings, layoutOf(files));
+  const layout = layoutOf(files);
+  const { member, certDir, command } = destinationOf(settings, layout);
   if (certDir !== undefined) checkCertificates(files, certDir);
   // The check takes seconds. Where it only warns, the restore proceeds meanwhile.
-  const checked = snapshotFile === undefined ? started(checkSource(archive, settings)) : undefined;
+  const checked = snapshotFile === undefined ? started(checkSource(archive, settings, layout)) : undefined;
   if (settings.startsMaster === true) await checked;
   for (const warning of plan.warnings) warn(warning);
   const raiseTo = raisedRevision(plan, member.bumpRevision);
@@ -75,9 +76,13 @@ export async function restoreReport(archive: Archive, settings: BackupRestoreSet
 }
 
 /** Two clusters with the same keys and nodes would work against each other, so a master does not start beside its source. */
-async function checkSource(archive: Archive, { startsMaster = false }: BackupRestoreSettings): Promise<void> {
+async function checkSource(
+  archive: Archive,
+  { startsMaster = false }: BackupRestoreSettings,
+  layout: CertDirectory['layout'] | undefined,
+): Promise<void> {
   const { masterHeartbeatMs, uploadMs, watchMs } = CLOCK_LIMITS;
-  const watch = { clock: nodeClock, quietMs: startsMaster ? masterHeartbeatMs + uploadMs : watchMs };
+  const watch = { clock: nodeClock, quietMs: layout === 'master' ? masterHeartbeatMs + uploadMs : watchMs };
   const running = await whileWaiting('Checking that the source has stopped', findRunningSource(archive, watch));
   if (running === undefined) return;
   const fact = `the cluster that writes timeline ${running} is still running`;
