@@ -145,7 +145,7 @@ export class Locator {
     if (later !== undefined && !this.isSuperseded)
       this.#parts.logger.error(
         { timeline: later.number },
-        'another cluster has started a later timeline in this archive; see keelson backup remove',
+        'another cluster has started a later timeline in this archive; stop this cluster if a restore has replaced it, or else see keelson backup remove',
       );
     this.isSuperseded = later !== undefined;
     return { cluster, timelines, own };

@@ -26,14 +26,31 @@ const problemOf = (kind: ProblemKind, problem: string, remedy: string = PROBLEMS
   remedy,
 });
 
-function* judgeStore({ leader, alarms, unlistedMaster }: Observation): Iterable<Problem> {
+/** The usual remedies would give a replaced cluster its majority back, and both would accept writes. */
+const remedyIfReplaced = ({ members }: Observation): string | undefined =>
+  members.some(({ isDisplaced }) => isDisplaced)
+    ? 'if the cluster was restored, start no old member: stop each, move its data away and join again; otherwise correct the addresses, and start the missing members'
+    : undefined;
+
+function remedyForDown({ error = '' }: MemberStatus, cluster: Observation): string | undefined {
+  if (!/self.signed|unable to verify/i.test(error)) return remedyIfReplaced(cluster);
+  return 'it has another CA; if it lost its data and founded a new cluster, run keelson cluster remove here, move its data away and join again';
+}
+
+function* judgeStore(cluster: Observation): Iterable<Problem> {
+  const { leader, alarms, unlistedMaster } = cluster;
   if (unlistedMaster !== undefined)
     yield problemOf(
       'member-down',
       `${unlistedMaster}, the master of this directory, is not a member of the cluster`,
-      'if it was removed, or the cluster was restored or recovered, move its data away and join again',
+      'if it was removed, or the cluster was restored or recovered, stop it, move its data away and join again',
     );
-  if (leader === null) yield problemOf('no-quorum', 'the reachable members have no leader, so they accept no writes');
+  if (leader === null)
+    yield problemOf(
+      'no-quorum',
+      'the reachable members have no leader, so they accept no writes',
+      remedyIfReplaced(cluster),
+    );
   for (const { member, alarm } of alarms)
     yield problemOf(alarm === 'NOSPACE' ? 'no-space' : 'corrupt', `${member} has the alarm ${alarm}`);
 }
@@ -45,7 +62,8 @@ function* judgeMember(member: MemberStatus, cluster: Observation): Iterable<Prob
   const lag = leader?.followerLag?.[member.id] ?? 0;
   if (member.isLearner) yield problemOf('learner', `${name} is a learner, and does not count toward the quorum`);
   else if (member.isFrozen) yield problemOf('member-frozen', `${name} accepts connections, but does not respond`);
-  else if (role === 'down') yield problemOf('member-down', `${name} is unreachable: ${error}`);
+  else if (role === 'down')
+    yield problemOf('member-down', `${name} is unreachable: ${error}`, remedyForDown(member, cluster));
   else if (leader !== undefined && member.leaderId === null)
     yield problemOf('member-leaderless', `${name} knows no leader`);
   else if (readError !== undefined)
@@ -99,7 +117,7 @@ export function* judgeBackup({
       yield problemOf(
         'backup-failing',
         `${name} shares its archive with another cluster`,
-        'give each cluster its own --backup-url; keelson backup remove deletes the timeline of a copy',
+        'if this master was replaced by a restore or has lost its data, stop it and join again; otherwise give each cluster its own --backup-url; keelson backup remove deletes the timeline of a copy',
       );
     else if (backup?.failing) yield problemOf('backup-failing', `${name} cannot use the archive`);
     else if (backup === undefined && keelsonVersion !== undefined)

@@ -40,11 +40,13 @@ export async function probeMember(target: StoreTarget, member: Member): Promise<
   const [published] = clientUrls;
   if (published === undefined && name === '') return { ...down, error: 'it was added and has not started yet' };
   let error = published ? '' : 'it has not joined the cluster yet, and none of the given endpoints belongs to it';
+  let isDisplaced = false;
   for (const url of published ? clientUrls : connection.endpoints) {
     try {
       const status = await callAt(target, url, (kv) => kv.status({ timeoutMs }));
       if (status.header?.memberId === ID) return { ...down, ...(await measure(target, url, status)) };
       error ||= `another member answers at ${url}`;
+      isDisplaced = published !== undefined;
     } catch (failure) {
       error ||= (failure as Error).message;
     }
@@ -52,6 +54,7 @@ export async function probeMember(target: StoreTarget, member: Member): Promise<
   return {
     ...down,
     error,
+    ...(isDisplaced && { isDisplaced }),
     isFrozen: error === NO_ANSWER && published !== undefined && (await knock(published)) === '',
   };
 }

@@ -63,6 +63,8 @@ export interface MemberStatus extends MemberMetrics {
   readonly error?: string;
   /** Whether it accepts connections, but does not respond. */
   readonly isFrozen?: boolean;
+  /** Whether another member answers at its address, as after a restore. */
+  readonly isDisplaced?: boolean;
   /** The leader that it knows, or null. */
   readonly leaderId?: string | null;
   /** The reason why a linearizable read through it failed. */

@@ -9,7 +9,7 @@ export const PROBLEMS = {
   'no-quorum': {
     alert: 'EtcdNoLeader',
     remedy:
-      'run keelson status on another machine, in case this one is cut off; then start and connect a majority of the members; if most masters are lost for good, run keelson cluster recover',
+      'run keelson status on another machine, in case this one is cut off; then start and connect a majority of the members, unless the cluster has been restored or recovered elsewhere; if most masters are lost for good, run keelson cluster recover',
   },
   'member-leaderless': { alert: 'EtcdNoLeader', remedy: 'check the peer port in both directions, and read its log' },
   'peer-disconnected': {

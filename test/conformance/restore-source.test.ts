@@ -1,14 +1,15 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { mkdir, readdir, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { temporaryFolder } from '../kit/cluster.ts';
+import type { Problem } from '../../master/status/problems.ts';
+import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { createNetwork } from '../kit/hosts.ts';
 import { eventually } from '../kit/process.ts';
-import { Load, Machine, WAIT } from './masters-kit.ts';
+import { joinArgs, Machine, output, WAIT } from './masters-kit.ts';
 
-/** Restores of an archive whose cluster is still running. */
+/** Restores of an archive whose idle cluster still exists. The tests build on each other. */
 
 const folder = await temporaryFolder();
 const network = await createNetwork(2);
@@ -22,7 +23,6 @@ before(async () => {
   for (const { home } of machines) await mkdir(home);
   await writeFile(keyFile, randomBytes(32).toString('hex'), { mode: 0o600 });
   await source.start(['server', '--init', ...ARCHIVE]);
-  await new Load(network.outside, [source]).startWith(source);
   const isArchived = async (): Promise<true | undefined> => {
     const names = await readdir(join(folder.path, 'archive/00000001'), { recursive: true });
     return [/^base\/\d/, /^files\/\d/].every((wanted) => names.some((name) => wanted.test(name))) || undefined;
@@ -38,14 +38,22 @@ test('a master is not restored beside its source, and writes nothing', async () 
 });
 
 test('a restore that starts nothing warns of its source', async () => {
-  let attempts = 0;
-  // The source may stall for the short time that the command watches it.
-  const restoreUntilWarned = async () => {
-    const result = await copy.keelson('backup', 'restore', '--latest', `--data-dir=copy${attempts++}`, ...ARCHIVE);
-    return result.code !== 0 || result.stderr.includes('still running') ? result : undefined;
-  };
-  const { code, stdout, stderr } = await eventually('a warning', restoreUntilWarned, WAIT);
+  const { code, stdout, stderr } = await copy.keelson('backup', 'restore', '--latest', '--data-dir=copy', ...ARCHIVE);
   assert.match(stderr, /timeline 1 is still running; stop it before you start the copy/);
   assert.match(stdout, /^Restored revision/);
   assert.equal(code, 0);
+});
+
+test('the status on a master from before a restore does not advise to start the others', async () => {
+  await copy.start(joinArgs(await output(source.keelson('token', 'create'))));
+  await Promise.all(machines.map(({ server }) => server?.stop('SIGKILL')));
+  await rm(source.dataDir, { recursive: true });
+  await source.start(['server', '--restore=latest', ...ARCHIVE]);
+  const old = copy.host.start(process.execPath, [KEELSON, 'server'], { cwd: copy.home });
+  await old.waitFor(/serving the etcd API/, WAIT.timeoutMs);
+  // The status describes the cluster whose member responds first.
+  const { problems } = JSON.parse((await copy.keelson('status', '-o', 'json')).stdout) as { problems: Problem[] };
+  const ofMembers = problems.filter(({ kind }) => kind === 'no-quorum' || kind === 'member-down');
+  assert.notEqual(ofMembers.length, 0);
+  for (const { remedy } of ofMembers) assert.match(remedy, /was restored.* move its data away and join again/);
 });

@@ -83,6 +83,18 @@ for (const [change, kind, text] of CASES)
     assert.match(found.join('\n'), new RegExp(`^${kind}: .*${text}.*$`));
   });
 
+test('a member with another CA is not to be started', () => {
+  const error = 'self-signed certificate in certificate chain';
+  const [found] = findProblems({ ...HEALTHY, ...member({ role: 'down', error }) }, NOW_MS);
+  assert.match(found?.remedy ?? '', /^it has another CA/);
+});
+
+test('the members of a replaced cluster are not to be started', () => {
+  const found = findProblems({ ...HEALTHY, ...member({ role: 'down', isDisplaced: true }), leader: null }, NOW_MS);
+  assert.equal(found.length, 2);
+  for (const { remedy } of found) assert.match(remedy, /start no old member/);
+});
+
 test('every kind has a case, an alert rule and a row in the manual', () => {
   const read = (name: string): string =>
     readFileSync(join(import.meta.dirname, '../../../docs/operating', name), 'utf8');
