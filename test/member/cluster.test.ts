@@ -154,18 +154,18 @@ test('leases expire, are renewed through any member, and survive a change of lea
   const cluster = await runningCluster(3);
   const leader = await cluster.leader();
   const [follower = ''] = othersThan(cluster, leader);
-  const { ID, TTL } = await cluster.client(follower).leaseGrant({ ID: 0n, TTL: 1 });
-  assert.equal(TTL, 1);
+  const { ID, TTL } = await cluster.client(follower).leaseGrant({ ID: 0n, TTL: 2 });
+  assert.equal(TTL, 2);
   await cluster.client(follower).put({ ...EMPTY_PUT_REQUEST, key: 'leased', value: utf8Bytes('x'), lease: ID });
-  for (let i = 0; i < 4; i++) {
+  for (let i = 0; i < 7; i++) {
     await new Promise((resolve) => setTimeout(resolve, 400));
-    assert.equal((await cluster.client(follower).leaseKeepAlive(ID)).TTL, 1);
+    assert.equal((await cluster.client(follower).leaseKeepAlive(ID)).TTL, 2);
   }
   const left = await cluster.client(follower).leaseTimeToLive({ ID, keys: true });
-  assert.deepEqual([left.grantedTTL, left.keys], [1, ['leased']]);
+  assert.deepEqual([left.grantedTTL, left.keys], [2, ['leased']]);
   await cluster.kill(leader);
   await cluster.leader();
-  assert.equal((await cluster.client(follower).leaseKeepAlive(ID)).TTL, 1);
+  assert.equal((await cluster.client(follower).leaseKeepAlive(ID)).TTL, 2);
   await until(async () => ((await read(cluster, follower, 'leased')) === undefined ? true : undefined));
   assert.equal((await cluster.client(follower).leaseKeepAlive(ID)).TTL, 0);
   assert.equal((await cluster.client(follower).leaseTimeToLive({ ID, keys: false })).TTL, -1);

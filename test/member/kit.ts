@@ -42,7 +42,7 @@ const created: RealCluster[] = [];
 export const destroyClusters = (): Promise<unknown> =>
   Promise.all(created.splice(0).map((cluster) => cluster.destroy()));
 
-/** Members in this process, on real files and real sockets, with short elections. */
+/** Members in this process, on real files and real sockets, with short ticks. */
 export class RealCluster {
   readonly members = new Map<string, Member>();
   readonly facts = new Map<string, MemberFact[]>();
@@ -96,7 +96,8 @@ export class RealCluster {
       initialClusterState: this.#joined.has(name) ? 'existing' : 'new',
       initialClusterToken: 'test',
       serverVersion: '3.6.0',
-      tickMs: 20,
+      // The election timeout stays at one second. With less, a leader steps down when other tests load the disk.
+      ...(this.#config.tickMs === undefined && { tickMs: 20, electionTicks: 50 }),
       ...(format !== undefined && { format: Math.min(format, COMMAND_FORMAT), directoryFormat: format }),
       ...this.#config,
       // No earlier cluster exists that a founder could have forgotten, unless a test overrides this.

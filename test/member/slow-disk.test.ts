@@ -57,7 +57,7 @@ class HangingDisk {
 }
 
 test('a leader whose disk hangs steps down, and writes continue through another one', TIMEOUT, async (t) => {
-  const cluster = await RealCluster.create(3, { tickMs: 50 });
+  const cluster = await RealCluster.create(3);
   const disks = new Map(cluster.names.map((name) => [name, new HangingDisk()]));
   for (const [name, { disk }] of disks) cluster.disks.set(name, disk);
   t.after(async () => {
