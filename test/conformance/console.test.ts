@@ -105,7 +105,7 @@ describe('the console in a browser', {
     const seen = await browser.evaluate<number>('refreshes');
     const goesOn = async () => ((await browser.evaluate<number>('refreshes')) > seen + 2 ? true : undefined);
     await eventually('the page is refreshed', goesOn, { timeoutMs: 20_000 });
-    await browser.waitFor(/The console does not answer/, 1);
+    await browser.waitFor(/The console does not answer/, 0);
     // The old page shows the same text until it is replaced.
     await browser.evaluate('isOld = true; location.reload()');
     const isNew = async () => ((await browser.evaluate<boolean>('!window.isOld')) ? true : undefined);
@@ -220,7 +220,7 @@ describe('the console in a browser', {
     }`);
     const isLate = async () => ((await browser.evaluate<number>('late')) > 0 ? true : undefined);
     await eventually('the late answer has come', isLate, { timeoutMs: 10_000 });
-    await browser.waitFor(/Current state\s+apiVersion: v1/, 1);
+    await browser.waitFor(/Current state\s+apiVersion: v1/, 0);
     await kubectl.ok(['delete', 'configmap', 'short-lived']);
     await browser.waitFor(/ConfigMap short-lived has been deleted[\s\S]*Last state\s+apiVersion: v1/);
   });

@@ -94,7 +94,7 @@ export class Browser {
     return result.value;
   }
 
-  /** Waits until the page's text matches. */
+  /** Waits until the page's text matches. With a timeout of 0, it must match already. */
   async waitFor(pattern: RegExp, timeoutMs = 20_000): Promise<void> {
     let text = '';
     const seen = async (): Promise<true | undefined> => {

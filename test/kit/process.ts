@@ -123,7 +123,7 @@ export function start(command: string, args: readonly string[], options: RunOpti
   };
 }
 
-/** Waits until `probe` returns a value, and calls it every `everyMs`; `about` is added to the error at the deadline. */
+/** Calls `probe` at once, and then every `everyMs` until it returns a value. `about` is added to a timeout's error. */
 export async function eventually<T>(
   what: string,
   probe: () => Promise<T | undefined> | T | undefined,
@@ -131,7 +131,7 @@ export async function eventually<T>(
 ): Promise<T> {
   const deadline = Date.now() + options.timeoutMs;
   let last: unknown;
-  while (Date.now() < deadline) {
+  do {
     try {
       const found = await probe();
       if (found !== undefined) return found;
@@ -139,7 +139,7 @@ export async function eventually<T>(
       last = error;
     }
     await delay(options.everyMs ?? 50);
-  }
+  } while (Date.now() < deadline);
   const about = options.about === undefined ? '' : `\n${options.about()}`;
   throw new Error(
     `not within ${options.timeoutMs} ms: ${what}${last === undefined ? '' : ` (${String(last)})`}${about}`,
