@@ -1,0 +1,56 @@
+/** The path at which an API server reports who uses it. */
+export const USAGE_PATH = '/keelson/v1/usage';
+
+/** The name of the row that sums up whatever a full table has no row for. */
+export const OTHER_ROW = '(other)';
+
+/** The use of one API server by one user, namespace or resource. */
+export type UsageRow = {
+  /**
+   * A user's name; a namespace, which is empty for cluster-scoped requests; or `plural.group`, which is empty for paths
+   * outside the resources.
+   */
+  readonly name: string;
+  /** Time on the server's thread within the window. */
+  readonly cpuSeconds: number;
+  /** Requests within the window. */
+  readonly requests: number;
+  /** Requests within the window that got 429. */
+  readonly rejected: number;
+  /** Changes of stored objects within the window. */
+  readonly writes: number;
+  /** Watches that are open now. */
+  readonly watches: number;
+  /** Estimated memory that requests, watches and unread responses hold now. */
+  readonly memoryBytes: number;
+  /**
+   * For a namespace or resource: the size of its objects, which is the same on every server that caches them. For a
+   * user: the net bytes that it has recently added through this server.
+   */
+  readonly storedBytes: number;
+};
+
+/** A limit that is nearly reached, so that the server rejects requests. */
+export type Shortage = {
+  readonly resource: 'memory' | 'store';
+  /** The used part of the limit, from 0 to 1. */
+  readonly usedShare: number;
+  /** What is rejected: growth by the heaviest authors, all growth, or also lists and new watches. */
+  readonly rejects: 'heaviest' | 'growth' | 'most';
+  /** Up to three authors, the heaviest first, such as `user alice` or `namespace shop`. Empty if none stands out. */
+  readonly authors: readonly { readonly name: string; readonly sizeBytes: number }[];
+};
+
+/** The response of one API server at USAGE_PATH. Each table has a bounded number of rows, in no order. */
+export type UsageReport = {
+  /** Identifies the server's process, so that a server that is reached at two addresses is counted once. */
+  readonly server: string;
+  /** The length of the period that ends now: 30 to 60 seconds, or less after a start. */
+  readonly windowSeconds: number;
+  /** Time in which the thread was busy within the window, including work that no request caused. */
+  readonly busySeconds: number;
+  readonly shortages: readonly Shortage[];
+  readonly users: readonly UsageRow[];
+  readonly namespaces: readonly UsageRow[];
+  readonly resources: readonly UsageRow[];
+};
