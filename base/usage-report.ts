@@ -41,6 +41,9 @@ export type Shortage = {
   readonly authors: readonly { readonly name: string; readonly sizeBytes: number }[];
 };
 
+/** A master of the cluster. `url` is that of its API server, if it is recorded; `isOwn` marks the one that reports. */
+export type MasterAddress = { readonly name: string; readonly url?: string; readonly isOwn?: boolean };
+
 /** The response of one API server at USAGE_PATH. Each table has a bounded number of rows, in no order. */
 export type UsageReport = {
   /** Identifies the server's process, so that a server that is reached at two addresses is counted once. */
@@ -53,4 +56,6 @@ export type UsageReport = {
   readonly users: readonly UsageRow[];
   readonly namespaces: readonly UsageRow[];
   readonly resources: readonly UsageRow[];
+  /** All masters, including those that are down. Absent if the server is not a master's. */
+  readonly masters?: readonly MasterAddress[] | undefined;
 };
