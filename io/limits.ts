@@ -29,6 +29,6 @@ export const IO_LIMITS = {
   allocateChunkBytes: 1024 * 1024,
   /** Maximum passwords waiting for the hashing thread. Further ones are rejected. */
   maxWaitingPasswords: 64,
-  /** Size of the LRU cache of verified passwords, which need not be hashed again. */
-  maxRememberedPasswords: 1000,
+  /** The cache of verified passwords, which need not be hashed again. */
+  rememberedPasswordsBytes: 256 * 1024,
 } as const;

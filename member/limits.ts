@@ -265,8 +265,8 @@ export const MEMORY_LIMITS = {
 export const TOKEN_LIMITS = {
   /** Maximum valid simple tokens. Beyond it, the least recently used is evicted. */
   maxSimpleTokens: 100_000,
-  /** Size of the cache of verified signed tokens. Beyond it, the oldest is evicted. */
-  maxVerifiedTokens: 10_000,
+  /** The cache of verified signed tokens. */
+  verifiedTokensBytes: 4 * 1024 * 1024,
   /** A longer token is invalid. */
   maxTokenBytes: 8192,
   /** Maximum attempts of a call when users or roles change while it runs. */

@@ -1,4 +1,5 @@
 import { Counter, Gauge, type Registry } from 'prom-client';
+import { ownText } from '../base/own-text.ts';
 import { RPC_LIMITS } from './limits.ts';
 import { MethodCounts, type MethodMetrics, methodsText } from './method-counts.ts';
 import type { MethodHandler } from './service.ts';
@@ -69,7 +70,7 @@ export class RpcMetrics {
     if (counts === undefined) {
       const isTooMuch =
         this.#requests.size >= RPC_LIMITS.maxClientVersions || version.length > RPC_LIMITS.maxClientVersionLength;
-      const shown = isTooMuch ? 'other' : version;
+      const shown = isTooMuch ? 'other' : ownText(version);
       counts = this.#requests.get(shown) ?? { unary: 0, stream: 0 };
       this.#requests.set(shown, counts);
     }

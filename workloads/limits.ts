@@ -63,4 +63,6 @@ export const WORKLOAD_LIMITS = {
   endedPodsCheckMs: 20_000,
   /** Pods that one controller writes concurrently. */
   podConcurrency: 128,
+  /** The scheduler's cache of parsed quantities. */
+  amountsBytes: 1024 * 1024,
 } as const;

@@ -1,9 +1,7 @@
 /** Limits of authentication. */
 
-/** Maximum number of cached verified signatures. The oldest is evicted first. */
-export const TOKEN_CACHE_ENTRIES = 4096;
-/** Maximum total size of the tokens whose claims are cached. Only the size of a request limits a single token. */
-export const TOKEN_CACHE_BYTES = 16 * 1024 * 1024;
+/** The cached claims of tokens with verified signatures. */
+export const TOKEN_CACHE_BYTES = 8 * 1024 * 1024;
 /**
  * A verified signature is not verified again for this time. The objects that the token is bound to are looked up every
  * time.
@@ -22,5 +20,3 @@ export const DELETION_LEEWAY_MS = 60_000;
  * defaultRequestTimeout.
  */
 export const WEBHOOK_TIMEOUT_MS = 30_000;
-/** Maximum number of cached webhook responses. The oldest is evicted first. */
-export const WEBHOOK_TOKENS = 4096;

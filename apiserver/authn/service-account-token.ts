@@ -3,7 +3,7 @@ import { compactVerify, SignJWT } from 'jose';
 import { BoundedMap } from '../../base/bounded-map.ts';
 import type { Random } from '../../base/random.ts';
 import { isArray, isObject, type Json, type JsonObject } from '../scheme/json.ts';
-import { TOKEN_CACHE_BYTES, TOKEN_CACHE_ENTRIES, TOKEN_CACHE_TTL_MS } from './limits.ts';
+import { TOKEN_CACHE_BYTES, TOKEN_CACHE_TTL_MS } from './limits.ts';
 import type { VerifyingKey } from './token-keys.ts';
 import { serviceAccountUserName } from './users.ts';
 
@@ -119,10 +119,7 @@ export const issueLegacyToken = (
 export class TokenVerifier {
   readonly #keys: readonly VerifyingKey[];
   readonly #issuers: readonly string[];
-  readonly #cache = new BoundedMap<{ readonly claims: TokenClaims; readonly untilMs: number }>(
-    TOKEN_CACHE_ENTRIES,
-    TOKEN_CACHE_BYTES,
-  );
+  readonly #cache = new BoundedMap<{ readonly claims: TokenClaims; readonly untilMs: number }>(TOKEN_CACHE_BYTES);
 
   /** `issuers`: the first one issues, all are accepted. */
   constructor(keys: readonly VerifyingKey[], issuers: readonly string[]) {
@@ -138,8 +135,7 @@ export class TokenVerifier {
     if (nowMs - CLOCK_SKEW_MS > claims.expiresMs) throw new TokenError('service account token has expired', true);
     if (nowMs + CLOCK_SKEW_MS < claims.notBeforeMs)
       throw new TokenError('service account token is not valid yet', true);
-    if (claims !== known?.claims)
-      this.#cache.set(digest, { claims, untilMs: nowMs + TOKEN_CACHE_TTL_MS }, token.length);
+    if (claims !== known?.claims) this.#cache.set(digest, { claims, untilMs: nowMs + TOKEN_CACHE_TTL_MS });
     return claims;
   }
 

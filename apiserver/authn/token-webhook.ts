@@ -5,7 +5,7 @@ import { AnswerCache } from '../webhooks/answer-cache.ts';
 import { askReview } from '../webhooks/ask.ts';
 import type { WebhookServer } from '../webhooks/webhook-server.ts';
 import type { AuthenticationResult, Authenticator, Credentials } from './authenticator.ts';
-import { WEBHOOK_TIMEOUT_MS, WEBHOOK_TOKENS } from './limits.ts';
+import { WEBHOOK_TIMEOUT_MS } from './limits.ts';
 
 export interface TokenWebhookOptions {
   /** The version of the TokenReview. */
@@ -20,7 +20,7 @@ export interface TokenWebhookOptions {
 /** Asks a webhook which user a bearer token belongs to. Source: apiserver plugin/pkg/authenticator/token/webhook. */
 export function tokenWebhook(server: WebhookServer, options: TokenWebhookOptions): Authenticator {
   const { version, cacheTtlMs, apiAudiences, onError } = options;
-  const answers = new AnswerCache<AuthenticationResult>(WEBHOOK_TOKENS, () => cacheTtlMs);
+  const answers = new AnswerCache<AuthenticationResult>(() => cacheTtlMs);
   const ask = async (token: string, audiences: readonly string[]): Promise<AuthenticationResult> => {
     const spec = { token, ...(audiences.length === 0 ? {} : { audiences: [...audiences] }) };
     const review = {

@@ -28,8 +28,6 @@ export interface AuthorizationWebhookOptions {
 }
 
 const LIMITS = {
-  /** Maximum number of cached responses. Source: apiserver plugin/pkg/authorizer/webhook. */
-  answers: 8_192,
   /** Maximum length of the client-controlled part of a cached request. */
   keptChars: 10_000,
   matchConditionsCost: 2_500_000,
@@ -39,7 +37,7 @@ const LIMITS = {
 export function webhookAuthorizer(server: WebhookServer, options: AuthorizationWebhookOptions): Authorizer {
   const { name, version, onFailure, onError } = options;
   const conditions = options.matchConditions.map((source) => compileExpression(source, ABOUT_REVIEW));
-  const answers = new AnswerCache<JsonObject>(LIMITS.answers, ({ allowed }) =>
+  const answers = new AnswerCache<JsonObject>(({ allowed }) =>
     allowed === true ? options.authorizedTtlMs : options.unauthorizedTtlMs,
   );
   const isWanted = (attributes: AccessAttributes): boolean => {

@@ -9,6 +9,8 @@ const STEP_BYTES = 6;
 /** A common part is found by this many bytes that begin at a quote. */
 const ANCHOR_BYTES = 16;
 const TABLE_BITS = 11;
+/** The size of an encoder's index. */
+export const ANCHOR_TABLE_BYTES = 2 << TABLE_BITS;
 const QUOTE = 0x22;
 
 /** Every step but the last saves more than it costs, so a delta fits. */

@@ -1,5 +1,6 @@
+import { BoundedMap } from '../../base/bounded-map.ts';
 import { DistinctQueue } from '../../base/distinct-queue.ts';
-import { DeltaEncoder, MAX_DELTA_BYTES } from './delta.ts';
+import { ANCHOR_TABLE_BYTES, DeltaEncoder, MAX_DELTA_BYTES } from './delta.ts';
 import type { Entry } from './entry.ts';
 import { CACHE_LIMITS } from './limits.ts';
 
@@ -14,7 +15,7 @@ export class Packer {
   readonly #recent = new DistinctQueue<Entry>();
   #recentBytes = 0;
   /** By the path of the siblings without its last word. */
-  readonly #encoders = new Map<string, DeltaEncoder>();
+  readonly #encoders = new BoundedMap<DeltaEncoder>(CACHE_LIMITS.models * 2 * ANCHOR_TABLE_BYTES);
   readonly #limits: PackingLimits;
 
   constructor(limits: PackingLimits = CACHE_LIMITS) {
@@ -37,20 +38,21 @@ export class Packer {
   /** Forgets an object that was replaced or deleted. */
   remove(entry: Entry): void {
     if (this.#recent.delete(entry)) this.#recentBytes -= entry.sizeBytes;
+    else if (!entry.isPacked && this.#encoders.get(familyOf(entry))?.model === entry.bytes)
+      this.#encoders.delete(familyOf(entry));
   }
 
   /** An object that resembles no earlier one stays whole, and becomes the model of its siblings. */
   #pack(entry: Entry): void {
-    const { namespace, name, bytes } = entry;
-    const family = `${namespace}/${name.slice(0, name.lastIndexOf('-') + 1)}`;
+    const { bytes } = entry;
+    const family = familyOf(entry);
     const encoder = this.#encoders.get(family);
     const maxBytes = bytes.length * this.#limits.maxDeltaShare;
     // A packed object keeps its model in memory, also when that has been deleted.
     const delta = encoder && encoder.model.length <= bytes.length + maxBytes ? encoder.encode(bytes) : undefined;
     if (encoder !== undefined && delta !== undefined && delta.length <= maxBytes) entry.pack(encoder.model, delta);
-    else {
-      if (this.#encoders.size >= CACHE_LIMITS.models) this.#encoders.clear();
-      this.#encoders.set(family, new DeltaEncoder(bytes));
-    }
+    else this.#encoders.adopt(family, new DeltaEncoder(bytes), bytes.length + ANCHOR_TABLE_BYTES);
   }
 }
+
+const familyOf = ({ namespace, name }: Entry): string => `${namespace}/${name.slice(0, name.lastIndexOf('-') + 1)}`;

@@ -28,6 +28,4 @@ export const CEL_LIMITS = {
   /** Bytes of a request, by which the size of undeclared data is estimated. */
   requestBytes: 3 * 1024 * 1024,
   messageBytes: 5 * 1024,
-  /** Maximum number of cached compiled schemas and expressions. */
-  compiled: 1_000,
 } as const;

@@ -1,14 +1,15 @@
+import { BoundedMap } from '../../base/bounded-map.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
 
 /** Similar events of one object: they differ in their messages only. */
 interface Similar {
-  readonly messages: Set<string>;
-  lastMs: number;
+  readonly messages: readonly string[];
+  readonly lastMs: number;
 }
 
 interface Budget {
-  tokens: number;
-  lastMs: number;
+  readonly tokens: number;
+  readonly lastMs: number;
 }
 
 /**
@@ -16,25 +17,19 @@ interface Budget {
  * a count, and each object has a slowly refilling budget. Source: client-go tools/record/events_cache.go.
  */
 export class EventCorrelator {
-  readonly #similar = new Map<string, Similar>();
-  readonly #budgets = new Map<string, Budget>();
+  readonly #similar = new BoundedMap<Similar>(CONTROLLER_LIMITS.rememberedEventsBytes);
+  readonly #budgets = new BoundedMap<Budget>(CONTROLLER_LIMITS.rememberedEventsBytes);
 
   /**
    * `group` is the key that similar events share. Returns the text to write, and the key of the event that it repeats.
    */
   combine(group: string, message: string, nowMs: number): { readonly key: string; readonly message: string } {
     const { similarEvents, similarMs } = CONTROLLER_LIMITS;
-    let similar = this.#similar.get(group);
-    if (similar === undefined || nowMs - similar.lastMs > similarMs) similar = { messages: new Set(), lastMs: nowMs };
-    similar.messages.add(message);
-    similar.lastMs = nowMs;
-    remember(this.#similar, group, similar);
-    if (similar.messages.size < similarEvents) return { key: JSON.stringify([group, message]), message };
-    // The set grows no further.
-    for (const first of similar.messages) {
-      similar.messages.delete(first);
-      break;
-    }
+    const similar = this.#similar.get(group);
+    const earlier = similar === undefined || nowMs - similar.lastMs > similarMs ? [] : similar.messages;
+    const messages = earlier.includes(message) ? earlier : [...earlier, message];
+    this.#similar.set(group, { messages: messages.slice(1 - similarEvents), lastMs: nowMs });
+    if (messages.length < similarEvents) return { key: JSON.stringify([group, message]), message };
     return { key: group, message: `(combined from similar events): ${message}` };
   }
 
@@ -43,20 +38,8 @@ export class EventCorrelator {
     const { eventBurst, eventRefillMs } = CONTROLLER_LIMITS;
     const budget = this.#budgets.get(source) ?? { tokens: eventBurst, lastMs: nowMs };
     const earned = Math.max(0, nowMs - budget.lastMs) / eventRefillMs;
-    budget.tokens = Math.min(eventBurst, budget.tokens + earned);
-    budget.lastMs = nowMs;
-    remember(this.#budgets, source, budget);
-    if (budget.tokens < 1) return false;
-    budget.tokens--;
-    return true;
+    const tokens = Math.min(eventBurst, budget.tokens + earned);
+    this.#budgets.set(source, { tokens: tokens < 1 ? tokens : tokens - 1, lastMs: nowMs });
+    return tokens >= 1;
   }
-}
-
-/** Keeps the entries that were used last. */
-export function remember<T>(map: Map<string, T>, key: string, value: T): void {
-  map.delete(key);
-  map.set(key, value);
-  if (map.size <= CONTROLLER_LIMITS.rememberedEvents) return;
-  const [oldest] = map.keys();
-  if (oldest !== undefined) map.delete(oldest);
 }

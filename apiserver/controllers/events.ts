@@ -1,10 +1,12 @@
+import { BoundedMap } from '../../base/bounded-map.ts';
+import { ownData } from '../../base/own-text.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import type { EventFacts, EventSubject } from '../client/record.ts';
 import type { Catalog } from '../registry/catalog.ts';
 import { timestamp } from '../registry/object-meta.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import type { RegistryOf } from './controller-registry.ts';
-import { EventCorrelator, remember } from './event-correlation.ts';
+import { EventCorrelator } from './event-correlation.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
 
 /**
@@ -17,7 +19,7 @@ export class EventRecorder {
   readonly #clock: Clock;
   readonly #correlator = new EventCorrelator();
   /** The names and counts of recently written events, by their content. */
-  readonly #written = new Map<string, { readonly name: string; count: number }>();
+  readonly #written = new BoundedMap<{ readonly name: string; count: number }>(CONTROLLER_LIMITS.rememberedEventsBytes);
   readonly #waiting: (() => Promise<unknown>)[] = [];
   #running = 0;
   #serial = 0;
@@ -31,7 +33,12 @@ export class EventRecorder {
   /** Records an event. `component` names the reporting controller. */
   record(about: EventSubject, component: string, facts: EventFacts): void {
     if (this.#waiting.length >= CONTROLLER_LIMITS.waitingEvents) return;
-    this.#waiting.push(() => this.#write(about, component, facts));
+    // The queue keeps neither the object nor a long message.
+    const { kind = '', apiVersion = '', metadata } = about;
+    const { namespace = '', name = '', uid = '', resourceVersion = '' } = metadata;
+    const subject = ownData({ kind, apiVersion, metadata: { namespace, name, uid, resourceVersion } });
+    const said = ownData({ ...facts, message: shortened(facts.message) });
+    this.#waiting.push(() => this.#write(subject, component, said));
     this.#pump();
   }
 
@@ -69,7 +76,7 @@ export class EventRecorder {
     const { key, message } = this.#correlator.combine(group, facts.message, nowMs);
     const known = this.#written.get(key);
     if (known !== undefined) known.count++;
-    else remember(this.#written, key, { name, count: 1 });
+    else this.#written.set(key, { name, count: 1 });
     if (!this.#correlator.mayWrite(source, nowMs)) return;
     if (known !== undefined) {
       const change = { count: known.count, message: shortened(message), lastTimestamp: timestamp(nowMs) };
@@ -77,7 +84,7 @@ export class EventRecorder {
         .update(events, home, known.name, (event) => ({ ...event, ...change }))
         .catch(() => undefined);
       if (updated !== undefined) return;
-      remember(this.#written, key, { name, count: 1 });
+      this.#written.set(key, { name, count: 1 });
     }
     await create({ ...facts, message });
   }

@@ -16,10 +16,10 @@ export const CONTROLLER_LIMITS = {
   /** Number of concurrent deletions when a namespace or CRD is deleted. */
   deletionConcurrency: 16,
   /**
-   * Number of absent owners to remember, to avoid repeated lookups for their dependents. Source: garbagecollector
+   * The absent owners that are remembered, to avoid repeated lookups for their dependents. Source: garbagecollector
    * absentOwnerCache.
    */
-  absentOwners: 10_000,
+  absentOwnersBytes: 4 * 1024 * 1024,
   /** The retry delay for an object that changed while it was being processed. */
   changedRetryMs: 100,
   /** The longest that an unrenewed kube-controller-manager lease is honored. */
@@ -60,8 +60,8 @@ export const CONTROLLER_LIMITS = {
   /** Maximum number of queued events. Further ones are dropped. */
   waitingEvents: 2_000,
   eventConcurrency: 4,
-  /** Events whose repetitions are counted. */
-  rememberedEvents: 4_096,
+  /** Each of the three tables with which the repetitions of events are counted. */
+  rememberedEventsBytes: 2 * 1024 * 1024,
   /** This many similar events about an object within this time are combined. Source: client-go tools/record. */
   similarEvents: 10,
   similarMs: 600_000,

@@ -8,8 +8,8 @@ export const REGISTRY_LIMITS = {
   generateNameBase: 58,
   /** Maximum number of attempts for an update that loses to concurrent writers, before it fails with 409. */
   updateAttempts: 20,
-  /** Bytes of one resource's writes that are remembered until its watch cache has them; then all are forgotten. */
-  ownWriteBytes: 2 * 1024 * 1024,
+  /** The writes that are remembered until a watch cache has them. */
+  ownWriteBytes: 4 * 1024 * 1024,
   /** Objects deleted at the same time by one deletecollection. */
   deleteCollectionWorkers: 16,
 } as const;

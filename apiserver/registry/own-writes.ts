@@ -1,3 +1,5 @@
+import { BoundedMap } from '../../base/bounded-map.ts';
+import { dataBytes, ownText } from '../../base/own-text.ts';
 import { Entry } from '../cache/entry.ts';
 import type { Place } from '../cache/store-source.ts';
 import { type KubeObject, textAt } from '../scheme/json.ts';
@@ -7,10 +9,14 @@ import { REGISTRY_LIMITS } from './limits.ts';
 import { hasCurrentLayout } from './stored-object.ts';
 
 interface OwnWrite {
+  readonly writer: symbol;
   readonly stored: Buffer;
   /** The values of the kind's `indexedFields`. */
   readonly indexed: readonly string[];
 }
+
+/** By key. Failed writes are never reported, so all resources share one bound. */
+const expected = new BoundedMap<OwnWrite>(REGISTRY_LIMITS.ownWriteBytes);
 
 /**
  * The values that this server is writing to one resource. When the store reports one of them, the watch cache need not
@@ -19,8 +25,7 @@ interface OwnWrite {
 export class OwnWrites {
   readonly #storage: ResourceDefinition;
   readonly #paths: readonly (readonly string[])[];
-  readonly #byKey = new Map<string, OwnWrite>();
-  #sizeBytes = 0;
+  readonly #writer = Symbol();
 
   /** `storage` is the definition of the storage version. */
   constructor(storage: ResourceDefinition) {
@@ -31,30 +36,20 @@ export class OwnWrites {
   /** Announces that `object`, which is in the storage version, is being written as `stored`. */
   expect(key: string, stored: Buffer, object: KubeObject): void {
     if (!hasCurrentLayout(this.#storage, stored)) return;
-    this.#forget(key);
-    // Failed writes are never reported.
-    if (this.#sizeBytes + stored.length > REGISTRY_LIMITS.ownWriteBytes) {
-      this.#byKey.clear();
-      this.#sizeBytes = 0;
-    }
-    this.#byKey.set(key, { stored, indexed: this.#paths.map((path) => textAt(object, ...path)) });
-    this.#sizeBytes += stored.length;
+    const indexed = this.#paths.map((path) => ownText(textAt(object, ...path)));
+    expected.adopt(key, { writer: this.#writer, stored, indexed }, stored.buffer.byteLength + dataBytes(indexed));
   }
 
   /** Returns the entry for a value that the store reports, or undefined if that is not the expected one. */
   entryOf(key: string, place: Place, value: Buffer, revision: number): Entry | undefined {
-    const own = this.#forget(key);
-    if (own === undefined || !own.stored.equals(value)) return undefined;
+    const own = expected.get(key);
+    if (own?.writer !== this.#writer) return undefined;
+    expected.delete(key);
+    if (!own.stored.equals(value)) return undefined;
     const entry = new Entry(place, revision, spliceResourceVersion(value, revision));
     entry.isOwn = true;
     for (const [i, field] of (this.#storage.indexedFields ?? []).entries())
       entry.remember(field, () => own.indexed[i] ?? '');
     return entry;
-  }
-
-  #forget(key: string): OwnWrite | undefined {
-    const own = this.#byKey.get(key);
-    if (own !== undefined && this.#byKey.delete(key)) this.#sizeBytes -= own.stored.length;
-    return own;
   }
 }

@@ -12,12 +12,13 @@ export const SCHEME_LIMITS = {
   maxReportedFaults: 100,
   /** Keys and values of all annotations of an object together. Source: Kubernetes TotalAnnotationSizeLimitB. */
   maxAnnotationsBytes: 256 * 1024,
-  /** Cached compiled patterns of CRDs; the oldest is evicted. */
-  maxCompiledPatterns: 4096,
-  /** Quantities cached by their text, of at most about 100 characters each; beyond this they are parsed again. */
-  knownQuantities: 4096,
-  /** Characters of the field sets that objects share; those not used recently are evicted. */
-  sharedFieldSetCharacters: 2 * 1024 * 1024,
+  /** The texts of the patterns whose programs are cached. */
+  patternsBytes: 2 * 1024 * 1024,
+  /** The cache of parsed quantities. */
+  quantitiesBytes: 1024 * 1024,
+  /** The field sets that objects share, and the estimated size of a set for each character of its JSON. */
+  fieldSetsBytes: 8 * 1024 * 1024,
+  fieldSetBytesPerCharacter: 6,
   /** A longer pattern is rejected. */
   maxPatternLength: 8192,
 } as const;

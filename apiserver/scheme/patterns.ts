@@ -1,5 +1,6 @@
 import { createRequire } from 'node:module';
 import type { RE2JS } from 're2js';
+import { BoundedMap } from '../../base/bounded-map.ts';
 import { SCHEME_LIMITS } from './limits.ts';
 
 /**
@@ -16,8 +17,11 @@ function re2(): Library {
   return library;
 }
 
-/** The compiled program or the compile error, by pattern. */
-const compiled = new Map<string, RE2JS | string>();
+/**
+ * The compiled program or the compile error, by pattern. A program can grow to megabytes while it matches, so it is kept
+ * only until the next full garbage collection.
+ */
+const compiled = new BoundedMap<WeakRef<RE2JS> | string>(SCHEME_LIMITS.patternsBytes);
 
 /** Returns the error of Go's compiler for an invalid pattern, or undefined for a valid one. */
 export function patternError(pattern: string): string | undefined {
@@ -45,17 +49,18 @@ function compile(pattern: string): RE2JS | undefined {
   return typeof found === 'string' ? undefined : found;
 }
 
-/** Compiled patterns are cached; the oldest is dropped. */
 function compileOnce(pattern: string): RE2JS | string {
-  let found = compiled.get(pattern);
+  const known = compiled.derive(pattern, compileWeakly);
+  const found = typeof known === 'string' ? known : known.deref();
   if (found !== undefined) return found;
+  compiled.delete(pattern);
+  return compileOnce(pattern);
+}
+
+function compileWeakly(pattern: string): WeakRef<RE2JS> | string {
   try {
-    found = re2().RE2JS.compile(pattern);
+    return new WeakRef(re2().RE2JS.compile(pattern));
   } catch (error) {
-    found = error instanceof Error ? error.message : String(error);
+    return error instanceof Error ? error.message : String(error);
   }
-  const [oldest] = compiled.keys();
-  if (oldest !== undefined && compiled.size >= SCHEME_LIMITS.maxCompiledPatterns) compiled.delete(oldest);
-  compiled.set(pattern, found);
-  return found;
 }

@@ -1,3 +1,4 @@
+import { BoundedMap } from '../../base/bounded-map.ts';
 import { SCHEME_LIMITS } from './limits.ts';
 
 /**
@@ -33,17 +34,11 @@ export const QUANTITY_FORM =
   "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'";
 
 /** Quantities by their texts: a cluster has few, and each write of a Pod reads all of its own several times. */
-const known = new Map<string, Quantity>();
+const known = new BoundedMap<Quantity | undefined>(SCHEME_LIMITS.quantitiesBytes);
 
 /** Returns undefined for an invalid quantity. More than nine decimal places are rounded up. */
 export function parseQuantity(text: string): Quantity | undefined {
-  const found = known.get(text);
-  if (found !== undefined) return found;
-  const quantity = readQuantity(text);
-  if (quantity === undefined) return undefined;
-  if (known.size >= SCHEME_LIMITS.knownQuantities) known.clear();
-  known.set(text, quantity);
-  return quantity;
+  return known.derive(text, readQuantity);
 }
 
 function readQuantity(text: string): Quantity | undefined {

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { BoundedMap } from '../../base/bounded-map.ts';
 import { writeJson } from './exact-json.ts';
 import { isArray, isObject, type Json, type JsonObject } from './json.ts';
 import { SCHEME_LIMITS } from './limits.ts';
@@ -12,13 +13,7 @@ import { SCHEME_LIMITS } from './limits.ts';
 /** Texts by their sets, as long as other code holds the set. */
 const texts = new WeakMap<object, string>();
 
-/**
- * Sets by their texts. When the newer half is full it becomes the older one, whose sets are evicted unless they are
- * read again.
- */
-let newer = new Map<string, JsonObject>();
-let older: ReadonlyMap<string, JsonObject> = new Map();
-let newerCharacters = 0;
+const byText = new BoundedMap<JsonObject>(SCHEME_LIMITS.fieldSetsBytes);
 
 /**
  * The shared set with the same content. `set` must be in the form in which sets are stored; it is frozen when it
@@ -26,8 +21,7 @@ let newerCharacters = 0;
  */
 export function shareFieldSet(set: JsonObject): JsonObject {
   if (texts.has(set)) return set;
-  const text = JSON.stringify(set);
-  return findFieldSet(text) ?? keep(text, set);
+  return share(JSON.stringify(set), () => set);
 }
 
 export const isSharedFieldSet = (value: Json | undefined): value is JsonObject => isObject(value) && texts.has(value);
@@ -36,23 +30,16 @@ export const isSharedFieldSet = (value: Json | undefined): value is JsonObject =
 export const fieldSetCharacters = (set: JsonObject): number => texts.get(set)?.length ?? 0;
 
 /** Returns the shared set that has this JSON text, if there is one. */
-export function findFieldSet(text: string): JsonObject | undefined {
-  const found = newer.get(text);
-  if (found !== undefined) return found;
-  const old = older.get(text);
-  return old && keep(texts.get(old) ?? text, old);
-}
+export const findFieldSet = (text: string): JsonObject | undefined => byText.get(text);
 
-function keep(text: string, set: JsonObject): JsonObject {
-  if (newerCharacters + text.length > SCHEME_LIMITS.sharedFieldSetCharacters / 2) {
-    older = newer;
-    newer = new Map();
-    newerCharacters = 0;
-  }
-  newer.set(text, set);
-  newerCharacters += text.length;
-  if (!texts.has(set)) texts.set(freeze(set), text);
-  return set;
+/** A set consists of property names, so it refers to no larger text. */
+function share(text: string, create: () => JsonObject): JsonObject {
+  const keep = (ownText: string): JsonObject => {
+    const set = freeze(create());
+    texts.set(set, ownText);
+    return set;
+  };
+  return byText.derive(text, keep, () => text.length * SCHEME_LIMITS.fieldSetBytesPerCharacter);
 }
 
 function freeze(set: JsonObject): JsonObject {
@@ -92,7 +79,8 @@ export function parseWithFieldSets<T>(
     at = end;
     const set = knownSet(recognized ?? text.slice(start, end), learns);
     if (set === undefined) continue;
-    if (recognized === undefined) recent = [texts.get(set) as string, ...recent.slice(0, RECENT_SETS - 1)];
+    if (recognized === undefined && end - start <= RECENT_CHARACTERS)
+      recent = [texts.get(set) as string, ...recent.slice(0, RECENT_SETS - 1)];
     short += `${text.slice(copied, start)}"${MARK}${sets.length}"`;
     copied = end;
     sets.push(set);
@@ -112,6 +100,7 @@ export function parseWithFieldSets<T>(
 /** The texts of the sets that were read last, the latest first. Comparing with them is faster than scanning a set. */
 let recent: string[] = [];
 const RECENT_SETS = 16;
+const RECENT_CHARACTERS = 16 * 1024;
 
 function recentAt(text: string, start: number): string | undefined {
   const i = recent.findIndex(
@@ -125,8 +114,7 @@ function knownSet(text: string, learns: boolean): JsonObject | undefined {
   const known = findFieldSet(text);
   if (known !== undefined || !learns) return known;
   try {
-    // A substring would keep the whole text in memory.
-    return keep(Buffer.from(text).toString(), JSON.parse(text) as JsonObject);
+    return share(text, () => JSON.parse(text) as JsonObject);
   } catch (error) {
     // Parsing the whole text reports the error.
     if (error instanceof SyntaxError) return undefined;

@@ -1,4 +1,5 @@
 import { BoundedMap } from '../../base/bounded-map.ts';
+import type { Plain } from '../../base/own-text.ts';
 import { OUTBOUND_LIMITS } from './limits.ts';
 
 interface Known<T> {
@@ -6,18 +7,14 @@ interface Known<T> {
   readonly untilMs: number;
 }
 
-/**
- * A cache of responses with a TTL and at most one request in flight per key. The oldest entry is evicted when it is
- * full.
- */
+/** A cache of responses, which must be plain data, with a TTL and at most one request in flight per key. */
 export class AnswerCache<T> {
-  readonly #known: BoundedMap<Known<T>>;
+  readonly #known = new BoundedMap<Known<T>>(OUTBOUND_LIMITS.cacheBytes);
   readonly #asked = new Map<string, Promise<T>>();
   readonly #ttlMs: (value: T) => number;
 
   /** `ttlMs` returns how long a response is cached; 0 disables caching. */
-  constructor(maxEntries: number, ttlMs: (value: T) => number) {
-    this.#known = new BoundedMap(maxEntries, OUTBOUND_LIMITS.cachedCharacters);
+  constructor(ttlMs: (value: T) => number) {
     this.#ttlMs = ttlMs;
   }
 
@@ -44,6 +41,6 @@ export class AnswerCache<T> {
     const ttlMs = this.#ttlMs(value);
     this.#known.delete(key);
     if (ttlMs <= 0) return;
-    this.#known.set(key, { value, untilMs: performance.now() + ttlMs }, JSON.stringify(value).length);
+    this.#known.set(key, { value, untilMs: performance.now() + ttlMs } as Known<T> & Plain<Known<T>>);
   }
 }

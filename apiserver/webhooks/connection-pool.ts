@@ -3,6 +3,8 @@ import { Agent as HttpsAgent } from 'node:https';
 import { isIP } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { type ConnectionOptions, checkServerIdentity, connect, createSecureContext } from 'node:tls';
+import { BoundedMap } from '../../base/bounded-map.ts';
+import { ownData } from '../../base/own-text.ts';
 import { openTunnel } from '../../client/proxy.ts';
 import { trustOptions } from '../../client/trust.ts';
 import { OUTBOUND_LIMITS } from './limits.ts';
@@ -25,7 +27,8 @@ const POOL = { keepAlive: true, timeout: OUTBOUND_LIMITS.idleMs } as const;
 /** The pool of connections without TLS. */
 export const plainPool: HttpAgent = new HttpAgent(POOL);
 
-const pools = new Map<string, HttpsAgent>();
+/** The connections of an evicted pool finish their requests, and close when they have been idle long enough. */
+const pools = new BoundedMap<HttpsAgent>(OUTBOUND_LIMITS.poolsBytes);
 
 /**
  * Returns the pool of TLS connections with these settings. A connection is reused only with the settings that it was
@@ -38,12 +41,11 @@ export function securePool(
 ): HttpsAgent {
   const { ca, cert, key, serverName, isInsecure = false } = settings;
   const id = JSON.stringify([ca, cert, key, serverName, isInsecure, proxy?.href]);
-  const pool = pools.get(id) ?? createPool(settings, proxy);
-  pools.delete(id);
-  pools.set(id, pool);
-  // The connections of a dropped pool finish their requests and close when they have been idle long enough.
-  if (pools.size > OUTBOUND_LIMITS.pools) pools.delete(pools.keys().next().value ?? '');
-  return pool;
+  return pools.derive(
+    id,
+    () => createPool(ownData({ ca, cert, key, serverName, isInsecure }), proxy),
+    () => OUTBOUND_LIMITS.poolBytes + id.length,
+  );
 }
 
 function createPool(settings: TlsSettings & { readonly serverName: string }, proxy: URL | undefined): HttpsAgent {

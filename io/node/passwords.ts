@@ -1,5 +1,6 @@
 import { createHmac, randomBytes } from 'node:crypto';
 import { Worker } from 'node:worker_threads';
+import { BoundedMap } from '../../base/bounded-map.ts';
 import { type Passwords, PasswordsBusyError } from '../interfaces.ts';
 import { IO_LIMITS } from '../limits.ts';
 import type { PasswordJob, PasswordResult } from './password-worker.ts';
@@ -20,8 +21,8 @@ interface Waiting {
 
 class ThreadedPasswords implements Passwords {
   readonly #key = randomBytes(32);
-  /** Digests of each hash and its matching password, least recently used first. */
-  readonly #matched = new Set<string>();
+  /** Digests of each hash and its matching password. */
+  readonly #matched = new BoundedMap<true>(IO_LIMITS.rememberedPasswordsBytes);
   readonly #waiting = new Map<number, Waiting>();
   #worker: Worker | undefined;
   #lastId = 0;
@@ -32,19 +33,10 @@ class ThreadedPasswords implements Passwords {
 
   async matches(password: string, hash: string): Promise<boolean> {
     const digest = createHmac('sha256', this.#key).update(hash).update('\0').update(password).digest('base64');
-    if (this.#matched.delete(digest)) {
-      this.#matched.add(digest);
-      return true;
-    }
+    if (this.#matched.get(digest)) return true;
     const matches = (await this.#ask((id) => ({ id, type: 'match', password, hash }))) === true;
-    if (matches) this.#remember(digest);
+    if (matches) this.#matched.set(digest, true);
     return matches;
-  }
-
-  #remember(digest: string): void {
-    this.#matched.add(digest);
-    const [oldest] = this.#matched;
-    if (this.#matched.size > IO_LIMITS.maxRememberedPasswords && oldest !== undefined) this.#matched.delete(oldest);
   }
 
   #ask(job: (id: number) => PasswordJob): Promise<string | boolean> {

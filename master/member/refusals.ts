@@ -1,9 +1,10 @@
+import { BoundedMap } from '../../base/bounded-map.ts';
 import type { Logger } from '../process/log.ts';
 
 /** A refused peer reconnects several times a second, so the same refusal is logged only once in this interval. */
 const REPEAT_MS = 60_000;
-/** Maximum number of distinct refusals to remember. Forgotten ones are logged again. */
-const MAX_KINDS = 100;
+/** The refusals that are remembered. Forgotten ones are logged again. */
+const SEEN_BYTES = 1024 * 1024;
 
 /** Substrings of refusal reasons that indicate an operator's mistake, each with its remedy. */
 const ADVICE: readonly (readonly [part: string, advice: string])[] = [
@@ -30,7 +31,7 @@ export class Refusals {
   readonly #logger: Logger;
   readonly #nowMs: () => number;
   /** When each refusal was last logged, and how often it has occurred since. */
-  readonly #seen = new Map<string, { readonly sinceMs: number; count: number }>();
+  readonly #seen = new BoundedMap<{ readonly sinceMs: number; count: number }>(SEEN_BYTES);
 
   constructor(logger: Logger, nowMs: () => number) {
     this.#logger = logger;
@@ -45,7 +46,6 @@ export class Refusals {
       last.count++;
       return;
     }
-    if (this.#seen.size >= MAX_KINDS) this.#seen.clear();
     this.#seen.set(kind, { sinceMs: this.#nowMs(), count: 0 });
     const advice = ADVICE.find(([part]) => reason.includes(part))?.[1];
     const repeated = last === undefined || last.count === 0 ? {} : { repeated: last.count };

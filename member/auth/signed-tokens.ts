@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { type JWTPayload, jwtVerify, SignJWT } from 'jose';
+import { BoundedMap } from '../../base/bounded-map.ts';
 import { StoreError } from '../../base/store-error.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import type { Identity } from '../../proto/gen/command.ts';
@@ -21,8 +22,8 @@ interface Verified {
 export class SignedTokens implements TokenProvider {
   readonly #config: Extract<TokenConfig, { type: 'jwt' }>;
   readonly #clock: Clock;
-  /** Cache of verified tokens by digest, oldest first. */
-  readonly #verified = new Map<string, Verified>();
+  /** Cache of verified tokens by digest. */
+  readonly #verified = new BoundedMap<Verified>(TOKEN_LIMITS.verifiedTokensBytes);
 
   constructor(config: Extract<TokenConfig, { type: 'jwt' }>, clock: Clock) {
     this.#config = config;
@@ -65,8 +66,6 @@ export class SignedTokens implements TokenProvider {
     if (identity === undefined) return undefined;
     const untilWallMs = payload?.exp === undefined ? Number.POSITIVE_INFINITY : payload.exp * 1000;
     this.#verified.set(digest, { identity, untilWallMs });
-    const oldest = this.#verified.keys().next();
-    if (this.#verified.size > TOKEN_LIMITS.maxVerifiedTokens && !oldest.done) this.#verified.delete(oldest.value);
     return identity;
   }
 }

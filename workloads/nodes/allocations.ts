@@ -1,5 +1,7 @@
 import type { Node } from '../../apiserver/api/core/node.ts';
 import type { Pod } from '../../apiserver/api/core/pod.ts';
+import { BoundedMap } from '../../base/bounded-map.ts';
+import { dataBytes, ownData } from '../../base/own-text.ts';
 import { SHORT_LIST } from '../lookups.ts';
 import { portsOf } from '../scheduler/cluster-view.ts';
 import { clash } from '../scheduler/filters.ts';
@@ -89,15 +91,15 @@ const WRONG_OS: Rejection = {
 const failed = (reason: string, why: string): Rejection => ({ reason, message: `Predicate ${reason} failed: ${why}` });
 
 /** The replicas of a workload share one record. */
-const shared = new Map<string, Allocation>();
+const shared = new BoundedMap<Allocation>(NODE_LIMITS.sharedRequestsBytes);
 
 function allocationOf(pod: Pod): Allocation {
   const own = { requests: requestsOf(pod.spec), ports: portsOf(pod) };
   if (own.requests.size + own.ports.length > SHORT_LIST) return own;
   const key = `${[...own.requests]} ${own.ports}`;
-  const known = shared.get(key);
-  if (known !== undefined) return known;
-  if (shared.size >= NODE_LIMITS.sharedRequests) shared.clear();
-  shared.set(key, own);
-  return own;
+  return shared.derive(
+    key,
+    () => ({ ...own, ports: ownData(own.ports) }),
+    () => dataBytes([[...own.requests], own.ports]),
+  );
 }

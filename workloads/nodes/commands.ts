@@ -1,8 +1,11 @@
 import type { Pod } from '../../apiserver/api/core/pod.ts';
 import type { Container } from '../../apiserver/api/core/pod-spec/containers.ts';
 import { groupBy } from '../../apiserver/scheme/lists.ts';
+import { BoundedMap } from '../../base/bounded-map.ts';
+import { ownText } from '../../base/own-text.ts';
 import { findNamed, memoize } from '../lookups.ts';
 import { commandOutcome } from './container-command.ts';
+import { NODE_LIMITS } from './limits.ts';
 import type { Outcome } from './shell/outcome.ts';
 import type { Files } from './shell/programs.ts';
 
@@ -20,14 +23,16 @@ interface PodState {
   readonly runs: Map<string, { readonly restarts: number; readonly outcome: Outcome }>;
 }
 
-const LIMITS = { hostPaths: 1000, files: 1000, name: 255 } as const;
+const LIMITS = { files: 1000, name: 255 } as const;
 
 /**
  * Evaluates the commands of one node's containers, and remembers the files that they create in volumes that start
  * empty: `emptyDir`, and `hostPath` of type `DirectoryOrCreate`. The files are in memory, so a new leader starts without.
  */
 export class Commands {
-  readonly #hostPaths = new Map<string, Content>();
+  readonly #hostPaths = new BoundedMap<Content>(NODE_LIMITS.hostPathsBytes, {
+    maxEntryBytes: NODE_LIMITS.hostPathsBytes,
+  });
   readonly #pods = new Map<string, PodState>();
 
   readonly outcomeOf: OutcomeOf = (pod, container, restarts) => {
@@ -53,7 +58,8 @@ export class Commands {
         if (!path.startsWith('/')) isForgotten = true;
         const { content, name = '' } = locate(path) ?? {};
         if (!exists) content?.names?.delete(name);
-        else if (content?.names !== undefined && content.names.add(name).size > LIMITS.files) content.names = undefined;
+        else if (content?.names !== undefined && content.names.add(ownText(name)).size > LIMITS.files)
+          content.names = undefined;
       },
       forget: () => {
         isForgotten = true;
@@ -86,9 +92,10 @@ export class Commands {
     const { emptyDir, hostPath } = findNamed(pod.spec.volumes, name) ?? {};
     if (emptyDir !== undefined) return contentIn(this.#stateOf(pod).emptyDirs, name);
     if (hostPath?.type !== 'DirectoryOrCreate') return undefined;
-    const [oldest] = this.#hostPaths.keys();
-    if (oldest !== undefined && this.#hostPaths.size > LIMITS.hostPaths) this.#hostPaths.delete(oldest);
-    return contentIn(this.#hostPaths, hostPath.path);
+    const content = this.#hostPaths.get(hostPath.path) ?? { names: new Set<string>() };
+    // The caller may add one file.
+    this.#hostPaths.adopt(hostPath.path, content, ((content.names?.size ?? 0) + 1) * 2 * LIMITS.name);
+    return content;
   }
 
   #stateOf({ metadata: { uid = '' } }: Pod): PodState {

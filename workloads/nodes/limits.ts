@@ -20,8 +20,10 @@ export const NODE_LIMITS = {
   addresses: 254,
   /** The interval at which the simulation file is read again. */
   rereadMs: 1_000,
-  /** Distinct sets of requests that Pods share in memory. */
-  sharedRequests: 1_000,
+  /** The sets of requests that Pods share in memory. */
+  sharedRequestsBytes: 1024 * 1024,
+  /** The names of the files in one node's `hostPath` volumes. */
+  hostPathsBytes: 1024 * 1024,
   /** A Pod is checked again after at most this time, because timers cannot wait for months. */
   longestWaitMs: 24 * 3_600_000,
 } as const;

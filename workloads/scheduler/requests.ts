@@ -2,7 +2,9 @@ import type { Pod } from '../../apiserver/api/core/pod.ts';
 import type { Container } from '../../apiserver/api/core/pod-spec/containers.ts';
 import type { PodSpec } from '../../apiserver/api/core/pod-spec/pod-spec.ts';
 import { parseQuantity } from '../../apiserver/scheme/quantity.ts';
+import { BoundedMap } from '../../base/bounded-map.ts';
 import { podCondition } from '../controllers/core/pod-state.ts';
+import { WORKLOAD_LIMITS } from '../limits.ts';
 
 /** Amounts of resources in thousandths of their unit, as plain numbers: the scheduler adds and compares many of them. */
 export type Amounts = ReadonlyMap<string, number>;
@@ -14,17 +16,11 @@ const MODEST: Amounts = new Map([
 ]);
 
 /** Cache parsed quantities, because the same few values recur. */
-const parsed = new Map<string, number>();
-const MAX_PARSED = 10_000;
+const parsed = new BoundedMap<number>(WORKLOAD_LIMITS.amountsBytes);
 
-export function amountOf(text: string): number {
-  const known = parsed.get(text);
-  if (known !== undefined) return known;
-  const amount = Number((parseQuantity(text)?.nanos ?? 0n) / 1_000_000n);
-  if (parsed.size >= MAX_PARSED) parsed.clear();
-  parsed.set(text, amount);
-  return amount;
-}
+export const amountOf = (text: string): number => parsed.derive(text, readAmount);
+
+const readAmount = (text: string): number => Number((parseQuantity(text)?.nanos ?? 0n) / 1_000_000n);
 
 export const amountsOf = (texts: { readonly [name: string]: string } | undefined): Amounts =>
   new Map(Object.entries(texts ?? {}).map(([name, text]) => [name, amountOf(text)]));

@@ -1,3 +1,5 @@
+import { hash } from 'node:crypto';
+import { BoundedMap } from '../../../base/bounded-map.ts';
 import { variableTypes } from '../../api/admissionregistration/expression-rules.ts';
 import { expressionTypes } from '../../api/admissionregistration/expression-types.ts';
 import type { Variable } from '../../api/admissionregistration/match-resources.ts';
@@ -9,34 +11,28 @@ import { EXTENSION_LIMITS } from './limits.ts';
 /** Returns the compiled form of an expression, or why it has none. */
 export type Compiler = (source: string) => Program | ExpressionError;
 
-const compilers = new Map<string, Compiler>();
-let compiled = 0;
+const { programsBytes, programBytes, programBytesPerCharacter } = EXTENSION_LIMITS;
+/** By the digest of the variables, followed by the source. Large programs are kept too: every request needs them. */
+const programs = new BoundedMap<Program | ExpressionError>(programsBytes, { maxEntryBytes: programsBytes });
+const environments = new BoundedMap<Environment>(programsBytes / 4, { maxEntryBytes: programsBytes / 4 });
 
 /** Returns a caching compiler for expressions that may use these variables, each with the type of its expression. */
 export function compilerFor(variables: readonly Variable[]): Compiler {
-  if (compiled >= EXTENSION_LIMITS.expressions) {
-    compilers.clear();
-    compiled = 0;
-  }
-  const key = JSON.stringify(variables);
-  const compiler = compilers.get(key) ?? createCompiler(variables);
-  compilers.set(key, compiler);
-  return compiler;
+  const declared = JSON.stringify(variables);
+  const scope = variables.length === 0 ? ' ' : `${hash('sha256', declared, 'base64')} `;
+  const environment = (): Environment =>
+    environments.derive(declared, environmentOf, () => programBytes + declared.length);
+  return (source) =>
+    programs.derive(
+      scope + source,
+      (key) => compile(key.slice(scope.length), environment()),
+      () => programBytes + programBytesPerCharacter * source.length,
+    );
 }
 
-function createCompiler(variables: readonly Variable[]): Compiler {
-  const { type } = variableTypes(variables, { params: true });
-  const environment = expressionTypes({ params: true, variables: type, patches: true });
-  const programs = new Map<string, Program | ExpressionError>();
-  compiled++;
-  return (source) => {
-    const known = programs.get(source);
-    if (known !== undefined) return known;
-    const program = compile(source, environment);
-    programs.set(source, program);
-    compiled++;
-    return program;
-  };
+function environmentOf(declared: string): Environment {
+  const { type } = variableTypes(JSON.parse(declared) as Variable[], { params: true });
+  return expressionTypes({ params: true, variables: type, patches: true });
 }
 
 function compile(source: string, environment: Environment): Program | ExpressionError {

@@ -1,3 +1,5 @@
+import { hash } from 'node:crypto';
+import { BoundedMap } from '../../../base/bounded-map.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import type { Event } from '../../api/core/event.ts';
 import type { EventV1 } from '../../api/events/event-v1.ts';
@@ -7,6 +9,8 @@ import type { AdmissionPlugin, AdmissionRequest } from '../plugin.ts';
 import type { AdmissionServices } from '../services.ts';
 
 const BUCKETS = 4096;
+/** More than a bucket with its digest needs. */
+const BUCKET_BYTES = 4096;
 
 /**
  * Keeps a component that floods the cluster with events from filling the store. Source:
@@ -53,27 +57,27 @@ function keyOf({ type }: EventLimit, { namespace, context, object }: AdmissionRe
   }
 }
 
-/** Token buckets by key. The least recently used are evicted. */
+/** Token buckets by the digest of their key, so that no key is too large to be limited. The least recently used are evicted. */
 class Buckets {
   readonly #limit: EventLimit;
   readonly #clock: Clock;
-  readonly #buckets = new Map<string, { readonly tokens: number; readonly atMs: number }>();
+  readonly #buckets: BoundedMap<{ readonly tokens: number; readonly atMs: number }>;
 
   constructor(limit: EventLimit, clock: Clock) {
     this.#limit = limit;
     this.#clock = clock;
+    const maxEntries = Math.max(0, limit.cacheSize ?? 0) || BUCKETS;
+    this.#buckets = new BoundedMap(maxEntries * BUCKET_BYTES, { maxEntries });
   }
 
   take(key: string): boolean {
-    const { qps = 0, burst = 0, cacheSize } = this.#limit;
+    const { qps = 0, burst = 0 } = this.#limit;
+    const digest = hash('sha256', key, 'base64');
     const atMs = this.#clock.nowMs();
-    const old = this.#buckets.get(key);
+    const old = this.#buckets.get(digest);
     const tokens = old === undefined ? burst : Math.min(burst, old.tokens + ((atMs - old.atMs) / 1000) * qps);
     const isThere = tokens >= 1;
-    this.#buckets.delete(key);
-    this.#buckets.set(key, { tokens: isThere ? tokens - 1 : tokens, atMs });
-    const [oldest] = this.#buckets.keys();
-    if (this.#buckets.size > (cacheSize || BUCKETS) && oldest !== undefined) this.#buckets.delete(oldest);
+    this.#buckets.set(digest, { tokens: isThere ? tokens - 1 : tokens, atMs });
     return isThere;
   }
 }

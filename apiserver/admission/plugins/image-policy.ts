@@ -14,7 +14,6 @@ import type { AdmissionPlugin } from '../plugin.ts';
 import { refused } from '../refusal.ts';
 import type { AdmissionServices } from '../services.ts';
 
-const REMEMBERED = 1024;
 const ATTEMPTS = 5;
 const TIMEOUT_MS = 30_000;
 const MARK = '.image-policy.k8s.io/';
@@ -34,7 +33,7 @@ export function imagePolicyWebhook({
   clock,
 }: Pick<AdmissionServices, 'settings' | 'clock'>): AdmissionPlugin {
   const policy = settings.plugins?.imagePolicy;
-  const known = new BoundedMap<Verdict & { readonly untilMs: number }>(REMEMBERED, OUTBOUND_LIMITS.cachedCharacters);
+  const known = new BoundedMap<Verdict & { readonly untilMs: number }>(OUTBOUND_LIMITS.cacheBytes);
   const askBackend = async (spec: Json): Promise<Verdict> => {
     if (policy === undefined) return { allowed: false, reason: 'no config specified' };
     const key = JSON.stringify(spec);
@@ -42,7 +41,7 @@ export function imagePolicyWebhook({
     if (remembered !== undefined && remembered.untilMs > clock.wallMs()) return remembered;
     const verdict = await ask(policy, spec, clock);
     const untilMs = clock.wallMs() + (verdict.allowed ? policy.allowMs : policy.denyMs);
-    known.set(key, { ...verdict, untilMs }, JSON.stringify(verdict).length);
+    known.set(key, { ...verdict, untilMs });
     return verdict;
   };
   return {

@@ -16,7 +16,6 @@ export const OIDC_LIMITS = {
    * TokenSuccessCacheTTL.
    */
   rememberedMs: 10_000,
-  remembered: 4_096,
   /** Allowed clock skew for a token's not-before time. Source: go-oidc. */
   notBeforeLeewayMs: 60_000,
 } as const;

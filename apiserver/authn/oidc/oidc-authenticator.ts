@@ -36,9 +36,7 @@ export class OidcAuthenticator implements Authenticator {
     this.#options = options;
     this.#userOf = userMapping(config);
     this.#nowMs = options.nowMs ?? Date.now;
-    this.#users = new AnswerCache(OIDC_LIMITS.remembered, ({ expiresMs }) =>
-      Math.min(OIDC_LIMITS.rememberedMs, expiresMs - this.#nowMs()),
-    );
+    this.#users = new AnswerCache(({ expiresMs }) => Math.min(OIDC_LIMITS.rememberedMs, expiresMs - this.#nowMs()));
     const ca = issuer.certificateAuthority ?? '';
     this.keys = new IssuerKeys({ ...options, url: issuer.url, discoveryUrl: issuer.discoveryURL ?? '', ca });
   }

@@ -13,12 +13,7 @@ export function partsMatching(text: string, pattern: string, limit = Number.POSI
   return patternParts(pattern, text, limit);
 }
 
-const known = new Set<string>();
-
 function refuseBad(pattern: string): void {
-  if (known.has(pattern)) return;
   const why = patternError(pattern);
   if (why !== undefined) throw new EvaluationError(why);
-  if (known.size >= 1000) known.clear();
-  known.add(pattern);
 }

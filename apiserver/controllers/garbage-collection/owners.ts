@@ -1,3 +1,4 @@
+import { BoundedMap } from '../../../base/bounded-map.ts';
 import { isNotFound, unless } from '../../client/calls.ts';
 import type { ResourceDefinition } from '../../registry/definition.ts';
 import type { KubeObject } from '../../scheme/json.ts';
@@ -42,8 +43,8 @@ interface Referrer {
 export class Owners {
   readonly #services: ControllerServices;
   readonly #resources: FollowedResources;
-  /** Owners known to be absent, oldest first: UIDs, and locations that do not hold a UID. */
-  readonly #absent = new Map<string, Absence>();
+  /** Owners known to be absent: UIDs, and locations that do not hold a UID. */
+  readonly #absent = new BoundedMap<Absence>(CONTROLLER_LIMITS.absentOwnersBytes);
   /** The newest revision of any object that was observed. */
   #revision = 0;
 
@@ -60,7 +61,7 @@ export class Owners {
 
   /** Records that the object with this UID was deleted. */
   gone(uid: string, revision = this.#revision): void {
-    this.#remember(uid, { revision, isElsewhere: false });
+    this.#absent.set(uid, { revision, isElsewhere: false });
   }
 
   /** Forgets which owners are gone, so that the store is read again. */
@@ -102,7 +103,7 @@ export class Owners {
       const live = await unless(this.#services.registry.get(definition, namespace, owner.name), isNotFound);
       if (live !== undefined && live.metadata?.uid === owner.uid) return isWaiting(live) ? 'waiting' : 'solid';
       absence = { revision: readAfter, isElsewhere: this.#isElsewhere(owner, place) };
-      this.#remember(id, absence);
+      this.#absent.set(id, absence);
     }
     if (absence.isElsewhere) await this.#report(owner, dependent, dependentUid);
     return 'absent';
@@ -113,13 +114,6 @@ export class Owners {
     if (definition === undefined) return undefined;
     const namespace = definition.scope === 'Namespaced' ? namespaceIn(dependent) : '';
     return { definition, namespace };
-  }
-
-  #remember(id: string, absence: Absence): void {
-    this.#absent.set(id, absence);
-    if (this.#absent.size <= CONTROLLER_LIMITS.absentOwners) return;
-    const [oldest = ''] = this.#absent.keys();
-    this.#absent.delete(oldest);
   }
 
   #isElsewhere({ uid, name }: OwnerReference, { definition, namespace }: Place): boolean {

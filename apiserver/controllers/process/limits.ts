@@ -48,6 +48,4 @@ export const GUEST_LIMITS = {
   progressMs: 200,
   /** The interval at which the unreadable objects of a resource are reported again while it has any. */
   unreadableMs: 1_000,
-  /** Number of objects per resource that are remembered as models for sharing values. */
-  models: 1_024,
 } as const;

@@ -25,7 +25,7 @@ export interface MirrorOptions {
 export class Mirror implements ObjectSource {
   readonly #options: MirrorOptions;
   #objects = new ObjectsByPath<MirroredObject>();
-  /** The latest object of each owner, by the owner's uid. */
+  /** The latest object of each owner, by the owner's uid, as long as that object is current. */
   readonly #models = new Map<string, KubeObject>();
   readonly #subscribers = new Set<(events: readonly EncodedEvent[]) => void>();
   readonly #waiters = new Set<{ readonly revision: number; readonly done: () => void }>();
@@ -121,6 +121,8 @@ export class Mirror implements ObjectSource {
     }
     if (message.type === 'reset') {
       this.#objects = new ObjectsByPath();
+      this.#models.clear();
+      this.#latest = undefined;
       return;
     }
     if (message.type === 'state') this.#unreadable = message.unreadable;
@@ -136,18 +138,26 @@ export class Mirror implements ObjectSource {
 
   #apply(type: 'put' | 'delete', body: Buffer): EncodedEvent {
     const decoded = readJson(textWithoutManagers(body)) as KubeObject;
-    const { namespace = '', name = '', ownerReferences } = decoded.metadata ?? {};
+    const { namespace = '', name = '' } = decoded.metadata ?? {};
     const path = objectPath(namespace, name);
     const previous = this.#objects.get(path);
-    const owner = ownerReferences?.[0]?.uid ?? '';
+    const owner = ownerOf(decoded);
     const shared = shareValues(decoded, this.#models.get(owner) ?? this.#latest, previous?.object()) as KubeObject;
     const object = new MirroredObject(previous?.path ?? path, shared);
-    if (this.#models.size >= GUEST_LIMITS.models) this.#models.clear();
-    this.#models.set(owner, shared);
-    this.#latest = shared;
+    if (previous !== undefined) this.#dropModel(previous.object());
     if (type === 'delete') this.#objects.delete(path);
-    else this.#objects.set(object);
+    else {
+      this.#objects.set(object);
+      this.#models.set(owner, shared);
+      this.#latest = shared;
+    }
     return { type: type === 'delete' ? 'DELETED' : previous === undefined ? 'ADDED' : 'MODIFIED', object, previous };
+  }
+
+  #dropModel(object: KubeObject): void {
+    const owner = ownerOf(object);
+    if (this.#models.get(owner) === object) this.#models.delete(owner);
+    if (this.#latest === object) this.#latest = undefined;
   }
 
   #notify(events: readonly EncodedEvent[]): void {
@@ -186,3 +196,5 @@ class MirroredObject implements EncodedObject {
     return this.#object;
   }
 }
+
+const ownerOf = ({ metadata }: KubeObject): string => metadata?.ownerReferences?.[0]?.uid ?? '';

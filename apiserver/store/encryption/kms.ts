@@ -31,7 +31,7 @@ export class KmsProvider implements ValueTransformer {
   readonly #settings: KmsSettings;
   readonly #nowMs: () => number;
   /** Decrypted seeds, calls in progress and failed calls, by `idOf`. */
-  readonly #seeds = new BoundedMap<Buffer | Promise<void> | Outcome>(KMS_LIMITS.seeds, KMS_LIMITS.seedsBytes);
+  readonly #seeds = new BoundedMap<Buffer | Promise<void> | Outcome>(KMS_LIMITS.seedsBytes);
   #outage: Outcome | undefined;
   #writing: { readonly seed: Buffer; readonly wrapped: WrappedSeed; readonly untilMs: number } | undefined;
   #health: Outcome | undefined;
@@ -93,7 +93,7 @@ export class KmsProvider implements ValueTransformer {
     if (wrapped.keyId !== keyId) throw new TransformError('Status and Encrypt returned different key ids');
     // Otherwise, a plugin that may only encrypt would go unnoticed until a restart, with all values written since.
     if (!seed.equals(await this.#decrypt(wrapped))) throw new TransformError('Decrypt does not reverse Encrypt');
-    this.#seeds.set(idOf(wrapped), seed, SEED_BYTES);
+    this.#seeds.adopt(idOf(wrapped), seed, SEED_BYTES);
     return { seed, wrapped };
   }
 
@@ -110,8 +110,8 @@ export class KmsProvider implements ValueTransformer {
         if (protocol().isOutage(error)) this.#outage = failed;
         return failed;
       })
-      .then((result) => this.#seeds.set(id, result, SEED_BYTES));
-    this.#seeds.set(id, fetched, SEED_BYTES);
+      .then((result) => this.#seeds.adopt(id, result, SEED_BYTES));
+    this.#seeds.adopt(id, fetched, SEED_BYTES);
     throw new KeyPending(fetched);
   }
 

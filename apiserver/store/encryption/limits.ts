@@ -9,8 +9,7 @@ export const KMS_LIMITS = {
   failureMs: 1_000,
   /** The interval at which a server checks its plugins. */
   pollMs: 5_000,
-  /** Decrypted seeds in memory; the oldest is dropped. Each start of an API server and each new key id adds one. */
-  seeds: 10_000,
+  /** Decrypted seeds in memory. Each start of an API server and each new key id adds one. */
   seedsBytes: 32 * 1024 * 1024,
   keyIdBytes: 1024,
   ciphertextBytes: 1024,

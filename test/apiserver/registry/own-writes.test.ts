@@ -40,8 +40,8 @@ describe('the entry of an own write', () => {
   });
 
   it('is forgotten when too many writes are not reported', () => {
-    const large = podOn('node-1', 'x'.repeat(REGISTRY_LIMITS.ownWriteBytes / 2));
-    const writes = expecting(large, large);
+    const large = podOn('node-1', 'x'.repeat(REGISTRY_LIMITS.ownWriteBytes / 9));
+    const writes = expecting(...Array.from({ length: 9 }, () => large));
     assert.equal(writes.entryOf('key-0', PLACE, encodeStored(large), 7), undefined);
     assert.ok(writes.entryOf('key-1', PLACE, encodeStored(large), 8));
   });

@@ -70,9 +70,9 @@ it('accepts and retries a review as kube-apiserver does', async () => {
 });
 
 it('bounds a cache by the size of its keys and responses', async () => {
-  const cache = new AnswerCache<string>(4096, () => 600_000);
-  const large = 'x'.repeat(2 ** 20);
-  for (let i = 0; i < 8; i++) await cache.get(i + large, async () => large);
+  const cache = new AnswerCache<string>(() => 600_000);
+  const large = 'x'.repeat(240_000);
+  for (let i = 0; i < 9; i++) await cache.get(i + large, async () => large);
   const isCached = async (i: number): Promise<boolean> => (await cache.get(i + large, async () => '')) === large;
   assert.deepEqual([await isCached(7), await isCached(1), await isCached(0)], [true, true, false]);
 });
