@@ -1,8 +1,9 @@
-import { Counter, Gauge, type Registry as MetricsRegistry } from 'prom-client';
+import { Gauge, type Registry as MetricsRegistry } from 'prom-client';
 import { RouteMonitor } from '../admission/extensions/route-monitor.ts';
 import { isAvailable, RemoteApis } from '../aggregation/remote-apis.ts';
 import { RemoteClient } from '../aggregation/remote-client.ts';
 import type { ClusterObjects } from '../api/cluster-objects.ts';
+import { MetricRows } from '../filters/metric-rows.ts';
 import { clusterObjects } from '../lookup.ts';
 import type { ServerSettings } from './options.ts';
 import type { Storage } from './storage.ts';
@@ -50,13 +51,12 @@ export function exportAvailability(registry: MetricsRegistry, { apis, routes }: 
       for (const [name, api] of apis.all) this.set({ name }, Number(!isAvailable(api)));
     },
   });
-  const total = new Counter({
+  const total = new MetricRows(registry, () => apis.all.keys()).counter({
     name: 'aggregator_unavailable_apiservice_total',
     help: 'Times that an APIService became unavailable.',
     labelNames: ['name', 'reason'],
-    registers: [registry],
   });
-  apis.onUnavailable = (name, reason) => total.inc({ name, reason });
+  apis.onUnavailable = (name, reason) => total(name, { name, reason }).add();
 }
 
 /** Begins to follow the APIServices. */

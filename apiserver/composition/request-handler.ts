@@ -66,7 +66,7 @@ export function buildRequestHandler(
   const exposed = exposedKinds(catalog, settings.runtimeConfig);
   const version = versionDocument();
   const { limit, underWay: inFlight } = buildRequestLimit(settings, { storage, fairness, metrics: register });
-  const metrics = buildRequestMetrics(register, { inFlight, caches, version });
+  const metrics = buildRequestMetrics(register, { inFlight, catalog, caches, version });
   // Every watch listens, which is too many for an AbortSignal.
   const endOfWatches = new Cancellation();
   stopping.addEventListener('abort', () => endOfWatches.abort());

@@ -45,6 +45,7 @@ import type { ServerSettings } from './options.ts';
 import { buildRemoteIdentity, type RemoteIdentity } from './remote-identity.ts';
 import { buildRequestHandler } from './request-handler.ts';
 import { buildFairness } from './request-limit.ts';
+import { webhookNames } from './request-metrics.ts';
 import { reviewHandlers } from './review-handlers.ts';
 import { ServerLife } from './server-life.ts';
 import { buildStorage, type Storage } from './storage.ts';
@@ -86,7 +87,7 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
   const metrics = new MetricsRegistry();
 
   const plugins: AdmissionPlugin[] = [];
-  const timers = admissionTimers(metrics, clock);
+  const timers = admissionTimers(metrics, clock, () => webhookNames(storage));
   const admission = admissionChain(plugins, timers);
   const storage = buildStorage({ ...settings, admission, metrics, onError });
   const { catalog, registry, store } = storage;

@@ -42,7 +42,7 @@ export function buildStorage(parts: StorageParts): Storage {
   const catalog = new Catalog();
   const { otherStores = [], packing } = parts;
   const sizes = async () => (await Promise.all([parts, ...otherStores].map((each) => sizeOf(each.kv)))).flat();
-  const requests = new StoreMetrics(metrics, sizes);
+  const requests = new StoreMetrics(metrics, catalog, sizes);
   const open = (client: KvClient): ObjectStore =>
     new ObjectStore(client, {
       prefix: storePrefix,
@@ -52,7 +52,7 @@ export function buildStorage(parts: StorageParts): Storage {
     });
   const store = open(kv);
   const otherStoreOf = openOtherStores(otherStores, open);
-  const onUnreadable = exportUnreadable(metrics, () => caches);
+  const onUnreadable = exportUnreadable(metrics, catalog, () => caches);
   const caches: CachePool = new CachePool({
     store,
     otherStoreOf,

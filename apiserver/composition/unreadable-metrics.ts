@@ -1,11 +1,17 @@
-import { Counter, Gauge, type Registry as MetricsRegistry } from 'prom-client';
+import { Gauge, type Registry as MetricsRegistry } from 'prom-client';
 import type { GroupResource } from '../errors.ts';
+import { ownerOf, resourceRows } from '../filters/resource-rows.ts';
 import type { CachePool } from '../registry/cache-pool.ts';
+import type { Catalog } from '../registry/catalog.ts';
 
 const labelNames = ['group', 'resource'] as const;
 
 /** Exports the unreadable objects of the watch caches. Returns the function that counts a failed decoding. */
-export function exportUnreadable(register: MetricsRegistry, caches: () => CachePool): (of: GroupResource) => void {
+export function exportUnreadable(
+  register: MetricsRegistry,
+  catalog: Catalog,
+  caches: () => CachePool,
+): (of: GroupResource) => void {
   new Gauge({
     name: 'keelson_apiserver_unreadable_objects',
     help: 'Number of stored objects that cannot be decoded or decrypted.',
@@ -16,11 +22,10 @@ export function exportUnreadable(register: MetricsRegistry, caches: () => CacheP
       for (const { resource } of caches().unreadable()) this.inc({ ...resource });
     },
   });
-  const errors = new Counter({
+  const errors = resourceRows(register, catalog).counter({
     name: 'apiserver_storage_decode_errors_total',
     help: 'Number of times a watch cache could not decode a stored object.',
     labelNames,
-    registers: [register],
   });
-  return (resource) => errors.inc({ ...resource });
+  return (resource) => errors(ownerOf(resource), { ...resource }).add();
 }

@@ -1,7 +1,10 @@
-import { Counter, Gauge, type Registry as MetricsRegistry } from 'prom-client';
+import { Gauge, type Registry as MetricsRegistry } from 'prom-client';
+import type { Histogram } from '../../base/histogram.ts';
+import type { Catalog } from '../registry/catalog.ts';
 import type { RequestInfo } from '../request.ts';
 import type { UnderWay } from './in-flight.ts';
-import { type HistogramRow, RowHistogram } from './row-histogram.ts';
+import { type RowOf, SERVER, type Shortcut, type Tally } from './metric-rows.ts';
+import { ownerOf, resourceRows } from './resource-rows.ts';
 
 const VERBS: Readonly<Record<string, string>> = { create: 'POST', update: 'PUT' };
 const LABELS = ['verb', 'group', 'version', 'resource', 'subresource', 'scope', 'component'] as const;
@@ -16,83 +19,84 @@ const EXPIRY_BUCKETS = [
 ];
 
 interface Row {
-  readonly total: Counter.Internal;
-  readonly duration: HistogramRow;
-  readonly indicator: HistogramRow;
+  readonly total: Tally;
+  readonly duration: Histogram;
+  readonly indicator: Histogram;
   /** The response size histogram. Only reads have one. */
-  readonly size: HistogramRow | undefined;
+  readonly size: Histogram | undefined;
 }
 
 /** The metrics of requests, with kube-apiserver's names and labels. */
 export class RequestMetrics {
-  readonly #total: Counter<(typeof LABELS)[number] | 'code' | 'dry_run'>;
-  readonly #duration: RowHistogram<(typeof LABELS)[number] | 'dry_run'>;
-  readonly #indicator: RowHistogram<(typeof LABELS)[number]>;
-  readonly #size: RowHistogram<(typeof LABELS)[number]>;
-  readonly #deprecated: Gauge<'group' | 'version' | 'resource' | 'subresource' | 'removed_release'>;
-  readonly #expiry: HistogramRow;
-  readonly #longRunning: Gauge<(typeof LABELS)[number]>;
-  readonly #watchEvents: Counter<'group' | 'version' | 'resource'>;
-  readonly #terminated: Counter<(typeof LABELS)[number] | 'code'>;
-  readonly #rows = new Map<string, Row>();
-  readonly #watched = new WeakMap<object, Counter.Internal>();
+  readonly #total: RowOf<(typeof LABELS)[number] | 'code' | 'dry_run', Tally>;
+  readonly #duration: RowOf<(typeof LABELS)[number] | 'dry_run', Histogram>;
+  readonly #indicator: RowOf<(typeof LABELS)[number], Histogram>;
+  readonly #size: RowOf<(typeof LABELS)[number], Histogram>;
+  readonly #deprecated: RowOf<'group' | 'version' | 'resource' | 'subresource' | 'removed_release', Tally>;
+  readonly #expiry: Histogram;
+  readonly #longRunning: RowOf<(typeof LABELS)[number], Tally>;
+  readonly #watchEvents: RowOf<'group' | 'version' | 'resource', Tally>;
+  readonly #terminated: RowOf<(typeof LABELS)[number] | 'code', Tally>;
+  readonly #rows: Shortcut<Row>;
+  readonly #watched = new WeakMap<object, Tally>();
   readonly registry: MetricsRegistry;
 
   constructor(
     registry: MetricsRegistry,
-    options: { readonly inFlight: UnderWay; readonly objects: () => Iterable<readonly [string, number]> },
+    options: {
+      readonly catalog: Catalog;
+      readonly inFlight: UnderWay;
+      readonly objects: () => Iterable<readonly [string, number]>;
+    },
   ) {
     const registers = [registry];
     this.registry = registry;
-    this.#total = new Counter({
+    const rows = resourceRows(registry, options.catalog);
+    this.#rows = rows.shortcut();
+    this.#total = rows.counter({
       name: 'apiserver_request_total',
       help: 'Requests answered.',
       labelNames: [...LABELS, 'code', 'dry_run'],
-      registers,
     });
-    this.#duration = new RowHistogram(registry, {
+    this.#duration = rows.histogram({
       name: 'apiserver_request_duration_seconds',
       help: 'Response latency of requests, excluding watches.',
       buckets: DURATION_BUCKETS,
     });
-    this.#indicator = new RowHistogram(registry, {
+    this.#indicator = rows.histogram({
       name: 'apiserver_request_sli_duration_seconds',
       help: 'Response latency of requests, excluding watches, for service level objectives.',
       buckets: DURATION_BUCKETS.slice(2),
     });
-    this.#size = new RowHistogram(registry, {
+    this.#size = rows.histogram({
       name: 'apiserver_response_sizes',
       help: 'Size of the responses to reads in bytes, before compression.',
       buckets: [1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9],
     });
-    this.#deprecated = new Gauge({
+    this.#deprecated = rows.gauge({
       name: 'apiserver_requested_deprecated_apis',
       help: 'Deprecated APIs that have been requested.',
       labelNames: ['group', 'version', 'resource', 'subresource', 'removed_release'],
-      registers,
     });
-    this.#expiry = new RowHistogram(registry, {
+    this.#expiry = rows.histogram({
       name: 'apiserver_client_certificate_expiration_seconds',
       help: 'Remaining lifetime of the client certificates presented with requests.',
       buckets: EXPIRY_BUCKETS,
-    }).row({});
-    this.#longRunning = new Gauge({
+    })(SERVER, {});
+    this.#longRunning = rows.gauge({
       name: 'apiserver_longrunning_requests',
       help: 'Number of active watches.',
       labelNames: LABELS,
-      registers,
     });
-    this.#watchEvents = new Counter({
+    this.#watchEvents = rows.counter({
       name: 'apiserver_watch_events_total',
       help: 'Events sent to watchers.',
       labelNames: ['group', 'version', 'resource'],
-      registers,
     });
-    this.#terminated = new Counter({
+    this.#terminated = rows.counter({
       name: 'apiserver_request_terminations_total',
       help: 'Number of requests rejected to protect the server.',
       labelNames: [...LABELS, 'code'],
-      registers,
     });
     new Gauge({
       name: 'apiserver_current_inflight_requests',
@@ -119,12 +123,12 @@ export class RequestMetrics {
   answered(info: RequestInfo, code: number, seconds: number, dryRun: boolean, sizeBytes = 0): void {
     const row = this.#rowOf(info, code, dryRun);
     row.size?.observe(sizeBytes);
-    row.total.inc();
+    row.total.add();
     if (info.verb !== 'watch') {
       row.duration.observe(seconds);
       row.indicator.observe(seconds);
     }
-    if (code === 429) this.#terminated.inc({ ...labelsOf(info), code: '429' });
+    if (code === 429) this.#terminated(ownerOf(info), { ...labelsOf(info), code: '429' }).add();
   }
 
   /** Records the remaining lifetime of a request's client certificate. */
@@ -132,47 +136,42 @@ export class RequestMetrics {
     this.#expiry.observe(seconds);
   }
 
-  /** Returns the cached counters for these labels, because a lookup by labels costs more than counting. */
   #rowOf(info: RequestInfo, code: number, dryRun: boolean): Row {
     const labels = labelsOf(info);
     const dry = dryRun ? 'All' : '';
-    const key = `${labels.verb} ${labels.group} ${labels.version} ${labels.resource} ${labels.subresource} ${labels.scope} ${code} ${dry}`;
-    let row = this.#rows.get(key);
-    if (row === undefined) {
-      row = {
-        total: this.#total.labels({ ...labels, code: String(code), dry_run: dry }),
-        duration: this.#duration.row({ ...labels, dry_run: dry }),
-        indicator: this.#indicator.row(labels),
-        size: labels.verb === 'GET' || labels.verb === 'LIST' ? this.#size.row(labels) : undefined,
-      };
-      this.#rows.set(key, row);
-    }
-    return row;
+    const owner = ownerOf(info);
+    const key = `${labels.verb} ${labels.version} ${labels.resource} ${labels.subresource} ${labels.scope} ${code} ${dry}`;
+    return this.#rows(owner, key, () => ({
+      total: this.#total(owner, { ...labels, code: String(code), dry_run: dry }),
+      duration: this.#duration(owner, { ...labels, dry_run: dry }),
+      indicator: this.#indicator(owner, labels),
+      size: labels.verb === 'GET' || labels.verb === 'LIST' ? this.#size(owner, labels) : undefined,
+    }));
   }
 
   /** Records the start of a watch, and returns a function to call when it ends. */
   watching(info: RequestInfo): () => void {
-    const labels = labelsOf(info);
-    this.#longRunning.inc(labels);
-    return () => this.#longRunning.dec(labels);
+    const row = this.#longRunning(ownerOf(info), labelsOf(info));
+    row.add();
+    return () => row.add(-1);
   }
 
   /** Records a request for a deprecated version, whose warning may name the release that removed it. */
   deprecated({ group, version, resource, subresource }: RequestInfo, warning: string): void {
     const removed = /unavailable in v(\d+\.\d+)/.exec(warning)?.[1] ?? '';
-    this.#deprecated.set({ group, version, resource, subresource, removed_release: removed }, 1);
+    const labels = { group, version, resource, subresource, removed_release: removed };
+    this.#deprecated(ownerOf(labels), labels).value = 1;
   }
 
   watchEvents(
     place: { readonly group: string; readonly version: string; readonly plural: string },
     events: number,
   ): void {
-    let counter = this.#watched.get(place);
-    if (counter === undefined) {
-      const { group, version, plural: resource } = place;
-      this.#watched.set(place, (counter = this.#watchEvents.labels({ group, version, resource })));
-    }
-    counter.inc(events);
+    const { group, version, plural: resource } = place;
+    let row = this.#watched.get(place);
+    if (row === undefined)
+      this.#watched.set(place, (row = this.#watchEvents(ownerOf({ group, resource }), { group, version, resource })));
+    row.add(events);
   }
 }
 

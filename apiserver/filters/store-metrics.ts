@@ -1,14 +1,17 @@
-import { Counter, Gauge, type Registry as MetricsRegistry } from 'prom-client';
+import { Gauge, type Registry as MetricsRegistry } from 'prom-client';
+import type { Histogram } from '../../base/histogram.ts';
 import type { GroupResource } from '../errors.ts';
+import type { Catalog } from '../registry/catalog.ts';
+import type { RowOf, Shortcut, Tally } from './metric-rows.ts';
 import { DURATION_BUCKETS } from './metrics.ts';
-import { type HistogramRow, RowHistogram } from './row-histogram.ts';
+import { ownerOf, resourceRows } from './resource-rows.ts';
 
 const LABELS = ['operation', 'group', 'resource'] as const;
 
 interface Row {
-  readonly total: Counter.Internal;
-  readonly errors: Counter.Internal;
-  readonly duration: HistogramRow;
+  readonly total: Tally;
+  readonly errors: Tally;
+  readonly duration: Histogram;
 }
 
 export interface StoreSize {
@@ -18,21 +21,23 @@ export interface StoreSize {
 
 /** The metrics of requests to the store, with kube-apiserver's names (storage/etcd3/metrics). */
 export class StoreMetrics {
-  readonly #total: Counter<(typeof LABELS)[number]>;
-  readonly #errors: Counter<(typeof LABELS)[number]>;
-  readonly #duration: RowHistogram<(typeof LABELS)[number]>;
-  readonly #rows = new Map<string, Row>();
+  readonly #total: RowOf<(typeof LABELS)[number], Tally>;
+  readonly #errors: RowOf<(typeof LABELS)[number], Tally>;
+  readonly #duration: RowOf<(typeof LABELS)[number], Histogram>;
+  readonly #rows: Shortcut<Row>;
 
   /** `sizes` returns the database size of each store that is reachable. */
-  constructor(registry: MetricsRegistry, sizes: () => Promise<readonly StoreSize[]>) {
-    const shared = { labelNames: LABELS, registers: [registry] };
-    this.#total = new Counter({ ...shared, name: 'etcd_requests_total', help: 'Number of requests to the store.' });
-    this.#errors = new Counter({
+  constructor(registry: MetricsRegistry, catalog: Catalog, sizes: () => Promise<readonly StoreSize[]>) {
+    const shared = { labelNames: LABELS };
+    const rows = resourceRows(registry, catalog);
+    this.#rows = rows.shortcut();
+    this.#total = rows.counter({ ...shared, name: 'etcd_requests_total', help: 'Number of requests to the store.' });
+    this.#errors = rows.counter({
       ...shared,
       name: 'etcd_request_errors_total',
       help: 'Number of failed requests to the store.',
     });
-    this.#duration = new RowHistogram(registry, {
+    this.#duration = rows.histogram({
       name: 'etcd_request_duration_seconds',
       help: 'Latency of requests to the store.',
       buckets: DURATION_BUCKETS,
@@ -50,19 +55,15 @@ export class StoreMetrics {
   }
 
   answered(operation: string, { group, resource }: GroupResource, seconds: number, hasFailed: boolean): void {
-    const key = `${operation} ${group} ${resource}`;
-    let row = this.#rows.get(key);
-    if (row === undefined) {
-      const labels = { operation, group, resource };
-      row = {
-        total: this.#total.labels(labels),
-        errors: this.#errors.labels(labels),
-        duration: this.#duration.row(labels),
-      };
-      this.#rows.set(key, row);
-    }
-    row.total.inc();
+    const labels = { operation, group, resource };
+    const owner = ownerOf(labels);
+    const row = this.#rows(owner, `${operation} ${resource}`, () => ({
+      total: this.#total(owner, labels),
+      errors: this.#errors(owner, labels),
+      duration: this.#duration(owner, labels),
+    }));
+    row.total.add();
     row.duration.observe(seconds);
-    if (hasFailed) row.errors.inc();
+    if (hasFailed) row.errors.add();
   }
 }

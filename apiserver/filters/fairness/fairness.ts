@@ -63,7 +63,7 @@ export interface FlowState {
 export class Fairness {
   readonly #pool: SeatPool;
   readonly #clock: Pick<Clock, 'nowMs' | 'after'>;
-  readonly #retry = new Map<string, RetryAfter>();
+  readonly #retry = new WeakMap<PriorityLevel, RetryAfter>();
   #flows = new Map<FlowSchema, FlowState>();
   /** Requests in flight, excluding watches. */
   readonly underWay = { reads: 0, writes: 0 };
@@ -194,8 +194,8 @@ export class Fairness {
 
   #refused(flow: FlowState, reason: RefusalReason, waitedMs: number): Turn {
     this.observer?.refused(flow, reason, waitedMs);
-    let retry = this.#retry.get(flow.level.name);
-    if (retry === undefined) this.#retry.set(flow.level.name, (retry = new RetryAfter()));
+    let retry = this.#retry.get(flow.level);
+    if (retry === undefined) this.#retry.set(flow.level, (retry = new RetryAfter()));
     const retryAfterSeconds = retry.next(Math.floor(this.#clock.nowMs() / 1_000));
     return { type: 'refused', headers: flow.headers, retryAfterSeconds };
   }

@@ -1,5 +1,6 @@
-import { Counter, Gauge, Histogram, type Registry as MetricsRegistry } from 'prom-client';
-import { type HistogramRow, RowHistogram } from '../row-histogram.ts';
+import { Gauge, type Registry as MetricsRegistry } from 'prom-client';
+import type { Histogram } from '../../../base/histogram.ts';
+import { MetricRows, type Tally } from '../metric-rows.ts';
 import type { Fairness, FairnessObserver, FlowState, RefusalReason } from './fairness.ts';
 
 const LEVEL = 'priority_level';
@@ -11,37 +12,37 @@ const LENGTH_BUCKETS = [0, 10, 25, 50, 100, 250, 500, 1000];
 const SEAT_BUCKETS = [1, 2, 4, 8, 16, 32, 64, 100];
 
 interface Row {
-  readonly dispatched: Counter.Internal;
-  readonly regular: HistogramRow;
-  readonly watch: HistogramRow;
-  readonly seats: HistogramRow;
+  readonly dispatched: Tally;
+  readonly regular: Histogram;
+  readonly watch: Histogram;
+  readonly seats: Histogram;
 }
 
 type Values = Record<(typeof LABELS)[number], string>;
 const labelsOf = ({ level, name }: FlowState): Values => ({ [LEVEL]: level.name, flow_schema: name });
+/** A FlowSchema that moves to another level gets new rows. */
+const ownerOf = ({ level, name }: FlowState): string => `${level.name}/${name}`;
 
 /** Exports the priority and fairness metrics, with kube-apiserver's names and labels. */
 export function fairnessMetrics(registry: MetricsRegistry, fairness: Fairness): FairnessObserver {
   const registers = [registry];
+  const rows = new MetricRows(registry, () => Array.from(fairness.flows, ownerOf));
   const name = (what: string): string => `apiserver_flowcontrol_${what}`;
-  const dispatched = new Counter({
+  const dispatched = rows.counter({
     name: name('dispatched_requests_total'),
     help: 'Number of dispatched requests.',
     labelNames: LABELS,
-    registers,
   });
-  const rejected = new Counter({
+  const rejected = rows.counter({
     name: name('rejected_requests_total'),
     help: 'Number of rejected requests, by reason.',
     labelNames: [...LABELS, 'reason'],
-    registers,
   });
-  const waited = new Histogram({
+  const waited = rows.histogram({
     name: name('request_wait_duration_seconds'),
     help: 'Time that requests spent in their queue.',
     labelNames: [...LABELS, 'execute'],
     buckets: WAIT_BUCKETS,
-    registers,
   });
   const gauges: [what: string, help: string, of: (flow: FlowState) => number][] = [
     ['current_inqueue_requests', 'Number of queued requests.', ({ waiting }) => waiting],
@@ -83,56 +84,54 @@ export function fairnessMetrics(registry: MetricsRegistry, fairness: Fairness): 
     registers,
     collect: seatsNow,
   });
-  const unaccommodated = new Counter({
+  const unaccommodated = rows.counter({
     name: name('request_dispatch_no_accommodation_total'),
     help: 'Requests that found no free seat and had to wait.',
     labelNames: LABELS,
-    registers,
   });
-  const queueLength = new Histogram({
+  const queueLength = rows.histogram({
     name: name('request_queue_length_after_enqueue'),
     help: 'Length of a queue, sampled whenever a request joins it.',
     labelNames: LABELS,
     buckets: LENGTH_BUCKETS,
-    registers,
   });
-  const took = new RowHistogram<(typeof LABELS)[number] | 'type'>(registry, {
+  const took = rows.histogram<(typeof LABELS)[number] | 'type'>({
     name: name('request_execution_seconds'),
     help: 'Execution time of requests after dispatch; for watches, until the initial events have been sent.',
     buckets: WAIT_BUCKETS,
   });
-  const width = new RowHistogram<(typeof LABELS)[number]>(registry, {
+  const width = rows.histogram({
     name: name('work_estimated_seats'),
     help: 'Number of seats that a request occupies.',
     buckets: SEAT_BUCKETS,
   });
   // Finding a counter by its labels costs more than counting.
-  const rows = new WeakMap<FlowState, Row>();
+  const known = new WeakMap<FlowState, Row>();
   const rowOf = (flow: FlowState): Row => {
-    const known = rows.get(flow);
-    if (known !== undefined) return known;
-    const labels = labelsOf(flow);
+    const found = known.get(flow);
+    if (found !== undefined) return found;
+    const [owner, labels] = [ownerOf(flow), labelsOf(flow)];
     const row = {
-      dispatched: dispatched.labels(labels),
-      regular: took.row({ ...labels, type: 'regular' }),
-      watch: took.row({ ...labels, type: 'watch' }),
-      seats: width.row(labels),
+      dispatched: dispatched(owner, labels),
+      regular: took(owner, { ...labels, type: 'regular' }),
+      watch: took(owner, { ...labels, type: 'watch' }),
+      seats: width(owner, labels),
     };
-    rows.set(flow, row);
+    known.set(flow, row);
     return row;
   };
   return {
     served: (flow: FlowState, waitedMs: number): void => {
-      rowOf(flow).dispatched.inc();
-      if (waitedMs > 0) waited.observe({ ...labelsOf(flow), execute: 'true' }, waitedMs / 1000);
+      rowOf(flow).dispatched.add();
+      if (waitedMs > 0) waited(ownerOf(flow), { ...labelsOf(flow), execute: 'true' }).observe(waitedMs / 1000);
     },
     refused: (flow: FlowState, reason: RefusalReason, waitedMs: number): void => {
-      rejected.inc({ ...labelsOf(flow), reason });
-      waited.observe({ ...labelsOf(flow), execute: 'false' }, waitedMs / 1000);
+      rejected(ownerOf(flow), { ...labelsOf(flow), reason }).add();
+      waited(ownerOf(flow), { ...labelsOf(flow), execute: 'false' }).observe(waitedMs / 1000);
     },
     queued: (flow, length): void => {
-      unaccommodated.inc(labelsOf(flow));
-      queueLength.observe(labelsOf(flow), length);
+      unaccommodated(ownerOf(flow), labelsOf(flow)).add();
+      queueLength(ownerOf(flow), labelsOf(flow)).observe(length);
     },
     ended: (flow, { tookMs, seats, isWatch }): void => {
       const row = rowOf(flow);

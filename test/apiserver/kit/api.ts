@@ -165,6 +165,7 @@ export async function startApi(
   const stopping = new AbortController();
   const inFlight = options.inFlight ?? new InFlight();
   const metrics = new RequestMetrics(new MetricsRegistry(), {
+    catalog,
     inFlight,
     objects: () => caches.sizes().map(({ definition, objects }) => [definition.plural, objects] as const),
   });
