@@ -5,6 +5,7 @@ import { ETCD_CLUSTER_VERSION, ETCD_SERVER_VERSION } from '../client/etcd-versio
 import type { KvClient } from '../client/kv-client.ts';
 import { takesOnly, takeUpgrades } from '../http2/upgrade-offers.ts';
 import type { Logger } from '../io/interfaces.ts';
+import { limitRequestWait } from '../io/node/request-wait.ts';
 import { allowOrigin, type CorsOrigins, isFromForeignPage } from './gateway/cors.ts';
 import type { JsonGateway } from './gateway/gateway.ts';
 import { type HealthCheck, healthReason, livenessChecks, readinessChecks } from './health-checks.ts';
@@ -63,7 +64,11 @@ export function httpTransport(options: HttpOptions): HttpTransport {
   });
   server.requestTimeout = 0; // streaming bodies never end; each request type has its own timeout
   server.timeout = RPC_LIMITS.httpIdleTimeoutMs;
-  takeUpgrades(server, wantsWebSocket, (request, socket, head) => serveWebSocket(server, request, socket, head));
+  const exempt = limitRequestWait(server, RPC_LIMITS.httpIdleTimeoutMs);
+  takeUpgrades(server, wantsWebSocket, (request, socket, head) => {
+    exempt(socket);
+    serveWebSocket(server, request, socket, head);
+  });
   server.on('clientError', (_error, socket) => {
     if (socket.writable) socket.end('HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n');
   });

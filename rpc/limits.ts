@@ -20,7 +20,7 @@ export const RPC_LIMITS = {
   /** Idle gRPC connections are pinged, and closed if they do not respond. */
   keepaliveTimeMs: 30_000,
   keepaliveTimeoutMs: 20_000,
-  /** An HTTP/1.1 connection that is idle for this long is closed. */
+  /** An HTTP/1.1 connection that is idle or sends no complete headers for this long is closed. */
   httpIdleTimeoutMs: 30_000,
   /** The timeout of a health check's read: etcd's request timeout at its default election timeout. */
   healthReadTimeoutMs: 7_000,

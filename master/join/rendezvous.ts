@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:https';
 import { selfSigned } from '../../apiserver/pki/certificate.ts';
 import { nodeClock } from '../../io/node/clock.ts';
+import { limitRequestWait } from '../../io/node/request-wait.ts';
 import { sendOnce } from '../../kube/connections.ts';
 import { MASTER_LIMITS, MASTER_REQUEST } from '../limits.ts';
 import { NO_QUORUM, reasonOf } from './client.ts';
@@ -62,6 +63,7 @@ function createBlankServer(self: BlankMachine, { proofKey }: PresharedToken): Se
     return response.writeHead(answer === undefined ? 409 : 200).end(answer);
   });
   server.maxConnections = MASTER_LIMITS.blankConnections;
+  limitRequestWait(server, MASTER_LIMITS.callMs);
   return server.setTimeout(MASTER_LIMITS.callMs);
 }
 
