@@ -1,3 +1,4 @@
+import { BoundedMap } from '../../base/bounded-map.ts';
 import { readJson, writeJson } from '../scheme/exact-json.ts';
 import { isArray, isObject, type Json, type JsonObject } from '../scheme/json.ts';
 
@@ -8,20 +9,13 @@ import { isArray, isObject, type Json, type JsonObject } from '../scheme/json.ts
  */
 export type PathElement = string;
 
+const KNOWN_BYTES = 2 * 1024 * 1024;
 /** Cached path elements by field name, because every object uses the same ones. */
-const known = new Map<string, PathElement>();
-const MAX_KNOWN = 16_384;
-const MAX_KNOWN_LENGTH = 128;
+const known = new BoundedMap<PathElement>(KNOWN_BYTES, { maxEntryBytes: 1024 });
 
-export function fieldElement(name: string): PathElement {
-  if (name.length > MAX_KNOWN_LENGTH) return `f:${name}`;
-  let element = known.get(name);
-  if (element === undefined) {
-    if (known.size >= MAX_KNOWN) known.clear();
-    known.set(name, (element = `f:${name}`));
-  }
-  return element;
-}
+export const fieldElement = (name: string): PathElement => known.derive(name, elementOf);
+
+const elementOf = (name: string): PathElement => `f:${name}`;
 
 export const valueElement = (value: Json): PathElement => `v:${goJson(value)}`;
 

@@ -1,15 +1,17 @@
+import { BoundedMap } from '../../base/bounded-map.ts';
 import type { JsonObject } from '../scheme/json.ts';
+import { SCHEME_LIMITS } from '../scheme/limits.ts';
 import { fieldSetCharacters, shareFieldSet } from '../scheme/shared-field-sets.ts';
 import { type FieldSet, isSameSet, sorted } from './field-set.ts';
 
-/** How many sets are compared with a new one, for how many managers, and the largest set that is remembered. */
-const LIMITS = { sets: 4, managers: 256, characters: 32 * 1024 } as const;
+/** How many sets are compared with a new one, the size of all remembered sets, and the largest set that is remembered. */
+const LIMITS = { sets: 4, bytes: 8 * 1024 * 1024, characters: 32 * 1024 } as const;
 
 /**
  * Each manager's most recent sets. A program's writes usually have the same fields. They are compared as they were
  * built, because subsets that both have from `wholeSet` are then identical.
  */
-const recent = new Map<string, readonly { readonly built: FieldSet; readonly stored: JsonObject }[]>();
+const recent = new BoundedMap<readonly { readonly built: FieldSet; readonly stored: JsonObject }[]>(LIMITS.bytes);
 
 /**
  * Returns the stored form of a set: sorted, and shared by all objects with an equal one. `manager` identifies the set's
@@ -22,7 +24,8 @@ export function storedSet(fields: FieldSet, manager: string): JsonObject {
   if (equal !== undefined) return equal.stored;
   const stored = shareFieldSet(sorted(fields) as JsonObject);
   if (manager.length + fieldSetCharacters(stored) > LIMITS.characters) return stored;
-  if (recent.size >= LIMITS.managers) recent.clear();
-  recent.set(manager, [{ built: fields, stored }, ...known.slice(0, LIMITS.sets - 1)]);
+  const sets = [{ built: fields, stored }, ...known.slice(0, LIMITS.sets - 1)];
+  const characters = sets.reduce((sum, set) => sum + fieldSetCharacters(set.stored), 0);
+  recent.adopt(manager, sets, characters * SCHEME_LIMITS.fieldSetBytesPerCharacter);
   return stored;
 }

@@ -1,3 +1,4 @@
+import { ownText } from '../../base/own-text.ts';
 import { isArray, isObject, type Json, type JsonObject, ownOf } from '../scheme/json.ts';
 import { type Schema, shapeOf } from '../scheme/schema.ts';
 import { fieldSetCharacters, shareFieldSet } from '../scheme/shared-field-sets.ts';
@@ -12,7 +13,8 @@ const LIMITS = { sets: 8, schemas: 128, characters: 4096 } as const;
 type Matcher = (value: Json) => boolean;
 
 /** The most recent sets of each struct. The containers of a program's Pods, for example, differ only in values. */
-const recent = new Map<Schema, readonly { readonly matches: Matcher; readonly set: FieldSet }[]>();
+let recent = new WeakMap<Schema, readonly { readonly matches: Matcher; readonly set: FieldSet }[]>();
+let schemas = 0;
 
 /**
  * Returns the set below a field that is in one state only: everything in it, and the field itself. Errors: ItemError.
@@ -24,7 +26,7 @@ export function wholeSet(schema: Schema, value: Json): FieldSet {
   if (found !== undefined) return found.set;
   const set = shareFieldSet(sorted(build(schema, value)) as JsonObject);
   if (fieldSetCharacters(set) <= LIMITS.characters) {
-    if (recent.size >= LIMITS.schemas) recent.clear();
+    if (known.length === 0 && ++schemas % LIMITS.schemas === 0) recent = new WeakMap();
     const entry = { matches: matcherOf(schema, value), set: set as FieldSet };
     recent.set(schema, [entry, ...known.slice(0, LIMITS.sets - 1)]);
   }
@@ -64,7 +66,9 @@ function matcherOf(schema: Schema, value: Json): Matcher {
 }
 
 const keysOf = (keys: readonly string[], item: Json): readonly (Json | undefined)[] =>
-  isObject(item) ? keys.map((key) => ownOf(item, key)) : [item];
+  (isObject(item) ? keys.map((key) => ownOf(item, key)) : [item]).map((key) =>
+    typeof key === 'string' ? ownText(key) : key,
+  );
 
 const never: Matcher = () => false;
 
