@@ -6,6 +6,8 @@ export const INJECT_LIMITS = {
   requestsPerUser: 10_000,
   recordedUsers: 100,
   events: 10_000,
+  /** The record keeps this many characters of each text of a request. */
+  recordedCharacters: 1_024,
   /** Further users get no etcd endpoints. */
   maxEtcdUsers: 32,
   /** A watch with more bytes held back is cut, as a server does with a client that is too slow. */

@@ -1,3 +1,4 @@
+import { ownText } from '../base/own-text.ts';
 import { INJECT_LIMITS } from './limits.ts';
 import type { ActiveFault, FaultEvent, RecordedRequest } from './types.d.ts';
 
@@ -13,7 +14,11 @@ export class FaultRecord {
   /** The first error of a hook or listener that has not been reported. */
   #failure: { readonly error: unknown } | undefined;
 
+  /** Records a request, and replaces its texts with short copies. */
   add(request: OpenRequest): void {
+    for (const [name, value] of Object.entries(request))
+      if (typeof value === 'string')
+        Object.assign(request, { [name]: ownText(value.slice(0, INJECT_LIMITS.recordedCharacters)) });
     const ofUser = this.#requests.get(request.user) ?? [];
     this.#requests.delete(request.user);
     this.#requests.set(request.user, ofUser);

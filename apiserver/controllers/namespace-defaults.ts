@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { type ConfigMap, configMap } from '../api/core/config-map.ts';
 import { type Namespace, namespace as namespaceShape } from '../api/core/namespace.ts';
 import { serviceAccount } from '../api/core/service-account.ts';
@@ -97,7 +98,7 @@ async function ensureRootCa(
 class Rivals {
   readonly #onError: (what: string, error: unknown) => void;
   /** By namespace: the data that replaced ours, its last version, and how often it did. */
-  readonly #found = new Map<string, { readonly text: string; readonly version: string; readonly turns: number }>();
+  readonly #found = new Map<string, { readonly digest: string; readonly version: string; readonly turns: number }>();
 
   constructor(onError: (what: string, error: unknown) => void) {
     this.#onError = onError;
@@ -105,12 +106,12 @@ class Rivals {
 
   /** Reports whether the other controller's data should be kept. */
   mayKeep(namespace: string, { data, metadata: { resourceVersion: version = '' } }: ConfigMap): boolean {
-    const text = JSON.stringify(data);
+    const digest = hash('sha256', JSON.stringify(data ?? {}), 'base64');
     const last = this.#found.get(namespace);
     // A retry after a failed repair finds the same version, and is no further turn.
     if (last?.version === version) return last.turns > CONTROLLER_LIMITS.repairTurns;
-    const turns = last?.text === text ? last.turns + 1 : 1;
-    this.#found.set(namespace, { text, version, turns });
+    const turns = last?.digest === digest ? last.turns + 1 : 1;
+    this.#found.set(namespace, { digest, version, turns });
     const isRival = turns > CONTROLLER_LIMITS.repairTurns;
     if (turns === CONTROLLER_LIMITS.repairTurns + 1)
       this.#onError(

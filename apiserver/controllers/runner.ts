@@ -88,7 +88,7 @@ async function prepare(record: ControllerRecord, { caches }: RunnerServices): Pr
 function run(record: ControllerRecord, { sources, watched }: Prepared, services: RunnerServices): () => Promise<void> {
   const { name, gatherMs, concurrency } = record;
   const work = (key: string): Promise<void> => {
-    const reconcile = (): Promise<void> => reconcileOnce(record, key, { services, queue });
+    const reconcile = (): Promise<void> => reconcileOnce(record, key, { services, queue, watched });
     return (
       services.guard?.({ controller: name, key, watched, run: reconcile, requeue: () => queue.add(key) }) ?? reconcile()
     );
@@ -140,11 +140,22 @@ function run(record: ControllerRecord, { sources, watched }: Prepared, services:
 async function reconcileOnce(
   record: ControllerRecord,
   text: string,
-  { services, queue }: { readonly services: RunnerServices; readonly queue: WorkQueue },
+  {
+    services,
+    queue,
+    watched,
+  }: Pick<Prepared, 'watched'> & { readonly services: RunnerServices; readonly queue: WorkQueue },
 ): Promise<void> {
-  const bench = new Workbench(record, services, (delayMs) => queue.addAfter(text, delayMs));
+  let isRepeated = false;
+  const bench = new Workbench(record, services, (delayMs) => {
+    isRepeated = true;
+    queue.addAfter(text, delayMs);
+  });
+  const key = textKey(text);
   try {
-    await record.reconcile(textKey(text), bench);
+    await record.reconcile(key, bench);
+    // The deadline of a deleted object may be years away.
+    if (!isRepeated) queue.dropDelay(text, () => watched[0]?.get(key.namespace, key.name) === undefined);
   } finally {
     await bench.settle();
   }

@@ -94,6 +94,15 @@ export class WorkQueue {
     this.#timers.set(key, { dueMs, cancel });
   }
 
+  /** Cancels a long delay of a key if `isObsolete` agrees. Short delays expire by themselves. */
+  dropDelay(key: string, isObsolete: () => boolean): void {
+    const waiting = this.#timers.get(key);
+    if (waiting === undefined || waiting.dueMs - this.#clock.nowMs() <= CONTROLLER_LIMITS.longestRetryMs) return;
+    if (!isObsolete()) return;
+    waiting.cancel();
+    this.#timers.delete(key);
+  }
+
   /** Stops accepting keys, and resolves when the work in progress has finished. */
   async close(): Promise<void> {
     this.#closed = true;

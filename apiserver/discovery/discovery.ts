@@ -41,6 +41,10 @@ export class Discovery {
   constructor(catalog: Catalog, remotes?: RemoteDocumentSource) {
     this.#catalog = catalog;
     this.#remotes = remotes;
+    // The next request may be far away, and the groups hold the schemas of deleted CRDs.
+    catalog.onChange(() => {
+      this.#groups = [];
+    });
   }
 
   /**

@@ -56,6 +56,7 @@ export class OpenApi {
     this.#remotes = remotes;
     this.#info = info;
     this.#clock = clock;
+    catalog.onChange(() => this.#release());
   }
 
   /** Returns undefined for paths that are not OpenAPI's or that name no group version. */
@@ -93,6 +94,16 @@ export class OpenApi {
       expires: new Date(this.#clock.wallMs() + YEAR_SECONDS * 1000).toUTCString(),
     };
     return { ...answer, headers: { ...answer.headers, ...forever } };
+  }
+
+  /** Drops all that refers to withdrawn definitions, because the next request may be far away. */
+  #release(): void {
+    const isServed = (one: ResourceDefinition): boolean =>
+      this.#catalog.lookup(one.group, one.version, one.plural) === one;
+    for (const [name, { source }] of this.#documents)
+      if (isList(source) && !source.every((one) => one.builtIn || isServed(one))) this.#documents.delete(name);
+    this.#sources.clear();
+    this.#v2 = undefined;
   }
 
   #refresh(): void {

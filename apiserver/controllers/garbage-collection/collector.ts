@@ -98,6 +98,7 @@ class GarbageCollector implements ObjectListener {
     this.#waiting.delete(uid);
     this.#owners.gone(uid, revision);
     if (this.#dependents.get(key)?.uid === uid) this.#release(this.#dependents.delete(key)?.owners ?? []);
+    if (this.#dependents.get(key) === undefined) this.#unknown.delete(key);
     for (const dependent of this.#dependents.of(uid)) this.#queue.add(dependent.key);
   }
 
@@ -135,8 +136,9 @@ class GarbageCollector implements ObjectListener {
       else if (state.deletion === undefined && state.owners.length > 0)
         await this.#collect(key, state, object.resourceVersion);
     } catch (error) {
-      if (error instanceof UnknownKind) this.#unknown.add(key);
-      else if (isConflict(error)) this.#queue.addAfter(key, CONTROLLER_LIMITS.changedRetryMs);
+      if (error instanceof UnknownKind) {
+        if (this.#dependents.get(key) !== undefined) this.#unknown.add(key);
+      } else if (isConflict(error)) this.#queue.addAfter(key, CONTROLLER_LIMITS.changedRetryMs);
       else if (!isNotFound(error)) throw error;
     }
   }
