@@ -38,6 +38,7 @@ export interface LocalMember {
   readonly isStopping: boolean;
   readonly fenced: string | undefined;
   readonly shortage: Shortage | undefined;
+  readonly dataLimitBytes: number;
   assertServing(): void;
   raftStatus(): RaftStatus;
   clusterView(): ClusterView;

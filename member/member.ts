@@ -180,6 +180,10 @@ export class Member implements LocalMember {
     return this.#context.upkeep.shortage;
   }
 
+  get dataLimitBytes(): number {
+    return this.#context.upkeep.dataLimitBytes;
+  }
+
   /** How this member compares with its peers. */
   get fitness(): Fitness {
     return this.#context.upkeep.fitness;

@@ -440,7 +440,9 @@ function emitJson(file, types) {
   const enums = file.enums.map((item) => `  ${item.name},\n`).join('');
   const messages = file.messages
     .map((message) => {
-      const rows = message.fieldsArray.map((field) => `    ${jsonField(field, types)},\n`).join('');
+      // Clients of the gateway may reject fields that etcd does not have.
+      const fields = message.fieldsArray.filter(({ id }) => id < 1000);
+      const rows = fields.map((field) => `    ${jsonField(field, types)},\n`).join('');
       return `  ${message.name}: [${rows && `\n${rows}  `}],\n`;
     })
     .join('');

@@ -252,6 +252,8 @@ class LocalClient implements KvClient {
       dbSize: size.totalBytes,
       dbSizeInUse: size.liveBytes,
       dbSizeQuota: member.config.quotaBytes ?? 0,
+      dataBytes: member.machine.size().usedBytes,
+      dataLimitBytes: member.dataLimitBytes,
       leader,
       raftTerm: term,
       raftIndex: commit,

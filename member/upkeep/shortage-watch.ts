@@ -31,6 +31,14 @@ export class ShortageWatch {
     return this.#isMemoryLow;
   }
 
+  /** The live data at which memory becomes short, at the present number of keys. Infinite without a limit. */
+  get dataLimitBytes(): number {
+    const { memoryLimitBytes = Number.POSITIVE_INFINITY, size } = this.#options;
+    const usableBytes = (1 - MEMORY_LIMITS.shortShare) * availableOf(memoryLimitBytes);
+    const indexBytes = size().keys * MEMORY_LIMITS.indexBytesPerKey;
+    return Math.max(1, Math.floor((usableBytes - indexBytes) / (1 + MVCC_LIMITS.maxDeadShare)));
+  }
+
   async measureDisk(): Promise<void> {
     const { freeDiskBytes, minFreeDiskBytes } = this.#options;
     const freeBytes = await freeDiskBytes().catch(() => undefined);
@@ -40,9 +48,9 @@ export class ShortageWatch {
   measureMemory(nowMs: number): void {
     const { memoryLimitBytes: limitBytes, size, onFact } = this.#options;
     if (limitBytes === undefined) return;
-    const { reservedBytes, mostReservedShare, indexBytesPerKey, lowShare, shortShare, repeatMs } = MEMORY_LIMITS;
+    const { indexBytesPerKey, lowShare, shortShare, repeatMs } = MEMORY_LIMITS;
     const { keys, liveBytes } = size();
-    const availableBytes = limitBytes - Math.min(reservedBytes, Math.round(mostReservedShare * limitBytes));
+    const availableBytes = availableOf(limitBytes);
     const neededBytes = Math.round(liveBytes * (1 + MVCC_LIMITS.maxDeadShare)) + keys * indexBytesPerKey;
     this.#isMemoryLow = availableBytes - neededBytes < lowShare * availableBytes;
     if (this.#isMemoryLow && nowMs >= this.#nextWarningMs) {
@@ -62,3 +70,7 @@ export class ShortageWatch {
     this.#options.onFact({ type: isShort ? 'shortage' : 'shortageOver', resource, freeBytes });
   }
 }
+
+/** Returns the part of a memory limit that is for data. */
+const availableOf = (limitBytes: number): number =>
+  limitBytes - Math.min(MEMORY_LIMITS.reservedBytes, Math.round(MEMORY_LIMITS.mostReservedShare * limitBytes));

@@ -93,6 +93,12 @@ export class Upkeep {
     this.#corruptCheck = corruptCheckOf(context);
   }
 
+  /** The live data at which the quota or the memory stops writes, or 0 if neither has a limit. */
+  get dataLimitBytes(): number {
+    const limitBytes = Math.min(this.#member.config.quotaBytes || Number.POSITIVE_INFINITY, this.#watch.dataLimitBytes);
+    return Number.isFinite(limitBytes) ? limitBytes : 0;
+  }
+
   get shortage(): Shortage | undefined {
     return this.#watch.shortage;
   }

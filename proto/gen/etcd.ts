@@ -2946,8 +2946,10 @@ export interface StatusResponse {
   readonly storageVersion: string;
   readonly dbSizeQuota: number;
   readonly downgradeInfo: DowngradeInfo | undefined;
+  readonly dataBytes: number;
+  readonly dataLimitBytes: number;
 }
-export const EMPTY_STATUS_RESPONSE: StatusResponse = { header: undefined, version: '', dbSize: 0, leader: 0n, raftIndex: 0, raftTerm: 0, raftAppliedIndex: 0, errors: [], dbSizeInUse: 0, isLearner: false, storageVersion: '', dbSizeQuota: 0, downgradeInfo: undefined };
+export const EMPTY_STATUS_RESPONSE: StatusResponse = { header: undefined, version: '', dbSize: 0, leader: 0n, raftIndex: 0, raftTerm: 0, raftAppliedIndex: 0, errors: [], dbSizeInUse: 0, isLearner: false, storageVersion: '', dbSizeQuota: 0, downgradeInfo: undefined, dataBytes: 0, dataLimitBytes: 0 };
 export function encodeStatusResponse(message: StatusResponse): Uint8Array {
   return encode(message, writeStatusResponse);
 }
@@ -2978,8 +2980,10 @@ export function writeStatusResponse(w: Writer, m: StatusResponse): void {
     writeDowngradeInfo(w, m.downgradeInfo);
     w.close(start);
   }
+  if (m.dataBytes !== 0) w.int64(8000, m.dataBytes);
+  if (m.dataLimitBytes !== 0) w.int64(8008, m.dataLimitBytes);
 }
-const KNOWN_STATUS_RESPONSE: ReadonlySet<number> = new Set([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13]);
+const KNOWN_STATUS_RESPONSE: ReadonlySet<number> = new Set([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 1000, 1001]);
 export function readStatusResponse(r: Reader): StatusResponse {
   let header: ResponseHeader | undefined;
   let version = '';
@@ -2994,6 +2998,8 @@ export function readStatusResponse(r: Reader): StatusResponse {
   let storageVersion = '';
   let dbSizeQuota = 0;
   let downgradeInfo: DowngradeInfo | undefined;
+  let dataBytes = 0;
+  let dataLimitBytes = 0;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 10: {
@@ -3041,11 +3047,17 @@ export function readStatusResponse(r: Reader): StatusResponse {
         r.leave(outer);
         break;
       }
+      case 8000:
+        dataBytes = r.int64();
+        break;
+      case 8008:
+        dataLimitBytes = r.int64();
+        break;
       default:
         r.skip(tag, 'StatusResponse', KNOWN_STATUS_RESPONSE);
     }
   }
-  return { header, version, dbSize, leader, raftIndex, raftTerm, raftAppliedIndex, errors, dbSizeInUse, isLearner, storageVersion, dbSizeQuota, downgradeInfo };
+  return { header, version, dbSize, leader, raftIndex, raftTerm, raftAppliedIndex, errors, dbSizeInUse, isLearner, storageVersion, dbSizeQuota, downgradeInfo, dataBytes, dataLimitBytes };
 }
 
 export interface DowngradeInfo {

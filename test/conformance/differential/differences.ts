@@ -120,10 +120,12 @@ export const STATUS_FIELDS: Difference = {
   area: 'Version',
   etcd: '3.5.16 reports its own version in Status, but no storage version, quota or downgrade.',
   keelson:
-    'Reports the etcd release that it is compatible with, its storage version and quota, and that no downgrade is active.',
-  why: 'Fields of etcd 3.6 and later.',
-  ours: (theirs) =>
+    'Reports the etcd release that it is compatible with, its storage version and quota, and that no downgrade is active. Fields 1000 and 1001 have the size of the live data and its limit.',
+  why: 'Fields of etcd 3.6 and later. API servers need the last two to reject growth before the store is full.',
+  ours: (theirs, is) =>
     but(theirs, () => ({
+      dataBytes: (is.messages[0] as Fields | undefined)?.['dataBytes'],
+      dataLimitBytes: (is.messages[0] as Fields | undefined)?.['dataLimitBytes'],
       version: ETCD_SERVER_VERSION,
       storageVersion: ETCD_CLUSTER_VERSION,
       dbSizeQuota: 2 ** 31,
