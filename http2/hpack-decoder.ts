@@ -12,6 +12,7 @@ import { ConnectionError, ErrorCode } from './protocol.ts';
 const MAX_ENTRIES = HTTP2_LIMITS.headerTableBytes / 32;
 const WRAP = MAX_ENTRIES - 1;
 const STATIC_ENTRIES = STATIC_TABLE.length;
+const NO_BYTES = new Uint8Array(0);
 
 /**
  * The decoding half of HPACK for one connection (RFC 7541). Indexed fields are the table's own objects, so a request
@@ -31,7 +32,7 @@ export class HpackDecoder {
   #sizeBytes = 0;
   #maxSizeBytes: number = HTTP2_LIMITS.headerTableBytes;
 
-  #bytes: Uint8Array = new Uint8Array(0);
+  #bytes: Uint8Array = NO_BYTES;
   #at = 0;
   #end = 0;
   #listBytes = 0;
@@ -56,6 +57,12 @@ export class HpackDecoder {
       else if (first >= 0x20) this.#resize();
       else this.#emit(this.#literal(0x0f));
     }
+    this.#bytes = NO_BYTES;
+  }
+
+  /** Called when the fields have been read. An idle connection keeps no large ones. */
+  release(): void {
+    if (this.#listBytes > HTTP2_LIMITS.headerTableBytes) this.fields.length = 0;
   }
 
   #emit(field: HeaderField): void {

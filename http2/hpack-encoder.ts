@@ -1,3 +1,4 @@
+import { ownText } from '../base/own-text.ts';
 import { STATIC_TABLE } from './header-field.ts';
 import { HTTP2_LIMITS } from './limits.ts';
 
@@ -88,9 +89,9 @@ export class HpackEncoder {
     }
     this.#literal(0x40, 0x3f, name, value);
     this.#evictDownTo(this.#tableBytes - sizeBytes);
-    const entry = { name, value, number: this.#inserted++ };
+    const entry = { name, value: ownText(value), number: this.#inserted++ };
     this.#entries.push(entry);
-    this.#kept.set(value, entry);
+    this.#kept.set(entry.value, entry);
     this.#sizeBytes += sizeBytes;
   }
 

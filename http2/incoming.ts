@@ -245,6 +245,14 @@ export class Incoming implements FrameSink {
     isEnd: boolean,
   ): void {
     this.#hpack.decode(bytes, start, end); // The table must be updated even if the stream is rejected.
+    try {
+      this.#onFields(streamId, isEnd);
+    } finally {
+      this.#hpack.release();
+    }
+  }
+
+  #onFields(streamId: number, isEnd: boolean): void {
     const stream = this.#owner.streams.get(streamId);
     if (stream !== undefined) {
       if (this.#isServer) this.#onTrailers(stream, isEnd);
