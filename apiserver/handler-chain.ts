@@ -8,11 +8,13 @@ import {
   rootPaths,
   type TokenIssuer,
   tokenKeys,
+  usage,
   version,
 } from './endpoints/documents.ts';
 import { type HealthChecks, health } from './endpoints/health.ts';
 import { type PastServices, pastRequests } from './endpoints/past.ts';
 import { resources, type VerbHandlers } from './endpoints/resources.ts';
+import { type AccountParts, chargedAnswers, chargedRequests } from './filters/accounts.ts';
 import { auditedAnswers, auditedRequests } from './filters/audit.ts';
 import { type AuthenticationParts, authentication } from './filters/authentication.ts';
 import { authorization } from './filters/authorization.ts';
@@ -20,7 +22,6 @@ import { deadline } from './filters/deadline.ts';
 import { errorsAsStatus } from './filters/errors.ts';
 import { chain, type Endpoint, Exchange, type Filter, type Handler } from './filters/exchange.ts';
 import { impersonation } from './filters/impersonation.ts';
-import { type MemoryPressure, shedLoad } from './filters/memory.ts';
 import { requestCounts } from './filters/request-counts.ts';
 import { responseHeaders, strictTransport } from './filters/response-headers.ts';
 import type { Routes } from './filters/route.ts';
@@ -47,14 +48,15 @@ export function handlerChain(server: ChainParts): (request: ApiRequest) => Promi
       responseHeaders,
       requestCounts(server),
       auditedAnswers(server),
+      chargedAnswers(server),
       errorsAsStatus(server),
       authentication(server),
       auditedRequests(server),
       impersonation(server),
       ...(server.interceptor === undefined ? [] : [server.interceptor]),
-      ...(server.memoryPressure === undefined ? [] : [shedLoad(server.memoryPressure)]),
+      chargedRequests(server),
       server.limit,
-      limitUnsent(),
+      limitUnsent,
       deadline(server),
       authorization(server),
     ],
@@ -72,6 +74,7 @@ function serveRoute(server: ChainParts): Handler {
     health(server.health),
     version(server.version),
     metrics(server.metrics.registry),
+    ...(server.usage === undefined ? [] : [usage(server.usage)]),
     discovery(server.discovery),
     openApi(server.openApi),
     tokenKeys(server.tokenIssuer),
@@ -112,12 +115,13 @@ const VERBS: VerbHandlers = {
 
 /** The parts that filters and endpoints use. */
 export type ChainParts = AuthenticationParts &
+  AccountParts &
   Routes &
   Parameters<typeof auditedAnswers>[0] &
   Parameters<typeof resources>[0] & {
     /** Limits the requests in flight. */
     readonly limit: Filter;
-    readonly memoryPressure?: (() => MemoryPressure) | undefined;
+    readonly usage?: Parameters<typeof usage>[0];
     readonly interceptor?: Filter | undefined;
     readonly requestTimeoutMs?: number;
     readonly hsts?: string;

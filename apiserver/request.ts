@@ -58,4 +58,6 @@ export interface RequestContext {
   readonly isInternal?: true;
   /** Absent if the request is not audited. */
   readonly audit?: AuditTrail | undefined;
+  /** What the request costs its user. */
+  readonly charge?: { countWrite(): void } | undefined;
 }

@@ -77,6 +77,7 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
     tls,
     logger,
     clock,
+    accounts: options.clock.afterMicrotasks && core.accounts,
     stop: () => {
       core.stop();
       quorum?.stop();

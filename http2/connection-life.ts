@@ -61,12 +61,19 @@ export class ConnectionLife {
   }
 
   /**
-   * Starts reading from the socket. `push` receives the data, and throws to end the connection. Call it once, after
+   * Starts reading from the socket. `push` receives the data once `admit` allows it, and throws to end the connection. Call it once, after
    * `living` is initialized.
    */
-  begin(push: (chunk: Buffer) => void): void {
+  begin(push: (chunk: Buffer) => void, admit?: (sizeBytes: number) => Promise<void>): void {
     const socket = this.#socket;
-    socket.on('data', (chunk: Buffer) => this.#onData(chunk, push));
+    socket.on('data', (chunk: Buffer) => {
+      if (admit === undefined) return this.#onData(chunk, push);
+      socket.pause();
+      void admit(chunk.length).then(() => {
+        this.#onData(chunk, push);
+        socket.resume();
+      });
+    });
     socket.on('error', () => undefined); // 'close' follows.
     socket.on('end', () => socket.end());
     socket.on('close', () => this.#onSocketClosed());

@@ -31,6 +31,8 @@ export interface SessionOptions {
    * header block.
    */
   readonly onRequest?: (stream: Stream, fields: readonly HeaderField[], count: number, isTooLarge: boolean) => void;
+  /** Resolves when input of this size may be processed. The socket is paused meanwhile. Default: at once. */
+  readonly admitInput?: ((sizeBytes: number) => Promise<void>) | undefined;
   /** Client only: called whenever the server sends its settings. */
   readonly onSettings?: () => void;
   /** Client only: called when the session accepts no new streams. */
@@ -81,7 +83,7 @@ export class Session implements IncomingOwner, OutgoingEvents, Living {
     this.outgoing.control(FrameType.SETTINGS << 8, 0, ourSettings(options, maxHeaderBytes));
     this.streams = new StreamTable(this.outgoing, options.streamWindowBytes);
     this.#incoming = new Incoming(this, maxHeaderBytes);
-    this.#life.begin((chunk) => this.#incoming.push(chunk));
+    this.#life.begin((chunk) => this.#incoming.push(chunk), options.admitInput);
   }
 
   get isClosed(): boolean {

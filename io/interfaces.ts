@@ -17,6 +17,23 @@ export interface Clock {
   turn(): Promise<void>;
   /** Keeps a clock that can skip time from doing so until a call to another program has ended. */
   holdFor?(call: Promise<unknown>): void;
+  /** Calls `fire` once all settled promises have been handled, before any I/O. Needed to share the thread by cost. */
+  afterMicrotasks?(fire: () => void): void;
+  /** Returns the job whose code is running, on a thread that jobs share. */
+  job?(): Job | undefined;
+}
+
+/** A piece of work, such as a request, that takes turns on the thread and pays for them. */
+export interface Job {
+  /** Whether it has the turn. It loses that in any wait for a timer, a socket or other work. */
+  readonly isRunning: boolean;
+  /** Resolves when it has the next turn. */
+  turn(): Promise<void>;
+  /**
+   * Calls `write` without a turn, unless the job's owner has done too much of that. `write` returns the number of bytes
+   * that it wrote to a socket, or -1 if the work needs a turn. Reports whether the work is done.
+   */
+  runNow(write: () => number): boolean;
 }
 
 /** A structured log, with pino's order of arguments. */

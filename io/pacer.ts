@@ -1,4 +1,4 @@
-import type { Clock } from './interfaces.ts';
+import type { Clock, Job } from './interfaces.ts';
 
 /** How long one piece of work may hold the thread. */
 const SLICE_MS = 5;
@@ -12,26 +12,35 @@ const lastTurns = new WeakMap<Clock, Promise<unknown>>();
 
 /**
  * Divides a long loop into slices, between which other work runs: `if (pacer.isDue()) await pacer.pause()`. Paused loops
- * continue one at a time, so that many of them together delay a request no longer than one does.
+ * continue one at a time, so that many of them together delay a request no longer than one does. A pacer that a job
+ * creates continues in that job's turns, also after the job has waited for something else.
  */
 export class Pacer {
   readonly #clock: Clock;
+  readonly #job: Job | undefined;
   #endMs: number;
   #steps = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
+    this.#job = clock.job?.();
     this.#endMs = clock.nowMs() + SLICE_MS;
   }
 
   /** Counts a step, and reports whether the slice is over. */
   isDue(): boolean {
-    return ++this.#steps > SLICE_STEPS || this.#clock.nowMs() >= this.#endMs;
+    return ++this.#steps > SLICE_STEPS || this.#clock.nowMs() >= this.#endMs || this.#job?.isRunning === false;
   }
 
   /** Resolves when the next slice begins. */
   async pause(): Promise<void> {
     const clock = this.#clock;
+    this.#steps = 0;
+    if (this.#job !== undefined) {
+      await this.#job.turn();
+      this.#endMs = clock.nowMs() + SLICE_MS;
+      return;
+    }
     let sinceMs = 0;
     const turn = (lastTurns.get(clock) ?? Promise.resolve()).then(() => {
       sinceMs = clock.nowMs();
@@ -40,7 +49,6 @@ export class Pacer {
     lastTurns.set(clock, turn);
     await turn;
     const nowMs = clock.nowMs();
-    this.#steps = 0;
     this.#endMs = nowMs + Math.min(Math.max(SLICE_MS, (nowMs - sinceMs) / 2), LONGEST_SLICE_MS);
   }
 
@@ -51,6 +59,15 @@ export class Pacer {
       visit(item);
     }
   }
+}
+
+/** Returns the result of `waiting` in a turn of the job that waits for it, if there is one. */
+export function resume<T>(job: Job | undefined, waiting: Promise<T>): Promise<T> {
+  if (job === undefined) return waiting;
+  return waiting.then(
+    (value) => (job.isRunning ? value : job.turn().then(() => value)),
+    (error: unknown) => (job.isRunning ? waiting : job.turn().then(() => Promise.reject(error))),
+  );
 }
 
 /**

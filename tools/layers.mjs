@@ -108,7 +108,7 @@ const APISERVER_LAYERS = [
   ['api', 'store'],
   ['cache'],
   ['admission/plugin.ts', 'admission/reinvocation.ts', 'registry'],
-  ['authn', 'authz', 'admission', 'crd', 'allocation', 'aggregation', 'audit'],
+  ['accounts', 'authn', 'authz', 'admission', 'crd', 'allocation', 'aggregation', 'audit'],
   ['client'],
   ['controllers'],
   ['discovery', 'openapi', 'store-check', 'past'],

@@ -1,3 +1,4 @@
+import { ownText } from '../../base/own-text.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { Pacer } from '../../io/pacer.ts';
 import { objectPath } from '../store/keys.ts';
@@ -17,6 +18,8 @@ export class CachedState {
   readonly objects = new ObjectsByPath<Entry>();
   readonly unreadable = new Map<string, UnreadableEntry>();
   readonly indexes: Indexes;
+  /** The size of the objects of each namespace. */
+  readonly namespaceBytes = new Map<string, number>();
   readonly #packer: Packer;
   readonly #packing: PackingLimits | undefined;
   readonly #clock: Clock;
@@ -57,7 +60,10 @@ export class CachedState {
     this.unreadable.delete(path);
     const previous = this.objects.get(path);
     const event = entry === undefined ? previous && deletion(previous, revision) : write(entry, previous);
-    if (previous !== undefined) this.#packer.remove(previous);
+    if (previous !== undefined) {
+      this.#packer.remove(previous);
+      this.#count(previous.namespace, -previous.sizeBytes);
+    }
     if (entry !== undefined) this.#set(entry);
     else this.objects.delete(path);
     if (event !== undefined) this.indexes.apply(event);
@@ -94,6 +100,14 @@ export class CachedState {
   #set(entry: Entry): void {
     this.objects.set(entry);
     this.#packer.add(entry);
+    this.#count(entry.namespace, entry.sizeBytes);
+  }
+
+  #count(namespace: string, sizeBytes: number): void {
+    const known = this.namespaceBytes.get(namespace);
+    if (known === undefined) this.namespaceBytes.set(ownText(namespace), sizeBytes);
+    else if (known + sizeBytes === 0) this.namespaceBytes.delete(namespace);
+    else this.namespaceBytes.set(namespace, known + sizeBytes);
   }
 }
 

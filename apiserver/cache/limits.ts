@@ -4,14 +4,20 @@ import { assert } from '../../base/assert.ts';
 export const CACHE_LIMITS = {
   /** Events younger than this are kept so that watchers can resume. Source: cacher DefaultEventsHistoryWindow. */
   historyWindowMs: 75_000,
-  /** This many events are kept regardless of age. */
+  /** This many events are kept regardless of age, as far as they fit into this size. */
   minHistoryEvents: 500,
+  minHistoryBytes: 1024 * 1024,
   /**
    * Beyond this count or byte size, the oldest events are dropped. Watchers from before then read the store's own
    * history.
    */
   maxHistoryEvents: 100_000,
   maxHistoryBytes: 128 * 1024 * 1024,
+  /** The histories of all caches have this part of the server's memory limit, and at most this size. */
+  historiesShare: 1 / 16,
+  maxHistoriesBytes: 256 * 1024 * 1024,
+  /** The interval at which a history without new events drops its old ones. */
+  historySweepMs: 15_000,
   /**
    * Maximum number of events read from the store's history for a watcher that starts before the window. Beyond it, the
    * watcher gets 410.

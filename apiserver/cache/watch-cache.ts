@@ -16,7 +16,7 @@ import { type Unreadable, UnreadableValue } from '../store/unreadable.ts';
 import { CachedState } from './cached-state.ts';
 import { eventsAfter } from './event-index.ts';
 import type { FreshRevision } from './fresh-revision.ts';
-import { History } from './history.ts';
+import { History, type HistoryBudget } from './history.ts';
 import { CACHE_LIMITS } from './limits.ts';
 import { OlderEvents } from './older-events.ts';
 import type { PackingLimits } from './packer.ts';
@@ -35,6 +35,7 @@ export interface WatchCacheOptions {
   /** The attributes that are indexed as soon as the cache is large. */
   readonly indexed?: readonly Attribute[];
   readonly packing?: PackingLimits | undefined;
+  readonly histories: HistoryBudget;
   readonly clock: Clock;
   readonly random: Random;
   /** Called for failures of the feed and of subscribers. The cache keeps running. */
@@ -58,7 +59,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
   readonly #older: OlderEvents;
   readonly #feed: StoreFeed;
   #state: CachedState;
-  #history = new History(0);
+  readonly #history: History;
   #waiters: Waiter[] = [];
   #revision = 0;
   /** Older revisions that clients know may belong to another history of the store. */
@@ -77,6 +78,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
 
   constructor(options: WatchCacheOptions) {
     this.#options = options;
+    this.#history = new History(options.histories);
     this.#state = new CachedState(options.clock, options.packing);
     this.#subscribers = new Subscribers((error) => options.onError('a subscriber of the watch cache failed', error));
     const read = (after: number, upTo: number) => readStoreHistory(options, { from: after + 1, upTo }, this.closed);
@@ -102,6 +104,10 @@ export class WatchCache implements ResourceCache, FeedTarget {
 
   get size(): number {
     return this.#state.objects.size;
+  }
+
+  get namespaceBytes(): ReadonlyMap<string, number> {
+    return this.#state.namespaceBytes;
   }
 
   async ready(): Promise<void> {
@@ -212,6 +218,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
     this.#feed.close();
     this.#progressTimer?.();
     this.#subscribers.clear();
+    this.#history.restart(this.#revision);
     this.#older.forget();
     for (const waiter of this.#waiters.splice(0)) waiter.done();
   }
@@ -224,7 +231,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
     state.indexes.maintain(this.#options.indexed ?? []);
     this.#older.forget();
     // The changes in the gap are unknown: no watch may resume from before its end.
-    this.#history = new History(revision);
+    this.#history.restart(revision);
     this.#filled = true;
     this.#revision = revision;
     if (isNewHistory) this.#historyStart = revision;
@@ -247,7 +254,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
     const revision = changes.at(-1)?.revision ?? this.#revision;
     if (isGap) {
       // An unreadable state cannot be passed on, so the events around it are not a complete history.
-      this.#history = new History(revision);
+      this.#history.restart(revision);
       this.#subscribers.gap(events);
     } else this.#emit(events);
     this.#advance(revision);

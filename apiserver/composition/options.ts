@@ -1,6 +1,8 @@
 import type { Random } from '../../base/random.ts';
+import type { MasterAddress } from '../../base/usage-report.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import type { Clock, Logger } from '../../io/interfaces.ts';
+import type { MemoryUse } from '../accounts/shortages.ts';
 import type { PluginFlags } from '../admission/build.ts';
 import type { AdmissionSettings } from '../admission/services.ts';
 import type { ProxyIdentity } from '../aggregation/remote-client.ts';
@@ -14,7 +16,6 @@ import type { PackingLimits } from '../cache/packer.ts';
 import type { Extension } from '../client/api-client.ts';
 import type { GuestLauncher } from '../controllers/process/host.ts';
 import type { Filter } from '../filters/exchange.ts';
-import type { MemoryPressure } from '../filters/memory.ts';
 import type { IdentityHeaders } from '../handlers/forwarded-headers.ts';
 import type { KubeletAccess } from '../handlers/resource-call.ts';
 import type { PastArchive } from '../past/span.ts';
@@ -140,8 +141,13 @@ export interface ServerSettings {
   readonly isReadOnlyCopy?: boolean;
   /** Sees every authenticated request before limits and authorization, for fault injection. */
   readonly interceptor?: Filter | undefined;
-  /** Reports how close the process is to its memory limit. Default: no load is shed. */
-  readonly memoryPressure?: (() => MemoryPressure) | undefined;
+  /**
+   * Measures a process that the server has to itself: its memory, and the total time in which its thread was busy.
+   * Default: the server notices no shortage.
+   */
+  readonly host?: { readonly memory: () => MemoryUse; readonly busyMs: () => number } | undefined;
+  /** Lists the masters for the usage report. It never rejects, and waits only briefly. */
+  readonly listMasters?: (() => Promise<readonly MasterAddress[] | undefined>) | undefined;
   /** Whether `kv` is one member on this machine, so that its verdict on its clock holds for this server too. */
   readonly hasOwnMember?: boolean;
   /** Ends the watches while the store has no quorum. Default: they stay open. */

@@ -1,6 +1,9 @@
 import type { Registry as MetricsRegistry } from 'prom-client';
 import { Cancellation } from '../../base/cancel.ts';
+import type { UsageReport } from '../../base/usage-report.ts';
 import type { KvClient } from '../../client/kv-client.ts';
+import type { Accounts } from '../accounts/accounts.ts';
+import type { Shortages } from '../accounts/shortages.ts';
 import { isExposed, type RuntimeConfig } from '../api/runtime-config.ts';
 import type { AuditLog } from '../audit/audit-log.ts';
 import type { Authenticator } from '../authn/authenticator.ts';
@@ -8,8 +11,8 @@ import { frontProxyUser } from '../authn/front-proxy.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
 import { Discovery } from '../discovery/discovery.ts';
 import type { PastServices } from '../endpoints/past.ts';
+import type { AccountParts } from '../filters/accounts.ts';
 import type { Fairness } from '../filters/fairness/fairness.ts';
-import type { MemoryPressure } from '../filters/memory.ts';
 import { readOnlyCopy } from '../filters/read-only-copy.ts';
 import { handlerChain } from '../handler-chain.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
@@ -28,6 +31,9 @@ import type { Storage } from './storage.ts';
 
 interface HandlerParts {
   readonly storage: Storage;
+  readonly accounts: Accounts;
+  readonly shortages: Shortages;
+  readonly usage: () => Promise<UsageReport>;
   readonly aggregation: Aggregation;
   readonly authenticator: Authenticator;
   readonly authorizer: Authorizer;
@@ -49,6 +55,9 @@ export function buildRequestHandler(
   settings: ServerSettings,
   {
     storage,
+    accounts,
+    shortages,
+    usage,
     aggregation,
     authenticator,
     authorizer,
@@ -76,7 +85,7 @@ export function buildRequestHandler(
     catalog,
     exposed,
     registry,
-    clock,
+    clock: accounts.clock,
     random,
     formCache,
     components: () => componentsOf(settings),
@@ -95,7 +104,9 @@ export function buildRequestHandler(
     past,
     interceptor: settings.isReadOnlyCopy ? readOnlyCopy : settings.interceptor,
     limit,
-    memoryPressure: settings.memoryPressure && releasing(formCache, settings.memoryPressure),
+    accounts,
+    shortages: releasing(formCache, shortages),
+    usage,
     metrics,
     health: healthChecks({ ...settings, stopping: retiring, problem }),
     version,
@@ -117,11 +128,13 @@ export function buildRequestHandler(
 }
 
 /** Empties the cache whenever a request finds memory short, so that it does not prolong the shortage. */
-const releasing = (cache: FormCache, pressure: () => MemoryPressure) => (): MemoryPressure => {
-  const level = pressure();
-  if (level !== 'none') cache.clear();
-  return level;
-};
+const releasing = (cache: FormCache, shortages: Shortages): AccountParts['shortages'] => ({
+  get memoryRejects() {
+    const { memoryRejects } = shortages;
+    if (memoryRejects !== undefined) cache.clear();
+    return memoryRejects;
+  },
+});
 
 const exposedKinds = (catalog: Catalog, config: RuntimeConfig = new Map()): Catalog =>
   config.size === 0 ? catalog : catalog.filtered((definition) => isExposed(definition, config));

@@ -1,5 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { Registry as MetricsRegistry } from 'prom-client';
+import { Accounts } from '../accounts/accounts.ts';
 import { buildPlugins } from '../admission/build.ts';
 import { admissionChain } from '../admission/chain.ts';
 import type { AdmissionPlugin } from '../admission/plugin.ts';
@@ -32,7 +33,6 @@ import type { RecordServices } from '../controllers/runner.ts';
 import { localCaches } from '../controllers/shared-cache.ts';
 import { ApiError } from '../errors.ts';
 import { admissionTimers } from '../filters/admission-metrics.ts';
-import { noGrowth } from '../filters/memory.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
 import type { Reply } from '../handlers/reply.ts';
 import { clusterLookup, clusterNamespaces, createSecretLabelWriter, systemSecrets } from '../lookup.ts';
@@ -49,11 +49,13 @@ import { webhookNames } from './request-metrics.ts';
 import { reviewHandlers } from './review-handlers.ts';
 import { ServerLife } from './server-life.ts';
 import { buildStorage, type Storage } from './storage.ts';
+import { buildShortages, exportUsage, usageReporter } from './usage.ts';
 
 /** An API server without its socket. */
 export interface ServerCore {
   /** The metrics in /metrics. */
   readonly metrics: MetricsRegistry;
+  readonly accounts: Accounts;
   /** Undefined without an audit policy. */
   readonly audit: AuditLog | undefined;
   /** Serves one request; never throws. */
@@ -85,11 +87,24 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
   const { clock, random, logger, serviceAccounts } = settings;
   const onError = (what: string, error: unknown): void => logger.warn({ err: withoutStackIfRejected(error) }, what);
   const metrics = new MetricsRegistry();
+  const limitBytes = settings.host?.memory().limitBytes;
+  const accounts = new Accounts(clock, { limitBytes, busyMs: settings.host?.busyMs });
+  const shortages = buildShortages(settings, { accounts, caches: () => storage.caches });
+  if (settings.host !== undefined) exportUsage(metrics, settings.host, shortages);
 
   const plugins: AdmissionPlugin[] = [];
   const timers = admissionTimers(metrics, clock, () => webhookNames(storage));
   const admission = admissionChain(plugins, timers);
-  const storage = buildStorage({ ...settings, admission, metrics, onError });
+  const requestClock = accounts.clock;
+  const storage: Storage = buildStorage({
+    ...settings,
+    admission,
+    metrics,
+    onError,
+    requestClock,
+    limitBytes,
+    growth: shortages,
+  });
   const { catalog, registry, store } = storage;
 
   const lookup = clusterLookup(catalog, registry);
@@ -124,7 +139,7 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
     serviceClaims: serviceClaims({ ...pools, registry, families, onError }),
   });
   const audit = settings.audit === undefined ? undefined : new AuditLog(settings.audit, { metrics, logger });
-  const registryOf = controllerRegistries({ registry, catalog, authorizer, audit, clock, random });
+  const registryOf = controllerRegistries({ registry, catalog, authorizer, audit, clock, random, accounts });
   const services: RecordServices = {
     registry,
     registryOf,
@@ -163,14 +178,17 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
   const useAuthorizers: ServerCore['useAuthorizers'] = (modes) =>
     void authorizers.splice(0, authorizers.length, ...authorization.choose(modes));
   useAuthorizers(settings.authorizationModes);
-  if (settings.memoryPressure !== undefined) plugins.push(noGrowth(settings.memoryPressure));
   // kube-apiserver makes these two checks before validating admission, so no webhook or quota sees the requests that
   // they reject.
   if (authorization.policies !== undefined) plugins.push(escalationCheck(authorization.policies, authorizer));
   if (settings.allowPrivileged === false) plugins.push(noPrivilegedContainers);
   plugins.push(
     collectorGuard(catalog, registry),
-    ...admissionPlugins(settings, storage, { authorizer, timers, objects: aggregation.objects }),
+    ...admissionPlugins({ ...settings, clock: requestClock }, storage, {
+      authorizer,
+      timers,
+      objects: aggregation.objects,
+    }),
   );
 
   exportAvailability(metrics, aggregation);
@@ -184,7 +202,11 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
   const { storeClock = clock, archive, revisionSampleMs: intervalMs } = settings;
   if (intervalMs !== undefined) void keepSampling(store, { clock: storeClock, intervalMs, signal: stopping.signal });
   const past = { store, catalog, admission, authorizer, archive, pools: { ...pools, registry } };
+  let name = settings.identity;
   const handle = buildRequestHandler(settings, {
+    accounts,
+    shortages,
+    usage: usageReporter(settings, { accounts, shortages, caches: storage.caches, name: () => name }),
     past: { ...past, clock: storeClock, stopping: stopping.signal },
     audit,
     storage,
@@ -205,9 +227,14 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
   };
   return {
     metrics,
+    accounts,
     audit,
     handle,
-    start: (port, presence) => life.start(port, presence),
+    start: (port, presence) => {
+      name = `${settings.identity}:${port}`;
+      void shortages.refresh();
+      return life.start(port, presence);
+    },
     announce: () => life.announce(),
     retire: () => life.retire(),
     stop: () => life.stop(),

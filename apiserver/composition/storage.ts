@@ -8,6 +8,7 @@ import { StoreMetrics, type StoreSize } from '../filters/store-metrics.ts';
 import { CachePool } from '../registry/cache-pool.ts';
 import { Catalog } from '../registry/catalog.ts';
 import { StoreRegistry } from '../registry/store-registry.ts';
+import type { GrowthGuard } from '../registry/write-target.ts';
 import type { TransformerOf } from '../store/encryption/encryption.ts';
 import { ObjectStore } from '../store/object-store.ts';
 import { type OtherStore, openOtherStores } from '../store/other-stores.ts';
@@ -32,6 +33,10 @@ interface StorageParts {
   readonly metrics: MetricsRegistry;
   readonly clock: Clock;
   readonly storeClock?: Clock;
+  /** The clock of the code that serves requests (`Accounts.clock`). */
+  readonly requestClock: Clock;
+  readonly growth: GrowthGuard;
+  readonly limitBytes: number | undefined;
   readonly packing?: PackingLimits | undefined;
   readonly random: Random;
   readonly onError: (what: string, error: unknown) => void;
@@ -40,13 +45,14 @@ interface StorageParts {
 export function buildStorage(parts: StorageParts): Storage {
   const { kv, storePrefix, transformerOf, admission, metrics, clock, storeClock, random, onError } = parts;
   const catalog = new Catalog();
-  const { otherStores = [], packing } = parts;
+  const { otherStores = [], packing, requestClock, growth, limitBytes } = parts;
   const sizes = async () => (await Promise.all([parts, ...otherStores].map((each) => sizeOf(each.kv)))).flat();
   const requests = new StoreMetrics(metrics, catalog, sizes);
   const open = (client: KvClient): ObjectStore =>
     new ObjectStore(client, {
       prefix: storePrefix,
       clock: storeClock ?? clock,
+      job: requestClock.job,
       ...(transformerOf === undefined ? {} : { transformerOf }),
       answered: (operation, resource, seconds, hasFailed) => requests.answered(operation, resource, seconds, hasFailed),
     });
@@ -60,10 +66,12 @@ export function buildStorage(parts: StorageParts): Storage {
     clock,
     random,
     packing,
+    limitBytes,
     onError,
     onUnreadable,
   });
-  return { catalog, store, caches, clock, registry: new StoreRegistry({ store, caches, admission, clock, random }) };
+  const registry = new StoreRegistry({ store, caches, admission, clock: requestClock, random, growth });
+  return { catalog, store, caches, clock, registry };
 }
 
 /** Returns the store's size for metrics, or nothing if the store is unreachable. */

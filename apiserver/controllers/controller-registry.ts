@@ -1,4 +1,6 @@
 import { Cancellation } from '../../base/cancel.ts';
+import type { Accounts } from '../accounts/accounts.ts';
+import { RequestCharge } from '../accounts/charge.ts';
 import type { AuditLog } from '../audit/audit-log.ts';
 import { type AuditRecord, microTime } from '../audit/record.ts';
 import { authorize } from '../authz/authorize.ts';
@@ -20,6 +22,7 @@ export interface RequestParts extends Pick<ControllerServices, 'catalog' | 'cloc
   readonly registry: Registry & Pick<StoreRegistry, 'createSubresource'>;
   readonly authorizer: Authorizer;
   readonly audit: AuditLog | undefined;
+  readonly accounts?: Accounts;
 }
 
 interface Target {
@@ -132,18 +135,37 @@ export class ControllerRegistry implements Registry {
     const info = infoOf(verb, target);
     const auditId = this.#parts.audit === undefined ? '' : this.#parts.random.uuid();
     const audit = await this.#beginRecord(info, auditId);
+    const { accounts } = this.#parts;
+    const charge = accounts && new RequestCharge(accounts, user, { lane: 'requests', definition: target.definition });
+    charge?.addNamespace(info.namespace);
+    let status = verb === 'create' ? 201 : 200;
     try {
       if (!skips.includes('authorization')) await authorize(this.#parts.authorizer, info, user, audit);
+      await charge?.turn();
       const [query, signal] = [new URLSearchParams(), new Cancellation()];
-      const result = await write({ info, user, userAgent, auditId, audit, query, signal, isInternal: true, warn() {} });
+      const result = await write({
+        info,
+        user,
+        userAgent,
+        auditId,
+        audit,
+        query,
+        signal,
+        charge,
+        isInternal: true,
+        warn() {},
+      });
       const isShown = audit?.rule.level === 'RequestResponse';
-      audit?.answered(verb === 'create' ? 201 : 200, isShown ? encode(viewOf(target, result.object)) : undefined);
+      audit?.answered(status, isShown ? encode(viewOf(target, result.object)) : undefined);
       return result;
     } catch (error) {
       const failure = error instanceof ApiError ? error : internalError('this request failed unexpectedly');
-      audit?.answered(failure.code, encode(failure.toStatus()));
+      status = failure.code;
+      audit?.answered(status, encode(failure.toStatus()));
       throw error;
     } finally {
+      charge?.answer(status, { isWatch: false });
+      charge?.close();
       await audit?.reach('ResponseComplete');
     }
   }

@@ -24,7 +24,7 @@ export const aggregatedApis =
     const { method } = request;
     // Re-encode the authorized path and query, because the other server might parse the original differently.
     const url = `${encodePath(info.path)}${query.size === 0 ? '' : `?${query}`}`;
-    const body = method === 'GET' || method === 'HEAD' ? undefined : await request.body();
+    const body = method === 'GET' || method === 'HEAD' ? undefined : await exchange.body();
     const upgrade = request.wantsUpgrade === true ? upgradeHeaders(request.headers) : {};
     const length = body === undefined ? {} : { 'content-length': String(body.length) };
     const headers = {

@@ -1,4 +1,5 @@
 import type { Registry as MetricsRegistry } from 'prom-client';
+import { USAGE_PATH, type UsageReport } from '../../base/usage-report.ts';
 import { DISCOVERY_PATH, JWKS_PATH, oidcDocuments } from '../authn/oidc-discovery.ts';
 import type { VerifyingKey } from '../authn/token-keys.ts';
 import type { Discovery } from '../discovery/discovery.ts';
@@ -36,6 +37,12 @@ export const metrics =
   (registry: MetricsRegistry): Endpoint =>
   async ({ info }) =>
     info.path === '/metrics' ? bytesReply(200, registry.contentType, await registry.metrics()) : undefined;
+
+/** The report for `keelson top`. */
+export const usage =
+  (report: () => Promise<UsageReport>): Endpoint =>
+  async ({ info }) =>
+    info.path === USAGE_PATH ? bytesReply(200, 'application/json', JSON.stringify(await report())) : undefined;
 
 /** /api and /apis: the groups, versions and resources. */
 export const discovery =

@@ -19,7 +19,7 @@ export const resources =
     handlers: VerbHandlers,
   ) =>
   (exchange: Exchange, route: Route & { readonly type: 'objects' | 'connect' }): Promise<Reply> => {
-    const { request, info, user, query, auditId, signal, warnings, audit } = exchange;
+    const { request, info, user, query, auditId, signal, warnings, audit, charge } = exchange;
     const { definition, subresource } = route;
     const { method, headers } = request;
     const userAgent = headers['user-agent'] ?? '';
@@ -28,14 +28,14 @@ export const resources =
       deps,
       definition,
       subresource,
-      context: { info, user, query, userAgent, auditId, signal, audit, warn: (text) => warnings.add(text) },
+      context: { info, user, query, userAgent, auditId, signal, audit, charge, warn: (text) => warnings.add(text) },
       method,
       wantsUpgrade: request.wantsUpgrade === true,
       headers,
       staleRevision: exchange.staleRevision,
       forwardedHeaders: () => forwardedHeaders(request, deps.identityHeaders),
       authorizeCreate: () => authorize(deps.authorizer, { ...info, verb: 'create' }, user),
-      body: () => request.body(),
+      body: () => exchange.body(),
     };
     if (route.type === 'connect') return connect(call, route.connect, route.path);
     return definition.compute === undefined ? handlers[route.verb](call) : readComputed(call, definition.compute);

@@ -1,6 +1,8 @@
 import { assert } from '../../base/assert.ts';
 import type { CancelSignal } from '../../base/cancel.ts';
 import type { Random } from '../../base/random.ts';
+import { resume } from '../../io/pacer.ts';
+import type { RequestCharge } from '../accounts/charge.ts';
 import type { AuditRecord } from '../audit/record.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
 import type { Headers, Reply } from '../handlers/reply.ts';
@@ -34,6 +36,8 @@ export class Exchange {
   headers: Headers | undefined;
   /** Set by an interceptor: a read that allows stale data is served as of this revision. */
   staleRevision: number | undefined;
+  /** What the request costs its user. Absent until the user is known. */
+  charge: RequestCharge | undefined;
   #user: UserInfo | undefined;
   #signal: CancelSignal | undefined;
 
@@ -46,6 +50,10 @@ export class Exchange {
     this.query = query;
     this.route = route;
     this.isLongRunning = isLongRunning(route, info, request);
+  }
+
+  get hasUser(): boolean {
+    return this.#user !== undefined;
   }
 
   /** The effective user: the authenticated one or, after the impersonation filter, the impersonated one. */
@@ -65,6 +73,12 @@ export class Exchange {
 
   set signal(signal: CancelSignal) {
     this.#signal = signal;
+  }
+
+  /** Returns the whole body, within the user's memory and in its turn. Errors: ApiError 413, 400. */
+  body(): Promise<Buffer> {
+    const { request, charge } = this;
+    return resume(charge, request.body(charge && ((sizeBytes) => charge.admitBody(sizeBytes))));
   }
 }
 

@@ -17,6 +17,8 @@ export const FILTER_LIMITS = {
   maxUnsentBytesForWrites: 384 * 1024 * 1024,
   /** The most that one response counts, so that a single long list does not exclude all others. */
   maxCountedBytes: 64 * 1024 * 1024,
+  /** The least that a watch counts while its socket is full. */
+  fullSocketBytes: 128 * 1024,
   /** Smaller responses are neither counted nor rejected. */
   minCountedBytes: 16 * 1024,
   /**

@@ -1,5 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { CancelSignal } from '../../base/cancel.ts';
+import type { Inlet } from '../accounts/inlet.ts';
 import type { Credentials } from '../authn/authenticator.ts';
 
 /** One raw request, independent of the protocol. */
@@ -25,6 +26,11 @@ export interface ApiRequest {
   readonly wantsUpgrade?: boolean;
   /** Aborted when the request is over: its response has been sent or cut off, or the client is gone. */
   readonly signal: CancelSignal;
-  /** The whole body. Errors: ApiError 413, 400. */
-  body(): Promise<Buffer>;
+  /** The connection's work, which is charged to the user of its requests. */
+  readonly inlet?: Inlet | undefined;
+  /** The whole body. A large one is received only after `admit`. Errors: ApiError 413, 400. */
+  body(admit?: AdmitBody): Promise<Buffer>;
 }
+
+/** Resolves when there is memory for a body of this size. */
+export type AdmitBody = (sizeBytes: number) => Promise<void>;

@@ -1,5 +1,5 @@
 import type { Clock } from '../../io/interfaces.ts';
-import { Pacer } from '../../io/pacer.ts';
+import { Pacer, resume } from '../../io/pacer.ts';
 import type { CachedObject, CacheEvent, ObjectsPage, ResourceCache } from '../cache/types.ts';
 import { objectPath } from '../store/keys.ts';
 import { HANDLER_LIMITS } from './limits.ts';
@@ -26,7 +26,7 @@ export interface Chosen {
 
 /** Returns the first page of the cache's current state. Errors: ApiError 500 if an object is unreadable. */
 export async function chosen(cache: ResourceCache, selection: Selection, limit: number, clock: Clock): Promise<Chosen> {
-  if (!isOfOne(selection)) await cache.index(selection.terms, selection.namespace);
+  if (!isOfOne(selection)) await resume(clock.job?.(), cache.index(selection.terms, selection.namespace));
   return read(cache, selection, { start: '', revision: cache.revision, limit, undone: [] }, clock);
 }
 
@@ -37,7 +37,7 @@ export async function chosenAt(
   place: PagePlace,
   clock: Clock,
 ): Promise<Chosen | undefined> {
-  if (!isOfOne(selection)) await cache.index(selection.terms, selection.namespace);
+  if (!isOfOne(selection)) await resume(clock.job?.(), cache.index(selection.terms, selection.namespace));
   const undone = cache.since(place.revision);
   if (undone === undefined || undone.length > HANDLER_LIMITS.maxUndoneEvents) return undefined;
   return read(cache, selection, { ...place, undone }, clock);

@@ -1,3 +1,4 @@
+import { resume } from '../../io/pacer.ts';
 import type { CachedObject } from '../cache/types.ts';
 import { badRequest, notFound } from '../errors.ts';
 import { groupResource } from '../registry/object-meta.ts';
@@ -40,9 +41,10 @@ async function read(call: ResourceCall): Promise<CachedObject> {
   const { definition, context, deps } = call;
   const { namespace, name } = placeOf(call);
   const wanted = revision(text(context.query, 'resourceVersion'));
-  if (wanted === undefined) return deps.registry.reads.getBytes(definition, namespace, name, context.signal);
+  if (wanted === undefined)
+    return resume(deps.clock.job?.(), deps.registry.reads.getBytes(definition, namespace, name, context.signal));
   const cache = deps.registry.cache(definition);
-  await freshen(cache, wanted);
+  await freshen(cache, wanted, deps.clock);
   cache.checkReadable(namespace, name);
   const stale =
     call.staleRevision === undefined

@@ -1,3 +1,4 @@
+import type { Clock } from '../../io/interfaces.ts';
 import { Pacer } from '../../io/pacer.ts';
 import type { CachedObject, ResourceCache } from '../cache/types.ts';
 import { ApiError } from '../errors.ts';
@@ -5,12 +6,12 @@ import type { ResourceDefinition } from '../registry/definition.ts';
 import { decodeContinue, encodeContinue } from '../store/continue.ts';
 import { STORE_LIMITS } from '../store/limits.ts';
 import { INCONSISTENT_CONTINUE, tooLargeResourceVersion } from '../store/store-failure.ts';
-import { readInTurn } from './accounts.ts';
 import { type Chosen, chosen, chosenAt, type PagePlace } from './chosen.ts';
 import { formFor, type ListMeta } from './forms.ts';
 import { HANDLER_LIMITS } from './limits.ts';
 import { type ListOptions, listSource, parseListOptions, validateListOptions } from './list-options.ts';
 import { listReply } from './list-reply.ts';
+import { readInTurn } from './read-in-turn.ts';
 import type { Reply } from './reply.ts';
 import { layoutOf, outputOf, placeOf, type ResourceCall } from './resource-call.ts';
 import { type Selection, select } from './selection.ts';
@@ -50,7 +51,7 @@ export async function readPage(call: ResourceCall, options: ListOptions, selecti
   switch (source.from) {
     case 'cache': {
       const cache = call.deps.registry.cache(call.definition);
-      await freshen(cache, source.atLeast);
+      await freshen(cache, source.atLeast, call.deps.clock);
       return paged(await chosen(cache, selection, source.limit, call.deps.clock), selection);
     }
     case 'store':
@@ -61,10 +62,12 @@ export async function readPage(call: ResourceCall, options: ListOptions, selecti
 }
 
 /** Waits for the cache to reach a revision. Errors: ApiError 504 on a timeout. */
-export async function freshen(cache: ResourceCache, atLeast: 'now' | number): Promise<void> {
+export async function freshen(cache: ResourceCache, atLeast: 'now' | number, clock: Clock): Promise<void> {
+  const job = clock.job?.();
   await cache.ready();
   if (atLeast === 'now') await cache.waitFresh();
   else if (atLeast > 0) await cache.waitFor(atLeast, HANDLER_LIMITS.blockTimeoutMs);
+  if (job?.isRunning === false) await job.turn();
 }
 
 const listMeta = (revision: number, token: string, selection: Selection, remaining: number): ListMeta => ({

@@ -3,6 +3,7 @@ import type { CachedObject, CacheEvent } from '../cache/types.ts';
 import type { JsonObject } from '../scheme/json.ts';
 import { replaceResourceVersion } from '../store/served-bytes.ts';
 import type { ObjectForm } from './forms.ts';
+import { HANDLER_LIMITS } from './limits.ts';
 import type { Selection } from './selection.ts';
 
 /** A form of objects, and how events with them are written to the stream. */
@@ -78,18 +79,30 @@ export interface Burst {
   readonly count: number;
 }
 
-const bursts = new WeakMap<readonly CacheEvent[], Map<string, Burst>>();
+const bursts = new WeakMap<readonly CacheEvent[], Map<string, Burst | undefined>>();
 
-/** Encodes a batch of events. `sight` is equal for watchers with the same selection and form. */
-export function burstOf(events: readonly CacheEvent[], selection: Selection, form: EventForm, sight: string): Burst {
+/**
+ * Encodes a batch of events, or returns undefined if it is too large to be copied for each watcher. `sight` is equal for
+ * watchers with the same selection and form.
+ */
+export function burstOf(
+  events: readonly CacheEvent[],
+  selection: Selection,
+  form: EventForm,
+  sight: string,
+): Burst | undefined {
   let known = bursts.get(events);
   if (known === undefined) bursts.set(events, (known = new Map()));
   let burst = known.get(sight);
-  if (burst === undefined) known.set(sight, (burst = makeBurst(events, selection, form)));
+  if (burst === undefined && !known.has(sight)) known.set(sight, (burst = makeBurst(events, selection, form)));
   return burst;
 }
 
-function makeBurst(events: readonly CacheEvent[], selection: Selection, form: EventForm): Burst {
+function makeBurst(events: readonly CacheEvent[], selection: Selection, form: EventForm): Burst | undefined {
+  let sizeBytes = 0;
+  for (const { object } of events)
+    if (selection.namespace === '' || object.namespace === selection.namespace) sizeBytes += object.sizeBytes;
+  if (sizeBytes > HANDLER_LIMITS.maxBurstBytes) return undefined;
   const seen: Buffer[] = [];
   for (const event of events) {
     const line = eventLine(event, selection, form);

@@ -19,6 +19,9 @@ import { Watcher } from './watcher.ts';
 /** Serves GET with watch=true, or on a legacy /watch/ path, which may name one object. */
 export async function watch(call: ResourceCall): Promise<Reply> {
   const { definition, context, deps } = call;
+  // Most of a watch's work begins with an event, outside of its turns.
+  const job = deps.clock.job?.();
+  const clock = job === undefined ? deps.clock : { ...deps.clock, job: () => job };
   const output = outputOf(call, { forms: ['Table', 'PartialObjectMetadata'], stream: true });
   const includeObject = includeObjectOf(context.query);
   const withoutWatchList = deps.disabledGates?.includes('WatchList') === true;
@@ -34,7 +37,7 @@ export async function watch(call: ResourceCall): Promise<Reply> {
     : formFor(definition, output, includeObject, deps);
   const isBinary = output.mediaType === PROTOBUF;
   // Wait for a future revision, and reject it if it does not arrive, before the stream begins.
-  if (typeof start.atLeast === 'number') await freshen(deps.registry.cache(definition), start.atLeast);
+  if (typeof start.atLeast === 'number') await freshen(deps.registry.cache(definition), start.atLeast, clock);
   const form = isBinary ? protobufEvents(objects, schemaOf(call, output), deps.formCache) : jsonEvents(objects);
   const past = start.initialState
     ? await pastState(call, selection, { form, endBookmark: start.endBookmark })
@@ -49,7 +52,7 @@ export async function watch(call: ResourceCall): Promise<Reply> {
       return new Watcher(
         {
           cache: deps.registry.cache(definition),
-          clock: deps.clock,
+          clock,
           random: deps.random,
           selection,
           form,

@@ -94,7 +94,7 @@ export class Watcher {
   /** Sets the position, and writes the initial state if there is one. */
   async #begin(stop: CancelSignal): Promise<void> {
     const { cache, clock, start, selection, form } = this.#options;
-    await freshen(cache, start.atLeast);
+    await freshen(cache, start.atLeast, clock);
     if (start.after !== undefined) {
       this.#position = start.after;
       return;
@@ -145,18 +145,36 @@ export class Watcher {
 
   #take(events: readonly CacheEvent[]): void {
     if (!this.#live) return;
-    const { selection, form } = this.#options;
     const first = events[0];
     const last = events.at(-1);
     if (first === undefined || last === undefined || last.resourceVersion <= this.#position) return;
     // Watchers that are up to date receive the same bytes.
     const fresh =
       first.resourceVersion > this.#position ? events : events.filter((e) => e.resourceVersion > this.#position);
-    const { bytes, count } = burstOf(fresh, selection, form, this.#sight);
-    this.#position = last.resourceVersion;
-    if (count === 0) return;
-    this.#options.onSent(count);
-    if (!this.#sink.write(bytes)) this.#pause();
+    const write = (): number => this.#writeBurst(fresh, last.resourceVersion);
+    if (this.#options.clock.job?.()?.runNow(write) ?? write() >= 0) return;
+    this.#live = false;
+    this.#writeInTurn(fresh, last.resourceVersion).catch((error: unknown) => this.#gap(asStatus(error)));
+  }
+
+  /** Writes events up to a revision in one piece, and returns its size, or -1 if they are too large for that. */
+  #writeBurst(events: readonly CacheEvent[], revision: number): number {
+    const { selection, form, onSent } = this.#options;
+    const burst = burstOf(events, selection, form, this.#sight);
+    if (burst === undefined) return -1;
+    this.#position = revision;
+    if (burst.count === 0) return 0;
+    onSent(burst.count);
+    if (!this.#sink.write(burst.bytes)) this.#pause();
+    return burst.bytes.length;
+  }
+
+  /** Writes events that are large, or whose user has many watches, without delaying the cache's other watchers. */
+  async #writeInTurn(events: readonly CacheEvent[], revision: number): Promise<void> {
+    await new Pacer(this.#options.clock).pause();
+    await this.#writeEvents(events, this.#end);
+    this.#position = revision;
+    await this.#catchUp(this.#end).catch(this.#finish);
   }
 
   /**

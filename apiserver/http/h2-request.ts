@@ -4,10 +4,11 @@ import { FieldKind, type HeaderField } from '../../http2/header-field.ts';
 import { ErrorCode, StreamError } from '../../http2/protocol.ts';
 import type { Session } from '../../http2/session.ts';
 import type { Stream, StreamUser } from '../../http2/stream.ts';
+import type { BodyBudget, Reservation } from '../accounts/body-budget.ts';
+import type { Inlet } from '../accounts/inlet.ts';
 import { badRequest, tooLarge } from '../errors.ts';
-import type { ApiRequest } from '../handlers/api-request.ts';
+import type { AdmitBody, ApiRequest } from '../handlers/api-request.ts';
 import { ownOf, setOwn } from '../scheme/json.ts';
-import type { BodyBudget, Reservation } from './body-budget.ts';
 import type { ClientIdentity } from './client-certificate.ts';
 import type { HeaderBudget } from './header-budget.ts';
 import { HTTP_LIMITS } from './limits.ts';
@@ -20,6 +21,7 @@ export interface H2Client {
   readonly address: string;
   readonly bodies: BodyBudget;
   readonly headers: HeaderBudget;
+  readonly inlet: Inlet | undefined;
 }
 
 /** The part of a request that comes from its headers. */
@@ -50,7 +52,9 @@ export class H2Request implements ApiRequest, StreamUser {
   #sizeBytes = 0;
   #isComplete = false;
   #reservation: Reservation | undefined;
+  #admit: AdmitBody | undefined;
   #isGranted = false;
+  #isDropped = false;
 
   /** Errors: StreamError for a malformed head. */
   constructor(session: Session, stream: Stream, client: H2Client, head: Head) {
@@ -92,7 +96,12 @@ export class H2Request implements ApiRequest, StreamUser {
     return this.#over.aborted;
   }
 
-  body(): Promise<Buffer> {
+  get inlet(): Inlet | undefined {
+    return this.#client.inlet;
+  }
+
+  body(admit?: AdmitBody): Promise<Buffer> {
+    this.#admit ??= admit;
     this.#body ??= new Promise((resolve, reject) => {
       this.#settle = { resolve, reject };
       this.#advanceBody();
@@ -169,11 +178,15 @@ export class H2Request implements ApiRequest, StreamUser {
       this.#session.admit(this.#stream, sizeBytes - this.#sizeBytes);
       this.#session.consume(this.#stream, this.#sizeBytes);
     };
-    this.#reservation = { sizeBytes, onGranted };
-    this.#client.bodies.reserve(this.#reservation);
+    const reservation = { sizeBytes, onGranted };
+    this.#reservation = reservation;
+    const reserve = (): void => void (this.#isDropped || this.#client.bodies.reserve(reservation));
+    if (this.#admit === undefined) reserve();
+    else void this.#admit(sizeBytes).then(reserve);
   }
 
   #drop(): void {
+    this.#isDropped = true;
     if (this.#reservation !== undefined) this.#client.bodies.release(this.#reservation);
     this.#chunks = [];
   }

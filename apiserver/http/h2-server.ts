@@ -6,9 +6,11 @@ import { Session } from '../../http2/session.ts';
 import { Sessions } from '../../http2/session-group.ts';
 import type { Stream } from '../../http2/stream.ts';
 import type { Logger } from '../../io/interfaces.ts';
+import type { Accounts } from '../accounts/accounts.ts';
+import { BodyBudget } from '../accounts/body-budget.ts';
+import { Inlet } from '../accounts/inlet.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
 import type { Headers, Reply } from '../handlers/reply.ts';
-import { BodyBudget } from './body-budget.ts';
 import { clientIdentity } from './client-certificate.ts';
 import { declaredLength, type H2Client, H2Request, parseHead } from './h2-request.ts';
 import { HeaderBudget } from './header-budget.ts';
@@ -19,6 +21,7 @@ import { type ResponseWriter, writeReply } from './write-reply.ts';
 export interface H2ServerOptions {
   readonly handler: (request: ApiRequest) => Promise<Reply>;
   readonly logger: Logger;
+  readonly accounts?: Accounts | undefined;
   /** Streams of one connection. Default: HTTP_LIMITS.maxConcurrentStreams. */
   readonly maxStreams?: number | undefined;
   readonly disablesCompression?: boolean | undefined;
@@ -39,10 +42,12 @@ export class H2Server {
 
   /** Takes a connection that has agreed on h2. */
   accept(socket: Socket): void {
+    const inlet = this.#options.accounts && new Inlet(this.#options.accounts);
     const client: H2Client = {
+      inlet,
       identity: () => clientIdentity(socket),
       address: socket.remoteAddress ?? '',
-      bodies: new BodyBudget(),
+      bodies: new BodyBudget(HTTP_LIMITS.maxReservedBodyBytes),
       headers: new HeaderBudget(this.#options.maxStreams),
     };
     const session: Session = new Session(
@@ -53,6 +58,7 @@ export class H2Server {
         streamWindowBytes: HTTP_LIMITS.initialWindowBytes,
         maxHeaderBytes: HTTP_LIMITS.maxHeaderBytes,
         keepalive: { timeMs: HTTP_LIMITS.pingIntervalMs, timeoutMs: HTTP_LIMITS.pingTimeoutMs, onlyInUse: false },
+        admitInput: inlet && ((sizeBytes) => inlet.admit(sizeBytes)),
         onRequest: (stream, fields, count, isTooLarge) =>
           this.#begin(session, stream, client, { fields, count, isTooLarge }),
         onClosed: () => this.#closed(session),

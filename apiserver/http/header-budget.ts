@@ -4,6 +4,13 @@ import { HTTP_LIMITS } from './limits.ts';
 const REQUEST_BYTES = 2_048;
 const STRING_BYTES = 48;
 
+/** Estimates the memory of a request's target and headers. */
+export function headBytes(target: string, rawHeaders: readonly string[]): number {
+  let sizeBytes = target.length;
+  for (const text of rawHeaders) sizeBytes += STRING_BYTES + text.length;
+  return sizeBytes;
+}
+
 /** The memory for the request headers of one connection, which may be unauthenticated. */
 export class HeaderBudget {
   #freeBytes: number;
@@ -15,8 +22,7 @@ export class HeaderBudget {
 
   /** Reserves memory for a request. Returns a function that releases it, or undefined if too little is free. */
   reserve(target: string, rawHeaders: readonly string[]): (() => void) | undefined {
-    let sizeBytes = REQUEST_BYTES + target.length;
-    for (const text of rawHeaders) sizeBytes += STRING_BYTES + text.length;
+    const sizeBytes = REQUEST_BYTES + headBytes(target, rawHeaders);
     if (sizeBytes > this.#freeBytes) return undefined;
     this.#freeBytes -= sizeBytes;
     return () => {

@@ -13,6 +13,8 @@ export const HTTP_LIMITS = {
    * refused, and an HTTP/1.1 connection with pipelined requests is closed.
    */
   meanHeaderBytes: 32 * 1024,
+  /** An HTTP/1.1 connection on which more requests wait for earlier responses is closed. */
+  maxPipelinedRequests: 128,
   /** Request headers must be complete within this. Source: apiserver ReadHeaderTimeout. */
   headersTimeoutMs: 32_000,
   /** The interval at which HTTP/1.1 connection timeouts are checked. */

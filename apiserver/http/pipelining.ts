@@ -1,8 +1,9 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { HeaderBudget } from './header-budget.ts';
+import { HTTP_LIMITS } from './limits.ts';
 
-const budgets = new WeakMap<Socket, HeaderBudget>();
+const pipelines = new WeakMap<Socket, { readonly headers: HeaderBudget; requests: number }>();
 
 /**
  * Calls `serve` once the earlier responses of an HTTP/1.1 connection have been sent, as Go's server does. Node would
@@ -14,13 +15,14 @@ export function serveInOrder(request: IncomingMessage, response: ServerResponse,
     return;
   }
   const { socket, url = '', rawHeaders } = request;
-  let budget = budgets.get(socket);
-  if (budget === undefined) budgets.set(socket, (budget = new HeaderBudget()));
-  const release = budget.reserve(url, rawHeaders);
-  if (release === undefined) socket.destroy();
+  const waiting = pipelines.get(socket) ?? { headers: new HeaderBudget(), requests: 0 };
+  pipelines.set(socket, waiting);
+  const release = waiting.headers.reserve(url, rawHeaders);
+  if (release === undefined || ++waiting.requests > HTTP_LIMITS.maxPipelinedRequests) socket.destroy();
   else
     response.once('socket', () => {
       release();
+      waiting.requests--;
       if (!socket.destroyed) serve();
     });
 }

@@ -11,6 +11,8 @@ import { Cancellation, type CancelSignal } from '../../base/cancel.ts';
 import { takesOnly } from '../../http2/upgrade-offers.ts';
 import type { Clock, Logger } from '../../io/interfaces.ts';
 import { IO_LIMITS } from '../../io/limits.ts';
+import type { Accounts } from '../accounts/accounts.ts';
+import { Inlet } from '../accounts/inlet.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
 import { type Reply, textReply } from '../handlers/reply.ts';
 import { acceptInBursts } from './accept-bursts.ts';
@@ -18,12 +20,13 @@ import { clientIdentity } from './client-certificate.ts';
 import { Connections } from './connections.ts';
 import { H2Server } from './h2-server.ts';
 import { HandshakeQueue } from './handshake-queue.ts';
+import { headBytes } from './header-budget.ts';
 import { Http1Response } from './http1-response.ts';
 import { HTTP_LIMITS } from './limits.ts';
 import { serveInOrder } from './pipelining.ts';
 import { bodyReader } from './read-body.ts';
 import { applyTls, contextFor, type ServingTls } from './serving-tls.ts';
-import { acceptUpgrades, wantsUpgrade } from './websocket/upgrade.ts';
+import { acceptUpgrades, type UpgradeOptions, wantsUpgrade } from './websocket/upgrade.ts';
 import { writeReply } from './write-reply.ts';
 
 export interface ServeOptions {
@@ -34,6 +37,8 @@ export interface ServeOptions {
   /** If absent, the server uses plain HTTP/1.1, for tests or behind a proxy. */
   readonly tls?: ServingTls;
   readonly logger: Logger;
+  /** Makes connections take turns on the thread. Default: their input is processed as it arrives. */
+  readonly accounts?: Accounts | undefined;
   /** Paces new connections and their TLS handshakes. It must follow real time. */
   readonly clock: Clock;
   /** How long HTTP/1.1 request headers may take; default HTTP_LIMITS.headersTimeoutMs. */
@@ -78,10 +83,12 @@ export async function serveApi(options: ServeOptions): Promise<ApiServer> {
   const h2 = new H2Server(options);
   const http1 = http1Server(options, connections);
   const secure = options.tls === undefined ? undefined : tlsServer(options.tls, { connections, h2, http1, protocols });
+  secure?.on('secureConnection', () => options.accounts?.turns.expectRequest());
   const server: Server = secure === undefined ? http1 : frontOf(secure, options.clock);
   server.on('connection', (socket: Socket) => {
     socket.setKeepAlive(true, HTTP_LIMITS.tcpKeepAliveMs);
     socket.setNoDelay(true);
+    options.accounts?.turns.expectRequest();
     if (options.tls === undefined) connections.add(socket);
     else connections.handshake(socket);
   });
@@ -128,11 +135,18 @@ function listening(server: Server, { host, port }: ServeOptions): Promise<void> 
 /** Handlers read the body themselves if they need it; responses are written as bytes. */
 function http1Server(given: ServeOptions, connections: Connections): HttpServer {
   // Node silently drops the headers beyond its limit, and one of them could be Impersonate-User.
-  const handler = (request: ApiRequest): Promise<Reply> =>
-    request.rawHeaders.length < 2 * HTTP_LIMITS.maxHeaders
-      ? given.handler(request)
-      : Promise.resolve(textReply(431, '431 Request Header Fields Too Large', { connection: 'close' }));
-  const options = { ...given, handler };
+  const handler = async (request: ApiRequest): Promise<Reply> => {
+    const { url, rawHeaders, inlet } = request;
+    if (rawHeaders.length >= 2 * HTTP_LIMITS.maxHeaders)
+      return textReply(431, '431 Request Header Fields Too Large', { connection: 'close' });
+    if (inlet !== undefined && !(await inlet.admitHead(headBytes(url, rawHeaders))))
+      return textReply(429, 'Too many requests, please try again later.\n', { 'retry-after': '1' });
+    return given.handler(request);
+  };
+  const inlets = new WeakMap<Socket, Inlet>();
+  const toApiRequest = (request: IncomingMessage, signal: CancelSignal): ApiRequest =>
+    apiRequest(request, { signal, inlet: inlets.get(request.socket) });
+  const options = { ...given, handler, toApiRequest };
   const headersTimeout = options.headersTimeoutMs ?? HTTP_LIMITS.headersTimeoutMs;
   const limits = {
     ...takesOnly(wantsUpgrade),
@@ -146,10 +160,12 @@ function http1Server(given: ServeOptions, connections: Connections): HttpServer 
     connections.count(request.socket, response);
     serveInOrder(request, response, () => void exchange(options, request, response));
   });
+  const { accounts } = given;
+  if (accounts !== undefined) server.on('connection', (socket) => inlets.set(socket, new Inlet(accounts)));
   server.maxHeadersCount = HTTP_LIMITS.maxHeaders;
   server.on('clientError', (error, socket) => connections.reject(socket as Socket, error));
   const onUpgrade = (socket: Socket): void => connections.count(socket, socket);
-  acceptUpgrades(server, { ...options, toApiRequest: apiRequest, onUpgrade });
+  acceptUpgrades(server, { ...options, onUpgrade });
   return server;
 }
 
@@ -195,7 +211,7 @@ function tlsServer(
 }
 
 async function exchange(
-  { handler, logger, disablesCompression }: ServeOptions,
+  { handler, logger, disablesCompression, toApiRequest }: ServeOptions & Pick<UpgradeOptions, 'toApiRequest'>,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
@@ -205,7 +221,7 @@ async function exchange(
   response.on('error', () => undefined);
   request.on('error', () => undefined);
   try {
-    const reply = await handler(apiRequest(request, gone));
+    const reply = await handler(toApiRequest(request, gone));
     if (gone.aborted) return;
     const acceptEncoding = disablesCompression ? undefined : (request.headers['accept-encoding'] as string | undefined);
     await writeReply(new Http1Response(response, gone), reply, { method: request.method ?? 'GET', acceptEncoding });
@@ -215,7 +231,7 @@ async function exchange(
   }
 }
 
-function apiRequest(request: IncomingMessage, signal: CancelSignal): ApiRequest {
+function apiRequest(request: IncomingMessage, { signal, inlet }: Pick<ApiRequest, 'signal' | 'inlet'>): ApiRequest {
   const { certificate, bad, fault, chain } = clientIdentity(request.socket);
   return {
     method: request.method ?? 'GET',
@@ -229,6 +245,7 @@ function apiRequest(request: IncomingMessage, signal: CancelSignal): ApiRequest 
     serverAddress: request.headers.host ?? '',
     clientAddress: request.socket.remoteAddress ?? '',
     signal,
+    inlet,
     body: bodyReader(request, request.headers['content-length']),
   };
 }

@@ -3,6 +3,7 @@ import type { Clock } from '../../io/interfaces.ts';
 import { KINDS } from '../api/kinds.ts';
 import { textAttribute } from '../cache/attributes.ts';
 import { FreshRevision } from '../cache/fresh-revision.ts';
+import { HistoryBudget } from '../cache/history.ts';
 import type { PackingLimits } from '../cache/packer.ts';
 import type { ResourceCache } from '../cache/types.ts';
 import { WatchCache } from '../cache/watch-cache.ts';
@@ -50,6 +51,7 @@ export class CachePool {
   readonly #clock: Clock;
   readonly #packing: PackingLimits | undefined;
   readonly #random: Random;
+  readonly #histories: HistoryBudget;
   readonly #onError: (what: string, error: unknown) => void;
   readonly #onUnreadable: ((resource: GroupResource) => void) | undefined;
   readonly #pooled = new Map<string, Pooled>();
@@ -65,6 +67,8 @@ export class CachePool {
     readonly catalog: Catalog;
     readonly clock: Clock;
     readonly packing?: PackingLimits | undefined;
+    /** The server's memory limit, of which the histories get a part. */
+    readonly limitBytes?: number | undefined;
     readonly random: Random;
     readonly onError: (what: string, error: unknown) => void;
     /** Called for each value that a cache cannot decode. */
@@ -75,6 +79,7 @@ export class CachePool {
     this.#clock = options.clock;
     this.#random = options.random;
     this.#packing = options.packing;
+    this.#histories = new HistoryBudget(options.clock, options.limitBytes);
     this.#onError = options.onError;
     this.#onUnreadable = options.onUnreadable;
     this.#otherStoreOf = options.otherStoreOf;
@@ -115,11 +120,15 @@ export class CachePool {
     if (pooled?.cached === definition) pooled.writes.expect(key, stored, object);
   }
 
-  /** Returns how many objects each started cache holds: for metrics. */
-  sizes(): readonly { readonly definition: ResourceDefinition; readonly objects: number }[] {
+  /** Returns how many objects each started cache holds, and their size by namespace. */
+  sizes(): readonly {
+    readonly definition: ResourceDefinition;
+    readonly objects: number;
+    readonly namespaceBytes: ReadonlyMap<string, number>;
+  }[] {
     return [...this.#pooled.values()]
       .filter(({ cached }) => cached.converter === undefined || cached.version === cached.storageVersion)
-      .map(({ cached, cache }) => ({ definition: cached, objects: cache.size }));
+      .map(({ cached, cache }) => ({ definition: cached, objects: cache.size, namespaceBytes: cache.namespaceBytes }));
   }
 
   /** Returns the unreadable objects of all started caches, each once. */
@@ -141,10 +150,13 @@ export class CachePool {
     const store = this.storeOf(storage);
     const fresh =
       this.#fresh.get(store) ??
-      new FreshRevision(() => store.currentRevision({ resource: { group: '', resource: 'revisions' } }));
+      new FreshRevision(() =>
+        store.currentRevision({ resource: { group: '', resource: 'revisions' }, isShared: true }),
+      );
     this.#fresh.set(store, fresh);
     return new WatchCache({
       packing: this.#packing,
+      histories: this.#histories,
       indexed: (storage.indexedFields ?? []).map(textAttribute),
       source: {
         kv: store.kv,

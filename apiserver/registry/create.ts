@@ -2,6 +2,7 @@ import { ApiError, alreadyExists, badRequest } from '../errors.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import { admitMutation, admitValidation } from './admit.ts';
 import { Claim } from './claim.ts';
+import { countWrite } from './counted-write.ts';
 import type { ResourceDefinition } from './definition.ts';
 import { writeFitting } from './fitting-write.ts';
 import { generateName } from './generate-name.ts';
@@ -105,10 +106,12 @@ async function writeNew(
   }
   prepareForFirstWrite(object);
   const ttlSeconds = strategy.ttlSeconds?.(object) ?? 0;
-  const { result, bytes } = await writeFitting(target, object, (value) => {
-    parts.caches.expect(definition, key, value, object);
-    return createInNamespace(parts.caches, { key, value, ttlSeconds, precondition }, storeCallOf(target));
-  }).catch(async (error: unknown) => {
+  const { result, bytes } = await writeFitting(target, object, (value) =>
+    countWrite(parts, target, { after: value }, () => {
+      parts.caches.expect(definition, key, value, object);
+      return createInNamespace(parts.caches, { key, value, ttlSeconds, precondition }, storeCallOf(target));
+    }),
+  ).catch(async (error: unknown) => {
     // After a store failure, it is unknown whether the object exists.
     if (error instanceof ApiError && error.code < 500) await undo();
     throw error;

@@ -3,6 +3,7 @@ import type { KubeObject } from '../scheme/json.ts';
 import { withConversions } from '../scheme/remote-conversion.ts';
 import type { StoredValue } from '../store/object-store.ts';
 import { admitMutation, admitValidation } from './admit.ts';
+import { countWrite } from './counted-write.ts';
 import { checkDeletePreconditions, planDeletion, validateDeleteOptions } from './deletion.ts';
 import { REGISTRY_LIMITS } from './limits.ts';
 import { groupResource, metaOf, staleConflict } from './object-meta.ts';
@@ -57,17 +58,21 @@ async function tryDelete(
   if (loss !== undefined) throw loss;
   if (options.dryRun === true) return { done: true, object, gone };
   const key = parts.reads.keyOf(definition, namespace, name);
+  const store = parts.caches.storeOf(definition);
   if (gone) {
-    const result = await parts.caches.storeOf(target.definition).delete(key, stored.revision, storeCallOf(target));
+    const result = await countWrite(parts, target, { before: stored }, () =>
+      store.delete(key, stored.revision, storeCallOf(target)),
+    );
     if (!result.done) return result;
     await strategy.released?.(old);
     return { done: true, object, gone };
   }
   const ttlSeconds = strategy.ttlSeconds?.(object) ?? 0;
   const bytes = await withConversions(() => bytesForStore(definition, object));
-  const result = await parts.caches
-    .storeOf(target.definition)
-    .update(key, bytes, stored.revision, ttlSeconds, storeCallOf(target));
+  // The mark of a deletion counts as no growth, so that it is never rejected.
+  const result = await countWrite(parts, target, { before: stored, after: stored.value }, () =>
+    store.update(key, bytes, stored.revision, ttlSeconds, storeCallOf(target)),
+  );
   if (!result.done) return result;
   metaOf(object).resourceVersion = String(result.revision);
   return { done: true, object, gone };

@@ -1,6 +1,3 @@
-import type { Random } from '../../base/random.ts';
-import type { Clock } from '../../io/interfaces.ts';
-import type { Admission } from '../admission/plugin.ts';
 import type { ManagedKind } from '../apply/managed-kind.ts';
 import type { ResourceCache } from '../cache/types.ts';
 import { notFound } from '../errors.ts';
@@ -8,7 +5,6 @@ import type { KubeObject } from '../scheme/json.ts';
 import { resourcePrefix } from '../store/keys.ts';
 import type { ObjectStore } from '../store/object-store.ts';
 import { admitConnection } from './admit.ts';
-import type { CachePool } from './cache-pool.ts';
 import { createObject } from './create.ts';
 import { createSubresource, type Parent } from './create-subresource.ts';
 import type { ResourceDefinition } from './definition.ts';
@@ -20,12 +16,8 @@ import type { ActionSubresource, Subresource } from './subresource.ts';
 import { type Change, type UpdateOptions, updateObject } from './update.ts';
 import { type AppliedWriteOptions, managedKindOf, type RegistryParts, type WriteTarget } from './write-target.ts';
 
-export interface StoreRegistryOptions {
+export interface StoreRegistryOptions extends Omit<RegistryParts, 'reads'> {
   readonly store: ObjectStore;
-  readonly caches: CachePool;
-  readonly admission: Admission;
-  readonly clock: Clock;
-  readonly random: Random;
 }
 
 /** The Registry over the store: each verb has a file of its own. */

@@ -4,6 +4,7 @@ import { inheritRawTexts } from '../scheme/raw-extension.ts';
 import type { StoredValue } from '../store/object-store.ts';
 import { admitMutation, admitValidation, nothingToUndo, type Undo } from './admit.ts';
 import { Claim } from './claim.ts';
+import { countWrite } from './counted-write.ts';
 import { createObject } from './create.ts';
 import type { ResourceDefinition } from './definition.ts';
 import { goesWithUpdate } from './deletion.ts';
@@ -180,7 +181,9 @@ async function writeChanged(
     }
   }
   if (isRemoved) {
-    const result = await parts.caches.storeOf(target.definition).delete(key, stored.revision, storeCallOf(target));
+    const result = await countWrite(parts, target, { before: stored }, () =>
+      parts.caches.storeOf(definition).delete(key, stored.revision, storeCallOf(target)),
+    );
     if (result.done) await strategy.released?.(next);
     else await undo();
     return result.done ? { done: true, object: next } : result;
@@ -190,10 +193,13 @@ async function writeChanged(
     throw loss;
   }
   const ttlSeconds = strategy.ttlSeconds?.(next) ?? 0;
-  const { result, bytes } = await writeFitting(target, next, (value) => {
-    parts.caches.expect(definition, key, value, next);
-    return parts.caches.storeOf(definition).update(key, value, stored.revision, ttlSeconds, storeCallOf(target));
-  });
+  const isTerminating = metaOf(old).deletionTimestamp !== undefined;
+  const { result, bytes } = await writeFitting(target, next, (value) =>
+    countWrite(parts, target, { before: stored, after: value, isTerminating }, () => {
+      parts.caches.expect(definition, key, value, next);
+      return parts.caches.storeOf(definition).update(key, value, stored.revision, ttlSeconds, storeCallOf(target));
+    }),
+  );
   if (!result.done) {
     await undo();
     return result;

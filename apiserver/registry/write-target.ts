@@ -1,7 +1,9 @@
 import type { Random } from '../../base/random.ts';
+import type { KvClient } from '../../client/kv-client.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import type { Admission } from '../admission/plugin.ts';
 import type { ManagedKind } from '../apply/managed-kind.ts';
+import type { RequestContext } from '../request.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import type { StoreCall, StoredValue } from '../store/object-store.ts';
 import type { CachePool } from './cache-pool.ts';
@@ -19,6 +21,26 @@ export interface RegistryParts {
   readonly admission: Admission;
   readonly clock: Clock;
   readonly random: Random;
+  readonly growth?: GrowthGuard | undefined;
+}
+
+/** The change of the stored data by one write. Both numbers are negative for a deletion. */
+export interface Growth {
+  readonly context: RequestContext;
+  readonly definition: ResourceDefinition;
+  readonly namespace: string;
+  /** The store that gets the write. */
+  readonly kv: KvClient;
+  readonly objects: -1 | 0 | 1;
+  readonly sizeBytes: number;
+  /** Whether the object is being deleted. */
+  readonly isTerminating: boolean;
+}
+
+/** Counts the writes of requests, and rejects those for which there is no space. */
+export interface GrowthGuard {
+  /** Returns a function that must be called with the outcome of the write. Errors: ApiError 429. */
+  admit(growth: Growth): (isWritten: boolean) => void;
 }
 
 export type AppliedWriteOptions = WriteOptions & {

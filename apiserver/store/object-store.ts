@@ -1,7 +1,8 @@
 import { prefixEnd } from '../../base/bytes.ts';
 import type { CancelSignal } from '../../base/cancel.ts';
 import type { CallOptions, KvClient } from '../../client/kv-client.ts';
-import type { Clock } from '../../io/interfaces.ts';
+import type { Clock, Job } from '../../io/interfaces.ts';
+import { resume } from '../../io/pacer.ts';
 import {
   CompareResult,
   CompareTarget,
@@ -64,6 +65,8 @@ export interface StoreCall {
   readonly isIdempotent?: boolean;
   /** The leadership that a write depends on. */
   readonly leader?: LeaderFence | undefined;
+  /** The requests of several users wait for the result, so it must not wait for a turn of the one that asked first. */
+  readonly isShared?: boolean;
 }
 
 /** Called for each request to the store. */
@@ -83,6 +86,7 @@ export class ObjectStore {
   readonly #clock: Clock;
   readonly #answered: StoreObserver | undefined;
   readonly #transformerOf: TransformerOf;
+  readonly #job: (() => Job | undefined) | undefined;
   /** The revision in the latest response. Every later write has a higher one. */
   #seenRevision = 0;
 
@@ -94,6 +98,8 @@ export class ObjectStore {
       readonly answered?: StoreObserver;
       /** Default: nothing is encrypted. */
       readonly transformerOf?: TransformerOf;
+      /** Returns the job that makes a call. It gets the response in one of its turns. */
+      readonly job?: (() => Job | undefined) | undefined;
     },
   ) {
     this.kv = kv;
@@ -101,6 +107,7 @@ export class ObjectStore {
     this.#leases = new LeasePool(kv, options.clock);
     this.#clock = options.clock;
     this.#answered = options.answered;
+    this.#job = options.job;
     this.#transformerOf = options.transformerOf ?? unencrypted;
   }
 
@@ -301,7 +308,16 @@ export class ObjectStore {
     }
   }
 
-  async #guard<T extends RangeResponse | TxnResponse | number>(
+  #guard<T extends RangeResponse | TxnResponse | number>(
+    verb: string,
+    write: boolean,
+    call: StoreCall,
+    run: (options: CallOptions) => Promise<T>,
+  ): Promise<T> {
+    return resume(call.isShared === true ? undefined : this.#job?.(), this.#observe(verb, write, call, run));
+  }
+
+  async #observe<T extends RangeResponse | TxnResponse | number>(
     verb: string,
     write: boolean,
     call: StoreCall,

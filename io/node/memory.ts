@@ -26,8 +26,11 @@ export function givenHeapMib(options: string): number | undefined {
 export const ownHeapMib = (): number | undefined =>
   givenHeapMib([process.env['NODE_OPTIONS'], ...process.execArgv].join(' '));
 
-/** V8 reports only the limit of the whole heap, of which the young generation has a part that varies by version. */
-function oldLimitBytes(heapLimitBytes: number): number {
+/**
+ * Returns the limit of this thread's old generation. V8 reports only that of the whole heap, of which the young
+ * generation has a part that varies by version.
+ */
+export function oldLimitBytes(heapLimitBytes: number = getHeapStatistics().heap_size_limit): number {
   const mib = ownHeapMib() ?? resourceLimits.maxOldGenerationSizeMb;
   return mib === undefined ? OLD_SHARE * heapLimitBytes : Math.min(mib * MIB, heapLimitBytes);
 }

@@ -2,9 +2,8 @@ import type { ApiServerOptions } from '../../apiserver/server.ts';
 import type { ApiServerSettings } from '../../config/apiserver/options.ts';
 import { workloads } from '../../workloads/workloads.ts';
 import { placeControllers } from '../controllers/placement.ts';
-import type { Logger } from '../process/log.ts';
+import { MemoryMonitor } from '../process/memory-monitor.ts';
 import { collectProcessMetrics } from '../process/process-metrics.ts';
-import { servingMemory } from './serving-memory.ts';
 
 /** What depends on whether an API server has its process to itself. */
 export interface Hosting {
@@ -14,7 +13,7 @@ export interface Hosting {
     | 'controllersProcess'
     | 'monitorsQuorum'
     | 'hasOwnMember'
-    | 'memoryPressure'
+    | 'host'
     | 'collectProcess'
     | 'revisionSampleMs'
   >;
@@ -43,22 +42,19 @@ export function hostEmbedded(settings: ApiServerSettings): Hosting {
 /** Hosts a server in one of Keelson's own processes. */
 export function hostInOwnProcess(
   settings: ApiServerSettings,
-  { logger, onControllersExit, memberBytes }: Supervision & { readonly logger: Logger },
+  { onControllersExit, memberBytes }: Supervision,
 ): Hosting {
-  const memory = servingMemory(logger);
-  memory.monitor.memberBytes = memberBytes;
+  const memory = new MemoryMonitor();
+  memory.memberBytes = memberBytes;
   return {
     options: {
       extension: workloads(settings),
-      controllersProcess: placeControllers(settings, memory.monitor, onControllersExit),
+      controllersProcess: placeControllers(settings, memory, onControllersExit),
       monitorsQuorum: true,
       hasOwnMember: settings.hasOwnMember,
-      memoryPressure: memory.pressure,
+      host: { memory: () => memory.use(), busyMs: () => performance.eventLoopUtilization().active },
       revisionSampleMs: 1_000,
-      collectProcess: (metrics) => {
-        collectProcessMetrics(metrics);
-        memory.exportTo(metrics);
-      },
+      collectProcess: collectProcessMetrics,
     },
     usesOtherStores: true,
   };

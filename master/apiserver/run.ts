@@ -59,7 +59,7 @@ export async function runApiServer(
     logger.warn({ flags: settings.idle }, 'ignoring flags for features that are not implemented');
   const credentials = await loadCredentials(settings, keys, logger);
   const audit = settings.audit && wrapAudit(await openAudit(settings.audit, logger));
-  const hosting = options.isEmbedded ? hostEmbedded(settings) : hostInOwnProcess(settings, { ...options, logger });
+  const hosting = options.isEmbedded ? hostEmbedded(settings) : hostInOwnProcess(settings, options);
   const store = await kv;
   const parts = new Parts();
   try {

@@ -1,8 +1,14 @@
-import type { MemoryPressure } from '../../apiserver/filters/memory.ts';
-import { collectGarbage, limitHeapGrowth, memoryLimitBytes, threadMemory } from '../../io/node/memory.ts';
+import type { MemoryUse } from '../../apiserver/accounts/shortages.ts';
+import {
+  collectGarbage,
+  limitHeapGrowth,
+  memoryLimitBytes,
+  oldLimitBytes,
+  threadMemory,
+} from '../../io/node/memory.ts';
 
-/** Shares of the tightest limit. V8 gives up when collections leave more than 80 % of a heap in use. */
-const SHARES = { collect: 0.65, high: 0.7, critical: 0.78 } as const;
+/** From this share of the tightest limit on, garbage is collected before a measurement. A shortage begins above it. */
+const COLLECT_SHARE = 0.65;
 /** A measurement is reused for this long. */
 const FRESH_MS = 50;
 /** The pause between forced collections, as a multiple of the duration of the last one. */
@@ -27,19 +33,16 @@ export class MemoryMonitor {
   /** Returns the memory of the master's member, if that has a process of its own. */
   memberBytes: (() => number) | undefined;
   readonly #limitBytes = memoryLimitBytes();
+  readonly #tightestBytes = Math.min(this.#limitBytes, oldLimitBytes());
   #own = UNUSED;
   #measureAtMs = 0;
   #collectAtMs = 0;
 
-  /** The used share of the tightest limit, as last measured. */
-  get usedShare(): number {
-    return this.#shareOf(this.#own, this.other);
-  }
-
-  /** The other process can stop the growth of the cluster, but never the requests that find and remove the cause. */
-  pressure(): MemoryPressure {
-    if (this.#shareOf(this.measure()) >= SHARES.critical) return 'critical';
-    return this.usedShare >= SHARES.high ? 'high' : 'none';
+  /** Measures the use of the tightest limit. */
+  use(): MemoryUse {
+    const own = this.measure();
+    const limitBytes = this.#tightestBytes;
+    return { usedShare: this.#shareOf(own, this.other), ownShare: this.#shareOf(own), limitBytes };
   }
 
   /** Measures this process. Near a limit, it collects garbage first, so that garbage does not count as pressure. */
@@ -47,7 +50,7 @@ export class MemoryMonitor {
     const nowMs = performance.now();
     if (nowMs < this.#measureAtMs) return this.#own;
     const usage = readUsage();
-    if (this.#shareOf(usage, this.other && { ...this.other, heapShare: 0 }) < SHARES.collect) this.#own = usage;
+    if (this.#shareOf(usage, this.other && { ...this.other, heapShare: 0 }) < COLLECT_SHARE) this.#own = usage;
     else if (nowMs >= this.#collectAtMs) {
       collectGarbage();
       this.#collectAtMs = nowMs + PAUSE_FACTOR * (performance.now() - nowMs);

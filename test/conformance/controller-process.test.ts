@@ -22,7 +22,11 @@ it('an object on which the controllers run out of heap is skipped until it chang
     process.execArgv.pop();
     return guest;
   };
-  const server = await startWholeServer({ kv, controllersProcess: { spawn }, memoryPressure: () => memory.pressure() });
+  const server = await startWholeServer({
+    kv,
+    controllersProcess: { spawn },
+    host: { memory: () => memory.use(), busyMs: () => 0 },
+  });
   t.after(() => server.close());
   const read = async (path: string) => (await server.send('GET', path)).body;
   const create = (name: string, want: string) => server.send('POST', MAPS, { metadata: { name }, data: { want } });

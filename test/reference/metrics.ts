@@ -1,17 +1,17 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { mock } from 'node:test';
-import { pino } from 'pino';
 import { Registry } from 'prom-client';
+import { exportUsage } from '../../apiserver/composition/usage.ts';
 import { archiverMetrics } from '../../backup/write/status.ts';
 import { NO_ARCHIVER, SOURCE_METRIC } from '../../cli/backup/follow-status.ts';
 import { connectKvClient } from '../../client/grpc-client.ts';
 import type { Cluster } from '../../embed/keelson.d.ts';
 import { startCluster } from '../../embed/start-cluster.ts';
-import { servingMemory } from '../../master/apiserver/serving-memory.ts';
 import { pathsOf } from '../../master/directory.ts';
 import { metricsText } from '../../master/member/metrics.ts';
 import { partMetrics } from '../../master/part-metrics.ts';
+import { MemoryMonitor } from '../../master/process/memory-monitor.ts';
 import { proofMetrics } from '../../master/proof/part.ts';
 import { PROBLEMS_METRIC } from '../../master/settings/part.ts';
 import { collectMasterMetrics } from '../../master/status/metrics.ts';
@@ -34,7 +34,8 @@ export async function metricBlocks(): Promise<Blocks> {
     const flags = { 'audit-policy-file': policy, 'audit-log-path': join(folder.path, 'audit.log') };
     cluster = await startCluster({ members: 3, nodes: 0, flags });
     await exercise(cluster);
-    servingMemory(pino({ enabled: false })).exportTo(new Registry());
+    const host = { memory: () => new MemoryMonitor().use(), busyMs: () => 0 };
+    exportUsage(new Registry(), host, { refresh: async () => undefined, list: () => [] });
     const registered = spy.mock.calls.map((call) => ({
       ...(call.arguments[0] as unknown as Declared),
       registry: call.this as Registry,

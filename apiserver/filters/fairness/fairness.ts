@@ -20,6 +20,8 @@ export interface Applicant {
   readonly timeoutMs: number;
   /** Aborted when the client is gone. */
   readonly signal: CancelSignal;
+  /** A user gets one request beyond the seats while a heavy user's requests occupy them to wait for the thread. */
+  readonly charge?: { isCrowdedOut(): boolean } | undefined;
 }
 
 /** Headers with the UIDs of the FlowSchema and the priority level of a request. */
@@ -122,7 +124,10 @@ export class Fairness {
     const { level } = flow;
     const wanted = Math.ceil(applicant.objects / FAIRNESS_LIMITS.objectsPerSeat);
     const seats = wanted <= 1 || level.limits === undefined ? 1 : Math.min(wanted, level.widest);
-    if (this.#pool.hasRoom(level, seats)) {
+    if (
+      this.#pool.hasRoom(level, seats) ||
+      (level.limits?.nominal !== 0 && applicant.charge?.isCrowdedOut() === true)
+    ) {
       this.#pool.take(level, seats);
       this.observer?.served(flow, 0);
       return this.#served(flow, seats, applicant);

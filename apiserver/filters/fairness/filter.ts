@@ -22,11 +22,11 @@ export interface FairnessParts {
 export const priorityAndFairness =
   ({ fairness, clock, sizeOf }: FairnessParts): Filter =>
   async (exchange, next) => {
-    const { info, user, query, signal, isLongRunning } = exchange;
+    const { info, user, query, signal, isLongRunning, charge } = exchange;
     const isWatch = info.verb === 'watch';
     if (isLongRunning && !isWatch) return next(exchange);
     const objects = readsMany(exchange) ? atMost(query.get('limit'), sizeOf(info)) : 1;
-    const pending = fairness.enter({ info, user, objects, timeoutMs: timeoutOf(query), signal });
+    const pending = fairness.enter({ info, user, objects, timeoutMs: timeoutOf(query), signal, charge });
     const turn = pending instanceof Promise ? await pending : pending;
     exchange.headers = turn.headers;
     if (turn.type === 'refused') {

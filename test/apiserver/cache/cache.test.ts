@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { configMaps } from '../../../apiserver/api/core/config-map.ts';
 import { Entry } from '../../../apiserver/cache/entry.ts';
 import { FreshRevision } from '../../../apiserver/cache/fresh-revision.ts';
-import { History } from '../../../apiserver/cache/history.ts';
+import { History, HistoryBudget } from '../../../apiserver/cache/history.ts';
 import { CACHE_LIMITS } from '../../../apiserver/cache/limits.ts';
 import { SortedObjects } from '../../../apiserver/cache/sorted-objects.ts';
 import { answersInOrder } from '../../../apiserver/cache/store-progress.ts';
@@ -67,7 +67,8 @@ describe('the history', () => {
     return { type: 'MODIFIED', object, previous: undefined, resourceVersion: revision };
   };
   it('answers from any revision of its window', () => {
-    const history = new History(10);
+    const history = new History(new HistoryBudget(new ManualClock(0)));
+    history.restart(10);
     for (let revision = 11; revision <= 20; revision++) history.push(event(revision), 0);
     assert.equal(history.since(9), undefined);
     assert.equal(history.since(10)?.length, 10);
@@ -78,13 +79,33 @@ describe('the history', () => {
     assert.deepEqual(history.since(25), []);
   });
   it('drops old entries, but keeps a minimum', () => {
-    const history = new History(0);
+    const history = new History(new HistoryBudget(new ManualClock(0)));
     const many = CACHE_LIMITS.minHistoryEvents * 4;
     for (let revision = 1; revision <= many; revision++) history.push(event(revision), revision);
     assert.equal(history.since(0)?.length, many, 'young ones stay');
     history.push(event(many + 1), CACHE_LIMITS.historyWindowMs * 10);
     assert.equal(history.since(0), undefined);
     assert.equal(history.start, many + 1 - CACHE_LIMITS.minHistoryEvents);
+  });
+
+  const large = (revision: number): CacheEvent => {
+    const object = new Entry({ namespace: 'ns', name: 'x' }, revision, Buffer.concat([stored('x')], 1_000_000));
+    return { ...event(revision), object };
+  };
+  it('shares a budget with the other resources, and releases what it drops', () => {
+    const budget = new HistoryBudget(new ManualClock(0), 160_000_000);
+    const [quiet, busy] = [new History(budget), new History(budget)];
+    for (const revision of [1, 2]) quiet.push(large(revision), 0);
+    for (let revision = 3; revision <= 100; revision++) busy.push(large(revision), 0);
+    assert.deepEqual([quiet.start, busy.start, busy.isFull], [0, 92, true]);
+    assert.ok(busy.log.length <= 9, `${busy.log.length} events are in memory`);
+  });
+  it('drops large events when they are old, although no other follows', async () => {
+    const manual = new ManualClock(0);
+    const history = new History(new HistoryBudget(manual));
+    for (let revision = 1; revision <= 10; revision++) history.push(large(revision), manual.nowMs());
+    await manual.advance(CACHE_LIMITS.historyWindowMs + CACHE_LIMITS.historySweepMs);
+    assert.deepEqual([history.start, history.log.length, history.isFull], [9, 1, false]);
   });
 });
 

@@ -1,4 +1,5 @@
 import { Registry as MetricsRegistry } from 'prom-client';
+import { Accounts } from '../../../apiserver/accounts/accounts.ts';
 import type { Admission } from '../../../apiserver/admission/plugin.ts';
 import { RemoteApis } from '../../../apiserver/aggregation/remote-apis.ts';
 import { RemoteClient } from '../../../apiserver/aggregation/remote-client.ts';
@@ -183,6 +184,8 @@ export async function startApi(
     authenticator: tokens,
     audiences: [],
     authorizer,
+    accounts: new Accounts(clock),
+    shortages: { memoryRejects: undefined },
     limit: inFlightLimit({ inFlight }),
     metrics,
     health: {

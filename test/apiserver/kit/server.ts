@@ -45,7 +45,7 @@ export async function startWholeServer(
       | 'controllers'
       | 'extension'
       | 'controllersProcess'
-      | 'memoryPressure'
+      | 'host'
       | 'logger'
       | 'monitorsQuorum'
       | 'hasOwnMember'
@@ -121,7 +121,7 @@ export async function startWholeServer(
       wanted.extension ??
       workloads({ controllers: wanted.controllers ?? [], simulatedNodes: wanted.simulatedNodes ?? 0 }),
     controllersProcess: wanted.controllersProcess,
-    memoryPressure: wanted.memoryPressure,
+    host: wanted.host,
     logger: wanted.logger ?? quiet,
     monitorsQuorum: wanted.monitorsQuorum ?? false,
     hasOwnMember: wanted.hasOwnMember ?? false,

@@ -1,5 +1,3 @@
-import { HTTP_LIMITS } from './limits.ts';
-
 /** A request body that needs more than its stream's initial window. */
 export interface Reservation {
   readonly sizeBytes: number;
@@ -8,13 +6,18 @@ export interface Reservation {
 }
 
 /**
- * The memory for large request bodies of one HTTP/2 connection, granted in the order of arrival. A body reserves its
- * whole size up front and only while its handler reads it, so it can always be completed: bodies never wait in a cycle.
+ * The memory for large request bodies of one account or connection, granted in the order of arrival. A body reserves
+ * its whole size up front and only once its handler reads it, so it can always be completed: bodies never wait in a
+ * cycle. A body that exceeds the whole budget is granted alone.
  */
 export class BodyBudget {
   readonly #waiting = new Set<Reservation>();
   readonly #granted = new Set<Reservation>();
-  #freeBytes: number = HTTP_LIMITS.maxReservedBodyBytes;
+  #freeBytes: number;
+
+  constructor(sizeBytes: number) {
+    this.#freeBytes = sizeBytes;
+  }
 
   reserve(reservation: Reservation): void {
     this.#waiting.add(reservation);
@@ -30,7 +33,7 @@ export class BodyBudget {
 
   #grant(): void {
     for (const next of this.#waiting) {
-      if (next.sizeBytes > this.#freeBytes) return;
+      if (next.sizeBytes > this.#freeBytes && this.#granted.size > 0) return;
       this.#waiting.delete(next);
       this.#granted.add(next);
       this.#freeBytes -= next.sizeBytes;

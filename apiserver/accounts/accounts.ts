@@ -1,0 +1,121 @@
+import { ownText } from '../../base/own-text.ts';
+import type { UsageReport } from '../../base/usage-report.ts';
+import type { Clock } from '../../io/interfaces.ts';
+import type { UserInfo } from '../request.ts';
+import { BodyBudget } from './body-budget.ts';
+import { ACCOUNT_LIMITS, TURN_LIMITS } from './limits.ts';
+import { accountName } from './parties.ts';
+import { Share, Turns } from './turns.ts';
+import { UsageTable } from './usage.ts';
+
+/**
+ * The queues of an account, which take their turns independently. A client's heartbeats and its connections therefore
+ * never wait behind its own lists or watch events.
+ */
+export type Lane = 'input' | 'requests' | 'heartbeats' | 'watches';
+
+/** What one user, or the service accounts of one namespace, currently use. */
+export class Account {
+  readonly bodies: BodyBudget;
+  /** The estimated memory of its requests and watches, and that of its unread responses. */
+  heldBytes = 0;
+  unsentBytes = 0;
+  /** The requests that are charged to it. */
+  open = 0;
+  isIdle = false;
+  readonly #shares: { [lane in Lane]?: Share } = {};
+
+  constructor(bodyBytes: number) {
+    this.bodies = new BodyBudget(bodyBytes);
+  }
+
+  share(lane: Lane): Share {
+    return (this.#shares[lane] ??= new Share());
+  }
+}
+
+/** The bytes that are stored, by the names of each table's rows. */
+export type StoredBytes = Readonly<Record<'users' | 'namespaces' | 'resources', ReadonlyMap<string, number>>>;
+
+/** The accounts of one API server. An account exists while it has requests, and for up to two periods afterwards. */
+export class Accounts {
+  readonly turns: Turns;
+  /** The clock for code that serves requests: its long loops and its waits continue in the turns of their request. */
+  readonly clock: Clock;
+  readonly users = new UsageTable();
+  readonly namespaces = new UsageTable();
+  readonly resources = new UsageTable();
+  /** The memory that one account's requests and watches may hold. */
+  readonly maxHeldBytes: number;
+  readonly maxBodyBytes: number;
+  readonly #accounts = new Map<string, Account>();
+  readonly #strangers = { small: new Share(), large: new Share() };
+  readonly #busyMs: () => number;
+  /** The start of the previous and of the current period, and the thread's busy time at each. */
+  #periods: readonly [previous: Moment, current: Moment];
+
+  /** `limitBytes` is the server's memory limit, and `busyMs` returns how long the thread has been busy in total. */
+  constructor(
+    clock: Clock,
+    host: { readonly limitBytes?: number | undefined; readonly busyMs?: (() => number) | undefined } = {},
+  ) {
+    const { limitBytes = Number.POSITIVE_INFINITY, busyMs = () => 0 } = host;
+    this.turns = new Turns(clock);
+    this.clock = clock.afterMicrotasks === undefined ? clock : { ...clock, job: () => this.turns.running };
+    this.maxHeldBytes = Math.min(ACCOUNT_LIMITS.maxHeldBytes, ACCOUNT_LIMITS.heldShare * limitBytes);
+    this.maxBodyBytes = Math.min(ACCOUNT_LIMITS.maxBodyBytes, ACCOUNT_LIMITS.bodyShare * limitBytes);
+    this.#busyMs = busyMs;
+    const start = { atMs: clock.nowMs(), busyMs: busyMs() };
+    this.#periods = [start, start];
+  }
+
+  accountOf(user: UserInfo): Account {
+    this.#rotate();
+    const name = accountName(user);
+    let account = this.#accounts.get(name);
+    if (account === undefined) this.#accounts.set(ownText(name), (account = new Account(this.maxBodyBytes)));
+    account.isIdle = false;
+    return account;
+  }
+
+  /** Returns the share for input of a connection that has had no request yet. */
+  strangerShare(sizeBytes: number): Share {
+    return sizeBytes <= TURN_LIMITS.smallInputBytes ? this.#strangers.small : this.#strangers.large;
+  }
+
+  /** Returns the memory that each account holds, if it holds any. */
+  *holdings(): Generator<readonly [name: string, sizeBytes: number]> {
+    for (const [name, { heldBytes, unsentBytes }] of this.#accounts)
+      if (heldBytes + unsentBytes > 0) yield [name, heldBytes + unsentBytes];
+  }
+
+  report(stored: StoredBytes): Omit<UsageReport, 'server' | 'shortages'> {
+    this.#rotate();
+    const [start] = this.#periods;
+    return {
+      windowSeconds: Math.round(this.clock.nowMs() - start.atMs) / 1_000,
+      busySeconds: Math.round(this.#busyMs() - start.busyMs) / 1_000,
+      users: this.users.report(stored.users),
+      namespaces: this.namespaces.report(stored.namespaces),
+      resources: this.resources.report(stored.resources),
+    };
+  }
+
+  /** Needs no timer, because every server has requests of its own, such as the renewal of its lease. */
+  #rotate(): void {
+    const nowMs = this.clock.nowMs();
+    const [, current] = this.#periods;
+    if (nowMs - current.atMs < ACCOUNT_LIMITS.periodMs) return;
+    this.#periods = [current, { atMs: nowMs, busyMs: this.#busyMs() }];
+    for (const table of [this.users, this.namespaces, this.resources]) table.rotate();
+    for (const [name, account] of this.#accounts) {
+      if (account.isIdle && account.open === 0) this.#accounts.delete(name);
+      account.isIdle = true;
+    }
+  }
+}
+
+interface Moment {
+  readonly atMs: number;
+  readonly busyMs: number;
+}

@@ -1,0 +1,113 @@
+import type { ResourceDefinition } from '../registry/definition.ts';
+import type { UserInfo } from '../request.ts';
+import type { Account, Accounts, Lane } from './accounts.ts';
+import type { Reservation } from './body-budget.ts';
+import { resourceName } from './parties.ts';
+import { SharedJob } from './turns.ts';
+import type { Row } from './usage.ts';
+
+/** The cost of one request, from its authentication until `close`. It is charged to an account and to its rows. */
+export class RequestCharge extends SharedJob {
+  readonly account: Account;
+  readonly #accounts: Accounts;
+  readonly #rows: Row[] = [];
+  #heldBytes = 0;
+  #unsentBytes = 0;
+  #watches = 0;
+  #isAnswered = false;
+  #body: Reservation | undefined;
+
+  constructor(
+    accounts: Accounts,
+    user: UserInfo,
+    { lane, definition }: { readonly lane: Lane; readonly definition: ResourceDefinition | undefined },
+  ) {
+    const account = accounts.accountOf(user);
+    super(accounts.turns, account.share(lane));
+    this.account = account;
+    this.#accounts = accounts;
+    account.open++;
+    accounts.turns.enter(this.share);
+    this.#addRow(accounts.users.row(user.name));
+    this.#addRow(accounts.resources.row(definition === undefined ? '' : resourceName(definition)));
+  }
+
+  /** Called once the request is authorized, because anybody can invent the name of a namespace. */
+  addNamespace(namespace: string): void {
+    if (!this.#isAnswered) this.#addRow(this.#accounts.namespaces.row(namespace));
+  }
+
+  override charge(costMs: number, nowMs: number): void {
+    super.charge(costMs, nowMs);
+    this.addTime(costMs);
+  }
+
+  /** Adds time to the rows alone: the share of the connection has paid for it. */
+  addTime(costMs: number): void {
+    for (const { current } of this.#rows) current.cpuMs += costMs;
+  }
+
+  /** Changes the memory that the request holds. */
+  hold(sizeBytes: number): void {
+    this.#heldBytes += sizeBytes;
+    this.account.heldBytes += sizeBytes;
+    for (const row of this.#rows) row.memoryBytes += sizeBytes;
+  }
+
+  /** Changes the memory that its unread response holds. */
+  holdUnsent(sizeBytes: number): void {
+    this.#unsentBytes += sizeBytes;
+    this.account.unsentBytes += sizeBytes;
+    for (const row of this.#rows) row.memoryBytes += sizeBytes;
+  }
+
+  /** Resolves when the account has memory for a large body. That stays reserved until the response is ready. */
+  admitBody(sizeBytes: number): Promise<void> {
+    return new Promise((resolve) => {
+      const onGranted = (): void => {
+        this.hold(sizeBytes);
+        resolve();
+      };
+      if (!this.#isAnswered) this.account.bodies.reserve((this.#body = { sizeBytes, onGranted }));
+    });
+  }
+
+  countWrite(): void {
+    for (const { current } of this.#rows) current.writes++;
+  }
+
+  /** Called when the response is ready. A watch continues in the lane of its kind. */
+  answer(status: number, { isWatch }: { readonly isWatch: boolean }): void {
+    this.#accounts.turns.leave(this.share);
+    if (this.#body !== undefined) this.account.bodies.release(this.#body);
+    this.#isAnswered = true;
+    this.#watches = Number(isWatch);
+    if (isWatch) this.share = this.account.share('watches');
+    for (const row of this.#rows) {
+      row.current.requests++;
+      row.current.rejected += Number(status === 429);
+      row.watches += this.#watches;
+    }
+  }
+
+  /** Reports whether the request may exceed the seats of its priority level (`Turns.isCrowdedOut`). */
+  isCrowdedOut(): boolean {
+    return this.#accounts.turns.isCrowdedOut(this.share);
+  }
+
+  /** Releases what the request holds. Unsent bytes are released by their holder. */
+  close(): void {
+    this.hold(-this.#heldBytes);
+    this.account.open--;
+    for (const row of this.#rows) {
+      row.open--;
+      row.watches -= this.#watches;
+    }
+  }
+
+  #addRow(row: Row): void {
+    row.open++;
+    row.memoryBytes += this.#heldBytes + this.#unsentBytes;
+    this.#rows.push(row);
+  }
+}

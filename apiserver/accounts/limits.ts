@@ -1,0 +1,91 @@
+import { assert } from '../../base/assert.ts';
+
+const KIB = 1024;
+const MIB = 1024 * KIB;
+
+/** Limits on sharing the thread. */
+export const TURN_LIMITS = {
+  /** The time that a share has used counts half after this. */
+  halfLifeMs: 1_000,
+  /** Jobs run for this long before the sockets are read again, or up to the second value if other work is long. */
+  sliceMs: 10,
+  longestSliceMs: 20,
+  /** After a longer stretch, its share pauses for as long again while lighter shares have requests in flight. */
+  longStretchMs: 25,
+  longestPauseMs: 500,
+  /** How long a share is expected to have further long stretches. */
+  longMemoryMs: 5_000,
+  /** How long after a connection has arrived its first request is expected. */
+  arrivalMs: 100,
+  /** A job that has used this much is costly. A share finishes its costly jobs before it has more than `maxCostly`. */
+  costlyMs: 2,
+  maxCostly: 4,
+  /** A share may run for this long without a turn, within a period of twice the length. */
+  immediateMs: 20,
+  /** A share with this many requests in flight and this much recent time occupies seats only to wait for the thread. */
+  crowdingRequests: 16,
+  crowdingMs: 200,
+  /** The cost of a write to a socket, which happens after its caller has returned. */
+  writeMs: 0.003,
+  writtenBytesPerMs: 500_000,
+  /** Connections without a user share two queues: one for input up to this size, and one for the rest. */
+  smallInputBytes: 4 * KIB,
+} as const;
+
+/** Limits on the memory of one account. */
+export const ACCOUNT_LIMITS = {
+  /** Requests and watches of an account may hold this part of the server's memory limit, and at most `maxHeldBytes`. */
+  heldShare: 1 / 8,
+  maxHeldBytes: 256 * MIB,
+  /** The same for large bodies, of which further ones wait, and for large headers that wait to be parsed. */
+  bodyShare: 1 / 32,
+  maxBodyBytes: 16 * MIB,
+  /** Estimates of the memory of a request and of a watch, and per character of headers and of selectors. */
+  requestBytes: 4 * KIB,
+  watchBytes: 8 * KIB,
+  bytesPerHeadChar: 2,
+  bytesPerSelectorChar: 16,
+  /** While memory is short, an account may hold only this part of its limit. */
+  shortShare: 1 / 4,
+  /** A request that has waited this long for its first turn is rejected. */
+  maxWaitMs: 15_000,
+  /** Heartbeats have at most this much in their headers and bodies. */
+  smallRequestBytes: 64 * KIB,
+  /** Longer names are cut off. */
+  maxNameChars: 256,
+  /** Rows in each table of the report. Further names are counted together. */
+  maxRows: 10_000,
+  /** The report covers one to two of these periods. Idle accounts and rows are dropped after each. */
+  periodMs: 30_000,
+} as const;
+
+/** Limits near a shortage. The shares are those of the limit. */
+export const SHORTAGE_LIMITS = {
+  /**
+   * From `begin` to `full`, ever lighter authors are rejected. V8 gives up when collections leave more than 80 % of a
+   * heap in use.
+   */
+  memory: { begin: 0.7, full: 0.75, critical: 0.78 },
+  store: { begin: 0.85, full: 0.95 },
+  /** An author that has added less does not stand out. Each author may add as much by vital writes in a shortage. */
+  reserveShare: 0.01,
+  /** A shortage is resolved, and its authors are forgotten, when this much more is free than when it began. */
+  resolvedShare: 0.1,
+  /** An update that adds at most this is vital: it scales, reports a status, or prepares a deletion. */
+  smallGrowthBytes: 4 * KIB,
+  /** The memory of a cached object besides its bytes. */
+  objectBytes: KIB,
+  /** What an author has added counts half after this, because others may have deleted it. */
+  halfLifeMs: 3_600_000,
+  maxNamedAuthors: 3,
+  /** The store is asked for its size again after this time, or once this share of its limit has been added. */
+  sampleMs: 1_000,
+  sampleShare: 0.005,
+  /** The least time between two lines of the log about one resource. */
+  logMs: 5_000,
+  retryAfterSeconds: 5,
+} as const;
+
+assert(TURN_LIMITS.longestSliceMs < TURN_LIMITS.longStretchMs, 'a slice of a paced loop is no long stretch');
+assert(SHORTAGE_LIMITS.memory.full < SHORTAGE_LIMITS.memory.critical, 'growth stops before reads do');
+assert(SHORTAGE_LIMITS.sampleShare < SHORTAGE_LIMITS.reserveShare, 'an old sample hides less than one reserve');

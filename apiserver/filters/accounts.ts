@@ -1,0 +1,113 @@
+import { whenAborted } from '../../base/cancel.ts';
+import { sizeText } from '../../base/size-text.ts';
+import { USAGE_PATH } from '../../base/usage-report.ts';
+import type { Accounts } from '../accounts/accounts.ts';
+import { RequestCharge } from '../accounts/charge.ts';
+import { ACCOUNT_LIMITS } from '../accounts/limits.ts';
+import { isAdministrator, isComponent } from '../accounts/parties.ts';
+import { type Shortages, shortOf } from '../accounts/shortages.ts';
+import { ANONYMOUS } from '../authn/users.ts';
+import { ApiError } from '../errors.ts';
+import { headBytes } from '../http/header-budget.ts';
+import type { Exchange, Filter } from './exchange.ts';
+import { FILTER_LIMITS } from './limits.ts';
+
+export interface AccountParts {
+  readonly accounts: Accounts;
+  readonly shortages: Pick<Shortages, 'memoryRejects'>;
+}
+
+/** Counts every response, and ends its charge when the request is over. `next` must not throw. */
+export const chargedAnswers =
+  ({ accounts }: AccountParts): Filter =>
+  async (exchange, next) => {
+    const reply = await next(exchange);
+    const charge = exchange.charge ?? openCharge(accounts, exchange, { isHeartbeat: false });
+    charge.answer(reply.status, { isWatch: exchange.info.verb === 'watch' && reply.type === 'stream' });
+    whenAborted(exchange.request.signal, () => charge.close());
+    return reply;
+  };
+
+/**
+ * Charges a request to its user, and serves it in that user's turns. It is rejected if the user holds too much memory
+ * or has too long a queue, or if the server cannot afford it. Errors: ApiError 429.
+ */
+export const chargedRequests =
+  ({ accounts, shortages }: AccountParts): Filter =>
+  async (exchange, next) => {
+    const { request, user } = exchange;
+    const sentBytes = headBytes(request.url, request.rawHeaders);
+    const isSmall = sentBytes + Number(request.headers['content-length'] ?? 0) <= ACCOUNT_LIMITS.smallRequestBytes;
+    const isHeartbeat = isSmall && isHeartbeatRoute(exchange);
+    const charge = openCharge(accounts, exchange, { isHeartbeat });
+    const sizeBytes = memoryOf(exchange, sentBytes);
+    const rejects = shortages.memoryRejects;
+    if (!isAdministrator(user)) {
+      if (rejects === 'most' && !isHeartbeat && !isEssential(exchange, { isSmall })) throw shortOf('memory');
+      const factor = isHeartbeat ? 2 : rejects === undefined ? 1 : ACCOUNT_LIMITS.shortShare;
+      checkHeld(charge.account.heldBytes + sizeBytes, factor * accounts.maxHeldBytes);
+    }
+    charge.hold(sizeBytes);
+    const sinceMs = accounts.clock.nowMs();
+    await charge.turn();
+    if (request.signal.aborted || accounts.clock.nowMs() - sinceMs > ACCOUNT_LIMITS.maxWaitMs)
+      throw tooMany('too many requests of this user are waiting');
+    return next(exchange);
+  };
+
+/** A request that fails authentication is the anonymous user's. */
+function openCharge(accounts: Accounts, exchange: Exchange, { isHeartbeat }: { readonly isHeartbeat: boolean }) {
+  const { route, request } = exchange;
+  const charge = new RequestCharge(accounts, exchange.hasUser ? exchange.user : ANONYMOUS, {
+    lane: isHeartbeat ? 'heartbeats' : 'requests',
+    definition: 'definition' in route ? route.definition : undefined,
+  });
+  request.inlet?.assign(charge);
+  exchange.charge = charge;
+  return charge;
+}
+
+const HEALTH = /^\/(?:healthz|livez|readyz)(?:\/|$)/;
+
+/** Reports whether a request shows that its sender or this server is alive. */
+function isHeartbeatRoute({ route, info }: Exchange): boolean {
+  if (route.type === 'document') return HEALTH.test(info.path) || info.path === USAGE_PATH;
+  if (route.type !== 'objects' || route.verb === 'list' || route.verb === 'watch') return false;
+  const { group, plural } = route.definition;
+  if (group === 'coordination.k8s.io') return plural === 'leases' && route.verb !== 'deletecollection';
+  return group === '' && plural === 'nodes' && info.subresource === 'status';
+}
+
+/** Reports whether a request is served while memory is critical. Whether a write may add data is decided later. */
+function isEssential({ route, user }: Exchange, { isSmall }: { readonly isSmall: boolean }): boolean {
+  if (route.type !== 'objects') return true;
+  const { verb, definition } = route;
+  if (verb === 'list' || verb === 'watch') return false;
+  // Controllers complete deletions by updates, evictions and reports of a status.
+  if (isComponent(user)) return true;
+  const isReview = verb === 'create' && !definition.stored;
+  return isSmall && (isReview || verb === 'get' || verb === 'delete' || verb === 'deletecollection');
+}
+
+/** Estimates the memory that a request holds apart from a large body and its response. */
+function memoryOf({ request, info }: Exchange, sentBytes: number): number {
+  const { requestBytes, watchBytes, bytesPerHeadChar, bytesPerSelectorChar, smallRequestBytes } = ACCOUNT_LIMITS;
+  const hasBody = request.method !== 'GET' && request.method !== 'HEAD';
+  const bodyBytes = Number(request.headers['content-length'] ?? (hasBody ? smallRequestBytes : 0));
+  return (
+    (info.verb === 'watch' ? watchBytes : requestBytes) +
+    bytesPerHeadChar * sentBytes +
+    bytesPerSelectorChar * (info.labelSelector.length + info.fieldSelector.length) +
+    (bodyBytes < smallRequestBytes ? bodyBytes : smallRequestBytes)
+  );
+}
+
+function checkHeld(sizeBytes: number, maxBytes: number): void {
+  if (sizeBytes > maxBytes)
+    throw tooMany(`the requests and watches of this user would hold more than ${sizeText(maxBytes)} of memory`);
+}
+
+const tooMany = (why: string): ApiError =>
+  new ApiError(429, 'TooManyRequests', `${why}, please try again later`, {
+    retryAfterSeconds: FILTER_LIMITS.retryAfterSeconds,
+  });

@@ -1,0 +1,168 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { setImmediate as loopTurn } from 'node:timers/promises';
+import { TURN_LIMITS } from '../../../apiserver/accounts/limits.ts';
+import { Share, SharedJob, Turns } from '../../../apiserver/accounts/turns.ts';
+import { Prng } from '../../../base/prng.ts';
+import { Timers } from '../../../embed/timers.ts';
+import type { Clock } from '../../../io/interfaces.ts';
+import { Pacer, resume } from '../../../io/pacer.ts';
+import { machineClock } from '../../../master/process/machine.ts';
+
+/** A thread with the real event loop, on which only work takes time. Each idle turn of the loop takes 1 ms. */
+class Thread {
+  nowMs = 0;
+  busyMs = 0;
+  readonly #timers = new Timers();
+  readonly clock: Clock = {
+    ...machineClock,
+    nowMs: () => this.nowMs,
+    after: (delayMs, fire) => this.#timers.add(this.nowMs + delayMs, fire),
+    job: () => this.turns.running,
+  };
+  readonly turns: Turns = new Turns(this.clock);
+
+  work(costMs: number): void {
+    this.nowMs += costMs;
+    this.busyMs += costMs;
+  }
+
+  /** Serves a request whose stretches are separated by waits for a socket. Returns its job. */
+  async serve(share: Share, stretchesMs: readonly number[]): Promise<SharedJob> {
+    const job = new SharedJob(this.turns, share);
+    this.turns.enter(share);
+    await job.turn();
+    for (const costMs of stretchesMs) {
+      this.work(costMs);
+      await resume(job, loopTurn());
+    }
+    this.turns.leave(share);
+    return job;
+  }
+
+  async run<T>(work: Promise<T>): Promise<T> {
+    let isDone = false;
+    const result = work.finally(() => {
+      isDone = true;
+    });
+    while (!isDone) {
+      const before = this.busyMs;
+      await loopTurn();
+      if (this.busyMs === before) this.nowMs++;
+      this.#timers.fireUntil(this.nowMs);
+    }
+    return result;
+  }
+}
+
+const times = <T>(count: number, make: (i: number) => T): T[] => Array.from({ length: count }, (_, i) => make(i));
+
+it('each job is charged exactly its own work, however the jobs interleave', async () => {
+  const [thread, random] = [new Thread(), new Prng(1)];
+  const shares = times(5, () => new Share());
+  const plans = times(200, () => times(random.between(1, 5), () => random.between(0, 40)));
+  const jobs = await thread.run(Promise.all(plans.map((plan) => thread.serve(random.pick(shares), plan))));
+  assert.deepEqual(
+    jobs.map(({ costMs }) => costMs),
+    plans.map((plan) => plan.reduce((a, b) => a + b)),
+  );
+});
+
+it('a small request with eight waits meets at most one long stretch, or one slice in each wait', async () => {
+  for (const [heavyShares, requests, stretchMs, maxWaitMs] of [
+    [1, 2_000, 0.25, 130],
+    [1, 200, 20, 200],
+    [1, 50, 30, 70],
+    [1, 50, 200, 205],
+    [3, 50, 200, 205],
+  ] as const) {
+    const [thread, light] = [new Thread(), new Share()];
+    const heavy = times(heavyShares, () => new Share());
+    let isLoaded = true;
+    const load = times(requests, (i) =>
+      thread.serve(
+        heavy[i % heavyShares] as Share,
+        times(3, () => stretchMs),
+      ),
+    );
+    void Promise.all(load).then(() => {
+      isLoaded = false;
+    });
+    const probe = async (): Promise<number[]> => {
+      const waitsMs: number[] = [];
+      // The first stretch of a share cannot be foreseen.
+      while (thread.busyMs < 2 * heavyShares * stretchMs) await loopTurn();
+      while (isLoaded) {
+        const beforeMs = thread.busyMs;
+        await loopTurn();
+        await thread.serve(
+          light,
+          times(8, () => 0.125),
+        );
+        waitsMs.push(thread.busyMs - beforeMs);
+      }
+      return waitsMs;
+    };
+    const waitsMs = await thread.run(probe());
+    assert.ok(waitsMs.length > 5, `${waitsMs.length} requests were served beside stretches of ${stretchMs} ms`);
+    assert.ok(Math.max(...waitsMs) <= maxWaitMs, `${Math.max(...waitsMs)} ms beside stretches of ${stretchMs} ms`);
+  }
+});
+
+it('a user that is alone never pauses', async () => {
+  const [thread, share] = [new Thread(), new Share()];
+  await thread.run(Promise.all(times(10, () => thread.serve(share, [300, 300]))));
+  assert.ok(thread.nowMs - thread.busyMs < 100, `idle for ${thread.nowMs - thread.busyMs} ms`);
+});
+
+it('busy users get equal time, whatever the size and number of their requests', async () => {
+  const thread = new Thread();
+  const usedMs = [0, 0, 0];
+  const loops = [
+    [1, 1],
+    [100, 1],
+    [10, 20],
+  ].flatMap(([count = 0, costMs = 0], user) => {
+    const share = new Share();
+    return times(count, async () => {
+      for (const job = new SharedJob(thread.turns, share); ; ) {
+        await job.turn();
+        if (thread.busyMs >= 9_000) return;
+        thread.work(costMs);
+        usedMs[user] = (usedMs[user] ?? 0) + costMs;
+      }
+    });
+  });
+  await thread.run(Promise.all(loops));
+  for (const ms of usedMs) assert.ok(Math.abs(ms - 3_000) < 100, String(usedMs));
+});
+
+it('only a few of the costly requests of a user are half done at a time', async () => {
+  const [thread, share] = [new Thread(), new Share()];
+  let [begun, most] = [0, 0];
+  const requests = times(100, async () => {
+    await new SharedJob(thread.turns, share).turn();
+    most = Math.max(most, ++begun);
+    await new Pacer(thread.clock).each(
+      times(20, () => 6),
+      (costMs) => thread.work(costMs),
+    );
+    begun--;
+  });
+  await thread.run(Promise.all(requests));
+  assert.equal(most, TURN_LIMITS.maxCostly);
+});
+
+it('a user gets at most half of the thread without turns, and others are not affected', () => {
+  const thread = new Thread();
+  const [many, one] = [new SharedJob(thread.turns, new Share()), new SharedJob(thread.turns, new Share())];
+  const write = (): number => {
+    thread.work(1);
+    return 0;
+  };
+  thread.nowMs = 1_000;
+  assert.equal(times(100, () => many.runNow(write)).filter(Boolean).length, TURN_LIMITS.immediateMs + 1);
+  assert.equal(one.runNow(write), true);
+  thread.nowMs += 2 * TURN_LIMITS.immediateMs;
+  assert.equal(many.runNow(write), true);
+});
