@@ -1,5 +1,6 @@
 import { writeJson } from './scheme/exact-json.ts';
 import type { JsonObject } from './scheme/json.ts';
+import { countWork } from './scheme/work.ts';
 
 /**
  * The machine-readable reasons of a Status (Kubernetes meta/v1 StatusReason). '' is what an unclassified server error
@@ -145,7 +146,7 @@ export interface FieldError {
 }
 
 /**
- * Encodings of the large values that were quoted since the last Status was built. Validation may show one list in an
+ * Encodings of the large values that the running code has quoted. Validation may show one list in an
  * error for each of its items, and must not encode it each time.
  */
 const largeQuotes = new Map<unknown, string>();
@@ -154,21 +155,30 @@ const LARGE_QUOTES = { minCharacters: 1024, maxEntries: 8 } as const;
 function quote(value: unknown): string {
   const known = largeQuotes.get(value);
   if (known !== undefined) return known;
-  const text = typeof value === 'string' ? goQuoted(value) : value === undefined ? 'null' : goJson(value);
+  const text =
+    typeof value === 'string' ? goQuoted(value) : value === undefined ? 'null' : escapeHtml(shown(writeJson(value)));
+  countWork(text.length >> 2);
   if (text.length >= LARGE_QUOTES.minCharacters) {
     if (largeQuotes.size >= LARGE_QUOTES.maxEntries) largeQuotes.clear();
+    if (largeQuotes.size === 0) queueMicrotask(() => largeQuotes.clear());
     largeQuotes.set(value, text);
   }
   return text;
 }
 
+/** Returns as much of a text as a message shows. Escaping takes up to 200 ns for each character. */
+const shown = (text: string): string =>
+  text.length > STATUS_LIMITS.maxValueCharacters ? `${text.slice(0, STATUS_LIMITS.maxValueCharacters)}...` : text;
+
 /** Encodes JSON like Go's encoder, which escapes HTML special characters. */
-export const goJson = (value: unknown): string =>
-  writeJson(value).replace(/[<>&\u2028\u2029]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);
+export const goJson = (value: unknown): string => escapeHtml(writeJson(value));
+
+const escapeHtml = (json: string): string =>
+  json.replace(/[<>&\u2028\u2029]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);
 
 /** Quotes a string like Go's %q, with `\a`, `\x1b` or `\u200b` for unprintable characters. */
 export const goQuoted = (text: string): string =>
-  JSON.stringify(text)
+  JSON.stringify(shown(text))
     .replace(/\\u00([01][0-9a-f])/g, (_, code: string) =>
       code === '07' ? '\\a' : code === '0b' ? '\\v' : `\\x${code}`,
     )
@@ -177,58 +187,39 @@ export const goQuoted = (text: string): string =>
       if (code < 0x80) return `\\x${code.toString(16)}`;
       return code < 0x10000 ? `\\u${code.toString(16).padStart(4, '0')}` : `\\U${code.toString(16).padStart(8, '0')}`;
     });
-export const fieldRequired = (field: string, detail: string): FieldError => ({
-  type: 'FieldValueRequired',
-  field,
-  message: detail === '' ? 'Required value' : `Required value: ${detail}`,
-});
-export const fieldInvalid = (field: string, value: unknown, detail: string): FieldError => ({
-  type: 'FieldValueInvalid',
-  field,
-  message: `Invalid value: ${quote(value)}${detail === '' ? '' : `: ${detail}`}`,
-});
-/** `fieldInvalid` for a value that the message does not show. */
-export const fieldInvalidAsWhole = (field: string, detail: string): FieldError => ({
-  type: 'FieldValueInvalid',
-  field,
-  message: `Invalid value: ${detail}`,
-});
-export const fieldForbidden = (field: string, detail: string): FieldError => ({
-  type: 'FieldValueForbidden',
-  field,
-  message: `Forbidden: ${detail}`,
-});
-export const fieldNotSupported = (field: string, value: unknown, supported: readonly string[]): FieldError => ({
-  type: 'FieldValueNotSupported',
-  field,
-  message: `Unsupported value: ${quote(value)}: supported values: ${supported.map((v) => JSON.stringify(v)).join(', ')}`,
-});
-export const fieldDuplicate = (field: string, value: unknown): FieldError => ({
-  type: 'FieldValueDuplicate',
-  field,
-  message: `Duplicate value: ${quote(value)}`,
-});
-export const fieldNotFound = (field: string, value: unknown, detail = ''): FieldError => ({
-  type: 'FieldValueNotFound',
-  field,
-  message: `Not found: ${quote(value)}${detail === '' ? '' : `: ${detail}`}`,
-});
-export const fieldTooLong = (field: string, maxBytes: number): FieldError => ({
-  type: 'FieldValueTooLong',
-  field,
-  message: `Too long: may not be more than ${maxBytes} byte${maxBytes === 1 ? '' : 's'}`,
-});
 
-export const fieldTooMany = (field: string, found: number, most: number): FieldError => ({
-  type: 'FieldValueTooMany',
-  field,
-  message: `Too many: ${found}: must have at most ${most} item${most === 1 ? '' : 's'}`,
-});
-export const fieldTypeInvalid = (field: string, value: unknown, detail: string): FieldError => ({
-  type: 'FieldValueTypeInvalid',
-  field,
-  message: `Invalid value: ${quote(value)}: ${detail}`,
-});
+/** Counts the work of finding and describing an error, so that validation ends when there are very many. */
+function fieldError(type: FieldErrorType, field: string, message: string): FieldError {
+  countWork(80);
+  return { type, field, message };
+}
+
+export const fieldRequired = (field: string, detail: string): FieldError =>
+  fieldError('FieldValueRequired', field, detail === '' ? 'Required value' : `Required value: ${detail}`);
+export const fieldInvalid = (field: string, value: unknown, detail: string): FieldError =>
+  fieldError('FieldValueInvalid', field, `Invalid value: ${quote(value)}${detail === '' ? '' : `: ${detail}`}`);
+/** `fieldInvalid` for a value that the message does not show. */
+export const fieldInvalidAsWhole = (field: string, detail: string): FieldError =>
+  fieldError('FieldValueInvalid', field, `Invalid value: ${detail}`);
+export const fieldForbidden = (field: string, detail: string): FieldError =>
+  fieldError('FieldValueForbidden', field, `Forbidden: ${detail}`);
+export const fieldNotSupported = (field: string, value: unknown, supported: readonly string[]): FieldError => {
+  countWork(4 * supported.length);
+  const list = supported.map((one) => JSON.stringify(one)).join(', ');
+  countWork(list.length >> 4);
+  return fieldError('FieldValueNotSupported', field, `Unsupported value: ${quote(value)}: supported values: ${list}`);
+};
+export const fieldDuplicate = (field: string, value: unknown): FieldError =>
+  fieldError('FieldValueDuplicate', field, `Duplicate value: ${quote(value)}`);
+export const fieldNotFound = (field: string, value: unknown, detail = ''): FieldError =>
+  fieldError('FieldValueNotFound', field, `Not found: ${quote(value)}${detail === '' ? '' : `: ${detail}`}`);
+export const fieldTooLong = (field: string, maxBytes: number): FieldError =>
+  fieldError('FieldValueTooLong', field, `Too long: may not be more than ${maxBytes} byte${maxBytes === 1 ? '' : 's'}`);
+
+export const fieldTooMany = (field: string, found: number, most: number): FieldError =>
+  fieldError('FieldValueTooMany', field, `Too many: ${found}: must have at most ${most} item${most === 1 ? '' : 's'}`);
+export const fieldTypeInvalid = (field: string, value: unknown, detail: string): FieldError =>
+  fieldError('FieldValueTypeInvalid', field, `Invalid value: ${quote(value)}: ${detail}`);
 
 /** 422: `ConfigMap "x" is invalid: data: Invalid value: …` with a cause per field. */
 export function invalid(
@@ -236,7 +227,6 @@ export function invalid(
   name: string,
   found: readonly FieldError[],
 ): ApiError {
-  largeQuotes.clear();
   const errors = firstThatFit(found, ({ field, message }) => field.length + message.length);
   // Each message appears once, however many causes have it (field.ErrorList.ToAggregate).
   const texts = [...new Set(errors.map((e) => `${e.field}: ${e.message}`))];
@@ -252,7 +242,7 @@ export function invalid(
 }
 
 /** Bounds of one Status. Without them a body of 3 MB could cause a response of gigabytes. */
-export const STATUS_LIMITS = { maxCauses: 1000, maxCharacters: 1024 * 1024 } as const;
+export const STATUS_LIMITS = { maxCauses: 1000, maxCharacters: 1024 * 1024, maxValueCharacters: 64 * 1024 } as const;
 
 /** Returns the errors that fit into one Status; at least the first. `lengthOf`: the characters of an error. */
 export function firstThatFit<T>(errors: Iterable<T>, lengthOf: (error: T) => number): readonly T[] {

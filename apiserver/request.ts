@@ -9,6 +9,9 @@ export interface UserInfo {
   readonly extra: Readonly<Record<string, readonly string[]>>;
 }
 
+/** Further media types of an Accept header, and further parameters of one, are ignored. */
+export const MAX_ACCEPTED_TYPES = 100;
+
 export type Verb = 'get' | 'list' | 'watch' | 'create' | 'update' | 'patch' | 'delete' | 'deletecollection';
 
 /** Verb, resource and names of a request, read from method and URL (apiserver endpoints/request/requestinfo.go). */

@@ -12,13 +12,15 @@ const UNIT_NANOS: ReadonlyMap<string, bigint> = new Map([
 const LIMIT_NANOS = 2n ** 63n;
 /** A whole part with more digits overflows, and a fraction's further digits are below a nanosecond. */
 const MAX_DIGITS = 19;
+/** Go has no such limit, but each part costs a microsecond. */
+const MAX_LENGTH = 1024;
 
 /** Parses a duration such as `1h30m` or `-1.5s` like Go's time.ParseDuration, with the same error messages. */
 export function parseGoDuration(text: string): { readonly nanos: bigint } | { readonly problem: string } {
   const failed = (reason: string) => ({ problem: `time: ${reason} ${JSON.stringify(text)}` });
   const unsigned = text.replace(/^[-+]/, '');
   if (unsigned === '0') return { nanos: 0n };
-  if (unsigned === '') return failed('invalid duration');
+  if (unsigned === '' || text.length > MAX_LENGTH) return failed('invalid duration');
   const part = /(\d*)(?:\.(\d*))?([^\d.]*)/y;
   let nanos = 0n;
   while (part.lastIndex < unsigned.length) {

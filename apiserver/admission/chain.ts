@@ -10,7 +10,7 @@ import { type AdmissionTimers, NO_TIMERS } from './timers.ts';
 export function admissionChain(plugins: readonly AdmissionPlugin[], timers: AdmissionTimers = NO_TIMERS): Admission {
   const run = async (method: 'mutate' | 'validate', request: AdmissionRequest, again?: Reinvocation): Promise<void> => {
     const type = method === 'mutate' ? 'admit' : 'validate';
-    const { operation } = request;
+    const { operation, pacer } = request;
     const endpoint = endpointOf(request);
     const startedMs = timers.nowMs();
     let lastMs = startedMs;
@@ -25,6 +25,10 @@ export function admissionChain(plugins: readonly AdmissionPlugin[], timers: Admi
           throw error;
         }
         lastMs = timers.plugin(plugin.name, type, operation, lastMs, false);
+        if (pacer?.isDue()) {
+          await pacer.pause();
+          lastMs = timers.nowMs();
+        }
       }
     } while (again?.next() === true);
     timers.step('', type, operation, startedMs, false);

@@ -1,3 +1,4 @@
+import type { Pacer } from '../../io/pacer.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import type { NamespacePrecondition } from '../registry/namespace-precondition.ts';
 import type { DeleteOptions } from '../registry/registry.ts';
@@ -22,6 +23,8 @@ export interface AdmissionRequest {
   /** The client's delete options; set only for DELETE. */
   readonly deletion?: DeleteOptions | undefined;
   readonly context: RequestContext;
+  /** Divides the work of the plugins into slices. Without it they never pause. */
+  readonly pacer?: Pacer;
   /** Set by the namespace lifecycle plugin. The object is created only while its namespace is unchanged. */
   namespacePrecondition?: NamespacePrecondition;
   /** Set by the chain. Tracks whether webhooks and policies are called again. */

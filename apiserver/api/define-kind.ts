@@ -6,6 +6,7 @@ import { copyJson } from '../scheme/defaults.ts';
 import type { Json, JsonObject, KubeObject } from '../scheme/json.ts';
 import type { ObjectMeta } from '../scheme/meta-v1.ts';
 import type { Shape } from '../scheme/shapes.ts';
+import type { Steps } from '../scheme/steps.ts';
 import { fillUnset } from '../scheme/unset.ts';
 import type { ColumnOf } from './columns.ts';
 import { ratcheting } from './core/pod-spec/ratcheting.ts';
@@ -53,6 +54,8 @@ export interface KindFacts<T> {
   readonly validate?: (object: T) => readonly FieldError[];
   /** Validates the whole updated object. Defaults to `validate`. */
   readonly validateUpdate?: (object: T, old: T) => readonly FieldError[];
+  /** Validates a new or updated object in steps, for a kind whose validation may take long. */
+  readonly rules?: (object: T, old: T | undefined) => Steps<readonly FieldError[]>;
   readonly warnings?: (object: T, old: T | undefined) => readonly string[];
   readonly strategy?: Pick<
     Strategy,
@@ -138,6 +141,7 @@ function strategyOf<T>(shape: Shape<T>, facts: KindFacts<T>): Strategy {
   return {
     ...of.strategy,
     defaults: setDefaults,
+    ...(of.rules === undefined ? {} : { rules: of.rules }),
     ...(warnings === undefined ? {} : { warnings }),
     ...(generationOf === undefined ? {} : { generationOf: (object) => generationOf(object) as Json }),
     ...(of.firstGeneration === undefined ? {} : { firstGeneration: of.firstGeneration }),

@@ -36,7 +36,7 @@ export interface BuiltInServices {
 
 export type CustomResourceDefinitionRules = Pick<
   KindFacts<CustomResourceDefinition>,
-  'validate' | 'validateUpdate' | 'prepareForUpdate' | 'prepareForCreate' | 'warnings'
+  'rules' | 'prepareForUpdate' | 'prepareForCreate' | 'warnings'
 > &
   Pick<DeletionRules<CustomResourceDefinition>, 'beginDeletion'> & {
     readonly validateStatus?: KindFacts<CustomResourceDefinition>['validate'];

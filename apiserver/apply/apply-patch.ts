@@ -1,13 +1,14 @@
 import { ApiError, badRequest } from '../errors.ts';
 import { sameJson } from '../patch/json-patch.ts';
 import { isObject, type KubeObject, textAt } from '../scheme/json.ts';
+import type { Steps } from '../scheme/steps.ts';
 import { patchFaults } from './check-patch.ts';
 import { conflictError, withoutAllowed } from './conflicts.ts';
 import { difference, type FieldSet } from './field-set.ts';
 import { fieldsOf } from './fields-of.ts';
 import { allowedByLastApplied, refreshLastApplied } from './last-applied.ts';
 import { type ManagedKind, withoutUnmanagedFields } from './managed-kind.ts';
-import { isSameManager, type Manager, type ManagerId, setManagers, storedManagers, withManager } from './managers.ts';
+import { isSameManager, type Manager, type ManagerId, storedManagers, withManager, writeManagers } from './managers.ts';
 import { merge } from './merge.ts';
 import { type Change, type Conflict, changeOwners, fitToSchema } from './ownership.ts';
 import { prune } from './prune.ts';
@@ -26,23 +27,26 @@ const KUBECTL = 'kubectl';
  * if any. Neither it nor the patch is modified. Errors: ApiError 400, 409 with the conflicts, 500 for a patch that does
  * not fit the schema, as in kube-apiserver. Source: managedfields FieldManager.Apply and the managers that it wraps.
  */
-export function applyPatch(
+export function* applyPatch(
   kind: ManagedKind,
   live: KubeObject | undefined,
   patch: KubeObject,
   applier: Applier,
-): KubeObject {
+): Steps<KubeObject> {
+  yield;
   checkPatch(kind, patch);
+  yield;
   const before = live ?? kind.empty();
-  const managers = live === undefined ? [] : managersAtFirstApply(kind, live, applier);
-  const found = applyOnce(kind, managers, before, patch, applier);
+  const managers = live === undefined ? [] : yield* managersAtFirstApply(kind, live, applier);
+  const found = yield* applyOnce(kind, managers, before, patch, applier);
+  yield;
   let { conflicts } = found;
   if (conflicts.length > 0 && !applier.force) {
     if (applier.manager === KUBECTL) conflicts = withoutAllowed(conflicts, allowedByLastApplied(kind, before));
     if (conflicts.length > 0) throw conflictError(conflicts);
   }
   const { object } = found;
-  setManagers(object, found.managers);
+  yield* writeManagers(object, found.managers);
   if (applier.manager === KUBECTL) refreshLastApplied(object, patch);
   return object;
 }
@@ -62,10 +66,10 @@ function checkPatch(kind: ManagedKind, patch: KubeObject): void {
 }
 
 /** At the first apply, the fields of an object without managers are recorded under a manager of their own. */
-function managersAtFirstApply(kind: ManagedKind, live: KubeObject, { time }: Writer): readonly Manager[] {
+function* managersAtFirstApply(kind: ManagedKind, live: KubeObject, { time }: Writer): Steps<readonly Manager[]> {
   const managers = storedManagers(live);
   if (managers.length > 0) return managers;
-  return updated(kind, [], kind.empty(), live, { manager: 'before-first-apply', time });
+  return yield* updated(kind, [], kind.empty(), live, { manager: 'before-first-apply', time });
 }
 
 interface Applied {
@@ -74,23 +78,28 @@ interface Applied {
   readonly conflicts: readonly Conflict[];
 }
 
-function applyOnce(
+function* applyOnce(
   kind: ManagedKind,
   stored: readonly Manager[],
   live: KubeObject,
   patch: KubeObject,
   { manager, time }: Applier,
-): Applied {
+): Steps<Applied> {
   const managers = fitToSchema(kind, stored, live);
   const { apiVersion, subresource } = kind;
   const id: ManagerId = { manager, operation: 'Apply', apiVersion, subresource };
   const last = managers.find((other) => isSameManager(other, id));
+  yield;
   const stated = difference(fieldsOf(kind.schema, patch), kind.reset, { whole: true });
   const applying: Manager = { ...id, time: last?.time, fields: stated };
   const claimed = withManager(managers, applying);
+  yield;
   const merged = merge(kind.schema, live, patch) as KubeObject;
-  const object = last === undefined ? merged : prune(kind, merged, claimed, last);
-  const change: Change = changeOwners(kind, claimed, live, object, id);
+  yield;
+  const object = last === undefined ? merged : yield* prune(kind, merged, claimed, last);
+  yield;
+  const change: Change = yield* changeOwners(kind, claimed, live, object, id);
+  yield;
   const isUnchanged = sameJson(live, object);
   const fields: FieldSet = withoutUnmanagedFields(stated);
   const after = withManager(change.managers, { ...applying, time: isUnchanged ? last?.time : time, fields });

@@ -13,7 +13,7 @@ import {
   listKeys,
   RAW_EXTENSION,
 } from './parts.ts';
-import { elementText, fieldElement } from './path-element.ts';
+import { elementText } from './path-element.ts';
 
 /**
  * Returns the parts of a patch that do not fit the schema, with the messages of kube-apiserver. Source:
@@ -48,7 +48,7 @@ function check(schema: Schema, value: Json, path: string, faults: string[]): voi
 function checkFields(schema: Schema, object: JsonObject, path: string, faults: string[]): void {
   for (const [name, value] of Object.entries(object)) {
     const of = fieldSchema(schema, name);
-    const at = path + elementText(fieldElement(name));
+    const at = `${path}.${name}`;
     if (of === undefined) faults.push(`${at}: field not declared in schema`);
     else if (value !== undefined) check(of, value, at, faults);
   }

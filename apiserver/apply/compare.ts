@@ -2,8 +2,9 @@ import { sameJson } from '../patch/json-patch.ts';
 import { emptyAt } from '../scheme/empty-lists.ts';
 import { isObject, type Json, type JsonObject, ownOf } from '../scheme/json.ts';
 import type { Schema } from '../scheme/schema.ts';
-import { type FieldSet, fieldSet, insert, isEmpty } from './field-set.ts';
+import { type FieldSet, isEmpty, SetBuilder } from './field-set.ts';
 import {
+  elementOfField,
   type Form,
   fieldSchema,
   formBySchema,
@@ -14,7 +15,7 @@ import {
   itemsOf,
   listKeys,
 } from './parts.ts';
-import { fieldElement, type PathElement } from './path-element.ts';
+import type { PathElement } from './path-element.ts';
 import { wholeSet } from './whole-set.ts';
 
 /** The differences between two states of an object. */
@@ -31,7 +32,7 @@ export interface Comparison {
 export function compare(schema: Schema, before: JsonObject, after: JsonObject): Comparison {
   const walk = new Walk();
   walk.values(schema, before, after);
-  return walk.found;
+  return { removed: walk.removed.set, modified: walk.modified.set, added: walk.added.set };
 }
 
 export const isSame = ({ removed, modified, added }: Comparison): boolean =>
@@ -50,15 +51,17 @@ function hidesEmptyList(value: Json | undefined, levels = 3): boolean {
 }
 
 class Walk {
-  readonly found: Comparison = { removed: fieldSet(), modified: fieldSet(), added: fieldSet() };
   readonly #path: PathElement[] = [];
+  readonly removed = new SetBuilder(this.#path);
+  readonly modified = new SetBuilder(this.#path);
+  readonly added = new SetBuilder(this.#path);
 
   /** `undefined` is absent; null is a value. */
   values(schema: Schema, before: Json | undefined, after: Json | undefined): void {
     if (before === after) return;
     if (before === undefined || after === undefined) {
-      const [set, value] = before === undefined ? [this.found.added, after] : [this.found.removed, before];
-      insert(set, this.#path, wholeSet(schema, value as Json));
+      const [set, value] = before === undefined ? [this.added, after] : [this.removed, before];
+      set.add(wholeSet(schema, value as Json));
       return;
     }
     const [was, is] = [formOf(before), formOf(after)];
@@ -71,7 +74,7 @@ class Walk {
   #inForm(schema: Schema, form: Form, before: Json, after: Json): void {
     // Two empty values are compared directly, so that null and {} differ.
     if (isAtomic(schema, form) || (isBare(before) && isBare(after))) {
-      if (!sameJson(before, after)) insert(this.found.modified, this.#path);
+      if (!sameJson(before, after)) this.modified.add();
     } else if (form === 'map') this.#maps(schema, before, after);
     else this.#lists(schema, listKeys(schema) ?? [], before, after);
   }
@@ -91,13 +94,20 @@ class Walk {
     // Most fields are equal, which can be seen without their schema and without names for the items of lists.
     // Each level would compare the same values again, so this is done near the top only.
     if (this.#path.length < MAX_SHORTCUT_DEPTH && sameJson(before, after) && !hidesEmptyList(after)) return;
-    this.#below(fieldElement(name), fieldSchema(schema, name) ?? {}, before, after);
+    this.#below(elementOfField(schema, name), fieldSchema(schema, name) ?? {}, before, after);
   }
 
   #below(element: PathElement, schema: Schema, before: Json | undefined, after: Json | undefined): void {
     this.#path.push(element);
     this.values(schema, before, after);
+    this.#stepBack();
+  }
+
+  #stepBack(): void {
     this.#path.pop();
+    this.removed.stepBack();
+    this.modified.stepBack();
+    this.added.stepBack();
   }
 
   #lists(schema: Schema, keys: readonly string[], before: Json | undefined, after: Json | undefined): void {
@@ -113,15 +123,16 @@ class Walk {
       this.#below(element, of, before[0], after[0]);
       return;
     }
-    const path = [...this.#path, element];
+    this.#path.push(element);
     if (before.length > 1 && after.length > 1) {
-      if (!sameJson([...before], [...after])) insert(this.found.modified, path);
+      if (!sameJson([...before], [...after])) this.modified.add();
     } else if (before.length > 1) {
-      if (after.length > 0) this.#below(element, of, undefined, after[0]);
-      insert(this.found.removed, path);
+      if (after.length > 0) this.values(of, undefined, after[0]);
+      this.removed.add();
     } else {
-      if (before.length > 0) this.#below(element, of, before[0], undefined);
-      insert(this.found.added, path);
+      if (before.length > 0) this.values(of, before[0], undefined);
+      this.added.add();
     }
+    this.#stepBack();
   }
 }

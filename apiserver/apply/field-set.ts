@@ -50,23 +50,46 @@ export function fieldSet(...paths: readonly (readonly PathElement[])[]): FieldSe
 
 /**
  * Adds a path, with a set below it, to a set that is still being built and that no other code holds yet. Each path may
- * be added with a subset only once.
+ * be added with a subset only once. `nodes` caches the nodes along the path.
  */
-export function insert(set: FieldSet, path: readonly PathElement[], inner: FieldSet = LEAF): void {
-  let node = set as Building;
+function insert(set: FieldSet, path: readonly PathElement[], inner: FieldSet = LEAF, nodes: FieldSet[] = []): void {
   const last = path.length - 1;
-  for (let i = 0; i < last; i++) {
+  const first = Math.max(0, Math.min(nodes.length, last));
+  let node = (first === 0 ? set : nodes[first - 1]) as Building;
+  for (let i = first; i < last; i++) {
     const element = path[i] as PathElement;
     const next = node[element];
     // A field that was in the set by itself stays in it when it gets others below it.
     if (next === undefined || next === LEAF) node[element] = nodeFor(path[i + 1] as PathElement, next === LEAF);
-    node = node[element] as Building;
+    nodes[i] = node = node[element] as Building;
   }
   const element = path[last];
   if (element === undefined) return;
   const known = node[element];
   if (known === undefined) node[element] = inner;
   else if (known !== LEAF) (known as Building)[SELF] = LEAF;
+}
+
+/** A set that a walk over an object builds. Adding a field costs the same at any depth. */
+export class SetBuilder {
+  readonly set: FieldSet = {};
+  readonly #path: readonly PathElement[];
+  readonly #nodes: FieldSet[] = [];
+
+  /** `path` is the walk's own, which it changes as it goes. */
+  constructor(path: readonly PathElement[]) {
+    this.#path = path;
+  }
+
+  /** Adds the present path, with a set below it. */
+  add(inner?: FieldSet): void {
+    insert(this.set, this.#path, inner, this.#nodes);
+  }
+
+  /** Must be called after the last element of the path has been removed. */
+  stepBack(): void {
+    if (this.#nodes.length > this.#path.length) this.#nodes.pop();
+  }
 }
 
 export function has(set: FieldSet, path: readonly PathElement[]): boolean {

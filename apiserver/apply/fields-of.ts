@@ -1,7 +1,8 @@
 import { isArray, isObject, type Json, type JsonObject } from '../scheme/json.ts';
 import type { Schema } from '../scheme/schema.ts';
-import { type FieldSet, fieldSet, insert } from './field-set.ts';
+import { type FieldSet, SetBuilder } from './field-set.ts';
 import {
+  elementOfField,
   fieldSchema,
   formBySchema,
   formOf,
@@ -12,39 +13,42 @@ import {
   itemsOf,
   listKeys,
 } from './parts.ts';
-import { fieldElement, type PathElement } from './path-element.ts';
+import type { PathElement } from './path-element.ts';
 
 /** Returns all fields that an object sets. Source: structured-merge-diff typed/tofieldset.go. Errors: ItemError. */
 export function fieldsOf(schema: Schema, object: JsonObject): FieldSet {
-  const set = fieldSet();
-  collect(set, [], schema, object);
-  return set;
+  const path: PathElement[] = [];
+  const found = new SetBuilder(path);
+  collect(found, path, schema, object);
+  return found.set;
 }
 
-function collect(set: FieldSet, path: PathElement[], schema: Schema, value: Json): void {
+function collect(found: SetBuilder, path: PathElement[], schema: Schema, value: Json): void {
   const form = formOf(value) ?? formBySchema(schema);
-  if (isAtomic(schema, form)) insert(set, path);
-  else if (isObject(value)) collectFields(set, path, schema, value);
-  else if (isArray(value)) collectItems(set, path, schema, value);
+  if (isAtomic(schema, form)) found.add();
+  else if (isObject(value)) collectFields(found, path, schema, value);
+  else if (isArray(value)) collectItems(found, path, schema, value);
 }
 
-function collectFields(set: FieldSet, path: PathElement[], schema: Schema, object: JsonObject): void {
+function collectFields(found: SetBuilder, path: PathElement[], schema: Schema, object: JsonObject): void {
   for (const name in object) {
     const value = object[name];
     if (value === undefined) continue;
-    path.push(fieldElement(name));
-    collect(set, path, fieldSchema(schema, name) ?? {}, value);
+    path.push(elementOfField(schema, name));
+    collect(found, path, fieldSchema(schema, name) ?? {}, value);
     // A struct field is implied by its contents, whereas a map key is owned in its own right.
-    if (value === null || (isObject(value) && isBare(value)) || !isNamed(schema, name)) insert(set, path);
+    if (value === null || (isObject(value) && isBare(value)) || !isNamed(schema, name)) found.add();
     path.pop();
+    found.stepBack();
   }
 }
 
-function collectItems(set: FieldSet, path: PathElement[], schema: Schema, list: readonly Json[]): void {
+function collectItems(found: SetBuilder, path: PathElement[], schema: Schema, list: readonly Json[]): void {
   for (const [element, items] of itemsOf(schema, listKeys(schema) ?? [], list as Json[])) {
     path.push(element);
-    if (items.length === 1) collect(set, path, itemSchema(schema), items[0] as Json);
-    insert(set, path);
+    if (items.length === 1) collect(found, path, itemSchema(schema), items[0] as Json);
+    found.add();
     path.pop();
+    found.stepBack();
   }
 }

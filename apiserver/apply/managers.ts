@@ -1,4 +1,6 @@
 import { isArray, isObject, type JsonObject, type KubeObject, textAt } from '../scheme/json.ts';
+import { finish, type Steps } from '../scheme/steps.ts';
+import { limitWork, WorkExceeded } from '../scheme/work.ts';
 import { type FieldSet, isEmpty, NO_FIELDS, readFieldSet, unionOf } from './field-set.ts';
 import { storedSet } from './stored-set.ts';
 
@@ -37,22 +39,26 @@ export const storedManagers = (object: KubeObject): readonly Manager[] =>
   entriesOf(object).map((entry) => managerOf(entry, (entry['fieldsV1'] ?? NO_FIELDS) as FieldSet));
 
 /**
- * Parses the managers that a client sent. Returns undefined if they are invalid. Source: managedfields
+ * Parses the managers that a client sent. Returns undefined if they are invalid or too much work. Source: managedfields
  * DecodeManagedFields.
  */
 export function sentManagers(object: KubeObject): readonly Manager[] | undefined {
+  try {
+    return limitWork(() => readManagers(object));
+  } catch (error) {
+    if (error instanceof SyntaxError || error instanceof WorkExceeded) return undefined;
+    throw error;
+  }
+}
+
+function readManagers(object: KubeObject): readonly Manager[] | undefined {
   const managers = new Map<string, Manager>();
   for (const entry of entriesOf(object)) {
     const { operation, fieldsType, apiVersion } = entry;
     const isReadable = (operation === 'Apply' || operation === 'Update') && fieldsType === 'FieldsV1' && apiVersion;
     if (!isReadable) return undefined;
-    try {
-      const { entry: _, ...manager } = managerOf(entry, readFieldSet(entry['fieldsV1']));
-      managers.set(managerKey(manager), manager);
-    } catch (error) {
-      if (error instanceof SyntaxError) return undefined;
-      throw error;
-    }
+    const { entry: _, ...manager } = managerOf(entry, readFieldSet(entry['fieldsV1']));
+    managers.set(managerKey(manager), manager);
   }
   return [...managers.values()];
 }
@@ -76,11 +82,17 @@ const managerOf = (entry: JsonObject, fields: FieldSet): Manager => ({
  * Writes the managers to an object's metadata: appliers first, then by time and name. Without managers, the field is
  * removed.
  */
-export function setManagers(object: KubeObject, managers: readonly Manager[]): void {
+export function* writeManagers(object: KubeObject, managers: readonly Manager[]): Steps<void> {
+  const entries: JsonObject[] = [];
+  for (const manager of [...managers].sort(inOrder)) entries.push(manager.entry ?? (yield* entryOf(manager)));
   const metadata = (object.metadata ??= {});
-  if (managers.length === 0) delete metadata.managedFields;
-  else metadata.managedFields = [...managers].sort(inOrder).map(entryOf);
+  if (entries.length === 0) delete metadata.managedFields;
+  else metadata.managedFields = entries;
 }
+
+/** Like `writeManagers`, for managers whose sets are small or already stored. */
+export const setManagers = (object: KubeObject, managers: readonly Manager[]): void =>
+  finish(writeManagers(object, managers));
 
 const inOrder = (a: Manager, b: Manager): number =>
   compareTexts(a.operation, b.operation) ||
@@ -92,18 +104,16 @@ const inOrder = (a: Manager, b: Manager): number =>
 const compareTexts = (a: string, b: string): number => (a === b ? 0 : a < b ? -1 : 1);
 
 /** Returns an entry with its fields in the order of kube-apiserver's encoder. */
-function entryOf({ manager, operation, apiVersion, time, subresource, fields, entry }: Manager): JsonObject {
-  return (
-    entry ?? {
-      ...(manager === '' ? {} : { manager }),
-      operation,
-      apiVersion,
-      ...(time === undefined ? {} : { time }),
-      fieldsType: 'FieldsV1',
-      fieldsV1: storedSet(fields, `${manager} ${apiVersion} ${subresource}`),
-      ...(subresource === '' ? {} : { subresource }),
-    }
-  );
+function* entryOf({ manager, operation, apiVersion, time, subresource, fields }: Manager): Steps<JsonObject> {
+  return {
+    ...(manager === '' ? {} : { manager }),
+    operation,
+    apiVersion,
+    ...(time === undefined ? {} : { time }),
+    fieldsType: 'FieldsV1',
+    fieldsV1: yield* storedSet(fields, `${manager} ${apiVersion} ${subresource}`),
+    ...(subresource === '' ? {} : { subresource }),
+  };
 }
 
 /** Returns the manager with other fields. */

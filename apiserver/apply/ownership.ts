@@ -1,5 +1,6 @@
 import type { KubeObject } from '../scheme/json.ts';
 import { type Schema, shapeOf } from '../scheme/schema.ts';
+import type { Steps } from '../scheme/steps.ts';
 import { type Comparison, compare, isSame } from './compare.ts';
 import { difference, type FieldSet, intersection, isEmpty, union } from './field-set.ts';
 import type { ManagedKind } from './managed-kind.ts';
@@ -23,16 +24,18 @@ export interface Change {
 }
 
 /** Takes changed fields from their managers, but for `except`. Source: structured-merge-diff merge/update.go. */
-export function changeOwners(
+export function* changeOwners(
   kind: ManagedKind,
   managers: readonly Manager[],
   before: KubeObject,
   after: KubeObject,
   except?: ManagerId,
-): Change {
+): Steps<Change> {
+  yield;
   const comparison = filtered(compare(kind.schema, before, after), kind.reset);
   const isUntouched = isSame(comparison) && managers.every(({ apiVersion }) => apiVersion === kind.apiVersion);
   if (isUntouched || managers.length === 0) return { managers, conflicts: [], comparison };
+  yield;
   const versions = new Map<string, Changed | undefined>([[kind.apiVersion, changedIn(comparison)]]);
   const kept: Manager[] = [];
   const conflicts: Conflict[] = [];
@@ -41,6 +44,7 @@ export function changeOwners(
       kept.push(manager);
       continue;
     }
+    yield;
     const { apiVersion } = manager;
     if (!versions.has(apiVersion)) versions.set(apiVersion, compareIn(kind, apiVersion, before, after));
     const changes = versions.get(apiVersion);
@@ -48,6 +52,7 @@ export function changeOwners(
     if (changes === undefined) continue;
     const taken = intersection(manager.fields, changes.written);
     if (!isEmpty(taken)) conflicts.push({ manager, fields: taken });
+    yield;
     const fields = difference(difference(manager.fields, taken), changes.removed);
     if (!isEmpty(fields)) kept.push(fields === manager.fields ? manager : withFields(manager, fields));
   }

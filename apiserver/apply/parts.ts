@@ -1,6 +1,6 @@
 import { isArray, isObject, type Json, type JsonObject, ownOf } from '../scheme/json.ts';
 import { type Schema, shapeOf } from '../scheme/schema.ts';
-import { keyElement, type PathElement, valueElement } from './path-element.ts';
+import { fieldElement, keyElement, type PathElement, valueElement } from './path-element.ts';
 
 /**
  * How an object is divided among its managers: the fields of maps and structs, the items of lists with keys and of sets
@@ -52,6 +52,10 @@ export function isNamed(schema: Schema, name: string): boolean {
   const { properties } = shapeOf(schema);
   return properties !== undefined && Object.hasOwn(properties, name);
 }
+
+/** Returns the path element of a field. The keys of maps are data, and would only displace other cached elements. */
+export const elementOfField = (schema: Schema, name: string): PathElement =>
+  isNamed(schema, name) ? fieldElement(name) : `f:${name}`;
 
 /** Returns the schema of a field or of a map's value, or undefined if there may be no such field. */
 export function fieldSchema(schema: Schema, name: string): Schema | undefined {

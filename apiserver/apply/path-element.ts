@@ -1,6 +1,7 @@
 import { BoundedMap } from '../../base/bounded-map.ts';
 import { readJson, writeJson } from '../scheme/exact-json.ts';
 import { isArray, isObject, type Json, type JsonObject } from '../scheme/json.ts';
+import { countWork } from '../scheme/work.ts';
 
 /**
  * One step of a path to a field, as FieldsV1 writes it: `f:<name>`, `k:{"name":"web"}` for an item of a list with keys,
@@ -40,6 +41,7 @@ function goJson(value: Json): string {
  */
 export function readElement(text: string): PathElement | undefined {
   if (text.length < 2 || text[1] !== ':') throw new SyntaxError(`${JSON.stringify(text)} is not a path element`);
+  countWork(text[0] === 'f' ? 20 : 60 + 3 * text.length);
   switch (text[0]) {
     case 'f':
       return text;

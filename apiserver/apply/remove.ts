@@ -1,8 +1,8 @@
 import { isArray, isObject, type Json, type JsonObject, setOwn } from '../scheme/json.ts';
 import type { Schema } from '../scheme/schema.ts';
 import { below, type FieldSet, hasMember, isEmpty } from './field-set.ts';
-import { fieldSchema, isAtomic, isBare, isNamed, itemElement, itemSchema, listKeys } from './parts.ts';
-import { fieldElement, type PathElement } from './path-element.ts';
+import { elementOfField, fieldSchema, isAtomic, isBare, isNamed, itemElement, itemSchema, listKeys } from './parts.ts';
+import type { PathElement } from './path-element.ts';
 
 /**
  * Returns a copy of the object without the fields of a set. Atomic values keep their contents; maps and lists that lose
@@ -21,7 +21,7 @@ function fromMap(schema: Schema, object: JsonObject, fields: FieldSet): Json {
   const kept: JsonObject = {};
   let hadMatches = false;
   for (const [name, value] of Object.entries(object) as [string, Json][]) {
-    const element = fieldElement(name);
+    const element = elementOfField(schema, name);
     if (hasMember(fields, element)) continue;
     const inner = below(fields, element);
     hadMatches ||= !isEmpty(inner);

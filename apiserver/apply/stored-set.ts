@@ -2,6 +2,7 @@ import { BoundedMap } from '../../base/bounded-map.ts';
 import type { JsonObject } from '../scheme/json.ts';
 import { SCHEME_LIMITS } from '../scheme/limits.ts';
 import { fieldSetCharacters, shareFieldSet } from '../scheme/shared-field-sets.ts';
+import type { Steps } from '../scheme/steps.ts';
 import { type FieldSet, isSameSet, sorted } from './field-set.ts';
 
 /** How many sets are compared with a new one, the size of all remembered sets, and the largest set that is remembered. */
@@ -17,12 +18,15 @@ const recent = new BoundedMap<readonly { readonly built: FieldSet; readonly stor
  * Returns the stored form of a set: sorted, and shared by all objects with an equal one. `manager` identifies the set's
  * owner and its object's kind.
  */
-export function storedSet(fields: FieldSet, manager: string): JsonObject {
+export function* storedSet(fields: FieldSet, manager: string): Steps<JsonObject> {
   if (Object.isFrozen(fields)) return shareFieldSet(sorted(fields) as JsonObject);
   const known = recent.get(manager) ?? [];
   const equal = known.find(({ built }) => isSameSet(built, fields));
   if (equal !== undefined) return equal.stored;
-  const stored = shareFieldSet(sorted(fields) as JsonObject);
+  const inOrder = sorted(fields);
+  yield;
+  const stored = shareFieldSet(inOrder as JsonObject);
+  yield;
   if (manager.length + fieldSetCharacters(stored) > LIMITS.characters) return stored;
   const sets = [{ built: fields, stored }, ...known.slice(0, LIMITS.sets - 1)];
   const characters = sets.reduce((sum, set) => sum + fieldSetCharacters(set.stored), 0);

@@ -1,5 +1,6 @@
 import { sameJson } from '../patch/json-patch.ts';
 import { isArray, isObject, type Json, type KubeObject } from '../scheme/json.ts';
+import type { Steps } from '../scheme/steps.ts';
 import { contains, difference, isEmpty, union } from './field-set.ts';
 import { type ManagedKind, withoutUnmanagedFields } from './managed-kind.ts';
 import {
@@ -9,10 +10,10 @@ import {
   type ManagerId,
   managerKey,
   sentManagers,
-  setManagers,
   storedManagers,
   withFields,
   withManager,
+  writeManagers,
 } from './managers.ts';
 import { changeOwners, fitToSchema } from './ownership.ts';
 
@@ -26,30 +27,40 @@ export interface Writer {
  * Records in `next` which managers own its fields after a create (without `live`), update or patch. Changes
  * metadata.managedFields only. Source: managedfields FieldManager.Update and the managers that it wraps.
  */
-export function trackUpdate(
+export function* trackUpdate(
   kind: ManagedKind,
   live: KubeObject | undefined,
   next: KubeObject,
   { manager, time }: Writer,
-): void {
+): Steps<void> {
   const managers = managersBefore(kind, live, next);
+  yield;
   delete next.metadata?.managedFields;
   // An object without managers stays so until it is applied.
   if (managers.length === 0 && live !== undefined) return;
-  setManagers(next, updated(kind, managers, live ?? kind.empty(), next, { manager, time }));
+  const after = yield* updated(kind, managers, live ?? kind.empty(), next, { manager, time });
+  yield;
+  yield* writeManagers(next, after);
 }
 
 /** Returns the managers after a change of the object from `before` to `after`. */
-export function updated(
+export function* updated(
   kind: ManagedKind,
   managers: readonly Manager[],
   before: KubeObject,
   after: KubeObject,
   { manager, time }: Writer,
-): readonly Manager[] {
+): Steps<readonly Manager[]> {
   const { apiVersion, subresource } = kind;
   const id: ManagerId = { manager: manager || 'unknown', operation: 'Update', apiVersion, subresource };
-  const { managers: kept, comparison } = changeOwners(kind, fitToSchema(kind, managers, before), before, after, id);
+  const { managers: kept, comparison } = yield* changeOwners(
+    kind,
+    fitToSchema(kind, managers, before),
+    before,
+    after,
+    id,
+  );
+  yield;
   const { modified, added, removed } = comparison;
   const changed = withoutUnmanagedFields(union(modified, added));
   const previous = kept.find((other) => isSameManager(other, id));

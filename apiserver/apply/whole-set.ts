@@ -2,9 +2,19 @@ import { ownText } from '../../base/own-text.ts';
 import { isArray, isObject, type Json, type JsonObject, ownOf } from '../scheme/json.ts';
 import { type Schema, shapeOf } from '../scheme/schema.ts';
 import { fieldSetCharacters, shareFieldSet } from '../scheme/shared-field-sets.ts';
+import { countValues } from '../scheme/value-count.ts';
 import { type FieldSet, NO_FIELDS, nodeFor, sorted } from './field-set.ts';
-import { fieldSchema, formBySchema, formOf, isAtomic, isBare, itemSchema, itemsOf, listKeys } from './parts.ts';
-import { fieldElement } from './path-element.ts';
+import {
+  elementOfField,
+  fieldSchema,
+  formBySchema,
+  formOf,
+  isAtomic,
+  isBare,
+  itemSchema,
+  itemsOf,
+  listKeys,
+} from './parts.ts';
 
 /** How many sets are remembered for a schema, for how many schemas, and the largest one. */
 const LIMITS = { sets: 8, schemas: 128, characters: 4096 } as const;
@@ -24,6 +34,8 @@ export function wholeSet(schema: Schema, value: Json): FieldSet {
   const known = recent.get(schema) ?? [];
   const found = known.find(({ matches }) => matches(value));
   if (found !== undefined) return found.set;
+  // Sorting and sharing a large set is left to a later step.
+  if (countValues(value) > LIMITS.characters) return build(schema, value);
   const set = shareFieldSet(sorted(build(schema, value)) as JsonObject);
   if (fieldSetCharacters(set) <= LIMITS.characters) {
     if (known.length === 0 && ++schemas % LIMITS.schemas === 0) recent = new WeakMap();
@@ -42,7 +54,7 @@ function build(schema: Schema, value: Json): FieldSet {
   if (isObject(value)) {
     for (const name in value) {
       const inner = value[name];
-      if (inner !== undefined) set[fieldElement(name)] = build(fieldSchema(schema, name) ?? {}, inner);
+      if (inner !== undefined) set[elementOfField(schema, name)] = build(fieldSchema(schema, name) ?? {}, inner);
     }
   } else {
     for (const [element, items] of itemsOf(schema, listKeys(schema) ?? [], value))

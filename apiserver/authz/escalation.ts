@@ -4,10 +4,12 @@ import type { ClusterRole } from '../api/rbac/cluster-role.ts';
 import type { RoleBinding } from '../api/rbac/role-binding.ts';
 import { forbidden, notFound } from '../errors.ts';
 import type { KubeObject } from '../scheme/json.ts';
+import { eachStepIn, paced, type Steps } from '../scheme/steps.ts';
+import { limitWork, WorkExceeded } from '../scheme/work.ts';
 import type { AccessAttributes, Authorizer, PolicyRule } from './authorizer.ts';
 import { type PolicyIndex, rulesIn } from './policy-index.ts';
-import { heldRules } from './rbac.ts';
-import { compact, countPermissions, coversWhole, describeRule, quotedList, uncovered } from './rules.ts';
+import { heldRoles } from './rbac.ts';
+import { compact, countPermissions, describeRule, notCoveredWhole, quotedList, uncovered } from './rules.ts';
 
 const GROUP = 'rbac.authorization.k8s.io';
 /** A rule grants the product of its lists, so a small role can stand for billions of permissions. */
@@ -48,10 +50,10 @@ export function escalationCheck(index: PolicyIndex, authorizer: Authorizer): Adm
     if (await allowed(request, 'escalate', request.definition.plural, request.context.info.name)) return;
     await index.waitFresh();
     // Unchanged rules count too: a new label can add them to an aggregated role.
-    refuseUncovered(request, name, rulesIn(role));
+    await refuseUncovered(request, name, rulesIn(role));
     if (
       (aggregates(role) || aggregates(request.oldObject as ClusterRole | undefined)) &&
-      !holds(request, FULL_AUTHORITY)
+      (await compared(request, name, uncovered(held(request).rules, FULL_AUTHORITY))).length > 0
     ) {
       throw forbidden(resource(request), name, 'must have cluster-admin privileges to use the aggregationRule');
     }
@@ -65,7 +67,7 @@ export function escalationCheck(index: PolicyIndex, authorizer: Authorizer): Adm
     await index.waitFresh();
     const rules = index.rulesOf({ roleKind, roleName, namespace: request.namespace });
     if (typeof rules === 'string') throw notFound({ group: GROUP, resource: roleResource }, roleName);
-    refuseUncovered(request, name, rules);
+    await refuseUncovered(request, name, rules);
   }
 
   async function allowed(request: AdmissionRequest, verb: string, plural: string, name: string): Promise<boolean> {
@@ -84,19 +86,24 @@ export function escalationCheck(index: PolicyIndex, authorizer: Authorizer): Adm
     return (await authorizer.authorize(attributes)).decision === 'allow';
   }
 
-  function holds(request: AdmissionRequest, wanted: readonly PolicyRule[]): boolean {
-    return uncovered(heldRules(index, request.context.user, request.namespace).rules, wanted).length === 0;
+  function held({ context, namespace }: AdmissionRequest): { rules: readonly PolicyRule[]; errors: readonly string[] } {
+    const { roles, errors } = heldRoles(index, context.user, namespace);
+    return { rules: [...new Set(roles)].flat(), errors };
   }
 
-  function refuseUncovered(request: AdmissionRequest, name: string, wanted: readonly PolicyRule[]): void {
+  async function refuseUncovered(
+    request: AdmissionRequest,
+    name: string,
+    wanted: readonly PolicyRule[],
+  ): Promise<void> {
     const { user } = request.context;
-    const { rules, errors } = heldRules(index, user, request.namespace);
-    const doubtful = wanted.filter((rule) => !rules.some((held) => coversWhole(held, rule)));
+    const { rules, errors } = held(request);
+    const doubtful = await compared(request, name, notCoveredWhole(rules, wanted));
     if (doubtful.reduce((sum, rule) => sum + countPermissions(rule), 0) > MAX_COMPARED_PERMISSIONS) {
       const why = `the rules grant more than ${MAX_COMPARED_PERMISSIONS} permissions, too many to compare with those of user ${JSON.stringify(user.name)}`;
       throw forbidden(resource(request), name, why);
     }
-    const missing = uncovered(rules, doubtful);
+    const missing = await compared(request, name, uncovered(rules, doubtful));
     if (missing.length === 0) return;
     const lines = [...new Set(compact(missing).map(describeRule))].sort();
     const unresolved = errors.length === 0 ? '' : `; resolution errors: [${errors.join(' ')}]`;
@@ -105,6 +112,16 @@ export function escalationCheck(index: PolicyIndex, authorizer: Authorizer): Adm
       name,
       `user ${JSON.stringify(user.name)} (groups=${quotedList(user.groups)}) is attempting to grant RBAC permissions not currently held:\n${lines.join('\n')}${unresolved}`,
     );
+  }
+}
+
+/** Runs a comparison of rules in slices. Errors: ApiError 403 if one rule takes too much work. */
+async function compared<T>(request: AdmissionRequest, name: string, steps: Steps<T>): Promise<T> {
+  try {
+    return await paced(eachStepIn(steps, limitWork), request.pacer, request.context.signal);
+  } catch (error) {
+    if (!(error instanceof WorkExceeded)) throw error;
+    throw forbidden(resource(request), name, `comparing a rule with those of the user takes ${error.message}`);
   }
 }
 

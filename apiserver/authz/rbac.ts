@@ -1,7 +1,12 @@
 import type { UserInfo } from '../request.ts';
+import type { Json } from '../scheme/json.ts';
+import { SCHEME_LIMITS } from '../scheme/limits.ts';
+import { countValues } from '../scheme/value-count.ts';
 import type { AccessAttributes, AccessDecision, Authorizer, PolicyRule } from './authorizer.ts';
 import type { Binding, PolicyIndex, Subject } from './policy-index.ts';
 import { ruleAllows } from './rules.ts';
+
+type Rules = readonly PolicyRule[];
 
 /**
  * --authorization-mode=RBAC over the caches of the four RBAC kinds. Cluster-wide bindings are checked before those of
@@ -12,42 +17,62 @@ export function rbacAuthorizer(index: PolicyIndex): Authorizer {
     name: 'RBAC',
     authorize: async (request: AccessAttributes) => decide(index, request),
     async rulesFor(user: UserInfo, namespace: string) {
-      const { rules, errors } = heldRules(index, user, namespace);
+      const { roles, errors } = heldRoles(index, user, namespace);
+      const rules = firstRules(roles);
+      if (rules.length < roles.reduce((sum, { length }) => sum + length, 0))
+        errors.push(`the rules have more than ${SCHEME_LIMITS.maxValues} fields and list items`);
       return { rules, incomplete: errors.length > 0, error: aggregate(errors) };
     },
   };
 }
 
+/** Returns as many rules as fit into one response. Many bindings of one role would repeat its rules without bound. */
+function firstRules(roles: readonly Rules[]): Rules {
+  const first: PolicyRule[] = [];
+  let values = 0;
+  for (const rules of roles) {
+    for (const rule of rules) {
+      values += 1 + countValues(rule as unknown as Json);
+      if (values > SCHEME_LIMITS.maxValues) return first;
+      first.push(rule);
+    }
+  }
+  return first;
+}
+
 function decide(index: PolicyIndex, request: AccessAttributes): AccessDecision {
   const errors: string[] = [];
+  let tried: Set<Rules> | undefined;
   for (const namespace of request.namespace === '' ? [''] : ['', request.namespace]) {
     for (const { binding, subject } of index.bindingsFor(request.user, namespace)) {
       const rules = index.rulesOf(binding);
       if (typeof rules === 'string') errors.push(rules);
-      else if (rules.some((rule) => ruleAllows(rule, request))) {
-        return { decision: 'allow', reason: `RBAC: allowed by ${describe(binding, subject)}` };
+      else if (tried?.has(rules) !== true) {
+        if (rules.some((rule) => ruleAllows(rule, request)))
+          return { decision: 'allow', reason: `RBAC: allowed by ${describe(binding, subject)}` };
+        (tried ??= new Set()).add(rules);
       }
     }
   }
   return { decision: 'no-opinion', reason: errors.length === 0 ? '' : `RBAC: ${aggregate(errors)}` };
 }
 
-/** Returns all rules a user holds in a namespace ('' = cluster-wide only), and which roles are missing. */
-export function heldRules(
+/** Returns the rules of each of a user's bindings in a namespace ('' = cluster-wide only), and which roles are missing. */
+export function heldRoles(
   index: PolicyIndex,
   user: UserInfo,
   namespace: string,
-): { readonly rules: readonly PolicyRule[]; readonly errors: readonly string[] } {
-  const rules: PolicyRule[] = [];
+): { readonly roles: readonly Rules[]; readonly errors: string[] } {
+  const roles: Rules[] = [];
   const errors: string[] = [];
   for (const where of namespace === '' ? [''] : ['', namespace]) {
     for (const { binding } of index.bindingsFor(user, where)) {
       const found = index.rulesOf(binding);
       if (typeof found === 'string') errors.push(found);
-      else rules.push(...found);
+      else roles.push(found);
     }
   }
-  return { rules, errors };
+  return { roles, errors };
 }
 
 function describe(binding: Binding, subject: Subject): string {

@@ -1,3 +1,5 @@
+import type { Steps } from '../scheme/steps.ts';
+import { countWork } from '../scheme/work.ts';
 import type { AccessAttributes, PolicyRule } from './authorizer.ts';
 
 const has = (list: readonly string[] | undefined, value: string): boolean =>
@@ -32,8 +34,21 @@ function pathMatches(pattern: string, path: string): boolean {
  * Returns the parts of `wanted` that `held` does not cover, one verb and one resource each. Source: rbac/validation
  * Covers.
  */
-export function uncovered(held: readonly PolicyRule[], wanted: readonly PolicyRule[]): readonly PolicyRule[] {
-  return wanted.flatMap(breakDown).filter((part) => !held.some((rule) => coversWhole(rule, part)));
+export function* uncovered(held: readonly PolicyRule[], wanted: readonly PolicyRule[]): Steps<readonly PolicyRule[]> {
+  return yield* notCoveredWhole(held, wanted.flatMap(breakDown));
+}
+
+/** Returns the rules of `wanted` that no single rule of `held` covers. */
+export function* notCoveredWhole(
+  held: readonly PolicyRule[],
+  wanted: readonly PolicyRule[],
+): Steps<readonly PolicyRule[]> {
+  const found: PolicyRule[] = [];
+  for (const one of wanted) {
+    if (!held.some((rule) => coversWhole(rule, one))) found.push(one);
+    yield;
+  }
+  return found;
 }
 
 function breakDown(rule: PolicyRule): readonly PolicyRule[] {
@@ -62,16 +77,30 @@ export function countPermissions(rule: PolicyRule): number {
 }
 
 /** Reports whether `held` alone grants everything that `wanted` grants. */
-export function coversWhole(held: PolicyRule, wanted: PolicyRule): boolean {
+function coversWhole(held: PolicyRule, wanted: PolicyRule): boolean {
   const { verbs, apiGroups = [], resources = [], resourceNames = [], nonResourceURLs = [] } = wanted;
   const names = held.resourceNames ?? [];
   return (
-    verbs.every((verb) => has(held.verbs, verb)) &&
-    apiGroups.every((group) => has(held.apiGroups, group)) &&
-    resources.every((resource) => has(held.resources, resource) || hasForAll(held.resources, resource)) &&
-    nonResourceURLs.every((url) => (held.nonResourceURLs ?? []).some((pattern) => pathMatches(pattern, url))) &&
-    (names.length === 0 || (resourceNames.length > 0 && resourceNames.every((name) => names.includes(name))))
+    each(verbs, held.verbs, (verb) => has(held.verbs, verb)) &&
+    each(apiGroups, held.apiGroups, (group) => has(held.apiGroups, group)) &&
+    each(resources, held.resources, (one) => has(held.resources, one) || hasForAll(held.resources, one)) &&
+    each(nonResourceURLs, held.nonResourceURLs, (url) =>
+      (held.nonResourceURLs ?? []).some((one) => pathMatches(one, url)),
+    ) &&
+    (names.length === 0 || (resourceNames.length > 0 && each(resourceNames, names, (name) => names.includes(name))))
   );
+}
+
+/** Like `wanted.every(isHeld)`, and counts the work of each search in `held`. */
+function each(
+  wanted: readonly string[],
+  held: readonly string[] | undefined,
+  isHeld: (one: string) => boolean,
+): boolean {
+  return wanted.every((one) => {
+    countWork(1 + ((held?.length ?? 0) >> 3));
+    return isHeld(one);
+  });
 }
 
 /** Reports whether the list grants the subresource in `pods/scale` for every resource. */

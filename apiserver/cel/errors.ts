@@ -1,8 +1,17 @@
+import { countWork } from '../scheme/work.ts';
 import { CEL_LIMITS } from './limits.ts';
 
 /** An error while an expression runs: `no such key: x`, `divide by zero`. Logical operators may absorb it. */
 export class EvaluationError extends Error {
   override readonly name = 'EvaluationError';
+  constructor(message: string) {
+    // A loop may absorb an error for each item, and a stack trace would cost more than all the rest.
+    countWork(100);
+    const { stackTraceLimit } = Error;
+    Error.stackTraceLimit = 0;
+    super(message);
+    Error.stackTraceLimit = stackTraceLimit;
+  }
 }
 
 /** Thrown when an expression exceeds its cost limit. No operator can absorb this error. */

@@ -12,8 +12,6 @@ export const CEL_LIMITS = {
   qualifiedNameLength: 64,
   /** Characters that `replace` and `join` may produce. Reading a longer text exceeds the cost limit. */
   textLength: 10_000_000,
-  /** Items of lists and maps, and formatted characters, that one evaluation may read. No request has as many. */
-  reads: 4_000_000,
   /** Errors that are shown for one expression. */
   reportedProblems: 100,
   /** The cost limit of one evaluation; about a tenth of a second in the real server. */

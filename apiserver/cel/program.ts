@@ -1,12 +1,12 @@
+import { countWork, limitWork } from '../scheme/work.ts';
 import { type Checked, check } from './check.ts';
 import type { Environment } from './environment.ts';
-import { EvaluationError, ExpressionError, problemsText } from './errors.ts';
+import { CostExceeded, EvaluationError, ExpressionError, problemsText } from './errors.ts';
 import { estimate } from './estimate.ts';
 import { compile } from './evaluate.ts';
 import type { Frame, Run } from './frame.ts';
 import { CEL_LIMITS } from './limits.ts';
 import { parse } from './parser.ts';
-import { limitReads } from './reads.ts';
 import type { Node } from './syntax.ts';
 import { SyntaxProblem } from './tokens.ts';
 import type { Type } from './types.ts';
@@ -37,8 +37,12 @@ export class Budget {
   }
 }
 
+/** The work of compiling one character. */
+const COMPILE_WORK = 15;
+
 /** Errors: ExpressionError, with all that is wrong, as kube-apiserver words it. */
 export function compileExpression(source: string, environment: Environment): Program {
+  countWork(COMPILE_WORK * (10 + Math.min(source.length, CEL_LIMITS.sourceLength)));
   const { root, checked } = analyze(source, environment);
   if (checked.problems.length > 0) throw new ExpressionError(problemsText(source, checked.problems));
   const run = prepared(root, checked);
@@ -49,7 +53,8 @@ export function compileExpression(source: string, environment: Environment): Pro
     run: (variables, budget) => {
       const frame: Frame = { variables, locals: [], cost: 0, limit: CEL_LIMITS.evaluationCost };
       try {
-        return limitReads(() => run(frame));
+        // kube-apiserver's costs miss some work: `x + x` doubles a value at a constant cost, and a comparison reads it all.
+        return limitWork(() => run(frame), CostExceeded);
       } finally {
         budget?.spend(frame.cost);
       }

@@ -1,6 +1,6 @@
 import { type Json, type JsonObject, ownOf } from '../scheme/json.ts';
+import { countWork } from '../scheme/work.ts';
 import { EvaluationError } from './errors.ts';
-import { countReads } from './reads.ts';
 import { Duration, parseDuration, parseTimestamp, Timestamp } from './times.ts';
 import { DYN, type Type } from './types.ts';
 
@@ -81,7 +81,7 @@ export class List {
   }
 
   values(): readonly Value[] {
-    countReads(this.size);
+    countWork(this.size);
     return this.#convert === undefined ? (this.#items as readonly Value[]) : this.#items.map(this.#convert);
   }
 }
@@ -111,7 +111,7 @@ export class Table implements Dictionary {
     return this.#entries.get(keyId(key))?.[1];
   }
   keys(): readonly Value[] {
-    countReads(this.size);
+    countWork(this.size);
     return [...this.#entries.values()].map(([key]) => key);
   }
 }

@@ -115,7 +115,7 @@ export function buildRequestHandler(
     openApi: new OpenApi(
       exposed,
       { title: 'Kubernetes', version: String(version['gitVersion']) },
-      clock,
+      accounts.clock,
       aggregation.apis,
     ),
     tokenIssuer: {

@@ -8,6 +8,7 @@ import type { DeleteOptions, WriteOptions } from '../registry/registry.ts';
 import { apiVersionOf, conform } from '../scheme/decode.ts';
 import { isArray, isObject, type Json, type KubeObject, setOwn } from '../scheme/json.ts';
 import { isSharedFieldSet } from '../scheme/shared-field-sets.ts';
+import { finish } from '../scheme/steps.ts';
 import type { ControllerServices } from './controller.ts';
 import type { RegistryOf } from './controller-registry.ts';
 
@@ -111,7 +112,10 @@ export function localCalls({
       const kind = registry.managedKind(definition, endpoint);
       const applied = (current: KubeObject | undefined): KubeObject => {
         const applier = { manager: write.manager, time: timestamp(clock.wallMs()), force: true };
-        return decoded(applyPatch(kind, intended(write, current), typed(write.patch, definition), applier), definition);
+        return decoded(
+          finish(applyPatch(kind, intended(write, current), typed(write.patch, definition), applier)),
+          definition,
+        );
       };
       const options = { ...optionsOf(write), isApplied: true };
       const own = registryOf(write.writer.component);

@@ -11,6 +11,7 @@ import type { CachedObject } from '../cache/types.ts';
 import { forEachBounded, isAlreadyThere, isConflict, isNotFound, unless } from '../client/calls.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import type { ObjectMeta } from '../scheme/meta-v1.ts';
+import { finish } from '../scheme/steps.ts';
 import { builtIn, type ControllerServices, editing } from './controller.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
 import { removeRetiredPolicy } from './retired-policy.ts';
@@ -143,7 +144,7 @@ function addRules(current: ClusterRole, wanted: ClusterRole): boolean {
     return true;
   }
   if (same(current.rules, wanted.rules)) return false;
-  const missing = uncovered(rulesIn(current), rulesIn(wanted));
+  const missing = finish(uncovered(rulesIn(current), rulesIn(wanted)));
   if (missing.length === 0) return false;
   current.rules = [...(current.rules ?? []), ...(missing as PolicyRule[])];
   return true;

@@ -6,6 +6,7 @@ import { withSortedKeys } from '../scheme/go-text.ts';
 import type { Json } from '../scheme/json.ts';
 import { pruneValue } from '../scheme/prune.ts';
 import type { Schema } from '../scheme/schema.ts';
+import type { Steps } from '../scheme/steps.ts';
 import { valueErrors } from '../scheme/validate.ts';
 import { below, NO_FIELD } from '../scheme/value-rules.ts';
 import { evaluateRules } from './rule-evaluation.ts';
@@ -17,17 +18,19 @@ import { childrenOf, hasRules } from './schema-tree.ts';
  * Validates the defaults of a structural schema against their own schemas. Source: apiextensions
  * schema/defaulting/validation.go.
  */
-export function defaultErrors(
+export function* defaultErrors(
   root: JSONSchemaProps,
   path: string,
   { allowsUnknownFields }: { readonly allowsUnknownFields: boolean },
-): readonly FieldError[] {
-  return defaultsIn(root, path).flatMap((found) => [
-    ...(!allowsUnknownFields && hasUnknownFields(found)
-      ? [fieldInvalid(found.path, withSortedKeys(found.value), 'must not have unknown fields')]
-      : []),
-    ...contentErrors(found),
-  ]);
+): Steps<readonly FieldError[]> {
+  const errors: (readonly FieldError[])[] = [];
+  for (const found of defaultsIn(root, path)) {
+    yield;
+    if (!allowsUnknownFields && hasUnknownFields(found))
+      errors.push([fieldInvalid(found.path, withSortedKeys(found.value), 'must not have unknown fields')]);
+    errors.push(yield* contentErrors(found));
+  }
+  return errors.flat();
 }
 
 /** Reports whether a default has a field that its schema would prune. */
@@ -69,17 +72,17 @@ const hasUnknownFields = ({ value, schema, inResource }: Default): boolean =>
   inResource === undefined && pruneValue(copyJson(value), schema).length > 0;
 
 /** Returns the errors of the first check that fails: embedded objects, the schema, CEL rules. */
-function contentErrors(found: Default): readonly FieldError[] {
+function* contentErrors(found: Default): Steps<readonly FieldError[]> {
   const { value, props, schema, path } = found;
   const metadata = metadataErrors(found);
   if (metadata.length > 0) return metadata;
   const errors = valueErrors(value, withoutIntOrString(schema));
   if (errors.length > 0) return errors.map((error) => below(path, error));
-  const tree = hasRules(props) ? ruleTree(props, schema.embeddedResource === true) : undefined;
+  const tree = hasRules(props) ? yield* ruleTree(props, schema.embeddedResource === true) : undefined;
   if (tree === undefined) return [];
   // A default must pass both as an unchanged value and as a new one.
-  const onUpdate = evaluateRules(tree, value, { old: value, ratchets: false });
-  return (onUpdate.length > 0 ? onUpdate : evaluateRules(tree, value)).map((error) => inside(path, error));
+  const onUpdate = yield* evaluateRules(tree, value, { old: value, ratchets: false });
+  return (onUpdate.length > 0 ? onUpdate : yield* evaluateRules(tree, value)).map((error) => inside(path, error));
 }
 
 function metadataErrors({ value, schema, path, inResource }: Default): readonly FieldError[] {

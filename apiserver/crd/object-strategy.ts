@@ -4,8 +4,9 @@ import type { Strategy } from '../registry/definition.ts';
 import type { PartSubresource, Subresource } from '../registry/subresource.ts';
 import { applyDefaults, copyJson } from '../scheme/defaults.ts';
 import { assignOwn, isObject, type KubeObject } from '../scheme/json.ts';
+import { once } from '../scheme/steps.ts';
 import { evaluateRules } from './rule-evaluation.ts';
-import { type RuleNode, ruleTree } from './rule-tree.ts';
+import { ruleTree } from './rule-tree.ts';
 import { scaleErrors, scaleStatusErrors, scaleSubresource } from './scale.ts';
 import { schemaOf } from './schema-of.ts';
 import { hasRules } from './schema-tree.ts';
@@ -55,10 +56,10 @@ function ignoringStatus(props: JSONSchemaProps | undefined): Strategy {
 
 /** The CEL rules are compiled when the first object is written. */
 function rulesOf(props: JSONSchemaProps | undefined): NonNullable<Strategy['rules']> {
-  let tree: RuleNode | undefined;
-  return (object, old) => {
-    tree ??= ruleTree(props, true);
-    return tree === undefined ? [] : evaluateRules(tree, object, { old });
+  const compiled = once(() => ruleTree(props, true));
+  return function* (object, old) {
+    const tree = yield* compiled();
+    return tree === undefined ? [] : yield* evaluateRules(tree, object, { old });
   };
 }
 

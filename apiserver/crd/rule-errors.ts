@@ -2,6 +2,7 @@ import type { JSONSchemaProps, ValidationRule } from '../api/apiextensions/crd-s
 import { CEL_LIMITS } from '../cel/limits.ts';
 import { type FieldError, fieldForbidden, fieldInvalid, fieldNotSupported, fieldRequired } from '../errors.ts';
 import type { JsonObject } from '../scheme/json.ts';
+import type { Steps } from '../scheme/steps.ts';
 import { findField } from './field-path.ts';
 import { type Rule, type RuleNode, ruleTree } from './rule-tree.ts';
 import { hasRules } from './schema-tree.ts';
@@ -50,14 +51,15 @@ interface RuleChecks {
 }
 
 /** Compiles every rule, and rejects those that may cost too much. */
-export function ruleErrors(schema: JSONSchemaProps, path: string, checks: RuleChecks): readonly FieldError[] {
+export function* ruleErrors(schema: JSONSchemaProps, path: string, checks: RuleChecks): Steps<readonly FieldError[]> {
   if (!hasRules(schema)) return [];
   const untyped = untypedRules(schema, path);
   if (untyped.length > 0) return untyped;
-  const tree = ruleTree(schema, true);
+  yield;
+  const tree = yield* ruleTree(schema, true);
   if (tree === undefined) return [];
   const total: Total = { ...checks, cost: 0, expensive: [], errors: [] };
-  visit(tree, path, 1, undefined, total);
+  yield* visit(tree, path, 1, undefined, total);
   if (total.cost <= CEL_LIMITS.schemaEstimate) return total.errors;
   const byCost = [...total.expensive].sort((a, b) => b.cost - a.cost).slice(0, 4);
   const part = 'contributed to estimated rule cost total exceeding cost limit for entire OpenAPIv3 schema';
@@ -95,17 +97,26 @@ interface Total extends RuleChecks {
  * `times` is the maximum number of occurrences of the data, or undefined if it has no declared bound. `loose` is the
  * enclosing list whose old and new items cannot be matched.
  */
-function visit(node: RuleNode, path: string, times: number | undefined, loose: string | undefined, total: Total): void {
+function* visit(
+  node: RuleNode,
+  path: string,
+  times: number | undefined,
+  loose: string | undefined,
+  total: Total,
+): Steps<void> {
   const { schema, type } = node;
   const inside = (most: number | undefined) => (times === undefined || most === undefined ? undefined : times * most);
   if (node.values !== undefined)
-    visit(node.values, `${path}.additionalProperties`, inside(schema.maxProperties), loose, total);
-  for (const [name, child] of node.properties) visit(child, `${path}.properties[${name}]`, times, loose, total);
+    yield* visit(node.values, `${path}.additionalProperties`, inside(schema.maxProperties), loose, total);
+  for (const [name, child] of node.properties) yield* visit(child, `${path}.properties[${name}]`, times, loose, total);
   const ordered = schema.listType === 'map' ? loose : (loose ?? path);
-  if (node.items !== undefined) visit(node.items, `${path}.items`, inside(schema.maxItems), ordered, total);
+  if (node.items !== undefined) yield* visit(node.items, `${path}.items`, inside(schema.maxItems), ordered, total);
   if (total.broken.has(path)) return;
   const count = times ?? Math.floor(CEL_LIMITS.requestBytes / ((type.minBytes ?? 0) + 1));
-  for (const [i, rule] of node.rules.entries()) checkRule(rule, node, `${path}.${WORD}[${i}]`, count, loose, total);
+  for (const [i, rule] of node.rules.entries()) {
+    yield;
+    checkRule(rule, node, `${path}.${WORD}[${i}]`, count, loose, total);
+  }
 }
 
 function checkRule(

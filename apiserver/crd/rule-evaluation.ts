@@ -4,9 +4,11 @@ import { CEL_LIMITS } from '../cel/limits.ts';
 import { Budget, type Program } from '../cel/program.ts';
 import { Optional, type Value, valueFrom } from '../cel/values.ts';
 import type { FieldError, FieldErrorType } from '../errors.ts';
+import { STATUS_LIMITS } from '../errors.ts';
 import { sameJson } from '../patch/json-patch.ts';
 import { writeJson } from '../scheme/exact-json.ts';
 import { isArray, isObject, type Json, ownOf } from '../scheme/json.ts';
+import type { Steps } from '../scheme/steps.ts';
 import type { Rule, RuleNode } from './rule-tree.ts';
 
 /**
@@ -14,13 +16,17 @@ import type { Rule, RuleNode } from './rule-tree.ts';
  * does not use oldSelf. All rules of an object share one budget; when it is used up, the object is rejected. Source:
  * apiextensions schema/cel/validation.go.
  */
-export function evaluateRules(
+export function* evaluateRules(
   tree: RuleNode,
   object: Json,
   { old, ratchets = true }: { readonly old?: Json | undefined; readonly ratchets?: boolean } = {},
-): readonly FieldError[] {
+): Steps<readonly FieldError[]> {
   const run: Evaluation = { budget: new Budget(CEL_LIMITS.objectCost), errors: [], over: false, ratchets };
-  visit(tree, { value: object, old, path: '', unchanged: once(() => old !== undefined && sameJson(object, old)) }, run);
+  yield* visit(
+    tree,
+    { value: object, old, path: '', unchanged: once(() => old !== undefined && sameJson(object, old)) },
+    run,
+  );
   return run.errors;
 }
 
@@ -40,29 +46,34 @@ interface Place {
   readonly unchanged: () => boolean;
 }
 
-function visit(node: RuleNode, place: Place, run: Evaluation): void {
+function* visit(node: RuleNode, place: Place, run: Evaluation): Steps<void> {
   const { value, old, path } = place;
   if (value === null || run.over) return;
+  yield;
   for (const rule of node.rules) {
     const error = evaluate(rule, node, place, run);
-    if (error !== undefined) run.errors.push(error);
+    // A rule can fail at no cost.
+    if (error !== undefined && run.errors.push(error) > STATUS_LIMITS.maxCauses) run.over = true;
     if (run.over) return;
+    yield;
   }
-  const below = (child: RuleNode, next: Json | undefined, before: Json | undefined, at: string): void => {
-    if (next === undefined) return;
+  const below = (child: RuleNode, next: Json, before: Json | undefined, at: string): Steps<void> => {
     const unchanged = before === undefined ? place.unchanged : once(() => sameJson(next, before));
-    visit(child, { value: next, old: before, path: at, unchanged }, run);
+    return visit(child, { value: next, old: before, path: at, unchanged }, run);
   };
   if (isArray(value) && node.items !== undefined) {
     const known = correlated(node, old);
-    for (const [i, item] of value.entries()) below(node.items, item, known(item), `${path}[${i}]`);
+    for (const [i, item] of value.entries()) yield* below(node.items, item, known(item), `${path}[${i}]`);
   }
   if (!isObject(value)) return;
   const before = isObject(old) ? old : {};
-  for (const [name, child] of node.properties)
-    below(child, ownOf(value, name), ownOf(before, name), path === '' ? name : `${path}.${name}`);
+  for (const [name, child] of node.properties) {
+    const next = ownOf(value, name);
+    if (next !== undefined) yield* below(child, next, ownOf(before, name), path === '' ? name : `${path}.${name}`);
+  }
   if (node.values === undefined) return;
-  for (const [key, item] of Object.entries(value)) below(node.values, item, ownOf(before, key), `${path}[${key}]`);
+  for (const [key, item] of Object.entries(value))
+    if (item !== undefined) yield* below(node.values, item, ownOf(before, key), `${path}[${key}]`);
 }
 
 /** Memoizes the result, because every item of a list checks whether the list has changed. */

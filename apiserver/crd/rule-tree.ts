@@ -4,6 +4,7 @@ import { compileExpression, type Program } from '../cel/program.ts';
 import { asSelf, escapedName, typeOfSchema } from '../cel/schema-types.ts';
 import { optionalOf, type Type, typeText } from '../cel/types.ts';
 import type { Schema } from '../scheme/schema.ts';
+import type { Steps } from '../scheme/steps.ts';
 import { findField } from './field-path.ts';
 import { schemaOf } from './schema-of.ts';
 
@@ -29,31 +30,41 @@ export interface RuleNode {
 }
 
 /** Returns the rule tree, or undefined if there are no rules. `isResource` marks the schema of a whole object. */
-export function ruleTree(props: JSONSchemaProps | undefined, isResource: boolean): RuleNode | undefined {
+export function* ruleTree(props: JSONSchemaProps | undefined, isResource: boolean): Steps<RuleNode | undefined> {
   if (props === undefined) return undefined;
   const schema = schemaOf(props);
-  return treeOf(props, schema, typeOfSchema(schema, isResource));
+  yield;
+  return yield* treeOf(props, schema, typeOfSchema(schema, isResource));
 }
 
-function treeOf(props: JSONSchemaProps | undefined, schema: Schema, type: Type | undefined): RuleNode | undefined {
+function* treeOf(
+  props: JSONSchemaProps | undefined,
+  schema: Schema,
+  type: Type | undefined,
+): Steps<RuleNode | undefined> {
   // Expressions cannot see this value, so its rules are not run.
   if (props === undefined || type === undefined) return undefined;
+  if (props.properties !== undefined) yield;
   const properties = new Map<string, RuleNode>();
   for (const [name, child] of Object.entries(props.properties ?? {})) {
     const childSchema = schema.properties?.[name] ?? {};
     const key = escapedName(name);
     const childType =
       key === undefined ? typeOfSchema(childSchema, childSchema.embeddedResource) : type.fields?.get(key)?.type;
-    const node = treeOf(child, childSchema, childType);
+    const node = yield* treeOf(child, childSchema, childType);
     if (node !== undefined) properties.set(name, node);
   }
-  const items = Array.isArray(props.items) ? undefined : treeOf(props.items, schema.items ?? {}, type.element);
+  const items = Array.isArray(props.items) ? undefined : yield* treeOf(props.items, schema.items ?? {}, type.element);
   const values = typeof props.additionalProperties === 'object' ? props.additionalProperties : undefined;
   const { additionalProperties: valueSchema } = schema;
-  const below = typeof valueSchema === 'object' ? treeOf(values, valueSchema, type.value) : undefined;
+  const below = typeof valueSchema === 'object' ? yield* treeOf(values, valueSchema, type.value) : undefined;
   const sources = props['x-kubernetes-validations'] ?? [];
   const self = sources.length === 0 ? type : asSelf(type);
-  const rules = sources.map((rule) => compileRule(rule, props, self));
+  const rules: Rule[] = [];
+  for (const source of sources) {
+    yield;
+    rules.push(compileRule(source, props, self));
+  }
   if (rules.length + properties.size === 0 && items === undefined && below === undefined) return undefined;
   return { schema, type, rules, properties, items, values: below };
 }

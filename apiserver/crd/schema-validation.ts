@@ -1,5 +1,6 @@
 import type { CustomResourceDefinitionSpec, JSONSchemaProps } from '../api/apiextensions/crd-schema.ts';
 import { type FieldError, fieldForbidden, fieldInvalid } from '../errors.ts';
+import type { Steps } from '../scheme/steps.ts';
 import { defaultErrors, hasUnprunedDefaults } from './default-values.ts';
 import { checkKeywords, LATER_RULES, type LaterRule } from './keyword-rules.ts';
 import { MAX_SCHEMA_DEPTH } from './limits.ts';
@@ -26,17 +27,19 @@ export const specHas = (spec: CustomResourceDefinitionSpec, test: (schema: JSONS
   schemasOf(spec).some((schema) => someSchema(schema, test));
 
 /** Returns the checks that an update from `old` to `spec` skips. Source: ValidateCustomResourceDefinitionUpdate. */
-export function waiversOf(spec: CustomResourceDefinitionSpec, old: CustomResourceDefinitionSpec): Waivers {
+export function* waiversOf(spec: CustomResourceDefinitionSpec, old: CustomResourceDefinitionSpec): Steps<Waivers> {
   const needsStructure = (schema: JSONSchemaProps): boolean =>
     keywordsOf(schema).some((word) => word === 'default' || /^x-kubernetes-(?!map-type)/.test(word));
-  const rules = (Object.keys(LATER_RULES) as LaterRule[]).filter((rule) =>
-    specHas(old, (schema) => LATER_RULES[rule](schema, '').length > 0),
-  );
+  const rules = new Set<LaterRule>();
+  for (const rule of Object.keys(LATER_RULES) as LaterRule[]) {
+    if (specHas(old, (schema) => LATER_RULES[rule](schema, '').length > 0)) rules.add(rule);
+    yield;
+  }
   return {
     structural:
       spec.preserveUnknownFields === true && !schemasOf(old).every(isStructural) && !specHas(spec, needsStructure),
     prunedDefaults: schemasOf(old).some(hasUnprunedDefaults),
-    rules: new Set(rules),
+    rules,
   };
 }
 
@@ -53,7 +56,12 @@ export interface SchemaContext {
  * Validates an openAPIV3Schema. Defaults are only checked in a structural schema, and CEL rules only when the defaults
  * are valid, too. Source: apiextensions validateCustomResourceDefinitionValidation.
  */
-export function schemaErrors(schema: JSONSchemaProps, path: string, context: SchemaContext): readonly FieldError[] {
+export function* schemaErrors(
+  schema: JSONSchemaProps,
+  path: string,
+  context: SchemaContext,
+): Steps<readonly FieldError[]> {
+  yield;
   if (isDeeperThan(schema, MAX_SCHEMA_DEPTH))
     return [fieldForbidden(path, `must not be nested more than ${MAX_SCHEMA_DEPTH} levels deep`)];
   const { waivers, hasStatus, isUnchanged } = context;
@@ -61,14 +69,19 @@ export function schemaErrors(schema: JSONSchemaProps, path: string, context: Sch
     ...(hasStatus ? statusRootErrors(schema, path) : []),
     ...(schema.nullable ? [fieldForbidden(`${path}.nullable`, 'nullable cannot be true at the root')] : []),
   ];
+  yield;
   const { errors, broken } = checkKeywords(schema, path, waivers.rules);
   if (waivers.structural) return [...root, ...errors];
+  yield;
   const unsupported = unsupportedForm(schema);
   if (unsupported !== undefined)
     return root.length + errors.length > 0 ? [...root, ...errors] : [fieldInvalid(path, '', unsupported)];
+  yield;
   let found = structuralErrors(schema, path);
-  if (found.length === 0) found = defaultErrors(schema, path, { allowsUnknownFields: waivers.prunedDefaults });
-  const rules = found.length === 0 ? ruleErrors(schema, path, { broken, limitsEachRule: !isUnchanged }) : [];
+  yield;
+  if (found.length === 0) found = yield* defaultErrors(schema, path, { allowsUnknownFields: waivers.prunedDefaults });
+  yield;
+  const rules = found.length === 0 ? yield* ruleErrors(schema, path, { broken, limitsEachRule: !isUnchanged }) : [];
   return [...root, ...found, ...errors, ...rules];
 }
 

@@ -27,8 +27,7 @@ export const crdStrategy: CustomResourceDefinitionRules = {
     const added = storageVersions(next.spec).filter((version) => !stored.includes(version));
     next.status.storedVersions = [...stored, ...added];
   },
-  validate: (crd) => validateCrd(crd),
-  validateUpdate: validateCrd,
+  rules: validateCrd,
   validateStatus: validateCrdStatus,
   warnings: (crd, old) => {
     const known = old === undefined ? new Set() : unrecognizedFormats(old.spec);

@@ -6,6 +6,7 @@ import type {
 import { immutable } from '../api/meta/rules.ts';
 import { type FieldError, fieldInvalid, fieldNotSupported, fieldRequired } from '../errors.ts';
 import { dns1035Label, dns1123Subdomain } from '../scheme/names.ts';
+import type { Steps } from '../scheme/steps.ts';
 import { approvalErrors } from './approval.ts';
 import { isTrue } from './conditions.ts';
 import { conversionErrors } from './conversion-rules.ts';
@@ -15,9 +16,12 @@ import { versionErrors } from './version-rules.ts';
  * Validates a new CRD, or an update of `old`. Fields, messages and order are kube-apiserver's. Source: apiextensions
  * apis/apiextensions/validation.
  */
-export function validateCrd(crd: CustomResourceDefinition, old?: CustomResourceDefinition): readonly FieldError[] {
+export function* validateCrd(
+  crd: CustomResourceDefinition,
+  old?: CustomResourceDefinition,
+): Steps<readonly FieldError[]> {
   const { spec } = crd;
-  const versions = versionErrors(spec, old?.spec);
+  const versions = yield* versionErrors(spec, old?.spec);
   return [
     ...(old === undefined ? objectNameErrors(crd) : []),
     ...groupErrors(spec),

@@ -3,6 +3,7 @@ import { same } from '../api/meta/rules.ts';
 import { type FieldError, fieldDuplicate, fieldInvalid, fieldRequired, fieldTooMany } from '../errors.ts';
 import type { JsonObject } from '../scheme/json.ts';
 import { dns1035Label } from '../scheme/names.ts';
+import type { Steps } from '../scheme/steps.ts';
 import { findField } from './field-path.ts';
 import { MAX_SELECTABLE_FIELDS, MAX_VERSIONS } from './limits.ts';
 import { isSet } from './schema-tree.ts';
@@ -25,7 +26,10 @@ const PARTS = Object.keys(SHARED_PATHS) as readonly Part[];
  * Validates spec.versions. A part that is equal in all versions is validated once, under its internal name, and its
  * errors are returned as `shared`. Source: apiextensions validateCustomResourceDefinitionSpec.
  */
-export function versionErrors(spec: Spec, old: Spec | undefined): Record<'own' | 'shared', readonly FieldError[]> {
+export function* versionErrors(
+  spec: Spec,
+  old: Spec | undefined,
+): Steps<Record<'own' | 'shared', readonly FieldError[]>> {
   const versions = spec.versions ?? [];
   if (versions.length > MAX_VERSIONS)
     return {
@@ -34,9 +38,15 @@ export function versionErrors(spec: Spec, old: Spec | undefined): Record<'own' |
     };
   const [first] = versions;
   const shared = PARTS.filter((part) => versions.every((version) => same(version[part], first?.[part])));
-  const waivers = old === undefined ? NO_WAIVERS : waiversOf(spec, old);
+  const waivers = old === undefined ? NO_WAIVERS : yield* waiversOf(spec, old);
   /** `users`: the versions that have this part. */
-  const partErrors = (part: Part, version: Version, path: string, users: readonly Version[]): readonly FieldError[] => {
+  function* partErrors(
+    part: Part,
+    version: Version,
+    path: string,
+    users: readonly Version[],
+  ): Steps<readonly FieldError[]> {
+    yield;
     const before = old?.versions?.find(({ name }) => name === version.name);
     const isUnchanged = before !== undefined && same(before[part], version[part]);
     if (part === 'subresources') return scalePathErrors(version, path);
@@ -48,19 +58,20 @@ export function versionErrors(spec: Spec, old: Spec | undefined): Record<'own' |
       });
     const schema = version.schema?.openAPIV3Schema;
     const hasStatus = users.some(({ subresources }) => subresources?.status !== undefined);
-    return schema ? schemaErrors(schema, `${path}.openAPIV3Schema`, { waivers, hasStatus, isUnchanged }) : [];
-  };
-  const ownErrors = (version: Version, i: number): readonly FieldError[] => [
-    ...nameErrors(version.name, `spec.versions[${i}].name`),
-    ...deprecationErrors(version, `spec.versions[${i}].deprecationWarning`),
-    ...PARTS.flatMap((part) =>
-      shared.includes(part) ? [] : partErrors(part, version, `spec.versions[${i}].${part}`, [version]),
-    ),
-  ];
-  return {
-    own: [...missingSchemaErrors(spec, old), ...versions.flatMap(ownErrors), ...listErrors(versions)],
-    shared: first === undefined ? [] : shared.flatMap((part) => partErrors(part, first, SHARED_PATHS[part], versions)),
-  };
+    return schema ? yield* schemaErrors(schema, `${path}.openAPIV3Schema`, { waivers, hasStatus, isUnchanged }) : [];
+  }
+  const own = [missingSchemaErrors(spec, old)];
+  for (const [i, version] of versions.entries()) {
+    const path = `spec.versions[${i}]`;
+    own.push(nameErrors(version.name, `${path}.name`), deprecationErrors(version, `${path}.deprecationWarning`));
+    for (const part of PARTS)
+      if (!shared.includes(part)) own.push(yield* partErrors(part, version, `${path}.${part}`, [version]));
+  }
+  own.push(listErrors(versions));
+  const ofShared: (readonly FieldError[])[] = [];
+  if (first !== undefined)
+    for (const part of shared) ofShared.push(yield* partErrors(part, first, SHARED_PATHS[part], versions));
+  return { own: own.flat(), shared: ofShared.flat() };
 }
 
 const lacksSchema = ({ schema }: Version): boolean => schema?.openAPIV3Schema === undefined;

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { RemoteDocumentSource } from '../aggregation/remote-version.ts';
 import type { Catalog } from '../registry/catalog.ts';
+import { MAX_ACCEPTED_TYPES } from '../request.ts';
 import type { JsonObject } from '../scheme/json.ts';
 import {
   aggregated,
@@ -135,8 +136,8 @@ export function matches(ifNoneMatch: string | undefined, etag: string): boolean 
  * preference.
  */
 function aggregatedVersion(accept: string | undefined): DiscoveryVersion | undefined {
-  for (const clause of (accept ?? '').split(',')) {
-    const [type, ...parameters] = clause.split(';').map((part) => part.trim());
+  for (const clause of (accept ?? '').split(',', MAX_ACCEPTED_TYPES)) {
+    const [type, ...parameters] = clause.split(';', MAX_ACCEPTED_TYPES).map((part) => part.trim());
     if (type !== 'application/json' && type !== '*/*' && type !== 'application/*') continue;
     const named = Object.fromEntries(parameters.map((parameter) => parameter.split('=', 2) as [string, string]));
     if (named['as'] === undefined) return undefined;

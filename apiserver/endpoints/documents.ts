@@ -1,5 +1,6 @@
 import type { Registry as MetricsRegistry } from 'prom-client';
 import { USAGE_PATH, type UsageReport } from '../../base/usage-report.ts';
+import { Pacer } from '../../io/pacer.ts';
 import { DISCOVERY_PATH, JWKS_PATH, oidcDocuments } from '../authn/oidc-discovery.ts';
 import type { VerifyingKey } from '../authn/token-keys.ts';
 import type { Discovery } from '../discovery/discovery.ts';
@@ -9,6 +10,7 @@ import { isPretty } from '../handlers/pretty.ts';
 import { bytesReply } from '../handlers/reply.ts';
 import type { OpenApi } from '../openapi/open-api.ts';
 import type { JsonObject } from '../scheme/json.ts';
+import { paced } from '../scheme/steps.ts';
 
 /** How others verify the tokens of this server's service accounts. */
 export interface TokenIssuer {
@@ -57,7 +59,7 @@ export const discovery =
 export const openApi =
   (documents: OpenApi): Endpoint =>
   async (exchange) =>
-    whole(documents.respond(documentRequest(exchange)));
+    whole(await paced(documents.respond(documentRequest(exchange)), new Pacer(documents.clock)));
 
 /** The OpenID configuration and the keys of the server's own token issuer. */
 export const tokenKeys =

@@ -1,3 +1,4 @@
+import { Pacer } from '../../io/pacer.ts';
 import { applyPatch } from '../apply/apply-patch.ts';
 import { ApiError, badRequest, conflict } from '../errors.ts';
 import { managedView, writerOf } from '../registry/managed-fields.ts';
@@ -12,11 +13,14 @@ import {
 } from '../scheme/decode.ts';
 import { copyJson } from '../scheme/defaults.ts';
 import { isObject, jsonTypeOf, type KubeObject, textAt } from '../scheme/json.ts';
-import { withConversions } from '../scheme/remote-conversion.ts';
+import type { ParsedText } from '../scheme/json-text.ts';
+import { pacedWithConversions } from '../scheme/remote-conversion.ts';
+import type { Steps } from '../scheme/steps.ts';
 import { checkPlace } from './check-place.ts';
 import { checkNotTerminating } from './create.ts';
 import { objectReply, writeForms } from './object-reply.ts';
 import { flag } from './query.ts';
+import { readBody } from './read-body.ts';
 import type { Reply } from './reply.ts';
 import { outputOf, placeOf, type ResourceCall } from './resource-call.ts';
 import { viewOf } from './view.ts';
@@ -31,7 +35,7 @@ export async function applyPatchRequest(call: ResourceCall): Promise<Reply> {
   const shown = viewOf(call);
   const view = managedView(definition, subresource);
   const kind = deps.registry.managedKind(definition, subresource);
-  const { patch, faults } = readPatch(await call.body());
+  const { patch, faults } = await readBody(call, readPatch);
   call.context.audit?.requestObject(patch);
   const { namespace, name } = placeOf(call);
   let mayCreate = false;
@@ -44,9 +48,11 @@ export async function applyPatchRequest(call: ResourceCall): Promise<Reply> {
     }
     const live = stored === undefined ? undefined : view.read(stored);
     const applier = { ...writerOf(options, deps.clock.wallMs()), force };
-    const applied = await withConversions(() => applyPatch(kind, live, copyJson(patch), applier));
+    const pacer = new Pacer(deps.clock);
+    const applied = await pacedWithConversions(() => applyPatch(kind, live, copyJson(patch), applier), pacer);
     reportFaults(call, faults, options.fieldValidation);
     const object = decodeApplied(applied, shown.wanted, { live, patch });
+    if (pacer.isDue()) await pacer.pause();
     checkPlace(definition, object, { namespace, name });
     return stored === undefined ? object : view.write(stored, object);
   };
@@ -61,13 +67,16 @@ export async function applyPatchRequest(call: ResourceCall): Promise<Reply> {
   return objectReply({ ...call, definition: shown.definition }, created ? 201 : 200, shown.read(object), output);
 }
 
-/** Parses an apply patch. Errors: ApiError 400. */
-function readPatch(body: Buffer): { readonly patch: KubeObject; readonly faults: readonly string[] } {
-  let parsed: ReturnType<typeof parseBody>;
+/** Parses an apply patch. Errors: ApiError 400, 413. */
+function* readPatch(
+  body: Buffer,
+  maxValues: number,
+): Steps<{ readonly patch: KubeObject; readonly faults: readonly string[] }> {
+  let parsed: ParsedText;
   try {
-    parsed = parseBody(body, 'yaml', '');
+    parsed = yield* parseBody(body, 'yaml', '', maxValues);
   } catch (error) {
-    if (error instanceof ApiError) {
+    if (error instanceof ApiError && error.code === 400) {
       const why = error.message.replace(/^.*?json parse error: /, '');
       throw badRequest(`error decoding YAML: error converting YAML to JSON: ${why}`);
     }

@@ -8,6 +8,7 @@ import { copyJson } from '../scheme/defaults.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import { negotiateBody } from './negotiation.ts';
 import { objectReply, writeForms } from './object-reply.ts';
+import { readBody } from './read-body.ts';
 import type { Reply } from './reply.ts';
 import { outputOf, placeOf, type ResourceCall } from './resource-call.ts';
 import { writeOptions } from './write-options.ts';
@@ -64,10 +65,8 @@ export async function readObject(
   fieldValidation: 'Ignore' | 'Warn' | 'Strict',
 ): Promise<KubeObject> {
   const type = negotiateBody(call.headers['content-type'], wanted.builtIn);
-  const body = await call.body();
-  const object = applyFieldValidation(decodeBody(body, type, wanted), fieldValidation, wanted, (text) =>
-    call.context.warn(text),
-  );
+  const decoded = await readBody(call, (body, maxValues) => decodeBody(body, type, wanted, maxValues));
+  const object = applyFieldValidation(decoded, fieldValidation, wanted, (text) => call.context.warn(text));
   note(call, wanted, object);
   return object;
 }

@@ -28,9 +28,9 @@ export const HANDLER_LIMITS = {
   lastBookmarkMs: 2_000,
   /** A watcher whose socket accepts no data for this long is terminated. */
   stalledWatchMs: 60_000,
-  /** Indenting requires decoding, so longer responses are sent as they are stored. */
+  /** Longer responses are not indented. */
   maxPrettyBytes: 32 * 1024 * 1024,
-  /** The same limit for YAML, which takes about a hundred times as long to format. */
+  /** The same limit for YAML, which requires decoding. */
   maxYamlBytes: 1024 * 1024,
   /** How long one end of a tunnel may make no progress after the other has closed. */
   tunnelFlushIdleMs: 600_000,

@@ -1,4 +1,5 @@
 import { ApiError } from '../errors.ts';
+import { MAX_ACCEPTED_TYPES } from '../request.ts';
 import { ownOf } from '../scheme/json.ts';
 
 /** The response format. `as` selects a representation other than the object's own kind. */
@@ -66,8 +67,8 @@ function mediaTypeOf(type: string, choice: OutputChoice): OutputForm['mediaType'
 }
 
 function parseAccept(text: string): readonly Clause[] {
-  const clauses = text.split(',').map((part) => {
-    const [type = '', ...rest] = part.split(';').map((piece) => piece.trim());
+  const clauses = text.split(',', MAX_ACCEPTED_TYPES).map((part) => {
+    const [type = '', ...rest] = part.split(';', MAX_ACCEPTED_TYPES).map((piece) => piece.trim());
     const parameters: Record<string, string> = {};
     for (const piece of rest) {
       const equals = piece.indexOf('=');

@@ -4,13 +4,12 @@ import { applyMergePatch } from '../patch/merge-patch.ts';
 import { applyStrategicMerge } from '../patch/strategic-merge.ts';
 import { type FieldValidation, parseBody } from '../scheme/decode.ts';
 import { copyJson } from '../scheme/defaults.ts';
-import { sortedJson } from '../scheme/exact-json.ts';
-import { goText } from '../scheme/go-values.ts';
 import { isArray, isObject, type Json, type JsonObject, jsonTypeOf, type KubeObject } from '../scheme/json.ts';
 import { type Source, sourceValue } from '../scheme/json-source.ts';
 import type { ParsedText } from '../scheme/json-text.ts';
 import { SCHEME_LIMITS } from '../scheme/limits.ts';
 import type { Schema } from '../scheme/schema.ts';
+import type { Steps } from '../scheme/steps.ts';
 import { checkIntegers, placeBelow, rootPlace, type SchemaPlace } from '../scheme/typed-source.ts';
 
 export const JSON_PATCH = 'application/json-patch+json';
@@ -26,28 +25,29 @@ export interface Patch {
   apply(current: KubeObject, schema: Schema): Json;
   /** Checks the spelling of integers for a built-in kind. Errors: TypeMismatch. */
   checkIntegers(schema: Schema): void;
-  /** The value that an error about the patched object shows. */
-  shown(current: KubeObject, schema: Schema): string;
 }
 
-/** Errors: ApiError 400. Source: apiserver endpoints/handlers/patch.go. */
-export function readPatch(type: string, body: Buffer, fieldValidation: FieldValidation): Patch {
+/** Errors: ApiError 400, 413. Source: apiserver endpoints/handlers/patch.go. */
+export function* readPatch(
+  type: string,
+  body: Buffer,
+  { fieldValidation, maxValues }: { readonly fieldValidation: FieldValidation; readonly maxValues: number },
+): Steps<Patch> {
   const isStrict = fieldValidation !== 'Ignore';
   const undecodable = (why: string): ApiError =>
     badRequest(isStrict && type !== STRATEGIC ? `error decoding patch: ${why}` : why);
-  const parsed = parse(body, undecodable);
+  const parsed = yield* parse(body, maxValues, undecodable);
+  yield;
   const { value, faults } = parsed;
   const mismatch = (found: Json, into: string): ApiError =>
     undecodable(`json: cannot unmarshal ${jsonTypeOf(found)} into Go ${into}`);
   if (type === JSON_PATCH) {
-    const apply = (current: KubeObject): Json => applyJsonPatch(current, value);
     const all = isStrict ? [...faults, ...operationFaults(value, mismatch)] : [];
     return {
       value,
       faults: all.map((fault) => `json patch ${fault}`),
-      apply,
+      apply: (current) => applyJsonPatch(current, value),
       checkIntegers: (schema) => checkOperations(parsed.source, schema),
-      shown: (current) => sortedJson(apply(current)),
     };
   }
   if (value !== null && !isObject(value) && (isStrict || type === STRATEGIC))
@@ -58,24 +58,24 @@ export function readPatch(type: string, body: Buffer, fieldValidation: FieldVali
       faults,
       apply: (current, schema) => applyStrategicMerge(current, copyJson(value ?? {}) as JsonObject, schema),
       checkIntegers: () => undefined,
-      shown: () => goText(value),
     };
   }
   if (!isObject(value) && !isArray(value)) throw badRequest('Invalid JSON Patch');
   return {
     value,
     faults,
-    apply: (current) => applyMergePatch(current, copyJson(value)),
+    apply: (current) => applyMergePatch(current, value),
     checkIntegers: (schema) => parsed.source && checkIntegers(parsed.source, rootPlace(schema)),
-    shown: (current) => sortedJson(applyMergePatch(current, value)),
   };
 }
 
-function parse(body: Buffer, undecodable: (why: string) => ApiError): ParsedText {
+function* parse(body: Buffer, maxValues: number, undecodable: (why: string) => ApiError): Steps<ParsedText> {
   try {
-    return parseBody(body, 'json', '');
+    return yield* parseBody(body, 'json', '', maxValues);
   } catch (error) {
-    throw error instanceof ApiError ? undecodable(error.message.replace(/^.*?json parse error: /, '')) : error;
+    throw error instanceof ApiError && error.code === 400
+      ? undecodable(error.message.replace(/^.*?json parse error: /, ''))
+      : error;
   }
 }
 

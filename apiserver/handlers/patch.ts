@@ -1,13 +1,18 @@
+import { Pacer } from '../../io/pacer.ts';
 import { ApiError, fieldInvalid, invalid } from '../errors.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import { conform, type Decoded, decodingCause } from '../scheme/decode.ts';
 import { TypeMismatch } from '../scheme/decode-typed.ts';
+import { sortedJson } from '../scheme/exact-json.ts';
+import { goText } from '../scheme/go-values.ts';
 import { isObject, type KubeObject } from '../scheme/json.ts';
+import { paced, type Steps } from '../scheme/steps.ts';
 import { applyPatchRequest } from './apply.ts';
 import { checkPlace } from './check-place.ts';
 import { APPLY, mediaTypeName, unsupportedMediaType } from './negotiation.ts';
 import { objectReply, writeForms } from './object-reply.ts';
 import { JSON_PATCH, MERGE_PATCH, type Patch, readPatch, STRATEGIC } from './patch-types.ts';
+import { readBody } from './read-body.ts';
 import type { Reply } from './reply.ts';
 import { outputOf, placeOf, type ResourceCall } from './resource-call.ts';
 import { viewOf } from './view.ts';
@@ -23,22 +28,22 @@ export async function patch(call: ResourceCall): Promise<Reply> {
   const output = outputOf(call, { forms: writeForms(definition) });
   const type = patchTypeOf(call);
   const options = writeOptions(call, 'PatchOptions');
+  const { fieldValidation } = options;
   const view = viewOf(call);
   const kind = view.definition;
-  const parsed = readPatch(type, await call.body(), options.fieldValidation);
+  const parsed = await readBody(call, (body, maxValues) => readPatch(type, body, { fieldValidation, maxValues }));
   call.context.audit?.requestObject(parsed.value);
   const { namespace, name } = placeOf(call);
   const { object } = await deps.registry.update(
     definition,
     namespace,
     name,
-    (current) => {
+    async (current) => {
       if (current === undefined) throw new ApiError(404, 'NotFound', `${definition.plural} "${name}" not found`);
       const shown = view.read(current);
-      const { object: next, faults } = patchedObject(kind, shown, parsed, type);
-      if (options.fieldValidation === 'Strict' && faults.length > 0)
-        throw badPatch(parsed.shown(shown, kind.schema), `strict decoding error: ${faults.join(', ')}`);
-      if (options.fieldValidation === 'Warn') for (const fault of faults) call.context.warn(fault);
+      const steps = patchedObject(kind, shown, parsed, { type, isStrict: fieldValidation === 'Strict' });
+      const { object: next, faults } = await paced(steps, new Pacer(deps.clock));
+      if (fieldValidation === 'Warn') for (const fault of faults) call.context.warn(fault);
       checkPlace(definition, next, { namespace, name });
       return view.write(current, next);
     },
@@ -62,27 +67,39 @@ function patchTypeOf({ definition, headers }: ResourceCall): string {
 }
 
 /** Applies a patch and decodes the result. Errors: those of the patch; ApiError 422 when the result is not of the kind. */
-function patchedObject(kind: ResourceDefinition, current: KubeObject, patch: Patch, type: string): Decoded {
+function* patchedObject(
+  kind: ResourceDefinition,
+  current: KubeObject,
+  patch: Patch,
+  { type, isStrict }: { readonly type: string; readonly isStrict: boolean },
+): Steps<Decoded> {
   const patched = patch.apply(current, kind.schema);
+  yield;
   // kube-apiserver converts the result of a strategic merge into the kind's struct, whatever kind the result names.
   if (type === STRATEGIC && isObject(patched)) {
     for (const field of ['apiVersion', 'kind']) if (typeof patched[field] === 'string') patched[field] = current[field];
   }
   // Without an apiVersion kube-apiserver decodes its internal type, which finds no metadata: the name is missing.
   else if (kind.builtIn && isObject(patched) && (patched['apiVersion'] ?? '') === '') return { object: {}, faults: [] };
+  let why: string;
   try {
     if (kind.builtIn) patch.checkIntegers(kind.schema);
-    return conform(patched, kind, {
+    const decoded = conform(patched, kind, {
       faults: patch.faults,
       known: current,
       sortsUnknown: true,
       isUnstructured: type === STRATEGIC,
     });
+    if (!isStrict || decoded.faults.length === 0) return decoded;
+    why = `strict decoding error: ${decoded.faults.join(', ')}`;
   } catch (error) {
     if (!(error instanceof TypeMismatch || (error instanceof ApiError && error.code === 400))) throw error;
-    throw badPatch(patch.shown(current, kind.schema), decodingCause(error));
+    why = decodingCause(error);
   }
+  yield;
+  // Decoding has changed the first result.
+  const shown = type === STRATEGIC ? patch.value : patch.apply(current, kind.schema);
+  yield;
+  const text = type === STRATEGIC ? goText(shown) : sortedJson(shown);
+  throw invalid({ group: '', kind: '' }, '', [fieldInvalid('patch', text, why)]);
 }
-
-const badPatch = (shown: string, why: string): ApiError =>
-  invalid({ group: '', kind: '' }, '', [fieldInvalid('patch', shown, why)]);

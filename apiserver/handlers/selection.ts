@@ -1,3 +1,4 @@
+import { ownText } from '../../base/own-text.ts';
 import { fieldAttribute, labelAttribute, NAME, NAMESPACE, textAttribute } from '../cache/attributes.ts';
 import type { Attribute, CachedObject, Term } from '../cache/types.ts';
 import { badRequest } from '../errors.ts';
@@ -37,7 +38,7 @@ export function select(
   const everything = labels.everything && fields.length === 0;
   const name = requiredValue(fields, 'metadata.name');
   const attributes = new Map(
-    [...new Set(fields.map(({ field }) => field))].map((one) => [one, attributeOf(definition, one)]),
+    [...new Set(fields.map(({ field }) => field))].map((one) => [one, attributeOf(definition, ownText(one))]),
   );
   const fieldTerms = [...attributes].flatMap(([field, attribute]) => {
     const value = requiredValue(fields, field);

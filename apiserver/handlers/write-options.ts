@@ -13,8 +13,10 @@ import { deleteOptions as deleteOptionsSchema } from '../scheme/meta-v1.ts';
 import { validateFieldManager } from '../scheme/metadata.ts';
 import { ProtobufError } from '../scheme/protobuf-error.ts';
 import type { Infer } from '../scheme/shapes.ts';
+import type { Steps } from '../scheme/steps.ts';
 import { APPLY, type BodyType, mediaTypeName, negotiateBody } from './negotiation.ts';
 import { flag, integer } from './query.ts';
+import { readBody } from './read-body.ts';
 import type { ResourceCall } from './resource-call.ts';
 
 type Kind = 'CreateOptions' | 'UpdateOptions' | 'PatchOptions';
@@ -55,8 +57,7 @@ const DELETE_KIND = { group: '', version: 'v1', kind: 'DeleteOptions', schema: d
 
 /** Reads DeleteOptions from the body, or from the query if there is no body. Errors: ApiError 400, 415, 422. */
 export async function readDeleteOptions(call: ResourceCall): Promise<DeleteOptions> {
-  const body = await call.body();
-  const object = body.length > 0 ? fromBody(call, body) : fromQuery(call.context.query);
+  const object = await readBody(call, (body, maxValues) => sentOptions(call, body, maxValues));
   // ignoreStoreReadErrorWithClusterBreakingPotential is behind a feature gate that is off, so it is ignored.
   const { dryRun = [] } = object;
   const errors = dryRunErrors(dryRun);
@@ -75,27 +76,34 @@ export async function readDeleteOptions(call: ResourceCall): Promise<DeleteOptio
 
 type Options = Partial<Infer<typeof deleteOptionsSchema>>;
 
-function fromBody(call: ResourceCall, body: Buffer): Options {
+function* sentOptions(call: ResourceCall, body: Buffer, maxValues: number): Steps<Options> {
+  if (body.length === 0) return fromQuery(call.context.query);
   const type = negotiateBody(call.headers['content-type'], true);
   // The shape is the same in every group and version, and clients name any of them. Source: meta/internalversion
   // addToGroupVersion.
-  const wanted = { ...DELETE_KIND, ...groupVersionIn(body, type) };
-  const options = applyFieldValidation(decodeBody(body, type, wanted), 'Ignore', wanted, () => undefined);
+  const wanted = { ...DELETE_KIND, ...groupVersionOf(yield* apiVersionIn(body, type, maxValues)) };
+  yield;
+  const options = applyFieldValidation(
+    yield* decodeBody(body, type, wanted, maxValues),
+    'Ignore',
+    wanted,
+    () => undefined,
+  );
   call.context.audit?.requestObject(options);
   return options as Options;
 }
 
 /** Returns the group and version that a body names; those of core v1 when it names none, or when it cannot be read. */
-function groupVersionIn(body: Buffer, type: BodyType): { readonly group: string; readonly version: string } {
-  const parts = apiVersionIn(body, type).split('/');
+function groupVersionOf(apiVersion: string): { readonly group: string; readonly version: string } {
+  const parts = apiVersion.split('/');
   const [group, version] = parts.length === 1 ? ['', parts[0]] : parts;
   return parts.length > 2 || !version ? { group: '', version: 'v1' } : { group: group ?? '', version };
 }
 
-function apiVersionIn(body: Buffer, type: BodyType): string {
+function* apiVersionIn(body: Buffer, type: BodyType, maxValues: number): Steps<string> {
   try {
-    if (type === 'protobuf') return decodeEnvelope(body, () => deleteOptionsSchema).apiVersion;
-    return textAt(parseBody(body, type, DELETE_KIND.kind).value, 'apiVersion');
+    if (type === 'protobuf') return decodeEnvelope(body, () => deleteOptionsSchema, { maxValues }).apiVersion;
+    return textAt((yield* parseBody(body, type, DELETE_KIND.kind, maxValues)).value, 'apiVersion');
   } catch (error) {
     // The next decoder reports the error.
     if (error instanceof ProtobufError || error instanceof ApiError) return '';

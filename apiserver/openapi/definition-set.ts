@@ -1,5 +1,6 @@
 import type { JsonObject } from '../scheme/json.ts';
 import type { Schema } from '../scheme/schema.ts';
+import type { Steps } from '../scheme/steps.ts';
 import { type Dialect, definitionJson, refTo } from './schema-json.ts';
 
 /** The named shapes that a document refers to, and those that these refer to. */
@@ -20,9 +21,10 @@ export class DefinitionSet {
   }
 
   /** Returns all definitions, by name. */
-  json(): JsonObject {
+  *json(): Steps<JsonObject> {
     // Serializing one definition may add further ones.
     for (const [name, schema] of this.#known) {
+      yield;
       if (!this.#written.has(name))
         this.#written.set(
           name,

@@ -1,5 +1,6 @@
 import type { ResourceDefinition } from '../registry/definition.ts';
 import type { JsonObject } from '../scheme/json.ts';
+import type { Steps } from '../scheme/steps.ts';
 import { DefinitionSet } from './definition-set.ts';
 import type { DocumentInfo } from './document-v3.ts';
 import { bodyTypesOf, mediaTypesOf, type Operation, operationsOf } from './operations.ts';
@@ -10,13 +11,14 @@ import { watchOperations } from './watch-operations.ts';
 const CODES: Readonly<Record<number, string>> = { 200: 'OK', 201: 'Created', 202: 'Accepted' };
 
 /** Returns the one OpenAPI v2 document of everything served. */
-export function documentV2(definitions: readonly ResourceDefinition[], info: DocumentInfo): JsonObject {
+export function* documentV2(definitions: readonly ResourceDefinition[], info: DocumentInfo): Steps<JsonObject> {
   const schemas = new DefinitionSet('v2');
   const paths: JsonObject = {};
   const builtIns = definitions.filter(({ builtIn }) => builtIn);
   for (const operation of [...rootOperations(builtIns), ...builtIns.map(resourcesOperation)])
     paths[operation.path] ??= { get: rootOperationV2(operation, schemas) };
   for (const definition of definitions) {
+    yield;
     const operations = operationsOf(definition);
     for (const operation of [...operations, ...watchOperations(definition, operations)]) {
       const item = (paths[operation.path] ??= { parameters: pathParameters(operation.path) }) as JsonObject;
@@ -27,7 +29,7 @@ export function documentV2(definitions: readonly ResourceDefinition[], info: Doc
     swagger: '2.0',
     info: { ...info },
     paths,
-    definitions: schemas.json(),
+    definitions: yield* schemas.json(),
     securityDefinitions: {
       BearerToken: { description: 'Bearer token', type: 'apiKey', name: 'authorization', in: 'header' },
     },

@@ -1,6 +1,7 @@
 import type { ResourceDefinition } from '../registry/definition.ts';
 import type { JsonObject } from '../scheme/json.ts';
 import type { Schema } from '../scheme/schema.ts';
+import { finish, type Steps } from '../scheme/steps.ts';
 import { DefinitionSet } from './definition-set.ts';
 import { bodyTypesOf, mediaTypesOf, type Operation, operationsOf } from './operations.ts';
 import { PRETTY, type QueryParameter } from './parameters.ts';
@@ -15,32 +16,33 @@ export interface DocumentInfo {
 const CODES: Readonly<Record<number, string>> = { 200: 'OK', 201: 'Created', 202: 'Accepted' };
 
 /** Returns the OpenAPI v3 document of one group version. */
-export function documentV3(definitions: readonly ResourceDefinition[], info: DocumentInfo): JsonObject {
+export function* documentV3(definitions: readonly ResourceDefinition[], info: DocumentInfo): Steps<JsonObject> {
   const schemas = new DefinitionSet('v3');
   const paths: JsonObject = {};
   const first = definitions[0];
   if (first?.builtIn) Object.assign(paths, rootPath(resourcesOperation(first), schemas));
   for (const definition of definitions) {
+    yield;
     const operations = operationsOf(definition);
     for (const operation of [...operations, ...watchOperations(definition, operations)]) {
       const item = (paths[operation.path] ??= { parameters: pathParameters(operation.path) }) as JsonObject;
       item[operation.method] = operationV3(operation, schemas);
     }
   }
-  return wholeDocument(info, paths, schemas);
+  return yield* wholeDocument(info, paths, schemas);
 }
 
 /** Returns the document of a path above the group versions, such as `/apis/`. */
 export function rootDocumentV3(operation: RootOperation, info: DocumentInfo): JsonObject {
   const schemas = new DefinitionSet('v3');
-  return wholeDocument(info, rootPath(operation, schemas), schemas);
+  return finish(wholeDocument(info, rootPath(operation, schemas), schemas));
 }
 
-function wholeDocument(info: DocumentInfo, paths: JsonObject, schemas: DefinitionSet): JsonObject {
+function* wholeDocument(info: DocumentInfo, paths: JsonObject, schemas: DefinitionSet): Steps<JsonObject> {
   const securitySchemes = {
     BearerToken: { type: 'apiKey', description: 'Bearer token', name: 'authorization', in: 'header' },
   };
-  const components: JsonObject = { schemas: schemas.json(), securitySchemes };
+  const components: JsonObject = { schemas: yield* schemas.json(), securitySchemes };
   return { openapi: '3.0.0', info: { ...info }, paths, components };
 }
 

@@ -13,7 +13,7 @@ export type Contents = (json: Json, writer: Writer) => void;
 export type FieldWriter = (number: number, json: Json, writer: Writer) => void;
 
 export function toBytes(json: JsonObject, contents: Contents): Buffer {
-  const writer = new Writer(64 * 1024);
+  const writer = new Writer(1024);
   contents(json, writer);
   const bytes = writer.take();
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);

@@ -4,10 +4,13 @@ import type { RemoteDocumentSource } from '../aggregation/remote-version.ts';
 import { type DocumentResponse, matches } from '../discovery/discovery.ts';
 import type { Catalog } from '../registry/catalog.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
-import { readJson, writeJson } from '../scheme/exact-json.ts';
+import { MAX_ACCEPTED_TYPES } from '../request.ts';
+import { writeJson } from '../scheme/exact-json.ts';
 import type { JsonObject } from '../scheme/json.ts';
+import { once, type Steps } from '../scheme/steps.ts';
 import { documentV2 } from './document-v2.ts';
 import { type DocumentInfo, documentV3, rootDocumentV3 } from './document-v3.ts';
+import { type EncodedDocument, encodedDocument } from './encoded-document.ts';
 import { encodeV2 } from './gnostic-v2.ts';
 import { encodeV3 } from './gnostic-v3.ts';
 import { rootOperations } from './root-operations.ts';
@@ -21,10 +24,9 @@ export interface OpenApiRequest {
 }
 
 /** One document in its two encodings, each built on first request. */
-interface Document {
-  readonly json: Buffer;
-  readonly etag: string;
-  protobuf: Buffer | undefined;
+/** A v3 document. That of custom resources has an ETag without being built. */
+interface Document extends EncodedDocument {
+  readonly etag: () => Steps<string>;
 }
 
 type Encoding = 'json' | 'protobuf';
@@ -38,7 +40,7 @@ const YEAR_SECONDS = 365 * 24 * 3600;
 export class OpenApi {
   readonly #catalog: Catalog;
   readonly #info: DocumentInfo;
-  readonly #clock: Clock;
+  readonly clock: Clock;
   readonly #remotes: RemoteDocumentSource | undefined;
   #generation = '';
   /** The resources of each document, by path below /openapi/v3/. */
@@ -47,51 +49,62 @@ export class OpenApi {
     string,
     { readonly source: readonly ResourceDefinition[] | JsonObject; readonly document: Document }
   >();
-  #v2: Document | undefined;
-  #index: Document | undefined;
+  #v2: EncodedDocument | undefined;
+  #index: EncodedDocument | undefined;
 
   /** `remotes`: the APIs of other servers. */
   constructor(catalog: Catalog, info: DocumentInfo, clock: Clock, remotes?: RemoteDocumentSource) {
     this.#catalog = catalog;
     this.#remotes = remotes;
     this.#info = info;
-    this.#clock = clock;
     catalog.onChange(() => this.#release());
+    this.clock = clock;
   }
 
   /** Returns undefined for paths that are not OpenAPI's or that name no group version. */
-  respond(request: OpenApiRequest): DocumentResponse | undefined {
+  *respond(request: OpenApiRequest): Steps<DocumentResponse | undefined> {
     this.#refresh();
-    if (request.path === '/openapi/v2') return this.#respondV2(request);
+    if (request.path === '/openapi/v2') return yield* this.#respondV2(request);
     const path = request.path.replace(/\/$/, '');
-    if (path === '/openapi/v3') return reply(this.#v3Index(), 'json', 'application/json', request);
+    if (path === '/openapi/v3') {
+      this.#index ??= encodedDocument(() => this.#v3Index(), encodeV3);
+      return reply(yield* this.#index.json(), 'application/json', request);
+    }
     if (!path.startsWith('/openapi/v3/')) return undefined;
-    return this.#respondV3(path.slice('/openapi/v3/'.length), request);
+    return yield* this.#respondV3(path.slice('/openapi/v3/'.length), request);
   }
 
-  #respondV2(request: OpenApiRequest): DocumentResponse {
+  *#respondV2(request: OpenApiRequest): Steps<DocumentResponse> {
     const encoding = encodingOf(request.accept, 'v2');
     if (encoding === undefined) return notAcceptable();
-    this.#v2 ??= documentOf(withRemote(documentV2(this.#catalog.all(), this.#info), this.#remotes?.openApiV2() ?? []));
-    if (encoding === 'protobuf') this.#v2.protobuf ??= encodeV2(readJson(this.#v2.json.toString('utf8')) as JsonObject);
-    return reply(this.#v2, encoding, contentType(encoding, 'v2'), request);
+    const document = (this.#v2 ??= this.#documentV2());
+    const { body, etag } = yield* document.json();
+    const encoded = encoding === 'json' ? body : yield* document.protobuf();
+    return reply({ body: encoded, etag }, contentType(encoding, 'v2'), request);
   }
 
-  #respondV3(name: string, request: OpenApiRequest): DocumentResponse | undefined {
+  #documentV2(): EncodedDocument {
+    const [definitions, info, remotes] = [this.#catalog.all(), this.#info, this.#remotes?.openApiV2() ?? []];
+    return encodedDocument(function* () {
+      return withRemote(yield* documentV2(definitions, info), remotes);
+    }, encodeV2);
+  }
+
+  *#respondV3(name: string, request: OpenApiRequest): Steps<DocumentResponse | undefined> {
     const document = this.#document(name);
     if (document === undefined) return undefined;
     const encoding = encodingOf(request.accept, 'v3');
     if (encoding === undefined) return notAcceptable();
-    if (encoding === 'protobuf') document.protobuf ??= encodeV3(readJson(document.json.toString('utf8')) as JsonObject);
+    const etag = yield* document.etag();
     const hash = request.query.get('hash');
-    if (hash === null) return reply(document, encoding, contentType(encoding, 'v3'), request);
-    if (`"${hash}"` !== document.etag) {
-      return { status: 301, headers: { location: relativeUrl(name, document) }, body: Buffer.alloc(0) };
-    }
-    const answer = reply(document, encoding, contentType(encoding, 'v3'), request);
+    if (hash !== null && `"${hash}"` !== etag)
+      return { status: 301, headers: { location: relativeUrl(name, etag) }, body: Buffer.alloc(0) };
+    const body = encoding === 'json' ? (yield* document.json()).body : yield* document.protobuf();
+    const answer = reply({ body, etag }, contentType(encoding, 'v3'), request);
+    if (hash === null) return answer;
     const forever = {
       'cache-control': `public, max-age=${YEAR_SECONDS}, immutable`,
-      expires: new Date(this.#clock.wallMs() + YEAR_SECONDS * 1000).toUTCString(),
+      expires: new Date(this.clock.wallMs() + YEAR_SECONDS * 1000).toUTCString(),
     };
     return { ...answer, headers: { ...answer.headers, ...forever } };
   }
@@ -125,25 +138,27 @@ export class OpenApi {
     if (known !== undefined) return known.document;
     const source = this.#sources.get(name);
     if (source === undefined) return undefined;
-    const document = isList(source)
-      ? documentOf(documentV3(source, this.#info), customTag(source, this.#info))
-      : documentOf(source);
+    const info = this.#info;
+    const encoded = encodedDocument(function* () {
+      return isList(source) ? yield* documentV3(source, info) : source;
+    }, encodeV3);
+    // The documents of custom resources are built on demand, because there may be thousands.
+    const etag = once(function* () {
+      return (isList(source) ? yield* customTag(source, info) : undefined) ?? (yield* encoded.json()).etag;
+    });
+    const document = { ...encoded, etag };
     this.#documents.set(name, { source, document });
     return document;
   }
 
-  #v3Index(): Document {
-    if (this.#index !== undefined) return this.#index;
+  *#v3Index(): Steps<JsonObject> {
     const paths: JsonObject = {};
-    for (const name of [...this.#sources.keys()].sort()) {
-      const source = this.#sources.get(name);
-      // The documents of custom resources are built on demand, because there may be thousands.
-      const etag = source !== undefined && isList(source) ? customTag(source, this.#info) : undefined;
-      const document = etag === undefined ? this.#document(name) : { etag };
-      if (document !== undefined) paths[name] = { serverRelativeURL: relativeUrl(name, document) };
+    // The catalog may change between two steps.
+    const documents = [...this.#sources.keys()].sort().map((name) => [name, this.#document(name)] as const);
+    for (const [name, document] of documents) {
+      if (document !== undefined) paths[name] = { serverRelativeURL: relativeUrl(name, yield* document.etag()) };
     }
-    this.#index = documentOf({ paths });
-    return this.#index;
+    return { paths };
   }
 }
 
@@ -167,8 +182,7 @@ function sameSource(
   return a.length === b.length && a.every((definition, i) => definition === b[i]);
 }
 
-const relativeUrl = (name: string, { etag }: Pick<Document, 'etag'>): string =>
-  `/openapi/v3/${name}?hash=${etag.slice(1, -1)}`;
+const relativeUrl = (name: string, etag: string): string => `/openapi/v3/${name}?hash=${etag.slice(1, -1)}`;
 
 /** Returns the list of documents: one for each group version, one for each group, and the roots. */
 function sourcesOf(
@@ -188,33 +202,33 @@ function sourcesOf(
   return sources;
 }
 
-function documentOf(document: JsonObject, etag?: string): Document {
-  const json = Buffer.from(writeJson(document));
-  return { json, etag: etag ?? tagOf(json), protobuf: undefined };
-}
-
-const tagOf = (content: Buffer | string): string =>
-  `"${createHash('sha512').update(content).digest('hex').toUpperCase()}"`;
+const tagOf = (content: string): string => `"${createHash('sha512').update(content).digest('hex').toUpperCase()}"`;
 
 const schemaTags = new WeakMap<object, string>();
 
 /**
  * The ETag of a document that only custom resources are in, computed from its inputs. It is equal on all servers.
  */
-function customTag(definitions: readonly ResourceDefinition[], info: DocumentInfo): string | undefined {
+function* customTag(definitions: readonly ResourceDefinition[], info: DocumentInfo): Steps<string | undefined> {
   if (definitions.some(({ builtIn }) => builtIn)) return undefined;
-  const facts = definitions.map(({ schema, strategy: _s, columns: _c, fieldSelectors, converter: _o, ...rest }) => {
+  const facts: unknown[] = [];
+  for (const { schema, strategy: _s, columns: _c, fieldSelectors, converter: _o, ...rest } of definitions) {
+    yield;
     let tag = schemaTags.get(schema);
     if (tag === undefined) schemaTags.set(schema, (tag = tagOf(writeJson(schema.published?.('v3') ?? schema))));
-    return [rest, Object.keys(fieldSelectors), tag];
-  });
+    facts.push([rest, Object.keys(fieldSelectors), tag]);
+  }
   return tagOf(writeJson([info, facts]));
 }
 
-function reply(document: Document, encoding: Encoding, type: string, request: OpenApiRequest): DocumentResponse {
-  const headers = { 'content-type': type, etag: document.etag, vary: 'Accept' };
-  if (matches(request.ifNoneMatch, document.etag)) return { status: 304, headers, body: Buffer.alloc(0) };
-  return { status: 200, headers, body: encoding === 'json' ? document.json : (document.protobuf ?? Buffer.alloc(0)) };
+function reply(
+  { body, etag }: { readonly body: Buffer; readonly etag: string },
+  type: string,
+  request: OpenApiRequest,
+): DocumentResponse {
+  const headers = { 'content-type': type, etag, vary: 'Accept' };
+  if (matches(request.ifNoneMatch, etag)) return { status: 304, headers, body: Buffer.alloc(0) };
+  return { status: 200, headers, body };
 }
 
 /** Responses use a dot for the @ of the media type, because @ is not a token character. */
@@ -228,7 +242,7 @@ function encodingOf(accept: string | undefined, version: 'v2' | 'v3'): Encoding 
     `application/com.github.proto-openapi.spec.${version}@v1.0+protobuf`,
     contentType('protobuf', version),
   ];
-  for (const clause of accept.split(',')) {
+  for (const clause of accept.split(',', MAX_ACCEPTED_TYPES)) {
     const type = clause.split(';', 1)[0]?.trim() ?? '';
     if (protobuf.includes(type)) return 'protobuf';
     if (type === 'application/json' || type === '*/*' || type === 'application/*') return 'json';

@@ -3,6 +3,7 @@ import { copyJson } from '../scheme/defaults.ts';
 import { writeJson } from '../scheme/exact-json.ts';
 import { isArray, isObject, type Json, type JsonObject, jsonTypeOf, ownOf, setOwn } from '../scheme/json.ts';
 import { SCHEME_LIMITS } from '../scheme/limits.ts';
+import { countValues, TooManyValues } from '../scheme/value-count.ts';
 import { PATCH_LIMITS } from './limits.ts';
 
 /**
@@ -19,12 +20,12 @@ export function applyJsonPatch(document: Json, patch: Json): Json {
   return patched.root;
 }
 
-/** The names and indices of a JSON pointer. Text before the first slash is ignored. */
+/** The names and indices of a JSON pointer. Text before the first slash is ignored, and steps far below any value. */
 export const pointerSteps = (pointer: string): string[] =>
   pointer
-    .split('/')
+    .split('/', SCHEME_LIMITS.maxDepth + 3)
     .slice(1)
-    .map((step) => step.replaceAll('~1', '/').replaceAll('~0', '~'));
+    .map((step) => (step.includes('~') ? step.split('~1').join('/').split('~0').join('~') : step));
 
 function readOperations(patch: Json): readonly JsonObject[] {
   if (patch === null) return [];
@@ -51,6 +52,7 @@ interface Place {
 class PatchedDocument {
   root: Json;
   #copiedBytes = 0;
+  #copiedValues = 0;
   #shiftedItems = 0;
 
   constructor(root: Json) {
@@ -92,7 +94,7 @@ class PatchedDocument {
     const { op, [field]: pointer } = operation;
     if (typeof pointer !== 'string') throw patchDoesNotFit(`${op} operation failed to decode ${field}: missing value`);
     const steps = pointerSteps(pointer);
-    const key = steps.pop();
+    const key = steps.length > SCHEME_LIMITS.maxDepth + 1 ? undefined : steps.pop();
     let parent: Json | undefined = this.root;
     for (const step of steps) {
       if (isArray(parent)) parent = parent[indexOf(step, parent.length) ?? -1];
@@ -127,6 +129,8 @@ class PatchedDocument {
 
   #copy(value: Json): Json {
     checkDepth(value);
+    this.#copiedValues += countValues(value);
+    if (this.#copiedValues > PATCH_LIMITS.maxCopiedValues) throw new TooManyValues(PATCH_LIMITS.maxCopiedValues);
     this.#copiedBytes += Buffer.byteLength(writeJson(value));
     if (this.#copiedBytes <= PATCH_LIMITS.maxCopyBytes) return copyJson(value);
     throw patchDoesNotFit('the sum of copied bytes is too large');

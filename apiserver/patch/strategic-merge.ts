@@ -30,27 +30,34 @@ class Merge {
   #visits = 0;
 
   objects(original: JsonObject, patch: JsonObject, schema: Schema): JsonObject {
-    const { [DIRECTIVE]: directive, ...replacement } = patch;
-    if (directive === 'replace') return replacement;
+    const directive = patch[DIRECTIVE];
+    if (directive === 'replace') {
+      const { [DIRECTIVE]: _, ...replacement } = patch;
+      return replacement;
+    }
     if (directive === 'delete') return {};
     if (directive !== undefined) throw badDirective(directive, patch);
     this.#visit(Object.keys(original).length);
     const result = retained(original, patch);
-    const { [RETAIN_KEYS]: _, ...rest } = replacement;
-    for (const [name, order = null] of Object.entries(rest)) {
+    const names = Object.keys(patch);
+    const done = new Set([RETAIN_KEYS]);
+    for (const name of names) {
       if (!name.startsWith(ELEMENT_ORDER)) continue;
+      const order = patch[name] ?? null;
       if (!isArray(order)) throw notAList(order);
       const field = fieldOf(name, ELEMENT_ORDER, 'setElementOrder list');
-      this.#orderedList(result, field, { patch: ownOf(rest, field), order, schema });
-      delete rest[name];
-      delete rest[field];
+      this.#orderedList(result, field, { patch: done.has(field) ? undefined : ownOf(patch, field), order, schema });
+      done.add(name).add(field);
     }
     // Deletions come first, so that a value that is deleted and added ends up in the list.
-    for (const [name, value = null] of Object.entries(rest))
-      if (name.startsWith(DELETE_FROM_LIST))
-        this.#deleteFromList(result, fieldOf(name, DELETE_FROM_LIST, 'primitive list'), value);
-    for (const [name, value] of Object.entries(rest))
-      if (value !== undefined && !name.startsWith(DELETE_FROM_LIST)) this.#field(result, name, value, schema);
+    for (const name of names)
+      if (name.startsWith(DELETE_FROM_LIST) && !done.has(name))
+        this.#deleteFromList(result, fieldOf(name, DELETE_FROM_LIST, 'primitive list'), patch[name] ?? null);
+    for (const name of names) {
+      const value = patch[name];
+      if (value !== undefined && !done.has(name) && !name.startsWith(DELETE_FROM_LIST))
+        this.#field(result, name, value, schema);
+    }
     return result;
   }
 

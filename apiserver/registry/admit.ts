@@ -1,3 +1,5 @@
+import type { Clock } from '../../io/interfaces.ts';
+import { Pacer } from '../../io/pacer.ts';
 import type { AdmissionRequest } from '../admission/plugin.ts';
 import { assignOwn, type KubeObject } from '../scheme/json.ts';
 import type { NamespacePrecondition } from './namespace-precondition.ts';
@@ -24,11 +26,11 @@ export const nothingToUndo: Undo = async () => undefined;
  * ApiError.
  */
 export async function admitMutation(
-  { admission }: RegistryParts,
+  { admission, clock }: RegistryParts,
   target: WriteTarget,
   change: AdmittedChange,
 ): Promise<NamespacePrecondition | undefined> {
-  const request = admissionRequest(target, change);
+  const request = admissionRequest(clock, target, change);
   if (request === undefined) return undefined;
   await admission.mutate(request);
   const subresource = subresourceOf(target);
@@ -40,27 +42,28 @@ export async function admitMutation(
   // Only webhooks and policies change a status, and each such change starts a second round.
   const mayBeChanged = target.subresource !== 'status' || request.reinvocation?.round !== 0;
   if (change.object !== undefined && mayBeChanged) applyAllDefaults(target.definition, change.object, target.options);
+  if (request.pacer?.isDue()) await request.pacer.pause();
   return request.namespacePrecondition;
 }
 
 /** Runs one phase of admission on the body of a POST on a subresource. Errors: ApiError. */
 export async function admitSubresourceBody(
-  { admission }: RegistryParts,
+  { admission, clock }: RegistryParts,
   target: WriteTarget,
   object: KubeObject,
   phase: 'mutate' | 'validate',
 ): Promise<void> {
-  const request = admissionRequest(target, { operation: 'CREATE', object });
+  const request = admissionRequest(clock, target, { operation: 'CREATE', object });
   if (request !== undefined) await admission[phase](request);
 }
 
 /** Runs all plugins on the options of a CONNECT. Errors: ApiError. */
 export async function admitConnection(
-  { admission }: RegistryParts,
+  { admission, clock }: RegistryParts,
   target: WriteTarget,
   object: KubeObject,
 ): Promise<void> {
-  const request = admissionRequest(target, { operation: 'CONNECT', object });
+  const request = admissionRequest(clock, target, { operation: 'CONNECT', object });
   if (request === undefined) return;
   await admission.mutate(request);
   await admission.validate(request);
@@ -68,11 +71,11 @@ export async function admitConnection(
 
 /** Runs the validating plugins. Errors: ApiError. */
 export async function admitValidation(
-  { admission }: Pick<RegistryParts, 'admission'>,
+  { admission, clock }: Pick<RegistryParts, 'admission' | 'clock'>,
   target: WriteTarget,
   change: AdmittedChange,
 ): Promise<Undo> {
-  const request = admissionRequest(target, change);
+  const request = admissionRequest(clock, target, change);
   if (request === undefined) return nothingToUndo;
   const steps: Undo[] = [];
   const undo = async (): Promise<void> => {
@@ -86,7 +89,7 @@ export async function admitValidation(
 }
 
 /** Returns undefined for a write by the server itself, which no plugin sees. */
-function admissionRequest(target: WriteTarget, change: AdmittedChange): AdmissionRequest | undefined {
+function admissionRequest(clock: Clock, target: WriteTarget, change: AdmittedChange): AdmissionRequest | undefined {
   const { definition, namespace, name, subresource, options } = target;
   const { context } = options;
   if (context === undefined) return undefined;
@@ -97,5 +100,18 @@ function admissionRequest(target: WriteTarget, change: AdmittedChange): Admissio
     one && own?.type === 'view' ? own.view.read(one) : one,
   );
   const dryRun = options.dryRun === true;
-  return { operation, definition, subresource, kind, namespace, name, object, oldObject, dryRun, deletion, context };
+  return {
+    operation,
+    definition,
+    subresource,
+    kind,
+    namespace,
+    name,
+    object,
+    oldObject,
+    dryRun,
+    deletion,
+    context,
+    pacer: new Pacer(clock),
+  };
 }

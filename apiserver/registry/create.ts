@@ -1,6 +1,9 @@
+import { Pacer } from '../../io/pacer.ts';
 import { ApiError, alreadyExists, badRequest } from '../errors.ts';
 import type { KubeObject } from '../scheme/json.ts';
+import { paced } from '../scheme/steps.ts';
 import { admitMutation, admitValidation } from './admit.ts';
+import { applyBoundedDefaults } from './bounded-defaults.ts';
 import { Claim } from './claim.ts';
 import { countWrite } from './counted-write.ts';
 import type { ResourceDefinition } from './definition.ts';
@@ -20,7 +23,7 @@ import {
   wipeSystemFields,
 } from './object-meta.ts';
 import { recordManagers } from './record-managers.ts';
-import { applyAllDefaults, asRead, rememberWritten } from './stored-form.ts';
+import { asRead, rememberWritten } from './stored-form.ts';
 import { validateNew } from './validation.ts';
 import { type AppliedWriteOptions, type RegistryParts, storeCallOf, type WriteTarget } from './write-target.ts';
 
@@ -32,16 +35,20 @@ export async function createObject(
   input: KubeObject,
   options: AppliedWriteOptions,
 ): Promise<KubeObject> {
+  const pacer = new Pacer(parts.clock);
   const object = options.ownsObject === true ? input : copyObject(input);
   const target: WriteTarget = { definition, namespace, name: nameOf(object), subresource: '', options };
 
   takeNamespace(definition, object, namespace);
   wipeSystemFields(object);
+  applyBoundedDefaults(target, object);
+  if (pacer.isDue()) await pacer.pause();
   dropRepeatedOwners(object, options.context, 'before admission');
-  applyAllDefaults(definition, object, options);
+  if (pacer.isDue()) await pacer.pause();
   await recordManagers(parts, target, object, undefined);
   const precondition = await admitMutation(parts, target, { operation: 'CREATE', object });
   dropRepeatedOwners(object, options.context, 'after admission');
+  if (pacer.isDue()) await pacer.pause();
   if (!definition.stored) return answerUnstored(parts, target, object);
   const prefix = metaOf(object).generateName ?? '';
   const created =
@@ -92,12 +99,14 @@ async function writeNew(
 ): Promise<KubeObject | undefined> {
   const { definition, options } = target;
   const { strategy } = definition;
+  const pacer = new Pacer(parts.clock);
   fillForCreate(definition, object, { uid: parts.random.uuid(), nowMs: parts.clock.wallMs() });
   await claim.take(object, undefined);
   strategy.prepareForCreate?.(object, options.context, parts.clock.wallMs());
 
-  validateNew(definition, object);
+  await paced(validateNew(definition, object), pacer, options.context?.signal);
   for (const text of strategy.warnings?.(object, undefined) ?? []) options.context?.warn(text);
+  if (pacer.isDue()) await pacer.pause();
   const undo = await admitValidation(parts, target, { operation: 'CREATE', object });
   const key = parts.reads.keyOf(definition, target.namespace, nameOf(object));
   if (options.dryRun === true) {

@@ -2,6 +2,7 @@ import type { FieldError } from '../errors.ts';
 import { embeddedErrors } from '../scheme/embedded.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import { duplicateErrors } from '../scheme/list-types.ts';
+import type { Steps } from '../scheme/steps.ts';
 import { valueErrors } from '../scheme/validate.ts';
 import { below, NO_FIELD } from '../scheme/value-rules.ts';
 import type { ResourceDefinition } from './definition.ts';
@@ -19,24 +20,29 @@ interface Write {
  * Returns the errors of a custom resource beyond its metadata, in kube-apiserver's order. Source: apiextensions
  * registry/customresource.
  */
-export function customErrors(
+export function* customErrors(
   { schema, strategy }: ResourceDefinition,
   object: KubeObject,
   { old, isStatus = false, own }: Write,
-): readonly FieldError[] {
+): Steps<readonly FieldError[]> {
   const status = schema.properties?.['status'];
   const statusErrors = (): readonly FieldError[] =>
     status === undefined || object['status'] === undefined
       ? []
       : valueErrors(object['status'], status, old?.['status']).map((error) => below('status', error));
+  yield;
+  const ofValues = isStatus ? statusErrors() : valueErrors(object, schema, old);
+  yield;
   const errors = [
-    ...(isStatus ? statusErrors() : valueErrors(object, schema, old)),
+    ...ofValues,
     ...own,
     ...(isStatus ? [] : embeddedErrors(object, schema)),
     ...duplicateErrors(object, schema, old),
   ];
   if (strategy.rules === undefined) return errors;
-  return errors.concat(errors.some(({ type }) => BLOCKING.includes(type)) ? UNCHECKED : strategy.rules(object, old));
+  return errors.concat(
+    errors.some(({ type }) => BLOCKING.includes(type)) ? UNCHECKED : yield* strategy.rules(object, old),
+  );
 }
 
 /** Errors after which CEL rules could not rely on the schema. */

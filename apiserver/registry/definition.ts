@@ -3,6 +3,7 @@ import type { RequestContext, Verb } from '../request.ts';
 import type { Json, JsonObject, KubeObject } from '../scheme/json.ts';
 import type { RemoteConverter } from '../scheme/remote-conversion.ts';
 import type { Schema } from '../scheme/schema.ts';
+import type { Steps } from '../scheme/steps.ts';
 import type { Column } from './column.ts';
 import type { Subresource } from './subresource.ts';
 
@@ -62,8 +63,11 @@ export interface Strategy {
   readonly defaults?: (object: KubeObject) => void;
   readonly validate?: (object: KubeObject) => readonly FieldError[];
   readonly validateUpdate?: (object: KubeObject, old: KubeObject) => readonly FieldError[];
-  /** Evaluates a custom resource's CEL rules. Runs on every change, unless schema errors prevent their evaluation. */
-  readonly rules?: (object: KubeObject, old: KubeObject | undefined) => readonly FieldError[];
+  /**
+   * Validation that may take long, and runs last. A custom resource's CEL rules run on every change, unless schema errors
+   * prevent their evaluation. Those of a built-in kind do not run for subresources.
+   */
+  readonly rules?: (object: KubeObject, old: KubeObject | undefined) => Steps<readonly FieldError[]>;
   /** `validateUpdate` checks the whole object, so `validate` is not run before it. */
   readonly validatesUpdatesWhole?: boolean;
   /** Defaults to the checks for custom resources. */

@@ -1,3 +1,4 @@
+import { Pacer } from '../../io/pacer.ts';
 import { notFound } from '../errors.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import { withConversions } from '../scheme/remote-conversion.ts';
@@ -44,13 +45,16 @@ async function tryDelete(
 ): Promise<Attempt<Deleted>> {
   const { definition, namespace, name } = target;
   const { strategy } = definition;
+  const pacer = new Pacer(parts.clock);
   const base = await parts.reads.decodeForWrite(definition, stored);
   const old = base.object;
+  if (pacer.isDue()) await pacer.pause();
   checkDeletePreconditions(definition, old, options);
   const change = { operation: 'DELETE', old, deletion: options } as const;
   await admitMutation(parts, target, change);
   await admitValidation(parts, target, change);
   const step = planDeletion(definition, old, options, parts.clock.wallMs());
+  if (pacer.isDue()) await pacer.pause();
   if (step.type === 'pending') return { done: true, object: old, gone: false };
   const { object } = step;
   const gone = step.type === 'remove';

@@ -1,3 +1,4 @@
+import { Pacer } from '../../io/pacer.ts';
 import { setManagers, storedManagers } from '../apply/managers.ts';
 import { ItemError } from '../apply/parts.ts';
 import { managersAfterScale } from '../apply/scale-managers.ts';
@@ -5,7 +6,8 @@ import { trackUpdate } from '../apply/track-update.ts';
 import { ApiError } from '../errors.ts';
 import { apiVersionOf } from '../scheme/decode.ts';
 import type { KubeObject } from '../scheme/json.ts';
-import { withConversions } from '../scheme/remote-conversion.ts';
+import { pacedWithConversions } from '../scheme/remote-conversion.ts';
+import type { Steps } from '../scheme/steps.ts';
 import { managedView, writerOf } from './managed-fields.ts';
 import { metaOf } from './object-meta.ts';
 import { managedKindOf, type RegistryParts, subresourceOf, type WriteTarget } from './write-target.ts';
@@ -26,32 +28,37 @@ export async function recordManagers(
   const metadata = metaOf(next);
   const { managedFields: sent } = metadata;
   try {
-    await withConversions(() => {
+    await pacedWithConversions(() => {
       // A second run, after a conversion, starts from the entries that were sent.
       if (sent !== undefined) metadata.managedFields = sent;
-      record(parts, target, next, old);
-    });
+      return record(parts, target, next, old);
+    }, new Pacer(parts.clock));
   } catch (error) {
     if (!(error instanceof ApiError) || old === undefined) throw error;
     setManagers(next, storedManagers(old));
   }
 }
 
-function record(parts: RegistryParts, target: WriteTarget, next: KubeObject, old: KubeObject | undefined): void {
+function* record(
+  parts: RegistryParts,
+  target: WriteTarget,
+  next: KubeObject,
+  old: KubeObject | undefined,
+): Steps<void> {
   const { definition, options } = target;
   const subresource = subresourceOf(target);
   const kind = managedKindOf(parts, definition, subresource);
   const writer = writerOf(options, parts.clock.wallMs());
   if (subresource?.type === 'view' && old !== undefined) {
     const shown = subresource.view.read(next);
-    trackUpdate(kind, managedView(definition, subresource).read(old), shown, writer);
+    yield* trackUpdate(kind, managedView(definition, subresource).read(old), shown, writer);
     const managers = [storedManagers(old), storedManagers(shown)] as const;
     const replicasAt = subresource.replicasAt ?? 'spec.replicas';
     setManagers(next, managersAfterScale(...managers, replicasAt, apiVersionOf(definition)));
     return;
   }
   try {
-    trackUpdate(kind, old, next, writer);
+    yield* trackUpdate(kind, old, next, writer);
   } catch (error) {
     if (!(error instanceof ItemError)) throw error;
     // An object with indistinguishable list items has no managers. Validation decides whether it is stored.

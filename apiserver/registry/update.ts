@@ -1,8 +1,11 @@
+import { Pacer } from '../../io/pacer.ts';
 import { ApiError, notFound } from '../errors.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import { inheritRawTexts } from '../scheme/raw-extension.ts';
+import { paced } from '../scheme/steps.ts';
 import type { StoredValue } from '../store/object-store.ts';
 import { admitMutation, admitValidation, nothingToUndo, type Undo } from './admit.ts';
+import { applyBoundedDefaults } from './bounded-defaults.ts';
 import { Claim } from './claim.ts';
 import { countWrite } from './counted-write.ts';
 import { createObject } from './create.ts';
@@ -25,7 +28,7 @@ import {
 import type { CachedValue } from './object-reads.ts';
 import { recordManagers } from './record-managers.ts';
 import { lossOnRewrite } from './rewrite.ts';
-import { applyAllDefaults, asRead, isInStorageVersion, rememberWritten } from './stored-form.ts';
+import { asRead, isInStorageVersion, rememberWritten } from './stored-form.ts';
 import type { Subresource } from './subresource.ts';
 import { validateChanged } from './validation.ts';
 import {
@@ -147,10 +150,15 @@ async function writeChanged(
 ): Promise<WriteAttempt> {
   const { definition, namespace, name, options } = target;
   const { strategy } = definition;
+  const pacer = new Pacer(parts.clock);
   const base = await parts.reads.decodeForWrite(definition, stored);
   const old = base.object;
-  const changed = await change(draftOf(target, old));
+  if (pacer.isDue()) await pacer.pause();
+  const draft = draftOf(target, old);
+  if (pacer.isDue()) await pacer.pause();
+  const changed = await change(draft);
   const next = options.ownsObject === true ? changed : copyObject(changed);
+  if (pacer.isDue()) await pacer.pause();
   takeNamespace(definition, next, namespace);
   const key = parts.reads.keyOf(definition, namespace, name);
   // In kube-apiserver, a dry run returns before the prefix is added to the key.
@@ -162,7 +170,7 @@ async function writeChanged(
     isPatch: options.context?.info.verb === 'patch' && target.subresource !== 'scale',
   });
   metaOf(next).resourceVersion = String(stored.revision);
-  const undo = await prepareUpdate(parts, target, { next, old, claim });
+  const undo = await prepareUpdate(parts, target, { next, old, claim, pacer });
   const isRemoved = goesWithUpdate(definition, next, old);
   inheritRawTexts(next, old);
   const loss = isRemoved ? undefined : lossOnRewrite(definition, next, base);
@@ -180,6 +188,7 @@ async function writeChanged(
       return { done: false, current };
     }
   }
+  if (pacer.isDue()) await pacer.pause();
   if (isRemoved) {
     const result = await countWrite(parts, target, { before: stored }, () =>
       parts.caches.storeOf(definition).delete(key, stored.revision, storeCallOf(target)),
@@ -226,27 +235,37 @@ function draftOf({ definition, subresource, options }: WriteTarget, old: KubeObj
 async function prepareUpdate(
   parts: RegistryParts,
   target: WriteTarget,
-  { next, old, claim }: { readonly next: KubeObject; readonly old: KubeObject; readonly claim: Claim },
+  {
+    next,
+    old,
+    claim,
+    pacer,
+  }: { readonly next: KubeObject; readonly old: KubeObject; readonly claim: Claim; readonly pacer: Pacer },
 ): Promise<Undo> {
   const { definition, options } = target;
   const subresource = subresourceOf(target);
   // The request body was already admitted; the server itself derives the change to the parent.
   if (subresource?.type === 'action' || subresource?.type === 'connect') return nothingToUndo;
-  applyAllDefaults(definition, next, options);
+  applyBoundedDefaults(target, next, old);
+  if (pacer.isDue()) await pacer.pause();
   // kube-apiserver looks for repeated owners in a patched object only after admission.
   if (options.context?.info.verb !== 'patch') dropRepeatedOwners(next, options.context, 'before admission');
+  if (pacer.isDue()) await pacer.pause();
   await recordManagers(parts, target, next, old);
   await admitMutation(parts, target, { operation: 'UPDATE', object: next, old });
   dropRepeatedOwners(next, options.context, 'after admission');
+  if (pacer.isDue()) await pacer.pause();
   if (subresource === undefined) await claim.take(next, old);
   const desired = definition.strategy.countsDroppedFields === true ? copyObject(next) : next;
   keepServerFields(parts, definition, subresource, { next, old });
 
   // A status update does not change the desired state, even if it changes annotations.
   if (subresource?.name !== 'status') bumpGeneration(definition, next, { old, desired });
-  validateChanged(definition, next, old, subresource);
+  if (pacer.isDue()) await pacer.pause();
+  await paced(validateChanged(definition, next, old, subresource), pacer, options.context?.signal);
   const { warnings } = subresource?.type === 'part' ? subresource : definition.strategy;
   for (const text of warnings?.(next, old) ?? []) options.context?.warn(text);
+  if (pacer.isDue()) await pacer.pause();
   return admitValidation(parts, target, { operation: 'UPDATE', object: next, old });
 }
 

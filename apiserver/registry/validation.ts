@@ -1,8 +1,11 @@
 import { type FieldError, fieldInvalidAsWhole, invalid } from '../errors.ts';
+import { sameJson } from '../patch/json-patch.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import type { ObjectMeta } from '../scheme/meta-v1.ts';
 import { validateFinalizerNames, validateObjectMeta, validateObjectMetaUpdate } from '../scheme/metadata.ts';
 import { pathSegment, subdomainName } from '../scheme/names.ts';
+import { eachStepIn, type Steps } from '../scheme/steps.ts';
+import { limitWork, WorkExceeded } from '../scheme/work.ts';
 import { customErrors } from './custom-validation.ts';
 import type { MetadataChecks, ResourceDefinition } from './definition.ts';
 import { metaOf, nameOf } from './object-meta.ts';
@@ -17,47 +20,70 @@ const OF_CUSTOM_RESOURCES: MetadataChecks = {
 };
 
 /** Errors: ApiError 422 with a cause per fault. */
-export function validateNew(definition: ResourceDefinition, object: KubeObject): void {
-  withinStack(definition, object, () => checkNew(definition, object));
+export function* validateNew(definition: ResourceDefinition, object: KubeObject): Steps<void> {
+  if (!(yield* fitsWorkLimit(checkNew(definition, object)))) refuse(definition, object, [TOO_MUCH_WORK]);
 }
 
-function checkNew(definition: ResourceDefinition, object: KubeObject): void {
-  const { metadataChecks = OF_CUSTOM_RESOURCES, validate } = definition.strategy;
+function* checkNew(definition: ResourceDefinition, object: KubeObject): Steps<void> {
+  const { metadataChecks = OF_CUSTOM_RESOURCES, validate, rules } = definition.strategy;
   const own = validate?.(object) ?? [];
+  yield;
   refuse(definition, object, [
     ...(metadataChecks.onCreate ? ownMetadataErrors(definition, 'create', metaOf(object), {}) : []),
-    ...(definition.builtIn ? own : customErrors(definition, object, { own })),
+    ...(definition.builtIn
+      ? own.concat(rules === undefined ? [] : yield* rules(object, undefined))
+      : yield* customErrors(definition, object, { own })),
   ]);
+  yield;
   if (!metadataChecks.onCreate || definition.strategy.validateName !== undefined)
     refuse(definition, object, commonMetadataErrors(definition, metaOf(object)));
 }
 
 /** Errors: ApiError 422 with a cause per fault. */
-export function validateChanged(
+export function* validateChanged(
   definition: ResourceDefinition,
   next: KubeObject,
   old: KubeObject,
   subresource: PartSubresource | ViewSubresource | undefined,
-): void {
-  withinStack(definition, next, () => checkChanged(definition, next, old, subresource));
+): Steps<void> {
+  if (yield* fitsWorkLimit(checkChanged(definition, next, old, subresource))) return;
+  yield;
+  // The finalizers of a stored object can be removed, however long it would take to validate the rest.
+  const isRestUnchanged = sameJson(withoutLifecycle(next), withoutLifecycle(old));
+  yield;
+  const check = function* (): Steps<void> {
+    refuse(definition, next, yield* changedMetadataErrors(definition, next, old, subresource));
+  };
+  if (!isRestUnchanged || !(yield* fitsWorkLimit(check()))) refuse(definition, next, [TOO_MUCH_WORK]);
 }
 
-/** Rules pass their errors on as arguments (`push(...errors)`), which overflows the stack at about 100,000 errors. */
-function withinStack(definition: ResourceDefinition, object: KubeObject, check: () => void): void {
+function withoutLifecycle(object: KubeObject): KubeObject {
+  const { finalizers: _f, ownerReferences: _o, managedFields: _m, ...metadata } = metaOf(object);
+  return { ...object, metadata };
+}
+
+const TOO_MUCH_WORK = fieldInvalidAsWhole(
+  '<nil>',
+  `validation takes ${new WorkExceeded().message}: the object has too many errors to list, or its schema, patterns or expressions are too costly`,
+);
+
+/** Runs a check, and reports whether each of its steps stayed within the limit on work. */
+function* fitsWorkLimit(check: Steps<void>): Steps<boolean> {
   try {
-    check();
+    yield* eachStepIn(check, limitWork);
+    return true;
   } catch (error) {
-    if (!(error instanceof RangeError && error.message.includes('call stack'))) throw error;
-    refuse(definition, object, [fieldInvalidAsWhole('<nil>', 'the object has too many errors to list')]);
+    if (error instanceof WorkExceeded) return false;
+    throw error;
   }
 }
 
-function checkChanged(
+function* checkChanged(
   definition: ResourceDefinition,
   next: KubeObject,
   old: KubeObject,
   subresource: PartSubresource | ViewSubresource | undefined,
-): void {
+): Steps<void> {
   const { strategy } = definition;
   const own =
     subresource === undefined
@@ -66,17 +92,33 @@ function checkChanged(
           ...(strategy.validateUpdate?.(next, old) ?? []),
         ]
       : (subresource.validateUpdate?.(next, old) ?? []);
-  const [metadata, before] = [metaOf(next), metaOf(old)];
-  const { onUpdate, onStatus } = strategy.metadataChecks ?? OF_CUSTOM_RESOURCES;
-  const checks = subresource?.type === 'part' ? onStatus : onUpdate;
+  yield;
+  const rules = subresource === undefined ? strategy.rules : undefined;
   refuse(definition, next, [
-    ...commonMetadataErrors(definition, metadata),
-    ...validateObjectMetaUpdate(metadata, before),
-    ...checks.flatMap((check) => ownMetadataErrors(definition, check, metadata, before)),
+    ...(yield* changedMetadataErrors(definition, next, old, subresource)),
     ...(definition.builtIn
-      ? own
-      : customErrors(definition, next, { old, own, isStatus: subresource?.name === 'status' })),
+      ? own.concat(rules === undefined ? [] : yield* rules(next, old))
+      : yield* customErrors(definition, next, { old, own, isStatus: subresource?.name === 'status' })),
   ]);
+}
+
+function* changedMetadataErrors(
+  definition: ResourceDefinition,
+  next: KubeObject,
+  old: KubeObject,
+  subresource: PartSubresource | ViewSubresource | undefined,
+): Steps<readonly FieldError[]> {
+  const [metadata, before] = [metaOf(next), metaOf(old)];
+  const { onUpdate, onStatus } = definition.strategy.metadataChecks ?? OF_CUSTOM_RESOURCES;
+  let errors = commonMetadataErrors(definition, metadata);
+  yield;
+  errors = errors.concat(validateObjectMetaUpdate(metadata, before));
+  for (const check of subresource?.type === 'part' ? onStatus : onUpdate) {
+    yield;
+    errors = errors.concat(ownMetadataErrors(definition, check, metadata, before));
+  }
+  yield;
+  return errors;
 }
 
 /** The checks for every resource: names need only be usable in a path. */

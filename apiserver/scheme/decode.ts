@@ -6,17 +6,19 @@ import { decodeEmbedded } from './embedded.ts';
 import { decodeEnvelope, isEnvelope } from './envelope.ts';
 import { isArray, isObject, type Json, type JsonObject, jsonTypeOf, type KubeObject } from './json.ts';
 import type { Source } from './json-source.ts';
-import { type ParsedText, parseJson, TextError } from './json-text.ts';
+import { checkJsonValues, type ParsedText, parseJson, TextError } from './json-text.ts';
 import { isKnownKind } from './known-kinds.ts';
+import { SCHEME_LIMITS } from './limits.ts';
 import { objectMeta } from './meta-v1.ts';
 import { ProtobufError } from './protobuf-error.ts';
 import { prune } from './prune.ts';
 import { noteRawTexts, rawPathsOf } from './raw-extension.ts';
 import type { Schema } from './schema.ts';
 import { parseWithFieldSets } from './shared-field-sets.ts';
+import type { Steps } from './steps.ts';
 import { checkIntegers, mergeDuplicates, rootPlace } from './typed-source.ts';
 import { fillUnset } from './unset.ts';
-import { parseYaml, yamlText } from './yaml-text.ts';
+import { parseYamlBody, yamlText } from './yaml-text.ts';
 
 export type MediaType = 'json' | 'yaml' | 'protobuf';
 export type FieldValidation = 'Ignore' | 'Warn' | 'Strict';
@@ -40,24 +42,32 @@ export interface Decoded {
 
 /**
  * Reads a body: parses it, checks apiVersion and kind (which default to the expected ones), drops unknown fields and
- * normalizes nulls. Does not apply defaults. Errors: ApiError 400 with kube-apiserver's messages.
+ * normalizes nulls. Does not apply defaults. Errors: ApiError 400 with kube-apiserver's messages; TooManyValues.
  */
-export function decodeBody(bytes: Uint8Array, mediaType: MediaType, wanted: WantedKind): Decoded {
-  if (mediaType === 'protobuf') return { object: decodeProtobufBody(bytes, wanted), faults: [] };
-  const parsed = parseBody(bytes, mediaType, wanted.kind);
+export function* decodeBody(
+  bytes: Uint8Array,
+  mediaType: MediaType,
+  wanted: WantedKind,
+  maxValues: number = SCHEME_LIMITS.maxValues,
+): Steps<Decoded> {
+  if (mediaType === 'protobuf') return { object: decodeProtobufBody(bytes, wanted, maxValues), faults: [] };
+  const parsed = yield* parseBody(bytes, mediaType, wanted.kind, maxValues);
+  yield;
   // Go decodes `null` as an object without fields.
   const decoded =
     wanted.builtIn && parsed.source !== undefined
-      ? conformSource(parsed, parsed.source, wanted)
+      ? yield* conformSource(parsed, parsed.source, wanted)
       : conform(parsed.value ?? {}, wanted, { faults: parsed.faults, sortsUnknown: mediaType === 'yaml' });
   if (mediaType === 'json' && rawPathsOf(decoded.object) !== undefined) noteRawTexts(decoded.object, utf8Text(bytes));
   return decoded;
 }
 
 /** Decodes a built-in kind from JSON that repeats names or has numbers with fractions. */
-function conformSource(parsed: ParsedText, source: Source, wanted: WantedKind): Decoded {
+function* conformSource(parsed: ParsedText, source: Source, wanted: WantedKind): Steps<Decoded> {
+  yield;
   const faults: string[] = [];
-  const value = parsed.faults.length === 0 ? parsed.value : mergeDuplicates(source, wanted.schema, faults);
+  const value = parsed.hasDuplicates === true ? mergeDuplicates(source, wanted.schema, faults) : parsed.value;
+  yield;
   const decoded = conform(value, wanted, { faults });
   try {
     checkIntegers(source, rootPlace(wanted.schema));
@@ -70,13 +80,22 @@ function conformSource(parsed: ParsedText, source: Source, wanted: WantedKind): 
 /** Clients send back the field sets that they were given. */
 const BODY = { objectOf: ({ value }: ParsedText): Json => value, learns: false } as const;
 
-/** Parses JSON or YAML, and returns the value and its duplicate names. Errors: ApiError 400. */
-export function parseBody(bytes: Uint8Array, mediaType: 'json' | 'yaml', kind: string): ParsedText {
+/** Parses JSON or YAML, and returns the value and its duplicate names. Errors: ApiError 400; TooManyValues. */
+export function* parseBody(
+  bytes: Uint8Array,
+  mediaType: 'json' | 'yaml',
+  kind: string,
+  maxValues: number = SCHEME_LIMITS.maxValues,
+): Steps<ParsedText> {
   try {
-    if (mediaType === 'yaml') return parseYaml(yamlText(bytes));
-    const parsed = parseWithFieldSets(utf8Text(bytes), parseJson, BODY);
+    if (mediaType === 'yaml') return yield* parseYamlBody(yamlText(bytes), maxValues);
+    const text = utf8Text(bytes);
+    checkJsonValues(text, maxValues);
+    const parsed = parseWithFieldSets(text, parseJson, BODY);
+    if (parsed.hasDuplicates !== true) return parsed;
+    yield;
     // With repeated names the value is built again from the source, which must then have the field sets too.
-    return parsed.faults.length === 0 ? parsed : parseJson(utf8Text(bytes));
+    return parseJson(text);
   } catch (error) {
     if (error instanceof TextError) {
       throw badRequest(
@@ -233,7 +252,7 @@ function decodeMetadata(metadata: Json, faults: string[]): void {
   for (const fault of found) faults.push(fault.replace('unknown field "', 'unknown field "metadata.'));
 }
 
-function decodeProtobufBody(bytes: Uint8Array, wanted: WantedKind): KubeObject {
+function decodeProtobufBody(bytes: Uint8Array, wanted: WantedKind, maxValues: number): KubeObject {
   if (!isEnvelope(bytes)) {
     throw badRequest(
       `the object provided is unrecognized (must be of type ${wanted.kind}): provided data does not appear to be a protobuf message, expected prefix [107 56 115 0]`,
@@ -241,10 +260,14 @@ function decodeProtobufBody(bytes: Uint8Array, wanted: WantedKind): KubeObject {
   }
   try {
     // A wrong kind is reported before the content is decoded as the expected kind.
-    const { object, apiVersion, kind } = decodeEnvelope(bytes, (apiVersion, kind) => {
-      withKind({ apiVersion, kind }, wanted);
-      return wanted.schema;
-    });
+    const { object, apiVersion, kind } = decodeEnvelope(
+      bytes,
+      (apiVersion, kind) => {
+        withKind({ apiVersion, kind }, wanted);
+        return wanted.schema;
+      },
+      { maxValues },
+    );
     object.apiVersion = apiVersion;
     object.kind = kind;
     return withKind(object, wanted);

@@ -4,6 +4,7 @@ import { writeJson } from './exact-json.ts';
 import { isArray, isObject, type Json, type JsonObject, ownOf, setOwn } from './json.ts';
 import { SCHEME_LIMITS } from './limits.ts';
 import { type Schema, shapeOf } from './schema.ts';
+import { countWork } from './work.ts';
 
 /**
  * Fills absent properties that have a `default`, in place, from the outside in (a default object gets its own
@@ -25,6 +26,7 @@ function defaultOf(schema: Schema, growth: Growth): Json {
   const value = schema.default ?? null;
   let size = defaultSizes.get(schema);
   if (size === undefined) defaultSizes.set(schema, (size = writeJson(value).length));
+  countWork(12 + (size >> 2));
   growth.addedCharacters += size + PROPERTY_CHARACTERS;
   if (growth.addedCharacters > SCHEME_LIMITS.maxDefaultedCharacters)
     throw tooLarge(`the defaults of the schema add more than ${SCHEME_LIMITS.maxDefaultedCharacters} characters`);
@@ -109,7 +111,7 @@ export function copyJson<T extends Json>(value: T): T {
 
 function defaultProperties(object: JsonObject, schema: Schema, growth: Growth): void {
   if (schema.properties !== undefined) {
-    for (const [name, property] of defaultedProperties(schema)) {
+    for (const [name, property] of propertiesToFill(object, schema)) {
       const value = ownOf(object, name);
       if (property.default !== undefined && (value === undefined || (value === null && !mayBeNull(property)))) {
         setOwn(object, name, defaultOf(property, growth));
@@ -128,6 +130,21 @@ function defaultProperties(object: JsonObject, schema: Schema, growth: Growth): 
     fill(object[name] as Json, additional, growth);
   }
 }
+
+/** Of many properties with defaults further down, only those that the object has are visited. */
+function propertiesToFill(object: JsonObject, schema: Schema): readonly (readonly [string, Schema])[] {
+  const all = defaultedProperties(schema);
+  if (all.length <= FEW_PROPERTIES) return all;
+  let own = withOwnDefault.get(schema);
+  if (own === undefined) withOwnDefault.set(schema, (own = all.filter(([, one]) => one.default !== undefined)));
+  const present = Object.keys(object).flatMap((name) => {
+    const property = ownOf(schema.properties ?? {}, name);
+    return property === undefined || property.default !== undefined ? [] : [[name, property] as const];
+  });
+  return own.concat(present);
+}
+const withOwnDefault = new WeakMap<Schema, readonly (readonly [string, Schema])[]>();
+const FEW_PROPERTIES = 16;
 
 const mayBeNull = (schema: Schema): boolean => shapeOf(schema).nullable === true;
 

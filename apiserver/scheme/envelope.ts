@@ -1,7 +1,7 @@
 import { Reader, WireError } from '../../proto/reader.ts';
 import { Writer } from '../../proto/writer.ts';
 import type { KubeObject } from './json.ts';
-import { decodeMessage } from './protobuf-decode.ts';
+import { type DecodeOptions, decodeMessage } from './protobuf-decode.ts';
 import { encodeMessage } from './protobuf-encode.ts';
 import { ProtobufError } from './protobuf-error.ts';
 import type { Schema } from './schema.ts';
@@ -22,17 +22,17 @@ const field = (number: number): number => (number << 3) | 2;
 
 /**
  * Decodes the content of an envelope by the shape that `schemaFor` returns, without adding apiVersion and kind to the
- * object. Fields that the shape does not have are added to `unknown`. Errors: ProtobufError.
+ * object. Errors: ProtobufError, TooManyValues.
  */
 export function decodeEnvelope(
   bytes: Uint8Array,
   schemaFor: (apiVersion: string, kind: string) => Schema,
-  unknown?: string[],
+  options?: DecodeOptions,
 ): Enveloped {
   if (!isEnvelope(bytes)) throw new ProtobufError('provided data does not appear to be a protobuf message');
   const { apiVersion, kind, raw, contentEncoding } = openUnknown(bytes.subarray(MAGIC.length));
   if (contentEncoding !== '') throw new ProtobufError(`content encoding ${contentEncoding} is not supported`);
-  return { object: decodeMessage(raw, schemaFor(apiVersion, kind), unknown), apiVersion, kind };
+  return { object: decodeMessage(raw, schemaFor(apiVersion, kind), options), apiVersion, kind };
 }
 
 /** An object in Kubernetes' protobuf form, in its envelope. */

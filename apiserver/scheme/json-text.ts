@@ -2,6 +2,7 @@ import { readJson } from './exact-json.ts';
 import { isArray, isObject, type Json } from './json.ts';
 import { endOfString, memberPath, readSource, type Source } from './json-source.ts';
 import { SCHEME_LIMITS } from './limits.ts';
+import { countJsonValues, TooManyValues } from './value-count.ts';
 
 /** Text that is not JSON, or JSON that is not accepted. */
 export class TextError extends Error {
@@ -12,6 +13,8 @@ export interface ParsedText {
   readonly value: Json;
   /** `duplicate field "a.b"`; the last of equal names counts. */
   readonly faults: readonly string[];
+  /** Whether JSON repeats a name, which is known without the work of finding the `faults`. */
+  readonly hasDuplicates?: boolean;
   /** Set only for JSON that has details beyond its value: repeated names, or numbers with a fraction or an exponent. */
   readonly source?: Source;
 }
@@ -24,7 +27,7 @@ export interface ParsedText {
 export function parseJson(given: string): ParsedText {
   const text = withoutLoneSurrogates(given);
   const { names, depth, hasFloats } = measure(text);
-  if (depth > SCHEME_LIMITS.maxDepth) throw new TextError('json: exceeded max depth');
+  if (depth > SCHEME_LIMITS.maxDepth) throw new TextError(TOO_DEEP);
   let value: Json;
   try {
     value = readJson(text);
@@ -34,21 +37,37 @@ export function parseJson(given: string): ParsedText {
   const hasDuplicates = names !== countNames(value);
   if (!hasDuplicates && !hasFloats) return { value, faults: [] };
   let source: Source | undefined;
+  let faults: readonly string[] | undefined;
   return {
     value,
-    faults: hasDuplicates ? duplicatesOf((source = readSource(text))) : [],
+    hasDuplicates,
+    get faults() {
+      return (faults ??= hasDuplicates ? duplicatesOf((source ??= readSource(text))) : []);
+    },
     get source() {
       return (source ??= readSource(text));
     },
   };
 }
 
-/** A pair of surrogates, a lone one (captured), or an escaped backslash, which must not be taken for an escape. */
-const SURROGATES = /\\ud[89ab][\da-f]{2}\\ud[c-f][\da-f]{2}|(\\ud[89a-f][\da-f]{2})|\\\\/gi;
+/** Checks the number of values before a text is parsed. Errors: TooManyValues; TextError if it is also too deep. */
+export function checkJsonValues(text: string, limit: number): void {
+  // A value takes at least two characters.
+  if (text.length <= 2 * limit || countJsonValues(text) <= limit) return;
+  throw measure(text).depth > SCHEME_LIMITS.maxDepth ? new TextError(TOO_DEEP) : new TooManyValues(limit);
+}
+
+const TOO_DEEP = 'json: exceeded max depth';
+
+/** A run of escaped backslashes and surrogate pairs, or of lone surrogates (captured). */
+const SURROGATES =
+  /(?:\\ud[89ab][\da-f]{2}\\ud[c-f][\da-f]{2}|\\\\){1,64}|((?:\\ud(?:[c-f][\da-f]{2}|[89ab][\da-f]{2}(?!\\ud[c-f][\da-f]{2}))){1,64})/gi;
 
 /** Go decodes a lone surrogate as U+FFFD. */
 const withoutLoneSurrogates = (text: string): string =>
-  /\\ud[89a-f]/i.test(text) ? text.replace(SURROGATES, (all, lone?: string) => (lone ? '\\ufffd' : all)) : text;
+  /\\ud[89a-f]/i.test(text)
+    ? text.replace(SURROGATES, (all, lone?: string) => (lone ? '\\ufffd'.repeat(lone.length / 6) : all))
+    : text;
 
 /** Counts the colons outside of strings, and finds the deepest nesting and numbers that are not written as integers. */
 function measure(text: string): { readonly names: number; readonly depth: number; readonly hasFloats: boolean } {

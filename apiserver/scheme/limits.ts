@@ -2,12 +2,23 @@
 export const SCHEME_LIMITS = {
   /** Nesting depth of objects and lists in JSON, YAML and protobuf; deeper bodies are rejected with 400. */
   maxDepth: 512,
+  /**
+   * Fields and list items of a body, and of an object apart from its managed fields; more is rejected with 413. The
+   * largest real objects have about 40,000. An object that is stored with more may keep as many.
+   */
+  maxValues: 100_000,
+  /** The values that the body of an update may have beyond those of such an object. */
+  spareValues: 1_000,
+  /** Units of work (`work.ts`) in one step of validation or one evaluation of a CEL expression. */
+  maxWork: 4_000_000,
   /** Characters of the scalars that aliases add to a YAML document; more is excessive aliasing (400). */
   maxAliasedCharacters: 8 * 1024 * 1024,
   /** Characters that the defaults of a schema add to one object; more is rejected with 413. */
   maxDefaultedCharacters: 16 * 1024 * 1024,
-  /** Tokens of one YAML document, which cost about 30 times as much as those of JSON; more is rejected with 400. */
+  /** Tokens of one YAML document in a file, which cost about 30 times as much as those of JSON. */
   maxYamlTokens: 1_000_000,
+  /** The same for a body, in which long scalars count as several; more is rejected with 400. */
+  maxYamlBodyTokens: 600_000,
   /** Faults reported for one body; the rest are omitted. */
   maxReportedFaults: 100,
   /** Keys and values of all annotations of an object together. Source: Kubernetes TotalAnnotationSizeLimitB. */

@@ -5,6 +5,7 @@ import { isArray, isObject, type Json, type JsonObject } from './json.ts';
 import { SCHEME_LIMITS } from './limits.ts';
 import { type Schema, shapeOf } from './schema.ts';
 import { joined } from './value-rules.ts';
+import { countWork } from './work.ts';
 
 /**
  * Returns the duplicates in lists that are sets or maps. An update of a value that already has some is not checked.
@@ -60,6 +61,7 @@ function checkUnique(list: readonly Json[], path: string, errors: FieldError[]):
 export function keysOf(item: Json, schema: Schema): JsonObject {
   if (!isObject(item)) return {};
   const properties = schema.items === undefined ? undefined : shapeOf(schema.items).properties;
+  countWork(5 * (schema.listMapKeys?.length ?? 0));
   const entries = (schema.listMapKeys ?? []).map(
     (name) => [name, Object.hasOwn(item, name) ? item[name] : properties?.[name]?.default] as const,
   );

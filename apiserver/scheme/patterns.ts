@@ -2,6 +2,8 @@ import { createRequire } from 'node:module';
 import type { RE2JS } from 're2js';
 import { BoundedMap } from '../../base/bounded-map.ts';
 import { SCHEME_LIMITS } from './limits.ts';
+import { compileWork, countInstructions } from './pattern-work.ts';
+import { countWork } from './work.ts';
 
 /**
  * Patterns of CRDs are RE2 expressions and run as such: in linear time for every pattern and text
@@ -33,20 +35,35 @@ export function patternError(pattern: string): string | undefined {
 
 /** Reports whether any part of `text` matches. An invalid pattern matches nothing; schemas with one are rejected. */
 export function matches(pattern: string, text: string): boolean {
-  return compile(pattern)?.test(text) === true;
+  return search(pattern, text, (program) => program.test(text)) === true;
 }
 
 /** The parts of `text` that match, in order, at most `limit` of them. */
 export function patternParts(pattern: string, text: string, limit: number): readonly string[] {
-  const matcher = compile(pattern)?.matcher(text);
   const parts: string[] = [];
-  while (parts.length < limit && matcher?.find() === true) parts.push(matcher.group() ?? '');
+  search(pattern, text, (program) => {
+    const matcher = program.matcher(text);
+    while (parts.length < limit && matcher.find()) {
+      // Each search clears a table with a bit for each character and instruction.
+      countWork(50 + Math.min(text.length >> 4, 500));
+      parts.push(matcher.group() ?? '');
+    }
+  });
   return parts;
 }
 
-function compile(pattern: string): RE2JS | undefined {
+/** Returns undefined for an invalid pattern. */
+function search<T>(pattern: string, text: string, run: (program: RE2JS) => T): T | undefined {
   const found = pattern.length > SCHEME_LIMITS.maxPatternLength ? undefined : compileOnce(pattern);
-  return typeof found === 'string' ? undefined : found;
+  if (typeof found !== 'object') return undefined;
+  countWork(5 + (text.length >> 1));
+  try {
+    return run(found);
+  } catch (error) {
+    // The limit on work has interrupted an engine, whose state may be inconsistent.
+    compiled.delete(pattern);
+    throw error;
+  }
 }
 
 function compileOnce(pattern: string): RE2JS | string {
@@ -58,8 +75,9 @@ function compileOnce(pattern: string): RE2JS | string {
 }
 
 function compileWeakly(pattern: string): WeakRef<RE2JS> | string {
+  countWork(compileWork(pattern));
   try {
-    return new WeakRef(re2().RE2JS.compile(pattern));
+    return new WeakRef(countInstructions(re2().RE2JS.compile(pattern)));
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
   }

@@ -12,18 +12,26 @@ import { type ProtoField, type Schema, shapeOf } from './schema.ts';
 import { findFieldSet } from './shared-field-sets.ts';
 import { hasSpace, isRetiredField } from './unknown-fields.ts';
 import { fillUnset } from './unset.ts';
+import { countJsonValues, TooManyValues } from './value-count.ts';
 
 const VARINT = 0;
 const FIXED64 = 1;
 const DELIMITED = 2;
 
+export interface DecodeOptions {
+  /** Receives the fields that the shape does not have, as `PodSpec.#44`. */
+  readonly unknown?: string[];
+  /** The limit on the fields and items that are kept. By default there is none. */
+  readonly maxValues?: number;
+}
+
 /**
  * Decodes one message of Kubernetes' protobuf form into the JSON form of its shape. Fields that the shape does not have
- * are skipped and added to `unknown`, as `PodSpec.#44`. Errors: ProtobufError.
+ * are skipped. Errors: ProtobufError, TooManyValues.
  */
-export function decodeMessage(bytes: Uint8Array, schema: Schema, unknown: string[] = []): JsonObject {
+export function decodeMessage(bytes: Uint8Array, schema: Schema, options: DecodeOptions = {}): JsonObject {
   try {
-    return message(new MessageReader(bytes, unknown), schema);
+    return message(new MessageReader(bytes, options), schema);
   } catch (error) {
     if (error instanceof WireError) throw new ProtobufError(error.message);
     if (error instanceof TextError) throw new ProtobufError('proto: a field with embedded JSON is malformed');
@@ -32,11 +40,25 @@ export function decodeMessage(bytes: Uint8Array, schema: Schema, unknown: string
 }
 
 class MessageReader extends Reader {
-  readonly #unknown: string[];
+  readonly #unknown: string[] | undefined;
+  readonly #maxValues: number;
+  #values = 0;
 
-  constructor(bytes: Uint8Array, unknown: string[]) {
+  constructor(bytes: Uint8Array, { unknown, maxValues = Number.POSITIVE_INFINITY }: DecodeOptions) {
     super(bytes);
     this.#unknown = unknown;
+    this.#maxValues = maxValues;
+  }
+
+  /** Counts fields or items of the result. Errors: TooManyValues. */
+  count(values = 1): void {
+    this.#values += values;
+    if (this.#values > this.#maxValues) throw new TooManyValues(this.#maxValues);
+  }
+
+  /** Like `count`, for the values of embedded JSON before it is parsed. */
+  countJson(text: string): void {
+    if (Number.isFinite(this.#maxValues)) this.count(countJsonValues(text));
   }
 
   /** Kubernetes accepts and stores strings that are not UTF-8, and serves them in JSON with replacement characters. */
@@ -52,6 +74,7 @@ class MessageReader extends Reader {
       const isEmpty = (tag & 7) === VARINT ? this.int64Big() === 0n : this.bytes().length === 0;
       if (isEmpty) return;
     } else this.skip(tag, name, known);
+    if (this.#unknown === undefined) return;
     const field = `${name.slice(name.lastIndexOf('.') + 1)}.#${number}`;
     if (hasSpace(this.#unknown) && !this.#unknown.includes(field)) this.#unknown.push(field);
   }
@@ -81,17 +104,22 @@ function readFields(reader: MessageReader, schema: Schema, object: JsonObject): 
       readFields(reader, field.schema, object);
       reader.leave(outer);
     } else if (field.proto.type === 'map') mapEntry(reader, field, object);
-    else if (field.proto.repeated) append(object, field.name, value(reader, field.proto, field.schema.items as Schema));
-    else set(object, field, value(reader, field.proto, field.schema));
+    else if (field.proto.repeated) append(reader, field, object);
+    else set(reader, field, object);
   }
 }
 
-function set(object: JsonObject, field: PlannedField, decoded: Json): void {
-  if (decoded === null || isNothing(decoded, field.schema)) delete object[field.name];
-  else object[field.name] = decoded;
+function set(reader: MessageReader, field: PlannedField, object: JsonObject): void {
+  const decoded = value(reader, field.proto, field.schema);
+  if (decoded !== null && !isNothing(decoded, field.schema)) {
+    reader.count();
+    object[field.name] = decoded;
+  } else if (object[field.name] !== undefined) delete object[field.name];
 }
 
-function append(object: JsonObject, name: string, item: Json): void {
+function append(reader: MessageReader, { name, proto, schema }: PlannedField, object: JsonObject): void {
+  reader.count();
+  const item = value(reader, proto, schema.items as Schema);
   const list = object[name];
   if (Array.isArray(list)) list.push(item);
   else object[name] = [item];
@@ -100,6 +128,7 @@ function append(object: JsonObject, name: string, item: Json): void {
 function mapEntry(reader: MessageReader, field: PlannedField, object: JsonObject): void {
   const of = field.schema.additionalProperties as Schema;
   const proto = of.proto as ProtoField;
+  reader.count();
   let key = '';
   let entry: Json | undefined;
   nested(reader, (tag) => {
@@ -212,6 +241,7 @@ function rawJson(reader: MessageReader, schema: Schema): Json {
   // Clients send back the field sets that they were given.
   const shared = schema.definition === fieldsV1 ? findFieldSet(raw) : undefined;
   if (shared !== undefined) return shared;
+  reader.countJson(raw);
   const { value: parsed } = parseJson(raw);
   if (isRawExtension(schema)) keepRawText(parsed, raw);
   return parsed;
@@ -221,6 +251,7 @@ function stringList(reader: MessageReader): Json {
   const items: string[] = [];
   nested(reader, (tag) => {
     if (tag !== FIRST) return false;
+    reader.count();
     items.push(reader.text());
     return true;
   });
@@ -272,6 +303,7 @@ function union(reader: MessageReader, type: ProtoField['type'], schema: Schema):
   const list: Json[] = [];
   const props = (): Json => value(reader, { number: 0, type: 'message' }, schema);
   nested(reader, (tag) => {
+    if (tag !== FIRST_VARINT) reader.count();
     if (type === 'json-schema-or-bool' && tag === FIRST_VARINT) {
       const allows = reader.bool();
       found ??= allows;

@@ -4,6 +4,7 @@ import { copyJson } from './defaults.ts';
 import { writeJson } from './exact-json.ts';
 import type { KubeObject } from './json.ts';
 import { KeyPending, withKeys } from './pending-key.ts';
+import { eachStepIn, paced, type Steps } from './steps.ts';
 
 /**
  * Conversions that another server performs. All code that reads and writes objects is synchronous, so a conversion
@@ -63,6 +64,25 @@ export async function withConversions<T>(work: () => T): Promise<T> {
   return result as T;
 }
 
+/** Like `withConversions`, for work in steps. After each conversion, `start` is called again. */
+export async function pacedWithConversions<T>(start: () => Steps<T>, pacer: Pacer): Promise<T> {
+  const known: Map<string, KubeObject>[] = [];
+  for (let round = 0; round < LIMITS.rounds; round++) {
+    try {
+      return await paced(
+        eachStepIn(start(), (step) => runWith(known[0], step)),
+        pacer,
+      );
+    } catch (error) {
+      if (!(error instanceof ConversionPending)) throw error;
+      await convertBatches(new Map([[0, error.request]]), known);
+    }
+  }
+  throw endless();
+}
+
+const endless = (): Error => internalError('an object is converted from version to version without an end');
+
 /** Conversions that one function may request in sequence, and objects that are sent in one batch. */
 const LIMITS = { rounds: 100, batch: 500 } as const;
 
@@ -76,7 +96,7 @@ export async function eachWithConversions<I, T>(
   const known: Map<string, KubeObject>[] = [];
   let open: readonly number[] = items.map((_, index) => index);
   for (let round = 0; open.length > 0; round++) {
-    if (round === LIMITS.rounds) throw internalError('an object is converted from version to version without an end');
+    if (round === LIMITS.rounds) throw endless();
     const requests = new Map<number, ConversionRequest>();
     for (const index of open) {
       if (pacer?.isDue()) await pacer.pause();

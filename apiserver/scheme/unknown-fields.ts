@@ -17,9 +17,13 @@ const RETIRED_FIELDS: Readonly<Record<string, Readonly<Record<string, number>>>>
   'io.k8s.api.resource.v1.ResourceClaimStatus': { deallocationRequested: 3 },
 };
 
+const RETIRED = new Map(
+  Object.entries(RETIRED_FIELDS).map(([name, fields]) => [name, new Set(Object.entries(fields).flat())]),
+);
+
 /** Reports whether Kubernetes has removed the field with this JSON name or protobuf number from a shape. */
 export const isRetiredField = ({ name = '' }: Schema, field: string | number): boolean =>
-  Object.entries(RETIRED_FIELDS[name] ?? {}).some((retired) => retired.includes(field));
+  RETIRED.get(name)?.has(field) === true;
 
 /**
  * Returns the paths of the fields in `value` that a built-in shape does not have, at most

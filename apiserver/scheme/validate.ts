@@ -17,6 +17,7 @@ import {
   textError,
   typeError,
 } from './value-rules.ts';
+import { countWork } from './work.ts';
 
 /**
  * Validates a value against a structural schema, with kube-apiserver's texts. At most SCHEME_LIMITS.maxReportedFaults.
@@ -50,6 +51,7 @@ class Findings {
 
   add(error: FieldError | undefined): void {
     if (error === undefined || this.isFull) return;
+    countWork(this.errors.length);
     if (!this.errors.some((one) => one.field === error.field && one.message === error.message)) this.errors.push(error);
   }
 
@@ -72,6 +74,7 @@ function check(place: Place, findings: Findings): void {
 function validatePlace(place: Place, findings: Findings): void {
   const { value, path } = place;
   if (place.schema.proto !== undefined) return;
+  countWork(10);
   const schema = shapeOf(place.schema);
   const mistyped = typeError(value, schema, path);
   findings.add(mistyped);
@@ -95,6 +98,7 @@ function checkText(value: string, schema: Schema, path: string, findings: Findin
   const format = formatOf(schema);
   if (format === '') return;
   findings.passed++;
+  countWork(format === 'byte' || format === 'password' ? value.length >> 3 : 10 + 2 * value.length);
   findings.add(formatError(value, format, path));
 }
 
@@ -113,7 +117,9 @@ function checkItems(value: readonly Json[], schema: Schema, { path, old }: Place
 
 function checkProperties(value: JsonObject, schema: Schema, { path, old }: Place, findings: Findings): void {
   findings.passed++;
-  for (const name of Object.keys(value)) {
+  const names = Object.keys(value);
+  countWork(8 * names.length + (schema.required?.length ?? 0));
+  for (const name of names) {
     if (findings.isFull) return;
     const property = propertyOf(schema, name);
     if (property === undefined) continue;
@@ -178,6 +184,7 @@ function oldItems(schema: Schema, old: Json | undefined): (item: Json) => Json |
 
 /** Reports whether a value equals its old one. The order of a map list does not count; an undeclared field does. */
 function isUnchanged({ value, schema: lazy, old }: Pick<Place, 'value' | 'schema' | 'old'>): boolean {
+  countWork(10);
   const schema = shapeOf(lazy);
   if (isArray(value) && isArray(old) && schema.listType === 'map' && schema.items !== undefined) {
     const { items } = schema;

@@ -13,6 +13,7 @@ import { goFloat, withSortedKeys } from './go-text.ts';
 import { isArray, isObject, type Json, type JsonObject } from './json.ts';
 import { matches } from './patterns.ts';
 import type { Schema } from './schema.ts';
+import { countWork } from './work.ts';
 
 /**
  * Validates one value against its schema, without the values inside of it. Source: kube-openapi pkg/validation/validate
@@ -72,6 +73,7 @@ export function formatError(value: string, format: string, path: string): FieldE
 
 /** Characters, as Go counts them. */
 function runes(value: string): number {
+  countWork(value.length >> 2);
   let count = 0;
   for (const _ of value) count++;
   return count;
@@ -150,7 +152,9 @@ export function enumError(value: Json, allowed: readonly Json[] | undefined, pat
   if (allowed === undefined || allowed.length === 0) return undefined;
   let known = enums.get(allowed);
   if (known === undefined) enums.set(allowed, (known = new Set(allowed.map((one) => sortedJson(one)))));
-  if (value !== null && known.has(sortedJson(value))) return undefined;
+  const text = sortedJson(value);
+  countWork(typeof value === 'object' ? 2 * text.length : text.length >> 4);
+  if (value !== null && known.has(text)) return undefined;
   // kube-apiserver converts a number to the type of each allowed value, which drops the fraction for an integer.
   if (typeof value === 'number' && known.has(String(Math.trunc(value)))) return undefined;
   const texts = allowed.map((one) => (typeof one === 'string' ? one : sortedJson(one)));
@@ -199,6 +203,7 @@ export const joined = (path: string, name: string): string => (path === '' ? nam
 
 /** Equality of values; a number and a bigint are equal when they are the same number. */
 export function equalJson(a: Json | undefined, b: Json | undefined): boolean {
+  countWork(2);
   if (a === b) return true;
   if (isArray(a)) return isArray(b) && a.length === b.length && a.every((item, i) => equalJson(item, b[i]));
   if (!isObject(a) || !isObject(b)) return false;

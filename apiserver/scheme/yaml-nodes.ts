@@ -2,6 +2,7 @@ import type { Alias, Node, Pair, Scalar, YAMLMap } from 'yaml';
 import { type Json, type JsonObject, setOwn } from './json.ts';
 import { TextError } from './json-text.ts';
 import { SCHEME_LIMITS } from './limits.ts';
+import { TooManyValues } from './value-count.ts';
 import { yaml } from './yaml-library.ts';
 import { plainScalar, taggedScalar, type YamlScalar } from './yaml-scalars.ts';
 
@@ -51,11 +52,19 @@ export class NodeReader<T> {
   readonly #lineOf: (node: Node) => number;
   readonly #build: YamlBuilder<T>;
   readonly #open = new Set<Node>();
+  readonly #maxValues: number;
+  #values = 0;
   #nodes = 0;
   #aliased = 0;
   #aliasedCharacters = 0;
 
-  constructor(root: Node | null, lineOf: (node: Node) => number, build: YamlBuilder<T>) {
+  constructor(
+    root: Node | null,
+    lineOf: (node: Node) => number,
+    build: YamlBuilder<T>,
+    maxValues = Number.POSITIVE_INFINITY,
+  ) {
+    this.#maxValues = maxValues;
     this.#build = build;
     this.#targets = aliasTargets(root);
     this.#lineOf = lineOf;
@@ -66,6 +75,7 @@ export class NodeReader<T> {
     const { isAlias, isMap, isScalar, isSeq } = yaml();
     const { line } = this;
     if (isAlias(node)) return this.#follow(node, (target) => this.read(target, depth + 1));
+    if (depth > 0 && ++this.#values > this.#maxValues) throw new TooManyValues(this.#maxValues);
     if (isMap(node)) {
       const map: OpenMap<T> = { node, names: new Set(), entries: [] };
       this.#fill(map, node, depth);
@@ -121,6 +131,7 @@ export class NodeReader<T> {
 
   /** `<<`: the keys of another map, or of several, of which the earlier ones count. */
   #merge(into: OpenMap<T>, from: Node | null, depth: number): void {
+    if (++this.#values > this.#maxValues) throw new TooManyValues(this.#maxValues);
     this.#count(from, depth);
     const { isAlias, isMap, isSeq } = yaml();
     if (isAlias(from)) this.#follow(from, (target) => this.#merge(into, isMap(target) ? target : null, depth + 1));

@@ -1,7 +1,8 @@
 import type { CST, Document, Lexer, LineCounter, YAMLParseError } from 'yaml';
 import type { Json } from './json.ts';
-import { type ParsedText, parseJson, TextError } from './json-text.ts';
+import { checkJsonValues, type ParsedText, parseJson, TextError } from './json-text.ts';
 import { SCHEME_LIMITS } from './limits.ts';
+import { finish, type Steps } from './steps.ts';
 import { yaml } from './yaml-library.ts';
 import { AS_JSON, NodeReader, type YamlBuilder } from './yaml-nodes.ts';
 
@@ -10,19 +11,23 @@ import { AS_JSON, NodeReader, type YamlBuilder } from './yaml-nodes.ts';
  * names are one fault; the last of them is used. Errors: TextError for malformed text, excessive aliases, non-scalar
  * keys and excessive nesting.
  */
-export function parseYaml(text: string): ParsedText {
-  return parseAsJson(text) ?? parseDocument(text);
+export const parseYaml = (text: string): ParsedText => finish(parseYamlBody(text, Number.POSITIVE_INFINITY));
+
+/** Like `parseYaml`, in steps. Errors: also TooManyValues. */
+export function* parseYamlBody(text: string, maxValues: number): Steps<ParsedText> {
+  return parseAsJson(text, maxValues) ?? (yield* parseDocument(text, maxValues));
 }
 
 /**
  * Clients often send JSON as YAML, and JSON parses much faster. Returns undefined if the text is not JSON, or has an
  * error that must be reported with YAML's message.
  */
-function parseAsJson(text: string): ParsedText | undefined {
+function parseAsJson(text: string, maxValues: number): ParsedText | undefined {
   if (!text.startsWith('{') || text.includes('\u0085') || hasJsonEscape(text) || CONTROL.test(text)) return undefined;
   try {
-    const parsed = parseJson(text);
-    return parsed.faults.length === 0 ? { value: parsed.value, faults: [] } : undefined;
+    checkJsonValues(text, maxValues);
+    const { value, hasDuplicates } = parseJson(text);
+    return hasDuplicates === true ? undefined : { value, faults: [] };
   } catch (error) {
     if (error instanceof TextError) return undefined;
     throw error;
@@ -51,7 +56,7 @@ export function* buildYamlDocuments<T>(text: string, build: YamlBuilder<T>): Gen
   const counter = new (yaml().LineCounter)();
   let reader: NodeReader<T> | undefined;
   try {
-    for (const document of documentsOf(text, counter, 'all')) {
+    for (const document of documentsOf(tokensOf(text, counter, 'all'), text)) {
       const [error] = document.errors;
       // The library's message may end with source text, which can be a credential.
       if (error !== undefined)
@@ -69,23 +74,34 @@ export function* buildYamlDocuments<T>(text: string, build: YamlBuilder<T>): Gen
   }
 }
 
-const readerOf = <T>(document: Document.Parsed, counter: LineCounter, build: YamlBuilder<T>): NodeReader<T> =>
-  new NodeReader(document.contents, (node) => counter.linePos(node.range?.[0] ?? 0).line, build);
+const readerOf = <T>(
+  document: Document.Parsed,
+  counter: LineCounter,
+  build: YamlBuilder<T>,
+  maxValues?: number,
+): NodeReader<T> =>
+  new NodeReader(document.contents, (node) => counter.linePos(node.range?.[0] ?? 0).line, build, maxValues);
 
 /** Reports whether a text has `\/` or an escaped surrogate, which JSON has and yaml.v2 rejects. */
 const hasJsonEscape = (text: string): boolean =>
   /\\(?:\/|u[dD][89a-fA-F])/.test(text) && /\\(?:\/|u[dD][89a-fA-F])/.test(text.replaceAll('\\\\', ''));
 
-function parseDocument(text: string): ParsedText {
+function* parseDocument(text: string, maxValues: number): Steps<ParsedText> {
   const counter = new (yaml().LineCounter)();
-  const [document] = documentsOf(text, counter, 'first');
+  const tokens: CST.Token[] = [];
+  for (const token of tokensOf(text, counter, 'first')) {
+    if (token === undefined) yield;
+    else tokens.push(token);
+  }
+  const [document] = documentsOf(tokens, text);
+  yield;
   if (document === undefined) throw new TextError('yaml: there is no document');
   const error = document.errors.find((one) => !followsJson(one, document));
   if (document.directives.yaml.explicit && document.directives.yaml.version !== '1.1')
     throw new TextError('yaml: found incompatible YAML document');
   if (error !== undefined)
     throw new TextError(`yaml: line ${counter.linePos(error.pos[0]).line}: ${error.message.split('\n', 1)[0]}`);
-  const reader = readerOf(document, counter, AS_JSON);
+  const reader = readerOf(document, counter, AS_JSON, maxValues);
   const value = reader.read(document.contents, 0);
   const { repeated } = reader;
   return { value, faults: repeated.length === 0 ? [] : [`yaml: unmarshal errors:\n  ${repeated.join('\n  ')}`] };
@@ -115,23 +131,34 @@ export function yamlText(bytes: Uint8Array): string {
 // biome-ignore lint/suspicious/noControlCharactersInRegex: these are what YAML forbids
 const CONTROL = /[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x84\x86-\x9f\ufffe\uffff]/;
 
-function documentsOf(text: string, counter: LineCounter, which: 'first' | 'all'): Iterable<Document.Parsed> {
-  const source = text.replace(/\r\n?|\u0085/g, '\n');
-  if (CONTROL.test(source)) throw new TextError('yaml: control characters are not allowed');
+function* documentsOf(tokens: Iterable<CST.Token | undefined>, text: string): Generator<Document.Parsed> {
   // Every scalar is read as a string; yaml-scalars.ts determines its type.
   const composer = new (yaml().Composer)({ version: '1.1', schema: 'failsafe', uniqueKeys: false, logLevel: 'silent' });
   boundErrors(composer);
-  counter.addNewLine(0);
-  return composer.compose(tokensOf(source, counter, which), true, source.length);
+  for (const token of tokens) if (token !== undefined) yield* composer.next(token);
+  yield* composer.end(true, text.length);
 }
 
-/** Errors: TextError for a document that is too deep or too long. */
-function* tokensOf(source: string, counter: LineCounter, which: 'first' | 'all'): Generator<CST.Token> {
+/** How many tokens are read in one step. */
+const STEP_TOKENS = 1_000;
+
+/**
+ * Yields the top-level tokens, and undefined after each step. Errors: TextError for control characters, and for a
+ * document that is too deep or too long.
+ */
+function* tokensOf(text: string, counter: LineCounter, which: 'first' | 'all'): Generator<CST.Token | undefined> {
+  const source = text.replace(/\r\n?|\u0085/g, '\n');
+  if (CONTROL.test(source)) throw new TextError('yaml: control characters are not allowed');
+  counter.addNewLine(0);
+  const maxTokens = which === 'first' ? SCHEME_LIMITS.maxYamlBodyTokens : SCHEME_LIMITS.maxYamlTokens;
   const parser = new (yaml().Parser)(counter.addNewLine);
-  let [count, strayTokens, previous] = [0, 0, ''];
+  let [count, lexemes, strayTokens, previous] = [0, 0, 0, ''];
   for (const lexeme of lenientLexer().lex(source)) {
     const isQuoted = lexeme.startsWith('"') && previous !== yaml().CST.SCALAR;
     previous = lexeme;
+    count += which === 'first' ? weightOf(lexeme, isQuoted) : 1;
+    if (count > maxTokens) throw new TextError(`yaml: the document has more than ${maxTokens} tokens; send it as JSON`);
+    if (++lexemes % STEP_TOKENS === 0) yield undefined;
     // Manifests may be JSON, which kubectl does not read as YAML.
     if (isQuoted && which === 'first' && hasJsonEscape(lexeme)) {
       const what = lexeme.includes('\\/') ? 'unknown escape character' : 'invalid Unicode character escape code';
@@ -147,10 +174,15 @@ function* tokensOf(source: string, counter: LineCounter, which: 'first' | 'all')
       if (token.type === 'error' && ++strayTokens >= SCHEME_LIMITS.maxReportedFaults) return;
     }
     if (parser.stack.length > SCHEME_LIMITS.maxDepth + 2) throw new TextError('yaml: exceeded max depth');
-    if (++count > SCHEME_LIMITS.maxYamlTokens)
-      throw new TextError(`yaml: the document has more than ${SCHEME_LIMITS.maxYamlTokens} tokens; send it as JSON`);
   }
   yield* parser.end();
+}
+
+/** The library builds a scalar line by line, and a double-quoted one character by character. */
+function weightOf(lexeme: string, isQuoted: boolean): number {
+  let weight = isQuoted ? 1 + (lexeme.length >> 2) : 1;
+  for (let at = lexeme.indexOf('\n', 1); at >= 0; at = lexeme.indexOf('\n', at + 1)) weight += 2;
+  return weight;
 }
 
 type OnError = (source: unknown, code: string, message: string, isWarning?: boolean) => void;

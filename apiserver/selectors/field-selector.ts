@@ -1,5 +1,6 @@
 import { badRequest } from '../errors.ts';
 import { groupBy } from '../scheme/lists.ts';
+import { SELECTOR_LIMITS } from './limits.ts';
 
 export interface FieldRequirement {
   readonly field: string;
@@ -67,6 +68,8 @@ function splitTerms(text: string): readonly string[] {
     else if (text[i] === ',') {
       terms.push(text.slice(start, i));
       start = i + 1;
+      if (terms.length >= SELECTOR_LIMITS.maxTerms)
+        throw badRequest(`invalid field selector: more than ${SELECTOR_LIMITS.maxTerms} requirements`);
     }
   }
   terms.push(text.slice(start));
@@ -79,6 +82,7 @@ function parseTerm(term: string, whole: string): FieldRequirement {
       i++;
       continue;
     }
+    if (term[i] !== '!' && term[i] !== '=') continue;
     for (const operator of ['!=', '==', '=']) {
       if (!term.startsWith(operator, i)) continue;
       const value = unescapeValue(term.slice(i + operator.length), whole);
@@ -90,18 +94,9 @@ function parseTerm(term: string, whole: string): FieldRequirement {
 
 function unescapeValue(value: string, whole: string): string {
   if (!/[\\,=]/.test(value)) return value;
-  let plain = '';
-  for (let i = 0; i < value.length; i++) {
-    const char = value[i] as string;
-    if (char === '\\') {
-      const next = value[++i];
-      if (next !== '\\' && next !== ',' && next !== '=') {
-        throw badRequest(`invalid field selector: invalid escape sequence: \\${next ?? ''} in ${whole}`);
-      }
-      plain += next;
-    } else if (char === ',' || char === '=') {
-      throw badRequest(`invalid field selector: unescaped ${char} in ${whole}`);
-    } else plain += char;
-  }
-  return plain;
+  return value.replace(/\\.?|[,=]/gs, (found) => {
+    if (found[0] !== '\\') throw badRequest(`invalid field selector: unescaped ${found} in ${whole}`);
+    if (found === '\\\\' || found === '\\,' || found === '\\=') return found.charAt(1);
+    throw badRequest(`invalid field selector: invalid escape sequence: ${found} in ${whole}`);
+  });
 }

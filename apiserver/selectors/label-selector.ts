@@ -1,6 +1,7 @@
 import { badRequest } from '../errors.ts';
 import { ownOf } from '../scheme/json.ts';
 import { labelValue, qualifiedName } from '../scheme/names.ts';
+import { SELECTOR_LIMITS } from './limits.ts';
 
 type Operator = 'in' | 'notin' | 'exists' | '!' | 'gt' | 'lt';
 
@@ -31,24 +32,9 @@ export const labelRequirements = (text: string): readonly LabelRequirement[] =>
  */
 export function parseLabelSelector(text: string): LabelSelector {
   if (text.trim() === '') return EVERYTHING;
-  const rules = rulesOf(new Parser(text).requirements());
-  const all = [...rules];
-  const requiredCount = all.filter(([, { isRequired }]) => isRequired).length;
-  const byRules = (labels: Labels): boolean => all.every(([key, rule]) => satisfies(rule, ownOf(labels, key)));
-  // The cost for each object of a list must not grow with the selector.
-  const byLabels = (labels: Labels): boolean => {
-    let found = 0;
-    for (const [key, value] of Object.entries(labels)) {
-      const rule = rules.get(key);
-      if (rule !== undefined && !satisfies(rule, value)) return false;
-      if (rule?.isRequired === true) found++;
-    }
-    return found === requiredCount;
-  };
-  return { everything: false, matches: rules.size <= FEW_KEYS ? byRules : byLabels };
+  const rules = [...rulesOf(new Parser(text).requirements())];
+  return { everything: false, matches: (labels) => rules.every(([key, rule]) => satisfies(rule, ownOf(labels, key))) };
 }
-
-const FEW_KEYS = 8;
 
 /** All requirements of a selector on one key. */
 interface Rule {
@@ -73,6 +59,7 @@ function rulesOf(requirements: readonly LabelRequirement[]): ReadonlyMap<string,
       below: undefined,
     };
     rules.set(key, rule);
+    if (rules.size > SELECTOR_LIMITS.maxLabelKeys) throw refuse(`more than ${SELECTOR_LIMITS.maxLabelKeys} keys`);
     const bound = Number(values[0]);
     rule.isRequired ||= operator !== 'notin' && operator !== '!';
     rule.isForbidden ||= operator === '!';
@@ -101,11 +88,14 @@ const SIGNS = new Set(['==', '!=', '=', '!', '<', '>', '(', ')', ',', '']);
 const OPERATORS = `in, notin, =, ==, !=, gt, lt`;
 
 class Parser {
-  readonly #tokens: readonly string[];
+  readonly #text: string;
   #position = 0;
+  #next = '';
+  #commas = 0;
 
   constructor(text: string) {
-    this.#tokens = tokensOf(text);
+    this.#text = text;
+    this.#take();
   }
 
   requirements(): readonly LabelRequirement[] {
@@ -210,25 +200,18 @@ class Parser {
   }
 
   #peek(): string {
-    return this.#tokens[this.#position] ?? '';
+    return this.#next;
   }
 
+  /** Returns the next token, which is empty at the end of the text. */
   #take(): string {
-    return this.#tokens[this.#position++] ?? '';
-  }
-}
-
-function tokensOf(text: string): readonly string[] {
-  const tokens: string[] = [];
-  TOKEN.lastIndex = 0;
-  for (;;) {
-    const at = TOKEN.lastIndex;
-    const match = TOKEN.exec(text);
-    if (match === null) {
-      if (text.slice(at).trim() !== '') throw refuse(`found '${text.slice(at)}'`);
-      return tokens;
-    }
-    tokens.push(match[1] as string);
+    const token = this.#next;
+    if (token === ',' && ++this.#commas >= SELECTOR_LIMITS.maxTerms)
+      throw refuse(`more than ${SELECTOR_LIMITS.maxTerms} requirements and values`);
+    TOKEN.lastIndex = this.#position;
+    this.#next = TOKEN.exec(this.#text)?.[1] ?? '';
+    this.#position = this.#next === '' ? this.#text.length : TOKEN.lastIndex;
+    return token;
   }
 }
 

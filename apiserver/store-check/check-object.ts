@@ -6,6 +6,7 @@ import { readStoredObject } from '../registry/stored-object.ts';
 import { validateChanged } from '../registry/validation.ts';
 import { isArray, isObject, type Json, type KubeObject, ownOf } from '../scheme/json.ts';
 import { prune } from '../scheme/prune.ts';
+import { finish } from '../scheme/steps.ts';
 import { hasSpace } from '../scheme/unknown-fields.ts';
 
 /** Why Keelson cannot take over one key as it is. */
@@ -62,7 +63,7 @@ function findLosses(before: Json | undefined, after: Json | undefined, path: str
 
 function invalidity(definition: ResourceDefinition, next: KubeObject, old: KubeObject): Problem | undefined {
   try {
-    validateChanged(definition, next, old, undefined);
+    finish(validateChanged(definition, next, old, undefined));
     return undefined;
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;

@@ -1,3 +1,4 @@
+import type { Pacer } from '../../../io/pacer.ts';
 import type { Variable } from '../../api/admissionregistration/match-resources.ts';
 import type { Authorizer } from '../../authz/authorizer.ts';
 import { CostExceeded, EvaluationError, ExpressionError } from '../../cel/errors.ts';
@@ -91,8 +92,15 @@ export class Evaluation {
   readonly #declared: readonly Variable[];
   readonly #compile: Compiler;
   readonly #budget: Budget;
+  readonly #pacer: Pacer | undefined;
 
-  constructor(values: Variables, declared: readonly Variable[] = [], budget: number = CEL_LIMITS.objectCost) {
+  constructor(
+    values: Variables,
+    pacer: Pacer | undefined,
+    declared: readonly Variable[] = [],
+    budget: number = CEL_LIMITS.objectCost,
+  ) {
+    this.#pacer = pacer;
     this.#declared = declared;
     this.#compile = compilerFor(declared);
     this.#budget = new Budget(budget);
@@ -102,7 +110,7 @@ export class Evaluation {
 
   /** Returns an evaluation of the same request with a budget of its own. */
   withBudget(cost: number): Evaluation {
-    return new Evaluation(this.#values, this.#declared, cost);
+    return new Evaluation(this.#values, this.#pacer, this.#declared, cost);
   }
 
   /** Returns the value of an expression, or its error. Errors: OutOfBudget. */
@@ -110,6 +118,7 @@ export class Evaluation {
     const program = this.#compile(source);
     if (program instanceof ExpressionError) return new EvaluationError(`compilation error: ${program.explanation}`);
     for (;;) {
+      if (this.#pacer?.isDue()) await this.#pacer.pause();
       try {
         const result = this.#run(program);
         if (!(result instanceof Error)) return result;
@@ -128,14 +137,14 @@ export class Evaluation {
   async allHold(conditions: readonly { readonly expression: string }[]): Promise<boolean> {
     if (conditions.length === 0) return true;
     const values = { ...this.#values, namespaceObject: null };
-    const evaluation = new Evaluation(values, this.#declared, CEL_LIMITS.matchConditionsCost);
+    const evaluation = new Evaluation(values, this.#pacer, this.#declared, CEL_LIMITS.matchConditionsCost);
     const errors: string[] = [];
     for (const { expression } of conditions) {
       const result = await evaluation.resultOf(expression);
       if (result === false) return false;
       if (result instanceof EvaluationError) errors.push(result.message);
     }
-    if (errors.length > 0) throw new EvaluationError(joined(errors));
+    if (errors.length > 0) throw new EvaluationError(joined(errors) ?? '');
     return true;
   }
 

@@ -54,6 +54,7 @@ export async function policyCases<P extends Policy, B extends Binding>(
   );
   const cases: (PolicyCase<P, B> | Misconfiguration<P, B>)[] = [];
   for (const binding of bindings) {
+    if (request.pacer?.isDue()) await request.pacer.pause();
     const policy = policies.get(binding.spec.policyName ?? '');
     const seen = policy && (await matches(policy.spec.matchConstraints, request, services));
     if (policy === undefined || seen === undefined) continue;
@@ -124,10 +125,11 @@ export async function evaluationOf(
   request: AdmissionRequest,
   services: AdmissionServices,
 ): Promise<Evaluation> {
+  if (request.pacer?.isDue()) await request.pacer.pause();
   const variables = requestVariables(request, await requestFields(request, seen, services.random), services.authorizer);
   variables['params'] = params === undefined ? null : valueFrom(params, DYN);
   variables['namespaceObject'] = await namespaceObject(request, services);
-  return new Evaluation(variables, policy.spec.variables);
+  return new Evaluation(variables, request.pacer, policy.spec.variables);
 }
 
 async function namespaceObject(request: AdmissionRequest, { objects }: AdmissionServices): Promise<Value> {

@@ -47,13 +47,14 @@ async function versionFor(
   request: AdmissionRequest,
   services: AdmissionServices,
 ): Promise<ResourceDefinition | undefined> {
+  if (request.pacer?.isDue()) await request.pacer.pause();
   const { rules = [], matchPolicy, matchConditions = [] } = webhook;
   const seen = matchedVersion({ rules, matchPolicy }, request, services.catalog);
   if (seen === undefined || !(await isSelected(webhook, request, services.objects))) return undefined;
   if (matchConditions.length === 0) return seen;
   const variables = requestVariables(request, await requestFields(request, seen, services.random), services.authorizer);
   try {
-    return (await new Evaluation(variables).allHold(matchConditions)) ? seen : undefined;
+    return (await new Evaluation(variables, request.pacer).allHold(matchConditions)) ? seen : undefined;
   } catch (error) {
     if (!(error instanceof EvaluationError || error instanceof OutOfBudget)) throw error;
     if (webhook.failurePolicy === 'Ignore') return undefined;
@@ -81,6 +82,7 @@ async function invoke(webhook: Webhook, request: AdmissionRequest, invocation: I
     noteFailedOpen(request, webhook, invocation);
     return [];
   }
+  if (request.pacer?.isDue()) await request.pacer.pause();
   const version = (admissionReviewVersions ?? []).find((one) => one === 'v1' || one === 'v1beta1') ?? 'v1';
   const fields = await requestFields(request, seen, services.random);
   const review = { kind: 'AdmissionReview', apiVersion: `admission.k8s.io/${version}`, request: fields };
@@ -96,6 +98,7 @@ async function invoke(webhook: Webhook, request: AdmissionRequest, invocation: I
     const answer = await call.catch((error: unknown) => {
       throw error instanceof WebhookFailure ? new WebhookFailure(`failed to call webhook: ${error.message}`) : error;
     });
+    if (request.pacer?.isDue()) await request.pacer.pause();
     const response = readResponse(answer, { uid: textAt(fields, 'uid'), version, mutating });
     for (const warning of response.warnings ?? []) if (warning !== '') request.context.warn(warning);
     noteAnswer(request, webhook, response.auditAnnotations ?? {});

@@ -1,6 +1,6 @@
 import { goQuoted } from '../../errors.ts';
+import { countWork } from '../../scheme/work.ts';
 import { EvaluationError } from '../errors.ts';
-import { countReads } from '../reads.ts';
 import { Duration, durationText, Timestamp, timestampText } from '../times.ts';
 import type { Type } from '../types.ts';
 import { isDictionary, List, TypeValue, typeNameOf, Uint, type Value } from '../values.ts';
@@ -17,7 +17,7 @@ export function formatText(form: string, args: List): string {
 }
 
 function countText(text: string): string {
-  countReads(text.length);
+  countWork(text.length);
   return text;
 }
 
@@ -59,6 +59,7 @@ const PARSING = 'could not parse formatting clause: ';
 const MAX_DIGITS = 1000;
 
 function interpolated(form: string, size: number, show: (clause: Clause, i: number) => string): string {
+  countWork(50 * size + form.length);
   let text = '';
   let next = 0;
   for (let at = 0; at < form.length; at++) {

@@ -1,3 +1,4 @@
+import { countWork } from '../../scheme/work.ts';
 import { compare, equal, keyOf } from '../equality.ts';
 import { EvaluationError } from '../errors.ts';
 import { overload, type WrittenOverload } from '../functions.ts';
@@ -250,6 +251,8 @@ function localDate({ nanos }: Timestamp, zone: string): Date {
   const [, sign = '', hours = '', minutes = ''] = /^([+-]?)(\d\d):(\d\d)$/.exec(zone) ?? [];
   if (hours !== '') return new Date(ms + (sign === '-' ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) * 60_000);
   if (zone === 'UTC') return new Date(ms);
+  // Each call loads the rules of the zone.
+  countWork(4_000);
   try {
     const text = new Date(ms).toLocaleString('en-US', { timeZone: zone, timeZoneName: 'longOffset' });
     const [, direction, h = 0, m = 0, s = 0] = /GMT(\D)(\d\d):(\d\d)(?::(\d\d))?$/.exec(text) ?? [];

@@ -9,6 +9,7 @@ import { storedManagers } from '../../../apiserver/apply/managers.ts';
 import { trackUpdate } from '../../../apiserver/apply/track-update.ts';
 import { type JsonObject, type KubeObject, textAt } from '../../../apiserver/scheme/json.ts';
 import type { Schema } from '../../../apiserver/scheme/schema.ts';
+import { finish } from '../../../apiserver/scheme/steps.ts';
 
 const text: Schema = { type: 'string' };
 const schema: Schema = {
@@ -68,8 +69,10 @@ describe('server-side apply', () => {
       fc.property(content, content, (other, second) => {
         // An object without managed fields would be treated as one from before the first apply.
         const first = thing({ ...other, metadata: { name: 'x', labels: { a: 'b' } } });
-        const live = applyPatch(kind, applyPatch(kind, undefined, first, by('a')), thing(second), by('b'));
-        const again = applyPatch(kind, live, thing(second), by('b', false, '2027-01-01T00:00:00Z'));
+        const live = finish(
+          applyPatch(kind, finish(applyPatch(kind, undefined, first, by('a'))), thing(second), by('b')),
+        );
+        const again = finish(applyPatch(kind, live, thing(second), by('b', false, '2027-01-01T00:00:00Z')));
         assert.deepEqual(again, live);
       }),
     );
@@ -78,8 +81,8 @@ describe('server-side apply', () => {
   it('removes fields that only the applier had set and now omits', () => {
     fc.assert(
       fc.property(content, content, (first, second) => {
-        const live = applyPatch(kind, undefined, thing(first), by('a'));
-        const next = applyPatch(kind, live, thing(second), by('a'));
+        const live = finish(applyPatch(kind, undefined, thing(first), by('a')));
+        const next = finish(applyPatch(kind, live, thing(second), by('a')));
         const { managedFields: _, ...metadata } = next.metadata ?? {};
         // Emptied maps and lists stay, empty.
         const left = fieldsOf(schema, bare({ ...next, metadata }) as KubeObject);
@@ -91,10 +94,10 @@ describe('server-side apply', () => {
   it('lets two appliers that agree share their fields, and keeps them when one leaves', () => {
     fc.assert(
       fc.property(content, (wanted) => {
-        const first = applyPatch(kind, undefined, thing(wanted), by('a'));
-        const both = applyPatch(kind, first, thing(wanted), by('b', false));
+        const first = finish(applyPatch(kind, undefined, thing(wanted), by('a')));
+        const both = finish(applyPatch(kind, first, thing(wanted), by('b', false)));
         assert.deepEqual(fieldsBy(both, 'a'), fieldsBy(both, 'b'));
-        const one = applyPatch(kind, both, thing({ metadata: { name: 'x' } }), by('a'));
+        const one = finish(applyPatch(kind, both, thing({ metadata: { name: 'x' } }), by('a')));
         const strip = ({ metadata, ...rest }: KubeObject) => ({ ...rest, labels: metadata?.['labels'] });
         assert.deepEqual(strip(one), strip(both));
       }),
@@ -104,8 +107,8 @@ describe('server-side apply', () => {
   it('never leaves a field to two managers that disagree', () => {
     fc.assert(
       fc.property(content, content, (first, second) => {
-        const live = applyPatch(kind, undefined, thing(first), by('a'));
-        const next = applyPatch(kind, live, thing(second), by('b'));
+        const live = finish(applyPatch(kind, undefined, thing(first), by('a')));
+        const next = finish(applyPatch(kind, live, thing(second), by('b')));
         const shared = intersection(fieldsBy(next, 'a'), fieldsBy(next, 'b'));
         if (isEmpty(shared)) return;
         // The first applier can apply the same values again without taking fields from the second.
@@ -118,19 +121,19 @@ describe('server-side apply', () => {
 
   it('rejects changes to the fields of other managers, and names them', () => {
     const live = thing({ metadata: { name: 'x' }, size: 1, parts: [{ name: 'a', image: 'one' }] });
-    trackUpdate(kind, undefined, live, by('editor'));
+    finish(trackUpdate(kind, undefined, live, by('editor')));
     const patch = thing({ metadata: { name: 'x' }, size: 2, parts: [{ name: 'a', image: 'two' }] });
-    assert.throws(() => applyPatch(kind, live, patch, by('b', false)), {
+    assert.throws(() => finish(applyPatch(kind, live, patch, by('b', false))), {
       code: 409,
       message:
         'Apply failed with 2 conflicts: conflicts with "editor" using test.io/v1:\n- .size\n- .parts[name="a"].image',
     });
-    assert.equal(applyPatch(kind, live, patch, by('b'))['size'], 2);
+    assert.equal(finish(applyPatch(kind, live, patch, by('b')))['size'], 2);
   });
 
   it('assigns unmanaged fields to a separate manager', () => {
     const patch = thing({ metadata: { name: 'x' }, tags: ['a'] });
-    const next = applyPatch(kind, thing({ metadata: { name: 'x' }, size: 1 }), patch, by('b'));
+    const next = finish(applyPatch(kind, thing({ metadata: { name: 'x' }, size: 1 }), patch, by('b')));
     assert.deepEqual(
       storedManagers(next).map(({ manager, fields }) => [manager, fields]),
       [
@@ -155,21 +158,24 @@ describe('server-side apply', () => {
     };
     const of: ManagedKind = { ...kind, schema: annotated, inVersion: (object) => ({ object, schema: annotated }) };
     const live = thing({ metadata: { name: 'x', annotations }, size: 1 });
-    trackUpdate(of, undefined, live, by('kubectl-client-side-apply'));
+    finish(trackUpdate(of, undefined, live, by('kubectl-client-side-apply')));
     const patch = thing({ metadata: { name: 'x' }, size: 2 });
-    assert.throws(() => applyPatch(of, live, patch, by('other', false)), /conflict with "kubectl-client-side-apply"/);
-    const next = applyPatch(of, live, patch, by('kubectl', false));
+    assert.throws(
+      () => finish(applyPatch(of, live, patch, by('other', false))),
+      /conflict with "kubectl-client-side-apply"/,
+    );
+    const next = finish(applyPatch(of, live, patch, by('kubectl', false)));
     const kept = textAt(next, 'metadata', 'annotations', Object.keys(annotations)[0] ?? '');
     assert.deepEqual(JSON.parse(kept), patch);
   });
 
   it('keeps ten update managers, and merges the oldest', () => {
     let live = thing({ metadata: { name: 'x', labels: { n: '0' } } });
-    trackUpdate(kind, undefined, live, by('m0', true, '2026-01-01T00:00:00Z'));
+    finish(trackUpdate(kind, undefined, live, by('m0', true, '2026-01-01T00:00:00Z')));
     for (let i = 1; i <= 14; i++) {
       const labels = { ...live.metadata?.labels, [`l${i}`]: 'x' };
       const next: KubeObject = { ...live, metadata: { ...live.metadata, labels } };
-      trackUpdate(kind, live, next, by(`m${i}`, true, `2026-01-01T00:00:${String(i).padStart(2, '0')}Z`));
+      finish(trackUpdate(kind, live, next, by(`m${i}`, true, `2026-01-01T00:00:${String(i).padStart(2, '0')}Z`)));
       live = next;
     }
     const managers = storedManagers(live).map(({ manager }) => manager);

@@ -16,6 +16,7 @@ import { compact, describeRule, ruleAllows, uncovered } from '../../../apiserver
 import { ApiError } from '../../../apiserver/errors.ts';
 import type { RequestContext, UserInfo } from '../../../apiserver/request.ts';
 import type { JsonObject, KubeObject } from '../../../apiserver/scheme/json.ts';
+import { finish } from '../../../apiserver/scheme/steps.ts';
 import { FakeCache, fakeCluster } from '../controllers/fake-registry.ts';
 import { decoded } from '../kit/decoded.ts';
 
@@ -101,7 +102,9 @@ describe('rule coverage', () => {
     ['paths', ['get | /a/*'], 'get | /a/b /c', ['{NonResourceURLs:["/c"], Verbs:["get"]}']],
   ];
   for (const [name, held, wanted, missing] of rows) {
-    it(name, () => assert.deepEqual(compact(uncovered(held.map(ruleOf), [ruleOf(wanted)])).map(describeRule), missing));
+    it(name, () =>
+      assert.deepEqual(compact(finish(uncovered(held.map(ruleOf), [ruleOf(wanted)]))).map(describeRule), missing),
+    );
   }
 });
 

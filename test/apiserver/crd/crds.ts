@@ -4,6 +4,7 @@ import {
 } from '../../../apiserver/api/apiextensions/crd-schema.ts';
 import { validateCrd } from '../../../apiserver/crd/validation.ts';
 import type { JsonObject } from '../../../apiserver/scheme/json.ts';
+import { finish } from '../../../apiserver/scheme/steps.ts';
 import { decoded } from '../kit/decoded.ts';
 
 /** Returns a CRD of widgets.acme.example as stored after its creation; `schema` is v1's, `spec` replaces parts. */
@@ -39,7 +40,7 @@ export const spec = (schema: JsonObject): JsonObject => object({ spec: schema })
 
 /** Returns the validation errors of a CRD, one line each. */
 export const validationErrors = (crd: CustomResourceDefinition): readonly string[] =>
-  validateCrd(crd).map(({ field, message }) => `${field}: ${message}`);
+  finish(validateCrd(crd)).map(({ field, message }) => `${field}: ${message}`);
 
 /** The path of a schema that all versions share. */
 export const SCHEMA = 'spec.validation.openAPIV3Schema';

@@ -9,6 +9,7 @@ import { validateCrd } from '../../../apiserver/crd/validation.ts';
 import { createCa } from '../../../apiserver/pki/certificate.ts';
 import type { JsonObject } from '../../../apiserver/scheme/json.ts';
 import { prune } from '../../../apiserver/scheme/prune.ts';
+import { finish } from '../../../apiserver/scheme/steps.ts';
 import { object, SCHEMA, spec, widgetCrd } from './crds.ts';
 
 const text = { type: 'string' };
@@ -44,13 +45,13 @@ describe('a stored CRD that would be rejected today can be updated', () => {
   };
   for (const [title, crd] of Object.entries(rows))
     it(title, () => {
-      assert.notDeepEqual(validateCrd(crd), []);
-      assert.deepEqual(validateCrd(crd, crd), []);
+      assert.notDeepEqual(finish(validateCrd(crd)), []);
+      assert.deepEqual(finish(validateCrd(crd, crd)), []);
     });
 
   it('but pruning, defaults and extensions need a structural schema', () => {
     const fields = (next: CustomResourceDefinition, old: CustomResourceDefinition) =>
-      validateCrd(next, old).map(({ field }) => field);
+      finish(validateCrd(next, old)).map(({ field }) => field);
     const old = widgetCrd({ properties: { spec: text } }, PRESERVING);
     assert.deepEqual(fields(widgetCrd({ properties: { spec: text } }), old), [`${SCHEMA}.type`]);
     assert.deepEqual(fields(widgetCrd({ properties: { spec: set(text) } }, PRESERVING), old), [`${SCHEMA}.type`]);
@@ -100,7 +101,7 @@ it('a CRD of a protected group reports its approval, and may stay without one', 
     reportConformance(crd, 'now');
     const condition = conditionOf(crd, 'KubernetesAPIApprovalPolicyConformant');
     assert.deepEqual([condition?.status, condition?.reason], [status, reason]);
-    assert.deepEqual(validateCrd(crd, crd), []);
+    assert.deepEqual(finish(validateCrd(crd, crd)), []);
   }
 });
 

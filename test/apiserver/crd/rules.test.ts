@@ -4,6 +4,7 @@ import { definitionsOf } from '../../../apiserver/crd/definitions-of.ts';
 import { settleNames } from '../../../apiserver/crd/names.ts';
 import { validateCrd } from '../../../apiserver/crd/validation.ts';
 import type { JsonObject } from '../../../apiserver/scheme/json.ts';
+import { finish } from '../../../apiserver/scheme/steps.ts';
 import { object, SCHEMA, spec, validationErrors, widgetCrd } from './crds.ts';
 
 test('CEL rules validate objects, and only their changed parts', () => {
@@ -14,11 +15,13 @@ test('CEL rules validate objects, and only their changed parts', () => {
   ];
   const schema = object({ a: { type: 'integer' }, b: { type: 'string' } }, { 'x-kubernetes-validations': rules });
   const crd = widgetCrd(spec(schema));
-  assert.deepEqual(validateCrd(crd), []);
+  assert.deepEqual(finish(validateCrd(crd)), []);
   settleNames(crd, [], '2026-01-01T00:00:00Z');
   const judge = definitionsOf(crd)[0]?.strategy.rules;
   const wrong = (next: JsonObject, old?: JsonObject): readonly string[] =>
-    (judge?.({ spec: next }, old && { spec: old }) ?? []).map(({ field, message }) => `${field}: ${message}`);
+    (judge ? finish(judge({ spec: next }, old && { spec: old })) : []).map(
+      ({ field, message }) => `${field}: ${message}`,
+    );
   assert.deepEqual(wrong({ a: 2, b: 'y' }), []);
   assert.deepEqual(wrong({ a: 1, b: 'y' }), ['spec.a: Invalid value: a is 1']);
   assert.deepEqual(wrong({ a: 2, b: 'x' }), ["spec: Invalid value: failed rule: oldSelf.hasValue() || self.b != 'x'"]);

@@ -5,6 +5,7 @@ import { settleNames } from '../../../apiserver/crd/names.ts';
 import { validateCrd } from '../../../apiserver/crd/validation.ts';
 import { applyDefaults } from '../../../apiserver/scheme/defaults.ts';
 import type { JsonObject } from '../../../apiserver/scheme/json.ts';
+import { finish } from '../../../apiserver/scheme/steps.ts';
 import { valueErrors } from '../../../apiserver/scheme/validate.ts';
 import { object, SCHEMA, spec, validationErrors, widgetCrd } from './crds.ts';
 
@@ -183,7 +184,7 @@ test('fields validated under anyOf must be described by the schema itself', () =
 test('a bound above 2^53 is a float, and a default there is exact', () => {
   const id: JsonObject = { type: 'integer', maximum: 9100000000000000000n, default: 9007199254740993n };
   const crd = widgetCrd(spec(object({ id })));
-  assert.deepEqual(validateCrd(crd), []);
+  assert.deepEqual(finish(validateCrd(crd)), []);
   settleNames(crd, [], '2026-01-01T00:00:00Z');
   const schema = definitionsOf(crd)[0]?.schema ?? {};
   const value: JsonObject = { spec: {} };

@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import { settleNames } from '../../../apiserver/crd/names.ts';
 import { validateCrd } from '../../../apiserver/crd/validation.ts';
 import type { JsonObject } from '../../../apiserver/scheme/json.ts';
+import { finish } from '../../../apiserver/scheme/steps.ts';
 import { validationErrors, widgetCrd } from './crds.ts';
 
 describe('a CRD is rejected', () => {
@@ -119,7 +120,7 @@ describe('a CRD is rejected', () => {
     settleNames(old, [], 'now');
     const next = widgetCrd(undefined, { scope: 'Cluster' });
     assert.deepEqual(
-      validateCrd(next, old).map(({ field, message }) => `${field}: ${message.slice(0, 60)}`),
+      finish(validateCrd(next, old)).map(({ field, message }) => `${field}: ${message.slice(0, 60)}`),
       ['spec.scope: Invalid value: "Cluster": field is immutable'],
     );
   });

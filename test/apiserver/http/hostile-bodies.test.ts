@@ -61,11 +61,13 @@ test('names that objects inherit are ordinary properties of a custom resource', 
   assert.ok(!('polluted' in Object) && !('polluted' in {}));
 });
 
-test('an object with more errors than fit on the stack is invalid', async () => {
-  const ownerReferences = Array.from({ length: 50_000 }, (_, i) => ({
+test('an object with too many errors to list is invalid', async () => {
+  const ownerReferences = Array.from({ length: 14_000 }, (_, i) => ({
     blockOwnerDeletion: false,
     controller: true,
     name: `${i}`,
   }));
-  assert.equal((await server.send('POST', MAPS, { metadata: { name: 'a', ownerReferences } })).code, 422);
+  const { code, body } = await server.send('POST', MAPS, { metadata: { name: 'a', ownerReferences } });
+  assert.equal(code, 422);
+  assert.match(body.message, /more than 4000000 units of work: the object has too many errors to list/);
 });

@@ -1,6 +1,7 @@
 import { builtInResources } from '../../../apiserver/api/built-ins.ts';
 import { OpenApi } from '../../../apiserver/openapi/open-api.ts';
 import { Catalog } from '../../../apiserver/registry/catalog.ts';
+import { finish } from '../../../apiserver/scheme/steps.ts';
 import { machineClock } from '../../../master/process/machine.ts';
 import { echoServices } from '../services.ts';
 
@@ -14,7 +15,7 @@ export function served(): { readonly catalog: Catalog; readonly openApi: OpenApi
 
 export function get(openApi: OpenApi, path: string, accept?: string, ifNoneMatch?: string) {
   const [pathname = '', query = ''] = path.split('?', 2);
-  return openApi.respond({ path: pathname, query: new URLSearchParams(query), accept, ifNoneMatch });
+  return finish(openApi.respond({ path: pathname, query: new URLSearchParams(query), accept, ifNoneMatch }));
 }
 export const json = (openApi: OpenApi, path: string): Node =>
   JSON.parse(get(openApi, path)?.body.toString('utf8') ?? 'null') as Node;

@@ -14,6 +14,7 @@ import { decodeEnvelope, encodeEnvelope } from '../../../apiserver/scheme/envelo
 import { at, type Json, type KubeObject } from '../../../apiserver/scheme/json.ts';
 import { decodeMessage } from '../../../apiserver/scheme/protobuf-decode.ts';
 import { shareFieldSet } from '../../../apiserver/scheme/shared-field-sets.ts';
+import { finish } from '../../../apiserver/scheme/steps.ts';
 import { echoServices } from '../services.ts';
 
 const builtIn = (kind: string, group = ''): WantedKind =>
@@ -34,14 +35,14 @@ function refusal(run: () => unknown): string {
 }
 
 test('a body without apiVersion and kind takes them from the URL', () => {
-  const { object } = decodeBody(utf8({ metadata: { name: 'a' } }), 'json', configMap);
+  const { object } = finish(decodeBody(utf8({ metadata: { name: 'a' } }), 'json', configMap));
   assert.deepEqual(object, { metadata: { name: 'a' }, apiVersion: 'v1', kind: 'ConfigMap' });
 });
 
 test('unknown and duplicate fields are dropped and reported', () => {
   const text =
     '{"data":{"a":"1","a":"2"},"spec":{"x":1},"metadata":{"name":"n","nmae":"m","ownerReferences":[{"uuid":"1"}]}}';
-  const decoded = decodeBody(utf8(text), 'json', configMap);
+  const decoded = finish(decodeBody(utf8(text), 'json', configMap));
   const faults = [
     'duplicate field "data.a"',
     'unknown field "spec"',
@@ -88,20 +89,23 @@ test('a value of another type is rejected with the message of the real server', 
   ];
   for (const [body, text] of rows)
     assert.equal(
-      refusal(() => decodeBody(utf8(body), 'json', configMap)),
+      refusal(() => finish(decodeBody(utf8(body), 'json', configMap))),
       cannot(text),
     );
 });
 
 test('base64 loses its line breaks and unused bits', () => {
-  const { object } = decodeBody(utf8({ binaryData: { a: 'YWI=', b: 'YW\r\nI=', c: 'YWJ=' } }), 'json', configMap);
+  const { object } = finish(
+    decodeBody(utf8({ binaryData: { a: 'YWI=', b: 'YW\r\nI=', c: 'YWJ=' } }), 'json', configMap),
+  );
   assert.deepEqual(object['binaryData'], { a: 'YWI=', b: 'YWI=', c: 'YWI=' });
 });
 
 test('a body in protobuf shares the field sets that are known, and adds none', () => {
   const fieldsV1 = { 'f:immutable': {} };
   const body = encodeEnvelope({ metadata: { managedFields: [{ manager: 'm', fieldsV1 }] } }, configMap.schema);
-  const read = () => at(decodeBody(body, 'protobuf', configMap).object.metadata?.managedFields?.[0], 'fieldsV1');
+  const read = () =>
+    at(finish(decodeBody(body, 'protobuf', configMap)).object.metadata?.managedFields?.[0], 'fieldsV1');
   assert.deepEqual(read(), fieldsV1);
   assert.notEqual(read(), read());
   assert.equal(shareFieldSet(fieldsV1), read());
@@ -121,12 +125,12 @@ test('another kind or version, or a value that is not an object, is rejected', (
   ];
   for (const [body, text] of rows)
     assert.match(
-      refusal(() => decodeBody(utf8(body), 'json', configMap)),
+      refusal(() => finish(decodeBody(utf8(body), 'json', configMap))),
       text,
     );
   for (const bytes of [utf8('{}'), new Uint8Array(0), utf8('k8s\0\xff\xff')]) {
     assert.notEqual(
-      refusal(() => decodeBody(bytes, 'protobuf', configMap)),
+      refusal(() => finish(decodeBody(bytes, 'protobuf', configMap))),
       'taken',
     );
   }
@@ -151,11 +155,11 @@ test('null, zero and empty are interpreted as in Kubernetes', () => {
     ],
   ];
   for (const [body, object] of rows) {
-    const found = decodeBody(utf8(body), 'json', configMap).object;
+    const found = finish(decodeBody(utf8(body), 'json', configMap)).object;
     assert.deepEqual(found, { ...(object as KubeObject), apiVersion: 'v1', kind: 'ConfigMap' });
   }
   const lease = builtIn('Lease', 'coordination.k8s.io');
-  const { object } = decodeBody(utf8({ spec: { renewTime: '2020-01-01T00:00:00.123456Z' } }), 'json', lease);
+  const { object } = finish(decodeBody(utf8({ spec: { renewTime: '2020-01-01T00:00:00.123456Z' } }), 'json', lease));
   assert.deepEqual(object['spec'], { renewTime: '2020-01-01T00:00:00.123456Z' });
 });
 
@@ -226,11 +230,11 @@ test('a definition with every field round-trips through protobuf', () => {
   assert.deepEqual(faults, []);
   assert.deepEqual(decoded, object);
   const bytes = encodeEnvelope(decoded, crd.schema);
-  assert.deepEqual(decodeBody(bytes, 'protobuf', crd).object, object);
+  assert.deepEqual(finish(decodeBody(bytes, 'protobuf', crd)).object, object);
   for (let i = 0; i < bytes.length; i++) {
     const broken = Uint8Array.from(bytes);
     broken[i] = (broken[i] as number) ^ 0xff;
-    for (const one of [broken, bytes.subarray(0, i)]) refusal(() => decodeBody(one, 'protobuf', crd));
+    for (const one of [broken, bytes.subarray(0, i)]) refusal(() => finish(decodeBody(one, 'protobuf', crd)));
   }
 });
 
@@ -243,7 +247,7 @@ test('extremely nested protobuf is rejected', () => {
     crd.schema,
   );
   assert.match(
-    refusal(() => decodeBody(bytes, 'protobuf', crd)),
+    refusal(() => finish(decodeBody(bytes, 'protobuf', crd))),
     /recursion depth/,
   );
   assert.throws(() => decodeEnvelope(bytes, () => crd.schema));
@@ -261,7 +265,7 @@ test('an empty string in a field with a default counts as unset, because protobu
     metadata: { name: 'a' },
     spec: { containers: [{ name: 'a', ports: [{ containerPort: 80, protocol: '' }] }] },
   };
-  const { object } = decodeBody(utf8(given), 'json', pod);
+  const { object } = finish(decodeBody(utf8(given), 'json', pod));
   const { containers } = object['spec'] as unknown as {
     readonly containers: readonly { readonly ports: readonly Json[] }[];
   };

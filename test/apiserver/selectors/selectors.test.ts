@@ -91,3 +91,19 @@ describe('field selectors', () => {
     it(`rejects ${JSON.stringify(bad)}`, () => assert.throws(() => parseFieldSelector(bad), { code: 400 }));
   }
 });
+
+describe('large selectors', () => {
+  const terms = (length: number, term: (i: number) => string): string =>
+    Array.from({ length }, (_, i) => term(i)).join();
+  const rows: [what: string, parse: (size: number) => unknown, limit: number][] = [
+    ['values of a set', (size) => parseLabelSelector(`a in (${terms(size, String)})`), 20_000],
+    ['requirements on one label', (size) => parseLabelSelector(terms(size, (i) => `a!=${i}`)), 20_000],
+    ['label keys', (size) => parseLabelSelector(terms(size, String)), 200],
+    ['requirements on fields', (size) => parseFieldSelector(terms(size, (i) => `metadata.name!=${i}`)), 20_000],
+  ];
+  for (const [what, parse, limit] of rows)
+    it(`have at most ${limit} ${what}`, () => {
+      parse(limit);
+      assert.throws(() => parse(limit + 1), { code: 400, message: new RegExp(`more than ${limit} `) });
+    });
+});

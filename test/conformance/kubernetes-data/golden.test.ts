@@ -19,6 +19,7 @@ import {
   updateOptions,
 } from '../../../apiserver/scheme/meta-v1.ts';
 import type { Schema } from '../../../apiserver/scheme/schema.ts';
+import { finish } from '../../../apiserver/scheme/steps.ts';
 import { echoServices } from '../../apiserver/services.ts';
 import { kubernetesBytes, kubernetesJson, noKubernetesData } from './data.ts';
 
@@ -80,7 +81,7 @@ test('truncated or overwritten protobuf causes at most a rejection', { skip: noK
       Buffer.concat([bytes.subarray(0, i), Buffer.from([0xff]), bytes.subarray(i + 1)]),
     ]) {
       try {
-        decodeBody(broken, 'protobuf', wanted);
+        finish(decodeBody(broken, 'protobuf', wanted));
       } catch (error) {
         assert.equal((error as { code?: number }).code, 400, String(error));
       }

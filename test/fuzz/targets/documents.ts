@@ -6,6 +6,7 @@ import { HTTP_LIMITS } from '../../../apiserver/http/limits.ts';
 import { writeJson } from '../../../apiserver/scheme/exact-json.ts';
 import type { KubeObject } from '../../../apiserver/scheme/json.ts';
 import { parseJson, TextError } from '../../../apiserver/scheme/json-text.ts';
+import { finish } from '../../../apiserver/scheme/steps.ts';
 import { repeat, type Target } from '../harness.ts';
 
 /** An object with maps, lists, quantities, times and unions. */
@@ -33,7 +34,9 @@ const patchTarget = (type: string, samples: readonly string[]): Target => ({
   errors: [ApiError],
   run(text) {
     const current = structuredClone(POD);
-    writeJson(readPatch(type, Buffer.from(text), 'Warn').apply(current, pod));
+    writeJson(
+      finish(readPatch(type, Buffer.from(text), { fieldValidation: 'Warn', maxValues: 100_000 })).apply(current, pod),
+    );
     assert.deepEqual(current, POD);
     assert.deepEqual(Object.keys(Object.prototype), []);
   },
