@@ -52,6 +52,18 @@ export class Entry implements CachedObject {
     return this.#delta !== undefined;
   }
 
+  /**
+   * Moves the bytes out of Node's pool of small buffers. An object that arrives between requests would otherwise keep
+   * 8 KiB of their garbage alive.
+   */
+  unshare(): this {
+    const shared = this.#bytes;
+    if (shared.length === shared.buffer.byteLength) return this;
+    this.#bytes = Buffer.allocUnsafeSlow(shared.length);
+    this.#bytes.set(shared);
+    return this;
+  }
+
   /** Replaces the bytes with their differences from `model`. */
   pack(model: Buffer, delta: string): void {
     // The size of a list is computed from this offset.
@@ -91,7 +103,7 @@ export class Entry implements CachedObject {
 
   /** Returns the same state with a later resourceVersion, as a DELETED event carries it. */
   at(resourceVersion: number): Entry {
-    return new Entry(this, resourceVersion, replaceResourceVersion(this.bytes, resourceVersion));
+    return new Entry(this, resourceVersion, replaceResourceVersion(this.bytes, resourceVersion)).unshare();
   }
 }
 

@@ -1,4 +1,4 @@
-import { compareBytes } from '../../base/bytes.ts';
+import { crc32 } from '../../base/crc32.ts';
 import { StoreError } from '../../base/store-error.ts';
 import { decodeKeyValue, type KeyValue } from '../../proto/gen/etcd.ts';
 import { STORE_LIMITS } from '../store/limits.ts';
@@ -15,8 +15,14 @@ export interface KnownState {
   revisionAt(place: Place): number | undefined;
 }
 
-/** The latest write that a cache has seen. */
-export type LastWrite = Pick<KeyValue, 'key' | 'modRevision' | 'value'>;
+/** The latest write that a cache has seen. Its value may be large and long deleted, so only a checksum is kept. */
+export type LastWrite = Pick<KeyValue, 'key' | 'modRevision'> & { readonly checksum: number };
+
+export const lastWriteOf = ({ key, modRevision, value }: KeyValue): LastWrite => ({
+  key,
+  modRevision,
+  checksum: crc32(value),
+});
 
 /**
  * Checks whether the store's history still leads through the state that a cache holds. A restore without a revision
@@ -46,7 +52,7 @@ export async function compareHistory(
     if (count !== known.keyCount) return 'changed';
     if (lastWrite === undefined || !hasLastWrite) return 'same';
     const [found] = (await kv.range(rangeOf({ key: lastWrite.key, revision }), call)).kvs;
-    return found !== undefined && compareBytes(decodeKeyValue(found).value, lastWrite.value) === 0 ? 'same' : 'changed';
+    return found !== undefined && crc32(decodeKeyValue(found).value) === lastWrite.checksum ? 'same' : 'changed';
   } catch (error) {
     if (error instanceof StoreError && error.code === 'FUTURE_REVISION') return 'changed';
     if (error instanceof StoreError && error.code === 'COMPACTED') return 'compacted';

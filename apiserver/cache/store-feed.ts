@@ -17,7 +17,7 @@ import { Entry } from './entry.ts';
 import { CACHE_LIMITS } from './limits.ts';
 import { Packer, type PackingLimits } from './packer.ts';
 import { Preview } from './preview.ts';
-import { compareHistory, type KnownState, type LastWrite } from './same-history.ts';
+import { compareHistory, type KnownState, type LastWrite, lastWriteOf } from './same-history.ts';
 import { knowsProgress, newestUnder } from './store-progress.ts';
 import { type Change, placeOfKey, type StoreSource, type UnreadableEntry, watchOf } from './store-source.ts';
 
@@ -225,8 +225,7 @@ export class StoreFeed {
       await pacer.each(readable, (entry) => packer.add(entry));
       for (const value of page.values) if (value.modRevision > (last?.modRevision ?? 0)) last = value;
     }
-    // A copy, because the value is a view of a whole page.
-    this.#lastWrite = last && { ...last, value: Uint8Array.from(last.value) };
+    this.#lastWrite = last && lastWriteOf(last);
     this.#undecryptable = undefined;
     const isNewHistory = this.#next === 'start-over' || revision < this.#target.revision;
     this.preview.complete(revision);
@@ -265,12 +264,13 @@ export class StoreFeed {
 
   async #take(response: WatchResponse, pacer: Pacer): Promise<void> {
     if (response.events.length > 0) {
-      let last = this.#lastWrite;
+      let last: KeyValue | undefined;
       const changeOf = ({ type, kv: bytes }: Event): Change[] => {
         if (bytes === undefined) return [];
         const kv = decodeKeyValue(bytes);
         const entry = type === EventType.PUT ? this.#entryOf(kv) : undefined;
-        if (entry !== undefined && kv.modRevision > (last?.modRevision ?? 0)) last = kv;
+        if (entry !== undefined && kv.modRevision > ((last ?? this.#lastWrite)?.modRevision ?? 0)) last = kv;
+        if (entry instanceof Entry) entry.unshare();
         return [{ place: entry ?? placeOfKey(this.#source, kv.key), entry, revision: kv.modRevision }];
       };
       const changes = await eachWithConversions(response.events, changeOf, pacer);
@@ -279,7 +279,7 @@ export class StoreFeed {
         if (this.#stop.signal.aborted) return;
         this.#target.apply(step);
       }
-      this.#lastWrite = last;
+      if (last !== undefined) this.#lastWrite = lastWriteOf(last);
     } else if (this.#isOrdered && !response.created && response.header !== undefined) {
       // Only a response without events reports progress: while a watch catches up, the header is ahead of the events.
       this.#progressWanted = false;
