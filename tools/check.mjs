@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
+import { checkCaches } from './caches.mjs';
 import { checkLayers } from './layers.mjs';
 import { checkTypedReads } from './typed-reads.mjs';
 
@@ -58,6 +59,7 @@ const results = [
   step('shell scripts', lintShellScripts),
   step('pure modules', () => typesOf('tsconfig.pure.json')),
   step('layers', () => report(checkLayers(root))),
+  step('caches', () => report(checkCaches(root))),
   step('typed reads', () => report(checkTypedReads(root))),
 ];
 process.exit(results.every(Boolean) ? 0 : 1);

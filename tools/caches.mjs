@@ -1,0 +1,32 @@
+// A cache that is bounded by the number of its entries can keep any amount of a client's text. This finds eviction code
+// outside of base/bounded-map.ts: only the files here may have it.
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+const MODULES = ['apiserver', 'console', 'http2', 'inject', 'io', 'master', 'member', 'rpc', 'workloads'];
+
+const EVICTS_BY_COUNT = {
+  'apiserver/controllers/process/suspects.ts': 'tasks, which go when their objects change',
+  'apiserver/errors.ts': 'the values of one request',
+  'http2/stream-table.ts': 'stream IDs',
+  'inject/record.ts': 'requests with shortened texts',
+  'io/node/tls/server.ts': 'handshakes, which have a deadline',
+  'member/auth/simple-tokens.ts': 'digests and the names of existing users, in the order of their expiry',
+  'member/peers/peers.ts': 'member IDs',
+};
+
+const EVICTION = /\.size >=?[^;{}]*\)\s*\{?\s*[\w.#]+\.(?:clear|delete)\(|const \[oldest\b|\.keys\(\)\.next\(\)/;
+
+/** Returns one line for each file that evicts entries without a reason in the table. @param {string} root */
+export function checkCaches(root) {
+  return MODULES.flatMap((folder) =>
+    readdirSync(join(root, folder), { recursive: true }).map((path) => `${folder}/${path}`),
+  )
+    .map((path) => path.replaceAll('\\', '/'))
+    .filter((path) => path.endsWith('.ts') && !(path in EVICTS_BY_COUNT))
+    .filter((path) => EVICTION.test(readFileSync(join(root, path), 'utf8')))
+    .map(
+      (path) =>
+        `${path}: evicts entries by their number. Use base/bounded-map.ts, or give the reason in tools/caches.mjs`,
+    );
+}
