@@ -52,6 +52,7 @@ export class ConnectionLife {
   #readAtMs: number;
   #pingedAtMs: number | undefined;
   #sinceMs: number;
+  #sweptStreamId = 0;
 
   constructor(socket: Duplex, living: Living, options: LifeOptions) {
     this.#socket = socket;
@@ -109,9 +110,13 @@ export class ConnectionLife {
 
   /** Checks the connection's deadlines. Called every `sweepMs`. */
   sweep(nowMs: number): void {
+    // A busy connection may be inside another block at every sweep, and a paused one cannot finish its block.
+    const { lastStreamId, isUnfinished } = this.#living;
+    const isStalled = isUnfinished && lastStreamId === this.#sweptStreamId && !this.#socket.isPaused();
+    this.#sweptStreamId = lastStreamId;
     if (this.isClosed) {
       if (nowMs - this.#sinceMs > HTTP2_LIMITS.closeGraceMs) this.destroy();
-    } else if (this.#living.isUnfinished) {
+    } else if (isStalled) {
       if (nowMs - this.#sinceMs > HTTP2_LIMITS.unfinishedTimeoutMs) this.destroy();
     } else {
       this.#sinceMs = nowMs;

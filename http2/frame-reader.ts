@@ -1,5 +1,5 @@
 import { HTTP2_LIMITS } from './limits.ts';
-import { CLIENT_PREFACE, ConnectionError, ErrorCode, FRAME_HEADER_BYTES, uint24At } from './protocol.ts';
+import { CLIENT_PREFACE, ConnectionError, ErrorCode, FRAME_HEADER_BYTES, FrameType, uint24At } from './protocol.ts';
 
 /** The receiver of a reader's frames. */
 export interface FrameSink {
@@ -29,6 +29,11 @@ export class FrameReader {
   /** The client's preface is complete. */
   get isOpen(): boolean {
     return this.#prefaceBytes === CLIENT_PREFACE.length;
+  }
+
+  /** Whether a part of a HEADERS frame has arrived. */
+  get isInHeaders(): boolean {
+    return this.#have > 3 && this.#split[3] === FrameType.HEADERS;
   }
 
   push(chunk: Buffer): void {

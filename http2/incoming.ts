@@ -93,7 +93,7 @@ export class Incoming implements FrameSink {
 
   /** Whether the peer has begun a preface or header block that it must complete promptly. */
   get isUnfinished(): boolean {
-    return !this.#hasSettings || this.#blocks.streamId !== 0;
+    return !this.#hasSettings || this.#blocks.streamId !== 0 || (this.#isServer && this.#frames.isInHeaders);
   }
 
   /** Processes data from the socket. Errors: ConnectionError, after which it must not be called again. */

@@ -11,6 +11,7 @@ import { Cancellation, type CancelSignal } from '../../base/cancel.ts';
 import { takesOnly } from '../../http2/upgrade-offers.ts';
 import type { Clock, Logger } from '../../io/interfaces.ts';
 import { IO_LIMITS } from '../../io/limits.ts';
+import { limitRequestWait } from '../../io/node/request-wait.ts';
 import type { Accounts } from '../accounts/accounts.ts';
 import { Inlet } from '../accounts/inlet.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
@@ -164,7 +165,11 @@ function http1Server(given: ServeOptions, connections: Connections): HttpServer 
   if (accounts !== undefined) server.on('connection', (socket) => inlets.set(socket, new Inlet(accounts)));
   server.maxHeadersCount = HTTP_LIMITS.maxHeaders;
   server.on('clientError', (error, socket) => connections.reject(socket as Socket, error));
-  const onUpgrade = (socket: Socket): void => connections.count(socket, socket);
+  const exempt = limitRequestWait(server, HTTP_LIMITS.keepAliveTimeoutMs + headersTimeout);
+  const onUpgrade = (socket: Socket): void => {
+    exempt(socket);
+    connections.count(socket, socket);
+  };
   acceptUpgrades(server, { ...options, onUpgrade });
   return server;
 }
