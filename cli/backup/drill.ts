@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { Archive } from '../../backup/archive.ts';
 import { ArchiveError } from '../../backup/archive-error.ts';
 import { pointText } from '../../backup/format/names.ts';
+import { printable } from '../../base/printable.ts';
 import { EXIT, ExitError } from '../../config/usage-error.ts';
 import { DiskError } from '../../io/interfaces.ts';
 import { type Drill, type DrillCopy, drillInto } from '../../master/archive/drill.ts';
@@ -13,7 +14,6 @@ import { Parts } from '../../master/parts.ts';
 import { createLogger } from '../../master/process/log.ts';
 import { checkDirectory } from '../../master/process/preflight.ts';
 import type { DrillSettings } from '../flags/drill-options.ts';
-import { printable } from '../run/check-store.ts';
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
 

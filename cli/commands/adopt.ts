@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import { Command } from 'commander';
+import { printable } from '../../base/printable.ts';
 import { MASTER_DIRECTORY_FLAG, masterDirectory } from '../../config/master-flags.ts';
 import { EXIT, UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
@@ -55,7 +56,6 @@ Examples:
 
 async function check(given: string | undefined, print: ReturnType<typeof addOutput>): Promise<number> {
   const directory = resolve(given ?? (await import('../../master/adopt/manifests.ts')).KUBEADM_DIRECTORY);
-  const { printable } = await import('../run/check-store.ts');
   const { kubeadm, findings, objects } = await (await import('../../master/adopt/check.ts')).checkAdoption(directory);
   const adoptable = findings.blockers.length === 0;
   const etcd = kubeadm.etcdPeer === undefined ? 'external' : 'stacked';

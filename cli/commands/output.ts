@@ -1,9 +1,10 @@
 import { type Command, Option } from 'commander';
+import { printableJson } from '../../base/printable.ts';
 
 /** Adds `-o text|json` to a command. The returned function prints in the chosen format. */
 export function addOutput(command: Command): (data: unknown, text: string) => void {
   command.addOption(new Option('-o, --output <FORMAT>', 'text or json').choices(['text', 'json']).default('text'));
-  return (data, text) => say(command.opts()['output'] === 'json' ? JSON.stringify(data, undefined, 2) : text);
+  return (data, text) => say(command.opts()['output'] === 'json' ? printableJson(data) : text);
 }
 
 /** Prints one line on standard output. */

@@ -1,5 +1,6 @@
 import type { DeletedReport, HistoryReport } from '../../apiserver/past/reports.ts';
 import { parseDuration, parseTime } from '../../backup/parse-time.ts';
+import { printable } from '../../base/printable.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
 import { parseInteger } from '../../config/value-types.ts';
 import { KubeClient } from '../../kube/client.ts';
@@ -8,7 +9,6 @@ import { isRecord } from '../../kube/objects/writers.ts';
 import { askPast } from '../../kube/past.ts';
 import { StatusError } from '../../kube/status-error.ts';
 import { type ClusterChoice, readKubeconfig } from '../flags/kubeconfig.ts';
-import { printable } from '../run/check-store.ts';
 import { findKind, type KindNames, parseKind, splitName } from './names.ts';
 
 /** The options that `history`, `diff` and `undelete` share. */

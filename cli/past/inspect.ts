@@ -16,6 +16,7 @@ import {
   storedResources,
   unreadableText,
 } from '../../apiserver/store-check/stored-resources.ts';
+import { printable } from '../../base/printable.ts';
 import { readTransformers } from '../../config/apiserver/encryption-options.ts';
 import { storePrefix } from '../../config/apiserver/options.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
@@ -26,7 +27,6 @@ import type { KeyValue } from '../../proto/gen/etcd.ts';
 import { type CurrentValues, currentValues } from '../../storage/etcd-file/current-values.ts';
 import { EtcdFileError } from '../../storage/etcd-file/etcd-file-error.ts';
 import type { STORED_DATA_FLAGS } from '../flags/check-store-flags.ts';
-import { printable } from '../run/check-store.ts';
 import { columns } from '../run/columns.ts';
 import { findKind, splitName } from './names.ts';
 

@@ -1,6 +1,7 @@
 import { rangeOf } from '../../apiserver/store/object-store.ts';
 import { pagesUnder } from '../../apiserver/store/pages.ts';
 import { checkStore, type StoreCheck } from '../../apiserver/store-check/check-store.ts';
+import { printable } from '../../base/printable.ts';
 import { StoreError } from '../../base/store-error.ts';
 import { connectKvClient, type KvClientOptions } from '../../client/grpc-client.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
@@ -80,6 +81,3 @@ export function reportText({ prefix, revision, objects, findings }: CheckReport)
       : `${findings.length} need attention`;
   return [...lines, `Checked ${objects} objects at revision ${revision}: ${result}.`, ''].join('\n');
 }
-
-/** Keys and field names come from the store and must not control the terminal. */
-export const printable = (line: string): string => line.replace(/\p{Cc}/gu, (found) => encodeURIComponent(found));
