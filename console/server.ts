@@ -1,5 +1,6 @@
 import { type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from 'fastify';
 import type { KvClientOptions } from '../client/grpc-client.ts';
+import { limitRequestWait } from '../io/node/request-wait.ts';
 import type { ApiServers, Identity } from '../kube/access.ts';
 import { StatusError } from '../kube/status-error.ts';
 import { type Asset, readAssets } from './assets.ts';
@@ -42,6 +43,7 @@ export async function startConsole(options: ConsoleOptions): Promise<RunningCons
     forceCloseConnections: true,
   });
   app.server.maxConnections = CONSOLE_LIMITS.maxConnections;
+  limitRequestWait(app.server, CONSOLE_LIMITS.requestMs);
   const close = async (): Promise<void> => {
     await app.close();
     sessions.close();

@@ -58,7 +58,7 @@ const MAY_IMPORT = {
   apiserver: ['base', 'io', 'proto', 'http2', 'websocket', 'client'],
   workloads: ['base', 'io', 'apiserver'],
   kube: ['base', 'proto', 'client', 'apiserver'],
-  console: ['base', 'proto', 'client', 'kube', 'console/page'],
+  console: ['base', 'io', 'proto', 'client', 'kube', 'console/page'],
   'console/page': [],
   config: [...CORE, 'kube'],
   inject: ['base', 'io', 'proto', 'client', 'member', 'rpc', 'apiserver'],

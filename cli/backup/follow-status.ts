@@ -4,6 +4,7 @@ import { MIRROR_LIMITS } from '../../backup/limits.ts';
 import type { MirrorSource } from '../../backup/mirror-source.ts';
 import type { Archiver } from '../../backup/write/archiver.ts';
 import { type ArchiverStatus, archiverMetrics, METRIC_PREFIX } from '../../backup/write/status.ts';
+import { limitRequestWait } from '../../io/node/request-wait.ts';
 import { metricsText } from '../../master/member/metrics.ts';
 import { addressesOf, assertCanListen } from '../../master/process/preflight.ts';
 
@@ -60,6 +61,7 @@ export async function serveStatus(urls: readonly string[], parts: FollowParts): 
       .setTimeout(MIRROR_LIMITS.httpIdleMs)
       .listen(port, host),
   );
+  for (const server of servers) limitRequestWait(server, MIRROR_LIMITS.httpIdleMs);
   await Promise.all(servers.map((server) => once(server, 'listening')));
   return () => {
     for (const server of servers) server.close().closeAllConnections();
