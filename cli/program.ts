@@ -23,6 +23,7 @@ import { snapshotCommand } from './commands/snapshot.ts';
 import { statusCommand } from './commands/status.ts';
 import { takeoverCommand } from './commands/takeover.ts';
 import { tokenCommand } from './commands/token.ts';
+import { topCommand } from './commands/top.ts';
 import { upCommand } from './commands/up.ts';
 import { versionCommand } from './commands/version.ts';
 
@@ -56,6 +57,7 @@ Examples:
     balanceCommand(exit),
     consoleCommand(exit),
     statusCommand(exit),
+    topCommand(),
     snapshotCommand(),
     backupCommand(exit),
     historyCommand(),

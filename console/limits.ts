@@ -31,6 +31,9 @@ export const CONSOLE_LIMITS = {
   /** Maximum number of fields, and of conditions, in a status summary. */
   maxStatusItems: 20,
 
+  /** Maximum number of rows in each table of the usage. */
+  maxUsageRows: 15,
+
   /** How long a confirmed right to see the members stays valid while no API server can confirm it again. */
   membersRightMs: 5 * 60_000,
   /** How long a member may take to report its state, and how long that report is reused. */

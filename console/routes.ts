@@ -1,5 +1,6 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { stringify } from 'yaml';
+import { USAGE_PATH } from '../base/usage-report.ts';
 import { type KubeClient, successOf } from '../kube/client.ts';
 import { type Kind, listPath, readKinds } from '../kube/kinds.ts';
 import { lineDiff } from '../kube/objects/line-diff.ts';
@@ -7,6 +8,7 @@ import { isSecret, masked } from '../kube/objects/secrets.ts';
 import type { StoredObject } from '../kube/objects/stored-object.ts';
 import { askPast } from '../kube/past.ts';
 import { StatusError } from '../kube/status-error.ts';
+import { UsageReader } from '../kube/usage/reader.ts';
 import { isAllowed, type Right } from './cluster/access.ts';
 import { readEvents } from './cluster/events.ts';
 import { currentObject, historyOf, versionAt } from './cluster/history.ts';
@@ -15,6 +17,7 @@ import { pulse } from './cluster/pulse.ts';
 import { restore } from './cluster/restore.ts';
 import { statusSummary } from './cluster/status.ts';
 import { objectTree } from './cluster/tree.ts';
+import { readUsage } from './cluster/usage.ts';
 import { CONSOLE_LIMITS } from './limits.ts';
 import type {
   ApiServerState,
@@ -28,6 +31,7 @@ import type {
   SessionInfo,
   StoreState,
   Undeletion,
+  UsageState,
 } from './page/contract.ts';
 import type { Session } from './sessions.ts';
 import type { StoreMembers } from './store/members.ts';
@@ -49,11 +53,12 @@ export function routes(
 ): void {
   app.get('/api/session', async (request): Promise<SessionInfo> => {
     const { user, api } = sessionOf(request);
-    const [mayWatch, mayKill] = await Promise.all([
+    const [mayWatch, usage, mayKill] = await Promise.all([
       members !== undefined && isAllowed(api, SEE_MEMBERS),
+      isAllowed(api, { get: USAGE_PATH }),
       kill !== undefined && isAllowed(api, 'everything'),
     ]);
-    return { user, members: mayWatch, kill: mayKill };
+    return { user, members: mayWatch, usage, kill: mayKill };
   });
 
   app.get('/api/members', async (request): Promise<StoreState> => {
@@ -77,6 +82,12 @@ export function routes(
     const session = sessionOf(request);
     await demandMembers(session);
     return session.api.readiness();
+  });
+
+  app.get<ObjectQuery>('/api/usage', async (request): Promise<UsageState> => {
+    const session = sessionOf(request);
+    session.usage ??= new UsageReader(session.api);
+    return readUsage(session.usage, request.query['sort']);
   });
 
   app.post<{ Params: { name: string } }>('/api/members/:name/kill', async (request) => {

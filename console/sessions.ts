@@ -2,6 +2,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import type { ApiServers, Identity } from '../kube/access.ts';
 import { KubeClient } from '../kube/client.ts';
 import type { Kind } from '../kube/kinds.ts';
+import type { UsageReader } from '../kube/usage/reader.ts';
 import { CONSOLE_LIMITS } from './limits.ts';
 
 /** A browser that is signed in as a user of the cluster. */
@@ -10,6 +11,8 @@ export interface Session {
   readonly api: KubeClient;
   /** When an API server last confirmed that the user may see the members of the store. */
   maySeeMembersMs?: number;
+  /** Remembers the API servers between refreshes. */
+  usage?: UsageReader;
   /** The cached list of kinds that the cluster serves. */
   kinds?: { readonly readMs: number; readonly all: Promise<readonly Kind[]> };
 }

@@ -25,7 +25,7 @@ export interface ApiAnswer {
 
 /** Sends requests to a cluster's API servers on behalf of one user. */
 export class KubeClient {
-  readonly #urls: readonly string[];
+  readonly urls: readonly string[];
   readonly #connections: Connections;
   readonly #timeoutMs: number | undefined;
   /** The index of the server that responded last. */
@@ -33,7 +33,7 @@ export class KubeClient {
 
   /** `timeoutMs` replaces the usual deadlines of a request and of each attempt. */
   constructor(servers: ApiServers, identity: Identity, { timeoutMs }: { readonly timeoutMs?: number } = {}) {
-    this.#urls = servers.urls;
+    this.urls = servers.urls;
     this.#connections = new Connections({ ...servers, ...identity }, { maxSockets: KUBE_CLIENT_LIMITS.maxSockets });
     this.#timeoutMs = timeoutMs;
   }
@@ -44,14 +44,14 @@ export class KubeClient {
    * Errors: StatusError 502 if no server responds, 401 if an exec plugin fails.
    */
   async send(request: ApiRequest): Promise<ApiAnswer> {
-    const urls = this.#urls;
+    const urls = this.urls;
     const isRepeatable = request.repeatable ?? (request.method ?? 'GET') === 'GET';
     const untilMs = Date.now() + (request.timeoutMs ?? this.#timeoutMs ?? KUBE_CLIENT_LIMITS.requestMs);
     for (let tries = 1; ; tries++) {
       const at = this.#at;
       const leftMs = Math.max(1, untilMs - Date.now());
       const timeoutMs = isRepeatable ? Math.min(this.#timeoutMs ?? KUBE_CLIENT_LIMITS.attemptMs, leftMs) : leftMs;
-      const outcome = await this.#attempt({ ...request, url: urls[at] + request.path, timeoutMs });
+      const outcome = await this.sendTo({ ...request, url: urls[at] + request.path, timeoutMs });
       const isAnswer = 'status' in outcome;
       if (isAnswer && !(isRepeatable && outcome.status >= 500)) return outcome;
       if (this.#at === at) this.#at = (at + 1) % urls.length;
@@ -72,19 +72,20 @@ export class KubeClient {
   /** Returns each server's readiness. */
   readiness(): Promise<readonly Readiness[]> {
     return Promise.all(
-      this.#urls.map((url) => probeReadiness(this.#connections, { url, timeoutMs: KUBE_CLIENT_LIMITS.attemptMs })),
+      this.urls.map((url) => probeReadiness(this.#connections, { url, timeoutMs: KUBE_CLIENT_LIMITS.attemptMs })),
     );
   }
 
-  close(): void {
-    this.#connections.close();
-  }
-
-  #attempt(request: HttpRequest): Promise<ApiAnswer | NoResponse> {
+  /** Sends a request once, to any server of this cluster. Errors: StatusError 401 if an exec plugin fails. */
+  sendTo(request: HttpRequest): Promise<ApiAnswer | NoResponse> {
     return this.#connections.send(request).then(parseResponse, (error: unknown) => {
       if (error instanceof NoResponse) return error;
       throw error;
     });
+  }
+
+  close(): void {
+    this.#connections.close();
   }
 }
 

@@ -22,6 +22,10 @@ export const KUBE_CLIENT_LIMITS = {
   maxExecBytes: 1024 * 1024,
   /** How long a plugin's failure or rejected credentials are reused, so that polling does not run it continuously. */
   execPauseMs: 2_000,
+  /** Maximum number of API servers that are asked for their usage. */
+  maxUsageServers: 64,
+  /** The number of connections with which further API servers are sought behind a balancer. */
+  balancerProbes: 8,
   /** Values in a list of changes are shortened to this many characters. */
   maxValueLength: 120,
 } as const;

@@ -5,6 +5,8 @@ export interface SessionInfo {
   readonly user: string;
   /** Whether the store's members can be shown. */
   readonly members: boolean;
+  /** Whether the user may see who loads the cluster. */
+  readonly usage: boolean;
   /** Whether masters can be killed. If so, the page may also write, to show that writes continue. */
   readonly kill: boolean;
 }
@@ -47,6 +49,20 @@ export interface ApiServerState {
   readonly url: string;
   readonly state: 'ready' | 'not ready' | 'down';
   readonly problem: string;
+}
+
+/** Who loads the cluster, in the words and numbers of `keelson top`. */
+export interface UsageState {
+  /** Shortages, and servers that the tables lack. */
+  readonly warnings: readonly string[];
+  readonly servers: string;
+  readonly columns: readonly { readonly name: string; readonly title: string }[];
+  readonly tables: readonly {
+    readonly title: string;
+    /** The heaviest rows, with one cell for each column. */
+    readonly rows: readonly { readonly name: string; readonly cells: readonly string[] }[];
+    readonly total: number;
+  }[];
 }
 
 /** The result of one write through the API, as measured by the console. */

@@ -8,6 +8,7 @@ import { objectView } from './object.ts';
 import { objectsView } from './objects.ts';
 import { keepScroll } from './place.ts';
 import { signInView, useLink } from './sign-in.ts';
+import { usageView } from './usage.ts';
 import type { View } from './view.ts';
 import { waitingView } from './waiting.ts';
 
@@ -35,6 +36,7 @@ function namespaceOf(address: string): string | undefined {
  */
 function viewOf(info: SessionInfo, address: string): View {
   if (/^\/apis?\//.test(address)) return objectView(address);
+  if (address === 'top') return usageView();
   if (address.startsWith('deleted')) return deletedView(decodeURIComponent(namespace));
   if (info.members && !address.startsWith('objects')) return membersView(info);
   return objectsView(decodeURIComponent(namespace), decodeURIComponent(address.split('/')[2] ?? ''));
@@ -56,12 +58,14 @@ function route(): void {
   namespace = namespaceOf(address) ?? namespace;
   const isMembers = session.members && (address === '' || address === 'members');
   const isDeleted = address.startsWith('deleted');
+  const isTop = address === 'top';
   const link = (href: string, text: string, isCurrent: boolean): HTMLElement =>
     h('a', { href, 'aria-current': isCurrent && 'page' }, text);
   update(
     nav,
     session.members && link('#members', 'Members', isMembers),
-    link(`#objects/${namespace}`, 'Objects', !isMembers && !isDeleted),
+    session.usage && link('#top', 'Top', isTop),
+    link(`#objects/${namespace}`, 'Objects', !isMembers && !isDeleted && !isTop),
     link(`#deleted/${namespace}`, 'Deleted', isDeleted),
   );
   show(viewOf(session, address));

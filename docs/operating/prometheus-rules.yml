@@ -145,6 +145,15 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations: { summary: '{{ $value | humanizePercentage }} of the requests to {{ $labels.instance }} fail' }
+      - alert: KeelsonShortage
+        expr: keelson_apiserver_shortage == 1
+        labels: { severity: critical }
+        annotations:
+          # The authors are no labels, so that the alert stays the same when they change.
+          summary: >-
+            {{ $labels.instance }} rejects requests because its {{ $labels.resource }} is nearly full
+            {{- range printf "sort_desc(keelson_apiserver_shortage_author_bytes{instance=%q,resource=%q})"
+            $labels.instance $labels.resource | query }}; {{ .Labels.author }} uses {{ .Value | humanize }}B{{ end }}
       - alert: KeelsonNoRouteToPods
         expr: keelson_apiserver_unreachable_services > 0
         for: 3m

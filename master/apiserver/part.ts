@@ -22,6 +22,8 @@ import { createLogger, type Logger } from '../process/log.ts';
 import { attachToParent, FIRST_PIPE, sendHeartbeats } from '../process/part-process.ts';
 import { reread } from '../process/reread.ts';
 import { readCopy } from '../settings/copy.ts';
+import { listMasters } from '../status/api-servers.ts';
+import { STATUS_LIMITS } from '../status/limits.ts';
 import { connectStore } from '../store-link/client.ts';
 import { repeatTasks } from '../upkeep.ts';
 import type { Assignment, MemberUsage, Report } from './part-messages.ts';
@@ -62,6 +64,7 @@ async function serve({ version, settings: json, paths, record, log }: Assignment
   const options = {
     keys: await clusterKeys(paths),
     ownRoutes: joinRoutes({ kv, authorities, peerUrl, readSettings, wallMs: Date.now, logger }),
+    listMasters: () => listMasters(kv, record, { timeoutMs: STATUS_LIMITS.listMastersMs }).catch(() => undefined),
     archive: archiveSettings(given, process.env),
     memberBytes: followMemberUsage(),
     takePort: portTakerOf(record),

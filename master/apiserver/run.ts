@@ -33,6 +33,7 @@ export interface RunOptions extends Supervision {
   /** Defaults to the keys in --cert-dir. */
   readonly keys?: ClusterKeys;
   readonly ownRoutes?: ApiServerOptions['ownRoutes'];
+  readonly listMasters?: ApiServerOptions['listMasters'];
   readonly takePort?: ApiServerOptions['takePort'];
   /** Changes what the audit log records. */
   readonly wrapAudit?: (audit: AuditSettings) => AuditSettings;
@@ -112,6 +113,7 @@ function plainOptions(settings: ApiServerSettings, options: RunOptions) {
     ...(ownRoutes && { ownRoutes }),
     ...(storeServers && { storeServers }),
     interceptor: options.interceptor,
+    listMasters: options.listMasters,
     identity: `${hostname()}-${process.pid}`,
     storePrefix: settings.storePrefix,
     bindAddress: settings.bindAddress,

@@ -1,6 +1,6 @@
-import { isIP } from 'node:net';
 import type { Access } from '../../kube/access.ts';
 import { Connections, type HttpResponse, NoResponse } from '../../kube/connections.ts';
+import { API_SERVERS_SLICE, type Slice, serversIn } from '../../kube/endpoint-slice.ts';
 import { LearnedServers } from './learned.ts';
 import { BALANCE_LIMITS } from './limits.ts';
 import { type CheckResult, Readiness } from './readiness.ts';
@@ -72,10 +72,7 @@ export class Monitor {
 
   async #learn(source: Backend): Promise<void> {
     try {
-      const { status, text } = await this.#get(
-        source,
-        '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes',
-      );
+      const { status, text } = await this.#get(source, API_SERVERS_SLICE);
       if (status !== 200) throw new Error(`reading the EndpointSlice default/kubernetes returned ${status}`);
       const listed = serversIn(JSON.parse(text) as Slice);
       if (listed.length > 0)
@@ -91,18 +88,6 @@ export class Monitor {
     const { checkTimeoutMs: timeoutMs, maxAnswerBytes: maxBytes } = BALANCE_LIMITS;
     return this.#connections.send({ url: url + path, timeoutMs, maxBytes });
   }
-}
-
-interface Slice {
-  readonly ports?: readonly { readonly port?: number }[] | null;
-  readonly endpoints?: readonly { readonly addresses?: readonly string[] }[] | null;
-}
-
-function serversIn({ ports, endpoints }: Slice): readonly string[] {
-  const port = ports?.[0]?.port;
-  if (!Number.isInteger(port)) return [];
-  const addresses = (endpoints ?? []).flatMap((endpoint) => endpoint.addresses ?? []).filter((ip) => isIP(ip) !== 0);
-  return addresses.map((ip) => `https://${ip.includes(':') ? `[${ip}]` : ip}:${port}`);
 }
 
 const textOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));

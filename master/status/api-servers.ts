@@ -1,10 +1,15 @@
+import type { MasterAddress } from '../../base/usage-report.ts';
+import type { CallOptions, KvClient } from '../../client/kv-client.ts';
 import type { Access } from '../../kube/access.ts';
+import { KubeClient } from '../../kube/client.ts';
 import { Connections } from '../../kube/connections.ts';
 import { probeReadiness } from '../../kube/ready.ts';
+import { askUsage, isReport } from '../../kube/usage/ask.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
+import type { MasterRecord } from '../directory.ts';
 import { STATUS_LIMITS } from './limits.ts';
-import type { ApiServerStatus } from './observation.ts';
-import type { Registration } from './registration.ts';
+import type { ApiServerStatus, NotChecked } from './observation.ts';
+import { type Registration, readRegistrations, registrationOf } from './registration.ts';
 
 type ApiServer = Pick<ApiServerStatus, 'url' | 'master' | 'isPortAssumed'>;
 
@@ -36,11 +41,48 @@ export function locateApiServers(
   };
 }
 
-/** Probes an API server. /readyz withholds the reasons, so the first failed check is requested by itself. */
-export async function probeApiServer(
+/** Returns all masters with the URLs of their API servers. Needs no quorum. Errors: StoreError. */
+export async function listMasters(
+  kv: KvClient,
+  own: MasterRecord,
+  call: CallOptions,
+): Promise<readonly MasterAddress[]> {
+  const [{ members }, registrations] = await Promise.all([
+    kv.memberList({ linearizable: false }, call),
+    readRegistrations(kv, call),
+  ]);
+  const { servers, unknown } = locateApiServers(members, new Map(registrations).set(own.peerUrl, registrationOf(own)));
+  return [
+    ...servers.map(({ master: name = '', url }) => ({ name, url, ...(name === own.name && { isOwn: true }) })),
+    ...unknown.map((name) => ({ name })),
+  ];
+}
+
+interface ProbeOptions {
+  readonly access: Access;
+  readonly timeoutMs: number;
+}
+
+/** Probes an API server's readiness and shortages. Adds to `notChecked` if only the latter stay unknown. */
+export async function observeApiServer(
   server: ApiServer,
-  { access, timeoutMs }: { readonly access: Access; readonly timeoutMs: number },
+  { notChecked, ...options }: ProbeOptions & { readonly notChecked: NotChecked[] },
 ): Promise<ApiServerStatus> {
+  const { url, master = url } = server;
+  const { access, timeoutMs } = options;
+  const api = new KubeClient({ ...access, urls: [url] }, access);
+  const [status, usage] = await Promise.all([
+    probeApiServer(server, options),
+    askUsage(api, { url, timeoutMs }).finally(() => api.close()),
+  ]);
+  if (isReport(usage)) return { ...status, shortages: usage.shortages };
+  const failed = usage.state === 'unreachable' || usage.state === 'failed';
+  if (status.responds) notChecked.push({ subject: `shortages of ${master}`, reason: usage.problem, failed });
+  return status;
+}
+
+/** /readyz withholds the reasons, so the first failed check is requested by itself. */
+async function probeApiServer(server: ApiServer, { access, timeoutMs }: ProbeOptions): Promise<ApiServerStatus> {
   const { url } = server;
   const connections = new Connections(access);
   try {

@@ -14,7 +14,7 @@ import type { MasterRecord } from '../directory.ts';
 import { readBackupRecord } from '../proof/records.ts';
 import { readSettingsProblems } from '../settings/report.ts';
 import { using } from '../store-client.ts';
-import { locateApiServers, probeApiServer } from './api-servers.ts';
+import { locateApiServers, observeApiServer } from './api-servers.ts';
 import { listMembers, probeMember, type StoreTarget } from './members.ts';
 import { readRotationStep } from './metrics.ts';
 import {
@@ -158,7 +158,7 @@ async function observeControlPlane(
   const prefix =
     listed.map(({ peerURLs: [url = ''] }) => registrations.get(url)).find(Boolean)?.storePrefix ?? '/registry';
   const [apiServers, controllers, routes = [], step, settingsProblems, progress] = await Promise.all([
-    Promise.all(servers.map((server) => probeApiServer(server, { access, timeoutMs }))),
+    Promise.all(servers.map((server) => observeApiServer(server, { access, timeoutMs, notChecked }))),
     read('controllers', (kv, call) => readControllers(kv, prefix, call)),
     read('routes to Pods', readRouteReports),
     hasMasters ? read('the rotation of the CAs', readRotationStep) : undefined,

@@ -1,3 +1,5 @@
+import { mergeShortages } from '../../kube/usage/merge.ts';
+import { describeShortage } from '../../kube/usage/text.ts';
 import { describeProof } from './backup.ts';
 import { STATUS_LIMITS } from './limits.ts';
 import { type MemberStatus, nameOf, type Observation } from './observation.ts';
@@ -141,6 +143,9 @@ function* judgeApiServers({ apiServers, controllers, unreadable, missingRoutes =
       );
     else if (!ready) yield problemOf('apiserver-not-ready', `${server} is not ready: ${error}`);
   }
+  const reports = apiServers.map(({ url, master: name = url, shortages = [] }) => ({ name, shortages }));
+  for (const shortage of mergeShortages(reports))
+    yield problemOf(`${shortage.resource}-shortage`, describeShortage(shortage));
   if (controllers?.leader === null) yield problemOf('no-controllers', 'no API server runs the controllers');
   for (const { server, isFailing, lastFailure, skipped } of controllers?.failures ?? []) {
     if (isFailing) yield problemOf('controllers-failing', `the controllers of ${server} keep failing: ${lastFailure}`);

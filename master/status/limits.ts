@@ -12,6 +12,8 @@ export const STATUS_LIMITS = {
   recentExitSeconds: 600,
   /** How long a scrape of a master waits for its API server. */
   scrapeProbeMs: 1_000,
+  /** How long an API server's report of its usage waits for the list of masters. */
+  listMastersMs: 500,
   maxMetricsBytes: 8 * 1024 * 1024,
   maxReasonChars: 200,
 } as const;

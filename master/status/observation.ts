@@ -2,6 +2,7 @@ import type { MissingRoute } from '../../apiserver/admission/extensions/route-mo
 import type { Pause } from '../../apiserver/controllers/pauses.ts';
 import type { ControllersReport } from '../../apiserver/controllers/report.ts';
 import type { UnreadableReport } from '../../apiserver/store/unreadable-report.ts';
+import type { Shortage } from '../../base/usage-report.ts';
 import type { Step } from '../adopt/progress.ts';
 import type { RecordedStore } from '../apiserver/store-record.ts';
 import type { ProofRecord } from '../proof/records.ts';
@@ -124,7 +125,7 @@ export interface ProofObservation extends Omit<ProofRecord, 'subject'> {
   readonly ageSeconds: number | undefined;
 }
 
-/** The result of a request for /readyz. */
+/** The readiness and the shortages of an API server. */
 export interface ApiServerStatus {
   readonly url: string;
   readonly master?: string;
@@ -133,6 +134,8 @@ export interface ApiServerStatus {
   readonly ready: boolean;
   readonly responds: boolean;
   readonly error?: string;
+  /** Absent if they could not be checked. */
+  readonly shortages?: readonly Shortage[];
 }
 
 /** Servers are named by their master, or else by their address. */

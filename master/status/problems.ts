@@ -53,6 +53,16 @@ export const PROBLEMS = {
     alert: 'ApiServerNotReady',
     remedy: 'fix any problem of the store first, then read its log',
   },
+  'memory-shortage': {
+    alert: 'KeelsonShortage',
+    remedy:
+      'run keelson top --sort memory and --sort stored, set a quota for the author, and delete its objects or stop its client; if nobody stands out, add memory (docs/operating/load.md)',
+  },
+  'store-shortage': {
+    alert: 'KeelsonShortage',
+    remedy:
+      'run keelson top --sort stored, set a quota for the author, and delete its objects; if nobody stands out, raise --quota-backend-bytes or add memory (docs/operating/load.md)',
+  },
   'part-restarting': {
     alert: 'KeelsonPartRestarting',
     remedy: "read the cause in the master's log, and check its memory",

@@ -65,6 +65,8 @@ describe('an error is one line with exit code 2, and nothing is written', () => 
     [['statsu'], /unknown command 'statsu' \(Did you mean status\?\)/],
     [['status', '--endpoints', 'http://a/b'], /invalid value "http:\/\/a\/b" for --endpoints/],
     [['status', '--data-dir', '/nope'], /--data-dir: cannot read \/nope\/endpoints\.json/],
+    [['top', '--sort', 'size'], /invalid value "size" for --sort: .*cpu, memory, stored/],
+    [['top', '--interval', '0s'], /invalid value "0s" for --interval: must be from 100ms to 1h/],
     [['completion', 'tcsh'], /Allowed choices are bash, zsh, fish/],
     [['member', '--nmae', 'm1'], /flag provided but not defined: -nmae \(Did you mean --name\?\)/],
     [['member', '--listen-client-urls', 'http://192.0.2.1:0'], /--listen-client-urls: .* is not an address of this/],

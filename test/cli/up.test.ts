@@ -184,6 +184,10 @@ it('--detach and down; with --client-ca-file, over the quota, through the balanc
   assert.ok(!found.apiservers.some(({ url }) => url === found.server));
   assert.ok((await readFile(found.kubeconfig, 'utf8')).includes(`server: ${found.server}\n`));
   assert.equal((await run(process.execPath, args)).code, 2, 'the directory is in use');
+  assert.match(
+    (await keelson('top', '--kubeconfig', found.kubeconfig)).stdout,
+    /^API servers: m1 \(.*\), m2 \(.*\)\.\n/,
+  );
   const alarm = JSON.stringify({
     action: 'ACTIVATE',
     alarm: 'NOSPACE',

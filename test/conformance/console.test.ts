@@ -76,6 +76,17 @@ describe('the console in a browser', {
     await browser.waitFor(/none failed/);
   });
 
+  it('shows who loads all API servers, and sorts by a column', async () => {
+    await browser.click('Top');
+    await browser.waitFor(/API servers: (?:\S+ \(\S+ busy\)[,.]\s+){3}User[\s\S]*kubernetes-admin/);
+    await browser.click('Stored');
+    const isSorted = async () =>
+      (await browser.evaluate(`document.querySelector('[aria-sort]').textContent`)) === 'Stored' || undefined;
+    await eventually('the tables are sorted', isSorted, { timeoutMs: 20_000 });
+    await picture('top');
+    await browser.click('Members');
+  });
+
   it('shows an outage while there is no quorum', async () => {
     const frozen = (await cluster.refresh()).members.slice(1);
     for (const { pid } of frozen) process.kill(pid, 'SIGSTOP');

@@ -83,6 +83,28 @@ test('every panel of the Grafana dashboard has data', async () => {
   }
 });
 
+test('the alert of a shortage names its authors', async () => {
+  const labels = { instance: 'm1', resource: 'store' };
+  const series = (name: string, more: string, values: string): object => ({
+    series: `keelson_apiserver_${name}{instance="m1",resource="store"${more}}`,
+    values,
+  });
+  const summary = 'm1 rejects requests because its store is nearly full; user b uses 90MB; namespace a uses 2MB';
+  const alert = { exp_labels: { ...labels, severity: 'critical' }, exp_annotations: { summary } };
+  const only = {
+    input_series: [
+      series('shortage', '', '1'),
+      series('shortage_author_bytes', ',author="namespace a"', '2000000'),
+      series('shortage_author_bytes', ',author="user b"', '90000000'),
+    ],
+    alert_rule_test: [{ eval_time: '1m', alertname: 'KeelsonShortage', exp_alerts: [alert] }],
+  };
+  const file = join(folder.path, 'rules-test.yml');
+  await writeFile(file, JSON.stringify({ rule_files: ['prometheus-rules.yml'], tests: [only] }));
+  const { code, stdout, stderr } = await run(clientAt('prometheus/usr/bin/promtool'), ['test', 'rules', file]);
+  assert.equal(code, 0, stdout + stderr);
+});
+
 test('every alerting rule is evaluated, and reads metrics that exist', async () => {
   type Rule = { readonly name: string; readonly query: string; readonly health: string };
   const rules = await eventually(

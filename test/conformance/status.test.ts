@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { VERSION } from '../../base/version.ts';
+import type { ClusterUsage } from '../../kube/usage/merge.ts';
 import type { Observation } from '../../master/status/observation.ts';
 import type { Problem } from '../../master/status/problems.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
@@ -32,6 +33,14 @@ async function waitForProblems({ host, home }: Machine, kinds: RegExp, env = {})
   return eventually(`the problems ${kinds}`, probe, { ...WAIT, about: () => printed });
 }
 
+/** Returns the servers that `keelson top` includes, and then those that it names as missing. */
+async function serversOfTop({ host, home }: Machine, ...args: readonly string[]): Promise<readonly string[]> {
+  const options = { cwd: home, env: { HOME: home, KUBECONFIG: '' }, ...WAIT };
+  const printed = await output(host.run(process.execPath, [KEELSON, 'top', '-o', 'json', ...args], options));
+  const { servers, missing } = JSON.parse(printed) as ClusterUsage;
+  return [...servers.map(({ name }) => name), ...missing.map(({ name, state }) => `${name} ${state}`)];
+}
+
 test('masters are inspected, repaired and restored with the commands of the manual', async (t) => {
   const folder = await temporaryFolder();
   const network = await createNetwork(4);
@@ -51,6 +60,10 @@ test('masters are inspected, repaired and restored with the commands of the manu
   await m3.start([...joining, '--name=m3', '--secure-port=7443']);
   const urls = [m1.url, m2.url, m3.url.replace('6443', '7443')];
   const reader = new ManualReader(machines, await linkPrograms(folder.path));
+  const topOfLaptop = async (): Promise<readonly string[]> => {
+    await cp(join(m1.dataDir, 'kubeconfig'), join(blank.home, 'copy'));
+    return serversOfTop(blank, '--kubeconfig=copy');
+  };
   const usual = { 'server --init': m1.args.join(' ') };
 
   await t.test('a healthy cluster', async () => {
@@ -58,6 +71,7 @@ test('masters are inspected, repaired and restored with the commands of the manu
     assert.deepEqual([apiServers.map(({ url }) => url), notChecked], [urls, []]);
     assert.ok(members.every(({ keelsonVersion, certificate }) => keelsonVersion === VERSION && certificate));
     assert.match(controllers?.leader ?? '', /^m\d$/);
+    assert.deepEqual(await topOfLaptop(), ['m1', 'm2', 'm3']);
     const metrics = await output(m1.host.run('curl', ['-s', '--noproxy', '*', `${metricsUrl}/metrics`]));
     assertDocumented(metrics);
     for (const [name] of (await readFile(RULES, 'utf8')).matchAll(/keelson_(?:master|backup)_\w+/g))
@@ -90,6 +104,7 @@ test('masters are inspected, repaired and restored with the commands of the manu
     const { code, stderr } = await m1.keelson(...m1.args);
     assert.equal(code, 5, stderr);
     await waitForProblems(m1, /^member-down apiserver-down$/, { ETCDCTL_ENDPOINTS: 'https://127.0.0.1:2379' });
+    assert.deepEqual(await serversOfTop(m1), ['m2', 'm3', 'm1 unreachable']);
     assert.ok(stderr.includes(`keelson cluster rebuild --data-dir ${m1.dataDir}`), stderr);
     await reader.follow(`${RECOVERY}#A disk is damaged`, { replace: usual });
     assert.equal((await waitForProblems(m1, /^$/)).members.length, 3);
@@ -103,6 +118,7 @@ test('masters are inspected, repaired and restored with the commands of the manu
       urls,
     );
     assert.ok(notChecked.some(({ subject }) => subject === 'controllers'));
+    assert.deepEqual(await topOfLaptop(), ['m1', 'm2 unreachable', 'm3 unreachable']);
   });
 
   await t.test('the survivor is recovered, and the others join it', async () => {

@@ -15,6 +15,7 @@ import type {
   Pulse,
   SessionInfo,
   StoreState,
+  UsageState,
 } from '../../console/page/contract.ts';
 import { type RunningConsole, startConsole } from '../../console/server.ts';
 import type { Cluster } from '../../embed/keelson.d.ts';
@@ -131,6 +132,7 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
     assert.deepEqual((await second.get<SessionInfo>('/api/session')).body, {
       user: 'kubernetes-admin',
       members: true,
+      usage: true,
       kill: true,
     });
     const { cookie = '', 'x-console-key': key = '' } = second.headers;
@@ -250,6 +252,20 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
     assert.deepEqual(body.alarms, []);
   });
 
+  it('shows who loads the cluster, sorted by a column', async () => {
+    const { body } = await page.get<UsageState>('/api/usage', { sort: 'requests' });
+    assert.deepEqual([body.warnings, body.tables.map(({ title }) => title)], [[], ['User', 'Namespace', 'Resource']]);
+    const at = body.columns.findIndex(({ name }) => name === 'requests');
+    const users = body.tables[0]?.rows ?? [];
+    const rates = users.map(({ cells }) => Number(cells[at]));
+    assert.ok(users.some(({ name }) => name === 'kubernetes-admin'));
+    assert.deepEqual(
+      rates,
+      rates.toSorted((a, b) => b - a),
+    );
+    assert.equal((await page.get('/api/usage', { sort: 'constructor' })).status, 400);
+  });
+
   it('shows objects below their owners, with events', async () => {
     const spec = { containers: [{ name: 'web', image: 'nginx' }] };
     const template = { metadata: { labels: { app: 'web' } }, spec };
@@ -314,8 +330,13 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
   it('limits each user to the permissions that the API server grants', async () => {
     await cluster.apply(RULES);
     const jane = await Page.signIn(running.url, { token: JANES_TOKEN });
-    assert.deepEqual((await jane.get<SessionInfo>('/api/session')).body, { user: 'jane', members: false, kill: false });
-    assert.equal((await jane.get('/api/members')).status, 403);
+    assert.deepEqual((await jane.get<SessionInfo>('/api/session')).body, {
+      user: 'jane',
+      members: false,
+      usage: false,
+      kill: false,
+    });
+    for (const path of ['/api/members', '/api/usage']) assert.equal((await jane.get(path)).status, 403);
     assert.equal((await jane.post('/api/members/m1/kill')).status, 403);
     const { body: tree } = await jane.get<ObjectTree>('/api/objects', { namespace: 'default' });
     assert.ok(tree.roots.every(({ kind }) => kind === 'ConfigMap') && tree.roots.length > 0);

@@ -12,6 +12,9 @@ const NOW_MS = Date.parse('2030-01-01');
 const backup = { timeline: 1, revision: 5, lagSeconds: 60, failing: false, conflict: false };
 const api = { url: 'https://m1:6443', master: 'm1', ready: true, responds: true };
 const failure = { server: 'm1', isFailing: false, lastFailure: 'out of memory', skipped: [] };
+const authors = [{ name: 'user \u001b[2J\nalice', sizeBytes: 9e7 }];
+const memory = { resource: 'memory', usedShare: 0.8, rejects: 'most', authors } as const;
+const store = { resource: 'store', usedShare: 0.86, rejects: 'heaviest', authors: [] } as const;
 const gap = { subject: 'alarms', reason: 'permission denied', failed: true };
 
 /** Every value is just within its threshold, and the clock of the command's machine is wrong. */
@@ -62,6 +65,16 @@ const CASES: readonly (readonly [Partial<Observation>, ProblemKind, string])[] =
   [{ backup: { ...backup, revision: 0 } }, 'backup-stale', 'nothing is archived yet'],
   [{ apiServers: [{ ...api, ready: false, responds: false }] }, 'apiserver-down', 'of m1 is unreachable'],
   [{ apiServers: [{ ...api, ready: false, error: 'etcd' }] }, 'apiserver-not-ready', 'of m1 is not ready: etcd'],
+  [
+    { apiServers: [{ ...api, shortages: [memory] }] },
+    'memory-shortage',
+    'of m1 is short of memory .80 % used., so .*lists.* rejected; caused by user %1B.2J%0Aalice .90 MB.',
+  ],
+  [
+    { apiServers: ['m1', 'm2'].map((master) => ({ ...api, master, shortages: [store] })) },
+    'store-shortage',
+    '86 % used, reported by m1, m2., so growth by the heaviest users is rejected; no user or namespace stands out',
+  ],
   [member({ restarts: [{ part: 'apiserver', count: 2, secondsAgo: 9 }] }), 'part-restarting', 'of m2 exited 9 s ago'],
   [{ controllers: { leader: null, failures: [] } }, 'no-controllers', 'no API server runs'],
   [controllers({ isFailing: true }), 'controllers-failing', 'of m1 keep failing: out of memory'],
