@@ -1,11 +1,13 @@
 /**
  * `npm run compare`: `access` runs the access matrix, `generated` generated cases, `extremes` generated objects of
- * extreme size, `controllers` generated scenarios, and anything else the recorded cases.
+ * extreme size, `retention` and `waiting` padded and costly requests, `controllers` generated scenarios, and anything
+ * else the recorded cases.
  */
 export {};
 
 if (process.argv[2] === 'access') await import('./access/compare.ts');
 else if (process.argv[2] === 'generated') await import('./generated/compare.ts');
 else if (process.argv[2] === 'extremes') await import('./generated/extremes/main.ts');
+else if (process.argv[2] === 'retention' || process.argv[2] === 'waiting') await import('./generated/costs/main.ts');
 else if (process.argv[2] === 'controllers') await import('../workloads/generated/main.ts');
 else await import('./cases/compare.ts');

@@ -20,7 +20,7 @@ export interface Case {
 }
 
 /** These kinds configure the API server itself: stored, they would send requests elsewhere or reject the bystander's. */
-const CONFIGURATION =
+export const CONFIGURATION =
   /WebhookConfiguration|PolicyBinding|^(APIService|CustomResourceDefinition|FlowSchema|PriorityLevelConfiguration|ServiceCIDR|IPAddress)$/;
 /** Of these kinds, controllers read only the metadata. */
 const UNREAD = /^(MutatingAdmissionPolicy|NetworkPolicy|PodTemplate|Role|\w*RoleBinding)$/;
@@ -63,12 +63,10 @@ function identityOf({ subject, field }: Case): string {
 }
 
 function casesOf(subject: Subject, field: Field): readonly Case[] {
-  const { definition } = subject;
-  const { kind } = definition;
+  const { kind } = subject.definition;
   const name = fieldName(field);
   if (COPIED.test(name) || EPHEMERAL.test(name) || (UNREAD.test(kind) && !name.startsWith('metadata.'))) return [];
-  const metadata = name.startsWith('metadata.managedFields') ? { managedFields: [APPLIER] } : {};
-  const busy = (BUSY_SPECS[kind] ?? []).map((spec) => ({ apiVersion: apiVersionOf(definition), kind, metadata, spec }));
+  const busy = busyObjects(subject, field);
   return extremesOf(field.at(-1) as Link).flatMap((extreme) => {
     const one = { subject, field, extreme, title: `${kind} ${name} ${extreme}` };
     const isList = extreme === 'tenfold' || extreme === 'longest';
@@ -76,6 +74,13 @@ function casesOf(subject: Subject, field: Field): readonly Case[] {
       ? { ...one, preferred: busy }
       : busy.map((object) => ({ ...one, preferred: [object] }));
   });
+}
+
+/** Returns the objects of a kind that give its controller work. */
+export function busyObjects({ definition }: Subject, field: Field): readonly JsonObject[] {
+  const { kind } = definition;
+  const metadata = fieldName(field).startsWith('metadata.managedFields') ? { managedFields: [APPLIER] } : {};
+  return (BUSY_SPECS[kind] ?? []).map((spec) => ({ apiVersion: apiVersionOf(definition), kind, metadata, spec }));
 }
 
 function extremesOf(link: Link): readonly Extreme[] {

@@ -8,14 +8,37 @@ import { writeJson } from '../../../../apiserver/scheme/exact-json.ts';
 import { freePorts } from '../../../../io/node/free-ports.ts';
 import { joinArgs } from '../../../conformance/masters-kit.ts';
 import { KEELSON } from '../../../kit/cluster.ts';
+import { familyOf } from '../../../kit/gauge.ts';
 import { type Running, start } from '../../../kit/process.ts';
 
 /** A master that exceeds a cap ends the run. The deadlines allow for a busy machine. */
 export const CAPS = { heapMegabytes: 2048, residentMegabytes: 3072, silenceMs: 30_000, waitMs: 120_000 } as const;
 
+/** The user of `send`, in `system:masters`. */
+export const ADMINISTRATOR = 'generator';
+
 interface Reply {
   readonly code: number;
   readonly text: string;
+}
+
+/** What a run adds to the masters. */
+export interface Setup {
+  /** The `cli/main.js` of another build. */
+  readonly program?: string | undefined;
+  /** Default: 3. */
+  readonly count?: number;
+  /** Users of the token file. A name with the prefix `system:node:` is a node. */
+  readonly users?: readonly string[];
+  readonly flags?: readonly string[];
+  readonly nodeOptions?: string;
+}
+
+/** A master and its ports. */
+export interface Server {
+  readonly process: Running;
+  readonly port: number;
+  readonly storePorts: { readonly client: number; readonly peer: number; readonly metrics: number };
 }
 
 /** Three processes of `keelson server` on loopback, with simulated nodes, which are probed all the time. */
@@ -25,21 +48,36 @@ export class Masters {
   readonly peaks = { megabytes: 0, silenceMs: 0 };
   readonly #folder: string;
   readonly #token = randomUUID();
-  readonly #servers: { readonly process: Running; readonly port: number; loggedLength: number }[] = [];
+  readonly #setup: Setup;
+  readonly #servers: (Server & { loggedLength: number })[] = [];
+  readonly #programs: Running[] = [];
   readonly #serverErrors: string[] = [];
   readonly #ended = new AbortController();
   #agent: Agent | undefined;
 
-  constructor(folder: string) {
+  constructor(folder: string, setup: Setup = {}) {
+    this.#setup = setup;
     this.#folder = folder;
     this.kubeconfig = join(folder, 'm0', 'kubeconfig');
   }
 
+  get servers(): readonly Server[] {
+    return this.#servers;
+  }
+
+  tokenOf(user: string): string {
+    return `${this.#token}-${user}`;
+  }
+
   async start(): Promise<void> {
+    const { count = 3, users = [], flags = [] } = this.#setup;
     const tokens = join(this.#folder, 'tokens');
-    writeFileSync(tokens, `${this.#token},generator,1,system:masters\n`);
-    for (const name of ['m0', 'm1', 'm2']) {
-      const [port = 0, client, peer] = await freePorts(3);
+    const groupOf = (user: string): string =>
+      user === ADMINISTRATOR ? 'system:masters' : user.startsWith('system:node:') ? 'system:nodes' : 'users';
+    const lines = [ADMINISTRATOR, ...users].map((user, i) => `${this.tokenOf(user)},${user},${i},${groupOf(user)}\n`);
+    writeFileSync(tokens, lines.join(''));
+    for (const name of ['m0', 'm1', 'm2'].slice(0, count)) {
+      const [port = 0, client = 0, peer = 0, metrics = 0] = await freePorts(4);
       const [first] = this.#servers;
       const args = [
         ...(first === undefined ? ['server', '--init'] : joinArgs(first.process.output())),
@@ -47,25 +85,39 @@ export class Masters {
         ...['--advertise-address=127.0.0.1', `--secure-port=${port}`],
         ...[`--listen-client-urls=https://127.0.0.1:${client}`, `--listen-peer-urls=https://127.0.0.1:${peer}`],
         ...['--simulated-nodes=4', '--etcd-compaction-interval=30s', '--event-ttl=1m'],
+        ...[`--listen-metrics-urls=http://127.0.0.1:${metrics}`, ...flags],
       ];
-      const env = { NODE_OPTIONS: `--max-old-space-size=${CAPS.heapMegabytes}` };
-      // The kernel kills the master if the run itself is killed.
-      const running = start('setpriv', ['--pdeathsig=KILL', process.execPath, KEELSON, ...args], { env });
-      this.#servers.push({ process: running, port, loggedLength: 0 });
+      const running = this.launch(args);
+      this.#servers.push({ process: running, port, storePorts: { client, peer, metrics }, loggedLength: 0 });
       await running.waitFor(first === undefined ? /server --join .*\n/ : /is ready/, CAPS.waitMs);
     }
     this.#agent = new Agent({ keepAlive: true, ca: readFileSync(join(this.#folder, 'm0', 'pki', 'ca.crt')) });
     for (const [i, { process, port }] of this.#servers.entries())
       Promise.all([this.#probe(port), this.#watchMemory(process)]).catch((error: unknown) => {
+        if (this.#ended.signal.aborted) return undefined;
         this.#ended.abort(new Error(`master ${i} stopped serving: ${error}\n${process.errors().slice(-2000)}`));
         return this.stop();
       });
   }
 
-  async stop(): Promise<void> {
+  /** Starts a `keelson` command that stops with the masters. The kernel kills it if the run itself is killed. */
+  launch(args: readonly string[]): Running {
+    const { program = KEELSON, nodeOptions = '' } = this.#setup;
+    const env = { NODE_OPTIONS: `--max-old-space-size=${CAPS.heapMegabytes} ${nodeOptions}` };
+    const running = start('setpriv', ['--pdeathsig=KILL', process.execPath, program, ...args], { env });
+    this.#programs.push(running);
+    return running;
+  }
+
+  /** Ends the checks and the requests, and leaves the processes running. */
+  endProbes(): void {
     this.#ended.abort();
     this.#agent?.destroy();
-    await Promise.all(this.#servers.map(({ process }) => process.stop('SIGKILL')));
+  }
+
+  async stop(): Promise<void> {
+    this.endProbes();
+    await Promise.all(this.#programs.map((program) => program.stop('SIGKILL')));
   }
 
   /** Sends a request to the first master; a PATCH is a merge patch. Throws once any master has exceeded a cap. */
@@ -102,7 +154,7 @@ export class Masters {
 
   async #watchMemory({ pid }: Running): Promise<void> {
     for (; !this.#ended.signal.aborted; await delay(200)) {
-      const megabytes = Math.round(residentKilobytes(String(pid)) / 1024);
+      const megabytes = Math.round(familyOf(pid).reduce((sum, one) => sum + residentKilobytes(one), 0) / 1024);
       this.peaks.megabytes = Math.max(this.peaks.megabytes, megabytes);
       if (megabytes > CAPS.residentMegabytes) throw new Error(`it has ${megabytes} MB`);
     }
@@ -113,7 +165,7 @@ export class Masters {
     timeoutMs: number,
   ): Promise<Reply> {
     const type = target.method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
-    const headers = { authorization: `Bearer ${this.#token}`, 'content-type': type };
+    const headers = { authorization: `Bearer ${this.tokenOf(ADMINISTRATOR)}`, 'content-type': type };
     // A long list can cause a warning header for each item.
     const options = { ...target, host: '127.0.0.1', headers, agent: this.#agent, maxHeaderSize: 1 << 24 };
     return new Promise((resolve, reject) => {
@@ -126,9 +178,5 @@ export class Masters {
   }
 }
 
-/** Returns the resident memory of a process and its descendants. */
-function residentKilobytes(pid: string): number {
-  const own = Number(/VmRSS:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0);
-  const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean);
-  return children.reduce((sum, child) => sum + residentKilobytes(child), own);
-}
+const residentKilobytes = (pid: number): number =>
+  Number(/VmRSS:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0);

@@ -38,7 +38,7 @@ export async function runExtremes({ seed, kubectl, isWanted, log }: Options): Pr
   samples.learn({ ephemeralContainers: [{ name: 'debug', image: 'x' }] }, { schema: podSpec, id: '' });
   const folder = await temporaryFolder();
   const masters = new Masters(folder.path);
-  const stage = new Stage(masters, kubectl);
+  const stage = new Stage(masters);
   const report: Report = { stored: 0, skipped: [], findings: [], peaks: masters.peaks };
 
   const play = async (cases: readonly Case[], namespace: string): Promise<void> => {
@@ -54,7 +54,7 @@ export async function runExtremes({ seed, kubectl, isWanted, log }: Options): Pr
       log(`${name} ${one.title}: ${typeof size === 'string' ? 'skipped: ' : ''}${size} (${Date.now() - startMs} ms)`);
     });
     await stage.rollBystander(namespace);
-    const unreadable = await stage.findUnreadable(namespace, collections);
+    const unreadable = await stage.findUnreadable(kubectl, namespace, collections);
     if (unreadable !== '') report.findings.push(`${namespace}: kubectl: ${unreadable.slice(0, 1000)}`);
     // By now the controllers have also reacted to their own writes.
     await stage.rollBystander(`${namespace}-again`);

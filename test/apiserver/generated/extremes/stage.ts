@@ -11,40 +11,36 @@ const MAX_INT64 = 2n ** 63n - 1n;
 /** The surroundings of the generated objects: their namespace and neighbours, and the workload of another tenant. */
 export class Stage {
   readonly #masters: Masters;
-  readonly #kubectl: string;
 
-  constructor(masters: Masters, kubectl: string) {
+  constructor(masters: Masters) {
     this.#masters = masters;
-    this.#kubectl = kubectl;
   }
 
   /** The bystander has a node of its own, since a workload without a quota may fill all others. */
   async prepare(): Promise<void> {
-    await this.#insist('PATCH', '/api/v1/nodes/node-1', {
+    await this.insist('PATCH', '/api/v1/nodes/node-1', {
       spec: { taints: [{ key: 'bystander', effect: 'NoSchedule' }] },
     });
     const place = {
       nodeSelector: { 'kubernetes.io/hostname': 'node-1' },
       tolerations: [{ key: 'bystander', operator: 'Exists' }],
     };
-    await this.#insist('POST', BYSTANDER, {
+    await this.insist('POST', BYSTANDER, {
       metadata: { name: 'bystander' },
       spec: { revisionHistoryLimit: 0, ...workload('bystander', place) },
     });
     for (const [plural, spec] of Object.entries({ deviceclasses: {}, resourceslices: DEVICES }))
-      await this.#insist('POST', `/apis/resource.k8s.io/v1/${plural}`, { metadata: { name: 'any' }, spec });
-    const broken = { kind: 'Pod', apiVersion: 'v1', metadata: { deletionTimestamp: '+033715-01-01T00:00Z' } };
-    assert.match(await this.#decode(JSON.stringify(broken)), /parsing time/, 'kubectl notices an unreadable object');
+      await this.insist('POST', `/apis/resource.k8s.io/v1/${plural}`, { metadata: { name: 'any' }, spec });
   }
 
   async open(namespace: string): Promise<void> {
-    await this.#insist('POST', '/api/v1/namespaces', {
+    await this.insist('POST', '/api/v1/namespaces', {
       metadata: { name: namespace, annotations: { 'simulation.keelson/ignore-missing': 'true' } },
     });
-    await this.#insist('GET', `/api/v1/namespaces/${namespace}/serviceaccounts/default`);
-    await this.#insist('POST', `/apis/apps/v1/namespaces/${namespace}/deployments`, NEIGHBOURS);
+    await this.insist('GET', `/api/v1/namespaces/${namespace}/serviceaccounts/default`);
+    await this.insist('POST', `/apis/apps/v1/namespaces/${namespace}/deployments`, NEIGHBOURS);
     // With these, admission adds up the resources of each Pod.
-    await this.#insist('POST', `/api/v1/namespaces/${namespace}/resourcequotas`, {
+    await this.insist('POST', `/api/v1/namespaces/${namespace}/resourcequotas`, {
       metadata: { name: 'wide' },
       spec: { hard: { 'requests.storage': '1e100', 'requests.a.io/k1': '1e100' } },
     });
@@ -57,13 +53,13 @@ export class Stage {
   ): Promise<void> {
     const [plural, spec] = CONSUMERS[kind]?.(name) ?? [];
     if (plural !== undefined)
-      await this.#insist('POST', `/api/v1/namespaces/${namespace}/${plural}`, { metadata: { name }, spec });
+      await this.insist('POST', `/api/v1/namespaces/${namespace}/${plural}`, { metadata: { name }, spec });
   }
 
   /** Replaces the bystander's Pod, which takes two controllers, the scheduler and a node. */
   async rollBystander(version: string): Promise<void> {
     const path = `${BYSTANDER}/bystander`;
-    await this.#insist('PATCH', path, { spec: { template: { metadata: { labels: { version } } } } });
+    await this.insist('PATCH', path, { spec: { template: { metadata: { labels: { version } } } } });
     await until('the rollout of the bystander', async () => {
       const { text } = await this.#masters.send('GET', path);
       const { metadata, status } = JSON.parse(text);
@@ -73,7 +69,13 @@ export class Stage {
   }
 
   /** Returns kubectl's errors for the objects of some collections and for those that controllers derive, or ''. */
-  async findUnreadable(namespace: string, collections: readonly string[]): Promise<string> {
+  async findUnreadable(kubectl: string, namespace: string, collections: readonly string[]): Promise<string> {
+    const broken = JSON.stringify({
+      kind: 'Pod',
+      apiVersion: 'v1',
+      metadata: { deletionTimestamp: '+033715-01-01T00:00Z' },
+    });
+    assert.match(await this.#decode(kubectl, broken), /parsing time/, 'kubectl notices an unreadable object');
     const pods = `/api/v1/namespaces/${namespace}/pods`;
     await this.#masters.send('DELETE', `${pods}?labelSelector=app=neighbour&gracePeriodSeconds=${MAX_INT64}`);
     if (collections.includes(pods)) await this.#masters.send('DELETE', pods);
@@ -88,17 +90,17 @@ export class Stage {
       'apis/discovery.k8s.io/v1 endpointslices',
     ].map((one) => `/${one.replace(' ', `/namespaces/${namespace}/`)}`);
     const paths = new Set([...collections, pods, ...derived]);
-    const lists = await Promise.all([...paths].map((path) => this.#insist('GET', path)));
-    return this.#decode(lists.join('\n'));
+    const lists = await Promise.all([...paths].map((path) => this.insist('GET', path)));
+    return this.#decode(kubectl, lists.join('\n'));
   }
 
   /** Deletes the namespace and the objects at `paths`, by force where they wait for a finalizer or a grace period. */
   async clear(namespace: string, paths: readonly string[]): Promise<void> {
     const home = `/api/v1/namespaces/${namespace}`;
-    await this.#insist('DELETE', home);
+    await this.insist('DELETE', home);
     await Promise.all(paths.map((path) => this.#remove(path)));
     await until(`the deletion of the Pods in ${namespace}`, async () => {
-      const items: readonly KubeObject[] = JSON.parse(await this.#insist('GET', `${home}/pods?limit=200`)).items;
+      const items: readonly KubeObject[] = JSON.parse(await this.insist('GET', `${home}/pods?limit=200`)).items;
       await Promise.all(items.map(({ metadata }) => this.#remove(`${home}/pods/${metadata?.name}`)));
       return items.length === 0 || `${items[0]?.metadata?.name} is left`;
     });
@@ -110,10 +112,10 @@ export class Stage {
   }
 
   /** Unlike `get`, this command decodes its input into the types of client-go. It then skips what has no Pod template. */
-  async #decode(input: string): Promise<string> {
+  async #decode(kubectl: string, input: string): Promise<string> {
     const { kubeconfig } = this.#masters;
     const args = [`--kubeconfig=${kubeconfig}`, 'set', 'env', '--local', '--filename=-', '--output=name', 'A=b'];
-    const { stderr } = await run(this.#kubectl, args, { input, timeoutMs: CAPS.waitMs });
+    const { stderr } = await run(kubectl, args, { input, timeoutMs: CAPS.waitMs });
     return stderr
       .split('\n')
       .filter((line) => !line.includes('does not have a pod template'))
@@ -122,7 +124,7 @@ export class Stage {
   }
 
   /** Repeats a request until it succeeds, and returns the response. */
-  async #insist(method: string, path: string, body?: object): Promise<string> {
+  async insist(method: string, path: string, body?: object): Promise<string> {
     let last = '';
     await until(`${method} ${path}`, async () => {
       const { code, text } = await this.#masters.send(method, path, body);
@@ -134,7 +136,7 @@ export class Stage {
 }
 
 /** Waits until `probe` returns true instead of a reason. Unlike `eventually`, it ends at the first error. */
-async function until(what: string, probe: () => Promise<true | string>): Promise<void> {
+export async function until(what: string, probe: () => Promise<true | string>): Promise<void> {
   for (const endMs = Date.now() + CAPS.waitMs; ; await delay(50)) {
     const state = await probe();
     if (state === true) return;

@@ -66,7 +66,10 @@ function subresourceOf({ subject, field }: Case): string | undefined {
 }
 
 /** Yields valid objects: the preferred ones, then those of the subject that come closest to having the field. */
-function* basesOf({ field, preferred }: Case, { subject, random, name }: Target): Iterable<JsonObject> {
+export function* basesOf(
+  { field, preferred }: Pick<Case, 'field' | 'preferred'>,
+  { subject, random, name }: Sources & Pick<Target, 'name'>,
+): Iterable<JsonObject> {
   const { objects, statuses } = subject;
   const blank = field[0]?.name === 'status' ? { status: {} } : {};
   const ordered = preferred.toSorted((a, b) => depthIn(b, field) - depthIn(a, field));
@@ -82,7 +85,7 @@ function* basesOf({ field, preferred }: Case, { subject, random, name }: Target)
 }
 
 /** Removes the other sources from the volume that a path leads into, since a volume has only one. */
-function withOneSource(object: JsonObject, path: Path): JsonObject {
+export function withOneSource(object: JsonObject, path: Path): JsonObject {
   const end = path.indexOf('volumes') + 2;
   const source = path[end];
   if (end < 2 || source === undefined) return object;
