@@ -190,7 +190,7 @@ export const goQuoted = (text: string): string =>
 
 /** Counts the work of finding and describing an error, so that validation ends when there are very many. */
 function fieldError(type: FieldErrorType, field: string, message: string): FieldError {
-  countWork(80);
+  countWork(80 + (field.length >> 4));
   return { type, field, message };
 }
 

@@ -85,7 +85,7 @@ function* applyOnce(
   patch: KubeObject,
   { manager, time }: Applier,
 ): Steps<Applied> {
-  const managers = fitToSchema(kind, stored, live);
+  const managers = yield* fitToSchema(kind, stored, live);
   const { apiVersion, subresource } = kind;
   const id: ManagerId = { manager, operation: 'Apply', apiVersion, subresource };
   const last = managers.find((other) => isSameManager(other, id));

@@ -92,14 +92,23 @@ function filtered(comparison: Comparison, reset: FieldSet): Comparison {
  * Adapts the managers to the current schema: a value that has become atomic is owned as a whole. Source:
  * typed/reconcile_schema.go.
  */
-export function fitToSchema(kind: ManagedKind, managers: readonly Manager[], live: KubeObject): readonly Manager[] {
+export function* fitToSchema(
+  kind: ManagedKind,
+  managers: readonly Manager[],
+  live: KubeObject,
+): Steps<readonly Manager[]> {
   if (!kind.schemaChanges) return managers;
-  return managers.map((manager) => {
-    const schema =
-      manager.apiVersion === kind.apiVersion ? kind.schema : kind.inVersion(live, manager.apiVersion)?.schema;
+  const schemas = new Map<string, Schema | undefined>([[kind.apiVersion, kind.schema]]);
+  const fit: Manager[] = [];
+  for (const manager of managers) {
+    const { apiVersion } = manager;
+    if (!schemas.has(apiVersion)) schemas.set(apiVersion, kind.inVersion(live, apiVersion)?.schema);
+    const schema = schemas.get(apiVersion);
     const fields = schema === undefined ? manager.fields : fitted(schema, manager.fields);
-    return fields === manager.fields ? manager : withFields(manager, fields);
-  });
+    fit.push(fields === manager.fields ? manager : withFields(manager, fields));
+    yield;
+  }
+  return fit;
 }
 
 function fitted(schema: Schema, set: FieldSet): FieldSet {

@@ -55,7 +55,7 @@ export function* updated(
   const id: ManagerId = { manager: manager || 'unknown', operation: 'Update', apiVersion, subresource };
   const { managers: kept, comparison } = yield* changeOwners(
     kind,
-    fitToSchema(kind, managers, before),
+    yield* fitToSchema(kind, managers, before),
     before,
     after,
     id,

@@ -64,18 +64,16 @@ export class PolicyIndex {
   }
 
   /**
-   * Bindings of `namespace` ('' = ClusterRoleBindings) that name the user or a group of theirs, with the subject that
-   * does.
+   * Bindings of `namespace` ('' = ClusterRoleBindings) that name the user or a group of theirs, with the key of the
+   * subject that does.
    */
-  bindingsFor(user: UserInfo, namespace: string): readonly { readonly binding: Binding; readonly subject: Subject }[] {
+  bindingsFor(user: UserInfo, namespace: string): readonly { readonly binding: Binding; readonly key: string }[] {
     const here = this.#bySubject.get(namespace);
     if (here === undefined) return [];
-    const found = new Map<string, { binding: Binding; subject: Subject }>();
+    const found = new Map<string, { binding: Binding; key: string }>();
     for (const key of keysOf(user)) {
       for (const binding of here.get(key)?.values() ?? []) {
-        if (found.has(binding.name)) continue;
-        const subject = binding.subjects.find((s) => keyOf(s) === key);
-        if (subject !== undefined) found.set(binding.name, { binding, subject });
+        if (!found.has(binding.name)) found.set(binding.name, { binding, key });
       }
     }
     return [...found.values()];
@@ -163,3 +161,7 @@ function subjectIn({ kind, name, namespace }: ApiSubject, bindingNamespace: stri
 /** Returns the rules of a Role or ClusterRole. */
 export const rulesIn = ({ rules }: Pick<Role, 'rules'>): readonly PolicyRule[] =>
   (rules ?? []).map((rule) => ({ ...rule, verbs: rule.verbs ?? [] }));
+
+/** Returns the subject of a binding that `bindingsFor` found by this key. */
+export const subjectOf = ({ subjects }: Binding, key: string): Subject =>
+  subjects.find((subject) => keyOf(subject) === key) as Subject;

@@ -3,7 +3,7 @@ import type { Json } from '../scheme/json.ts';
 import { SCHEME_LIMITS } from '../scheme/limits.ts';
 import { countValues } from '../scheme/value-count.ts';
 import type { AccessAttributes, AccessDecision, Authorizer, PolicyRule } from './authorizer.ts';
-import type { Binding, PolicyIndex, Subject } from './policy-index.ts';
+import { type Binding, type PolicyIndex, type Subject, subjectOf } from './policy-index.ts';
 import { ruleAllows } from './rules.ts';
 
 type Rules = readonly PolicyRule[];
@@ -44,12 +44,12 @@ function decide(index: PolicyIndex, request: AccessAttributes): AccessDecision {
   const errors: string[] = [];
   let tried: Set<Rules> | undefined;
   for (const namespace of request.namespace === '' ? [''] : ['', request.namespace]) {
-    for (const { binding, subject } of index.bindingsFor(request.user, namespace)) {
+    for (const { binding, key } of index.bindingsFor(request.user, namespace)) {
       const rules = index.rulesOf(binding);
       if (typeof rules === 'string') errors.push(rules);
       else if (tried?.has(rules) !== true) {
         if (rules.some((rule) => ruleAllows(rule, request)))
-          return { decision: 'allow', reason: `RBAC: allowed by ${describe(binding, subject)}` };
+          return { decision: 'allow', reason: `RBAC: allowed by ${describe(binding, subjectOf(binding, key))}` };
         (tried ??= new Set()).add(rules);
       }
     }

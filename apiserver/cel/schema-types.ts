@@ -1,3 +1,4 @@
+import { isAmong } from '../scheme/lists.ts';
 import type { Schema } from '../scheme/schema.ts';
 import { CEL_LIMITS } from './limits.ts';
 import { BOOL, BYTES, DOUBLE, DURATION, DYN, type Field, INT, STRING, TIMESTAMP, type Type } from './types.ts';
@@ -97,7 +98,7 @@ function objectType({ properties = {}, required = [] }: Schema): Type {
     const key = escapedName(name);
     if (type === undefined || key === undefined) continue;
     fields.set(key, { name, type });
-    if (required.includes(name) && schema.default === undefined) minBytes += name.length + (type.minBytes ?? 0) + 4;
+    if (isAmong(required, name) && schema.default === undefined) minBytes += name.length + (type.minBytes ?? 0) + 4;
   }
   return { kind: 'object', fields, minBytes };
 }

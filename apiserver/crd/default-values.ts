@@ -34,7 +34,13 @@ export function* defaultErrors(
 }
 
 /** Reports whether a default has a field that its schema would prune. */
-export const hasUnprunedDefaults = (root: JSONSchemaProps): boolean => defaultsIn(root, '').some(hasUnknownFields);
+export function* hasUnprunedDefaults(root: JSONSchemaProps): Steps<boolean> {
+  for (const found of defaultsIn(root, '')) {
+    if (hasUnknownFields(found)) return true;
+    yield;
+  }
+  return false;
+}
 
 interface Default {
   readonly value: Json;
@@ -45,17 +51,15 @@ interface Default {
   readonly inResource: ((value: Json) => Json) | undefined;
 }
 
-/** kube-apiserver does not look below additionalProperties. */
-function defaultsIn(root: JSONSchemaProps, rootPath: string): readonly Default[] {
-  const found: Default[] = [];
+/** Converts each schema only when it is reached. kube-apiserver does not look below additionalProperties. */
+function* defaultsIn(root: JSONSchemaProps, rootPath: string): Generator<Default> {
+  const found: (Omit<Default, 'schema'> & { readonly isResource: boolean })[] = [];
   const visit = (props: JSONSchemaProps, path: string, around: Default['inResource']): void => {
     const isResource = props === root || props['x-kubernetes-embedded-resource'] === true;
     const inResource = isResource ? undefined : around;
     const { default: value } = props;
-    if (value !== undefined && value !== null) {
-      const schema = { ...schemaOf(props), embeddedResource: isResource };
-      found.push({ value, props, schema, path: `${path}.default`, inResource });
-    }
+    if (value !== undefined && value !== null)
+      found.push({ value, props, isResource, path: `${path}.default`, inResource });
     for (const { schema, keyword, name = '', step } of childrenOf(props)) {
       if (keyword === 'items') visit(schema, path + step, inResource && ((item) => inResource([item])));
       else if (keyword !== 'properties') continue;
@@ -65,7 +69,8 @@ function defaultsIn(root: JSONSchemaProps, rootPath: string): readonly Default[]
     }
   };
   visit(root, rootPath, undefined);
-  return found;
+  for (const { isResource, ...one } of found)
+    yield { ...one, schema: { ...schemaOf(one.props), embeddedResource: isResource } };
 }
 
 const hasUnknownFields = ({ value, schema, inResource }: Default): boolean =>
@@ -76,8 +81,10 @@ function* contentErrors(found: Default): Steps<readonly FieldError[]> {
   const { value, props, schema, path } = found;
   const metadata = metadataErrors(found);
   if (metadata.length > 0) return metadata;
+  yield;
   const errors = valueErrors(value, withoutIntOrString(schema));
   if (errors.length > 0) return errors.map((error) => below(path, error));
+  yield;
   const tree = hasRules(props) ? yield* ruleTree(props, schema.embeddedResource === true) : undefined;
   if (tree === undefined) return [];
   // A default must pass both as an unchanged value and as a new one.

@@ -1,4 +1,5 @@
 import { isArray, isObject, type Json } from '../scheme/json.ts';
+import { countWork } from '../scheme/work.ts';
 import { type Filter, JsonPathError, type Path, parsePath, type Slice, type Step } from './json-path-parser.ts';
 import { MAX_JSON_PATH_LENGTH, MAX_JSON_PATH_VALUES } from './limits.ts';
 
@@ -40,6 +41,7 @@ function follow(values: readonly Json[], path: Path, budget: Budget): readonly J
 }
 
 function spend(values: readonly Json[], budget: Budget): readonly Json[] {
+  countWork(5 * (1 + values.length));
   budget.left -= 1 + values.length;
   if (budget.left < 0) throw new JsonPathError('too many values');
   return values;
@@ -87,6 +89,7 @@ function slice(list: readonly Json[], { start, end = list.length, stride }: Slic
   const to = end < 0 ? end + list.length : end;
   if (from === to) return [];
   if (from < 0 || from > to || to > list.length || stride <= 0) throw new JsonPathError('array index out of bounds');
+  countWork(to - from);
   return list.slice(from, to).filter((_, i) => i % stride === 0);
 }
 

@@ -1,4 +1,5 @@
 import type { CustomResourceDefinition, CustomResourceDefinitionNames } from '../api/apiextensions/crd-schema.ts';
+import { isAmong } from '../scheme/lists.ts';
 import { type Condition, conditionOf, isTrue, setCondition } from './conditions.ts';
 import { caBundleProblem } from './conversion-rules.ts';
 
@@ -47,7 +48,7 @@ export function settleNames(
   };
   const plural = settle(wanted.plural, had.plural, resources, 'PluralConflict');
   const singular = settle(wanted.singular, had.singular, resources, 'SingularConflict');
-  const taken = wanted.shortNames.filter((name) => !had.shortNames.includes(name) && resources.has(name));
+  const taken = wanted.shortNames.filter((name) => !isAmong(had.shortNames, name) && resources.has(name));
   if (taken.length > 0)
     conflict = {
       reason: 'ShortNamesConflict',

@@ -35,10 +35,12 @@ export function* waiversOf(spec: CustomResourceDefinitionSpec, old: CustomResour
     if (specHas(old, (schema) => LATER_RULES[rule](schema, '').length > 0)) rules.add(rule);
     yield;
   }
+  let prunedDefaults = false;
+  for (const schema of schemasOf(old)) prunedDefaults ||= yield* hasUnprunedDefaults(schema);
   return {
     structural:
       spec.preserveUnknownFields === true && !schemasOf(old).every(isStructural) && !specHas(spec, needsStructure),
-    prunedDefaults: schemasOf(old).some(hasUnprunedDefaults),
+    prunedDefaults,
     rules,
   };
 }

@@ -4,6 +4,7 @@ import type { Cell, Column } from '../registry/column.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import { writeJson } from '../scheme/exact-json.ts';
 import { isObject, type JsonObject, type KubeObject } from '../scheme/json.ts';
+import { countWork, limitWork, WorkExceeded } from '../scheme/work.ts';
 
 export type IncludeObject = 'None' | 'Metadata' | 'Object';
 export type MetaVersion = 'v1' | 'v1beta1';
@@ -43,11 +44,10 @@ const PIECE_BYTES = 48;
 export function rowTemplate(definition: ResourceDefinition, object: KubeObject): RowTemplate {
   const pieces: (string | Age)[] = [];
   const texts = ['{"cells":['];
-  for (const [index, column] of definition.columns.entries()) {
-    const cell = cellOf(column, object);
+  for (const [index, cell] of cellsOf(definition.columns, object).entries()) {
     if (index > 0) texts.push(',');
     if (cell instanceof Age) pieces.push(texts.splice(0).join(''), cell);
-    else texts.push(writeJson(cell ?? null));
+    else texts.push(cell);
   }
   const conditions = definition.rowConditions?.(object) ?? [];
   texts.push(']', conditions.length === 0 ? '' : `,"conditions":${writeJson(conditions)}`, ',"object":');
@@ -72,6 +72,25 @@ export function partialMetadata(
   if (!isObject(annotations) || !internalAnnotations.some((name) => name in annotations)) return metadata;
   const left = Object.entries(annotations).filter(([name]) => !internalAnnotations.includes(name));
   return left.length === 0 ? others : { ...others, annotations: Object.fromEntries(left) };
+}
+
+/** Returns the ages and the JSON of the other cells. A CRD may have any number of columns, so the last may stay empty. */
+function cellsOf(columns: readonly Column[], object: KubeObject): readonly (string | Age)[] {
+  const cells: (string | Age)[] = [];
+  try {
+    limitWork(() => {
+      for (const column of columns) {
+        const cell = cellOf(column, object);
+        const shown = cell instanceof Age ? cell : writeJson(cell ?? null);
+        if (typeof shown === 'string') countWork(2 * shown.length);
+        cells.push(shown);
+      }
+    });
+  } catch (error) {
+    if (!(error instanceof WorkExceeded)) throw error;
+    while (cells.length < columns.length) cells.push('null');
+  }
+  return cells;
 }
 
 /** Dates are shown as ages, unless the column specifies otherwise. */

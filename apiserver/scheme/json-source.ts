@@ -1,5 +1,6 @@
 import { readJson } from './exact-json.ts';
 import type { Json } from './json.ts';
+import { SCHEME_LIMITS } from './limits.ts';
 
 /**
  * JSON as it was written, with the details that JSON.parse loses: repeated names, their order and the spelling of
@@ -63,5 +64,10 @@ export function endOfString(text: string, start: number): number {
   }
 }
 
-/** `spec` and `ports` are `spec.ports`. */
-export const memberPath = (path: string, name: string): string => (path === '' ? name : `${path}.${name}`);
+/** `spec` and `ports` are `spec.ports`. A very long path is cut, because each of many errors repeats it. */
+export function memberPath(path: string, name: string): string {
+  const left = SCHEME_LIMITS.maxPathLength - path.length;
+  if (left < 0) return path;
+  const shown = name.length > left ? `${name.slice(0, left)}...` : name;
+  return path === '' ? shown : `${path}.${shown}`;
+}

@@ -19,6 +19,8 @@ export const SCHEME_LIMITS = {
   maxYamlTokens: 1_000_000,
   /** The same for a body, in which long scalars count as several; more is rejected with 400. */
   maxYamlBodyTokens: 600_000,
+  /** Characters of a field's path in a fault or an error; the rest is omitted. */
+  maxPathLength: 16 * 1024,
   /** Faults reported for one body; the rest are omitted. */
   maxReportedFaults: 100,
   /** Keys and values of all annotations of an object together. Source: Kubernetes TotalAnnotationSizeLimitB. */

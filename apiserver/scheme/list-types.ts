@@ -2,9 +2,9 @@ import { type FieldError, fieldDuplicate, fieldInvalid } from '../errors.ts';
 import { sortedJson } from './exact-json.ts';
 import { withSortedKeys } from './go-text.ts';
 import { isArray, isObject, type Json, type JsonObject } from './json.ts';
+import { memberPath } from './json-source.ts';
 import { SCHEME_LIMITS } from './limits.ts';
 import { type Schema, shapeOf } from './schema.ts';
-import { joined } from './value-rules.ts';
 import { countWork } from './work.ts';
 
 /**
@@ -29,7 +29,7 @@ function visit(value: Json | undefined, lazy: Schema, path: string, errors: Fiel
     for (const name in value) {
       if (typeof value[name] !== 'object') continue;
       const known = properties !== undefined && Object.hasOwn(properties, name) ? properties[name] : undefined;
-      if (known !== undefined) visit(value[name], known, joined(path, name), errors);
+      if (known !== undefined) visit(value[name], known, memberPath(path, name), errors);
       else if (typeof values === 'object') visit(value[name], values, `${path}[${name}]`, errors);
     }
   }

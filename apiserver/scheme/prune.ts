@@ -1,4 +1,5 @@
 import { isArray, isObject, type Json, type JsonObject } from './json.ts';
+import { memberPath } from './json-source.ts';
 import { SCHEME_LIMITS } from './limits.ts';
 import { type Schema, shapeOf } from './schema.ts';
 
@@ -50,7 +51,7 @@ function visitObject(object: JsonObject, schema: Schema, place: Place, dropped: 
     if (isResource && RESOURCE_FIELDS.has(name)) continue;
     const property = properties !== undefined && Object.hasOwn(properties, name) ? properties[name] : additional;
     const value = object[name];
-    const path = place.path === '' ? name : `${place.path}.${name}`;
+    const path = memberPath(place.path, name);
     if (typeof property === 'object') {
       if (typeof value === 'object') visit(value, property, { path }, dropped);
     } else if (!keepsOthers) {

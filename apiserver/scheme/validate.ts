@@ -2,6 +2,7 @@ import { type FieldError, fieldInvalid } from '../errors.ts';
 import { sortedJson } from './exact-json.ts';
 import { formatOf } from './formats.ts';
 import { isArray, isObject, type Json, type JsonObject, ownOf } from './json.ts';
+import { memberPath } from './json-source.ts';
 import { SCHEME_LIMITS } from './limits.ts';
 import { keysOf } from './list-types.ts';
 import { type Schema, shapeOf } from './schema.ts';
@@ -9,7 +10,6 @@ import {
   enumError,
   equalJson,
   formatError,
-  joined,
   listErrors,
   NO_FIELD,
   numberErrors,
@@ -126,7 +126,7 @@ function checkProperties(value: JsonObject, schema: Schema, { path, old }: Place
     // Restrictions of apiVersion and kind always apply.
     const isRatcheted = path !== '' || (name !== 'apiVersion' && name !== 'kind');
     const before = isRatcheted && isObject(old) && Object.hasOwn(old, name) ? old[name] : undefined;
-    const at = property === schema.additionalProperties ? `${path}.${name}` : joined(path, name);
+    const at = memberPath(path, path === '' && property === schema.additionalProperties ? `.${name}` : name);
     check({ value: value[name] ?? null, schema: property, path: at, old: before }, findings);
   }
   for (const error of objectErrors(value, schema, path)) findings.add(error);

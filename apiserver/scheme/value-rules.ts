@@ -11,6 +11,7 @@ import { sortedJson } from './exact-json.ts';
 import { formatAccepts, formatOf } from './formats.ts';
 import { goFloat, withSortedKeys } from './go-text.ts';
 import { isArray, isObject, type Json, type JsonObject } from './json.ts';
+import { memberPath } from './json-source.ts';
 import { matches } from './patterns.ts';
 import type { Schema } from './schema.ts';
 import { countWork } from './work.ts';
@@ -189,7 +190,8 @@ export function objectErrors(value: JsonObject, schema: Schema, path: string): r
         errors.push(fieldInvalid(fieldAt(path), name, `${path}.${name} in body is a forbidden property`));
   }
   for (const name of schema.required ?? [])
-    if (!Object.hasOwn(value, name) || value[name] === undefined) errors.push(fieldRequired(joined(path, name), ''));
+    if (!Object.hasOwn(value, name) || value[name] === undefined)
+      errors.push(fieldRequired(memberPath(path, name), ''));
   return errors;
 }
 
@@ -198,8 +200,6 @@ export const below = (path: string, error: FieldError): FieldError => ({
   ...error,
   field: error.field === NO_FIELD || error.field === '' ? path : `${path}.${error.field.replace(/^\./, '')}`,
 });
-
-export const joined = (path: string, name: string): string => (path === '' ? name : `${path}.${name}`);
 
 /** Equality of values; a number and a bigint are equal when they are the same number. */
 export function equalJson(a: Json | undefined, b: Json | undefined): boolean {

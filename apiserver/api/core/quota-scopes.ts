@@ -28,7 +28,7 @@ const CONFLICTS = [
 ];
 
 export function validateScopes({ scopes = [], scopeSelector, hard = {} }: ResourceQuotaSpec, field: string): Errors {
-  const names = Object.keys(hard).sort();
+  const names = Object.keys(hard).filter(isStandardQuotaResource).sort();
   const errors = scopes.flatMap((scope) => validateScope(scope, names, { field: `${field}.scopes`, found: scopes }));
   errors.push(...conflicts(scopes, `${field}.scopes`, scopes));
   if (scopeSelector === undefined) return errors;
@@ -54,7 +54,7 @@ function validateScope(
   const known = Object.hasOwn(RESOURCES, scope) ? RESOURCES[scope] : undefined;
   if (known === undefined) return [fieldInvalid(field, found, 'unsupported scope')];
   return resources
-    .filter((name) => isStandardQuotaResource(name) && !known.includes(name))
+    .filter((name) => !known.includes(name))
     .map(() => fieldInvalid(shown.field, shown.found, 'unsupported scope applied to resource'));
 }
 

@@ -110,6 +110,8 @@ function jsonKey(data: Data, key: string): readonly FieldError[] {
   const refuse = (why: string): readonly FieldError[] => [
     fieldInvalid(`data[${key}]`, '<secret contents redacted>', why),
   ];
+  // Such a Secret is rejected for its size, without the work of parsing it.
+  if (base64Bytes(encoded) > MAX_DATA_BYTES) return [];
   try {
     const { value } = parseJson(Buffer.from(encoded, 'base64').toString('utf8'));
     if (value === null || isObject(value)) return [];

@@ -3,10 +3,13 @@ import { describe, it, test } from 'node:test';
 import { admissionChain } from '../../../apiserver/admission/chain.ts';
 import type { AdmissionRequest } from '../../../apiserver/admission/plugin.ts';
 import { configMaps } from '../../../apiserver/api/core/config-map.ts';
+import type { PolicyIndex } from '../../../apiserver/authz/policy-index.ts';
+import { rbacAuthorizer } from '../../../apiserver/authz/rbac.ts';
 import { uncovered } from '../../../apiserver/authz/rules.ts';
 import { definitionsOf } from '../../../apiserver/crd/definitions-of.ts';
 import { settleNames } from '../../../apiserver/crd/names.ts';
 import { validateCrd } from '../../../apiserver/crd/validation.ts';
+import { printRow, rowTemplate } from '../../../apiserver/handlers/table.ts';
 import { OpenApi } from '../../../apiserver/openapi/open-api.ts';
 import { Catalog } from '../../../apiserver/registry/catalog.ts';
 import type { ResourceDefinition } from '../../../apiserver/registry/definition.ts';
@@ -105,6 +108,18 @@ describe('other work pauses at least once for each of', () => {
     ['the rules of a CRD', (size) => validateCrd(widgetCrd(spec(many(size))))],
     ['the rules of an object', (size) => validateNew(widgets(many(size)), widget(-1))],
     ['the items that a rule checks', (size) => validateNew(widgets(listOf(many(1))), widget(times(size, () => 1)))],
+    [
+      'the defaults of a CRD',
+      (size) =>
+        validateCrd(
+          widgetCrd(
+            spec({
+              type: 'object',
+              properties: Object.fromEntries(times(size, (i) => [i, { type: 'string', default: '' }])),
+            }),
+          ),
+        ),
+    ],
     ['the permissions that a role grants', (size) => uncovered([], gets(size))],
     ['300 lines of YAML', (size) => parseBody(Buffer.from('- a\n'.repeat(300 * size)), 'yaml', '')],
     ['the kinds of an OpenAPI document', openApi],
@@ -128,6 +143,33 @@ describe('other work pauses at least once for each of', () => {
     await admissionChain(times(3, (i) => ({ name: `${i}`, validate: async () => undefined }))).validate(request);
     assert.equal(pacer.pauses, 3);
   });
+});
+
+test('the cells of a row end at the limit on work', () => {
+  const columns = times(20, (i) => ({ name: `c${i}`, type: 'integer', jsonPath: '.spec[*]' }));
+  const crd = widgetCrd(spec(listOf({ type: 'integer' })), {}, { additionalPrinterColumns: columns });
+  settleNames(crd, [], '2026-01-01T00:00:00Z');
+  const row = rowTemplate(definitionsOf(crd)[0] as ResourceDefinition, widget(times(50_000, () => 1)));
+  assert.match(printRow(row, 0), /^\{"cells":\["a"(,1){13}(,null){7}\]/);
+});
+
+test('errors do not repeat a very long name or value', () => {
+  const long = 'a'.repeat(1e6);
+  const schema = { type: 'object', additionalProperties: { type: 'string', enum: ['b'] } };
+  assert.throws(
+    () => finish(validateNew(widgets(schema), widget({ [long]: long }))),
+    ({ message }: Error) => message.length < 100_000 && message.includes('a...: Unsupported value: "a'),
+  );
+});
+
+test('a review lists only as many rules as fit into one response', async () => {
+  const held = times(1000, () => ({ verbs: ['get'], nonResourceURLs: ['/'] }));
+  const index = {
+    bindingsFor: () => times(100, () => ({ binding: {} })),
+    rulesOf: () => held,
+  } as unknown as PolicyIndex;
+  const { rules, incomplete } = await rbacAuthorizer(index).rulesFor({ name: 'a', uid: '', groups: [], extra: {} }, '');
+  assert.deepEqual([rules.length, incomplete], [20_000, true]);
 });
 
 test('steps end when their request is aborted', async () => {

@@ -22,6 +22,7 @@ export function validateMounts(container: Container, volumes: Volumes, field: st
   const { volumeMounts = [], volumeDevices = [] } = container;
   const place = `${field}.volumeMounts`;
   const devices = new Map(volumeDevices.map(({ name, devicePath }) => [name, devicePath]));
+  const devicePaths = new Set(devices.values());
   const paths = new Set<string>();
   return volumeMounts.flatMap((mount, i) => {
     const { name, mountPath, subPath = '', subPathExpr = '' } = mount;
@@ -34,7 +35,7 @@ export function validateMounts(container: Container, volumes: Volumes, field: st
     if (paths.has(mountPath)) invalid('mountPath', mountPath, 'must be unique');
     paths.add(mountPath);
     if (devices.has(name)) invalid('name', name, 'must not already exist in volumeDevices');
-    if ([...devices.values()].includes(mountPath))
+    if (devicePaths.has(mountPath))
       invalid('mountPath', mountPath, 'must not already exist as a path in volumeDevices');
     // kube-apiserver omits the index from the remaining field paths.
     if (subPath !== '') errors.push(...descendingPath(subPath, `${place}.subPath`));
@@ -82,6 +83,7 @@ export function validateDevices(
   field: string,
 ): Errors {
   const mounts = new Map(volumeMounts.map(({ name, mountPath }) => [name, mountPath]));
+  const mountPaths = new Set(mounts.values());
   const names = new Set<string>();
   const paths = new Set<string>();
   return volumeDevices.flatMap(({ name, devicePath }, i) => {
@@ -100,7 +102,7 @@ export function validateDevices(
     if (noBacksteps(devicePath, '').length > 0) invalid('devicePath', devicePath, "can not contain backsteps ('..')");
     else paths.add(devicePath);
     if (mounts.has(name)) invalid('name', name, 'must not already exist in volumeMounts');
-    if ([...mounts.values()].includes(devicePath))
+    if (mountPaths.has(devicePath))
       invalid('devicePath', devicePath, 'must not already exist as a path in volumeMounts');
     if (name !== '') names.add(name);
     return errors;
