@@ -1,6 +1,6 @@
 import { type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from 'fastify';
 import type { KvClientOptions } from '../client/grpc-client.ts';
-import { limitRequestWait } from '../io/node/request-wait.ts';
+import { limitRequestWait } from '../io/request-wait.ts';
 import type { ApiServers, Identity } from '../kube/access.ts';
 import { StatusError } from '../kube/status-error.ts';
 import { type Asset, readAssets } from './assets.ts';

@@ -5,7 +5,7 @@ import { ETCD_CLUSTER_VERSION, ETCD_SERVER_VERSION } from '../client/etcd-versio
 import type { KvClient } from '../client/kv-client.ts';
 import { takesOnly, takeUpgrades } from '../http2/upgrade-offers.ts';
 import type { Logger } from '../io/interfaces.ts';
-import { limitRequestWait } from '../io/node/request-wait.ts';
+import { limitRequestWait } from '../io/request-wait.ts';
 import { allowOrigin, type CorsOrigins, isFromForeignPage } from './gateway/cors.ts';
 import type { JsonGateway } from './gateway/gateway.ts';
 import { type HealthCheck, healthReason, livenessChecks, readinessChecks } from './health-checks.ts';

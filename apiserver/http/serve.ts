@@ -11,7 +11,7 @@ import { Cancellation, type CancelSignal } from '../../base/cancel.ts';
 import { takesOnly } from '../../http2/upgrade-offers.ts';
 import type { Clock, Logger } from '../../io/interfaces.ts';
 import { IO_LIMITS } from '../../io/limits.ts';
-import { limitRequestWait } from '../../io/node/request-wait.ts';
+import { limitRequestWait } from '../../io/request-wait.ts';
 import type { Accounts } from '../accounts/accounts.ts';
 import { Inlet } from '../accounts/inlet.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';

@@ -4,7 +4,7 @@ import { MIRROR_LIMITS } from '../../backup/limits.ts';
 import type { MirrorSource } from '../../backup/mirror-source.ts';
 import type { Archiver } from '../../backup/write/archiver.ts';
 import { type ArchiverStatus, archiverMetrics, METRIC_PREFIX } from '../../backup/write/status.ts';
-import { limitRequestWait } from '../../io/node/request-wait.ts';
+import { limitRequestWait } from '../../io/request-wait.ts';
 import { metricsText } from '../../master/member/metrics.ts';
 import { addressesOf, assertCanListen } from '../../master/process/preflight.ts';
 

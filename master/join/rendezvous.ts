@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:https';
 import { selfSigned } from '../../apiserver/pki/certificate.ts';
 import { nodeClock } from '../../io/node/clock.ts';
-import { limitRequestWait } from '../../io/node/request-wait.ts';
+import { limitRequestWait } from '../../io/request-wait.ts';
 import { sendOnce } from '../../kube/connections.ts';
 import { MASTER_LIMITS, MASTER_REQUEST } from '../limits.ts';
 import { NO_QUORUM, reasonOf } from './client.ts';

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
 import { test } from 'node:test';
-import { limitRequestWait } from '../../io/node/request-wait.ts';
+import { limitRequestWait } from '../../io/request-wait.ts';
 
 const HEAD = 'GET / HTTP/1.1\r\nHost: a\r\n';
 const CASES = [
