@@ -6,10 +6,16 @@ import type { Session, SessionGroup } from './session.ts';
 export class Sessions implements SessionGroup {
   readonly slabs = new SlabPool();
   readonly #sessions = new Set<Session>();
+  readonly #defer: (flush: () => void) => void;
   #dirty: Session[] = [];
   #sweeper: NodeJS.Timeout | undefined;
   readonly #later = new Set<Session>();
   #laterTimer: NodeJS.Timeout | undefined;
+
+  /** `defer` calls its argument once the output that belongs in one write has been produced. */
+  constructor(defer: (flush: () => void) => void = process.nextTick) {
+    this.#defer = defer;
+  }
 
   get size(): number {
     return this.#sessions.size;
@@ -33,8 +39,7 @@ export class Sessions implements SessionGroup {
   }
 
   flushSoon(session: Session): void {
-    // Flush after the microtasks that this callback triggered, so that all their output goes into one write.
-    if (this.#dirty.push(session) === 1) process.nextTick(() => this.#flush());
+    if (this.#dirty.push(session) === 1) this.#defer(() => this.#flush());
   }
 
   flushLater(session: Session): void {

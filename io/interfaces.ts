@@ -19,6 +19,8 @@ export interface Clock {
   holdFor?(call: Promise<unknown>): void;
   /** Calls `fire` once all settled promises have been handled, before any I/O. Needed to share the thread by cost. */
   afterMicrotasks?(fire: () => void): void;
+  /** Returns the CPU time that the process has used. */
+  cpuMs?(): number;
   /** Returns the job whose code is running, on a thread that jobs share. */
   job?(): Job | undefined;
 }

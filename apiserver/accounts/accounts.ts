@@ -5,7 +5,8 @@ import type { UserInfo } from '../request.ts';
 import { BodyBudget } from './body-budget.ts';
 import { ACCOUNT_LIMITS, TURN_LIMITS } from './limits.ts';
 import { accountName } from './parties.ts';
-import { Share, Turns } from './turns.ts';
+import { RecentTime, Share } from './share.ts';
+import { Turns } from './turns.ts';
 import { UsageTable } from './usage.ts';
 
 /**
@@ -23,6 +24,7 @@ export class Account {
   /** The requests that are charged to it. */
   open = 0;
   isIdle = false;
+  readonly #longTime = new RecentTime();
   readonly #shares: { [lane in Lane]?: Share } = {};
 
   constructor(bodyBytes: number) {
@@ -30,7 +32,7 @@ export class Account {
   }
 
   share(lane: Lane): Share {
-    return (this.#shares[lane] ??= new Share());
+    return (this.#shares[lane] ??= new Share(this.#longTime));
   }
 }
 

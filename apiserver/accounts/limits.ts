@@ -6,15 +6,15 @@ const MIB = 1024 * KIB;
 /** Limits on sharing the thread. */
 export const TURN_LIMITS = {
   /** The time that a share has used counts half after this. */
-  halfLifeMs: 1_000,
+  halfLifeMs: 2_000,
+  /** Reading the CPU time is a system call, so it corrects only stretches that are longer than this. */
+  cpuSampleMs: 2,
   /** Jobs run for this long before the sockets are read again, or up to the second value if other work is long. */
   sliceMs: 10,
   longestSliceMs: 20,
-  /** After a longer stretch, its share pauses for as long again while lighter shares have requests in flight. */
+  /** After a longer stretch, its user pauses for as long again while users with fewer of them are being served. */
   longStretchMs: 25,
-  longestPauseMs: 500,
-  /** How long a share is expected to have further long stretches. */
-  longMemoryMs: 5_000,
+  longestPauseMs: 1_000,
   /** How long after a connection has arrived its first request is expected. */
   arrivalMs: 100,
   /** A job that has used this much is costly. A share finishes its costly jobs before it has more than `maxCostly`. */

@@ -1,53 +1,9 @@
-import { DistinctQueue } from '../../base/distinct-queue.ts';
-import type { Clock, Job } from '../../io/interfaces.ts';
+import type { Clock } from '../../io/interfaces.ts';
 import { TURN_LIMITS } from './limits.ts';
-
-interface Waiter {
-  readonly job: SharedJob;
-  readonly resolve: () => void;
-}
-
-/** One party's use of the thread. Its fields belong to `Turns`. */
-export class Share {
-  /** The logarithm of the recent time, scaled to the clock's origin, so that shares compare without being aged. */
-  rank = Number.NEGATIVE_INFINITY;
-  /** Requests in flight. */
-  active = 0;
-  longAtMs = Number.NEGATIVE_INFINITY;
-  immediateMs = 0;
-  immediateSinceMs = 0;
-  /** The size of the input that waits in this share. */
-  waitingBytes = 0;
-  readonly #cheap = new DistinctQueue<Waiter>();
-  readonly #costly = new DistinctQueue<Waiter>();
-  #prefersCostly = false;
-
-  get isWaiting(): boolean {
-    return this.#cheap.size + this.#costly.size > 0;
-  }
-
-  recentMs(nowMs: number): number {
-    return 2 ** (this.rank - nowMs / TURN_LIMITS.halfLifeMs);
-  }
-
-  charge(costMs: number, nowMs: number): void {
-    this.rank = Math.log2(this.recentMs(nowMs) + costMs) + nowMs / TURN_LIMITS.halfLifeMs;
-  }
-
-  add(waiter: Waiter, usedMs: number): void {
-    (usedMs < TURN_LIMITS.costlyMs ? this.#cheap : this.#costly).add(waiter);
-  }
-
-  /** A costly job holds large decoded objects, so only a few of them are under way at a time. */
-  take(): Waiter {
-    this.#prefersCostly = !this.#prefersCostly || this.#costly.size >= TURN_LIMITS.maxCostly;
-    const [first, second] = this.#prefersCostly ? [this.#costly, this.#cheap] : [this.#cheap, this.#costly];
-    return (first.take() ?? second.take()) as Waiter;
-  }
-}
+import type { ChargedJob, Share, Waiter } from './share.ts';
 
 /** A piece of work whose stretches are charged to a share. */
-export class SharedJob implements Job {
+export class SharedJob implements ChargedJob {
   share: Share;
   costMs = 0;
   readonly #turns: Turns;
@@ -72,7 +28,7 @@ export class SharedJob implements Job {
   /** Called for each stretch. */
   charge(costMs: number, nowMs: number): void {
     this.costMs += costMs;
-    this.share.charge(costMs, nowMs);
+    this.share.time.add(costMs, nowMs);
   }
 }
 
@@ -83,10 +39,14 @@ export class SharedJob implements Job {
  */
 export class Turns {
   readonly #clock: Clock;
-  readonly #waiting = new Set<Share>();
+  readonly #waiting: Share[] = [];
   readonly #active = new Set<Share>();
-  #running: SharedJob | undefined;
+  readonly #batched: (() => void)[] = [];
+  #lastShare: Share | undefined;
+  #running: ChargedJob | undefined;
   #startedMs = 0;
+  #sampledMs = Number.NEGATIVE_INFINITY;
+  #cpuMs = 0;
   /** Whether a call of `#next` is due. */
   #isDue = false;
   #leftMs: number = TURN_LIMITS.sliceMs;
@@ -100,7 +60,7 @@ export class Turns {
   }
 
   /** The job whose stretch is in progress. */
-  get running(): SharedJob | undefined {
+  get running(): ChargedJob | undefined {
     return this.#running;
   }
 
@@ -113,8 +73,8 @@ export class Turns {
     if (this.#clock.afterMicrotasks === undefined) return Promise.resolve();
     return new Promise((resolve) => {
       const unchargedMs = job === this.#running ? this.#clock.nowMs() - this.#startedMs : 0;
-      job.share.add({ job, resolve }, job.costMs + unchargedMs);
-      this.#waiting.add(job.share);
+      if (!job.share.isWaiting) this.#waiting.push(job.share);
+      job.share.add({ job, resolve, next: undefined }, job.costMs + unchargedMs);
       this.#wake();
     });
   }
@@ -138,6 +98,15 @@ export class Turns {
     return sizeBytes >= 0;
   }
 
+  /**
+   * Calls `flush` once the running share has no further turn in a row, so that its responses share writes. Outside of a
+   * turn, it is called after the microtasks.
+   */
+  afterBatch(flush: () => void): void {
+    this.#batched.push(flush);
+    this.#wake();
+  }
+
   /** Counts a request in flight until `leave`. */
   enter(share: Share): void {
     if (share.active++ === 0) this.#active.add(share);
@@ -157,10 +126,10 @@ export class Turns {
 
   /** Reports whether the only request of `share` would wait for a seat because a heavy share waits for the thread. */
   isCrowdedOut(share: Share): boolean {
-    if (share.active > 1 || this.#waiting.size > TURN_LIMITS.crowdingRequests) return false;
+    if (share.active > 1 || this.#waiting.length > TURN_LIMITS.crowdingRequests) return false;
     const nowMs = this.#clock.nowMs();
     for (const other of this.#active) {
-      const isHeavy = other.rank > share.rank && other.recentMs(nowMs) >= TURN_LIMITS.crowdingMs;
+      const isHeavy = other.time.rank > share.time.rank && other.time.at(nowMs) >= TURN_LIMITS.crowdingMs;
       if (isHeavy && other.active >= TURN_LIMITS.crowdingRequests) return true;
     }
     return false;
@@ -174,36 +143,61 @@ export class Turns {
 
   /** Ends the stretch in progress, and begins the next. */
   readonly #next = (): void => {
-    const nowMs = this.#clock.nowMs();
+    let nowMs = this.#clock.nowMs();
     if (this.#running !== undefined) this.#end(this.#running, nowMs);
     this.#cancelPause?.();
     this.#cancelPause = undefined;
-    if (this.#leftMs <= 0) return void this.#readSockets(nowMs);
-    const share = this.#lightest();
-    this.#isDue = false;
-    if (share === undefined) return;
-    const chosen = this.#mustPause(share, nowMs) ? this.#lightest((other) => !this.#mustPause(other, nowMs)) : share;
-    if (chosen === undefined) {
+    const share = this.#leftMs > 0 ? this.#choose(nowMs) : undefined;
+    if (this.#batched.length > 0 && (share === undefined || share !== this.#lastShare)) {
+      while (this.#batched.length > 0) this.#batched.pop()?.();
+      nowMs = this.#clock.nowMs();
+    }
+    this.#isDue = this.#leftMs <= 0;
+    if (this.#isDue) void this.#readSockets(nowMs);
+    else if (share !== undefined) this.#begin(share, nowMs);
+    else if (this.#waiting.length > 0) {
       const delayMs = Math.min(this.#quietUntilMs - nowMs, TURN_LIMITS.longStretchMs);
       this.#cancelPause = this.#clock.after(delayMs, () => this.#wake());
-      return;
     }
-    const { job, resolve } = chosen.take();
-    if (!chosen.isWaiting) this.#waiting.delete(chosen);
-    this.#running = job;
-    this.#startedMs = nowMs;
-    resolve();
-    this.#wake();
   };
 
-  #end(job: SharedJob, nowMs: number): void {
-    const costMs = nowMs - this.#startedMs;
+  #choose(nowMs: number): Share | undefined {
+    let lightest: Share | undefined;
+    for (const share of this.#waiting)
+      if ((lightest === undefined || share.time.rank < lightest.time.rank) && !this.#mustPause(share, nowMs))
+        lightest = share;
+    return lightest;
+  }
+
+  #begin(share: Share, nowMs: number): void {
+    const { job, resolve } = share.take() as Waiter;
+    if (!share.isWaiting) this.#waiting.splice(this.#waiting.indexOf(share), 1);
+    this.#running = job;
+    this.#lastShare = share;
+    this.#startedMs = nowMs;
+    if (nowMs - this.#sampledMs > TURN_LIMITS.cpuSampleMs) this.#sampleCpu(nowMs);
+    resolve();
+    this.#wake();
+  }
+
+  #end(job: ChargedJob, nowMs: number): void {
+    const elapsedMs = nowMs - this.#startedMs;
+    // On a busy machine, the process may not have run for most of that time.
+    const costMs = elapsedMs > TURN_LIMITS.cpuSampleMs ? Math.min(elapsedMs, this.#sampleCpu(nowMs)) : elapsedMs;
     this.#running = undefined;
-    this.#leftMs -= costMs;
+    this.#leftMs -= elapsedMs;
     job.charge(costMs, nowMs);
     if (costMs < TURN_LIMITS.longStretchMs) return;
-    job.share.longAtMs = nowMs;
-    this.#quietUntilMs = Math.max(this.#quietUntilMs, nowMs + Math.min(costMs, TURN_LIMITS.longestPauseMs));
+    job.share.longTime.add(costMs, nowMs);
+    this.#quietUntilMs = Math.max(this.#quietUntilMs, nowMs + Math.min(elapsedMs, TURN_LIMITS.longestPauseMs));
+  }
+
+  /** Returns the CPU time since the previous sample. */
+  #sampleCpu(nowMs: number): number {
+    const beforeMs = this.#cpuMs;
+    this.#sampledMs = nowMs;
+    this.#cpuMs = this.#clock.cpuMs?.() ?? nowMs;
+    return this.#cpuMs - beforeMs;
   }
 
   /** Lets the event loop turn between two slices. It accepts one connection per turn, so arrivals get further turns. */
@@ -220,21 +214,14 @@ export class Turns {
     clock.afterMicrotasks?.(this.#next);
   }
 
-  #lightest(accepts?: (share: Share) => boolean): Share | undefined {
-    let lightest: Share | undefined;
-    for (const share of this.#waiting)
-      if ((lightest === undefined || share.rank < lightest.rank) && accepts?.(share) !== false) lightest = share;
-    return lightest;
-  }
-
   /**
    * A small request needs several turns of the event loop, for its handshake and for the store. The pause after a long
    * stretch keeps it from meeting another one in each.
    */
   #mustPause(share: Share, nowMs: number): boolean {
-    if (nowMs >= this.#quietUntilMs || nowMs - share.longAtMs > TURN_LIMITS.longMemoryMs) return false;
+    if (nowMs >= this.#quietUntilMs || share.longTime.at(nowMs) < TURN_LIMITS.longStretchMs / 2) return false;
     if (nowMs - this.#arrivedMs < TURN_LIMITS.arrivalMs) return true;
-    for (const other of this.#active) if (other.rank < share.rank) return true;
+    for (const other of this.#active) if (other.longTime.rank < share.longTime.rank) return true;
     return false;
   }
 }

@@ -1,10 +1,10 @@
-import { resume } from '../../io/pacer.ts';
 import type { CachedObject } from '../cache/types.ts';
 import { badRequest, notFound } from '../errors.ts';
 import { groupResource } from '../registry/object-meta.ts';
 import type { View } from '../registry/subresource.ts';
 import { documentReply } from './encode.ts';
 import { formFor } from './forms.ts';
+import { HANDLER_LIMITS } from './limits.ts';
 import { freshen } from './list.ts';
 import { objectReply } from './object-reply.ts';
 import { flag, revision, text } from './query.ts';
@@ -23,7 +23,10 @@ export async function get(call: ResourceCall): Promise<Reply> {
   const output = outputOf(call, { forms: ['Table', 'PartialObjectMetadata'] });
   const includeObject = includeObjectOf(call.context.query);
   const form = formFor(call.definition, output, includeObject, call.deps);
+  const job = call.deps.clock.job?.();
   const object = await read(call);
+  // Decoding a large object and laying it out can each be a long stretch.
+  if (job?.isRunning === false || object.sizeBytes > HANDLER_LIMITS.chunkBytes) await job?.turn();
   return documentReply(200, form.object(object), layoutOf(call, output));
 }
 
@@ -41,8 +44,7 @@ async function read(call: ResourceCall): Promise<CachedObject> {
   const { definition, context, deps } = call;
   const { namespace, name } = placeOf(call);
   const wanted = revision(text(context.query, 'resourceVersion'));
-  if (wanted === undefined)
-    return resume(deps.clock.job?.(), deps.registry.reads.getBytes(definition, namespace, name, context.signal));
+  if (wanted === undefined) return deps.registry.reads.getBytes(definition, namespace, name, context.signal);
   const cache = deps.registry.cache(definition);
   await freshen(cache, wanted, deps.clock);
   cache.checkReadable(namespace, name);

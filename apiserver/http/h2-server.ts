@@ -32,12 +32,14 @@ export interface H2ServerOptions {
  */
 export class H2Server {
   readonly #options: H2ServerOptions;
-  readonly #sessions = new Sessions();
+  readonly #sessions: Sessions;
   #isDraining = false;
   #onEmpty: (() => void) | undefined;
 
   constructor(options: H2ServerOptions) {
     this.#options = options;
+    const turns = options.accounts?.turns;
+    this.#sessions = new Sessions(turns && ((flush) => turns.afterBatch(flush)));
   }
 
   /** Takes a connection that has agreed on h2. */

@@ -2,7 +2,6 @@ import { prefixEnd } from '../../base/bytes.ts';
 import type { CancelSignal } from '../../base/cancel.ts';
 import type { CallOptions, KvClient } from '../../client/kv-client.ts';
 import type { Clock, Job } from '../../io/interfaces.ts';
-import { resume } from '../../io/pacer.ts';
 import {
   CompareResult,
   CompareTarget,
@@ -308,16 +307,7 @@ export class ObjectStore {
     }
   }
 
-  #guard<T extends RangeResponse | TxnResponse | number>(
-    verb: string,
-    write: boolean,
-    call: StoreCall,
-    run: (options: CallOptions) => Promise<T>,
-  ): Promise<T> {
-    return resume(call.isShared === true ? undefined : this.#job?.(), this.#observe(verb, write, call, run));
-  }
-
-  async #observe<T extends RangeResponse | TxnResponse | number>(
+  async #guard<T extends RangeResponse | TxnResponse | number>(
     verb: string,
     write: boolean,
     call: StoreCall,
@@ -325,6 +315,7 @@ export class ObjectStore {
   ): Promise<T> {
     const attempt: Attempt = { verb, resource: call.resource, write };
     const beganMs = this.#clock.nowMs();
+    const job = call.isShared === true ? undefined : this.#job?.();
     let hasFailed = false;
     try {
       // A write that was sent is not cancelled when its client disconnects: its outcome would be unknown.
@@ -338,6 +329,7 @@ export class ObjectStore {
       throw storeFailure(error, attempt);
     } finally {
       this.#answered?.(verb, call.resource, (this.#clock.nowMs() - beganMs) / 1_000, hasFailed);
+      if (job?.isRunning === false) await job.turn();
     }
   }
 }

@@ -15,4 +15,8 @@ export const machineClock: Clock = {
   },
   // A tick runs once the microtasks have run. The second one follows the ticks that they queued, such as socket writes.
   afterMicrotasks: (fire) => void SETTLED.then(() => process.nextTick(process.nextTick, fire)),
+  cpuMs() {
+    const { user, system } = process.cpuUsage();
+    return (user + system) / 1_000;
+  },
 };

@@ -196,7 +196,7 @@ test('a nearly full store rejects the namespace for which controllers write, and
 
 test("a user's watches hold a bounded part of the memory, which the report shows until they end", async (t) => {
   const { as, report, watch } = await start(t);
-  const selector = `&labelSelector=${Array.from({ length: 2_000 }, (_, i) => `k${i}`).join()}`;
+  const selector = `&labelSelector=k+in+(${Array.from({ length: 2_000 }, (_, i) => `v${i}`).join()})`;
   const watches = [];
   do watches.push(await watch('heavy', selector));
   while (watches.at(-1)?.code === 200 && watches.length < 100);

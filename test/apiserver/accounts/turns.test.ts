@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { setImmediate as loopTurn } from 'node:timers/promises';
 import { TURN_LIMITS } from '../../../apiserver/accounts/limits.ts';
-import { Share, SharedJob, Turns } from '../../../apiserver/accounts/turns.ts';
+import { Share } from '../../../apiserver/accounts/share.ts';
+import { SharedJob, Turns } from '../../../apiserver/accounts/turns.ts';
 import { Prng } from '../../../base/prng.ts';
 import { Timers } from '../../../embed/timers.ts';
 import type { Clock } from '../../../io/interfaces.ts';
@@ -17,6 +18,7 @@ class Thread {
   readonly clock: Clock = {
     ...machineClock,
     nowMs: () => this.nowMs,
+    cpuMs: () => this.busyMs,
     after: (delayMs, fire) => this.#timers.add(this.nowMs + delayMs, fire),
     job: () => this.turns.running,
   };
@@ -107,6 +109,16 @@ it('a small request with eight waits meets at most one long stretch, or one slic
     assert.ok(waitsMs.length > 5, `${waitsMs.length} requests were served beside stretches of ${stretchMs} ms`);
     assert.ok(Math.max(...waitsMs) <= maxWaitMs, `${Math.max(...waitsMs)} ms beside stretches of ${stretchMs} ms`);
   }
+});
+
+it('a job does not pay for the time in which the machine ran other programs', async () => {
+  const thread = new Thread();
+  const job = new SharedJob(thread.turns, new Share());
+  await job.turn();
+  thread.work(3);
+  thread.nowMs += 500;
+  await loopTurn();
+  assert.equal(job.costMs, 3);
 });
 
 it('a user that is alone never pauses', async () => {

@@ -1,0 +1,86 @@
+import type { Job } from '../../io/interfaces.ts';
+import { TURN_LIMITS } from './limits.ts';
+
+/** A sum of durations in which older ones count less. */
+export class RecentTime {
+  /** The logarithm of the sum, scaled to the clock's origin, so that two sums compare without being aged. */
+  rank = Number.NEGATIVE_INFINITY;
+
+  at(nowMs: number): number {
+    return 2 ** (this.rank - nowMs / TURN_LIMITS.halfLifeMs);
+  }
+
+  add(costMs: number, nowMs: number): void {
+    this.rank = Math.log2(this.at(nowMs) + costMs) + nowMs / TURN_LIMITS.halfLifeMs;
+  }
+}
+
+/** One queue for the thread, and the time that it has used. */
+export class Share {
+  readonly time = new RecentTime();
+  /** The long stretches of its owner, in all of the owner's shares. */
+  readonly longTime: RecentTime;
+  /** Requests in flight. */
+  active = 0;
+  /** The time that it has used without a turn, and since when. */
+  immediateMs = 0;
+  immediateSinceMs = 0;
+  /** The size of the headers that wait in it. */
+  waitingBytes = 0;
+  readonly #cheap = new Waiters();
+  readonly #costly = new Waiters();
+  #prefersCostly = false;
+
+  constructor(longTime: RecentTime = new RecentTime()) {
+    this.longTime = longTime;
+  }
+
+  get isWaiting(): boolean {
+    return this.#cheap.size + this.#costly.size > 0;
+  }
+
+  /** Queues a job that has used `usedMs` so far. */
+  add(waiter: Waiter, usedMs: number): void {
+    (usedMs < TURN_LIMITS.costlyMs ? this.#cheap : this.#costly).add(waiter);
+  }
+
+  /** A costly job holds large decoded objects, so only a few of them are under way at a time. */
+  take(): Waiter | undefined {
+    this.#prefersCostly = !this.#prefersCostly || this.#costly.size >= TURN_LIMITS.maxCostly;
+    return (this.#prefersCostly ? this.#costly.take() : undefined) ?? this.#cheap.take() ?? this.#costly.take();
+  }
+}
+
+/** A job that pays for its stretches. */
+export interface ChargedJob extends Job {
+  readonly share: Share;
+  charge(costMs: number, nowMs: number): void;
+}
+
+export interface Waiter {
+  readonly job: ChargedJob;
+  readonly resolve: () => void;
+  next: Waiter | undefined;
+}
+
+/** A linked list, because a set that fills and empties for each request costs more than the rest of a turn. */
+class Waiters {
+  size = 0;
+  #first: Waiter | undefined;
+  #last: Waiter | undefined;
+
+  add(waiter: Waiter): void {
+    if (this.#last === undefined) this.#first = waiter;
+    else this.#last.next = waiter;
+    this.#last = waiter;
+    this.size++;
+  }
+
+  take(): Waiter | undefined {
+    const waiter = this.#first;
+    if (waiter === undefined) return undefined;
+    this.#first = waiter.next;
+    if (--this.size === 0) this.#last = undefined;
+    return waiter;
+  }
+}
