@@ -26,8 +26,8 @@ function newQueue() {
     nowMs++;
     begun.push(String(socket.read()));
   });
-  const connect = (greeting?: string): PassThrough => {
-    const socket = new PassThrough();
+  const connect = (greeting?: string, remoteAddress = '127.0.0.1'): PassThrough => {
+    const socket = Object.assign(new PassThrough(), { remoteAddress });
     queue.add(socket as unknown as Socket);
     if (greeting !== undefined) socket.write(greeting);
     return socket;
@@ -52,6 +52,15 @@ describe('the queue of TLS handshakes', () => {
     for (let i = 0; i < 20; i++) await turn();
     assert.deepEqual(begun, greetings.toSpliced(5, 0, 'health check'));
     assert.equal(deadlines.size, 0);
+  });
+
+  it('lets addresses take turns', async () => {
+    const { begun, connect, turn } = newQueue();
+    connect('flood 0', '127.0.0.2');
+    connect('kubelet');
+    for (let i = 1; i < 100; i++) connect(`flood ${i}`, '127.0.0.2');
+    await turn();
+    assert.deepEqual(begun.slice(0, 3), ['flood 99', 'kubelet', 'flood 98']);
   });
 
   it('closes the oldest connection when the queue is full, and no other when it has room again', async () => {
