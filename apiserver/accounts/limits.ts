@@ -40,11 +40,12 @@ export const ACCOUNT_LIMITS = {
   /** The same for large bodies, of which further ones wait, and for large headers that wait to be parsed. */
   bodyShare: 1 / 32,
   maxBodyBytes: 16 * MIB,
-  /** Estimates of the memory of a request and of a watch, and per character of headers and of selectors. */
+  /** Estimates of the memory of a request and of a watch, and per character of headers. */
   requestBytes: 4 * KIB,
   watchBytes: 8 * KIB,
   bytesPerHeadChar: 2,
-  bytesPerSelectorChar: 16,
+  /** A parsed selector takes at most the smaller of these two: many short keys, or long sets of values. */
+  selector: { bytesPerKeyChar: 110, keysBytes: 64 * KIB, bytesPerValueChar: 20 },
   /** While memory is short, an account may hold only this part of its limit. */
   shortShare: 1 / 4,
   /** A request that has waited this long for its first turn is rejected. */
@@ -55,6 +56,8 @@ export const ACCOUNT_LIMITS = {
   maxNameChars: 256,
   /** Rows in each table of the report. Further names are counted together. */
   maxRows: 10_000,
+  /** The report has the rows that are among this many largest in any column, and the sum of the rest. */
+  reportedRows: 200,
   /** The report covers one to two of these periods. Idle accounts and rows are dropped after each. */
   periodMs: 30_000,
 } as const;

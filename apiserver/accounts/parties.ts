@@ -24,9 +24,14 @@ export function accountName({ name }: UserInfo): string {
   return shortName(shared === undefined ? name : `${shared}*`);
 }
 
-/** Returns the party that causes a write. Components create Pods and Events on behalf of a namespace. */
+/**
+ * Returns the party that causes a write. Components create Pods and Events on behalf of a namespace, but each node
+ * writes its Lease for itself.
+ */
 export const authorOf = (user: UserInfo, namespace: string): string =>
-  namespace !== '' && isComponent(user) ? `namespace ${namespace}` : `user ${accountName(user)}`;
+  namespace !== '' && namespace !== 'kube-node-lease' && isComponent(user)
+    ? `namespace ${namespace}`
+    : `user ${accountName(user)}`;
 
 /** Returns a resource's name in the report, in the form that kubectl takes. */
 export const resourceName = ({ group, plural }: Pick<ResourceDefinition, 'group' | 'plural'>): string =>

@@ -48,11 +48,10 @@ export class UsageTable {
     }
   }
 
-  /** Returns the rows, including one for each name in `stored`. */
+  /** Returns the largest rows and the sum of the rest. Each name in `stored` has a row. */
   report(stored: ReadonlyMap<string, number>): readonly UsageRow[] {
-    const largest = [...stored].sort((a, b) => b[1] - a[1]).slice(0, ACCOUNT_LIMITS.maxRows);
     const idle = new Row();
-    return [...new Set([...this.#rows.keys(), ...largest.map(([name]) => name)])].map((name) => {
+    const rows = [...new Set([...this.#rows.keys(), ...stored.keys()])].map((name): UsageRow => {
       const { current, previous, watches, memoryBytes } = this.#rows.get(name) ?? idle;
       return {
         name,
@@ -65,5 +64,24 @@ export class UsageTable {
         storedBytes: Math.round(stored.get(name) ?? 0),
       };
     });
+    return rows.length <= ACCOUNT_LIMITS.reportedRows ? rows : largestOf(rows);
   }
+}
+
+const ZERO = { cpuSeconds: 0, requests: 0, rejected: 0, writes: 0, watches: 0, memoryBytes: 0, storedBytes: 0 };
+const COLUMNS = Object.keys(ZERO) as readonly (keyof typeof ZERO)[];
+
+function largestOf(rows: readonly UsageRow[]): readonly UsageRow[] {
+  const named = rows.filter(({ name }) => name !== OTHER_ROW);
+  const largest = new Set(
+    COLUMNS.flatMap((column) =>
+      named
+        .filter((row) => row[column] > 0)
+        .sort((a, b) => b[column] - a[column])
+        .slice(0, ACCOUNT_LIMITS.reportedRows),
+    ),
+  );
+  const rest = { name: OTHER_ROW, ...ZERO };
+  for (const row of rows) if (!largest.has(row)) for (const column of COLUMNS) rest[column] += row[column];
+  return [...largest, rest];
 }

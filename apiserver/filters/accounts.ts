@@ -91,13 +91,14 @@ function isEssential({ route, user }: Exchange, { isSmall }: { readonly isSmall:
 
 /** Estimates the memory that a request holds apart from a large body and its response. */
 function memoryOf({ request, info }: Exchange, sentBytes: number): number {
-  const { requestBytes, watchBytes, bytesPerHeadChar, bytesPerSelectorChar, smallRequestBytes } = ACCOUNT_LIMITS;
+  const { requestBytes, watchBytes, bytesPerHeadChar, selector, smallRequestBytes } = ACCOUNT_LIMITS;
+  const chars = info.labelSelector.length + info.fieldSelector.length;
   const hasBody = request.method !== 'GET' && request.method !== 'HEAD';
   const bodyBytes = Number(request.headers['content-length'] ?? (hasBody ? smallRequestBytes : 0));
   return (
     (info.verb === 'watch' ? watchBytes : requestBytes) +
     bytesPerHeadChar * sentBytes +
-    bytesPerSelectorChar * (info.labelSelector.length + info.fieldSelector.length) +
+    Math.min(selector.bytesPerKeyChar * chars, selector.keysBytes + selector.bytesPerValueChar * chars) +
     (bodyBytes < smallRequestBytes ? bodyBytes : smallRequestBytes)
   );
 }

@@ -1,0 +1,66 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { Accounts } from '../../../apiserver/accounts/accounts.ts';
+import { Authors } from '../../../apiserver/accounts/authors.ts';
+import { RequestCharge } from '../../../apiserver/accounts/charge.ts';
+import { ACCOUNT_LIMITS, SHORTAGE_LIMITS } from '../../../apiserver/accounts/limits.ts';
+import { OTHER_ROW } from '../../../base/usage-report.ts';
+import { ManualClock } from '../kit/manual-clock.ts';
+
+const NOTHING = { users: new Map(), namespaces: new Map(), resources: new Map() };
+const userNamed = (name: string) => ({ name, uid: '', groups: [], extra: {} });
+
+function serve(accounts: Accounts, name: string, { isWatch = false } = {}): RequestCharge {
+  const charge = new RequestCharge(accounts, userNamed(name), { lane: 'requests', definition: undefined });
+  charge.answer(200, { isWatch });
+  if (!isWatch) charge.close();
+  return charge;
+}
+
+it('any number of users gives a bounded report, with the heaviest by name and the right totals', () => {
+  const accounts = new Accounts(new ManualClock(0));
+  const count = 2 * ACCOUNT_LIMITS.maxRows;
+  for (let i = 0; i < count; i++) serve(accounts, `user-${i}`);
+  for (let i = 0; i < 5; i++) serve(accounts, 'user-9000');
+  const { users } = accounts.report(NOTHING);
+  assert.equal(users.length, ACCOUNT_LIMITS.reportedRows + 1);
+  assert.deepEqual([users[0]?.name, users[0]?.requests, users.at(-1)?.name], ['user-9000', 6, OTHER_ROW]);
+  assert.equal(
+    users.reduce((sum, { requests }) => sum + requests, 0),
+    count + 5,
+  );
+});
+
+it('an idle user is forgotten, unless it has a watch', async () => {
+  const clock = new ManualClock(0);
+  const accounts = new Accounts(clock);
+  const [gone, watching] = [serve(accounts, 'a'.repeat(1_000)), serve(accounts, 'watching', { isWatch: true })];
+  const read = () =>
+    accounts.report(NOTHING).users.map(({ name, requests, watches }) => [name.length, requests, watches]);
+  await clock.advance(ACCOUNT_LIMITS.periodMs);
+  assert.deepEqual(read(), [
+    [ACCOUNT_LIMITS.maxNameChars, 1, 0],
+    [8, 1, 1],
+  ]);
+  await clock.advance(ACCOUNT_LIMITS.periodMs);
+  assert.deepEqual(read(), [[8, 0, 1]]);
+  assert.notEqual(accounts.accountOf(userNamed('a'.repeat(1_000))), gone.account);
+  assert.equal(accounts.accountOf(userNamed('watching')), watching.account);
+});
+
+it('the service accounts of a namespace share an account, except those of the controllers', () => {
+  const accounts = new Accounts(new ManualClock(0));
+  const of = (name: string) => accounts.accountOf(userNamed(`system:serviceaccount:${name}`));
+  assert.equal(of('shop:a'), of('shop:b'));
+  assert.notEqual(of('shop:a'), of('shop2:a'));
+  assert.notEqual(of('kube-system:a'), of('kube-system:b'));
+});
+
+it('many light authors do not displace a heavy one, whose bytes age', () => {
+  const authors = new Authors();
+  authors.add('heavy', 1e9, 0);
+  for (let i = 0; i < 3 * ACCOUNT_LIMITS.maxRows; i++) authors.add(`light-${i}`, 1_500, 0);
+  assert.ok(authors.addedBytes.size <= ACCOUNT_LIMITS.maxRows);
+  authors.add('heavy', 0, SHORTAGE_LIMITS.halfLifeMs);
+  assert.deepEqual([...authors.addedBytes], [['heavy', 5e8]]);
+});
