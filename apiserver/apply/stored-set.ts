@@ -6,7 +6,7 @@ import type { Steps } from '../scheme/steps.ts';
 import { type FieldSet, isSameSet, sorted } from './field-set.ts';
 
 /** How many sets are compared with a new one, the size of all remembered sets, and the largest set that is remembered. */
-const LIMITS = { sets: 4, bytes: 8 * 1024 * 1024, characters: 32 * 1024 } as const;
+const LIMITS = { sets: 4, bytes: 2 * 1024 * 1024, characters: 32 * 1024 } as const;
 
 /**
  * Each manager's most recent sets. A program's writes usually have the same fields. They are compared as they were

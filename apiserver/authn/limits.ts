@@ -7,6 +7,8 @@ export const TOKEN_CACHE_BYTES = 8 * 1024 * 1024;
  * time.
  */
 export const TOKEN_CACHE_TTL_MS = 10_000;
+/** The cache is emptied at this interval, which removes the tokens that are no longer used. */
+export const TOKEN_CACHE_SWEEP_MS = 60_000;
 /** The minimum and maximum lifetime that a TokenRequest may specify. */
 export const MIN_EXPIRATION_SECONDS = 600;
 export const MAX_EXPIRATION_SECONDS = 2 ** 32;

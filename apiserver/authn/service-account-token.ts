@@ -3,7 +3,7 @@ import { compactVerify, SignJWT } from 'jose';
 import { BoundedMap } from '../../base/bounded-map.ts';
 import type { Random } from '../../base/random.ts';
 import { isArray, isObject, type Json, type JsonObject } from '../scheme/json.ts';
-import { TOKEN_CACHE_BYTES, TOKEN_CACHE_TTL_MS } from './limits.ts';
+import { TOKEN_CACHE_BYTES, TOKEN_CACHE_SWEEP_MS, TOKEN_CACHE_TTL_MS } from './limits.ts';
 import type { VerifyingKey } from './token-keys.ts';
 import { serviceAccountUserName } from './users.ts';
 
@@ -120,6 +120,7 @@ export class TokenVerifier {
   readonly #keys: readonly VerifyingKey[];
   readonly #issuers: readonly string[];
   readonly #cache = new BoundedMap<{ readonly claims: TokenClaims; readonly untilMs: number }>(TOKEN_CACHE_BYTES);
+  #sweptMs = 0;
 
   /** `issuers`: the first one issues, all are accepted. */
   constructor(keys: readonly VerifyingKey[], issuers: readonly string[]) {
@@ -129,6 +130,10 @@ export class TokenVerifier {
 
   /** Returns the claims of a token that is valid at `nowMs`. Errors: TokenError. */
   async verify(token: string, nowMs: number): Promise<TokenClaims> {
+    if (Math.abs(nowMs - this.#sweptMs) > TOKEN_CACHE_SWEEP_MS) {
+      this.#cache.clear();
+      this.#sweptMs = nowMs;
+    }
     const digest = hash('sha256', token, 'base64');
     const known = this.#cache.get(digest);
     const claims = known !== undefined && known.untilMs > nowMs ? known.claims : await this.#verifyUncached(token);

@@ -19,7 +19,7 @@ export const CONTROLLER_LIMITS = {
    * The absent owners that are remembered, to avoid repeated lookups for their dependents. Source: garbagecollector
    * absentOwnerCache.
    */
-  absentOwnersBytes: 4 * 1024 * 1024,
+  absentOwnersBytes: 2 * 1024 * 1024,
   /** The retry delay for an object that changed while it was being processed. */
   changedRetryMs: 100,
   /** The longest that an unrenewed kube-controller-manager lease is honored. */
@@ -61,7 +61,7 @@ export const CONTROLLER_LIMITS = {
   waitingEvents: 2_000,
   eventConcurrency: 4,
   /** Each of the three tables with which the repetitions of events are counted. */
-  rememberedEventsBytes: 2 * 1024 * 1024,
+  rememberedEventsBytes: 1536 * 1024,
   /** This many similar events about an object within this time are combined. Source: client-go tools/record. */
   similarEvents: 10,
   similarMs: 600_000,
