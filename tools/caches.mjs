@@ -8,6 +8,7 @@ const MODULES = ['apiserver', 'console', 'http2', 'inject', 'io', 'master', 'mem
 const EVICTS_BY_COUNT = {
   'apiserver/controllers/process/suspects.ts': 'tasks, which go when their objects change',
   'apiserver/errors.ts': 'the values of one request',
+  'apiserver/http/handshake-queue.ts': 'handshakes, which have a deadline',
   'http2/stream-table.ts': 'stream IDs',
   'inject/record.ts': 'requests with shortened texts',
   'io/node/tls/server.ts': 'handshakes, which have a deadline',
