@@ -38,8 +38,11 @@ const known = new BoundedMap<Quantity | undefined>(SCHEME_LIMITS.quantitiesBytes
 
 /** Returns undefined for an invalid quantity. More than nine decimal places are rounded up. */
 export function parseQuantity(text: string): Quantity | undefined {
-  return known.derive(text, readQuantity);
+  // Caching costs more than parsing, so an object with very many different quantities mostly bypasses the cache.
+  return known.get(text) ?? (++misses % 8 === 0 ? known.derive(text, readQuantity) : readQuantity(text));
 }
+
+let misses = 0;
 
 function readQuantity(text: string): Quantity | undefined {
   const match = FORM.exec(text);

@@ -3,6 +3,7 @@ import type { Json } from './json.ts';
 import { checkJsonValues, type ParsedText, parseJson, TextError } from './json-text.ts';
 import { SCHEME_LIMITS } from './limits.ts';
 import { finish, type Steps } from './steps.ts';
+import { TooManyValues } from './value-count.ts';
 import { yaml } from './yaml-library.ts';
 import { AS_JSON, NodeReader, type YamlBuilder } from './yaml-nodes.ts';
 
@@ -89,7 +90,7 @@ const hasJsonEscape = (text: string): boolean =>
 function* parseDocument(text: string, maxValues: number): Steps<ParsedText> {
   const counter = new (yaml().LineCounter)();
   const tokens: CST.Token[] = [];
-  for (const token of tokensOf(text, counter, 'first')) {
+  for (const token of tokensOf(text, counter, 'first', maxValues)) {
     if (token === undefined) yield;
     else tokens.push(token);
   }
@@ -144,17 +145,25 @@ const STEP_TOKENS = 1_000;
 
 /**
  * Yields the top-level tokens, and undefined after each step. Errors: TextError for control characters, and for a
- * document that is too deep or too long.
+ * document that is too deep or too long; TooManyValues.
  */
-function* tokensOf(text: string, counter: LineCounter, which: 'first' | 'all'): Generator<CST.Token | undefined> {
+function* tokensOf(
+  text: string,
+  counter: LineCounter,
+  which: 'first' | 'all',
+  maxValues = Number.POSITIVE_INFINITY,
+): Generator<CST.Token | undefined> {
   const source = text.replace(/\r\n?|\u0085/g, '\n');
   if (CONTROL.test(source)) throw new TextError('yaml: control characters are not allowed');
   counter.addNewLine(0);
   const maxTokens = which === 'first' ? SCHEME_LIMITS.maxYamlBodyTokens : SCHEME_LIMITS.maxYamlTokens;
   const parser = new (yaml().Parser)(counter.addNewLine);
-  let [count, lexemes, strayTokens, previous] = [0, 0, 0, ''];
+  let [count, lexemes, items, strayTokens, previous] = [0, 0, 0, 0, ''];
   for (const lexeme of lenientLexer().lex(source)) {
     const isQuoted = lexeme.startsWith('"') && previous !== yaml().CST.SCALAR;
+    // Each of these indicators stands for a value. The exact number is known only after the costly composition.
+    const isItem = (lexeme === ',' || lexeme === '-') && previous !== yaml().CST.SCALAR;
+    if (isItem && ++items > maxValues) throw new TooManyValues(maxValues);
     previous = lexeme;
     count += which === 'first' ? weightOf(lexeme, isQuoted) : 1;
     if (count > maxTokens) throw new TextError(`yaml: the document has more than ${maxTokens} tokens; send it as JSON`);

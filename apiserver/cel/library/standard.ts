@@ -252,7 +252,7 @@ function localDate({ nanos }: Timestamp, zone: string): Date {
   if (hours !== '') return new Date(ms + (sign === '-' ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) * 60_000);
   if (zone === 'UTC') return new Date(ms);
   // Each call loads the rules of the zone.
-  countWork(4_000);
+  countWork(8_000);
   try {
     const text = new Date(ms).toLocaleString('en-US', { timeZone: zone, timeZoneName: 'longOffset' });
     const [, direction, h = 0, m = 0, s = 0] = /GMT(\D)(\d\d):(\d\d)(?::(\d\d))?$/.exec(text) ?? [];
