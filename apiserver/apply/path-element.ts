@@ -41,7 +41,7 @@ function goJson(value: Json): string {
  */
 export function readElement(text: string): PathElement | undefined {
   if (text.length < 2 || text[1] !== ':') throw new SyntaxError(`${JSON.stringify(text)} is not a path element`);
-  countWork(text[0] === 'f' ? 20 : 60 + 3 * text.length);
+  countWork(text[0] === 'f' ? 30 : 130 + 4 * text.length);
   switch (text[0]) {
     case 'f':
       return text;
