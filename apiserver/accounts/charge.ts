@@ -2,9 +2,17 @@ import type { ResourceDefinition } from '../registry/definition.ts';
 import type { UserInfo } from '../request.ts';
 import type { Account, Accounts, Lane } from './accounts.ts';
 import type { Reservation } from './body-budget.ts';
-import { resourceName } from './parties.ts';
+import { isAdministrator, isController, resourceName } from './parties.ts';
 import { SharedJob } from './turns.ts';
 import type { Row } from './usage.ts';
+
+interface Target {
+  readonly lane: Lane;
+  readonly definition: ResourceDefinition | undefined;
+  readonly verb: string;
+}
+
+const VERBS_OF_ONE_OBJECT: ReadonlySet<string> = new Set(['get', 'create', 'update', 'patch', 'delete']);
 
 /** The cost of one request, from its authentication until `close`. It is charged to an account and to its rows. */
 export class RequestCharge extends SharedJob {
@@ -17,15 +25,13 @@ export class RequestCharge extends SharedJob {
   #isAnswered = false;
   #body: Reservation | undefined;
 
-  constructor(
-    accounts: Accounts,
-    user: UserInfo,
-    { lane, definition }: { readonly lane: Lane; readonly definition: ResourceDefinition | undefined },
-  ) {
+  constructor(accounts: Accounts, user: UserInfo, { lane, definition, verb }: Target) {
     const account = accounts.accountOf(user);
     super(accounts.turns, account.share(lane));
     this.account = account;
     this.#accounts = accounts;
+    this.joinsBatches =
+      definition !== undefined && VERBS_OF_ONE_OBJECT.has(verb) && (isAdministrator(user) || isController(user));
     account.open++;
     accounts.turns.enter(this.share);
     this.#addRow(accounts.users.row(user.name));

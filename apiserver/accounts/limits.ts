@@ -20,6 +20,9 @@ export const TURN_LIMITS = {
   /** A job that has used this much is costly. A share finishes its costly jobs before it has more than `maxCostly`. */
   costlyMs: 2,
   maxCostly: 4,
+  /** Jobs that may form batches do so while each takes less than this. */
+  batchedMs: 1.5,
+  maxBatchJobs: 16,
   /** A share may run for this long without a turn, within a period of twice the length. */
   immediateMs: 20,
   /** A share with this many requests in flight and this much recent time occupies seats only to wait for the thread. */

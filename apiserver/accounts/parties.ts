@@ -3,7 +3,7 @@ import type { UserInfo } from '../request.ts';
 import { shortName } from './usage.ts';
 
 const SYSTEM_ACCOUNTS = 'system:serviceaccount:kube-system:';
-const COMPONENTS: ReadonlySet<string> = new Set([
+const CONTROLLERS: ReadonlySet<string> = new Set([
   'system:apiserver',
   'system:kube-controller-manager',
   'system:kube-scheduler',
@@ -11,9 +11,10 @@ const COMPONENTS: ReadonlySet<string> = new Set([
 
 export const isAdministrator = ({ groups }: UserInfo): boolean => groups.includes('system:masters');
 
+export const isController = ({ name }: UserInfo): boolean => name.startsWith(SYSTEM_ACCOUNTS) || CONTROLLERS.has(name);
+
 /** Reports whether a user is a node or a controller of the cluster, which acts on the objects of others. */
-export const isComponent = ({ name, groups }: UserInfo): boolean =>
-  name.startsWith(SYSTEM_ACCOUNTS) || COMPONENTS.has(name) || groups.includes('system:nodes');
+export const isComponent = (user: UserInfo): boolean => isController(user) || user.groups.includes('system:nodes');
 
 /**
  * Returns the name under which a user is limited. The service accounts of a namespace have one, because a tenant can

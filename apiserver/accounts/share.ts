@@ -30,6 +30,7 @@ export class Share {
   readonly #cheap = new Waiters();
   readonly #costly = new Waiters();
   #prefersCostly = false;
+  #batchSize = 1;
 
   constructor(longTime: RecentTime = new RecentTime()) {
     this.longTime = longTime;
@@ -44,20 +45,39 @@ export class Share {
     (usedMs < TURN_LIMITS.costlyMs ? this.#cheap : this.#costly).add(waiter);
   }
 
-  /** A costly job holds large decoded objects, so only a few of them are under way at a time. */
-  take(): Waiter | undefined {
+  /**
+   * Starts the next job, or a batch of jobs, and returns them. A costly job holds large decoded objects, so only a few of
+   * those are under way at a time.
+   */
+  startNext(): readonly ChargedJob[] {
     this.#prefersCostly = !this.#prefersCostly || this.#costly.size >= TURN_LIMITS.maxCostly;
-    return (this.#prefersCostly ? this.#costly.take() : undefined) ?? this.#cheap.take() ?? this.#costly.take();
+    if (this.#cheap.size === 0 || (this.#prefersCostly && this.#costly.size > 0)) return [this.#costly.start()];
+    const jobs = [this.#cheap.start()];
+    while (jobs[0]?.joinsBatches && jobs.length < this.#batchSize && this.#cheap.first?.job.joinsBatches)
+      jobs.push(this.#cheap.start());
+    return jobs;
+  }
+
+  /** Batches grow while their jobs are cheap. */
+  adaptBatch(costPerJobMs: number): void {
+    const isCheap = costPerJobMs < TURN_LIMITS.batchedMs;
+    this.#batchSize = isCheap ? Math.min(2 * this.#batchSize, TURN_LIMITS.maxBatchJobs) : 1;
   }
 }
 
 /** A job that pays for its stretches. */
 export interface ChargedJob extends Job {
   readonly share: Share;
+  /**
+   * Whether it may share a stretch with its neighbours in the queue. Their steps then alternate, which keeps the code in
+   * the processor's caches and saves a third of a write's time. One slow step can run for each of them in a row, so this
+   * is only for users that could stop the cluster anyway.
+   */
+  readonly joinsBatches: boolean;
   charge(costMs: number, nowMs: number): void;
 }
 
-export interface Waiter {
+interface Waiter {
   readonly job: ChargedJob;
   readonly resolve: () => void;
   next: Waiter | undefined;
@@ -66,21 +86,22 @@ export interface Waiter {
 /** A linked list, because a set that fills and empties for each request costs more than the rest of a turn. */
 class Waiters {
   size = 0;
-  #first: Waiter | undefined;
+  first: Waiter | undefined;
   #last: Waiter | undefined;
 
   add(waiter: Waiter): void {
-    if (this.#last === undefined) this.#first = waiter;
+    if (this.#last === undefined) this.first = waiter;
     else this.#last.next = waiter;
     this.#last = waiter;
     this.size++;
   }
 
-  take(): Waiter | undefined {
-    const waiter = this.#first;
-    if (waiter === undefined) return undefined;
-    this.#first = waiter.next;
+  /** Removes the first waiter, which must exist, and lets it continue. */
+  start(): ChargedJob {
+    const { job, resolve, next } = this.first as Waiter;
+    this.first = next;
     if (--this.size === 0) this.#last = undefined;
-    return waiter;
+    resolve();
+    return job;
   }
 }

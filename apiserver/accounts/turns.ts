@@ -1,11 +1,14 @@
 import type { Clock } from '../../io/interfaces.ts';
 import { TURN_LIMITS } from './limits.ts';
-import type { ChargedJob, Share, Waiter } from './share.ts';
+import type { ChargedJob, Share } from './share.ts';
+
+const NONE: readonly ChargedJob[] = [];
 
 /** A piece of work whose stretches are charged to a share. */
 export class SharedJob implements ChargedJob {
   share: Share;
   costMs = 0;
+  joinsBatches = false;
   readonly #turns: Turns;
 
   constructor(turns: Turns, share: Share) {
@@ -41,9 +44,10 @@ export class Turns {
   readonly #clock: Clock;
   readonly #waiting: Share[] = [];
   readonly #active = new Set<Share>();
-  readonly #batched: (() => void)[] = [];
+  readonly #flushes: (() => void)[] = [];
   #lastShare: Share | undefined;
-  #running: ChargedJob | undefined;
+  /** The jobs of the stretch in progress. Several form a batch. */
+  #running: readonly ChargedJob[] = NONE;
   #startedMs = 0;
   #sampledMs = Number.NEGATIVE_INFINITY;
   #cpuMs = 0;
@@ -59,20 +63,25 @@ export class Turns {
     this.#clock = clock;
   }
 
-  /** The job whose stretch is in progress. */
+  /** The job whose stretch is in progress. In a batch, the first stands for all. */
   get running(): ChargedJob | undefined {
-    return this.#running;
+    return this.#running[0];
   }
 
   isRunning(job: SharedJob): boolean {
-    return job === this.#running || this.#clock.afterMicrotasks === undefined;
+    const running = this.#running;
+    if (running.length <= 1) return job === running[0] || this.#clock.afterMicrotasks === undefined;
+    // A batch that has become long breaks up, because its jobs then ask for turns.
+    return running.includes(job) && this.#clock.nowMs() - this.#startedMs < TURN_LIMITS.longestSliceMs;
   }
 
   /** Resolves at the start of the job's next stretch. */
   wait(job: SharedJob): Promise<void> {
     if (this.#clock.afterMicrotasks === undefined) return Promise.resolve();
     return new Promise((resolve) => {
-      const unchargedMs = job === this.#running ? this.#clock.nowMs() - this.#startedMs : 0;
+      const unchargedMs = this.#running.includes(job)
+        ? (this.#clock.nowMs() - this.#startedMs) / this.#running.length
+        : 0;
       if (!job.share.isWaiting) this.#waiting.push(job.share);
       job.share.add({ job, resolve, next: undefined }, job.costMs + unchargedMs);
       this.#wake();
@@ -102,8 +111,8 @@ export class Turns {
    * Calls `flush` once the running share has no further turn in a row, so that its responses share writes. Outside of a
    * turn, it is called after the microtasks.
    */
-  afterBatch(flush: () => void): void {
-    this.#batched.push(flush);
+  afterRun(flush: () => void): void {
+    this.#flushes.push(flush);
     this.#wake();
   }
 
@@ -144,12 +153,12 @@ export class Turns {
   /** Ends the stretch in progress, and begins the next. */
   readonly #next = (): void => {
     let nowMs = this.#clock.nowMs();
-    if (this.#running !== undefined) this.#end(this.#running, nowMs);
+    if (this.#running.length > 0) this.#end(nowMs);
     this.#cancelPause?.();
     this.#cancelPause = undefined;
     const share = this.#leftMs > 0 ? this.#choose(nowMs) : undefined;
-    if (this.#batched.length > 0 && (share === undefined || share !== this.#lastShare)) {
-      while (this.#batched.length > 0) this.#batched.pop()?.();
+    if (this.#flushes.length > 0 && (share === undefined || share !== this.#lastShare)) {
+      while (this.#flushes.length > 0) this.#flushes.pop()?.();
       nowMs = this.#clock.nowMs();
     }
     this.#isDue = this.#leftMs <= 0;
@@ -170,25 +179,26 @@ export class Turns {
   }
 
   #begin(share: Share, nowMs: number): void {
-    const { job, resolve } = share.take() as Waiter;
+    this.#running = share.startNext();
     if (!share.isWaiting) this.#waiting.splice(this.#waiting.indexOf(share), 1);
-    this.#running = job;
     this.#lastShare = share;
     this.#startedMs = nowMs;
     if (nowMs - this.#sampledMs > TURN_LIMITS.cpuSampleMs) this.#sampleCpu(nowMs);
-    resolve();
     this.#wake();
   }
 
-  #end(job: ChargedJob, nowMs: number): void {
+  #end(nowMs: number): void {
+    const jobs = this.#running;
+    const { share } = jobs[0] as ChargedJob;
     const elapsedMs = nowMs - this.#startedMs;
     // On a busy machine, the process may not have run for most of that time.
     const costMs = elapsedMs > TURN_LIMITS.cpuSampleMs ? Math.min(elapsedMs, this.#sampleCpu(nowMs)) : elapsedMs;
-    this.#running = undefined;
+    this.#running = NONE;
     this.#leftMs -= elapsedMs;
-    job.charge(costMs, nowMs);
+    for (const job of jobs) job.charge(costMs / jobs.length, nowMs);
+    share.adaptBatch(costMs / jobs.length);
     if (costMs < TURN_LIMITS.longStretchMs) return;
-    job.share.longTime.add(costMs, nowMs);
+    share.longTime.add(costMs, nowMs);
     this.#quietUntilMs = Math.max(this.#quietUntilMs, nowMs + Math.min(elapsedMs, TURN_LIMITS.longestPauseMs));
   }
 

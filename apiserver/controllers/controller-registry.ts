@@ -136,7 +136,8 @@ export class ControllerRegistry implements Registry {
     const auditId = this.#parts.audit === undefined ? '' : this.#parts.random.uuid();
     const audit = await this.#beginRecord(info, auditId);
     const { accounts } = this.#parts;
-    const charge = accounts && new RequestCharge(accounts, user, { lane: 'requests', definition: target.definition });
+    const charge =
+      accounts && new RequestCharge(accounts, user, { lane: 'requests', definition: target.definition, verb });
     charge?.addNamespace(info.namespace);
     let status = verb === 'create' ? 201 : 200;
     try {

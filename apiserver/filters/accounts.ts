@@ -61,6 +61,7 @@ function openCharge(accounts: Accounts, exchange: Exchange, { isHeartbeat }: { r
   const charge = new RequestCharge(accounts, exchange.hasUser ? exchange.user : ANONYMOUS, {
     lane: isHeartbeat ? 'heartbeats' : 'requests',
     definition: 'definition' in route ? route.definition : undefined,
+    verb: exchange.isLongRunning ? '' : exchange.info.verb,
   });
   request.inlet?.assign(charge);
   exchange.charge = charge;

@@ -39,7 +39,7 @@ export class H2Server {
   constructor(options: H2ServerOptions) {
     this.#options = options;
     const turns = options.accounts?.turns;
-    this.#sessions = new Sessions(turns && ((flush) => turns.afterBatch(flush)));
+    this.#sessions = new Sessions(turns && ((flush) => turns.afterRun(flush)));
   }
 
   /** Takes a connection that has agreed on h2. */

@@ -14,17 +14,17 @@ export function finish<T>(steps: Steps<T>): T {
 }
 
 /**
- * Runs the steps in the pacer's slices, and pauses after the last one too if that is due. Errors: those of the steps;
- * ApiError 504 if `signal` is aborted in a pause.
+ * Runs the steps in the pacer's slices, and pauses before the first and after the last too if that is due.
+ * Errors: those of the steps; ApiError 504 if `signal` is aborted in a pause.
  */
 export async function paced<T>(steps: Steps<T>, pacer: Pacer | undefined, signal?: CancelSignal): Promise<T> {
-  for (;;) {
-    const step = steps.next();
+  for (let step: IteratorResult<void, T> | undefined; ; ) {
     if (pacer?.isDue()) {
       await pacer.pause();
       if (signal?.aborted) throw timeout('request did not complete within the allotted timeout', 0);
     }
-    if (step.done) return step.value;
+    if (step?.done) return step.value;
+    step = steps.next();
   }
 }
 

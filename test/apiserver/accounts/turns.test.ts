@@ -165,6 +165,33 @@ it('only a few of the costly requests of a user are half done at a time', async 
   assert.equal(most, TURN_LIMITS.maxCostly);
 });
 
+it('cheap jobs that may form batches do so, and a batch that turns out costly breaks up', async () => {
+  for (const [joinsBatches, largest] of [
+    [true, TURN_LIMITS.maxBatchJobs],
+    [false, 1],
+  ] as const) {
+    const [thread, share] = [new Thread(), new Share()];
+    const stretches: number[][] = [];
+    let isOpen = false;
+    const serve = async (costMs: number): Promise<void> => {
+      const job = Object.assign(new SharedJob(thread.turns, share), { joinsBatches });
+      await job.turn();
+      await new Pacer(thread.clock).each([costMs], () => {
+        if (!isOpen) stretches.push([]);
+        isOpen = true;
+        process.nextTick(() => {
+          isOpen = false;
+        });
+        stretches.at(-1)?.push(costMs);
+        thread.work(costMs);
+      });
+    };
+    await thread.run(Promise.all([...times(47, () => 0.125), ...times(16, () => 100)].map(serve)));
+    assert.equal(Math.max(...stretches.map(({ length }) => length)), largest);
+    assert.equal(Math.max(...stretches.map((costs) => costs.filter((ms) => ms === 100).length)), 1);
+  }
+});
+
 it('a user gets at most half of the thread without turns, and others are not affected', () => {
   const thread = new Thread();
   const [many, one] = [new SharedJob(thread.turns, new Share()), new SharedJob(thread.turns, new Share())];

@@ -11,7 +11,7 @@ const NOTHING = { users: new Map(), namespaces: new Map(), resources: new Map() 
 const userNamed = (name: string) => ({ name, uid: '', groups: [], extra: {} });
 
 function serve(accounts: Accounts, name: string, { isWatch = false } = {}): RequestCharge {
-  const charge = new RequestCharge(accounts, userNamed(name), { lane: 'requests', definition: undefined });
+  const charge = new RequestCharge(accounts, userNamed(name), { lane: 'requests', definition: undefined, verb: 'get' });
   charge.answer(200, { isWatch });
   if (!isWatch) charge.close();
   return charge;
