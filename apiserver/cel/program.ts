@@ -10,7 +10,7 @@ import { parse } from './parser.ts';
 import type { Node } from './syntax.ts';
 import { SyntaxProblem } from './tokens.ts';
 import type { Type } from './types.ts';
-import type { Value } from './values.ts';
+import { forgetKeys, type Value } from './values.ts';
 
 /** An expression, ready to run. */
 export interface Program {
@@ -56,6 +56,7 @@ export function compileExpression(source: string, environment: Environment): Pro
         // kube-apiserver's costs miss some work: `x + x` doubles a value at a constant cost, and a comparison reads it all.
         return limitWork(() => run(frame), CostExceeded);
       } finally {
+        forgetKeys();
         budget?.spend(frame.cost);
       }
     },

@@ -180,9 +180,28 @@ export class Data implements Dictionary {
   }
   keys(): readonly string[] {
     const { fields } = this.#type;
-    if (fields === undefined) return Object.keys(this.json).filter((name) => this.json[name] !== undefined);
+    if (fields === undefined) return keysOf(this.json);
+    countWork(2 * fields.size);
     return [...fields].flatMap(([key, { name }]) => (ownOf(this.json, name) === undefined ? [] : [key]));
   }
+}
+
+/** The keys of the large maps that the running evaluation has listed. `size` and each loop list them at no cost. */
+const listedKeys = new Map<JsonObject, readonly string[]>();
+const FEW_KEYS = 16;
+
+function keysOf(json: JsonObject): readonly string[] {
+  const known = listedKeys.get(json);
+  if (known !== undefined) return known;
+  const keys = Object.keys(json).filter((name) => json[name] !== undefined);
+  countWork(keys.length);
+  if (keys.length > FEW_KEYS) listedKeys.set(json, keys);
+  return keys;
+}
+
+/** Called after each evaluation, because the objects may change before the next. */
+export function forgetKeys(): void {
+  if (listedKeys.size > 0) listedKeys.clear();
 }
 
 /** Converts a part of an object to a value. Data that does not fit its type is converted by its JSON type. */

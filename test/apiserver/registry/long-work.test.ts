@@ -6,6 +6,9 @@ import { configMaps } from '../../../apiserver/api/core/config-map.ts';
 import type { PolicyIndex } from '../../../apiserver/authz/policy-index.ts';
 import { rbacAuthorizer } from '../../../apiserver/authz/rbac.ts';
 import { uncovered } from '../../../apiserver/authz/rules.ts';
+import { compileExpression } from '../../../apiserver/cel/program.ts';
+import { DYN } from '../../../apiserver/cel/types.ts';
+import { valueFrom } from '../../../apiserver/cel/values.ts';
 import { definitionsOf } from '../../../apiserver/crd/definitions-of.ts';
 import { settleNames } from '../../../apiserver/crd/names.ts';
 import { validateCrd } from '../../../apiserver/crd/validation.ts';
@@ -16,7 +19,9 @@ import type { ResourceDefinition } from '../../../apiserver/registry/definition.
 import { validateChanged, validateNew } from '../../../apiserver/registry/validation.ts';
 import { parseBody } from '../../../apiserver/scheme/decode.ts';
 import type { Json, JsonObject, KubeObject } from '../../../apiserver/scheme/json.ts';
+import { matches } from '../../../apiserver/scheme/patterns.ts';
 import { finish, once, paced, type Steps } from '../../../apiserver/scheme/steps.ts';
+import { limitWork, WorkExceeded } from '../../../apiserver/scheme/work.ts';
 import { Pacer } from '../../../io/pacer.ts';
 import { spec, widgetCrd } from '../crd/crds.ts';
 import { ManualClock } from '../kit/manual-clock.ts';
@@ -82,6 +87,15 @@ describe('work that cannot pause is limited', () => {
   it('but an ordinary pattern matches a long text', () => {
     const pattern = '^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$';
     finish(validateNew(widgets({ type: 'string', pattern, maxLength: 2e6 }), widget('abcd'.repeat(375_000))));
+  });
+
+  it('and a pattern whose match was interrupted matches correctly afterwards', () => {
+    const pattern = 'b[ab]{900}c';
+    assert.throws(() => limitWork(() => matches(pattern, `${noise}c`)), WorkExceeded);
+    assert.deepEqual(
+      ['b', 'a'].map((first) => matches(pattern, `${first}${'a'.repeat(900)}c`)),
+      [true, false],
+    );
   });
 
   it('and the finalizers of a stored object can still be removed', () => {
@@ -170,6 +184,21 @@ test('a review lists only as many rules as fit into one response', async () => {
   } as unknown as PolicyIndex;
   const { rules, incomplete } = await rbacAuthorizer(index).rulesFor({ name: 'a', uid: '', groups: [], extra: {} }, '');
   assert.deepEqual([rules.length, incomplete], [20_000, true]);
+});
+
+test('an expression lists the keys of a large map once in each evaluation', () => {
+  let listings = 0;
+  const map = new Proxy(Object.fromEntries(times(100, (i) => [`k${i}`, 1])), {
+    ownKeys: (target) => {
+      listings++;
+      return Reflect.ownKeys(target);
+    },
+  });
+  const program = compileExpression('self.all(a, self.exists(b, self.size() == 100))', { variables: { self: DYN } });
+  assert.equal(program.run({ self: valueFrom(map, DYN) }), true);
+  map['more'] = 1;
+  assert.equal(program.run({ self: valueFrom(map, DYN) }), false);
+  assert.equal(listings, 2);
 });
 
 test('steps end when their request is aborted', async () => {
