@@ -201,7 +201,7 @@ function keysOf(json: JsonObject): readonly string[] {
 
 /** Called after each evaluation, because the objects may change before the next. */
 export function forgetKeys(): void {
-  if (listedKeys.size > 0) listedKeys.clear();
+  listedKeys.clear();
 }
 
 /** Converts a part of an object to a value. Data that does not fit its type is converted by its JSON type. */
