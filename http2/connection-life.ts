@@ -62,8 +62,8 @@ export class ConnectionLife {
   }
 
   /**
-   * Starts reading from the socket. `push` receives the data once `admit` allows it, and throws to end the connection. Call it once, after
-   * `living` is initialized.
+   * Starts reading from the socket. `push` receives the data once `admit` allows it, and throws to end the connection.
+   * Call it once, after `living` is initialized.
    */
   begin(push: (chunk: Buffer) => void, admit?: (sizeBytes: number) => Promise<void>): void {
     const socket = this.#socket;

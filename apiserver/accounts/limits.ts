@@ -12,11 +12,12 @@ export const TURN_LIMITS = {
   /** Jobs run for this long before the sockets are read again, or up to the second value if other work is long. */
   sliceMs: 10,
   longestSliceMs: 20,
-  /** After a longer stretch, its user pauses for as long again while users with fewer of them are being served. */
+  /** After a longer stretch, its user pauses for twice as long while users with fewer of them are being served. */
   longStretchMs: 25,
+  pauseFactor: 2,
   longestPauseMs: 1_000,
   /** How long after a connection has arrived its first request is expected. */
-  arrivalMs: 100,
+  arrivalMs: 250,
   /** A job that has used this much is costly. A share finishes its costly jobs before it has more than `maxCostly`. */
   costlyMs: 2,
   maxCostly: 4,

@@ -199,7 +199,10 @@ export class Turns {
     share.adaptBatch(costMs / jobs.length);
     if (costMs < TURN_LIMITS.longStretchMs) return;
     share.longTime.add(costMs, nowMs);
-    this.#quietUntilMs = Math.max(this.#quietUntilMs, nowMs + Math.min(elapsedMs, TURN_LIMITS.longestPauseMs));
+    this.#quietUntilMs = Math.max(
+      this.#quietUntilMs,
+      nowMs + Math.min(TURN_LIMITS.pauseFactor * elapsedMs, TURN_LIMITS.longestPauseMs),
+    );
   }
 
   /** Returns the CPU time since the previous sample. */
