@@ -151,15 +151,25 @@ async function dryRuns(round: Round, user: User): Promise<void> {
   await remove(round, []);
 }
 
+/** Quotas are kept apart, since they would reject the other objects. */
+function partOf({ group, kind }: Subject['definition']): string {
+  if (kind === 'ResourceQuota' || kind === 'LimitRange') return 'quotas';
+  return group === ''
+    ? 'core objects'
+    : /^(apps|batch|autoscaling|policy)$/.test(group)
+      ? 'workloads'
+      : 'other objects';
+}
+
 /** Stores each text field of the kinds, and lets the controllers and a reader process the objects. */
-async function stored(round: Round, isWanted: (group: string) => boolean): Promise<void> {
+async function stored(round: Round, part: string): Promise<void> {
   const { cluster, texts, random } = round;
   const { stage, subjects } = cluster;
   const tenants = await cluster.writableBy('tenant');
   const places = sampleOf(
     round,
     subjects.filter(
-      ({ definition: { group, stored, kind } }) => isWanted(group) && stored && !CONFIGURATION.test(kind),
+      ({ definition }) => partOf(definition) === part && definition.stored && !CONFIGURATION.test(definition.kind),
     ),
   ).filter(({ field }) => field.at(-1)?.name !== 'generateName');
   for (let start = 0; start < places.length; start += BATCH) {
@@ -237,12 +247,13 @@ export const API_GROUPS: Readonly<Record<string, Group>> = Object.fromEntries([
   ]),
 ]);
 
-const WORKLOADS = ['apps', 'batch', 'autoscaling', 'policy'];
-
 /** The groups that store objects. */
 export const STORING_GROUPS: Readonly<Record<string, Group>> = {
-  'stored core objects': (round) => stored(round, (group) => group === ''),
-  'stored workloads': (round) => stored(round, (group) => WORKLOADS.includes(group)),
-  'stored other objects': (round) => stored(round, (group) => group !== '' && !WORKLOADS.includes(group)),
+  ...Object.fromEntries(
+    ['core objects', 'workloads', 'quotas', 'other objects'].map((part) => [
+      `stored ${part}`,
+      (round: Round) => stored(round, part),
+    ]),
+  ),
   'stored extensions': extensions,
 };

@@ -89,9 +89,9 @@ export const withValue = (draft: Draft, value: Json): Write => ({ ...draft, edit
 const titleOf = ({ subject, field }: Place): string => `${subject.definition.kind} ${fieldName(field)}`;
 
 /** Returns about the largest request that no limit rejects. Its body grows in proportion to the count. */
-async function fullBody({ largest }: Scene, build: (count: number) => Request): Promise<readonly Request[]> {
+function fullBody({ largest }: Scene, build: (count: number) => Request): Promise<readonly Request[]> {
   const itemBytes = ((build(4000).body?.length ?? 0) - (build(2000).body?.length ?? 0)) / 2000;
-  return [await largest(Math.floor(BODY_BYTES / Math.max(1, itemBytes) / 1.1), build)];
+  return largest(Math.floor(BODY_BYTES / Math.max(1, itemBytes) / 1.1), build);
 }
 
 /** Fills a list or a map with the shortest items of its type, valid or not. */

@@ -34,6 +34,8 @@ export interface Endpoint {
   readonly port: number;
   readonly protocol: 'http' | 'https' | 'h2';
   readonly headers?: Readonly<Record<string, string>>;
+  /** The client's own address on loopback, for HTTP/1.1. */
+  readonly localAddress?: string;
   readonly identity?: { readonly cert: string; readonly key: string };
 }
 
@@ -59,7 +61,7 @@ export class Connection {
 
   async send(request: Request): Promise<Reply> {
     const { method = 'GET', path, copies = 1 } = request;
-    const { port, protocol, identity } = this.#endpoint;
+    const { port, protocol, identity, localAddress } = this.#endpoint;
     const headers = { ...this.#endpoint.headers, ...request.headers };
     if (protocol === 'h2') {
       const all = { ':method': method, ':path': path, ...headers };
@@ -71,7 +73,7 @@ export class Connection {
       const head = `${method} ${path} HTTP/1.1\r\n${lines.join('')}`;
       return sendBytes(this.#endpoint, `${`${head}\r\n`.repeat(copies - 1)}${head}connection: close\r\n\r\n`);
     }
-    const options = { ...LOOPBACK, ...identity, port, method, path, headers, maxHeaderSize: 1 << 24 };
+    const options = { ...LOOPBACK, ...identity, localAddress, port, method, path, headers, maxHeaderSize: 1 << 24 };
     const sent = protocol === 'http' ? plainRequest(options) : secureRequest({ ...options, agent: this.#agent });
     return exchange(sent, request, async () => {
       const [response] = await once(sent, 'response');

@@ -116,6 +116,6 @@ function cel(where: string, random: Prng): Load {
   return {
     title,
     user: 'tenant',
-    prepare: async ({ namespace, largest }) => [await largest(limit, (count) => build(namespace, count))],
+    prepare: ({ namespace, largest }) => largest(limit, (count) => build(namespace, count)),
   };
 }

@@ -13,8 +13,8 @@ export interface Scene {
   /** The loaded API server over HTTP/1.1, which `send` uses. */
   readonly endpoint: Endpoint;
   readonly send: (request: Request) => Promise<Reply>;
-  /** Sends ever smaller requests, and returns the first that no limit rejects. */
-  readonly largest: (most: number, build: (count: number) => Request) => Promise<Request>;
+  /** Sends ever smaller requests, until no limit rejects one. Returns it, and the largest that was validated. */
+  readonly largest: (most: number, build: (count: number) => Request) => Promise<readonly Request[]>;
 }
 
 /** Costly requests of one user. */

@@ -23,7 +23,7 @@ export interface Waits {
   readonly failures: string[];
 }
 
-const PAUSE_MS = { kept: 40, reconnecting: 160 };
+const PAUSE_MS = { kept: 80, reconnecting: 300 };
 const headers = { 'content-type': 'application/json' };
 const none = (): Waits => ({ count: 0, longestMs: 0, longest: '', failures: [] });
 const pending = new Set<Promise<unknown>>();

@@ -79,11 +79,9 @@ function selectors(random: Prng): Load {
           : times(count, (key) => template.replace('$', key)).join();
       const pathOf = (count: number): string =>
         `${configMapsIn(scene.namespace)}?${parameter}=${selectorOf(count).replaceAll(' ', '+')}${watch}`;
-      return [
-        await scene.largest(Math.floor(HEADER_BYTES / (pathOf(1000).length / 700)), (count) => ({
-          path: pathOf(count),
-        })),
-      ];
+      return scene.largest(Math.floor(HEADER_BYTES / (pathOf(1000).length / 700)), (count) => ({
+        path: pathOf(count),
+      }));
     },
   };
 }
@@ -113,7 +111,7 @@ function headers(random: Prng): Load {
   return {
     title: `${path} ${title}`,
     user: random.pick(SENDERS),
-    prepare: async ({ largest }) => [await largest(Math.floor(HEADER_BYTES / itemBytes), build)],
+    prepare: ({ largest }) => largest(Math.floor(HEADER_BYTES / itemBytes), build),
   };
 }
 
@@ -132,7 +130,7 @@ function flood(random: Prng): Load {
   };
 }
 
-/** Opens many connections at once, for one request each. */
+/** Opens many connections at once, for one request each. Before the handshake, only their address tells them apart. */
 function handshakes(random: Prng): Load {
   const [user, count] = [random.pick(SENDERS), random.pick([200, 500])];
   const request = { path: '/version', headers: { connection: 'close' } };
@@ -140,7 +138,7 @@ function handshakes(random: Prng): Load {
     title: `${count} connections at once`,
     user,
     async prepare({ endpoint }) {
-      await Promise.all(times(count, () => new Connection(endpoint).send(request)));
+      await Promise.all(times(count, () => new Connection({ ...endpoint, localAddress: '127.0.0.2' }).send(request)));
       return [{ path: request.path }];
     },
   };

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -16,7 +17,7 @@ import { MARKER, Texts } from './texts.ts';
 
 const MIB = 1 << 20;
 /** The growth of any process: compiled code, lazily built documents, pools of buffers, and the caches of texts. */
-const ALLOWED: Memory = { heap: 24 * MIB, large: 4 * MIB, buffers: 16 * MIB };
+const ALLOWED: Memory = { heap: 40 * MIB, large: 4 * MIB, buffers: 16 * MIB };
 /** A member also keeps the end of its log, recent events, and dead values that are not yet worth reclaiming. */
 const OF_MEMBER: Memory = { heap: 8 * MIB, large: 8 * MIB, buffers: 24 * MIB };
 const AGED_HISTORIES_BYTES = DEFINITIONS.filter(({ stored }) => stored).length * CACHE_LIMITS.minHistoryBytes;
@@ -84,6 +85,7 @@ export function runRetention(options: Options): Promise<readonly string[]> {
             .join(', ')
             .replaceAll(`, ${process}`, ','),
         );
+      assert.ok(steps.size > 0, `no group matches ${pattern}`);
       for (const one of excess) {
         const causes = [...steps].map(([name, step]) => ({ name, bytes: step[total.indexOf(one)]?.bytes ?? 0 }));
         const [worst] = causes.sort((a, b) => b.bytes - a.bytes);

@@ -20,7 +20,6 @@ export class Texts {
     return `zq${this.#group}x${this.#random.uint32().toString(36)}`.padEnd(16, 'x');
   }
 
-  /** The marker is repeated, since a heap snapshot shows only the start of a string. */
   long(bytes = PADDING_BYTES): string {
     return ''.padEnd(bytes, this.short());
   }

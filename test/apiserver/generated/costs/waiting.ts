@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
@@ -17,6 +18,7 @@ import { REQUEST_LOADS } from './request-loads.ts';
 export const BOUND_MS = 500;
 /** The connections repeat the requests for `leastMs`, and on a busy machine until the server has worked for `cpuMs`. */
 const FLOOD = { leastMs: 3000, cpuMs: 1000, mostMs: 12_000 };
+const LEAST_ITEMS = 100;
 const LOADS_OF_CLASS = 3;
 const KUBELETS = [0, 1, 2, 3, 4, 5].map((i) => `kubelet-${i}`);
 /** The rejections after which a smaller request may cost more. */
@@ -36,6 +38,7 @@ export function runWaiting(
         ...(await extensionLoads(cluster)),
         ...REQUEST_LOADS,
       }).filter(([title]) => pattern.test(title));
+      assert.ok(classes.length > 0, `no class of load matches ${pattern}`);
       const worker = new Worker(new URL('probes.js', import.meta.url), { workerData: await probesOf(cluster) });
       const failed = once(worker, 'exit').then(() => Promise.reject(new Error('the probes have ended')));
       failed.catch(() => undefined);
@@ -152,14 +155,20 @@ async function play(
   await judge(count > 1 ? flood : 'deletion');
 }
 
-async function largest(most: number, build: (count: number) => Request, send: Scene['send']): Promise<Request> {
+async function largest(
+  most: number,
+  build: (count: number) => Request,
+  send: Scene['send'],
+): Promise<readonly Request[]> {
+  let validated: Request | undefined;
   for (let count = most; ; ) {
     const request = build(count);
     const { code, text } = await send(request);
+    if (code === 422) validated ??= request;
     const isTooLarge = [0, 413, 414, 431].includes(code) || (code >= 400 && TOO_LARGE.test(text.slice(0, 600)));
-    if (!isTooLarge || count < most / 500) return request;
+    if (!isTooLarge || count < LEAST_ITEMS) return [validated ?? request, request];
     // The costliest request is just below a limit, which the rejection often names.
     const named = Number(/\d{3,}/.exec(text.replace(/"code":\d+/, '').slice(0, 300))?.[0]);
-    count = Math.floor(named < count && named > most / 500 ? named * 0.98 : count * 0.7);
+    count = Math.floor(named < count && named > LEAST_ITEMS ? named * 0.98 : count * (code === 422 ? 0.5 : 0.7));
   }
 }
