@@ -23,11 +23,10 @@ export type UsageRow = {
   readonly watches: number;
   /** Estimated memory that requests, watches and unread responses hold now. */
   readonly memoryBytes: number;
-  /**
-   * For a namespace or resource: the size of its objects, which is the same on every server that caches them. For a
-   * user: the net bytes that it has recently added through this server.
-   */
+  /** The size of the objects that this server caches. Other servers count the same objects. 0 for a user. */
   readonly storedBytes: number;
+  /** Bytes that were recently added through this server, and that `storedBytes` lacks. */
+  readonly addedBytes: number;
 };
 
 /** A limit that is nearly reached, so that the server rejects requests. */

@@ -3,9 +3,10 @@ import type { UsageReport } from '../../base/usage-report.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import type { UserInfo } from '../request.ts';
 import { BodyBudget } from './body-budget.ts';
-import { ACCOUNT_LIMITS, TURN_LIMITS } from './limits.ts';
+import { ACCOUNT_LIMITS, SHORTAGE_LIMITS, TURN_LIMITS } from './limits.ts';
 import { accountName } from './parties.ts';
 import { RecentTime, Share } from './share.ts';
+import type { StoredBytes } from './stored-bytes.ts';
 import { Turns } from './turns.ts';
 import { UsageTable } from './usage.ts';
 
@@ -21,6 +22,8 @@ export class Account {
   /** The estimated memory of its requests and watches, and that of its unread responses. */
   heldBytes = 0;
   unsentBytes = 0;
+  /** The memory of each watch that may be ended, by the function that ends it. */
+  readonly watches = new Map<() => void, number>();
   /** The requests that are charged to it. */
   open = 0;
   isIdle = false;
@@ -36,9 +39,6 @@ export class Account {
   }
 }
 
-/** The bytes that are stored, by the names of each table's rows. */
-export type StoredBytes = Readonly<Record<'users' | 'namespaces' | 'resources', ReadonlyMap<string, number>>>;
-
 /** The accounts of one API server. An account exists while it has requests, and for up to two periods afterwards. */
 export class Accounts {
   readonly turns: Turns;
@@ -52,6 +52,7 @@ export class Accounts {
   readonly maxBodyBytes: number;
   readonly #accounts = new Map<string, Account>();
   readonly #strangers = { small: new Share(), large: new Share() };
+  #shedMs = Number.NEGATIVE_INFINITY;
   readonly #busyMs: () => number;
   /** The start of the previous and of the current period, and the thread's busy time at each. */
   #periods: readonly [previous: Moment, current: Moment];
@@ -83,6 +84,21 @@ export class Accounts {
   /** Returns the share for input of a connection that has had no request yet. */
   strangerShare(sizeBytes: number): Share {
     return sizeBytes <= TURN_LIMITS.smallInputBytes ? this.#strangers.small : this.#strangers.large;
+  }
+
+  /** Ends the oldest watches of each account that holds more than `maxBytes`. They could otherwise last for an hour. */
+  shedWatches(maxBytes: number): void {
+    const nowMs = this.clock.nowMs();
+    if (nowMs - this.#shedMs < SHORTAGE_LIMITS.sampleMs) return;
+    this.#shedMs = nowMs;
+    for (const { heldBytes, watches } of this.#accounts.values()) {
+      let excessBytes = heldBytes - maxBytes;
+      for (const [end, sizeBytes] of watches) {
+        if (excessBytes <= 0) break;
+        excessBytes -= sizeBytes;
+        end();
+      }
+    }
   }
 
   /** Returns the memory that each account holds, if it holds any. */

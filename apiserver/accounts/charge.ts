@@ -78,6 +78,12 @@ export class RequestCharge extends SharedJob {
     });
   }
 
+  /** Lets a shortage of memory end this watch. Returns a function to call when it is over. */
+  allowEnding(end: () => void): () => void {
+    this.account.watches.set(end, this.#heldBytes);
+    return () => this.account.watches.delete(end);
+  }
+
   countWrite(): void {
     for (const { current } of this.#rows) current.writes++;
   }

@@ -76,15 +76,17 @@ export const SHORTAGE_LIMITS = {
   store: { begin: 0.85, full: 0.95 },
   /** An author that has added less does not stand out. Each author may add as much by vital writes in a shortage. */
   reserveShare: 0.01,
-  /** A shortage is resolved, and its authors are forgotten, when this much more is free than when it began. */
+  /** A shortage is resolved, and the reserves are renewed, when this much more is free than when it began. */
   resolvedShare: 0.1,
   /** An update that adds at most this is vital: it scales, reports a status, or prepares a deletion. */
   smallGrowthBytes: 4 * KIB,
-  /** The memory of a cached object besides its bytes. */
-  objectBytes: KIB,
-  /** What an author has added counts half after this, because others may have deleted it. */
+  /** The memory for the use of the reserves. */
+  reservesBytes: 2 * MIB,
+  /** What an author has added counts half after this. */
   halfLifeMs: 3_600_000,
+  /** A shortage names this many authors, if they have this part of the heaviest one's bytes. */
   maxNamedAuthors: 3,
+  namedShare: 1 / 5,
   /** The store is asked for its size again after this time, or once this share of its limit has been added. */
   sampleMs: 1_000,
   sampleShare: 0.005,

@@ -1,13 +1,15 @@
+import { BoundedMap } from '../../base/bounded-map.ts';
 import { sizeText } from '../../base/size-text.ts';
 import type { Shortage } from '../../base/usage-report.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import type { Clock, Logger } from '../../io/interfaces.ts';
 import { ApiError } from '../errors.ts';
 import type { Growth, GrowthGuard } from '../registry/write-target.ts';
-import { Authors, heaviestFirst } from './authors.ts';
-import { SHORTAGE_LIMITS } from './limits.ts';
-import { authorOf, isAdministrator } from './parties.ts';
+import { Authors, type CachedBytes } from './authors.ts';
+import { ACCOUNT_LIMITS, SHORTAGE_LIMITS } from './limits.ts';
+import { authorOf, isAdministrator, resourceName } from './parties.ts';
 import { type Fullness, StoreSpace } from './store-space.ts';
+import { addTo, type StoredBytes, sumStoredBytes } from './stored-bytes.ts';
 
 type Resource = Shortage['resource'];
 
@@ -25,8 +27,15 @@ export interface ShortageParts {
   readonly stores: readonly KvClient[];
   /** Returns the memory that requests hold, by account. */
   readonly holdings: () => Iterable<readonly [string, number]>;
-  /** Returns the size of the cached objects, by namespace. */
-  readonly namespaceBytes: () => Iterable<readonly [string, number]>;
+  readonly cachedBytes: () => CachedBytes;
+}
+
+interface Survey {
+  readonly atMs: number;
+  readonly namespaces: ReadonlyMap<string, number>;
+  /** The size of the largest namespace, and what the heaviest author has added. */
+  readonly largestBytes: number;
+  readonly heaviestBytes: number;
 }
 
 const UNLIMITED: MemoryUse = { usedShare: 0, ownShare: 0, limitBytes: Number.POSITIVE_INFINITY };
@@ -37,16 +46,18 @@ const UNLIMITED: MemoryUse = { usedShare: 0, ownShare: 0, limitBytes: Number.POS
  * each author, so that nobody can use them to fill what is left.
  */
 export class Shortages implements GrowthGuard {
-  readonly authors = new Authors();
+  readonly #authors: Authors;
   readonly #parts: ShortageParts;
   readonly #spaces: ReadonlyMap<KvClient, StoreSpace>;
   /** What each author has added by vital writes since the shortage began. */
-  readonly #reserves = new Authors();
+  readonly #reserves = new BoundedMap<number>(SHORTAGE_LIMITS.reservesBytes);
+  #surveyed: Survey | undefined;
   /** The shortages that are not resolved yet, and what was last logged about each. */
   readonly #logged = new Map<Resource, { readonly rejects: Shortage['rejects'] | undefined; readonly atMs: number }>();
 
   constructor(parts: ShortageParts) {
     this.#parts = parts;
+    this.#authors = new Authors(parts.clock.nowMs());
     const stores = parts.memory === undefined ? [] : parts.stores;
     this.#spaces = new Map(stores.map((kv) => [kv, new StoreSpace(kv, parts.clock)]));
   }
@@ -69,30 +80,38 @@ export class Shortages implements GrowthGuard {
     await Promise.all([...this.#spaces.values()].map((space) => space.refresh()));
   }
 
+  /** Returns the stored bytes by user, namespace and resource. */
+  storedBytes(): StoredBytes {
+    return sumStoredBytes(this.#settle(), this.#authors);
+  }
+
   admit(growth: Growth): (isWritten: boolean) => void {
-    const { context, namespace, sizeBytes, objects, kv } = growth;
-    const { clock } = this.#parts;
+    const { context, definition, namespace, sizeBytes, kv } = growth;
+    if (this.#parts.clock.nowMs() - this.#authors.settledMs > ACCOUNT_LIMITS.periodMs) this.#settle();
     const author = authorOf(context.user, namespace);
-    const weightBytes = sizeBytes + objects * SHORTAGE_LIMITS.objectBytes;
     const space = this.#spaces.get(kv);
-    const write = { growth, author, weightBytes };
     let usesReserve = false;
-    if (weightBytes > 0 && space !== undefined) {
-      usesReserve = this.#check('memory', this.#memory(), write);
+    if (sizeBytes > 0 && space !== undefined) {
+      usesReserve = this.#check('memory', this.#memory(), { growth, author });
       this.#judge('store', this.#fullestStore());
       // The store rejects what exceeds its limit itself, and survives that.
-      if (!isAdministrator(context.user)) usesReserve = this.#check('store', space.fullness, write) || usesReserve;
+      if (!isAdministrator(context.user))
+        usesReserve = this.#check('store', space.fullness, { growth, author }) || usesReserve;
     }
-    const count = (factor: 1 | -1): void => {
-      this.authors.add(author, factor * weightBytes, clock.nowMs());
-      if (usesReserve || weightBytes < 0) this.#reserves.add(author, factor * weightBytes, clock.nowMs());
+    const count = (changeBytes: number): void => {
+      this.#authors.add({ author, resource: resourceName(definition), namespace, sizeBytes: changeBytes });
+      const usedBytes = this.#reserves.get(author);
+      if (usesReserve || (sizeBytes < 0 && usedBytes !== undefined))
+        this.#reserves.set(author, Math.max(0, (usedBytes ?? 0) + changeBytes));
     };
-    // Growth counts at once, so that concurrent writes cannot all pass, and a deletion counts when it is done.
-    if (weightBytes > 0) count(1);
-    space?.expect(Math.max(0, sizeBytes));
+    // Growth counts at once, so that concurrent writes cannot all pass. A deletion counts when it is done.
+    const addedBytes = Math.max(0, sizeBytes);
+    if (addedBytes > 0) count(addedBytes);
+    space?.expect(addedBytes);
     return (isWritten) => {
-      space?.expect(-Math.max(0, sizeBytes));
-      if (weightBytes > 0 ? !isWritten : isWritten) count(isWritten ? 1 : -1);
+      space?.expect(-addedBytes);
+      const restBytes = (isWritten ? sizeBytes : 0) - addedBytes;
+      if (restBytes !== 0) count(restBytes);
       if (!isWritten) return;
       space?.add(sizeBytes);
       context.charge?.countWrite();
@@ -103,25 +122,39 @@ export class Shortages implements GrowthGuard {
   #check(
     resource: Resource,
     fullness: Fullness,
-    { growth, author, weightBytes }: { readonly growth: Growth; readonly author: string; readonly weightBytes: number },
+    { growth, author }: { readonly growth: Growth; readonly author: string },
   ): boolean {
     const { begin, full } = SHORTAGE_LIMITS[resource];
     if (resource === 'memory') this.#judge(resource, fullness);
-    if (fullness.usedShare < begin) return false;
+    if (fullness.usedShare < begin || isRemedy(growth)) return false;
     const reserveBytes = SHORTAGE_LIMITS.reserveShare * fullness.limitBytes;
     const left = (full - fullness.usedShare) / (full - begin);
-    const addedBytes = this.authors.addedBytes.get(author) ?? 0;
-    let heaviestBytes = reserveBytes;
-    for (const sizeBytes of this.authors.addedBytes.values()) heaviestBytes = Math.max(heaviestBytes, sizeBytes);
-    if (addedBytes + weightBytes < left * heaviestBytes || isRemedy(growth)) return false;
-    const usedBytes = this.#reserves.addedBytes.get(author) ?? 0;
-    if (isVital(growth) && usedBytes + Math.min(weightBytes, reserveBytes / 2) <= reserveBytes) return true;
-    throw shortOf(
-      resource,
-      left > 0
-        ? `${author} has recently added ${sizeText(Math.round(addedBytes + weightBytes))} including this write`
-        : undefined,
-    );
+    const { namespaces, largestBytes, heaviestBytes } = this.#survey();
+    const ownBytes = this.#authors.totals.get(author) ?? 0;
+    // A large namespace may have been filled through another server. Only writes to much smaller ones compare with it.
+    const isAside = (namespaces.get(growth.namespace) ?? 0) < (left * largestBytes) / 2;
+    const barBytes = left * Math.max(reserveBytes, heaviestBytes, isAside ? largestBytes : 0);
+    if (ownBytes + growth.sizeBytes < barBytes) return false;
+    const usedBytes = this.#reserves.get(author) ?? 0;
+    if (isVital(growth) && usedBytes + Math.min(growth.sizeBytes, reserveBytes / 2) <= reserveBytes) return true;
+    const added = sizeText(Math.round(ownBytes + growth.sizeBytes));
+    throw shortOf(resource, left > 0 ? `${author} has recently added ${added} including this write` : undefined);
+  }
+
+  #settle(): CachedBytes {
+    const cached = this.#parts.cachedBytes();
+    this.#authors.settle(cached, this.#parts.clock.nowMs());
+    return cached;
+  }
+
+  /** Returns the sizes that a write is compared with. They take long to sum up, and so are reused briefly. */
+  #survey(): Survey {
+    const atMs = this.#parts.clock.nowMs();
+    if (this.#surveyed !== undefined && atMs - this.#surveyed.atMs < SHORTAGE_LIMITS.sampleMs) return this.#surveyed;
+    const { stored: namespaces, added } = this.storedBytes().namespaces;
+    for (const [namespace, sizeBytes] of added) addTo(namespaces, namespace, sizeBytes);
+    const [largestBytes, heaviestBytes] = [largestOf(namespaces), largestOf(this.#authors.totals)];
+    return (this.#surveyed = { atMs, namespaces, largestBytes, heaviestBytes });
   }
 
   /** Returns what a resource makes the server reject, and logs a change. */
@@ -134,9 +167,17 @@ export class Shortages implements GrowthGuard {
     if (rejects !== logged?.rejects) this.#log(resource, fullness, rejects);
     else if (logged !== undefined && usedShare < begin - SHORTAGE_LIMITS.resolvedShare) {
       this.#logged.delete(resource);
-      if (this.#logged.size === 0) for (const tallies of [this.authors, this.#reserves]) tallies.clear();
+      if (this.#logged.size === 0) this.#forget();
     }
     return rejects;
+  }
+
+  /** Called when space was freed. No cache confirms the tallies of some resources, and they are probably what was deleted. */
+  #forget(): void {
+    const cached = this.#settle();
+    this.#authors.keep(({ resource }) => cached.has(resource));
+    this.#reserves.clear();
+    this.#surveyed = undefined;
   }
 
   #log(resource: Resource, fullness: Fullness, rejects: Shortage['rejects'] | undefined): void {
@@ -152,14 +193,20 @@ export class Shortages implements GrowthGuard {
   }
 
   #describe(resource: Resource, { usedShare, limitBytes }: Fullness, rejects: Shortage['rejects']): Shortage {
-    const sizes = new Map(this.authors.addedBytes);
+    const { namespaces } = this.#survey();
+    const sizes = new Map(this.#authors.totals);
     for (const [account, heldBytes] of resource === 'memory' ? this.#parts.holdings() : [])
-      sizes.set(`user ${account}`, (sizes.get(`user ${account}`) ?? 0) + heldBytes);
+      addTo(sizes, `user ${account}`, heldBytes);
     // What is stored also names the cause on a server through which nothing was added.
-    for (const [namespace, sizeBytes] of this.#parts.namespaceBytes())
+    for (const [namespace, sizeBytes] of namespaces)
       if (namespace !== '') sizes.set(`namespace ${namespace}`, sizeBytes);
-    const authors = heaviestFirst(sizes)
-      .filter(([, sizeBytes]) => sizeBytes >= SHORTAGE_LIMITS.reserveShare * limitBytes)
+    const leastBytes = Math.max(
+      SHORTAGE_LIMITS.reserveShare * limitBytes,
+      SHORTAGE_LIMITS.namedShare * largestOf(sizes),
+    );
+    const authors = [...sizes]
+      .filter(([, sizeBytes]) => sizeBytes >= leastBytes)
+      .sort((a, b) => b[1] - a[1])
       .slice(0, SHORTAGE_LIMITS.maxNamedAuthors)
       .map(([name, sizeBytes]) => ({ name, sizeBytes: Math.round(sizeBytes) }));
     return { resource, usedShare: Math.round(1_000 * usedShare) / 1_000, rejects, authors };
@@ -174,6 +221,12 @@ export class Shortages implements GrowthGuard {
     for (const { fullness } of this.#spaces.values()) if (fullness.usedShare > fullest.usedShare) fullest = fullness;
     return fullest;
   }
+}
+
+function largestOf(sizes: ReadonlyMap<string, number>): number {
+  let largestBytes = 0;
+  for (const sizeBytes of sizes.values()) largestBytes = Math.max(largestBytes, sizeBytes);
+  return largestBytes;
 }
 
 const WORDS = {

@@ -1,6 +1,7 @@
 import { ownText } from '../../base/own-text.ts';
 import { OTHER_ROW, type UsageRow } from '../../base/usage-report.ts';
 import { ACCOUNT_LIMITS } from './limits.ts';
+import type { TableBytes } from './stored-bytes.ts';
 
 /** The events of one period. */
 class Counts {
@@ -48,10 +49,10 @@ export class UsageTable {
     }
   }
 
-  /** Returns the largest rows and the sum of the rest. Each name in `stored` has a row. */
-  report(stored: ReadonlyMap<string, number>): readonly UsageRow[] {
+  /** Returns the largest rows and the sum of the rest. Each name with stored bytes has a row. */
+  report({ stored, added }: TableBytes): readonly UsageRow[] {
     const idle = new Row();
-    const rows = [...new Set([...this.#rows.keys(), ...stored.keys()])].map((name): UsageRow => {
+    const rows = [...new Set([...this.#rows.keys(), ...stored.keys(), ...added.keys()])].map((name): UsageRow => {
       const { current, previous, watches, memoryBytes } = this.#rows.get(name) ?? idle;
       return {
         name,
@@ -61,14 +62,24 @@ export class UsageTable {
         writes: current.writes + previous.writes,
         watches,
         memoryBytes,
-        storedBytes: Math.round(stored.get(name) ?? 0),
+        storedBytes: stored.get(name) ?? 0,
+        addedBytes: Math.round(added.get(name) ?? 0),
       };
     });
     return rows.length <= ACCOUNT_LIMITS.reportedRows ? rows : largestOf(rows);
   }
 }
 
-const ZERO = { cpuSeconds: 0, requests: 0, rejected: 0, writes: 0, watches: 0, memoryBytes: 0, storedBytes: 0 };
+const ZERO = {
+  cpuSeconds: 0,
+  requests: 0,
+  rejected: 0,
+  writes: 0,
+  watches: 0,
+  memoryBytes: 0,
+  storedBytes: 0,
+  addedBytes: 0,
+};
 const COLUMNS = Object.keys(ZERO) as readonly (keyof typeof ZERO)[];
 
 function largestOf(rows: readonly UsageRow[]): readonly UsageRow[] {

@@ -206,7 +206,7 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
   const handle = buildRequestHandler(settings, {
     accounts,
     shortages,
-    usage: usageReporter(settings, { accounts, shortages, caches: storage.caches, name: () => name }),
+    usage: usageReporter(settings, { accounts, shortages, name: () => name }),
     past: { ...past, clock: storeClock, stopping: stopping.signal },
     audit,
     storage,

@@ -17,7 +17,12 @@ export function buildShortages(
     memory: host?.memory,
     stores: [kv, ...otherStores.map((store) => store.kv)],
     holdings: () => accounts.holdings(),
-    namespaceBytes: () => storedBytes(caches()).namespaces,
+    cachedBytes: () =>
+      new Map(
+        caches()
+          .namespaceBytes()
+          .map(([definition, sizes]) => [resourceName(definition), sizes]),
+      ),
   });
 }
 
@@ -27,31 +32,15 @@ export function usageReporter(
   parts: {
     readonly accounts: Accounts;
     readonly shortages: Shortages;
-    readonly caches: CachePool;
     readonly name: () => string;
   },
 ): () => Promise<UsageReport> {
-  const { accounts, shortages, caches, name } = parts;
+  const { accounts, shortages, name } = parts;
   return async () => {
     const [masters] = await Promise.all([listMasters?.(), shortages.refresh()]);
-    const users = new Map<string, number>();
-    for (const [author, sizeBytes] of shortages.authors.addedBytes)
-      if (author.startsWith('user ')) users.set(author.slice('user '.length), sizeBytes);
-    const tables = accounts.report({ users, ...storedBytes(caches) });
+    const tables = accounts.report(shortages.storedBytes());
     return { server: name(), shortages: shortages.list(), ...tables, masters };
   };
-}
-
-function storedBytes(caches: CachePool): Record<'namespaces' | 'resources', ReadonlyMap<string, number>> {
-  const [namespaces, resources] = [new Map<string, number>(), new Map<string, number>()];
-  for (const { definition, namespaceBytes } of caches.sizes()) {
-    const resource = resourceName(definition);
-    for (const [namespace, sizeBytes] of namespaceBytes) {
-      namespaces.set(namespace, (namespaces.get(namespace) ?? 0) + sizeBytes);
-      resources.set(resource, (resources.get(resource) ?? 0) + sizeBytes);
-    }
-  }
-  return { namespaces, resources };
 }
 
 /** Exports the use of the memory and the thread, and the shortages with their authors. */

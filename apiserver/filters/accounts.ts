@@ -4,11 +4,12 @@ import { USAGE_PATH } from '../../base/usage-report.ts';
 import type { Accounts } from '../accounts/accounts.ts';
 import { RequestCharge } from '../accounts/charge.ts';
 import { ACCOUNT_LIMITS } from '../accounts/limits.ts';
-import { isAdministrator, isComponent } from '../accounts/parties.ts';
+import { accountName, isAdministrator, isComponent } from '../accounts/parties.ts';
 import { type Shortages, shortOf } from '../accounts/shortages.ts';
 import { ANONYMOUS } from '../authn/users.ts';
 import { ApiError } from '../errors.ts';
 import { headBytes } from '../http/header-budget.ts';
+import type { UserInfo } from '../request.ts';
 import type { Exchange, Filter } from './exchange.ts';
 import { FILTER_LIMITS } from './limits.ts';
 
@@ -42,10 +43,11 @@ export const chargedRequests =
     const charge = openCharge(accounts, exchange, { isHeartbeat });
     const sizeBytes = memoryOf(exchange, sentBytes);
     const rejects = shortages.memoryRejects;
+    const maxBytes = accounts.maxHeldBytes * (rejects === undefined ? 1 : ACCOUNT_LIMITS.shortShare);
+    if (rejects !== undefined) accounts.shedWatches(maxBytes);
     if (!isAdministrator(user)) {
       if (rejects === 'most' && !isHeartbeat && !isEssential(exchange, { isSmall })) throw shortOf('memory');
-      const factor = isHeartbeat ? 2 : rejects === undefined ? 1 : ACCOUNT_LIMITS.shortShare;
-      checkHeld(charge.account.heldBytes + sizeBytes, factor * accounts.maxHeldBytes);
+      checkHeld(user, charge.account.heldBytes + sizeBytes, isHeartbeat ? 2 * accounts.maxHeldBytes : maxBytes);
     }
     charge.hold(sizeBytes);
     const sinceMs = accounts.clock.nowMs();
@@ -104,9 +106,11 @@ function memoryOf({ request, info }: Exchange, sentBytes: number): number {
   );
 }
 
-function checkHeld(sizeBytes: number, maxBytes: number): void {
+function checkHeld(user: UserInfo, sizeBytes: number, maxBytes: number): void {
   if (sizeBytes > maxBytes)
-    throw tooMany(`the requests and watches of this user would hold more than ${sizeText(maxBytes)} of memory`);
+    throw tooMany(
+      `the requests and watches of user ${accountName(user)} would hold more than ${sizeText(maxBytes)} of memory`,
+    );
 }
 
 const tooMany = (why: string): ApiError =>

@@ -53,10 +53,12 @@ export interface ResolvedRequest {
  */
 export function resolveRequest(routes: Routes, method: string, url: string): ResolvedRequest {
   const mark = url.indexOf('?');
-  const query = new URLSearchParams(mark < 0 ? '' : url.slice(mark));
+  const isCrowded = url.length > MAX_PARAMETERS && url.split('&', MAX_PARAMETERS + 1).length > MAX_PARAMETERS;
+  const query = new URLSearchParams(mark < 0 || isCrowded ? '' : url.slice(mark));
   const sent = mark < 0 ? url : url.slice(0, mark);
   const path = decodePath(sent);
   const parsed = parseRequest(method, path ?? sent, query);
+  if (isCrowded) return { info: parsed.info, query, route: CROWDED };
   const past = resolvePast(parsed.info, query);
   if (typeof past === 'function') return { info: parsed.info, query, route: { type: 'none', error: past } };
   if (past !== undefined) return { info: past.info, query, route: { type: 'past', operation: past.operation } };
@@ -67,6 +69,11 @@ const NOT_SERVED: Route = { type: 'none' };
 const NOT_FOUND: Route = { type: 'none', error: noSuchPath };
 const NOT_ALLOWED: Route = { type: 'none', error: methodNotAllowed };
 const BAD_ESCAPE: Route = { type: 'none', error: () => badRequest('invalid URL escape in the path') };
+const MAX_PARAMETERS = 10_000;
+const CROWDED: Route = {
+  type: 'none',
+  error: () => badRequest(`the query has more than ${MAX_PARAMETERS} parameters`),
+};
 const DOCUMENT: Route = { type: 'document' };
 
 function routeOf({ exposed, aggregation }: Routes, method: string, parsed: ParsedRequest): Route {

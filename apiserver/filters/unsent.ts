@@ -36,8 +36,13 @@ function checkTotal(totalBytes: number, method: string): void {
     throw timeout('the request was processed, but too many responses are unread', 0);
 }
 
-/** Counts the events that a watch waits to send, and ends the watch beyond the limit. */
+/** Counts the events that a watch waits to send, and ends the watch beyond the limit or in a shortage. */
 function chargedSink(sink: Sink, charge: RequestCharge, { isExempt }: { readonly isExempt: boolean }): Sink {
+  if (!isExempt)
+    whenAborted(
+      sink.closed,
+      charge.allowEnding(() => sink.destroy()),
+    );
   let waitingBytes = 0;
   const noteFull = (parts: readonly Buffer[]): false => {
     const lastBytes = parts.reduce((sum, { length }) => sum + length, 0);

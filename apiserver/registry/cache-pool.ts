@@ -120,15 +120,15 @@ export class CachePool {
     if (pooled?.cached === definition) pooled.writes.expect(key, stored, object);
   }
 
-  /** Returns how many objects each started cache holds, and their size by namespace. */
-  sizes(): readonly {
-    readonly definition: ResourceDefinition;
-    readonly objects: number;
-    readonly namespaceBytes: ReadonlyMap<string, number>;
-  }[] {
-    return [...this.#pooled.values()]
-      .filter(({ cached }) => cached.converter === undefined || cached.version === cached.storageVersion)
-      .map(({ cached, cache }) => ({ definition: cached, objects: cache.size, namespaceBytes: cache.namespaceBytes }));
+  /** Returns how many objects each started cache holds: for metrics. */
+  sizes(): readonly { readonly definition: ResourceDefinition; readonly objects: number }[] {
+    return this.#ofStoredVersions().map(({ cached, cache }) => ({ definition: cached, objects: cache.size }));
+  }
+
+  /** Returns the size of the objects in each filled cache, by namespace. */
+  namespaceBytes(): readonly (readonly [ResourceDefinition, ReadonlyMap<string, number>])[] {
+    const filled = this.#ofStoredVersions().filter(({ cache }) => cache.isSynchronized);
+    return filled.map(({ cached, cache }) => [cached, cache.namespaceBytes]);
   }
 
   /** Returns the unreadable objects of all started caches, each once. */
@@ -144,6 +144,12 @@ export class CachePool {
     this.#unsubscribe();
     for (const { cache } of this.#pooled.values()) cache.close();
     this.#pooled.clear();
+  }
+
+  #ofStoredVersions(): readonly Pooled[] {
+    return [...this.#pooled.values()].filter(
+      ({ cached }) => cached.converter === undefined || cached.version === cached.storageVersion,
+    );
   }
 
   #open(storage: ResourceDefinition, writes: OwnWrites): WatchCache {

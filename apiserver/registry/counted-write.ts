@@ -21,7 +21,17 @@ export async function countWrite(
   const objects = before === undefined ? 1 : after === undefined ? -1 : 0;
   const sizeBytes = (after?.length ?? 0) - (before?.value.length ?? 0);
   const { kv } = caches.storeOf(definition);
-  const settle = context && growth?.admit({ context, definition, namespace, kv, objects, sizeBytes, isTerminating });
+  const settle =
+    context &&
+    growth?.admit({
+      context,
+      definition: caches.storageOf(definition),
+      namespace,
+      kv,
+      objects,
+      sizeBytes,
+      isTerminating,
+    });
   let isWritten = false;
   try {
     const result = await write();

@@ -27,6 +27,7 @@ export interface RegistryParts {
 /** The change of the stored data by one write. Both numbers are negative for a deletion. */
 export interface Growth {
   readonly context: RequestContext;
+  /** The version in which the object is stored. */
   readonly definition: ResourceDefinition;
   readonly namespace: string;
   /** The store that gets the write. */

@@ -56,10 +56,13 @@ export function mergeShortages(
   const ofStore = all.filter(({ resource }) => resource === 'store');
   const [worst] = ofStore;
   if (worst === undefined) return all;
-  const authors = ofStore
-    .flatMap((shortage) => shortage.authors)
+  const sizes = new Map<string, number>();
+  for (const { name, sizeBytes } of ofStore.flatMap((shortage) => shortage.authors)) {
+    const known = sizes.get(name) ?? 0;
+    sizes.set(name, name.startsWith('user ') ? known + sizeBytes : Math.max(known, sizeBytes));
+  }
+  const authors = Array.from(sizes, ([name, sizeBytes]) => ({ name, sizeBytes }))
     .sort((a, b) => b.sizeBytes - a.sizeBytes)
-    .filter(({ name }, i, sorted) => sorted.findIndex((other) => other.name === name) === i)
     .slice(0, 3);
   return [
     { ...worst, authors, servers: ofStore.flatMap(({ servers }) => servers).sort() },
@@ -77,15 +80,16 @@ const IDLE: Omit<Load, 'name'> = {
 
 function mergeTable(reports: readonly UsageReport[], table: UsageTable): readonly Load[] {
   const loads = new Map<string, Load>();
+  const seen = new Map<string, readonly UsageRow[]>();
   for (const report of reports) {
     for (const row of report[table]) {
+      seen.set(row.name, [...(seen.get(row.name) ?? []), row]);
       const sum = loads.get(row.name) ?? IDLE;
       loads.set(row.name, {
         name: row.name,
         cpu: sum.cpu + rateOf(row.cpuSeconds, report),
         memoryBytes: sum.memoryBytes + row.memoryBytes,
-        // Every server caches the same objects, whereas a user's writes pass only one.
-        storedBytes: table === 'users' ? sum.storedBytes + row.storedBytes : Math.max(sum.storedBytes, row.storedBytes),
+        storedBytes: mergeStored(seen.get(row.name) ?? []),
         writesPerSecond: sum.writesPerSecond + rateOf(row.writes, report),
         watches: sum.watches + row.watches,
         requestsPerSecond: sum.requestsPerSecond + rateOf(row.requests, report),
@@ -94,4 +98,10 @@ function mergeTable(reports: readonly UsageReport[], table: UsageTable): readonl
     }
   }
   return [...loads.values()];
+}
+
+/** Every server caches the same objects, whereas a write passes only one. A server may lack a cache that another has. */
+function mergeStored(rows: readonly UsageRow[]): number {
+  const cached = rows.map(({ storedBytes }) => storedBytes);
+  return Math.max(...cached, Math.min(...cached) + rows.reduce((sum, { addedBytes }) => sum + addedBytes, 0));
 }

@@ -9,7 +9,7 @@ import { UsageReader } from '../../kube/usage/reader.ts';
 
 const row = (name: string, n: number): UsageRow => ({
   ...{ name, cpuSeconds: n, requests: 2 * n, rejected: 3 * n, writes: 4 * n },
-  ...{ watches: n, memoryBytes: 10 * n, storedBytes: 100 * n },
+  ...{ watches: n, memoryBytes: 10 * n, storedBytes: 100 * n, addedBytes: 0 },
 });
 const report = (name: string, more: Partial<UsageReport> = {}): UsageReport & { readonly name: string } => ({
   ...{ name, server: `id-${name}`, windowSeconds: 32, busySeconds: 8, shortages: [] },
@@ -21,7 +21,11 @@ const shortage = (resource: Shortage['resource'], usedShare: number, authors: ob
 });
 
 test("rates of different windows, memory and a user's bytes add up, but not the size of the same objects", () => {
-  const tables = (n: number) => ({ users: [row('a', n)], namespaces: [row('a', n)], resources: [row('a', n)] });
+  const tables = (n: number) => ({
+    users: [{ ...row('a', n), storedBytes: 0, addedBytes: 100 * n }],
+    namespaces: [row('a', n)],
+    resources: [row('a', n)],
+  });
   const { users, namespaces, resources } = mergeUsage(
     [report('m1', tables(8)), report('m2', { ...tables(15), windowSeconds: 60 })],
     [],
@@ -32,14 +36,38 @@ test("rates of different windows, memory and a user's bytes add up, but not the 
   for (const table of [namespaces, resources]) assert.deepEqual(table, [{ ...sum, storedBytes: 1500 }]);
 });
 
+test('Events are counted once, whether or not a server caches them', () => {
+  for (const [sizes, total] of [
+    [
+      [
+        [10, 300],
+        [10, 300],
+      ],
+      610,
+    ],
+    [
+      [
+        [610, 0],
+        [10, 300],
+      ],
+      610,
+    ],
+  ] as const) {
+    const reports = sizes.map(([storedBytes, addedBytes], i) =>
+      report(`m${i}`, { namespaces: [{ ...row('a', 0), storedBytes, addedBytes }] }),
+    );
+    assert.equal(mergeUsage(reports, []).namespaces[0]?.storedBytes, total);
+  }
+});
+
 test('the store has one shortage with the authors of all servers, and each memory has its own', () => {
   const memory = shortage('memory', 0.7, {});
   const reports = [
-    report('m1', { shortages: [memory, shortage('store', 0.85, { shop: 8, alice: 2, carol: 1 })] }),
-    report('m2', { shortages: [memory, shortage('store', 0.86, { shop: 9, bob: 5 })] }),
+    report('m1', { shortages: [memory, shortage('store', 0.85, { shop: 8, 'user alice': 2, carol: 1 })] }),
+    report('m2', { shortages: [memory, shortage('store', 0.86, { shop: 9, bob: 5, 'user alice': 2 })] }),
   ];
   assert.deepEqual(mergeUsage(reports, []).shortages, [
-    { ...shortage('store', 0.86, { shop: 9, bob: 5, alice: 2 }), servers: ['m1', 'm2'] },
+    { ...shortage('store', 0.86, { shop: 9, bob: 5, 'user alice': 4 }), servers: ['m1', 'm2'] },
     { ...memory, servers: ['m1'] },
     { ...memory, servers: ['m2'] },
   ]);

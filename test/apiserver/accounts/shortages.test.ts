@@ -30,11 +30,10 @@ const until = (what: string, holds: () => Promise<boolean>): Promise<true> =>
 const LIMIT_BYTES = 20_000_000;
 
 /** Starts a server whose memory and store are as full as the test says. Tenants may do anything. */
-async function start(t: TestContext) {
+async function start(t: TestContext, kv = new MemoryKv()) {
   const use = { memory: 0, store: 0 };
   const logged: { readonly message: string; readonly fields: object }[] = [];
   const log = (fields: object, message: string): void => void logged.push({ fields, message });
-  const kv = new MemoryKv();
   const status = kv.status.bind(kv);
   kv.status = async () => ({ ...(await status()), dataBytes: use.store * LIMIT_BYTES, dataLimitBytes: LIMIT_BYTES });
   const server = await startWholeServer({
@@ -67,9 +66,10 @@ async function start(t: TestContext) {
       headers: { authorization: `Bearer ${user}` },
     });
     const [response] = await once(request, 'response');
+    response.on('error', () => undefined);
     return { code: response.statusCode, close: () => response.destroy() };
   };
-  return { as, fill, logged, report, watch };
+  return { as, kv, fill, logged, report, watch };
 }
 
 let names = 0;
@@ -194,8 +194,25 @@ test('a nearly full store rejects the namespace for which controllers write, and
   assert.equal((await as('admin')('POST', elsewhere, configMap(500_000))).code, 201);
 });
 
+test('a server spares small namespaces when another server took the writes, and forgives what was deleted', async (t) => {
+  const first = await start(t);
+  const { as, fill, report } = await start(t, first.kv);
+  const elsewhere = '/api/v1/namespaces/kube-public/configmaps';
+  for (let i = 0; i < 10; i++) await as('light')('POST', elsewhere, configMap(500_000));
+  await first.as('admin')('DELETE', elsewhere);
+  for (let i = 0; i < 10; i++) await first.as('heavy')('POST', MAPS, configMap(500_000));
+  await as('admin')('GET', `${MAPS}?limit=1`);
+  await fill('memory', 0.71);
+  assert.deepEqual(
+    (await report()).shortages[0]?.authors.map(({ name }) => name),
+    ['namespace default'],
+  );
+  assert.equal((await as('heavy')('POST', MAPS, configMap(500_000))).code, 429);
+  for (let i = 0; i < 2; i++) assert.equal((await as('light')('POST', elsewhere, configMap(500_000))).code, 201);
+});
+
 test("a user's watches hold a bounded part of the memory, which the report shows until they end", async (t) => {
-  const { as, report, watch } = await start(t);
+  const { as, fill, report, watch } = await start(t);
   const selector = `&labelSelector=k+in+(${Array.from({ length: 2_000 }, (_, i) => `v${i}`).join()})`;
   const watches = [];
   do watches.push(await watch('heavy', selector));
@@ -208,6 +225,13 @@ test("a user's watches hold a bounded part of the memory, which the report shows
   const { watches: open, rejected, memoryBytes = 0 } = (await heavy()) ?? {};
   assert.deepEqual([open, rejected], [watches.length - 1, 1]);
   assert.ok(memoryBytes > LIMIT_BYTES / 10 && memoryBytes <= LIMIT_BYTES / 8, String(memoryBytes));
+  await fill('memory', 0.71);
+  await until('the end of the excess', async () => ((await heavy())?.memoryBytes ?? 0) <= LIMIT_BYTES / 32);
+  const remaining = (await report()).users.filter((row) => row.watches > 0).map((row) => [row.name, row.watches]);
+  assert.deepEqual(remaining.sort(), [
+    ['heavy', 1],
+    ['light', 1],
+  ]);
   for (const { close } of [...watches, other]) close();
   await until('the release', async () => (await heavy())?.memoryBytes === 0 && (await heavy())?.watches === 0);
 });
@@ -227,7 +251,7 @@ test('the report counts by user, namespace and resource, and only for administra
   const { requests, writes, cpuSeconds = 0 } = row(users, 'heavy') ?? {};
   assert.deepEqual([requests, writes, cpuSeconds > 0], [6, 4, true]);
   for (const found of [row(users, 'heavy'), row(namespaces, 'kube-public'), row(resources, 'configmaps')])
-    assert.equal(Math.round((found?.storedBytes ?? 0) / 20_000), 10, found?.name);
+    assert.equal(Math.round(((found?.storedBytes ?? 0) + (found?.addedBytes ?? 0)) / 20_000), 10, found?.name);
   assert.deepEqual([row(users, 'nobody')?.requests, row(users, 'system:anonymous')?.requests], [2, 1]);
   assert.equal(row(namespaces, 'invented'), undefined);
 });

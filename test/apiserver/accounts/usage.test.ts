@@ -4,10 +4,11 @@ import { Accounts } from '../../../apiserver/accounts/accounts.ts';
 import { Authors } from '../../../apiserver/accounts/authors.ts';
 import { RequestCharge } from '../../../apiserver/accounts/charge.ts';
 import { ACCOUNT_LIMITS, SHORTAGE_LIMITS } from '../../../apiserver/accounts/limits.ts';
+import { sumStoredBytes } from '../../../apiserver/accounts/stored-bytes.ts';
 import { OTHER_ROW } from '../../../base/usage-report.ts';
 import { ManualClock } from '../kit/manual-clock.ts';
 
-const NOTHING = { users: new Map(), namespaces: new Map(), resources: new Map() };
+const NOTHING = sumStoredBytes(new Map(), new Authors(0));
 const userNamed = (name: string) => ({ name, uid: '', groups: [], extra: {} });
 
 function serve(accounts: Accounts, name: string, { isWatch = false } = {}): RequestCharge {
@@ -56,11 +57,27 @@ it('the service accounts of a namespace share an account, except those of the co
   assert.notEqual(of('kube-system:a'), of('kube-system:b'));
 });
 
+const secrets = (author: string, sizeBytes: number) => ({ author, resource: 'secrets', namespace: 'shop', sizeBytes });
+
 it('many light authors do not displace a heavy one, whose bytes age', () => {
-  const authors = new Authors();
-  authors.add('heavy', 1e9, 0);
-  for (let i = 0; i < 3 * ACCOUNT_LIMITS.maxRows; i++) authors.add(`light-${i}`, 1_500, 0);
-  assert.ok(authors.addedBytes.size <= ACCOUNT_LIMITS.maxRows);
-  authors.add('heavy', 0, SHORTAGE_LIMITS.halfLifeMs);
-  assert.deepEqual([...authors.addedBytes], [['heavy', 5e8]]);
+  const authors = new Authors(0);
+  authors.add(secrets('heavy', 1e9));
+  for (let i = 0; i < 3 * ACCOUNT_LIMITS.maxRows; i++) authors.add(secrets(`light-${i}`, 1));
+  assert.ok(authors.totals.size <= ACCOUNT_LIMITS.maxRows);
+  authors.settle(new Map(), SHORTAGE_LIMITS.halfLifeMs);
+  assert.deepEqual([...authors.totals], [['heavy', 5e8]]);
+});
+
+it('authors weigh no more than what is stored, whoever has deleted the rest', () => {
+  const authors = new Authors(0);
+  for (const tally of [secrets('a', 3_000), secrets('b', 1_000), { ...secrets('b', 7), resource: 'events' }])
+    authors.add(tally);
+  for (const [storedBytes, a, b] of [
+    [9_000, 3_000, 1_007],
+    [2_000, 1_500, 507],
+    [0, undefined, 7],
+  ] as const) {
+    authors.settle(new Map([['secrets', new Map([['shop', storedBytes]])]]), 0);
+    assert.deepEqual([authors.totals.get('a'), authors.totals.get('b')], [a, b]);
+  }
 });
