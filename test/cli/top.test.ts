@@ -65,7 +65,7 @@ describe('keelson top', { timeout: 120_000 }, () => {
     assert.equal(await terminal.exited, 0);
   });
 
-  it('tells a user without the permission in one line', async () => {
+  it('reports a missing permission in one line', async () => {
     const path = join(folder.path, 'jane');
     const text = await readFile(cluster.kubeconfig, 'utf8');
     await writeFile(path, text.replace(/client-certificate-data: \S+\s+client-key-data: \S+/, 'token: janes-token'));

@@ -108,6 +108,12 @@ const rows: readonly (readonly [request: string, outcome: string])[] = [
 describe('routes', () => {
   for (const [request, expected] of rows) it(request, () => assert.equal(outcome(request), expected));
 
+  it('rejects a query with more than 10,000 parameters', () => {
+    const withParameters = (count: number): string => outcome(`GET ${IN}/pods?${'a&'.repeat(count - 1)}limit=1`);
+    assert.equal(withParameters(10_000), outcome(`GET ${IN}/pods`));
+    assert.equal(withParameters(10_001), '400');
+  });
+
   it('does not pass the selectors of a /watch/ path to authorizers', () => {
     const { info } = resolveRequest(routes, 'GET', '/api/v1/watch/pods?fieldSelector=metadata.name%3Dp');
     assert.deepEqual([info.name, info.fieldSelector], ['', '']);

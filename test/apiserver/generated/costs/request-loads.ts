@@ -130,7 +130,7 @@ function flood(random: Prng): Load {
   };
 }
 
-/** Opens many connections at once, for one request each. Before the handshake, only their address tells them apart. */
+/** Opens many connections at once, for one request each. Before the handshake, only their address distinguishes them. */
 function handshakes(random: Prng): Load {
   const [user, count] = [random.pick(SENDERS), random.pick([200, 500])];
   const request = { path: '/version', headers: { connection: 'close' } };
