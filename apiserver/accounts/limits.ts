@@ -16,6 +16,8 @@ export const TURN_LIMITS = {
   longStretchMs: 25,
   pauseFactor: 2,
   longestPauseMs: 1_000,
+  /** Users with long stretches also pause after this much work that belongs to no job. */
+  longOtherWorkMs: 100,
   /** How long after a connection has arrived its first request is expected. */
   arrivalMs: 250,
   /** A job that has used this much is costly. A share finishes its costly jobs before it has more than `maxCostly`. */

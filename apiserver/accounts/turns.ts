@@ -154,6 +154,7 @@ export class Turns {
   readonly #next = (): void => {
     let nowMs = this.#clock.nowMs();
     if (this.#running.length > 0) this.#end(nowMs);
+    if (nowMs - this.#sampledMs > TURN_LIMITS.cpuSampleMs) this.#noteOtherWork(nowMs);
     this.#cancelPause?.();
     this.#cancelPause = undefined;
     const share = this.#leftMs > 0 ? this.#choose(nowMs) : undefined;
@@ -183,7 +184,6 @@ export class Turns {
     if (!share.isWaiting) this.#waiting.splice(this.#waiting.indexOf(share), 1);
     this.#lastShare = share;
     this.#startedMs = nowMs;
-    if (nowMs - this.#sampledMs > TURN_LIMITS.cpuSampleMs) this.#sampleCpu(nowMs);
     this.#wake();
   }
 
@@ -199,10 +199,19 @@ export class Turns {
     share.adaptBatch(costMs / jobs.length);
     if (costMs < TURN_LIMITS.longStretchMs) return;
     share.longTime.add(costMs, nowMs);
-    this.#quietUntilMs = Math.max(
-      this.#quietUntilMs,
-      nowMs + Math.min(TURN_LIMITS.pauseFactor * elapsedMs, TURN_LIMITS.longestPauseMs),
-    );
+    this.#beginQuiet(elapsedMs, nowMs);
+  }
+
+  /** Work without a job can be long too, such as a cache decoding a large object. No long stretch should follow it. */
+  #noteOtherWork(nowMs: number): void {
+    const elapsedMs = nowMs - this.#sampledMs;
+    const costMs = this.#sampleCpu(nowMs);
+    if (costMs > TURN_LIMITS.longOtherWorkMs && elapsedMs < TURN_LIMITS.longestPauseMs) this.#beginQuiet(costMs, nowMs);
+  }
+
+  #beginQuiet(afterMs: number, nowMs: number): void {
+    const pauseMs = Math.min(TURN_LIMITS.pauseFactor * afterMs, TURN_LIMITS.longestPauseMs);
+    this.#quietUntilMs = Math.max(this.#quietUntilMs, nowMs + pauseMs);
   }
 
   /** Returns the CPU time since the previous sample. */

@@ -121,6 +121,18 @@ it('a job does not pay for the time in which the machine ran other programs', as
   assert.equal(job.costMs, 3);
 });
 
+it('no long stretch follows long work of the server itself while a small request is in flight', async () => {
+  const [thread, heavy] = [new Thread(), new Share()];
+  await thread.run(thread.serve(heavy, [200]));
+  thread.nowMs += 500;
+  await thread.run(thread.serve(heavy, [0]));
+  thread.work(200);
+  const beforeMs = thread.busyMs;
+  const small = thread.serve(new Share(), [0, 0, 0]).then(() => thread.busyMs - beforeMs);
+  const [waitedMs] = await thread.run(Promise.all([small, thread.serve(heavy, [200])]));
+  assert.equal(waitedMs, 0);
+});
+
 it('a user that is alone never pauses', async () => {
   const [thread, share] = [new Thread(), new Share()];
   await thread.run(Promise.all(times(10, () => thread.serve(share, [300, 300]))));
