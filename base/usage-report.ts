@@ -47,7 +47,7 @@ export type MasterAddress = { readonly name: string; readonly url?: string; read
 export type UsageReport = {
   /** Identifies the server's process, so that a server that is reached at two addresses is counted once. */
   readonly server: string;
-  /** The length of the period that ends now: 30 to 60 seconds, or less after a start. */
+  /** The length of the period that ends now: 30 to 60 seconds; less after a start, and more on an idle server. */
   readonly windowSeconds: number;
   /** Time in which the thread was busy within the window, including work that no request caused. */
   readonly busySeconds: number;

@@ -119,7 +119,7 @@ export class Accounts {
     };
   }
 
-  /** Needs no timer, because every server has requests of its own, such as the renewal of its lease. */
+  /** Needs no timer: nothing is added without a request, and the report states the length of its window. */
   #rotate(): void {
     const nowMs = this.clock.nowMs();
     const [, current] = this.#periods;

@@ -88,7 +88,12 @@ suite('messages in JSON', () => {
     for (const type of types) {
       fc.assert(
         fc.property(arbitraryMessage(type), (plain) => {
-          const wire = encodePlain(type, plain);
+          // Keelson's own fields have no JSON form.
+          const own = type.fieldsArray.filter(({ id }) => id >= 1000).map(({ name }) => name);
+          const wire = encodePlain(
+            type,
+            Object.fromEntries(Object.entries(plain).filter(([name]) => !own.includes(name))),
+          );
           const json = jsonFromMessage(type.name, wire);
           JSON.parse(json);
           const back = messageFromJson(type.name, Buffer.from(json).toString('latin1'));
