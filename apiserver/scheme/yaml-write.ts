@@ -50,7 +50,7 @@ const MAX_KEY_LENGTH = 256;
 const PLAIN = /^(?:[\w/$(]|\.[/a-zA-Z]|--?[a-zA-Z])[ -~]*$/;
 const NOT_PLAIN = /: | #|[: ]$/;
 /** Numbers of any size or base, and times, which some readers would not take as text. */
-const TYPED = /^(?:0[xob][\da-f_]*$|[\d_:]*(?:\.[\d_]*)?(?:e[-+]?\d+)?$|\d{4}-\d\d?-\d\d?(?:$|[t ]))/i;
+const TYPED = /^-?(?:0[xob][\da-f_]*$|[\d_:]*(?:\.[\d_]*)?(?:e[-+]?\d+)?$|\d{4}-\d\d?-\d\d?(?:$|[t ]))/i;
 /** Characters that JSON leaves as they are, but YAML forbids or reads as line breaks. */
 const UNPRINTABLE = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g;
 

@@ -23,7 +23,7 @@ const { value } = fc.letrec((tie) => ({
   ),
 }));
 const json = value.map((one) => JSON.stringify(one));
-const RUNS = { numRuns: Number(process.env['RUNS'] ?? 300) };
+const RUNS = { numRuns: Number(process.env['RUNS'] ?? 300), seed: 1 };
 
 test('JSON is indented as JSON.stringify indents it', () => {
   fc.assert(
@@ -48,6 +48,7 @@ test('Kubernetes and readers of YAML 1.1 and 1.2 read the written value', () => 
 });
 
 test('YAML has block style, and quotes only what needs it', () => {
+  assert.equal(writeYaml('-e0'), '"-e0"\n');
   const object = { a: [{ ip: '10.0.0.1', on: '0644' }, [], ['--v=2']], 'f:b': { script: 'x\n  y\n', big: 2n ** 60n } };
   const lines = ['a:', '  - ip: 10.0.0.1', '    "on": "0644"', '  - []', '  - - --v=2', 'f:b:', '  script: |', '    x'];
   assert.equal(writeYaml(object), [...lines, '      y', '  big: 1152921504606846976', ''].join('\n'));
