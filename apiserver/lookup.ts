@@ -3,7 +3,7 @@ import type { ClusterObjects } from './api/cluster-objects.ts';
 import type { Secret } from './api/core/secret.ts';
 import type { LabelWriter } from './authn/legacy-token-use.ts';
 import type { ObjectLookup } from './authn/service-account.ts';
-import { isNotFound, unless } from './client/calls.ts';
+import { isNotFound, unless } from './controller-api/calls.ts';
 import { namespaceObject } from './controllers/system-namespaces.ts';
 import { notFound } from './errors.ts';
 import type { Catalog } from './registry/catalog.ts';

@@ -1,7 +1,7 @@
 import type { Registry } from 'prom-client';
 import type { ServerSettings } from './composition/options.ts';
 import { buildServerCore, type ServerCore } from './composition/server-core.ts';
-import type { Presence } from './controllers/leadership.ts';
+import type { Presence } from './controller-runner/leadership.ts';
 import type { ApiRequest } from './handlers/api-request.ts';
 import type { Reply } from './handlers/reply.ts';
 import { serveApi } from './http/serve.ts';

@@ -1,6 +1,6 @@
 /**
  * Reads the structure of ASN.1 data in DER that an operator provided or a trusted CA signed. Clients' data is read by
- * apiserver/pki/strict-der.ts. Source: ITU-T X.690.
+ * pki/strict-der.ts. Source: ITU-T X.690.
  */
 
 /** Malformed or unsupported ASN.1 data. */

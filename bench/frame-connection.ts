@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
-import { FrameReader, type FrameSink } from '../http2/frame-reader.ts';
-import { HpackDecoder } from '../http2/hpack-decoder.ts';
+import { FrameReader, type FrameSink } from '../net/http2/frame-reader.ts';
+import { HpackDecoder } from '../net/http2/hpack-decoder.ts';
 import {
   CLIENT_PREFACE,
   Flag,
@@ -12,7 +12,7 @@ import {
   putUint32,
   Setting,
   uint31At,
-} from '../http2/protocol.ts';
+} from '../net/http2/protocol.ts';
 
 /** Frames are gathered in pieces of this size. */
 const SLAB_BYTES = 64 * 1024;

@@ -1,5 +1,5 @@
 import { connect, type Socket } from 'node:net';
-import { Flag, FrameType, putUint32, uint24At } from '../http2/protocol.ts';
+import { Flag, FrameType, putUint32, uint24At } from '../net/http2/protocol.ts';
 import { FrameConnection } from './frame-connection.ts';
 
 /** Events of one call. */

@@ -1,5 +1,5 @@
-import { drawing, escaped } from '../explore/drawing/drawing.ts';
-import type { Picture } from '../explore/drawing/picture.ts';
+import { drawing, escaped } from '../faults/search/drawing/drawing.ts';
+import type { Picture } from '../faults/search/drawing/picture.ts';
 
 /** A run of the simulator or of real processes. */
 export interface Timeline {

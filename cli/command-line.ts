@@ -2,7 +2,7 @@ import { Command, CommanderError, type HelpConfiguration } from 'commander';
 import { VERSION } from '../base/version.ts';
 import { suggestion } from '../config/suggest.ts';
 import { EXIT, UsageError } from '../config/usage-error.ts';
-import { failed, reportError } from '../master/process/ending.ts';
+import { failed, reportError } from '../server/process/ending.ts';
 import { wrap } from './flags/help.ts';
 import { normalizeArguments } from './flags/pflag.ts';
 

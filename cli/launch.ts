@@ -1,6 +1,6 @@
 import { createRequire } from 'node:module';
 import { clearHeapFlag, setCollector } from '../io/node/collector.ts';
-import { openBundle, type Program, type ProgramName } from '../master/process/bundle.ts';
+import { openBundle, type Program, type ProgramName } from '../server/process/bundle.ts';
 
 /**
  * Runs the command line, from the bundle if there is one, and returns the exit code. Invoked as `etcd`, the program

@@ -1,4 +1,4 @@
-import { failed } from '../master/process/ending.ts';
+import { failed } from '../server/process/ending.ts';
 import { runMemberCommand } from './commands/member.ts';
 
 /**

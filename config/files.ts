@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
-import { certificatesOf, checkKeyPair, PemError, privateKeyOf } from '../apiserver/pki/pem.ts';
 import { pemText, userText } from '../base/user-text.ts';
-import type { ClientTls } from '../client/channel.ts';
+import type { ClientTls } from '../client/etcd/channel.ts';
+import { certificatesOf, checkKeyPair, PemError, privateKeyOf } from '../pki/pem.ts';
 import { UsageError } from './usage-error.ts';
 
 /**

@@ -1,4 +1,4 @@
-import { openBundle } from '../master/process/bundle.ts';
+import { openBundle } from '../server/process/bundle.ts';
 import type { Cluster, ClusterOptions } from './keelson.d.ts';
 import { realTime } from './real-time.ts';
 

@@ -2,9 +2,9 @@ import { memberOptions } from '../config/member/options.ts';
 import { Settings } from '../config/settings.ts';
 import type { Disk, Network } from '../io/interfaces.ts';
 import { createMemoryDisk } from '../io/memory/disk.ts';
-import { type RunningMember, runMember } from '../master/member/run.ts';
-import type { Logger } from '../master/process/log.ts';
 import type { MemberIo } from '../member/member-io.ts';
+import { type RunningMember, runMember } from '../server/member/run.ts';
+import type { Logger } from '../server/process/log.ts';
 import type { BackendStore } from '../storage/backend/backend.ts';
 import { MemoryBackends } from '../storage/backend/memory.ts';
 

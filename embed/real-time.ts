@@ -2,7 +2,7 @@ import { performance } from 'node:perf_hooks';
 import { clearImmediate, clearInterval, clearTimeout, setImmediate, setInterval, setTimeout } from 'node:timers';
 import * as promises from 'node:timers/promises';
 import { runInNewContext } from 'node:vm';
-import type { Surroundings } from '../master/process/bundle.ts';
+import type { Surroundings } from '../server/process/bundle.ts';
 
 /**
  * Returns Node's own clocks and timers, on which a cluster keeps running while a test's fake timers replace the global

@@ -2,21 +2,21 @@ import { randomUUID } from 'node:crypto';
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { issueClient } from '../apiserver/pki/certificate.ts';
-import { createFrontProxy } from '../apiserver/pki/front-proxy.ts';
-import { writeKubeconfig } from '../apiserver/pki/kubeconfig.ts';
-import { createPki, type Pki } from '../apiserver/pki/store.ts';
+import { KubeClient } from '../client/kube/client.ts';
+import { writeKubeconfig } from '../client/kube/kubeconfig-writer.ts';
 import { type LogLevel, logLevelOf } from '../config/log-level.ts';
 import type { Settings } from '../config/settings.ts';
-import type { InterceptorHooks } from '../inject/api-interceptor.ts';
-import type { Injector } from '../inject/injector.ts';
+import type { InterceptorHooks } from '../faults/inject/api-interceptor.ts';
+import type { Injector } from '../faults/inject/injector.ts';
 import { createMemoryNetwork } from '../io/memory/network.ts';
 import { freePorts } from '../io/node/free-ports.ts';
-import { KubeClient } from '../kube/client.ts';
-import { type ClusterKeys, keysIn } from '../master/apiserver/credentials.ts';
-import { type Balancer, startBalancer } from '../master/balance/balancer.ts';
-import { Servers } from '../master/balance/servers.ts';
-import type { Logger } from '../master/process/log.ts';
+import { issueClient } from '../pki/certificate.ts';
+import { createFrontProxy } from '../pki/front-proxy.ts';
+import { createPki, type Pki } from '../pki/store.ts';
+import { type ClusterKeys, keysIn } from '../server/apiserver/credentials.ts';
+import { type Balancer, startBalancer } from '../server/master/balance/balancer.ts';
+import { Servers } from '../server/master/balance/servers.ts';
+import type { Logger } from '../server/process/log.ts';
 import { machinesWithFaults } from './faults/masters.ts';
 import type {
   Cluster,
@@ -73,7 +73,7 @@ async function workDirectory(given: string | undefined): Promise<WorkDirectory> 
 /** Returns the logger. The logging library is slow to load, so it is loaded only if there is a log file. */
 async function loggerTo(file: string | undefined, level: LogLevel): Promise<Logger> {
   if (file === undefined) return NO_LOG;
-  const { createLogger } = await import('../master/process/log.ts');
+  const { createLogger } = await import('../server/process/log.ts');
   return createLogger({ level, format: 'json', outputs: [{ path: resolve(file) }] }, {});
 }
 

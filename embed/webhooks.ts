@@ -1,10 +1,10 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { LOCAL_PORT } from '../apiserver/api/simulation.ts';
-import { issueServing, type KeyPair } from '../apiserver/pki/certificate.ts';
 import { at, type Json, textAt } from '../apiserver/scheme/json.ts';
+import type { KubeClient } from '../client/kube/client.ts';
 import { freePorts } from '../io/node/free-ports.ts';
-import type { KubeClient } from '../kube/client.ts';
+import { issueServing, type KeyPair } from '../pki/certificate.ts';
 import type { LocalServer, ServiceRoute, Webhook, WebhookOptions } from './keelson.d.ts';
 import { checkRoute, checkWebhook } from './webhook-options.ts';
 import { admissionReviewer, conversionReviewer, type Reviewer, serveReviews } from './webhook-server.ts';

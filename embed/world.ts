@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { Prng } from '../base/prng.ts';
-import type { RunOptions } from '../master/apiserver/run.ts';
+import type { RunOptions } from '../server/apiserver/run.ts';
 import { Activity } from './activity.ts';
 import { EMBED_LIMITS } from './limits.ts';
 import type { MemberWorld } from './member.ts';

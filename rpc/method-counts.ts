@@ -1,5 +1,5 @@
 import { Histogram } from '../base/histogram.ts';
-import { GrpcCode } from '../client/status.ts';
+import { GrpcCode } from '../client/etcd/status.ts';
 
 /** Counters of one method. */
 export interface MethodMetrics {

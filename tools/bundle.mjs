@@ -1,5 +1,5 @@
 // Bundles each compiled program with its packages into one file, which starts much faster than a thousand modules
-// (docs/decisions/bundle.md). master/process/bundle.ts runs the bundles; without them the modules are loaded one by one.
+// (docs/decisions/bundle.md). server/process/bundle.ts runs the bundles; without them the modules are loaded one by one.
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
@@ -11,10 +11,10 @@ const PROGRAMS = [
   { name: 'program', entry: 'cli/program.js' },
   { name: 'embed-program', entry: 'embed/start-cluster.js' },
   { name: 'member-program', entry: 'cli/member-program.js' },
-  { name: 'apiserver-part', entry: 'master/apiserver/part.js' },
+  { name: 'apiserver-part', entry: 'server/master/apiserver-process/part.js' },
   { name: 'apiserver-program', entry: 'cli/apiserver-program.js' },
-  { name: 'proof-program', entry: 'master/proof/program.js' },
-  { name: 'workloads-program', entry: 'master/controllers/workloads-program.js' },
+  { name: 'proof-program', entry: 'server/master/proof/program.js' },
+  { name: 'workloads-program', entry: 'server/controllers/workloads-program.js' },
 ];
 
 /**
@@ -187,7 +187,7 @@ async function bundleAwsProviders(directory, unusedEdits) {
 const withSharedClasses = (code) => code.replaceAll(/\{\.\.\.(?![\w$]+\}=)/g, '{...null,...');
 
 /**
- * master/process/bundle.ts reads one byte per character, and esbuild leaves non-ASCII characters in regular expressions.
+ * server/process/bundle.ts reads one byte per character, and esbuild leaves non-ASCII characters in regular expressions.
  * @param {string} code
  */
 const toAscii = (code) =>
@@ -219,7 +219,7 @@ function editing(directory, unusedEdits) {
 }
 
 /**
- * Removes the code caches (master/process/bundle.ts) of earlier bundles.
+ * Removes the code caches (server/process/bundle.ts) of earlier bundles.
  * @param {string} directory @param {{ digest: string }[]} bundles
  */
 function removeOldCaches(directory, bundles) {

@@ -10,11 +10,13 @@ const CORE = [
   'backup',
   'takeover',
   'io',
+  'net',
+  'pki',
   'proto',
   'raft',
   'storage',
   'watch',
-  'client',
+  'client/etcd',
   'member',
   'rpc',
   'apiserver',
@@ -29,8 +31,8 @@ const MAY_IMPORT = {
   base: [],
   io: ['base'],
   proto: ['base'],
-  http2: ['base'],
-  websocket: ['base'],
+  net: ['base'],
+  pki: ['base'],
   raft: ['base'],
   'storage/lease': ['base', 'proto'],
   'storage/auth': ['base', 'proto'],
@@ -50,47 +52,56 @@ const MAY_IMPORT = {
     'storage/machine',
   ],
   watch: ['base', 'proto'],
-  client: ['base', 'proto', 'http2'],
-  member: ['base', 'io', 'proto', 'raft', 'storage', 'watch', 'client'],
-  backup: ['base', 'io', 'proto', 'raft', 'storage', 'client', 'member'],
-  takeover: ['base', 'io', 'proto', 'storage', 'client', 'member', 'backup'],
-  rpc: ['base', 'io', 'proto', 'http2', 'websocket', 'client'],
-  apiserver: ['base', 'io', 'proto', 'http2', 'websocket', 'client'],
-  workloads: ['base', 'io', 'apiserver'],
-  kube: ['base', 'proto', 'client', 'apiserver'],
-  console: ['base', 'io', 'proto', 'client', 'kube', 'console/page'],
+  'client/etcd': ['base', 'proto', 'net'],
+  member: ['base', 'io', 'proto', 'raft', 'storage', 'watch', 'client/etcd'],
+  backup: ['base', 'io', 'net', 'proto', 'raft', 'storage', 'client/etcd', 'member'],
+  takeover: ['base', 'io', 'proto', 'storage', 'client/etcd', 'member', 'backup'],
+  rpc: ['base', 'io', 'proto', 'net', 'client/etcd'],
+  apiserver: ['base', 'io', 'proto', 'net', 'pki', 'client/etcd'],
+  workloads: ['base', 'io', 'pki', 'apiserver'],
+  'client/kube': ['base', 'net', 'pki', 'proto', 'client/etcd', 'apiserver'],
+  console: ['base', 'io', 'net', 'proto', 'client/etcd', 'client/kube', 'console/page'],
   'console/page': [],
-  config: [...CORE, 'kube'],
-  inject: ['base', 'io', 'proto', 'client', 'member', 'rpc', 'apiserver'],
-  master: [...CORE, 'kube', 'config'],
-  embed: [...CORE, 'kube', 'config', 'master', 'inject'],
-  explore: [...CORE, 'websocket', 'kube', 'config', 'master', 'inject', 'embed'],
-  cli: [...CORE, 'kube', 'console', 'config', 'master', 'inject', 'explore'],
-  chaos: [...CORE, 'kube', 'config', 'master', 'inject', 'explore', 'chaos', 'test/kit'],
+  config: [...CORE, 'client/kube'],
+  'faults/inject': ['base', 'io', 'proto', 'client/etcd', 'member', 'rpc', 'apiserver'],
+  server: [...CORE, 'client/kube', 'config'],
+  embed: [...CORE, 'client/kube', 'config', 'server', 'faults/inject'],
+  'faults/search': [...CORE, 'client/kube', 'config', 'server', 'faults/inject', 'embed'],
+  cli: [...CORE, 'client/kube', 'console', 'config', 'server', 'faults/inject', 'faults/search'],
+  chaos: [...CORE, 'client/kube', 'config', 'server', 'faults/inject', 'faults/search', 'chaos', 'test/kit'],
   // An entry point: the `member` command with a faulty disk.
-  'chaos/cluster/test-build': [...CORE, 'config', 'master', 'cli', 'chaos'],
+  'chaos/cluster/test-build': [...CORE, 'config', 'server', 'cli', 'chaos'],
   // Whole masters with their clients and faults, which the benchmarks use too.
-  'chaos/cluster/site': ['base', 'kube', 'test/kit', 'chaos/checkers'],
+  'chaos/cluster/site': ['base', 'client/kube', 'test/kit', 'chaos/checkers'],
   // Checkers take plain data, so that any history can be checked.
   'chaos/checkers': ['base', 'backup', 'proto', 'storage', 'chaos/models'],
   'chaos/models': ['base', 'proto', 'chaos/checkers'],
-  'test/kit': ['base', 'io', 'proto', 'client', 'kube'],
+  'test/kit': ['base', 'io', 'proto', 'client/etcd', 'client/kube'],
   bench: [
-    ...['base', 'io', 'proto', 'http2', 'client', 'rpc', 'kube', 'test/kit', 'chaos/checkers', 'chaos/cluster/site'],
+    ...[
+      'base',
+      'io',
+      'proto',
+      'net',
+      'client/etcd',
+      'rpc',
+      'client/kube',
+      'test/kit',
+      'chaos/checkers',
+      'chaos/cluster/site',
+    ],
     'apiserver', // for the protobuf form of the kinds
   ],
   test: [
     ...CORE,
     'test/kit',
-    'http2',
-    'websocket',
-    'kube',
+    'client/kube',
     'console',
     'config',
-    'master',
-    'inject',
+    'server',
+    'faults/inject',
     'embed',
-    'explore',
+    'faults/search',
     'cli',
     'chaos',
     'bench',
@@ -102,14 +113,15 @@ const PURE = ['base', 'proto', 'raft', 'storage/lease', 'storage/auth', 'storage
 /** The layers of the API server, from the ground up: a module imports only its own layer's number or lower. */
 const APISERVER_LAYERS = [
   ['errors.ts', 'request.ts', 'version.ts', 'scheme'],
-  ['selectors', 'patch', 'pki', 'printers', 'cel', 'webhooks'],
+  ['selectors', 'patch', 'printers', 'cel', 'webhooks'],
   ['apply'],
   ['registry/definition.ts', 'registry/subresource.ts', 'registry/column.ts', 'registry/catalog.ts'],
   ['api', 'store'],
   ['cache'],
   ['admission/plugin.ts', 'admission/reinvocation.ts', 'registry'],
   ['accounts', 'authn', 'authz', 'admission', 'crd', 'allocation', 'aggregation', 'audit'],
-  ['client'],
+  ['controller-api'],
+  ['controller-runner'],
   ['controllers'],
   ['discovery', 'openapi', 'store-check', 'past'],
   ['handlers'],
@@ -122,24 +134,24 @@ const APISERVER_LAYERS = [
 
 /**
  * The parts of the API server that workloads may import: the client interface, the types of the kinds, and libraries
- * without state. The registry, the caches and the catalog are reached only through `apiserver/client`.
+ * without state. The registry, the caches and the catalog are reached only through `apiserver/controller-api`.
  */
-const OPEN_TO_WORKLOADS = ['client/', 'api/', 'scheme/', 'selectors/', 'cel/', 'pki/', 'errors.ts', 'version.ts'].map(
+const OPEN_TO_WORKLOADS = ['controller-api/', 'api/', 'scheme/', 'selectors/', 'cel/', 'errors.ts', 'version.ts'].map(
   (path) => `apiserver/${path}`,
 );
 
-/** The files of master/ that the simulator runs. They receive their clock, disk and connections. */
+/** The files of server/master/ that the simulator runs. They receive their clock, disk and connections. */
 const MASTER_PROTOCOLS = [
   'membership/',
   'upkeep.ts',
   ...['bases', 'prover', 'records'].map((name) => `proof/${name}.ts`),
   ...['formation', 'predecessor'].map((name) => `join/${name}.ts`),
-  ...['follower', 'rotate', 'rotation'].map((name) => `pki/${name}.ts`),
+  ...['follower', 'rotate', 'rotation'].map((name) => `keys/${name}.ts`),
   ...['change', 'decide', 'follower', 'record', 'start-check', 'stored-secrets'].map((name) => `settings/${name}.ts`),
 ];
 
 /** Matches the modules that open files and connections. */
-const REAL_IO = /^node:(fs|net|tls|http|child_process)|^client\/grpc-client\.ts$|^config\/files\.ts$/;
+const REAL_IO = /^node:(fs|net|tls|http|child_process)|^client\/etcd\/grpc-client\.ts$|^config\/files\.ts$/;
 
 /** Matches uses of the system clock, timers and random sources. */
 const MACHINE =
@@ -158,7 +170,6 @@ const USES_MACHINE = [
   'apiserver/authn/oidc/', // fetches the issuers' keys
   'apiserver/audit/', // writes files and sends requests
   'apiserver/store/encryption/', // needs cryptographic randomness
-  'apiserver/pki/', // generates keys and certificates
   'apiserver/scheme/exact-json.ts', // an unguessable marker that never appears in a response
   'apiserver/scheme/shared-field-sets.ts', // another one
 ];
@@ -185,8 +196,8 @@ const layerOf = (path) => {
 /** @param {string} path */
 const folderOf = (path) => path.replace(/\/.*/, '');
 
-/** Returns the top-level module of a file. The test kit is one of its own, below the tests. @param {string} path */
-const topModuleOf = (path) => (path.startsWith('test/kit/') ? 'test/kit' : folderOf(path));
+/** Returns the top-level module of a file. The test kit, each client and each part of faults/ count as one. @param {string} path */
+const topModuleOf = (path) => /^(?:test\/kit|client\/\w+|faults\/\w+)(?=\/)/.exec(path)?.[0] ?? folderOf(path);
 
 /** @param {string} root */
 function sources(root) {
@@ -234,7 +245,7 @@ export function checkLayers(root) {
     files.set(file, new Set(targets));
     const top = topModuleOf(file);
     modules.set(top, new Set([...(modules.get(top) ?? []), ...targets.map(topModuleOf).filter((to) => to !== top)]));
-    const isProtocol = MASTER_PROTOCOLS.some((path) => file.startsWith(`master/${path}`));
+    const isProtocol = MASTER_PROTOCOLS.some((path) => file.startsWith(`server/master/${path}`));
     const isInjected = isProtocol || module === 'apiserver' || module === 'workloads';
     if (isInjected && !USES_MACHINE.some((path) => file.startsWith(path))) {
       const found = MACHINE.exec(readFileSync(join(root, file), 'utf8'))?.[0];
@@ -259,7 +270,7 @@ export function checkLayers(root) {
       if (isInjected && target.startsWith('io/node/'))
         problems.push(`${file}: imports ${target}; use the interfaces that the caller provides`);
       if (module === 'workloads' && to === 'apiserver' && !OPEN_TO_WORKLOADS.some((path) => target.startsWith(path)))
-        problems.push(`${file}: imports ${target}; workloads reach the API server through apiserver/client`);
+        problems.push(`${file}: imports ${target}; workloads reach the API server through apiserver/controller-api`);
       if (module === 'apiserver' && to === 'apiserver') {
         const [from, dest] = [layerOf(file), layerOf(target)];
         if (from < 0) problems.push(`${file}: no layer of the API server names it (tools/layers.mjs)`);

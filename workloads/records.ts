@@ -1,7 +1,7 @@
 import type { Simulation } from '../apiserver/api/cluster-objects.ts';
-import type { ApiClient, ExtensionController } from '../apiserver/client/api-client.ts';
-import { programOf } from '../apiserver/client/programs.ts';
-import type { ControllerRecord } from '../apiserver/client/record.ts';
+import type { ApiClient, ExtensionController } from '../apiserver/controller-api/api-client.ts';
+import { programOf } from '../apiserver/controller-api/programs.ts';
+import type { ControllerRecord } from '../apiserver/controller-api/record.ts';
 import { policyStatusController } from './controllers/admissionregistration/policy-status.ts';
 import { daemonSetController } from './controllers/apps/daemon-set.ts';
 import { deploymentController } from './controllers/apps/deployment.ts';

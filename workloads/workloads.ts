@@ -1,7 +1,7 @@
 import type { Simulation } from '../apiserver/api/cluster-objects.ts';
 import { node } from '../apiserver/api/core/node.ts';
 import { pod } from '../apiserver/api/core/pod.ts';
-import type { ApiClient, Extension, ExtensionController } from '../apiserver/client/api-client.ts';
+import type { ApiClient, Extension, ExtensionController } from '../apiserver/controller-api/api-client.ts';
 import { addonsController } from './addons/controller.ts';
 import type { AddonSettings } from './addons/settings.ts';
 import { DEFAULT_NODE_SETTINGS, type NodeSettings } from './node-settings.ts';

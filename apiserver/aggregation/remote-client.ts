@@ -1,6 +1,6 @@
 import type { OutgoingHttpHeaders } from 'node:http';
 import type { CancelSignal } from '../../base/cancel.ts';
-import type { Received } from '../../client/http-response.ts';
+import type { Received } from '../../net/http-response.ts';
 import { authorityOf, endpointOf } from '../admission/extensions/service-endpoint.ts';
 import type { APIService } from '../api/apiregistration/api-service.ts';
 import type { ClusterObjects, ServicePort } from '../api/cluster-objects.ts';

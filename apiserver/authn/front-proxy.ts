@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
-import { clientChains, type Validity } from '../pki/client-chain.ts';
-import { certificatesIn } from '../pki/root-ca.ts';
+import { clientChains, type Validity } from '../../pki/client-chain.ts';
+import { certificatesIn } from '../../pki/root-ca.ts';
 import type { UserInfo } from '../request.ts';
 import { extraIn, headerValues } from './header-text.ts';
 import { withAuthenticatedGroup } from './users.ts';

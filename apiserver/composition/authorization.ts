@@ -5,7 +5,7 @@ import { NodeIndex } from '../authz/node/node-index.ts';
 import { PolicyIndex } from '../authz/policy-index.ts';
 import { rbacAuthorizer } from '../authz/rbac.ts';
 import { type AuthorizationWebhookOptions, webhookAuthorizer } from '../authz/webhook.ts';
-import { isOwnController } from '../controllers/identities.ts';
+import { isOwnController } from '../controller-runner/identities.ts';
 import { builtInsOf } from '../lookup.ts';
 import type { WebhookTarget } from '../webhooks/kubeconfig-file.ts';
 import { WebhookServer } from '../webhooks/webhook-server.ts';

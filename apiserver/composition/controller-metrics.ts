@@ -1,6 +1,6 @@
 import { Counter, Gauge, type Registry } from 'prom-client';
-import type { Leadership } from '../controllers/leadership.ts';
-import type { ControllerHost } from '../controllers/process/host.ts';
+import type { Leadership } from '../controller-runner/leadership.ts';
+import type { ControllerHost } from '../controller-runner/process/host.ts';
 
 /** Exports the state of the leadership and of the controllers' process. */
 export function exportControllers(

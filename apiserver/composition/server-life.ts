@@ -1,4 +1,4 @@
-import type { Presence } from '../controllers/leadership.ts';
+import type { Presence } from '../controller-runner/leadership.ts';
 import { type Background, type BackgroundParts, startBackground, startReading } from './background.ts';
 
 /** The lifecycle state of one API server. */

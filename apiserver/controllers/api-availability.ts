@@ -6,10 +6,10 @@ import type { ClusterObjects } from '../api/cluster-objects.ts';
 import { type Service, service as serviceShape } from '../api/core/service.ts';
 import { type EndpointSlice, endpointSlice } from '../api/discovery/endpoint-slice.ts';
 import { LOCAL_PORT, simulatedServiceText } from '../api/simulation.ts';
-import { isConflict, isNotFound, unless } from '../client/calls.ts';
-import type { Informers } from '../client/informer.ts';
-import { type ControllerRecord, defineController } from '../client/record.ts';
-import { each, ifServed, type Key, keyOf, relatedByName } from '../client/watches.ts';
+import { isConflict, isNotFound, unless } from '../controller-api/calls.ts';
+import type { Informers } from '../controller-api/informer.ts';
+import { type ControllerRecord, defineController } from '../controller-api/record.ts';
+import { each, ifServed, type Key, keyOf, relatedByName } from '../controller-api/watches.ts';
 import { timestamp } from '../registry/object-meta.ts';
 
 const SERVICE_LABEL = 'kubernetes.io/service-name';

@@ -1,9 +1,9 @@
 import type { Endpoints } from '../api/core/endpoints.ts';
 import { endpointsKind } from '../api/core/endpoints-kind.ts';
+import { CONTROLLER_LIMITS } from '../controller-runner/limits.ts';
 import { bytesForStore, objectFromStore } from '../registry/stored-form.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import type { ObjectStore, StoreCall } from '../store/object-store.ts';
-import { CONTROLLER_LIMITS } from './limits.ts';
 
 const CALL: StoreCall = { resource: { group: '', resource: 'apiServerIPInfo' } };
 

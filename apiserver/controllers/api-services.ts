@@ -1,11 +1,11 @@
 import { type APIService, type APIServiceSpec, apiService } from '../api/apiregistration/api-service.ts';
 import { builtInPriority, CUSTOM_PRIORITY } from '../api/apiregistration/priorities.ts';
 import { same } from '../api/meta/rules.ts';
-import { forEachBounded, isAlreadyThere, isConflict, isNotFound, unless } from '../client/calls.ts';
-import { type ControllerRecord, defineController, type New } from '../client/record.ts';
-import { ALL, type Watch } from '../client/watches.ts';
+import { forEachBounded, isAlreadyThere, isConflict, isNotFound, unless } from '../controller-api/calls.ts';
+import { type ControllerRecord, defineController, type New } from '../controller-api/record.ts';
+import { ALL, type Watch } from '../controller-api/watches.ts';
+import { CONTROLLER_LIMITS } from '../controller-runner/limits.ts';
 import type { Catalog } from '../registry/catalog.ts';
-import { CONTROLLER_LIMITS } from './limits.ts';
 
 const MANAGED = 'kube-aggregator.kubernetes.io/automanaged';
 

@@ -1,7 +1,7 @@
 import type { ConfigMap } from '../api/core/config-map.ts';
 import type { RequestHeaders } from '../authn/front-proxy.ts';
-import { isAlreadyThere, isConflict, unless } from '../client/calls.ts';
-import { builtIn, type ControllerServices, editing } from './controller.ts';
+import { isAlreadyThere, isConflict, unless } from '../controller-api/calls.ts';
+import { builtIn, type ControllerServices, editing } from '../controller-runner/controller.ts';
 
 const NAMESPACE = 'kube-system';
 const NAME = 'extension-apiserver-authentication';

@@ -1,9 +1,9 @@
 import { sleep } from '../../io/timers.ts';
 import type { RequestHeaders } from '../authn/front-proxy.ts';
+import type { ControllerServices } from '../controller-runner/controller.ts';
+import { CONTROLLER_LIMITS } from '../controller-runner/limits.ts';
 import { publishAuthentication } from './authentication-config-map.ts';
-import type { ControllerServices } from './controller.ts';
 import { trackLegacyTokens } from './legacy-token-tracking.ts';
-import { CONTROLLER_LIMITS } from './limits.ts';
 import { policyCheck, reconcilePolicy } from './rbac-bootstrap.ts';
 import { removeRetiredPolicy } from './retired-policy.ts';
 import { ensureSystemNamespaces } from './system-namespaces.ts';

@@ -1,8 +1,9 @@
 import { type CustomResourceDefinition, customResourceDefinition } from '../api/apiextensions/crd-schema.ts';
-import { forEachBounded, isConflict, isNotFound, unless } from '../client/calls.ts';
-import type { Change, Informers } from '../client/informer.ts';
-import { type ControllerRecord, defineController, type Tools } from '../client/record.ts';
-import { type Key, keyOf, related } from '../client/watches.ts';
+import { forEachBounded, isConflict, isNotFound, unless } from '../controller-api/calls.ts';
+import type { Change, Informers } from '../controller-api/informer.ts';
+import { type ControllerRecord, defineController, type Tools } from '../controller-api/record.ts';
+import { type Key, keyOf, related } from '../controller-api/watches.ts';
+import type { RecordServices } from '../controller-runner/runner.ts';
 import { type Condition, isServed, setCondition } from '../crd/conditions.ts';
 import { reportConformance } from '../crd/conformance.ts';
 import { storageDefinitionOf } from '../crd/definitions-of.ts';
@@ -11,7 +12,6 @@ import { acceptedNames, settleNames } from '../crd/names.ts';
 import { CLEANUP_FINALIZER } from '../crd/strategy.ts';
 import { timestamp } from '../registry/object-meta.ts';
 import { copyJson } from '../scheme/defaults.ts';
-import type { RecordServices } from './runner.ts';
 
 /** A CRD's name is `<plural>.<group>`. */
 const groupOf = (name: string): string => name.slice(name.indexOf('.') + 1);

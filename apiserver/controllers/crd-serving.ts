@@ -1,6 +1,7 @@
 import type { CustomResourceDefinition } from '../api/apiextensions/crd-schema.ts';
 import type { ClusterObjects } from '../api/cluster-objects.ts';
 import type { CachedObject, CacheEvent } from '../cache/types.ts';
+import { builtIn, type Controller, type ControllerServices } from '../controller-runner/controller.ts';
 import { isTrue } from '../crd/conditions.ts';
 import { webhookConverter } from '../crd/conversion/webhook-converter.ts';
 import { definitionsOf } from '../crd/definitions-of.ts';
@@ -10,7 +11,6 @@ import type { ResourceDefinition } from '../registry/definition.ts';
 import { writeJson } from '../scheme/exact-json.ts';
 import type { Json } from '../scheme/json.ts';
 import type { RemoteConverter } from '../scheme/remote-conversion.ts';
-import { builtIn, type Controller, type ControllerServices } from './controller.ts';
 
 interface Served {
   /** The CRD from which the definitions were derived. */

@@ -5,14 +5,14 @@ import {
   priorityLevelConfiguration,
 } from '../api/flowcontrol/priority-level-configuration.ts';
 import { same } from '../api/meta/rules.ts';
-import { forEachBounded, isAlreadyThere, isConflict, isNotFound, unless } from '../client/calls.ts';
-import { defineController, type New, type Tools } from '../client/record.ts';
-import { together } from '../client/watches.ts';
+import { forEachBounded, isAlreadyThere, isConflict, isNotFound, unless } from '../controller-api/calls.ts';
+import { defineController, type New, type Tools } from '../controller-api/record.ts';
+import { together } from '../controller-api/watches.ts';
+import { CONTROLLER_LIMITS } from '../controller-runner/limits.ts';
 import { timestamp } from '../registry/object-meta.ts';
 import { copyJson } from '../scheme/defaults.ts';
 import type { JsonObject } from '../scheme/json.ts';
 import type { Shape } from '../scheme/shapes.ts';
-import { CONTROLLER_LIMITS } from './limits.ts';
 
 const AUTO_UPDATE = 'apf.kubernetes.io/autoupdate-spec';
 /** The field manager of the Dangling condition in kube-apiserver, which may share the store. */

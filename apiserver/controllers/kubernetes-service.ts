@@ -9,14 +9,14 @@ import { familyOf } from '../api/meta/ip-rules.ts';
 import { same } from '../api/meta/rules.ts';
 import type { ServiceCIDR } from '../api/networking/service-cidr.ts';
 import { serviceCidrs } from '../api/networking/service-cidr-kind.ts';
-import { forEachBounded, isAlreadyThere, isNotFound, unless } from '../client/calls.ts';
+import { forEachBounded, isAlreadyThere, isNotFound, unless } from '../controller-api/calls.ts';
+import { builtIn, type ControllerServices } from '../controller-runner/controller.ts';
+import { CONTROLLER_LIMITS } from '../controller-runner/limits.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import { timestamp } from '../registry/object-meta.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import type { ObjectStore } from '../store/object-store.ts';
 import { ApiServerLeases } from './api-server-leases.ts';
-import { builtIn, type ControllerServices } from './controller.ts';
-import { CONTROLLER_LIMITS } from './limits.ts';
 
 const NAME = 'kubernetes';
 const NAMESPACE = 'default';

@@ -1,5 +1,5 @@
-import { isAlreadyThere, unless } from '../client/calls.ts';
-import { builtIn, type ControllerServices } from './controller.ts';
+import { isAlreadyThere, unless } from '../controller-api/calls.ts';
+import { builtIn, type ControllerServices } from '../controller-runner/controller.ts';
 
 const NAMESPACE = 'kube-system';
 const NAME = 'kube-apiserver-legacy-service-account-token-tracking';

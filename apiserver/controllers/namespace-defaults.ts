@@ -1,13 +1,13 @@
 import { hash } from 'node:crypto';
+import { hasIssuerOf } from '../../pki/root-ca.ts';
 import { type ConfigMap, configMap } from '../api/core/config-map.ts';
 import { type Namespace, namespace as namespaceShape } from '../api/core/namespace.ts';
 import { serviceAccount } from '../api/core/service-account.ts';
-import { forEachBounded, isAlreadyThere, isLeavingNamespace, isNotFound, unless } from '../client/calls.ts';
-import { type ControllerRecord, defineController, type Tools } from '../client/record.ts';
-import { each, type Key, relatedByName } from '../client/watches.ts';
-import { hasIssuerOf } from '../pki/root-ca.ts';
-import type { ControllerServices } from './controller.ts';
-import { CONTROLLER_LIMITS } from './limits.ts';
+import { forEachBounded, isAlreadyThere, isLeavingNamespace, isNotFound, unless } from '../controller-api/calls.ts';
+import { type ControllerRecord, defineController, type Tools } from '../controller-api/record.ts';
+import { each, type Key, relatedByName } from '../controller-api/watches.ts';
+import type { ControllerServices } from '../controller-runner/controller.ts';
+import { CONTROLLER_LIMITS } from '../controller-runner/limits.ts';
 
 const ACCOUNT_NAME = 'default';
 const ROOT_CA_NAME = 'kube-root-ca.crt';

@@ -1,15 +1,15 @@
 import { Pacer } from '../../io/pacer.ts';
 import type { RemoteContent, RemoteResource } from '../aggregation/remote-content.ts';
 import { type Namespace, namespace as namespaceShape } from '../api/core/namespace.ts';
-import { forEachBounded, isConflict, isNotFound, unless } from '../client/calls.ts';
-import { type ControllerRecord, defineController, type Tools } from '../client/record.ts';
-import { each } from '../client/watches.ts';
+import { forEachBounded, isConflict, isNotFound, unless } from '../controller-api/calls.ts';
+import { type ControllerRecord, defineController, type Tools } from '../controller-api/record.ts';
+import { each } from '../controller-api/watches.ts';
+import type { ControllerServices } from '../controller-runner/controller.ts';
+import { CONTROLLER_LIMITS } from '../controller-runner/limits.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import { findProperty } from '../scheme/json-bytes.ts';
 import { metadataStart } from '../store/served-bytes.ts';
-import type { ControllerServices } from './controller.ts';
 import { ownershipOf } from './garbage-collection/ownership.ts';
-import { CONTROLLER_LIMITS } from './limits.ts';
 import { conditionsOf, type Obstacles, type Remains } from './namespace-conditions.ts';
 
 /** The component that empties namespaces. */

@@ -8,12 +8,12 @@ import { AUTOUPDATE_ANNOTATION, bootstrapPolicy } from '../authz/policy/bootstra
 import { rulesIn } from '../authz/policy-index.ts';
 import { uncovered } from '../authz/rules.ts';
 import type { CachedObject } from '../cache/types.ts';
-import { forEachBounded, isAlreadyThere, isConflict, isNotFound, unless } from '../client/calls.ts';
+import { forEachBounded, isAlreadyThere, isConflict, isNotFound, unless } from '../controller-api/calls.ts';
+import { builtIn, type ControllerServices, editing } from '../controller-runner/controller.ts';
+import { CONTROLLER_LIMITS } from '../controller-runner/limits.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import type { ObjectMeta } from '../scheme/meta-v1.ts';
 import { finish } from '../scheme/steps.ts';
-import { builtIn, type ControllerServices, editing } from './controller.ts';
-import { CONTROLLER_LIMITS } from './limits.ts';
 import { removeRetiredPolicy } from './retired-policy.ts';
 import { aggregatedRules } from './role-aggregation.ts';
 

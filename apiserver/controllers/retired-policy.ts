@@ -3,9 +3,9 @@ import type { ClusterRole } from '../api/rbac/cluster-role.ts';
 import type { ClusterRoleBinding } from '../api/rbac/cluster-role-binding.ts';
 import { AUTOUPDATE_ANNOTATION } from '../authz/policy/bootstrap.ts';
 import { ruleOf } from '../authz/policy/rule.ts';
-import { isConflict, isNotFound, unless } from '../client/calls.ts';
+import { isConflict, isNotFound, unless } from '../controller-api/calls.ts';
+import { builtIn, type ControllerServices, editing } from '../controller-runner/controller.ts';
 import type { ObjectMeta } from '../scheme/meta-v1.ts';
-import { builtIn, type ControllerServices, editing } from './controller.ts';
 
 const GROUP = 'rbac.authorization.k8s.io';
 const RETIRED_RULE = ruleOf('create | discovery.k8s.io | endpointslices/restricted');

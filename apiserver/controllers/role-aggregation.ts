@@ -1,10 +1,10 @@
 import { selects, validateLabelSelector } from '../api/meta/label-selector.ts';
 import { type ClusterRole, clusterRole } from '../api/rbac/cluster-role.ts';
 import type { PolicyRule } from '../api/rbac/rbac-shapes.ts';
-import { forEachBounded, isNotFound, unless } from '../client/calls.ts';
-import { defineController } from '../client/record.ts';
-import { together } from '../client/watches.ts';
-import { CONTROLLER_LIMITS } from './limits.ts';
+import { forEachBounded, isNotFound, unless } from '../controller-api/calls.ts';
+import { defineController } from '../controller-api/record.ts';
+import { together } from '../controller-api/watches.ts';
+import { CONTROLLER_LIMITS } from '../controller-runner/limits.ts';
 
 /** Fills ClusterRoles that have an aggregationRule with the rules of the roles it selects. Source: KCM clusterroleaggregation. */
 export const roleAggregation = defineController({

@@ -10,11 +10,11 @@ import { formatIp, parseIp } from '../api/meta/ip.ts';
 import type { IPAddress } from '../api/networking/ip-address.ts';
 import { ipAddresses } from '../api/networking/ip-address-kind.ts';
 import type { CachedObject } from '../cache/types.ts';
-import { isAlreadyThere, unless } from '../client/calls.ts';
-import { type ControllerRecord, defineController } from '../client/record.ts';
-import { atStart } from '../client/watches.ts';
-import type { ControllerServices } from './controller.ts';
-import { CONTROLLER_LIMITS } from './limits.ts';
+import { isAlreadyThere, unless } from '../controller-api/calls.ts';
+import { type ControllerRecord, defineController } from '../controller-api/record.ts';
+import { atStart } from '../controller-api/watches.ts';
+import type { ControllerServices } from '../controller-runner/controller.ts';
+import { CONTROLLER_LIMITS } from '../controller-runner/limits.ts';
 
 /**
  * Repairs allocations after a writer crashed between allocating an address or port and writing the Service, or between

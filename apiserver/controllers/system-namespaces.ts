@@ -1,6 +1,6 @@
-import { forEachBounded, isAlreadyThere, unless } from '../client/calls.ts';
+import { forEachBounded, isAlreadyThere, unless } from '../controller-api/calls.ts';
+import { builtIn, type ControllerServices } from '../controller-runner/controller.ts';
 import type { KubeObject } from '../scheme/json.ts';
-import { builtIn, type ControllerServices } from './controller.ts';
 
 export const SYSTEM_NAMESPACES: readonly string[] = ['default', 'kube-system', 'kube-public', 'kube-node-lease'];
 

@@ -1,6 +1,6 @@
 import { SYSTEM_PRIORITY_CLASSES } from '../api/scheduling/priority-class.ts';
-import { forEachBounded, isAlreadyThere, unless } from '../client/calls.ts';
-import { builtIn, type ControllerServices } from './controller.ts';
+import { forEachBounded, isAlreadyThere, unless } from '../controller-api/calls.ts';
+import { builtIn, type ControllerServices } from '../controller-runner/controller.ts';
 
 /** Makes the classes of Pods that a cluster cannot do without, where they are missing. */
 export async function ensureSystemPriorityClasses({ catalog, registry }: ControllerServices): Promise<void> {

@@ -1,7 +1,7 @@
+import { decodePem, parseCertificate } from '../../pki/pem-field.ts';
 import { validateClientConfig } from '../api/admissionregistration/webhook-rules.ts';
 import type { CustomResourceConversion, CustomResourceDefinition } from '../api/apiextensions/crd-schema.ts';
 import { type FieldError, fieldForbidden, fieldInvalid, fieldNotSupported, fieldRequired } from '../errors.ts';
-import { decodePem, parseCertificate } from '../pki/pem-field.ts';
 import { dns1035Label } from '../scheme/names.ts';
 import { isTrue } from './conditions.ts';
 

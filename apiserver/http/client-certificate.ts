@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { type DetailedPeerCertificate, TLSSocket } from 'node:tls';
+import { hasPlainSubject } from '../../pki/subject.ts';
 import type { Credentials } from '../authn/authenticator.ts';
-import { hasPlainSubject } from '../pki/subject.ts';
 
 export interface ClientIdentity {
   readonly certificate: Credentials['clientCertificate'];

@@ -1,9 +1,9 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { Cancellation, type CancelSignal } from '../../base/cancel.ts';
-import { FieldKind, type HeaderField } from '../../http2/header-field.ts';
-import { ErrorCode, StreamError } from '../../http2/protocol.ts';
-import type { Session } from '../../http2/session.ts';
-import type { Stream, StreamUser } from '../../http2/stream.ts';
+import { FieldKind, type HeaderField } from '../../net/http2/header-field.ts';
+import { ErrorCode, StreamError } from '../../net/http2/protocol.ts';
+import type { Session } from '../../net/http2/session.ts';
+import type { Stream, StreamUser } from '../../net/http2/stream.ts';
 import type { BodyBudget, Reservation } from '../accounts/body-budget.ts';
 import type { Inlet } from '../accounts/inlet.ts';
 import { badRequest, tooLarge } from '../errors.ts';

@@ -1,11 +1,11 @@
 import type { Socket } from 'node:net';
 import { type CancelSignal, whenAborted } from '../../base/cancel.ts';
-import type { HeaderField } from '../../http2/header-field.ts';
-import { ErrorCode, StreamError } from '../../http2/protocol.ts';
-import { Session } from '../../http2/session.ts';
-import { Sessions } from '../../http2/session-group.ts';
-import type { Stream } from '../../http2/stream.ts';
 import type { Logger } from '../../io/interfaces.ts';
+import type { HeaderField } from '../../net/http2/header-field.ts';
+import { ErrorCode, StreamError } from '../../net/http2/protocol.ts';
+import { Session } from '../../net/http2/session.ts';
+import { Sessions } from '../../net/http2/session-group.ts';
+import type { Stream } from '../../net/http2/stream.ts';
 import type { Accounts } from '../accounts/accounts.ts';
 import { BodyBudget } from '../accounts/body-budget.ts';
 import { Inlet } from '../accounts/inlet.ts';

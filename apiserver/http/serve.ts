@@ -8,10 +8,10 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 import { setTimeout as pause } from 'node:timers/promises';
 import { createServer as createTlsServer, type TLSSocket, type Server as TlsServer } from 'node:tls';
 import { Cancellation, type CancelSignal } from '../../base/cancel.ts';
-import { takesOnly } from '../../http2/upgrade-offers.ts';
 import type { Clock, Logger } from '../../io/interfaces.ts';
 import { IO_LIMITS } from '../../io/limits.ts';
 import { limitRequestWait } from '../../io/request-wait.ts';
+import { takesOnly } from '../../net/http2/upgrade-offers.ts';
 import type { Accounts } from '../accounts/accounts.ts';
 import { Inlet } from '../accounts/inlet.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';

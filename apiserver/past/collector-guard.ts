@@ -1,5 +1,5 @@
 import type { AdmissionPlugin } from '../admission/plugin.ts';
-import { isNotFound, unless } from '../client/calls.ts';
+import { isNotFound, unless } from '../controller-api/calls.ts';
 import { conflict } from '../errors.ts';
 import type { Catalog } from '../registry/catalog.ts';
 import { groupResource } from '../registry/object-meta.ts';

@@ -1,6 +1,6 @@
 import type { Clock } from '../../io/interfaces.ts';
 import type { CustomResourceDefinition } from '../api/apiextensions/crd-schema.ts';
-import { builtIn } from '../controllers/controller.ts';
+import { builtIn } from '../controller-runner/controller.ts';
 import { storageDefinitionOf } from '../crd/definitions-of.ts';
 import { type GroupResource, internalError, notFound } from '../errors.ts';
 import type { Catalog } from '../registry/catalog.ts';

@@ -5,8 +5,8 @@ import type { Duplex } from 'node:stream';
 import { type ConnectionOptions, checkServerIdentity, connect, createSecureContext } from 'node:tls';
 import { BoundedMap } from '../../base/bounded-map.ts';
 import { ownData } from '../../base/own-text.ts';
-import { openTunnel } from '../../client/proxy.ts';
-import { trustOptions } from '../../client/trust.ts';
+import { openTunnel } from '../../net/proxy.ts';
+import { trustOptions } from '../../net/trust.ts';
 import { OUTBOUND_LIMITS } from './limits.ts';
 
 /** How a server is verified, and how this server identifies itself to it. Certificates and keys are PEM. */

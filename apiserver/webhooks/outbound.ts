@@ -7,9 +7,9 @@ import {
 import { request as httpsRequest } from 'node:https';
 import { createGunzip } from 'node:zlib';
 import { Cancellation } from '../../base/cancel.ts';
-import { type Received, type ReceiveOptions, readBody, receiveResponse } from '../../client/http-response.ts';
-import { RESPONSE_LIMITS } from '../../client/limits.ts';
-import { hostOf, portOf, proxyFor, proxyHeaders } from '../../client/proxy.ts';
+import { type Received, type ReceiveOptions, readBody, receiveResponse } from '../../net/http-response.ts';
+import { RESPONSE_LIMITS } from '../../net/limits.ts';
+import { hostOf, portOf, proxyFor, proxyHeaders } from '../../net/proxy.ts';
 import { plainPool, securePool, type TlsSettings } from './connection-pool.ts';
 import { networkErrorText } from './network-error.ts';
 

@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { basicCredentials } from '../../client/proxy.ts';
+import { basicCredentials } from '../../net/proxy.ts';
 import { retryAfterSeconds } from './answer-status.ts';
 import { OUTBOUND_LIMITS } from './limits.ts';
 import { type Answer, type Call, CallFailure, call, type Peer } from './outbound.ts';

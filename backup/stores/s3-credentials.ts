@@ -1,7 +1,7 @@
 import { createRequire } from 'node:module';
 import type * as Providers from '@aws-sdk/credential-providers';
-import { readBody } from '../../client/http-response.ts';
 import type { Clock } from '../../io/interfaces.ts';
+import { readBody } from '../../net/http-response.ts';
 import { ArchiveError, messageOf } from '../archive-error.ts';
 import { S3_LIMITS } from '../limits.ts';
 import { checkCredentials, type RoleSource, type S3Credentials, type S3Settings } from './s3-settings.ts';

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import type { XmlElement } from '@rgrove/parse-xml';
-import { BodyTooLarge } from '../../client/http-response.ts';
+import { BodyTooLarge } from '../../net/http-response.ts';
 import { ArchiveError } from '../archive-error.ts';
 import { isRegion } from './s3-settings.ts';
 import { textIn } from './s3-xml.ts';

@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { homedir } from 'node:os';
 import { pemText, userText } from '../../base/user-text.ts';
-import { hostOf, proxyFor } from '../../client/proxy.ts';
 import { errnoOf } from '../../io/node/disk-error.ts';
+import { hostOf, proxyFor } from '../../net/proxy.ts';
 import { ArchiveError, messageOf } from '../archive-error.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;

@@ -1,7 +1,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { Connections } from '../../client/kube/connections.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
-import { Connections } from '../../kube/connections.ts';
 import { client, KEELSON } from '../../test/kit/cluster.ts';
 import type { PeerRelay } from '../../test/kit/etcd.ts';
 import { spawnKubeApiserver, spawnKubeProgram, writeKubeconfig } from '../../test/kit/kubernetes.ts';

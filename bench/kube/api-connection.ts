@@ -1,5 +1,5 @@
 import { connect, createSecureContext, type TLSSocket } from 'node:tls';
-import { ErrorCode, Flag, FrameType } from '../../http2/protocol.ts';
+import { ErrorCode, Flag, FrameType } from '../../net/http2/protocol.ts';
 import { FrameConnection } from '../frame-connection.ts';
 
 /** Events of one request. Views are only valid during the call. */

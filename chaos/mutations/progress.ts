@@ -7,7 +7,7 @@ export const PROGRESS_MUTATIONS: readonly Mutation[] = [
   planted('sick-master-keeps-controllers', {
     story: "a master with a hung disk keeps renewing the controllers' lease",
     profile,
-    file: 'apiserver/controllers/leadership.js',
+    file: 'apiserver/controller-runner/leadership.js',
     find: 'this.#quorum?.isLost',
     replace: 'false',
   }),
@@ -21,14 +21,14 @@ export const PROGRESS_MUTATIONS: readonly Mutation[] = [
   planted('sick-master-keeps-clients', {
     story: 'the balancer keeps the connections to a frozen master',
     profile,
-    file: 'master/balance/readiness.js',
+    file: 'server/master/balance/readiness.js',
     find: 'socket.destroy();',
     replace: ';',
   }),
   planted('sick-clock-runs-controllers', {
     story: 'the controllers stay on a master with a wrong clock',
     profile,
-    file: 'apiserver/controllers/leadership.js',
+    file: 'apiserver/controller-runner/leadership.js',
     find: 'void this.#checkClock();',
     replace: '',
   }),

@@ -15,6 +15,6 @@ export const masters: Profile = {
     comparesEvery: 8,
     drift: 0,
   },
-  // Imported on demand, because the other profiles need nothing of master/.
+  // Imported on demand, because the other profiles need nothing of server/master.
   scenario: async (world) => (await import('../sim/masters/scenario.ts')).runMasters(world),
 };

@@ -6,13 +6,13 @@ import { pointText } from '../../backup/format/names.ts';
 import { printable } from '../../base/printable.ts';
 import { EXIT, ExitError } from '../../config/usage-error.ts';
 import { DiskError } from '../../io/interfaces.ts';
-import { type Drill, type DrillCopy, drillInto } from '../../master/archive/drill.ts';
-import { withArchive } from '../../master/archive/open.ts';
-import { progressOf } from '../../master/archive/progress.ts';
-import { counted, pointData, type Report } from '../../master/archive/reports.ts';
-import { Parts } from '../../master/parts.ts';
-import { createLogger } from '../../master/process/log.ts';
-import { checkDirectory } from '../../master/process/preflight.ts';
+import { type Drill, type DrillCopy, drillInto } from '../../server/archive/drill.ts';
+import { withArchive } from '../../server/archive/open.ts';
+import { progressOf } from '../../server/archive/progress.ts';
+import { counted, pointData, type Report } from '../../server/archive/reports.ts';
+import { Parts } from '../../server/parts.ts';
+import { createLogger } from '../../server/process/log.ts';
+import { checkDirectory } from '../../server/process/preflight.ts';
 import type { DrillSettings } from '../flags/drill-options.ts';
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
@@ -64,7 +64,7 @@ async function attempt(
 }
 
 async function serve(copy: DrillCopy, kubeconfig: string, parts: Parts): Promise<Report> {
-  const { serveCopy } = await import('../../master/archive/drill-server.ts');
+  const { serveCopy } = await import('../../server/archive/drill-server.ts');
   const logger = createLogger({ level: 'error', format: 'console', outputs: ['stderr'] }, {});
   const server = await serveCopy(copy, { kubeconfig, parts, logger });
   return {

@@ -7,15 +7,15 @@ import { headOf } from '../../backup/chains.ts';
 import { MIRROR_LIMITS } from '../../backup/limits.ts';
 import { copyName, findParent } from '../../backup/mirror-lineage.ts';
 import { utf8Bytes } from '../../base/bytes.ts';
-import { ETCD_SERVER_VERSION } from '../../client/etcd-version.ts';
+import { ETCD_SERVER_VERSION } from '../../client/etcd/etcd-version.ts';
 import { UsageError } from '../../config/usage-error.ts';
-import { restoreIo } from '../../master/archive/snapshot-restore.ts';
-import type { Logger } from '../../master/process/log.ts';
 import type { MemberConfig } from '../../member/config.ts';
 import { MEMBER_LIMITS } from '../../member/limits.ts';
 import { type Member, startMember } from '../../member/member.ts';
 import type { MemberIo } from '../../member/member-io.ts';
 import { restoreEtcdFile } from '../../member/start/restore-etcd-file.ts';
+import { restoreIo } from '../../server/archive/snapshot-restore.ts';
+import type { Logger } from '../../server/process/log.ts';
 import type { FollowSettings } from '../flags/follow-options.ts';
 import { saveSnapshot } from '../run/snapshot-save.ts';
 

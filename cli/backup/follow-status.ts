@@ -5,8 +5,8 @@ import type { MirrorSource } from '../../backup/mirror-source.ts';
 import type { Archiver } from '../../backup/write/archiver.ts';
 import { type ArchiverStatus, archiverMetrics, METRIC_PREFIX } from '../../backup/write/status.ts';
 import { limitRequestWait } from '../../io/request-wait.ts';
-import { metricsText } from '../../master/member/metrics.ts';
-import { addressesOf, assertCanListen } from '../../master/process/preflight.ts';
+import { metricsText } from '../../server/member/metrics.ts';
+import { addressesOf, assertCanListen } from '../../server/process/preflight.ts';
 
 /** The parts of `keelson backup follow` that have a status. There is no archiver while a copy is being made. */
 export interface FollowParts {

@@ -1,11 +1,11 @@
 import { join, relative } from 'node:path';
-import { issueClient } from '../../apiserver/pki/certificate.ts';
-import { kubeconfig } from '../../apiserver/pki/kubeconfig.ts';
-import { ADMIN } from '../../apiserver/pki/store.ts';
-import { runAudited } from '../../master/audit/queue.ts';
-import { pathsOf, readRecord } from '../../master/directory.ts';
-import { writeAdminKubeconfig } from '../../master/pki/credentials.ts';
-import { ensureLeaves, readPair } from '../../master/pki/leaves.ts';
+import { kubeconfig } from '../../client/kube/kubeconfig-writer.ts';
+import { issueClient } from '../../pki/certificate.ts';
+import { ADMIN } from '../../pki/store.ts';
+import { runAudited } from '../../server/master/audit/queue.ts';
+import { pathsOf, readRecord } from '../../server/master/directory.ts';
+import { writeAdminKubeconfig } from '../../server/master/keys/credentials.ts';
+import { ensureLeaves, readPair } from '../../server/master/keys/leaves.ts';
 import { certificateAt, openInstallation } from './installation.ts';
 
 /** A certificate as `keelson certs list` shows it. */

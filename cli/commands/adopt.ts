@@ -43,8 +43,8 @@ Examples:
     if (action === 'check') return exit(await check(directory, print));
     if (directory !== undefined || command.opts()['output'] !== 'text')
       throw new UsageError('only --check takes a directory and -o');
-    const paths = (await import('../../master/directory.ts')).pathsOf(masterDirectory(given));
-    const commands = await import('../../master/adopt/commands.ts');
+    const paths = (await import('../../server/master/directory.ts')).pathsOf(masterDirectory(given));
+    const commands = await import('../../server/master/adopt/commands.ts');
     if (action === 'revert') return commands.revert(paths, flags.get(action), say);
     if (action !== 'export') return commands[action](paths, say);
     return commands.exportTo(paths, flags.get(action), {
@@ -55,8 +55,10 @@ Examples:
 }
 
 async function check(given: string | undefined, print: ReturnType<typeof addOutput>): Promise<number> {
-  const directory = resolve(given ?? (await import('../../master/adopt/manifests.ts')).KUBEADM_DIRECTORY);
-  const { kubeadm, findings, objects } = await (await import('../../master/adopt/check.ts')).checkAdoption(directory);
+  const directory = resolve(given ?? (await import('../../server/master/adopt/manifests.ts')).KUBEADM_DIRECTORY);
+  const { kubeadm, findings, objects } = await (await import('../../server/master/adopt/check.ts')).checkAdoption(
+    directory,
+  );
   const adoptable = findings.blockers.length === 0;
   const etcd = kubeadm.etcdPeer === undefined ? 'external' : 'stacked';
   const lines = [

@@ -12,7 +12,7 @@ import type { Table } from '../../config/setting.ts';
 import { ARCHIVE_SETTINGS } from '../../config/table/backup.ts';
 import { EXIT } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
-import type { Report } from '../../master/archive/reports.ts';
+import type { Report } from '../../server/archive/reports.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { DRILL_FLAGS } from '../flags/drill-flags.ts';
 import { drillCommand } from './backup-drill.ts';
@@ -30,8 +30,8 @@ interface Subcommand {
 }
 
 const options = () => import('../../config/backup-command-options.ts');
-const deletions = () => import('../../master/archive/deletions.ts');
-const reports = () => import('../../master/archive/reports.ts');
+const deletions = () => import('../../server/archive/deletions.ts');
+const reports = () => import('../../server/archive/reports.ts');
 
 const SUBCOMMANDS: readonly Subcommand[] = [
   {
@@ -56,7 +56,7 @@ const SUBCOMMANDS: readonly Subcommand[] = [
     flags: BACKUP_RESTORE_FLAGS,
     async run(archive, given) {
       const settings = (await options()).backupRestoreSettings(given, Date.now());
-      return (await import('../../master/archive/restore.ts')).restoreReport(archive, settings);
+      return (await import('../../server/archive/restore.ts')).restoreReport(archive, settings);
     },
   },
   {
@@ -142,7 +142,7 @@ function commandOf(
     const settings = takesMaster
       ? (await import('../flags/drill-options.ts')).findArchive(given)
       : (await options()).requiredArchive(parseFlags({ ...flags, ...ARCHIVE_SETTINGS }, given));
-    const { withArchive } = await import('../../master/archive/open.ts');
+    const { withArchive } = await import('../../server/archive/open.ts');
     const { data, lines, isFailure } = await withArchive(settings, (archive) => run(archive, given));
     process.stdout.write(`${output === 'json' ? JSON.stringify(data, undefined, 2) : lines.join('\n')}\n`);
     if (isFailure === true) exit(EXIT.failure);

@@ -1,11 +1,11 @@
 import { isIP } from 'node:net';
 import { Command } from 'commander';
+import type { Access } from '../../client/kube/access.ts';
+import type { KubeContext } from '../../client/kube/kubeconfig.ts';
 import { logLevelOf } from '../../config/log-level.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
-import type { Access } from '../../kube/access.ts';
-import type { KubeContext } from '../../kube/kubeconfig.ts';
-import { assertCanListen } from '../../master/process/preflight.ts';
+import { assertCanListen } from '../../server/process/preflight.ts';
 import { addSettings } from '../flags/add-flags.ts';
 
 const BALANCE_FLAGS = {
@@ -51,13 +51,13 @@ Examples:
       { readKubeconfig },
       { reread },
     ] = await Promise.all([
-      import('../../master/balance/balancer.ts'),
-      import('../../master/balance/monitor.ts'),
-      import('../../master/balance/servers.ts'),
-      import('../../master/process/log.ts'),
-      import('../../master/process/shutdown.ts'),
+      import('../../server/master/balance/balancer.ts'),
+      import('../../server/master/balance/monitor.ts'),
+      import('../../server/master/balance/servers.ts'),
+      import('../../server/process/log.ts'),
+      import('../../server/process/shutdown.ts'),
       import('../flags/kubeconfig.ts'),
-      import('../../master/process/reread.ts'),
+      import('../../server/process/reread.ts'),
     ]);
     const choice = { kubeconfig: flags.get('kubeconfig'), context: flags.get('context') };
     if (choice.context && !choice.kubeconfig) throw new UsageError('--context needs --kubeconfig');

@@ -47,7 +47,7 @@ function rotateCommand(): Command {
     const flags = parseFlags(ROTATE_FLAGS, given);
     if (flags.get('ca')) {
       const options = { isFinal: flags.get('finish'), timeoutMs: flags.get('timeout'), say };
-      const { rotateAuthorities } = await import('../../master/pki/rotate-command.ts');
+      const { rotateAuthorities } = await import('../../server/master/keys/rotate-command.ts');
       return rotateAuthorities(masterDirectory(given), options);
     }
     if (flags.get('finish')) throw new UsageError('--finish needs --ca');

@@ -7,8 +7,8 @@ import {
   CHAOS_SESSION_FLAGS,
   CHAOS_TEST_FLAGS,
   TEST_FILE,
-} from '../../explore/flags.ts';
-import type { Report } from '../../explore/report/files.ts';
+} from '../../faults/search/flags.ts';
+import type { Report } from '../../faults/search/report/files.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { addOutput } from './output.ts';
 
@@ -33,7 +33,7 @@ export function chaosInitCommand(exit: Exit): Command {
     );
   const flags = addSettings(command, CHAOS_INIT_FLAGS);
   return command.action(async (program: readonly string[]) => {
-    const { chaosInit } = await import('../../explore/init/init.ts');
+    const { chaosInit } = await import('../../faults/search/init/init.ts');
     process.stdout.write(`${await chaosInit(process.cwd(), { program, flags })}\n`);
     exit(EXIT.ok);
   });
@@ -68,7 +68,7 @@ Examples:
   return command.action(
     async (words: readonly string[], options: { readonly program: boolean; readonly file?: string }) => {
       const { file = !test.has('workload') && existsSync(TEST_FILE) ? TEST_FILE : undefined } = options;
-      const { readTestFile } = await import('../../explore/test-file.ts');
+      const { readTestFile } = await import('../../faults/search/test-file.ts');
       const read =
         file === undefined
           ? { test: { directory: process.cwd(), program: [], flags: test }, flags }
@@ -81,7 +81,7 @@ Examples:
             : `${file}: "program" is required`,
         );
       if (!options.program && program.length > 0) throw new UsageError('--no-program and a program exclude each other');
-      const { chaosRun } = await import('../../explore/main.ts');
+      const { chaosRun } = await import('../../faults/search/main.ts');
       await finish(await chaosRun({ ...read.test, program }, read.flags));
     },
   );
@@ -100,7 +100,7 @@ export function chaosReplayCommand(exit: Exit): Command {
   const flags = addSettings(command, CHAOS_SESSION_FLAGS);
   const finish = addReport(command, exit);
   return command.action(async (file: string, program: readonly string[]) => {
-    const { chaosReplay } = await import('../../explore/main.ts');
+    const { chaosReplay } = await import('../../faults/search/main.ts');
     await finish(await chaosReplay(file, program, flags));
   });
 }

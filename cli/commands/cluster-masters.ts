@@ -31,9 +31,9 @@ export function removeCommand(): Command {
     if (flags.has('cert') !== flags.has('key')) throw new UsageError('--cert and --key must be specified together');
     const [tls, user] = [tlsOf(flags), userOf(flags)];
     const [{ connectKvClient }, { removeMember }, { pathsOf, requireRecord, storeAccess }] = await Promise.all([
-      import('../../client/grpc-client.ts'),
-      import('../../master/membership/remove.ts'),
-      import('../../master/directory.ts'),
+      import('../../client/etcd/grpc-client.ts'),
+      import('../../server/master/membership/remove.ts'),
+      import('../../server/master/directory.ts'),
     ]);
     const paths = pathsOf(masterDirectory(given));
     const found = flags.has('endpoints')
@@ -51,7 +51,7 @@ export function removeCommand(): Command {
       });
     // --endpoints may name a store without masters.
     if (flags.has('endpoints') || flags.get('dry-run')) return remove();
-    const { runAudited } = await import('../../master/audit/queue.ts');
+    const { runAudited } = await import('../../server/master/audit/queue.ts');
     await runAudited(paths.root, { verb: 'delete', path: 'masters', details: { target: which } }, remove);
   });
 }
@@ -67,8 +67,8 @@ export function recoverCommand(): Command {
   return command.allowExcessArguments(false).action(async () => {
     const isDryRun = parseFlags(RECOVER_FLAGS, given).get('dry-run');
     const [{ recoverMaster }, { pathsOf }] = await Promise.all([
-      import('../../master/recover.ts'),
-      import('../../master/directory.ts'),
+      import('../../server/master/recover.ts'),
+      import('../../server/master/directory.ts'),
     ]);
     await recoverMaster(pathsOf(masterDirectory(given)), { isDryRun, say });
   });

@@ -38,8 +38,8 @@ Example:
   return command.allowExcessArguments(false).action(async () => {
     const { connection, ...settings } = replaceSettings(given);
     const [{ connectKvClient }, { replaceMember }] = await Promise.all([
-      import('../../client/grpc-client.ts'),
-      import('../../master/membership/replace.ts'),
+      import('../../client/etcd/grpc-client.ts'),
+      import('../../server/master/membership/replace.ts'),
     ]);
     const cluster = connectKvClient(connection);
     try {
@@ -76,13 +76,13 @@ Examples:
   return command.allowExcessArguments(false).action(async () => {
     const master = masterToRebuild(given);
     if (master !== undefined) {
-      const { rebuildMaster } = await import('../../master/rebuild.ts');
+      const { rebuildMaster } = await import('../../server/master/rebuild.ts');
       return rebuildMaster(master.paths, { endpoints: master.endpoints, say });
     }
     const { connection, ...settings } = rebuildSettings(given);
     const [{ connectKvClient }, { rebuildMember }, { nodeDisk }] = await Promise.all([
-      import('../../client/grpc-client.ts'),
-      import('../../master/membership/rebuild.ts'),
+      import('../../client/etcd/grpc-client.ts'),
+      import('../../server/master/membership/rebuild.ts'),
       import('../../io/node/disk.ts'),
     ]);
     const cluster = connectKvClient(connection);

@@ -2,7 +2,7 @@ import { Command } from 'commander';
 import { MASTER_DIRECTORY_FLAG, masterDirectory } from '../../config/master-flags.ts';
 import { EXIT, UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
-import type { Listing } from '../../master/settings/listing.ts';
+import type { Listing } from '../../server/master/settings/listing.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { columns } from '../run/columns.ts';
 import { addOutput, say } from './output.ts';
@@ -18,7 +18,7 @@ const CHANGE_FLAGS = {
   force: { type: 'switch', help: 'accept a prefix, store, range or issuer that existing objects or tokens do not fit' },
 } as const;
 
-const loadCommands = () => import('../../master/settings/commands.ts');
+const loadCommands = () => import('../../server/master/settings/commands.ts');
 
 /** `keelson config`: the settings that all masters of a cluster share. */
 export function configCommand(exit: (code: number) => void): Command {
@@ -107,7 +107,7 @@ function parseAssignments(words: readonly string[]): readonly Assignment[] {
 }
 
 async function list(root: string): Promise<Listing> {
-  const listing = await (await import('../../master/settings/listing.ts')).listSettings(root);
+  const listing = await (await import('../../server/master/settings/listing.ts')).listSettings(root);
   for (const warning of listing.warnings) process.stderr.write(`keelson: warning: ${warning}\n`);
   return listing;
 }

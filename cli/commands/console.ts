@@ -1,5 +1,5 @@
 import { Command } from 'commander';
-import type { KvClientOptions } from '../../client/grpc-client.ts';
+import type { KvClientOptions } from '../../client/etcd/grpc-client.ts';
 import type { StoreSettings } from '../../config/apiserver/options.ts';
 import { logLevelOf } from '../../config/log-level.ts';
 import { PORT } from '../../config/setting.ts';
@@ -7,7 +7,7 @@ import { STORE_CONNECTION } from '../../config/table/apiserver.ts';
 import { CONSOLE_PORT } from '../../config/table/up.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { type Flags, parseFlags } from '../../config/values.ts';
-import { type MasterPaths, readRecord, storeAccess } from '../../master/directory.ts';
+import { type MasterPaths, readRecord, storeAccess } from '../../server/master/directory.ts';
 import { addSettings } from '../flags/add-flags.ts';
 
 const CONSOLE_FLAGS = {
@@ -55,8 +55,8 @@ Examples:
     const context = readKubeconfig(choice);
     const [{ startConsole }, { createLogger }, { runUntilStopped }] = await Promise.all([
       import('../../console/server.ts'),
-      import('../../master/process/log.ts'),
-      import('../../master/process/shutdown.ts'),
+      import('../../server/process/log.ts'),
+      import('../../server/process/shutdown.ts'),
     ]);
     // The link grants the rights of the kubeconfig's user, so it must not reach a log.
     const say = (link: string): void =>

@@ -1,15 +1,15 @@
 import { VERSION } from '../../base/version.ts';
-import { ETCD_SERVER_VERSION } from '../../client/etcd-version.ts';
+import { ETCD_SERVER_VERSION } from '../../client/etcd/etcd-version.ts';
 import { parseGoFlags } from '../../config/member/go-flags.ts';
 import { type MemberOptions, memberOptions } from '../../config/member/options.ts';
 import { loadMemberSettings, type Notice } from '../../config/member/sources.ts';
 import { MEMBER_SETTINGS } from '../../config/table/member.ts';
 import { EXIT, UsageError } from '../../config/usage-error.ts';
-import { runMember } from '../../master/member/run.ts';
-import { createLogger, logNotices } from '../../master/process/log.ts';
-import { checkMember } from '../../master/process/preflight.ts';
-import { IN_NEW_CLUSTER, runUntilStopped, SUPERVISED } from '../../master/process/shutdown.ts';
 import type { MemberIo } from '../../member/member-io.ts';
+import { runMember } from '../../server/member/run.ts';
+import { createLogger, logNotices } from '../../server/process/log.ts';
+import { checkMember } from '../../server/process/preflight.ts';
+import { IN_NEW_CLUSTER, runUntilStopped, SUPERVISED } from '../../server/process/shutdown.ts';
 import { supervisedMember } from '../up/supervised-member.ts';
 import { memberHelp } from './member-help.ts';
 

@@ -13,7 +13,7 @@ export function secretsCommand(): Command {
   const given = addSettings(rotate, MASTER_DIRECTORY_FLAG);
   rotate.allowExcessArguments(false).action(async () => {
     const root = masterDirectory(given);
-    const name = await (await import('../../master/settings/commands.ts')).rotateSecrets(root, say);
+    const name = await (await import('../../server/master/settings/commands.ts')).rotateSecrets(root, say);
     say(`All Secrets are encrypted with ${name}. If you keep a copy of ${root}/pki for snapshots, copy it again now.`);
   });
   return new Command('secrets').summary('manage the encryption of Secrets at rest').addCommand(rotate);

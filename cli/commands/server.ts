@@ -1,7 +1,7 @@
 import { Command } from 'commander';
 import { loadServerSettings, serverTable } from '../../config/server-sources.ts';
-import { startAndRun } from '../../master/process/shutdown.ts';
-import { startMaster } from '../../master/start.ts';
+import { startAndRun } from '../../server/process/shutdown.ts';
+import { startMaster } from '../../server/start.ts';
 import { addSettings } from '../flags/add-flags.ts';
 
 /** `keelson server`: a member and an API server on it. */
@@ -28,8 +28,8 @@ Examples:
     const print = (text: string): void => void process.stdout.write(text);
     const placement =
       settings.mode === 'master'
-        ? (await import('../../master/run.ts')).masterPlacement({ environment, notices, print })
-        : (await import('../../master/standalone.ts')).standalonePlacement(notices);
+        ? (await import('../../server/master/run.ts')).masterPlacement({ environment, notices, print })
+        : (await import('../../server/standalone.ts')).standalonePlacement(notices);
     exit(await startAndRun((signal) => startMaster(settings, { placement, signal })));
   });
 }

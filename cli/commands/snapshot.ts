@@ -83,7 +83,7 @@ Examples:
     const file = requireFile(argument);
     if (given.has('pki')) return restoreAsMaster(resolve(file), given);
     const settings = restoreSettings(given);
-    const { restoreSnapshot, restoredText } = await import('../../master/archive/snapshot-restore.ts');
+    const { restoreSnapshot, restoredText } = await import('../../server/archive/snapshot-restore.ts');
     process.stdout.write(restoredText(settings, await restoreSnapshot(resolve(file), settings)));
     if (!given.has('name') && !given.has('data-dir'))
       process.stderr.write('keelson: this is the directory of a plain member. To restore a master, add --pki.\n');
@@ -92,7 +92,7 @@ Examples:
 
 async function restoreAsMaster(file: string, given: Given): Promise<void> {
   const [dataDir, pki] = [masterDirectory(given), parseFlags(RESTORE_FLAGS, given).get('pki')];
-  const { restoreMasterSnapshot } = await import('../../master/restore-snapshot.ts');
+  const { restoreMasterSnapshot } = await import('../../server/master/restore-snapshot.ts');
   const revision = await restoreMasterSnapshot(file, { ...restoreSettings(given), dataDir, pki });
   process.stdout.write(`Restored into ${dataDir}: revision ${revision}.
 Start it, and join the other masters with empty directories:
@@ -113,7 +113,7 @@ function importCommand(): Command {
   );
   return command.allowExcessArguments(false).action(async () => {
     const settings = importSettings(given);
-    const { importSnapshot, restoredText } = await import('../../master/archive/snapshot-restore.ts');
+    const { importSnapshot, restoredText } = await import('../../server/archive/snapshot-restore.ts');
     process.stdout.write(restoredText(settings, await importSnapshot(settings)));
   });
 }

@@ -24,8 +24,8 @@ Examples:
   return command.allowExcessArguments(false).action(async () => {
     const settings = statusSettings(given, process.env);
     const [{ observeCluster }, { findProblems }, { formatStatus }] = await Promise.all([
-      import('../../master/status/gather.ts'),
-      import('../../master/status/judge.ts'),
+      import('../../server/master/status/gather.ts'),
+      import('../../server/master/status/judge.ts'),
       import('../status/text.ts'),
     ]);
     const cluster = await observeCluster(settings);

@@ -12,8 +12,8 @@ import { APISERVER_SETTINGS } from '../../config/table/apiserver.ts';
 import { ARCHIVE_SETTINGS } from '../../config/table/backup.ts';
 import { CONSOLE_PORT } from '../../config/table/up.ts';
 import { UsageError } from '../../config/usage-error.ts';
-import { assertCanListen, checkDirectory } from '../../master/process/preflight.ts';
-import { startMaster } from '../../master/start.ts';
+import { assertCanListen, checkDirectory } from '../../server/process/preflight.ts';
+import { startMaster } from '../../server/start.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import type { LocalCluster } from '../up/cluster.ts';
 import { DETACHED, detach, detachedLine } from '../up/detach.ts';
@@ -76,7 +76,7 @@ async function up(settings: Settings): Promise<NodeJS.Signals> {
   const { plan, isNew } = await planCluster(request);
   if (isNew) await assertPortsFree(plan, isNew);
   checkDirectory('data-dir', dataDir);
-  const { lockedDirectory } = await import('../../master/process/locked-directory.ts');
+  const { lockedDirectory } = await import('../../server/process/locked-directory.ts');
   const lock = await lockedDirectory(dataDir);
   try {
     if (!isNew) await assertPortsFree(plan, isNew);

@@ -1,7 +1,7 @@
 import { Command, Option } from 'commander';
 import { versionDocument } from '../../apiserver/version.ts';
 import { VERSION } from '../../base/version.ts';
-import { ETCD_SERVER_VERSION } from '../../client/etcd-version.ts';
+import { ETCD_SERVER_VERSION } from '../../client/etcd/etcd-version.ts';
 import { DIRECTORY_FORMAT } from '../../member/start/metadata.ts';
 
 /** `keelson version`: the versions of this program and of the APIs that it serves. */

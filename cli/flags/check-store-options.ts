@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import type { CheckOptions } from '../../apiserver/store-check/stored-resources.ts';
-import type { KvClientOptions } from '../../client/grpc-client.ts';
+import type { KvClientOptions } from '../../client/etcd/grpc-client.ts';
 import { readTransformers } from '../../config/apiserver/encryption-options.ts';
 import { storePrefix } from '../../config/apiserver/options.ts';
 import { type Given, givenOf } from '../../config/flag.ts';

@@ -9,10 +9,10 @@ import type { ArchiveSettings } from '../../config/backup-options.ts';
 import type { Given } from '../../config/flag.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
-import type { DrillOptions } from '../../master/archive/drill.ts';
-import { pathsOf, requireRecord } from '../../master/directory.ts';
-import { readCopy } from '../../master/settings/copy.ts';
-import { type ClusterSettings, textIn } from '../../master/settings/values.ts';
+import type { DrillOptions } from '../../server/archive/drill.ts';
+import { pathsOf, requireRecord } from '../../server/master/directory.ts';
+import { readCopy } from '../../server/master/settings/copy.ts';
+import { type ClusterSettings, textIn } from '../../server/master/settings/values.ts';
 import { DRILL_FLAGS } from './drill-flags.ts';
 
 export interface DrillSettings extends DrillOptions {

@@ -1,4 +1,4 @@
-import type { KvClientOptions } from '../../client/grpc-client.ts';
+import type { KvClientOptions } from '../../client/etcd/grpc-client.ts';
 import { requiredArchive } from '../../config/backup-command-options.ts';
 import { BACKUP_FOLLOW_FLAGS } from '../../config/backup-flags.ts';
 import type { ArchiveSettings } from '../../config/backup-options.ts';

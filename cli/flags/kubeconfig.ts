@@ -1,15 +1,15 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { defaultMasterDirectory } from '../../config/master-flags.ts';
-import { UsageError } from '../../config/usage-error.ts';
 import {
   type KubeContext,
   type KubeconfigChoice,
   KubeconfigError,
   kubeconfigPaths,
   loadKubeconfig,
-} from '../../kube/kubeconfig.ts';
-import { type MasterPaths, pathsOf } from '../../master/directory.ts';
+} from '../../client/kube/kubeconfig.ts';
+import { defaultMasterDirectory } from '../../config/master-flags.ts';
+import { UsageError } from '../../config/usage-error.ts';
+import { type MasterPaths, pathsOf } from '../../server/master/directory.ts';
 
 /** The flags that select a cluster. */
 export interface ClusterChoice extends KubeconfigChoice {

@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs';
-import type { KvClientOptions } from '../../client/grpc-client.ts';
+import type { KvClientOptions } from '../../client/etcd/grpc-client.ts';
+import { sendOnce } from '../../client/kube/connections.ts';
 import type { Given } from '../../config/flag.ts';
 import { masterDirectory } from '../../config/master-flags.ts';
 import { saveSettings } from '../../config/snapshot-options.ts';
-import { sendOnce } from '../../kube/connections.ts';
-import { pathsOf, requireRecord, storeAccess } from '../../master/directory.ts';
-import { MASTER_REQUEST } from '../../master/limits.ts';
+import { pathsOf, requireRecord, storeAccess } from '../../server/master/directory.ts';
+import { MASTER_REQUEST } from '../../server/master/limits.ts';
 
 /**
  * Returns the member that `snapshot save` reads. Without any flag, a member at the default endpoint takes precedence

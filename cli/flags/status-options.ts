@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import type { Access } from '../../client/kube/access.ts';
 import { readText } from '../../config/files.ts';
 import type { Given } from '../../config/flag.ts';
 import { defaultMasterDirectory } from '../../config/master-flags.ts';
@@ -7,9 +8,8 @@ import { CREDENTIAL_FLAGS } from '../../config/snapshot-flags.ts';
 import { tlsOf, userOf } from '../../config/snapshot-options.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
-import type { Access } from '../../kube/access.ts';
-import { pathsOf, readRecord, storeAccess } from '../../master/directory.ts';
-import type { StatusTarget } from '../../master/status/gather.ts';
+import { pathsOf, readRecord, storeAccess } from '../../server/master/directory.ts';
+import type { StatusTarget } from '../../server/master/status/gather.ts';
 
 const DEFAULT_ENDPOINT = 'http://127.0.0.1:2379';
 

@@ -1,15 +1,15 @@
-import { connectKvClient } from '../../client/grpc-client.ts';
-import type { KvClient } from '../../client/kv-client.ts';
+import { connectKvClient } from '../../client/etcd/grpc-client.ts';
+import type { KvClient } from '../../client/etcd/kv-client.ts';
 import { apiServerSettings, storeSettings } from '../../config/apiserver/options.ts';
 import { archiveSettings } from '../../config/backup-options.ts';
 import type { Settings } from '../../config/settings.ts';
-import { apiInterceptor } from '../../inject/api-interceptor.ts';
-import { linkToSupervisor } from '../../inject/child-channel.ts';
-import { runApiServer } from '../../master/apiserver/run.ts';
-import { createLogger } from '../../master/process/log.ts';
-import { checkApiServer } from '../../master/process/preflight.ts';
-import { reread } from '../../master/process/reread.ts';
-import { runUntilStopped, takesFaults } from '../../master/process/shutdown.ts';
+import { apiInterceptor } from '../../faults/inject/api-interceptor.ts';
+import { linkToSupervisor } from '../../faults/inject/child-channel.ts';
+import { runApiServer } from '../../server/apiserver/run.ts';
+import { createLogger } from '../../server/process/log.ts';
+import { checkApiServer } from '../../server/process/preflight.ts';
+import { reread } from '../../server/process/reread.ts';
+import { runUntilStopped, takesFaults } from '../../server/process/shutdown.ts';
 
 /** Runs an API server on a remote store until it is asked to stop, and returns the exit code. Errors: UsageError. */
 export async function runApiServerProcess(given: Settings): Promise<number> {

@@ -1,10 +1,10 @@
 import { dirname, resolve } from 'node:path';
-import { connectKvClient, type KvClientOptions } from '../../client/grpc-client.ts';
-import type { KvClient } from '../../client/kv-client.ts';
+import { connectKvClient, type KvClientOptions } from '../../client/etcd/grpc-client.ts';
+import type { KvClient } from '../../client/etcd/kv-client.ts';
 import { type Disk, DiskError, type DiskFile } from '../../io/interfaces.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
-import { readState } from '../../master/settings/record.ts';
-import { using } from '../../master/store-client.ts';
+import { readState } from '../../server/master/settings/record.ts';
+import { using } from '../../server/master/store-client.ts';
 import { assertDigest, digestOf } from '../../storage/etcd-file/digest.ts';
 
 /**

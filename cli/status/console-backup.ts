@@ -1,9 +1,9 @@
-import type { KvClientOptions } from '../../client/grpc-client.ts';
+import type { KvClientOptions } from '../../client/etcd/grpc-client.ts';
 import { CONSOLE_LIMITS } from '../../console/limits.ts';
 import type { BackupState } from '../../console/page/contract.ts';
-import { describeBackup } from '../../master/status/backup.ts';
-import { observeStore } from '../../master/status/gather.ts';
-import { judgeBackup } from '../../master/status/judge.ts';
+import { describeBackup } from '../../server/master/status/backup.ts';
+import { observeStore } from '../../server/master/status/gather.ts';
+import { judgeBackup } from '../../server/master/status/judge.ts';
 
 /** Returns what `keelson status` says about the backup, for the console. Errors: ExitError. */
 export async function observeBackup(connection: KvClientOptions): Promise<BackupState> {

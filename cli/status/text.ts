@@ -1,8 +1,8 @@
 import type { UnreadableReport } from '../../apiserver/store/unreadable-report.ts';
 import { sizeText } from '../../base/size-text.ts';
-import { describeBackup } from '../../master/status/backup.ts';
-import type { MemberStatus, Observation, OtherStoreStatus } from '../../master/status/observation.ts';
-import type { Problem } from '../../master/status/problems.ts';
+import { describeBackup } from '../../server/master/status/backup.ts';
+import type { MemberStatus, Observation, OtherStoreStatus } from '../../server/master/status/observation.ts';
+import type { Problem } from '../../server/master/status/problems.ts';
 import { columns } from '../run/columns.ts';
 
 /** Formats the status to fit one screen, with the problems last. */

@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { MasterAddress } from '../../base/usage-report.ts';
-import { connectKvClient } from '../../client/grpc-client.ts';
-import { KubeClient } from '../../kube/client.ts';
-import { kubeconfigPaths } from '../../kube/kubeconfig.ts';
-import { UsageReader } from '../../kube/usage/reader.ts';
-import { type MasterPaths, pathsOf, readRecord, storeAccess } from '../../master/directory.ts';
-import { listMasters } from '../../master/status/api-servers.ts';
-import { using } from '../../master/store-client.ts';
+import { connectKvClient } from '../../client/etcd/grpc-client.ts';
+import { KubeClient } from '../../client/kube/client.ts';
+import { kubeconfigPaths } from '../../client/kube/kubeconfig.ts';
+import { UsageReader } from '../../client/kube/usage/reader.ts';
+import { type MasterPaths, pathsOf, readRecord, storeAccess } from '../../server/master/directory.ts';
+import { listMasters } from '../../server/master/status/api-servers.ts';
+import { using } from '../../server/master/store-client.ts';
 import { type ClusterChoice, findDataDirectory, readKubeconfig } from '../flags/kubeconfig.ts';
 import type { Endpoints } from '../up/endpoints.ts';
 

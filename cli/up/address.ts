@@ -1,7 +1,7 @@
-import type { Access } from '../../kube/access.ts';
-import { startBalancer } from '../../master/balance/balancer.ts';
-import { Monitor } from '../../master/balance/monitor.ts';
-import { Servers } from '../../master/balance/servers.ts';
+import type { Access } from '../../client/kube/access.ts';
+import { startBalancer } from '../../server/master/balance/balancer.ts';
+import { Monitor } from '../../server/master/balance/monitor.ts';
+import { Servers } from '../../server/master/balance/servers.ts';
 
 /** Starts the balancer of a local cluster, in the supervisor's process. Errors: listen errors. */
 export async function balanceLocally(

@@ -3,8 +3,8 @@ import { closeSync, fstatSync, openSync, readSync, renameSync, statSync } from '
 import { EXIT } from '../../config/usage-error.ts';
 import { givenHeapMib, heapLimitMib } from '../../io/node/memory.ts';
 import { PROCESS_SETTINGS } from '../../io/node/process-settings.ts';
-import { IN_NEW_CLUSTER, SUPERVISED, TAKES_FAULTS } from '../../master/process/shutdown.ts';
-import { SupervisedChild } from '../../master/process/supervisor.ts';
+import { IN_NEW_CLUSTER, SUPERVISED, TAKES_FAULTS } from '../../server/process/shutdown.ts';
+import { SupervisedChild } from '../../server/process/supervisor.ts';
 import { UP_LIMITS } from './limits.ts';
 
 export interface ChildOptions {

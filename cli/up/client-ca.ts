@@ -1,7 +1,7 @@
 import { join } from 'node:path';
-import { writePrivate } from '../../apiserver/pki/store.ts';
 import { readPem } from '../../config/files.ts';
 import type { Settings } from '../../config/settings.ts';
+import { writePrivate } from '../../pki/store.ts';
 
 // With --client-ca-file the API servers get a bundle: the kubeconfig's certificate is signed by the cluster's own CA.
 

@@ -2,22 +2,22 @@ import { statfsSync } from 'node:fs';
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { writeKubeconfig } from '../../apiserver/pki/kubeconfig.ts';
-import { ensurePki, type Pki } from '../../apiserver/pki/store.ts';
-import type { KvClientOptions } from '../../client/grpc-client.ts';
+import type { KvClientOptions } from '../../client/etcd/grpc-client.ts';
+import type { Access } from '../../client/kube/access.ts';
+import { Connections } from '../../client/kube/connections.ts';
+import { writeKubeconfig } from '../../client/kube/kubeconfig-writer.ts';
+import { ask, untilReady } from '../../client/kube/ready.ts';
 import { browserGuardFlags } from '../../config/member/exposure.ts';
 import { variableOf } from '../../config/member/sources.ts';
 import { type Settings, settingNames } from '../../config/settings.ts';
 import { APISERVER_SETTINGS } from '../../config/table/apiserver.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
-import type { Access } from '../../kube/access.ts';
-import { Connections } from '../../kube/connections.ts';
-import { ask, untilReady } from '../../kube/ready.ts';
-import type { Parts, Stop } from '../../master/parts.ts';
-import { readPair } from '../../master/pki/leaves.ts';
-import { keepRenewed } from '../../master/pki/renewal.ts';
-import type { SupervisedChild } from '../../master/process/supervisor.ts';
-import type { Placement } from '../../master/start.ts';
+import { ensurePki, type Pki } from '../../pki/store.ts';
+import { readPair } from '../../server/master/keys/leaves.ts';
+import { keepRenewed } from '../../server/master/keys/renewal.ts';
+import type { Parts, Stop } from '../../server/parts.ts';
+import type { SupervisedChild } from '../../server/process/supervisor.ts';
+import type { Placement } from '../../server/start.ts';
 import { balanceLocally } from './address.ts';
 import { createChild } from './child.ts';
 import { clientCaBundle, writeClientCas } from './client-ca.ts';
@@ -280,7 +280,7 @@ export class LocalCluster {
    */
   async #memberIds(signal: AbortSignal): Promise<ReadonlyMap<string, string>> {
     const { plan } = this.#options;
-    const { connectKvClient } = await import('../../client/grpc-client.ts');
+    const { connectKvClient } = await import('../../client/etcd/grpc-client.ts');
     const kv = connectKvClient(await this.storeAccess());
     try {
       for (;;) {

@@ -1,6 +1,6 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { writePrivate } from '../../apiserver/pki/store.ts';
+import { writePrivate } from '../../pki/store.ts';
 import { readKubeconfig } from '../flags/kubeconfig.ts';
 import type { LocalCluster } from './cluster.ts';
 

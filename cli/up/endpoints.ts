@@ -1,4 +1,4 @@
-import { writePrivate } from '../../apiserver/pki/store.ts';
+import { writePrivate } from '../../pki/store.ts';
 
 /** DIR/endpoints.json: the addresses and files of a local cluster. Its shape is part of the command line's contract. */
 export interface Endpoints {

@@ -1,14 +1,14 @@
 import type { ChildProcess } from 'node:child_process';
-import { connectKvClient, type KvClientOptions } from '../../client/grpc-client.ts';
-import type { KvClient } from '../../client/kv-client.ts';
+import { connectKvClient, type KvClientOptions } from '../../client/etcd/grpc-client.ts';
+import type { KvClient } from '../../client/etcd/kv-client.ts';
+import type { Access } from '../../client/kube/access.ts';
+import { untilReady } from '../../client/kube/ready.ts';
 import type { RestoreSettings } from '../../config/snapshot-options.ts';
-import { sendState, serveChild } from '../../inject/child-channel.ts';
-import { type Master, setAside } from '../../inject/control-plane.ts';
-import type { InjectorLink } from '../../inject/link.ts';
+import { sendState, serveChild } from '../../faults/inject/child-channel.ts';
+import { type Master, setAside } from '../../faults/inject/control-plane.ts';
+import type { InjectorLink } from '../../faults/inject/link.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
-import type { Access } from '../../kube/access.ts';
-import { untilReady } from '../../kube/ready.ts';
-import type { SupervisedChild } from '../../master/process/supervisor.ts';
+import type { SupervisedChild } from '../../server/process/supervisor.ts';
 import { UP_LIMITS } from './limits.ts';
 
 /** A member of a local cluster and the API server beside it. */
@@ -86,7 +86,7 @@ export class ProcessMaster implements Master {
 
   async restore(path: string, bumpRevision: number): Promise<void> {
     const { identity } = this.#local;
-    const { restoreSnapshot } = await import('../../master/archive/snapshot-restore.ts');
+    const { restoreSnapshot } = await import('../../server/archive/snapshot-restore.ts');
     await setAside(identity.dataDir);
     await restoreSnapshot(path, { ...identity, bumpRevision, dropAuth: false, skipHashCheck: false });
   }

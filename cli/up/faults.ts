@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { assert } from '../../base/assert.ts';
 import { Prng } from '../../base/prng.ts';
-import type { KvClientOptions } from '../../client/grpc-client.ts';
-import { controlDirectory, serveControl } from '../../inject/control-socket.ts';
-import { Injector } from '../../inject/injector.ts';
-import { PeerNetwork } from '../../inject/peer-network.ts';
-import type { SupervisedChild } from '../../master/process/supervisor.ts';
+import type { KvClientOptions } from '../../client/etcd/grpc-client.ts';
+import { controlDirectory, serveControl } from '../../faults/inject/control-socket.ts';
+import { Injector } from '../../faults/inject/injector.ts';
+import { PeerNetwork } from '../../faults/inject/peer-network.ts';
+import type { SupervisedChild } from '../../server/process/supervisor.ts';
 import type { Endpoints } from './endpoints.ts';
 import { type LocalMaster, ProcessMaster } from './fault-master.ts';
 import type { ClusterPlan } from './plan.ts';

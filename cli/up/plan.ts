@@ -2,11 +2,11 @@ import { randomBytes } from 'node:crypto';
 import { access } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { writePrivate } from '../../apiserver/pki/store.ts';
 import { readText } from '../../config/files.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
-import { bindOnce } from '../../master/process/preflight.ts';
+import { writePrivate } from '../../pki/store.ts';
+import { bindOnce } from '../../server/process/preflight.ts';
 import { UP_LIMITS } from './limits.ts';
 
 /** One member of the local cluster with its API server. */

@@ -1,9 +1,9 @@
 import { X509Certificate } from 'node:crypto';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { createCa, LEAF_VALIDITY_MS } from '../../apiserver/pki/certificate.ts';
-import { ADMIN } from '../../apiserver/pki/store.ts';
-import { ensureLeaves, type Leaf, readPair, writePair } from '../../master/pki/leaves.ts';
+import { createCa, LEAF_VALIDITY_MS } from '../../pki/certificate.ts';
+import { ADMIN } from '../../pki/store.ts';
+import { ensureLeaves, type Leaf, readPair, writePair } from '../../server/master/keys/leaves.ts';
 
 /** Certificates between API servers and the store, as files. */
 export interface StorePki {

@@ -1,11 +1,11 @@
-import { linkToSupervisor, type MemberState } from '../../inject/child-channel.ts';
-import { etcdInterceptor } from '../../inject/etcd-interceptor.ts';
-import { INJECT_LIMITS } from '../../inject/limits.ts';
+import { linkToSupervisor, type MemberState } from '../../faults/inject/child-channel.ts';
+import { etcdInterceptor } from '../../faults/inject/etcd-interceptor.ts';
+import { INJECT_LIMITS } from '../../faults/inject/limits.ts';
 import type { Logger } from '../../io/interfaces.ts';
 import { freeDiskBytes } from '../../io/node/free-space.ts';
-import type { RunningMember } from '../../master/member/run.ts';
-import { takesFaults } from '../../master/process/shutdown.ts';
 import type { MemberIo } from '../../member/member-io.ts';
+import type { RunningMember } from '../../server/member/run.ts';
+import { takesFaults } from '../../server/process/shutdown.ts';
 
 /** Starts a member. If faults are allowed, its supervisor can fill its disk and open endpoints for users. */
 export async function supervisedMember(

@@ -5,8 +5,8 @@ import {
 import { configurationErrors } from '../../apiserver/authn/oidc/config-errors.ts';
 import { SIGNING_ALGORITHMS } from '../../apiserver/authn/oidc/oidc-authenticator.ts';
 import type { RemoteIdentitySettings } from '../../apiserver/composition/remote-identity.ts';
-import { certificatesOf } from '../../apiserver/pki/pem.ts';
 import { refuseFieldErrors } from '../../apiserver/scheme/config-file.ts';
+import { certificatesOf } from '../../pki/pem.ts';
 import { readConfig, readWebhook } from '../config-file.ts';
 import { readPem } from '../files.ts';
 import type { Settings } from '../settings.ts';

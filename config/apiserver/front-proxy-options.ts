@@ -1,7 +1,7 @@
 import type { RequestHeaders } from '../../apiserver/authn/front-proxy.ts';
 import type { IdentityHeaders } from '../../apiserver/handlers/forwarded-headers.ts';
-import type { KeyPair } from '../../apiserver/pki/certificate.ts';
-import { certificatesOf, checkKeyPair, privateKeyOf } from '../../apiserver/pki/pem.ts';
+import type { KeyPair } from '../../pki/certificate.ts';
+import { certificatesOf, checkKeyPair, privateKeyOf } from '../../pki/pem.ts';
 import { readPem } from '../files.ts';
 import type { Settings } from '../settings.ts';
 import { UsageError } from '../usage-error.ts';

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import type { Tuning } from '../../apiserver/composition/options.ts';
 import type { ServingTls } from '../../apiserver/http/serving-tls.ts';
-import { certificatesOf, checkKeyPair, privateKeyOf } from '../../apiserver/pki/pem.ts';
+import { certificatesOf, checkKeyPair, privateKeyOf } from '../../pki/pem.ts';
 import { readPem } from '../files.ts';
 import type { SettingName, Settings } from '../settings.ts';
 import { MAX_TIMEOUT_SECONDS } from '../table/serving.ts';

@@ -1,6 +1,6 @@
 import { DEFAULT_NODE_PORTS, DEFAULT_SERVICE_RANGE } from '../../apiserver/allocation/service-network.ts';
 import { ADDRESS_TYPES } from '../../apiserver/api/core/node-address.ts';
-import { API_CONTROLLERS } from '../../apiserver/controllers/names.ts';
+import { API_CONTROLLERS } from '../../apiserver/controller-runner/names.ts';
 import { WORKLOAD_CONTROLLERS, WORKLOADS } from '../../workloads/names.ts';
 import { MAX_NODES } from '../../workloads/nodes/limits.ts';
 import { section } from '../setting.ts';

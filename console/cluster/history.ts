@@ -1,7 +1,7 @@
-import { type KubeClient, successOf } from '../../kube/client.ts';
-import { masked } from '../../kube/objects/secrets.ts';
-import type { StoredObject } from '../../kube/objects/stored-object.ts';
-import { StatusError } from '../../kube/status-error.ts';
+import { type KubeClient, successOf } from '../../client/kube/client.ts';
+import { masked } from '../../client/kube/objects/secrets.ts';
+import type { StoredObject } from '../../client/kube/objects/stored-object.ts';
+import { StatusError } from '../../client/kube/status-error.ts';
 import { CONSOLE_LIMITS } from '../limits.ts';
 import type { History, Version } from '../page/contract.ts';
 import type { ObjectPath } from './object-path.ts';

@@ -1,5 +1,5 @@
-import { type KubeClient, successOf } from '../../kube/client.ts';
-import type { ObjectMetadata, StoredObject } from '../../kube/objects/stored-object.ts';
+import { type KubeClient, successOf } from '../../client/kube/client.ts';
+import type { ObjectMetadata, StoredObject } from '../../client/kube/objects/stored-object.ts';
 import { currentObject, versionAt } from './history.ts';
 import type { ObjectPath } from './object-path.ts';
 

@@ -1,6 +1,6 @@
-import { StatusError } from '../../kube/status-error.ts';
-import type { UsageTable } from '../../kube/usage/merge.ts';
-import type { UsageReader } from '../../kube/usage/reader.ts';
+import { StatusError } from '../../client/kube/status-error.ts';
+import type { UsageTable } from '../../client/kube/usage/merge.ts';
+import type { UsageReader } from '../../client/kube/usage/reader.ts';
 import {
   COLUMNS,
   type ColumnName,
@@ -9,7 +9,7 @@ import {
   formatLoad,
   sortLoads,
   TABLES,
-} from '../../kube/usage/text.ts';
+} from '../../client/kube/usage/text.ts';
 import { CONSOLE_LIMITS } from '../limits.ts';
 import type { UsageState } from '../page/contract.ts';
 

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
-import type { InterceptorHooks } from '../../inject/api-interceptor.ts';
-import { Injector } from '../../inject/injector.ts';
+import type { InterceptorHooks } from '../../faults/inject/api-interceptor.ts';
+import { Injector } from '../../faults/inject/injector.ts';
 import type { Network } from '../../io/interfaces.ts';
-import type { Servers } from '../../master/balance/servers.ts';
+import type { Servers } from '../../server/master/balance/servers.ts';
 import type { EmbeddedMachine, MachineOptions } from '../machine.ts';
 import { EmbeddedMaster } from './master.ts';
 import { CuttableNetwork } from './network.ts';

@@ -1,5 +1,5 @@
 import { StoreError } from '../../base/store-error.ts';
-import type { CallCredentials, CallOptions } from '../../client/kv-client.ts';
+import type { CallCredentials, CallOptions } from '../../client/etcd/kv-client.ts';
 import type { CommandBody, CommandOptions } from '../../proto/command.ts';
 import type { Identity } from '../../proto/gen/command.ts';
 import { NOBODY, type Rights } from '../../storage/auth/authorize.ts';

@@ -1,11 +1,11 @@
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { Cancellation, type CancelSignal } from '../../base/cancel.ts';
 import { StoreError } from '../../base/store-error.ts';
-import { MessageReader, type MessageSink, PREFIX_BYTES } from '../../client/message-reader.ts';
-import { GrpcCode, type GrpcStatus, statusOf } from '../../client/status.ts';
-import type { Session } from '../../http2/session.ts';
-import type { Stream, StreamUser } from '../../http2/stream.ts';
+import { MessageReader, type MessageSink, PREFIX_BYTES } from '../../client/etcd/message-reader.ts';
+import { GrpcCode, type GrpcStatus, statusOf } from '../../client/etcd/status.ts';
 import type { Logger } from '../../io/interfaces.ts';
+import type { Session } from '../../net/http2/session.ts';
+import type { Stream, StreamUser } from '../../net/http2/stream.ts';
 import { failedCallStatus } from '../grpc-transport.ts';
 import type { MethodMetrics } from '../method-counts.ts';
 import {

@@ -1,11 +1,11 @@
 import type { Duplex } from 'node:stream';
-import { GrpcCode } from '../../client/status.ts';
-import type { HeaderField } from '../../http2/header-field.ts';
-import { ErrorCode, StreamError } from '../../http2/protocol.ts';
-import { Session, type SessionGroup, type SessionOptions } from '../../http2/session.ts';
-import type { Stream } from '../../http2/stream.ts';
-import { countDeclared } from '../../http2/stream-table.ts';
+import { GrpcCode } from '../../client/etcd/status.ts';
 import type { Logger } from '../../io/interfaces.ts';
+import type { HeaderField } from '../../net/http2/header-field.ts';
+import { ErrorCode, StreamError } from '../../net/http2/protocol.ts';
+import { Session, type SessionGroup, type SessionOptions } from '../../net/http2/session.ts';
+import type { Stream } from '../../net/http2/stream.ts';
+import { countDeclared } from '../../net/http2/stream-table.ts';
 import { certificateNameOf } from '../certificate-name.ts';
 import type { ConnectionOptions } from '../connection-options.ts';
 import { Admission } from './admission.ts';

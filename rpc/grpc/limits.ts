@@ -1,5 +1,5 @@
 import { assert } from '../../base/assert.ts';
-import { HTTP2_LIMITS } from '../../http2/limits.ts';
+import { HTTP2_LIMITS } from '../../net/http2/limits.ts';
 import { RPC_LIMITS } from '../limits.ts';
 
 const KIB = 1024;

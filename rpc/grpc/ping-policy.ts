@@ -1,4 +1,4 @@
-import { ConnectionError, ErrorCode } from '../../http2/protocol.ts';
+import { ConnectionError, ErrorCode } from '../../net/http2/protocol.ts';
 import { GRPC_LIMITS } from './limits.ts';
 
 /**

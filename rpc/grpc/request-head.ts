@@ -1,6 +1,6 @@
-import { GrpcCode, type GrpcStatus } from '../../client/status.ts';
-import { FieldKind, type HeaderField } from '../../http2/header-field.ts';
-import { ErrorCode, StreamError } from '../../http2/protocol.ts';
+import { GrpcCode, type GrpcStatus } from '../../client/etcd/status.ts';
+import { FieldKind, type HeaderField } from '../../net/http2/header-field.ts';
+import { ErrorCode, StreamError } from '../../net/http2/protocol.ts';
 
 /** The response to a call that is rejected before it reaches a service. */
 export interface Refusal {

@@ -1,9 +1,9 @@
-import { PREFIX_BYTES } from '../../client/message-reader.ts';
-import { GrpcCode, type GrpcStatus } from '../../client/status.ts';
-import type { FieldSet, HpackEncoder } from '../../http2/hpack-encoder.ts';
-import { putUint32 } from '../../http2/protocol.ts';
-import type { Session } from '../../http2/session.ts';
-import type { Stream, WriteFields } from '../../http2/stream.ts';
+import { PREFIX_BYTES } from '../../client/etcd/message-reader.ts';
+import { GrpcCode, type GrpcStatus } from '../../client/etcd/status.ts';
+import type { FieldSet, HpackEncoder } from '../../net/http2/hpack-encoder.ts';
+import { putUint32 } from '../../net/http2/protocol.ts';
+import type { Session } from '../../net/http2/session.ts';
+import type { Stream, WriteFields } from '../../net/http2/stream.ts';
 
 /** Longer status messages are truncated. */
 const MAX_STATUS_TEXT = 1_024;

@@ -1,4 +1,4 @@
-import { Sessions } from '../../http2/session-group.ts';
+import { Sessions } from '../../net/http2/session-group.ts';
 import type { GrpcTransport, GrpcTransportOptions } from '../grpc-transport.ts';
 import type { MethodHandler } from '../service.ts';
 import type { Route } from './call.ts';

@@ -1,6 +1,6 @@
 import { type ClientRequest, request as httpRequest, type IncomingMessage, type Server } from 'node:http';
 import { type Duplex, duplexPair } from 'node:stream';
-import { acceptWebSocket, type WebSocketConnection } from '../../websocket/connection.ts';
+import { acceptWebSocket, type WebSocketConnection } from '../../net/websocket.ts';
 import { GATEWAY_LIMITS } from '../gateway/limits.ts';
 import { authorizationOf, BAD_HANDSHAKE, handshakeKey } from './handshake.ts';
 

@@ -12,7 +12,7 @@ import { verifyArchive } from '../../backup/read/verify.ts';
 import { MemoryStore } from '../../backup/stores/memory-store.ts';
 import { Archiver } from '../../backup/write/archiver.ts';
 import { nodeClock } from '../../io/node/clock.ts';
-import { MemberBackup } from '../../master/archive/archiver.ts';
+import { MemberBackup } from '../../server/archive/archiver.ts';
 import { STATE_HASH_FORMAT } from '../../storage/machine/commands/cluster-format.ts';
 import { putOf } from '../kit/writers.ts';
 import { destroyClusters, type RealCluster, runningCluster, until } from '../member/kit.ts';

@@ -5,7 +5,7 @@ import { momentParameter } from '../../cli/past/client.ts';
 import { backupRestoreSettings, restorePoint } from '../../config/backup-command-options.ts';
 import { BACKUP_PRUNE_FLAGS } from '../../config/backup-flags.ts';
 import { parseFlags } from '../../config/values.ts';
-import { causeOf } from '../../master/process/ending.ts';
+import { causeOf } from '../../server/process/ending.ts';
 
 const NOW_MS = Date.parse('2026-11-10T12:00:00Z');
 

@@ -6,9 +6,9 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { ensurePki, type Pki, servingCertificate } from '../../apiserver/pki/store.ts';
 import { CONFIG_MAPS, KubeClient } from '../../chaos/kubernetes/client.ts';
 import type { WatchMessage } from '../../chaos/kubernetes/watch.ts';
+import { ensurePki, type Pki, servingCertificate } from '../../pki/store.ts';
 
 /**
  * The outcomes that the workloads treat as done, refused and unknown; a mistake here would make every check worthless.

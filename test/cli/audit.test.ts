@@ -6,7 +6,7 @@ import { after, before, describe, it } from 'node:test';
 import { apiServerSettings } from '../../config/apiserver/options.ts';
 import { Settings } from '../../config/settings.ts';
 import { UsageError } from '../../config/usage-error.ts';
-import { openAudit } from '../../master/apiserver/audit.ts';
+import { openAudit } from '../../server/apiserver/audit.ts';
 import { startWholeServer } from '../apiserver/kit/server.ts';
 import { sendJson, startWebhook } from '../apiserver/kit/webhook.ts';
 

@@ -12,9 +12,9 @@ import { archiveSettings, backupSettings } from '../../config/backup-options.ts'
 import { Settings } from '../../config/settings.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
-import { removeReport } from '../../master/archive/deletions.ts';
-import { pathsOf } from '../../master/directory.ts';
-import { restoreMaster } from '../../master/restore.ts';
+import { removeReport } from '../../server/archive/deletions.ts';
+import { pathsOf } from '../../server/master/directory.ts';
+import { restoreMaster } from '../../server/master/restore.ts';
 import { archiveOn, FIXTURE_KEY, fixtureStore } from '../backup/kit.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { run } from '../kit/process.ts';

@@ -24,7 +24,7 @@ before(async () => {
   await mkdir(join(folder, 'dist', 'cli'), { recursive: true });
   for (const file of [
     'package.json',
-    ...['cli/main', 'cli/launch', 'master/process/bundle', 'master/controllers/main', 'io/node/collector'].map(
+    ...['cli/main', 'cli/launch', 'server/process/bundle', 'server/controllers/main', 'io/node/collector'].map(
       (name) => `dist/${name}.js`,
     ),
   ])
@@ -168,7 +168,7 @@ test('a bundle that cannot be read counts as missing', TIMEOUT, async () => {
   const dist = join(folder, 'unreadable');
   // Permissions would not stop root, but nobody can read a directory as a file.
   await mkdir(join(dist, 'bundle', 'program.cjs'), { recursive: true });
-  await cp(join(ROOT, 'dist', 'master', 'process', 'bundle.js'), join(dist, 'master', 'process', 'bundle.js'));
+  await cp(join(ROOT, 'dist', 'server', 'process', 'bundle.js'), join(dist, 'server', 'process', 'bundle.js'));
   const script = join(dist, 'open.mjs');
   await writeFile(
     script,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ExitError, UsageError } from '../../config/usage-error.ts';
 import { DiskError } from '../../io/interfaces.ts';
-import { endingOf } from '../../master/process/ending.ts';
+import { endingOf } from '../../server/process/ending.ts';
 
 const noSpace = Object.assign(new Error('ENOSPC: no space left on device, write'), { code: 'ENOSPC' });
 const noConnection = (problem: string): Error => new Error(`No connection established. Last error: ${problem}`);

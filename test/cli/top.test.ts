@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { shellWord } from '../../base/shell-word.ts';
 import { readKubeconfig } from '../../cli/flags/kubeconfig.ts';
+import { sendOnce } from '../../client/kube/connections.ts';
+import type { ClusterUsage } from '../../client/kube/usage/merge.ts';
 import type { Cluster } from '../../embed/keelson.d.ts';
 import { startCluster } from '../../embed/start-cluster.ts';
-import { sendOnce } from '../../kube/connections.ts';
-import type { ClusterUsage } from '../../kube/usage/merge.ts';
-import { observeApiServer } from '../../master/status/api-servers.ts';
-import type { NotChecked } from '../../master/status/observation.ts';
+import { observeApiServer } from '../../server/master/status/api-servers.ts';
+import type { NotChecked } from '../../server/master/status/observation.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { type RunResult, run, start } from '../kit/process.ts';
 

@@ -6,12 +6,12 @@ import { type RequestOptions, request } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { it } from 'node:test';
-import { createCa, issueServing } from '../../apiserver/pki/certificate.ts';
 import { rangeOf } from '../../apiserver/store/range-request.ts';
-import { connectKvClient } from '../../client/grpc-client.ts';
+import { connectKvClient } from '../../client/etcd/grpc-client.ts';
 import { apiServerSettings } from '../../config/apiserver/options.ts';
 import { Settings } from '../../config/settings.ts';
 import { startCluster } from '../../embed/start-cluster.ts';
+import { createCa, issueServing } from '../../pki/certificate.ts';
 import { decodeKeyValue } from '../../proto/gen/etcd.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 

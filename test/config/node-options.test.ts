@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { apiServerSettings } from '../../config/apiserver/options.ts';
 import { Settings } from '../../config/settings.ts';
-import { findHarm } from '../../master/settings/harm.ts';
-import { NO_KEYS } from '../../master/settings/values.ts';
+import { findHarm } from '../../server/master/settings/harm.ts';
+import { NO_KEYS } from '../../server/master/settings/values.ts';
 import { DEFAULT_NODE_SETTINGS } from '../../workloads/node-settings.ts';
 
 const read = (flags: string) =>

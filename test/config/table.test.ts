@@ -54,7 +54,7 @@ writeFileSync(join(folder.path, 'ca.crt'), rootCertificates[0] ?? '');
 
 /** A command reads its own settings while it runs, so those are looked up in its source. */
 const OF_COMMANDS = { ...MASTER_SETTINGS, ...UP_SETTINGS, 'config-file': true, 'backup-proof-interval': true };
-const source = ['cli', 'master', 'config/member']
+const source = ['cli', 'server', 'config/member']
   .flatMap((root) => readdirSync(root, { recursive: true, encoding: 'utf8' }).map((path) => join(root, path)))
   .flatMap((path) => (path.endsWith('.ts') ? readFileSync(path, 'utf8') : []))
   .join('\n');

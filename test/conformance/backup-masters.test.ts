@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { copyFile, mkdir, readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import type { Observation } from '../../master/status/observation.ts';
+import type { Observation } from '../../server/master/status/observation.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 import { createNetwork } from '../kit/hosts.ts';
 import { eventually } from '../kit/process.ts';

@@ -3,7 +3,7 @@
 // A second argument is a port to listen on.
 import { createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { connectKvClient } from '../../client/grpc-client.ts';
+import { connectKvClient } from '../../client/etcd/grpc-client.ts';
 import {
   decodeKeyValue,
   EMPTY_DELETE_RANGE_REQUEST,

@@ -3,7 +3,7 @@ import { cp, mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import type { Finding } from '../../explore/finding.ts';
+import type { Finding } from '../../faults/search/finding.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { eventually, run, start } from '../kit/process.ts';
 import { comparable, linkPrograms, MAIN, skip, stepsOf } from './doc-steps.ts';

@@ -1,8 +1,8 @@
 // A controllers' process whose controller copies `data.want` of ConfigMaps to `data.have`, or fails as that value says.
 import { configMap } from '../../apiserver/api/core/config-map.ts';
-import { defineController } from '../../apiserver/client/record.ts';
-import { each } from '../../apiserver/client/watches.ts';
-import { serveParent } from '../../master/controllers/child.ts';
+import { defineController } from '../../apiserver/controller-api/record.ts';
+import { each } from '../../apiserver/controller-api/watches.ts';
+import { serveParent } from '../../server/controllers/child.ts';
 
 const record = defineController({
   name: 'copy',

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { createCa, issueServing } from '../../apiserver/pki/certificate.ts';
+import { createCa, issueServing } from '../../pki/certificate.ts';
 import { Cluster, client, clientAt, Kubectl, temporaryFolder } from '../kit/cluster.ts';
 import { eventually, type Running, run, start } from '../kit/process.ts';
 import { python } from '../kit/python.ts';

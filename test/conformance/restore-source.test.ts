@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import type { Problem } from '../../master/status/problems.ts';
+import type { Problem } from '../../server/master/status/problems.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { createNetwork } from '../kit/hosts.ts';
 import { eventually } from '../kit/process.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { freePorts } from '../../io/node/free-ports.ts';
-import { keysIn } from '../../master/apiserver/credentials.ts';
+import { keysIn } from '../../server/apiserver/credentials.ts';
 import { sendTo } from '../apiserver/kit/server.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { eventually, type Running, start } from '../kit/process.ts';

@@ -37,7 +37,7 @@ test('a read-only directory is a usage error, which systemd does not retry, only
 test('a log on a full disk ends no process, and continues when there is space', async () => {
   const program = `
     import { rmSync, writeFileSync } from 'node:fs';
-    import { createLogger } from '${new URL('../../master/process/log.js', import.meta.url)}';
+    import { createLogger } from '${new URL('../../server/process/log.js', import.meta.url)}';
     const logger = createLogger({ level: 'info', format: 'json', outputs: [{ path: 'log' }] }, {});
     writeFileSync('ballast', Buffer.alloc(16 << 20));
     const log = (word) => logger.info({ padding: 'x'.repeat(100_000) }, word);

@@ -6,6 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { readKubeconfig } from '../../cli/flags/kubeconfig.ts';
+import { KubeClient } from '../../client/kube/client.ts';
+import { StatusError } from '../../client/kube/status-error.ts';
 import { objectTree } from '../../console/cluster/tree.ts';
 import type {
   DiffLine,
@@ -21,8 +23,6 @@ import { type RunningConsole, startConsole } from '../../console/server.ts';
 import type { Cluster } from '../../embed/keelson.d.ts';
 import { startCluster } from '../../embed/start-cluster.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
-import { KubeClient } from '../../kube/client.ts';
-import { StatusError } from '../../kube/status-error.ts';
 import { eventually } from '../kit/process.ts';
 import { ask, Page } from './browser-requests.ts';
 

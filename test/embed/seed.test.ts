@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8Text } from '../../base/bytes.ts';
-import { connectKvClient } from '../../client/grpc-client.ts';
+import { connectKvClient } from '../../client/etcd/grpc-client.ts';
 import { startCluster } from '../../embed/start-cluster.ts';
 import { decodeKeyValue, EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';
 

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { utf8Bytes, utf8Text } from '../../base/bytes.ts';
-import { connectKvClient } from '../../client/grpc-client.ts';
+import { connectKvClient } from '../../client/etcd/grpc-client.ts';
 import type { Cluster, ClusterOptions } from '../../embed/keelson.d.ts';
 import { startCluster } from '../../embed/start-cluster.ts';
 import { freePorts } from '../../io/node/free-ports.ts';

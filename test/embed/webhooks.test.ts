@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { createCa } from '../../apiserver/pki/certificate.ts';
 import type { Cluster, WebhookOptions } from '../../embed/keelson.d.ts';
 import { startCluster } from '../../embed/start-cluster.ts';
 import { admissionReviewer, serveReviews } from '../../embed/webhook-server.ts';
+import { createCa } from '../../pki/certificate.ts';
 import { ask, patch } from './ask.ts';
 
 let cluster: Cluster;

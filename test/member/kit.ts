@@ -1,8 +1,8 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { AuthClient } from '../../client/auth-client.ts';
-import type { KvClient } from '../../client/kv-client.ts';
+import type { AuthClient } from '../../client/etcd/auth-client.ts';
+import type { KvClient } from '../../client/etcd/kv-client.ts';
 import type { Disk } from '../../io/interfaces.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { nodeDisk } from '../../io/node/disk.ts';

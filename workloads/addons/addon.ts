@@ -1,8 +1,8 @@
 import type { PodSpec } from '../../apiserver/api/core/pod-spec/pod-spec.ts';
 import { serviceAccount } from '../../apiserver/api/core/service-account.ts';
 import { clusterRoleBinding } from '../../apiserver/api/rbac/cluster-role-binding.ts';
-import type { Stored } from '../../apiserver/client/informer.ts';
-import type { New, Tools } from '../../apiserver/client/record.ts';
+import type { Stored } from '../../apiserver/controller-api/informer.ts';
+import type { New, Tools } from '../../apiserver/controller-api/record.ts';
 import type { Shape } from '../../apiserver/scheme/shapes.ts';
 import type { AddonSettings } from './settings.ts';
 

@@ -1,8 +1,8 @@
 import { type ConfigMap, configMap } from '../../apiserver/api/core/config-map.ts';
 import { endpoints } from '../../apiserver/api/core/endpoints.ts';
-import type { Stored } from '../../apiserver/client/informer.ts';
-import { type ControllerRecord, defineController, type Tools } from '../../apiserver/client/record.ts';
-import { type Key, keyOf, keyText, relatedByName } from '../../apiserver/client/watches.ts';
+import type { Stored } from '../../apiserver/controller-api/informer.ts';
+import { type ControllerRecord, defineController, type Tools } from '../../apiserver/controller-api/record.ts';
+import { type Key, keyOf, keyText, relatedByName } from '../../apiserver/controller-api/watches.ts';
 import { type Addon, isManaged, NAMESPACE, type Part } from './addon.ts';
 import { coreDns } from './coredns.ts';
 import { kubeProxy } from './kube-proxy.ts';

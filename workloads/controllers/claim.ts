@@ -1,7 +1,7 @@
 import { selects } from '../../apiserver/api/meta/label-selector.ts';
-import { forEachBounded, isNotFound, unless } from '../../apiserver/client/calls.ts';
-import type { Stored } from '../../apiserver/client/informer.ts';
-import type { Tools } from '../../apiserver/client/record.ts';
+import { forEachBounded, isNotFound, unless } from '../../apiserver/controller-api/calls.ts';
+import type { Stored } from '../../apiserver/controller-api/informer.ts';
+import type { Tools } from '../../apiserver/controller-api/record.ts';
 import type { LabelSelector, OwnerReference } from '../../apiserver/scheme/meta-v1.ts';
 import type { Shape } from '../../apiserver/scheme/shapes.ts';
 import { WORKLOAD_LIMITS } from '../limits.ts';

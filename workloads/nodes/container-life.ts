@@ -1,6 +1,6 @@
 import type { ContainerState, ContainerStatus, Pod } from '../../apiserver/api/core/pod.ts';
 import type { Container } from '../../apiserver/api/core/pod-spec/containers.ts';
-import { timestamp } from '../../apiserver/client/calls.ts';
+import { timestamp } from '../../apiserver/controller-api/calls.ts';
 import type { OutcomeOf } from './commands.ts';
 import { commandOutcome } from './container-command.ts';
 import { type Probed, probed } from './probes.ts';

@@ -1,8 +1,8 @@
 import { type Service, service as serviceShape } from '../../apiserver/api/core/service.ts';
 import { type Ingress, ingress as ingressShape } from '../../apiserver/api/networking/ingress.ts';
-import { isNotFound, unless } from '../../apiserver/client/calls.ts';
-import { type ControllerRecord, defineController } from '../../apiserver/client/record.ts';
-import { each, keyOf, related } from '../../apiserver/client/watches.ts';
+import { isNotFound, unless } from '../../apiserver/controller-api/calls.ts';
+import { type ControllerRecord, defineController } from '../../apiserver/controller-api/record.ts';
+import { each, keyOf, related } from '../../apiserver/controller-api/watches.ts';
 import { BALANCER_ADDRESSES, balancerIpOf, INGRESS_IP } from './addresses.ts';
 import { PREFIX } from './simulation.ts';
 

@@ -1,5 +1,5 @@
 import type { ContainerStatus, Pod } from '../../apiserver/api/core/pod.ts';
-import type { ContainerLog, Extension } from '../../apiserver/client/api-client.ts';
+import type { ContainerLog, Extension } from '../../apiserver/controller-api/api-client.ts';
 import { badRequest } from '../../apiserver/errors.ts';
 import { commandOutcome } from './container-command.ts';
 

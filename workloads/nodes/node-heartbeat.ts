@@ -1,9 +1,9 @@
 import { type Lease, lease as leaseShape } from '../../apiserver/api/coordination/lease.ts';
 import { namespace as namespaceShape } from '../../apiserver/api/core/namespace.ts';
 import { type Node, node as nodeShape } from '../../apiserver/api/core/node.ts';
-import { forEachBounded, isAlreadyThere, isNotFound, unless } from '../../apiserver/client/calls.ts';
-import { type ControllerRecord, defineController, type Tools } from '../../apiserver/client/record.ts';
-import { related, type Watch } from '../../apiserver/client/watches.ts';
+import { forEachBounded, isAlreadyThere, isNotFound, unless } from '../../apiserver/controller-api/calls.ts';
+import { type ControllerRecord, defineController, type Tools } from '../../apiserver/controller-api/record.ts';
+import { related, type Watch } from '../../apiserver/controller-api/watches.ts';
 import { NODE_LIMITS } from './limits.ts';
 import { hasNewResources, needsHeartbeat, nodeObject, nodeStatus, type SimulatedNode } from './node-objects.ts';
 import { POWER } from './simulation.ts';

@@ -1,7 +1,7 @@
 import type { Node, NodeCondition } from '../../apiserver/api/core/node.ts';
 import { same } from '../../apiserver/api/meta/rules.ts';
-import { timestamp } from '../../apiserver/client/calls.ts';
-import type { New } from '../../apiserver/client/record.ts';
+import { timestamp } from '../../apiserver/controller-api/calls.ts';
+import type { New } from '../../apiserver/controller-api/record.ts';
 import { versionDocument } from '../../apiserver/version.ts';
 import { hostIpOf, podRangeOf } from './addresses.ts';
 

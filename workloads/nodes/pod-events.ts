@@ -1,5 +1,5 @@
 import type { ContainerStatus, Pod, PodStatus } from '../../apiserver/api/core/pod.ts';
-import type { EventFacts } from '../../apiserver/client/record.ts';
+import type { EventFacts } from '../../apiserver/controller-api/record.ts';
 import { CONFIG_ERROR, pullPause } from './container-life.ts';
 import { isAboutSecret } from './pod-needs.ts';
 import { IGNORE_MISSING } from './simulation.ts';

@@ -1,6 +1,6 @@
 import type { ContainerStatus, Pod, PodStatus } from '../../apiserver/api/core/pod.ts';
 import type { Container } from '../../apiserver/api/core/pod-spec/containers.ts';
-import { timestamp } from '../../apiserver/client/calls.ts';
+import { timestamp } from '../../apiserver/controller-api/calls.ts';
 import { findNamed } from '../lookups.ts';
 import { hasRun, msOf, NEVER, type Setting, SIGTERM_EXIT, statusOf, stepOf, terminated } from './container-life.ts';
 import { NODE_LIMITS } from './limits.ts';

@@ -3,7 +3,7 @@ import type { Pod } from '../../apiserver/api/core/pod.ts';
 import type { Container } from '../../apiserver/api/core/pod-spec/containers.ts';
 import type { Volume } from '../../apiserver/api/core/pod-spec/volumes.ts';
 import { secret as secretShape } from '../../apiserver/api/core/secret.ts';
-import type { Tools } from '../../apiserver/client/record.ts';
+import type { Tools } from '../../apiserver/controller-api/record.ts';
 import { memoize } from '../lookups.ts';
 
 /** The ConfigMaps and Secrets without which a Pod cannot start. Source: pkg/volume/{configmap,secret}, pkg/kubelet/kubelet_pods.go. */

@@ -4,9 +4,9 @@ import { type Node, node as nodeShape } from '../../apiserver/api/core/node.ts';
 import { type Pod, pod as podShape } from '../../apiserver/api/core/pod.ts';
 import { secret as secretShape } from '../../apiserver/api/core/secret.ts';
 import { same } from '../../apiserver/api/meta/rules.ts';
-import { isNotFound, unless } from '../../apiserver/client/calls.ts';
-import type { Change, Informer } from '../../apiserver/client/informer.ts';
-import { type ControllerRecord, defineController, type Tools } from '../../apiserver/client/record.ts';
+import { isNotFound, unless } from '../../apiserver/controller-api/calls.ts';
+import type { Change, Informer } from '../../apiserver/controller-api/informer.ts';
+import { type ControllerRecord, defineController, type Tools } from '../../apiserver/controller-api/record.ts';
 import {
   ALL,
   type Key,
@@ -16,7 +16,7 @@ import {
   relatedByName,
   relatedInSlices,
   type Watch,
-} from '../../apiserver/client/watches.ts';
+} from '../../apiserver/controller-api/watches.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { hasEnded } from '../controllers/core/pod-state.ts';
 import { Kubelet } from './kubelet.ts';

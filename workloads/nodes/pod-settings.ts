@@ -1,6 +1,6 @@
 import { type Pod, pod as podShape } from '../../apiserver/api/core/pod.ts';
 import { same } from '../../apiserver/api/meta/rules.ts';
-import type { Tools } from '../../apiserver/client/record.ts';
+import type { Tools } from '../../apiserver/controller-api/record.ts';
 import { EARLIER_ATTEMPTS, isPerAttempt, settingProblem, settingsOf } from './simulation.ts';
 import { annotationsUnder, type SimulationRule } from './simulation-rules.ts';
 

@@ -1,5 +1,5 @@
 import type { ContainerStatus, Pod, PodCondition, PodStatus } from '../../apiserver/api/core/pod.ts';
-import { timestamp } from '../../apiserver/client/calls.ts';
+import { timestamp } from '../../apiserver/controller-api/calls.ts';
 import { isAmong } from '../../apiserver/scheme/lists.ts';
 import { memoize } from '../lookups.ts';
 import { hasRun, terminated } from './container-life.ts';

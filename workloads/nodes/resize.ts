@@ -1,8 +1,8 @@
 import type { ContainerStatus, Pod, PodStatus } from '../../apiserver/api/core/pod.ts';
 import type { Container } from '../../apiserver/api/core/pod-spec/containers.ts';
 import { same } from '../../apiserver/api/meta/rules.ts';
-import { timestamp } from '../../apiserver/client/calls.ts';
-import type { EventFacts } from '../../apiserver/client/record.ts';
+import { timestamp } from '../../apiserver/controller-api/calls.ts';
+import type { EventFacts } from '../../apiserver/controller-api/record.ts';
 import { podCondition } from '../controllers/core/pod-state.ts';
 import { findNamed } from '../lookups.ts';
 

@@ -4,9 +4,9 @@ import {
   type PersistentVolumeClaim,
 } from '../../apiserver/api/core/persistent-volume-claim.ts';
 import { storageClass as classShape, type StorageClass } from '../../apiserver/api/storage/storage-class.ts';
-import { isAlreadyThere, unless } from '../../apiserver/client/calls.ts';
-import { defineController, type Tools } from '../../apiserver/client/record.ts';
-import { each, related, type Watch } from '../../apiserver/client/watches.ts';
+import { isAlreadyThere, unless } from '../../apiserver/controller-api/calls.ts';
+import { defineController, type Tools } from '../../apiserver/controller-api/record.ts';
+import { each, related, type Watch } from '../../apiserver/controller-api/watches.ts';
 import { PROVISIONED_BY, PROVISIONER } from '../controllers/storage/annotations.ts';
 import { classOf } from '../controllers/storage/matching.ts';
 import { amountOf } from '../scheduler/requests.ts';

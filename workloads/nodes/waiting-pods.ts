@@ -1,4 +1,4 @@
-import { type Key, keyText, textKey } from '../../apiserver/client/watches.ts';
+import { type Key, keyText, textKey } from '../../apiserver/controller-api/watches.ts';
 
 /** Pods that wait for a change of another object. Each waits for one topic, such as its namespace or its node. */
 export class WaitingPods {

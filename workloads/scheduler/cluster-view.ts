@@ -1,7 +1,7 @@
 import { type Node, node as nodeShape } from '../../apiserver/api/core/node.ts';
 import { type Pod, pod as podShape } from '../../apiserver/api/core/pod.ts';
 import { same } from '../../apiserver/api/meta/rules.ts';
-import type { Informers } from '../../apiserver/client/informer.ts';
+import type { Informers } from '../../apiserver/controller-api/informer.ts';
 import { hasEnded } from '../controllers/core/pod-state.ts';
 import { amountsOf, heldSpecOf, mayBeResized, requestsOf } from './requests.ts';
 import { Resources, resourcesOf } from './resources.ts';

@@ -1,5 +1,5 @@
 import type { Pod } from '../../apiserver/api/core/pod.ts';
-import type { Tools } from '../../apiserver/client/record.ts';
+import type { Tools } from '../../apiserver/controller-api/record.ts';
 import { writeJson } from '../../apiserver/scheme/exact-json.ts';
 import { WORKLOAD_LIMITS } from '../limits.ts';
 import { memoize } from '../lookups.ts';

@@ -1,5 +1,5 @@
 import type { Pod } from '../../apiserver/api/core/pod.ts';
-import { type Key, keyOf, keyText, textKey } from '../../apiserver/client/watches.ts';
+import { type Key, keyOf, keyText, textKey } from '../../apiserver/controller-api/watches.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { WORKLOAD_LIMITS } from '../limits.ts';
 

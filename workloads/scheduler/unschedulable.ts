@@ -1,8 +1,8 @@
 import { type Pod, pod as podShape } from '../../apiserver/api/core/pod.ts';
 import { setPodCondition } from '../../apiserver/api/core/pod-conditions.ts';
 import { podDisruptionBudget as budgetShape } from '../../apiserver/api/policy/pod-disruption-budget.ts';
-import { timestamp } from '../../apiserver/client/calls.ts';
-import type { Tools } from '../../apiserver/client/record.ts';
+import { timestamp } from '../../apiserver/controller-api/calls.ts';
+import type { Tools } from '../../apiserver/controller-api/record.ts';
 import { evictPod } from '../controllers/core/pod-control.ts';
 import { podCondition } from '../controllers/core/pod-state.ts';
 import type { ClusterView, NodeInfo } from './cluster-view.ts';

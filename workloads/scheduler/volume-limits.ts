@@ -4,7 +4,7 @@ import type { Pod } from '../../apiserver/api/core/pod.ts';
 import { csiNode } from '../../apiserver/api/storage/csi-node.ts';
 import { storageClass as classShape } from '../../apiserver/api/storage/storage-class.ts';
 import { volumeAttachment } from '../../apiserver/api/storage/volume-attachment.ts';
-import type { Tools } from '../../apiserver/client/record.ts';
+import type { Tools } from '../../apiserver/controller-api/record.ts';
 import { byAttachedNode } from '../controllers/storage/disks.ts';
 import { classOf } from '../controllers/storage/matching.ts';
 import { csiFormOf, successorOf } from '../controllers/storage/migration.ts';

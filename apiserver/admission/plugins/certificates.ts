@@ -1,6 +1,6 @@
+import { parseCertificateRequest } from '../../../pki/certificate-request.ts';
 import type { CertificateSigningRequest } from '../../api/certificates/certificate-signing-request.ts';
 import { same } from '../../api/meta/rules.ts';
-import { parseCertificateRequest } from '../../pki/certificate-request.ts';
 import { changeOf, concerns } from '../object-of.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../plugin.ts';
 import { refused } from '../refusal.ts';

@@ -1,9 +1,9 @@
+import { parseCertificateRequest } from '../../../pki/certificate-request.ts';
 import type { CertificateSigningRequest } from '../../api/certificates/certificate-signing-request.ts';
 import type { PersistentVolumeClaim } from '../../api/core/persistent-volume-claim.ts';
 import { same } from '../../api/meta/rules.ts';
 import type { ResourceSlice } from '../../api/resource/resource-slice.ts';
 import { nodeOf } from '../../authz/node/node-authorizer.ts';
-import { parseCertificateRequest } from '../../pki/certificate-request.ts';
 import type { NodeWrite, Restriction } from '../node-restriction/node-write.ts';
 import { restrictNode } from '../node-restriction/nodes.ts';
 import { restrictPod } from '../node-restriction/pods.ts';

@@ -1,3 +1,5 @@
+import { parseCertificateRequest } from '../../../pki/certificate-request.ts';
+import { certificatesProblem } from '../../../pki/pem-field.ts';
 import {
   type FieldError,
   fieldDuplicate,
@@ -6,8 +8,6 @@ import {
   fieldNotSupported,
   fieldRequired,
 } from '../../errors.ts';
-import { parseCertificateRequest } from '../../pki/certificate-request.ts';
-import { certificatesProblem } from '../../pki/pem-field.ts';
 import { humanDuration } from '../../printers/duration.ts';
 import { groupBy, repeats } from '../../scheme/lists.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';

@@ -1,5 +1,5 @@
-import { parsePrivateKey } from '../../pki/client-keys.ts';
-import { type DecodedBlock, decodePem, parseCertificate } from '../../pki/pem-field.ts';
+import { parsePrivateKey } from '../../../pki/client-keys.ts';
+import { type DecodedBlock, decodePem, parseCertificate } from '../../../pki/pem-field.ts';
 
 /** Returns the reason why a TLS Secret's values (base64) are not a key pair, in the words of Go's crypto/tls. */
 export function keyPairWarnings(certificate: string, key: string): readonly string[] {

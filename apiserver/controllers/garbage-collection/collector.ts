@@ -1,12 +1,12 @@
 import { Pacer } from '../../../io/pacer.ts';
 import type { CachedObject } from '../../cache/types.ts';
-import { forEachBounded, isConflict, isNotFound, unless } from '../../client/calls.ts';
+import { forEachBounded, isConflict, isNotFound, unless } from '../../controller-api/calls.ts';
+import type { Controller, ControllerServices } from '../../controller-runner/controller.ts';
+import { CONTROLLER_LIMITS } from '../../controller-runner/limits.ts';
+import { WorkQueue } from '../../controller-runner/work-queue.ts';
 import type { DeleteOptions } from '../../registry/registry.ts';
 import type { JsonObject, KubeObject } from '../../scheme/json.ts';
 import { isAmong } from '../../scheme/lists.ts';
-import type { Controller, ControllerServices } from '../controller.ts';
-import { CONTROLLER_LIMITS } from '../limits.ts';
-import { WorkQueue } from '../work-queue.ts';
 import { type Dependent, Dependents } from './dependents.ts';
 import { type OwnerState, Owners, UnknownKind } from './owners.ts';
 import {

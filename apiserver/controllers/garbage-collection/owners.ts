@@ -1,10 +1,10 @@
 import { BoundedMap } from '../../../base/bounded-map.ts';
-import { isNotFound, unless } from '../../client/calls.ts';
+import { isNotFound, unless } from '../../controller-api/calls.ts';
+import type { ControllerServices } from '../../controller-runner/controller.ts';
+import { warnAbout } from '../../controller-runner/event-recorder.ts';
+import { CONTROLLER_LIMITS } from '../../controller-runner/limits.ts';
 import type { ResourceDefinition } from '../../registry/definition.ts';
 import type { KubeObject } from '../../scheme/json.ts';
-import type { ControllerServices } from '../controller.ts';
-import { warnAbout } from '../event-recorder.ts';
-import { CONTROLLER_LIMITS } from '../limits.ts';
 import { FOREGROUND_FINALIZER, type OwnerReference, ownershipOf, servedUid } from './ownership.ts';
 import { type FollowedResources, namespaceIn } from './resources.ts';
 

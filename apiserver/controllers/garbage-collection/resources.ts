@@ -1,12 +1,12 @@
 import { Pacer } from '../../../io/pacer.ts';
 import { CRD_STORAGE_PATH } from '../../api/apiextensions/custom-resource-definition.ts';
 import type { CachedObject, CacheEvent, ResourceCache } from '../../cache/types.ts';
-import { isNotFound, unless } from '../../client/calls.ts';
+import { isNotFound, unless } from '../../controller-api/calls.ts';
+import type { ControllerServices } from '../../controller-runner/controller.ts';
+import { WorkQueue } from '../../controller-runner/work-queue.ts';
 import { ApiError, serviceUnavailable } from '../../errors.ts';
 import type { ResourceDefinition } from '../../registry/definition.ts';
 import { apiVersionOf } from '../../scheme/decode.ts';
-import type { ControllerServices } from '../controller.ts';
-import { WorkQueue } from '../work-queue.ts';
 import { servedUid } from './ownership.ts';
 
 /** One stored resource whose objects may own and be owned. */

@@ -1,4 +1,4 @@
-import type { WebSocketConnection } from '../../../websocket/connection.ts';
+import type { WebSocketConnection } from '../../../net/websocket.ts';
 import type { Sink } from '../../handlers/reply.ts';
 
 const BINARY = 'binary.k8s.io';

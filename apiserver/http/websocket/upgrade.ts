@@ -1,8 +1,8 @@
 import { type Server as HttpServer, type IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { Cancellation, type CancelSignal } from '../../../base/cancel.ts';
-import { takeUpgrades } from '../../../http2/upgrade-offers.ts';
 import type { Logger } from '../../../io/interfaces.ts';
+import { takeUpgrades } from '../../../net/http2/upgrade-offers.ts';
 import { badRequest, unauthorized } from '../../errors.ts';
 import type { ApiRequest } from '../../handlers/api-request.ts';
 import { errorReply } from '../../handlers/error-reply.ts';
@@ -59,7 +59,7 @@ async function exchange(
   socket.on('error', () => socket.destroy());
   socket.on('close', () => gone.abort());
   // Most servers never get such a request.
-  const { acceptWebSocket } = await import('../../../websocket/connection.ts');
+  const { acceptWebSocket } = await import('../../../net/websocket.ts');
   const protocols = protocolsOf(request.headers);
   const reply =
     protocols === undefined

@@ -8,7 +8,7 @@ import type { Service } from '../../api/core/service.ts';
 import { formatIp, parseIp } from '../../api/meta/ip.ts';
 import type { IPAddress } from '../../api/networking/ip-address.ts';
 import { ipAddresses } from '../../api/networking/ip-address-kind.ts';
-import { isNotFound, unless } from '../../client/calls.ts';
+import { isNotFound, unless } from '../../controller-api/calls.ts';
 import type { Reservation } from '../../registry/definition.ts';
 import { copyObject } from '../../registry/object-meta.ts';
 import type { Registry } from '../../registry/registry.ts';

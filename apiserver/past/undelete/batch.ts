@@ -1,6 +1,6 @@
 import type { Clock } from '../../../io/interfaces.ts';
 import { sleep } from '../../../io/timers.ts';
-import { forEachBounded } from '../../client/calls.ts';
+import { forEachBounded } from '../../controller-api/calls.ts';
 import { ApiError } from '../../errors.ts';
 import { copyObject, groupResource, metaOf } from '../../registry/object-meta.ts';
 import { decodeUnconverted } from '../../registry/stored-form.ts';

@@ -1,5 +1,5 @@
 import type { PersistentVolume } from '../../api/core/persistent-volume.ts';
-import { forEachBounded } from '../../client/calls.ts';
+import { forEachBounded } from '../../controller-api/calls.ts';
 import { ApiError } from '../../errors.ts';
 import type { Catalog } from '../../registry/catalog.ts';
 import type { KubeObject } from '../../scheme/json.ts';

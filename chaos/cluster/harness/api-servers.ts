@@ -1,7 +1,7 @@
 import { join } from 'node:path';
-import { ensurePki } from '../../../apiserver/pki/store.ts';
+import { untilReady } from '../../../client/kube/ready.ts';
 import { freePorts } from '../../../io/node/free-ports.ts';
-import { untilReady } from '../../../kube/ready.ts';
+import { ensurePki } from '../../../pki/store.ts';
 import type { ClusterUnderTest } from '../../kubernetes/workload.ts';
 import { CLUSTER_LIMITS } from '../limits.ts';
 import { ChaosProcess } from './process.ts';

@@ -1,5 +1,5 @@
 import { PROCESS_SETTINGS } from '../../../io/node/process-settings.ts';
-import { SUPERVISED } from '../../../master/process/shutdown.ts';
+import { SUPERVISED } from '../../../server/process/shutdown.ts';
 import { type Running, start } from '../../../test/kit/process.ts';
 import { CLUSTER_LIMITS } from '../limits.ts';
 

@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { sendOnce } from '../../../kube/connections.ts';
+import { sendOnce } from '../../../client/kube/connections.ts';
 import { client, KEELSON } from '../../../test/kit/cluster.ts';
 import type { Host } from '../../../test/kit/hosts.ts';
 import { spawnKubeApiserver } from '../../../test/kit/kubernetes.ts';

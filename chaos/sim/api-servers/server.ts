@@ -2,7 +2,7 @@ import { generateKeyPairSync } from 'node:crypto';
 import { signingKey, verifyingKey } from '../../../apiserver/authn/token-keys.ts';
 import type { ServerSettings } from '../../../apiserver/composition/options.ts';
 import { buildServerCore, type ServerCore } from '../../../apiserver/composition/server-core.ts';
-import { API_CONTROLLERS } from '../../../apiserver/controllers/names.ts';
+import { API_CONTROLLERS } from '../../../apiserver/controller-runner/names.ts';
 import { assert } from '../../../base/assert.ts';
 import type { Prng } from '../../../base/prng.ts';
 import { WORKLOAD_CONTROLLERS } from '../../../workloads/names.ts';

@@ -5,7 +5,7 @@ import { listTimeline, removeTimeline } from '../../../backup/prune.ts';
 import { MemoryStore } from '../../../backup/stores/memory-store.ts';
 import { Prng } from '../../../base/prng.ts';
 import type { Logger } from '../../../io/interfaces.ts';
-import { requestBase } from '../../../master/proof/bases.ts';
+import { requestBase } from '../../../server/master/proof/bases.ts';
 import { checkNewestPoint } from '../../checkers/archive.ts';
 import type { Violations } from '../../checkers/operation.ts';
 import type { Guest } from '../guest.ts';

@@ -11,10 +11,10 @@ import { utf8Bytes } from '../../../base/bytes.ts';
 import { Prng } from '../../../base/prng.ts';
 import type { Logger } from '../../../io/interfaces.ts';
 import { sleep } from '../../../io/timers.ts';
-import { serveBases } from '../../../master/proof/bases.ts';
-import { Prover } from '../../../master/proof/prover.ts';
-import { type DrillResult, judgeDrill } from '../../../master/proof/verdict.ts';
-import { judgeBackup } from '../../../master/status/judge.ts';
+import { serveBases } from '../../../server/master/proof/bases.ts';
+import { Prover } from '../../../server/master/proof/prover.ts';
+import { type DrillResult, judgeDrill } from '../../../server/master/proof/verdict.ts';
+import { judgeBackup } from '../../../server/master/status/judge.ts';
 import type { ActiveRun } from '../sim-member.ts';
 import { LIMITS } from './guest.ts';
 

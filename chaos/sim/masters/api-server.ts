@@ -1,10 +1,10 @@
-import type { KvClient } from '../../../client/kv-client.ts';
+import type { KvClient } from '../../../client/etcd/kv-client.ts';
 import { sleep } from '../../../io/timers.ts';
-import { retry } from '../../../master/membership/changes.ts';
-import { createFailure } from '../../../master/membership/steps.ts';
-import { digestOf, loadAuthorities } from '../../../master/pki/authorities.ts';
-import { masterLeaves } from '../../../master/pki/credentials.ts';
-import { type ClusterSettings, textIn } from '../../../master/settings/values.ts';
+import { digestOf, loadAuthorities } from '../../../server/master/keys/authorities.ts';
+import { masterLeaves } from '../../../server/master/keys/credentials.ts';
+import { retry } from '../../../server/master/membership/changes.ts';
+import { createFailure } from '../../../server/master/membership/steps.ts';
+import { type ClusterSettings, textIn } from '../../../server/master/settings/values.ts';
 import type { Credentials } from './keys.ts';
 import { SETTING } from './settings.ts';
 import { type MasterProcess, PATHS, type Site } from './site.ts';

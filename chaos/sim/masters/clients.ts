@@ -1,8 +1,8 @@
 import { StoreError } from '../../../base/store-error.ts';
-import type { CallOptions, KvClient } from '../../../client/kv-client.ts';
+import type { CallOptions, KvClient } from '../../../client/etcd/kv-client.ts';
 import { sleep } from '../../../io/timers.ts';
-import { MASTER_LIMITS } from '../../../master/limits.ts';
 import type { LeaseGrantResponse } from '../../../proto/gen/etcd.ts';
+import { MASTER_LIMITS } from '../../../server/master/limits.ts';
 import { disturbStep, drawStepFault, LONGEST_FAULT_MS } from './faults.ts';
 import { canShakeHands } from './keys.ts';
 import type { MasterProcess, Site } from './site.ts';

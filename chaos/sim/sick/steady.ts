@@ -1,4 +1,4 @@
-import { leaderKey, parseLeader } from '../../../apiserver/controllers/leadership.ts';
+import { leaderKey, parseLeader } from '../../../apiserver/controller-runner/leadership.ts';
 import { decodeKeyValue, EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
 import type { Machine } from '../../../storage/machine/machine.ts';
 import type { Violations } from '../../checkers/operation.ts';

@@ -4,7 +4,7 @@ import { Agent, get } from 'node:https';
 import { type TestContext, test } from 'node:test';
 import { USAGE_PATH, type UsageReport } from '../../../base/usage-report.ts';
 import { memoryLimitBytes } from '../../../io/node/memory.ts';
-import { MemoryMonitor } from '../../../master/process/memory-monitor.ts';
+import { MemoryMonitor } from '../../../server/process/memory-monitor.ts';
 import { eventually } from '../../kit/process.ts';
 import { MemoryKv } from '../kit/memory-kv.ts';
 import { type Send, sendTo, startWholeServer } from '../kit/server.ts';

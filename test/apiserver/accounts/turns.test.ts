@@ -8,7 +8,7 @@ import { Prng } from '../../../base/prng.ts';
 import { Timers } from '../../../embed/timers.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { Pacer, resume } from '../../../io/pacer.ts';
-import { machineClock } from '../../../master/process/machine.ts';
+import { machineClock } from '../../../server/process/machine.ts';
 
 /** A thread with the real event loop, on which only work takes time. Each idle turn of the loop takes 1 ms. */
 class Thread {

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { createServer, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { after, before, describe, it } from 'node:test';
-import { createCa, issueServing } from '../../../apiserver/pki/certificate.ts';
 import type { Json, JsonObject } from '../../../apiserver/scheme/json.ts';
+import { createCa, issueServing } from '../../../pki/certificate.ts';
 import { startWholeServer, type WholeServer } from '../kit/server.ts';
 
 const GROUP = '/apis/admissionregistration.k8s.io/v1';

@@ -1,6 +1,6 @@
 import { type AdmissionServices, DEFAULT_ADMISSION_SETTINGS } from '../../../apiserver/admission/services.ts';
 import { Catalog } from '../../../apiserver/registry/catalog.ts';
-import { machineClock } from '../../../master/process/machine.ts';
+import { machineClock } from '../../../server/process/machine.ts';
 import { fakeCluster } from '../controllers/fake-registry.ts';
 import { seededRandom } from '../kit/seeded-random.ts';
 

@@ -3,8 +3,8 @@ import { request as httpsRequest } from 'node:https';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TLSSocket } from 'node:tls';
-import { createCa, issueClient } from '../../../apiserver/pki/certificate.ts';
 import type { JsonObject } from '../../../apiserver/scheme/json.ts';
+import { createCa, issueClient } from '../../../pki/certificate.ts';
 import { type ExtensionServer, startExtension } from '../kit/extension-server.ts';
 import { startWholeServer, type WholeServer } from '../kit/server.ts';
 

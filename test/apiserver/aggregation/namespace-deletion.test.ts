@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { createCa, issueClient } from '../../../apiserver/pki/certificate.ts';
 import type { JsonObject } from '../../../apiserver/scheme/json.ts';
+import { createCa, issueClient } from '../../../pki/certificate.ts';
 import { eventually } from '../../kit/process.ts';
 import { startExtension } from '../kit/extension-server.ts';
 import { startWholeServer, type WholeServer } from '../kit/server.ts';

@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { request } from 'node:https';
 import { after, before, describe, it } from 'node:test';
-import { clientChains } from '../../../apiserver/pki/client-chain.ts';
+import { clientChains } from '../../../pki/client-chain.ts';
 import { Authority, type IssueOptions, NO_OPENSSL, pemOf } from '../../kit/authority.ts';
 import { temporaryFolder } from '../../kit/cluster.ts';
 import { startWholeServer, type WholeServer } from '../kit/server.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { secret } from '../../../apiserver/api/core/secret.ts';
 import { LAST_USED, legacyTokenUse } from '../../../apiserver/authn/legacy-token-use.ts';
-import { machineClock } from '../../../master/process/machine.ts';
+import { machineClock } from '../../../server/process/machine.ts';
 import { decoded } from '../kit/decoded.ts';
 
 it('the use of a token in a Secret is recorded once a day', async () => {

@@ -5,7 +5,7 @@ import { SignJWT } from 'jose';
 import { serviceAccountAuthenticator } from '../../../apiserver/authn/service-account.ts';
 import { issueToken, type TokenSpec, TokenVerifier } from '../../../apiserver/authn/service-account-token.ts';
 import { signingKey, type VerifyingKey, verifyingKey } from '../../../apiserver/authn/token-keys.ts';
-import { machineClock } from '../../../master/process/machine.ts';
+import { machineClock } from '../../../server/process/machine.ts';
 import { seededRandom } from '../kit/seeded-random.ts';
 import { FewObjects } from './objects.ts';
 

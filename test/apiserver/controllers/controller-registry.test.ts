@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { AuditEvent } from '../../../apiserver/audit/event.ts';
 import { auditRules } from '../../../apiserver/audit/rules.ts';
-import { API_CONTROLLERS } from '../../../apiserver/controllers/names.ts';
+import { API_CONTROLLERS } from '../../../apiserver/controller-runner/names.ts';
 import { WORKLOAD_CONTROLLERS } from '../../../workloads/names.ts';
 import { eventually } from '../../kit/process.ts';
 import { type Answer, startWholeServer, type WholeServer } from '../kit/server.ts';

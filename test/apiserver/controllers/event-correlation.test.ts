@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { EventCorrelator } from '../../../apiserver/controllers/event-correlation.ts';
+import { EventCorrelator } from '../../../apiserver/controller-runner/event-correlation.ts';
 
 describe('the correlation of events', () => {
   it('combines the tenth and later similar events into one, until none arrives for ten minutes', () => {

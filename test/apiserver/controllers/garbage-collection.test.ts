@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
+import { localCaches } from '../../../apiserver/controller-runner/shared-cache.ts';
+import { standIn } from '../../../apiserver/controller-runner/stand-in.ts';
 import { garbageCollection } from '../../../apiserver/controllers/garbage-collection/collector.ts';
-import { localCaches } from '../../../apiserver/controllers/shared-cache.ts';
-import { standIn } from '../../../apiserver/controllers/stand-in.ts';
 import { namespaceObject } from '../../../apiserver/controllers/system-namespaces.ts';
 import type { DeleteOptions } from '../../../apiserver/registry/registry.ts';
 import { apiVersionOf } from '../../../apiserver/scheme/decode.ts';

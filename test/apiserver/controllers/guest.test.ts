@@ -4,23 +4,23 @@ import { setImmediate as turn } from 'node:timers/promises';
 import fc from 'fast-check';
 import { type ConfigMap, configMap } from '../../../apiserver/api/core/config-map.ts';
 import { namespace } from '../../../apiserver/api/core/namespace.ts';
-import type { ApiClient } from '../../../apiserver/client/api-client.ts';
-import { isAlreadyThere } from '../../../apiserver/client/calls.ts';
-import { defineController, type Tools } from '../../../apiserver/client/record.ts';
-import { atStart, prepared } from '../../../apiserver/client/watches.ts';
-import { GUEST_LIMITS } from '../../../apiserver/controllers/process/limits.ts';
-import { Outbox } from '../../../apiserver/controllers/process/outbox.ts';
-import type { HostBatch } from '../../../apiserver/controllers/process/protocol.ts';
-import type { GuestProcess } from '../../../apiserver/controllers/process/session.ts';
-import { shareValues } from '../../../apiserver/controllers/process/shared-values.ts';
+import type { ApiClient } from '../../../apiserver/controller-api/api-client.ts';
+import { isAlreadyThere } from '../../../apiserver/controller-api/calls.ts';
+import { defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
+import { atStart, prepared } from '../../../apiserver/controller-api/watches.ts';
+import { GUEST_LIMITS } from '../../../apiserver/controller-runner/process/limits.ts';
+import { Outbox } from '../../../apiserver/controller-runner/process/outbox.ts';
+import type { HostBatch } from '../../../apiserver/controller-runner/process/protocol.ts';
+import type { GuestProcess } from '../../../apiserver/controller-runner/process/session.ts';
+import { shareValues } from '../../../apiserver/controller-runner/process/shared-values.ts';
 import { at, type Json } from '../../../apiserver/scheme/json.ts';
-import { machineClock } from '../../../master/process/machine.ts';
 import {
   decodeKeyValue,
   EMPTY_DELETE_RANGE_REQUEST,
   EMPTY_PUT_REQUEST,
   EMPTY_RANGE_REQUEST,
 } from '../../../proto/gen/etcd.ts';
+import { machineClock } from '../../../server/process/machine.ts';
 import { eventually } from '../../kit/process.ts';
 import { HandClock } from '../../member/hand-clock.ts';
 import { startLocalGuest } from '../kit/guest.ts';

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import type { Access } from '../../../apiserver/controllers/local-client.ts';
-import type { FeedServices } from '../../../apiserver/controllers/process/feeds.ts';
-import { ControllerHost } from '../../../apiserver/controllers/process/host.ts';
-import { GUEST_LIMITS } from '../../../apiserver/controllers/process/limits.ts';
-import type { Exit, GuestBatch } from '../../../apiserver/controllers/process/protocol.ts';
-import type { GuestProcess } from '../../../apiserver/controllers/process/session.ts';
+import type { Access } from '../../../apiserver/controller-runner/local-client.ts';
+import type { FeedServices } from '../../../apiserver/controller-runner/process/feeds.ts';
+import { ControllerHost } from '../../../apiserver/controller-runner/process/host.ts';
+import { GUEST_LIMITS } from '../../../apiserver/controller-runner/process/limits.ts';
+import type { Exit, GuestBatch } from '../../../apiserver/controller-runner/process/protocol.ts';
+import type { GuestProcess } from '../../../apiserver/controller-runner/process/session.ts';
 import { ManualClock } from '../kit/manual-clock.ts';
 
 const { checkMs, silentChecks, firstRetrialMs, stableMs, suspicionMs } = GUEST_LIMITS;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DEFAULT_SERVICE_NETWORK } from '../../../apiserver/allocation/service-network.ts';
+import { CONTROLLER_LIMITS } from '../../../apiserver/controller-runner/limits.ts';
 import { KubernetesService } from '../../../apiserver/controllers/kubernetes-service.ts';
-import { CONTROLLER_LIMITS } from '../../../apiserver/controllers/limits.ts';
 import { ObjectStore } from '../../../apiserver/store/object-store.ts';
 import { ManualClock } from '../kit/manual-clock.ts';
 import { MemoryKv } from '../kit/memory-kv.ts';

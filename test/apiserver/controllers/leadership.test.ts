@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Leadership } from '../../../apiserver/controllers/leadership.ts';
-import { CONTROLLER_LIMITS } from '../../../apiserver/controllers/limits.ts';
+import { Leadership } from '../../../apiserver/controller-runner/leadership.ts';
+import { CONTROLLER_LIMITS } from '../../../apiserver/controller-runner/limits.ts';
 import { StoreError } from '../../../base/store-error.ts';
 import { sleep } from '../../../io/timers.ts';
 import { EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { WorkQueue } from '../../../apiserver/controllers/work-queue.ts';
+import { WorkQueue } from '../../../apiserver/controller-runner/work-queue.ts';
 import { ManualClock } from '../kit/manual-clock.ts';
 
 test('a change overtakes the existing keys of a long queue, whose work never waits', async () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { secret } from '../../../apiserver/api/core/secret.ts';
-import type { ApiClient } from '../../../apiserver/client/api-client.ts';
+import type { ApiClient } from '../../../apiserver/controller-api/api-client.ts';
 import { STORE_LIMITS } from '../../../apiserver/store/limits.ts';
 import { StoreError } from '../../../base/store-error.ts';
 import type { RangeRequest, RangeResponse } from '../../../proto/gen/etcd.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { configMap } from '../../../apiserver/api/core/config-map.ts';
-import { defineController } from '../../../apiserver/client/record.ts';
-import { each } from '../../../apiserver/client/watches.ts';
-import { controllerOf } from '../../../apiserver/controllers/runner.ts';
+import { defineController } from '../../../apiserver/controller-api/record.ts';
+import { each } from '../../../apiserver/controller-api/watches.ts';
+import { controllerOf } from '../../../apiserver/controller-runner/runner.ts';
 import { ManualClock } from '../kit/manual-clock.ts';
 import { fakeCluster } from './fake-registry.ts';
 

@@ -3,10 +3,10 @@ import { afterEach, describe, it } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { APIService } from '../../../apiserver/api/apiregistration/api-service.ts';
 import type { FlowSchema } from '../../../apiserver/api/flowcontrol/flow-schema.ts';
-import type { ControllerRecord } from '../../../apiserver/client/record.ts';
+import type { ControllerRecord } from '../../../apiserver/controller-api/record.ts';
+import { controllerOf } from '../../../apiserver/controller-runner/runner.ts';
 import { apiServiceRegistration } from '../../../apiserver/controllers/api-services.ts';
 import { flowControl } from '../../../apiserver/controllers/flow-control.ts';
-import { controllerOf } from '../../../apiserver/controllers/runner.ts';
 import { fakeCluster } from './fake-registry.ts';
 
 const FLOW = 'flowcontrol.apiserver.k8s.io';

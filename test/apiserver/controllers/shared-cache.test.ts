@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { configMaps } from '../../../apiserver/api/core/config-map.ts';
-import { SharedCache } from '../../../apiserver/controllers/shared-cache.ts';
+import { SharedCache } from '../../../apiserver/controller-runner/shared-cache.ts';
 import { makeRegistry } from '../kit/api.ts';
 import { MemoryKv } from '../kit/memory-kv.ts';
 

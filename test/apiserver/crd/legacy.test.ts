@@ -6,10 +6,10 @@ import { reportConformance } from '../../../apiserver/crd/conformance.ts';
 import { definitionsOf } from '../../../apiserver/crd/definitions-of.ts';
 import { settleNames } from '../../../apiserver/crd/names.ts';
 import { validateCrd } from '../../../apiserver/crd/validation.ts';
-import { createCa } from '../../../apiserver/pki/certificate.ts';
 import type { JsonObject } from '../../../apiserver/scheme/json.ts';
 import { prune } from '../../../apiserver/scheme/prune.ts';
 import { finish } from '../../../apiserver/scheme/steps.ts';
+import { createCa } from '../../../pki/certificate.ts';
 import { object, SCHEMA, spec, widgetCrd } from './crds.ts';
 
 const text = { type: 'string' };

@@ -5,7 +5,7 @@ import { settleNames } from '../../../apiserver/crd/names.ts';
 import { OpenApi } from '../../../apiserver/openapi/open-api.ts';
 import { Catalog } from '../../../apiserver/registry/catalog.ts';
 import type { JsonObject } from '../../../apiserver/scheme/json.ts';
-import { machineClock } from '../../../master/process/machine.ts';
+import { machineClock } from '../../../server/process/machine.ts';
 import { json } from '../openapi/kit.ts';
 import { object, spec, widgetCrd } from './crds.ts';
 

@@ -1,6 +1,6 @@
 // workloads/controllers/acme/mooring.ts, and one line each in workloads/names.ts and workloads/records.ts
-import { defineController } from '../../../apiserver/client/record.ts';
-import { each } from '../../../apiserver/client/watches.ts';
+import { defineController } from '../../../apiserver/controller-api/record.ts';
+import { each } from '../../../apiserver/controller-api/watches.ts';
 import { berth } from './kind.ts';
 
 /** Gives every empty berth a ship. Called after each change and failure, never twice at once for one berth. */

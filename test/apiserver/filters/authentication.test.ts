@@ -5,7 +5,7 @@ import { ApiError } from '../../../apiserver/errors.ts';
 import { authentication } from '../../../apiserver/filters/authentication.ts';
 import type { Exchange } from '../../../apiserver/filters/exchange.ts';
 import type { RequestMetrics } from '../../../apiserver/filters/metrics.ts';
-import { machineClock } from '../../../master/process/machine.ts';
+import { machineClock } from '../../../server/process/machine.ts';
 
 it('the log reports why a client certificate was rejected', async () => {
   const lines: unknown[] = [];

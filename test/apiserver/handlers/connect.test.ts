@@ -5,7 +5,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import { after, before, describe, it } from 'node:test';
 import { connect as connectTls } from 'node:tls';
 import { WebSocket } from 'ws';
-import { createCa, issueServing } from '../../../apiserver/pki/certificate.ts';
+import { createCa, issueServing } from '../../../pki/certificate.ts';
 import { startWholeServer, type WholeServer } from '../kit/server.ts';
 
 const PODS = '/api/v1/namespaces/default/pods';

@@ -8,12 +8,12 @@ import type { ApiRequest } from '../../../apiserver/handlers/api-request.ts';
 import { bytesReply, type Reply } from '../../../apiserver/handlers/reply.ts';
 import { H2Server } from '../../../apiserver/http/h2-server.ts';
 import { HTTP_LIMITS } from '../../../apiserver/http/limits.ts';
-import { HTTP2_LIMITS } from '../../../http2/limits.ts';
-import { CLIENT_PREFACE, ErrorCode, Flag, FrameType, Setting } from '../../../http2/protocol.ts';
 import { nodeClock } from '../../../io/node/clock.ts';
 import { Pacer } from '../../../io/pacer.ts';
-import { codeName, data, FrameClient, frame, headerBlock, headers, settings, uint32 } from '../../http2/frames.ts';
+import { HTTP2_LIMITS } from '../../../net/http2/limits.ts';
+import { CLIENT_PREFACE, ErrorCode, Flag, FrameType, Setting } from '../../../net/http2/protocol.ts';
 import { eventually } from '../../kit/process.ts';
+import { codeName, data, FrameClient, frame, headerBlock, headers, settings, uint32 } from '../../net/http2/frames.ts';
 
 const TIMEOUT = { timeout: 20_000 };
 const { DATA, HEADERS, PRIORITY, RST_STREAM, SETTINGS, PUSH_PROMISE, PING, GOAWAY, WINDOW_UPDATE, CONTINUATION } =

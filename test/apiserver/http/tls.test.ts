@@ -8,8 +8,8 @@ import { connect as connectTls } from 'node:tls';
 import type { ApiRequest } from '../../../apiserver/handlers/api-request.ts';
 import { bytesReply, type Reply } from '../../../apiserver/handlers/reply.ts';
 import { type ApiServer, serveApi } from '../../../apiserver/http/serve.ts';
-import { createCa, issueClient, issueServing } from '../../../apiserver/pki/certificate.ts';
 import { nodeClock } from '../../../io/node/clock.ts';
+import { createCa, issueClient, issueServing } from '../../../pki/certificate.ts';
 
 const quiet = { info: () => undefined, warn: () => undefined, error: () => undefined };
 const fingerprintOf = (pem: string): string => createHash('sha256').update(new X509Certificate(pem).raw).digest('hex');

@@ -1,5 +1,5 @@
 import { type KeyObject, sign } from 'node:crypto';
-import { pem } from '../../../apiserver/pki/certificate.ts';
+import { pem } from '../../../pki/certificate.ts';
 import {
   bitString,
   explicit,
@@ -10,7 +10,7 @@ import {
   set,
   unsignedInteger,
   utf8String,
-} from '../../../apiserver/pki/der.ts';
+} from '../../../pki/der.ts';
 
 /** Returns a PEM certificate signing request (PKCS#10) with an ECDSA key, as a client would create it. */
 export function certificateRequest(

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
 import { builtInResources } from '../../../apiserver/api/built-ins.ts';
-import type { Controller, ControllerServices } from '../../../apiserver/controllers/controller.ts';
+import type { Controller, ControllerServices } from '../../../apiserver/controller-runner/controller.ts';
 import { crdStrategy } from '../../../apiserver/crd/strategy.ts';
 import { CachePool } from '../../../apiserver/registry/cache-pool.ts';
 import { Catalog } from '../../../apiserver/registry/catalog.ts';
@@ -9,7 +9,7 @@ import type { ResourceDefinition } from '../../../apiserver/registry/definition.
 import { StoreRegistry } from '../../../apiserver/registry/store-registry.ts';
 import { ObjectStore } from '../../../apiserver/store/object-store.ts';
 import { nodeRandom as random } from '../../../io/node/random.ts';
-import { machineClock as clock } from '../../../master/process/machine.ts';
+import { machineClock as clock } from '../../../server/process/machine.ts';
 import { echoServices } from '../services.ts';
 import { noAdmission, widgets } from './api.ts';
 import { MemoryKv } from './memory-kv.ts';

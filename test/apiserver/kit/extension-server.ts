@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import { createCa, issueServing } from '../../../apiserver/pki/certificate.ts';
+import { createCa, issueServing } from '../../../pki/certificate.ts';
 
 /** A server that extends the API server: a webhook or an aggregated API. */
 export interface ExtensionServer {

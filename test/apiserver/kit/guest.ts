@@ -1,10 +1,10 @@
 import { EventEmitter } from 'node:events';
-import type { Extension } from '../../../apiserver/client/api-client.ts';
-import { runGuest } from '../../../apiserver/controllers/process/guest.ts';
-import type { Exit } from '../../../apiserver/controllers/process/protocol.ts';
-import type { GuestProcess } from '../../../apiserver/controllers/process/session.ts';
+import type { Extension } from '../../../apiserver/controller-api/api-client.ts';
+import { runGuest } from '../../../apiserver/controller-runner/process/guest.ts';
+import type { Exit } from '../../../apiserver/controller-runner/process/protocol.ts';
+import type { GuestProcess } from '../../../apiserver/controller-runner/process/session.ts';
 import { nodeRandom } from '../../../io/node/random.ts';
-import { machineClock } from '../../../master/process/machine.ts';
+import { machineClock } from '../../../server/process/machine.ts';
 
 /** Runs the guest's side of the protocol in this process, so that a test can look at it and crash it. */
 export function startLocalGuest(

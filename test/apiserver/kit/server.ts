@@ -4,10 +4,10 @@ import { Agent, request } from 'node:https';
 import { DEFAULT_SERVICE_NETWORK, parseServiceRanges } from '../../../apiserver/allocation/service-network.ts';
 import type { IpRange } from '../../../apiserver/api/meta/ip.ts';
 import { signingKey, verifyingKey } from '../../../apiserver/authn/token-keys.ts';
-import { createCa, issueClient, issueServing } from '../../../apiserver/pki/certificate.ts';
 import { type ApiServer, type ApiServerOptions, startApiServer } from '../../../apiserver/server.ts';
 import { nodeRandom } from '../../../io/node/random.ts';
-import { machineClock } from '../../../master/process/machine.ts';
+import { createCa, issueClient, issueServing } from '../../../pki/certificate.ts';
+import { machineClock } from '../../../server/process/machine.ts';
 import { workloads } from '../../../workloads/workloads.ts';
 import { MemoryKv } from './memory-kv.ts';
 

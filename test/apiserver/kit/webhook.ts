@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders, ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import { createCa, issueClient, issueServing } from '../../../apiserver/pki/certificate.ts';
+import { createCa, issueClient, issueServing } from '../../../pki/certificate.ts';
 
 export interface Received {
   readonly method: string;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
-import { API_CONTROLLERS } from '../../../apiserver/controllers/names.ts';
+import { API_CONTROLLERS } from '../../../apiserver/controller-runner/names.ts';
 import { WORKLOAD_CONTROLLERS } from '../../../workloads/names.ts';
 import { type Answer, startWholeServer, type WholeServer } from './server.ts';
 

@@ -2,7 +2,7 @@ import { builtInResources } from '../../../apiserver/api/built-ins.ts';
 import { OpenApi } from '../../../apiserver/openapi/open-api.ts';
 import { Catalog } from '../../../apiserver/registry/catalog.ts';
 import { finish } from '../../../apiserver/scheme/steps.ts';
-import { machineClock } from '../../../master/process/machine.ts';
+import { machineClock } from '../../../server/process/machine.ts';
 import { echoServices } from '../services.ts';
 
 export type Node = { readonly [name: string]: Node } & { readonly length?: number };

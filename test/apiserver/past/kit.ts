@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import type { AuditEvent } from '../../../apiserver/audit/event.ts';
-import { API_CONTROLLERS } from '../../../apiserver/controllers/names.ts';
-import type { KvClient } from '../../../client/kv-client.ts';
+import { API_CONTROLLERS } from '../../../apiserver/controller-runner/names.ts';
+import type { KvClient } from '../../../client/etcd/kv-client.ts';
 import { memoryOfMember, startEmbeddedMember } from '../../../embed/member.ts';
 import { createMemoryNetwork } from '../../../io/memory/network.ts';
-import { createLogger } from '../../../master/process/log.ts';
 import type { TxnRequest, TxnResponse } from '../../../proto/gen/etcd.ts';
+import { createLogger } from '../../../server/process/log.ts';
 import { WORKLOAD_CONTROLLERS } from '../../../workloads/names.ts';
 import { eventually } from '../../kit/process.ts';
 import { type Answer, startWholeServer, type WholeServer } from '../kit/server.ts';

@@ -5,12 +5,12 @@ import type { AdmissionRequest } from '../../../apiserver/admission/plugin.ts';
 import { configMaps } from '../../../apiserver/api/core/config-map.ts';
 import { namespaces } from '../../../apiserver/api/core/namespace.ts';
 import { alwaysAllow } from '../../../apiserver/authz/modes.ts';
-import { controllerRegistries } from '../../../apiserver/controllers/controller-registry.ts';
+import { controllerRegistries } from '../../../apiserver/controller-runner/controller-registry.ts';
 import { ApiError } from '../../../apiserver/errors.ts';
 import { namespacePrecondition } from '../../../apiserver/registry/namespace-precondition.ts';
 import { type KubeObject, textAt } from '../../../apiserver/scheme/json.ts';
 import { Prng } from '../../../base/prng.ts';
-import { machineClock } from '../../../master/process/machine.ts';
+import { machineClock } from '../../../server/process/machine.ts';
 import { makeRegistry } from '../kit/api.ts';
 import { MemoryKv } from '../kit/memory-kv.ts';
 

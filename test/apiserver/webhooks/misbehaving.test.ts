@@ -24,16 +24,16 @@ import { type Reply, textReply } from '../../../apiserver/handlers/reply.ts';
 import type { ResourceCall } from '../../../apiserver/handlers/resource-call.ts';
 import { tunnel } from '../../../apiserver/handlers/tunnel.ts';
 import { type ApiServer, serveApi } from '../../../apiserver/http/serve.ts';
-import { createCa, issueServing } from '../../../apiserver/pki/certificate.ts';
 import { askReview } from '../../../apiserver/webhooks/ask.ts';
 import { WebhookServer } from '../../../apiserver/webhooks/webhook-server.ts';
 import { S3_LIMITS } from '../../../backup/limits.ts';
 import { s3Settings } from '../../../backup/stores/s3-settings.ts';
 import { S3Store } from '../../../backup/stores/s3-store.ts';
-import { openTunnel } from '../../../client/proxy.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { nodeRandom } from '../../../io/node/random.ts';
-import { machineClock } from '../../../master/process/machine.ts';
+import { openTunnel } from '../../../net/proxy.ts';
+import { createCa, issueServing } from '../../../pki/certificate.ts';
+import { machineClock } from '../../../server/process/machine.ts';
 import {
   answering,
   type Effect,

@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { call, type Peer } from '../../../apiserver/webhooks/outbound.ts';
-import { proxyFor } from '../../../client/proxy.ts';
-import { systemCertificates } from '../../../client/trust.ts';
+import { proxyFor } from '../../../net/proxy.ts';
+import { systemCertificates } from '../../../net/trust.ts';
 import { Authority } from '../../kit/authority.ts';
 
 const listen = (server: Server): Promise<number> =>

@@ -1,8 +1,8 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { issueClient } from '../../../apiserver/pki/certificate.ts';
-import { kubeconfig } from '../../../apiserver/pki/kubeconfig.ts';
+import { kubeconfig } from '../../../client/kube/kubeconfig-writer.ts';
 import { freePorts } from '../../../io/node/free-ports.ts';
+import { issueClient } from '../../../pki/certificate.ts';
 import type { Cluster, Kubectl } from '../../kit/cluster.ts';
 import { eventually, type Running, start } from '../../kit/process.ts';
 

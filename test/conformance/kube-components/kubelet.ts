@@ -1,7 +1,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { createCa, issueClient } from '../../../apiserver/pki/certificate.ts';
 import { freePorts } from '../../../io/node/free-ports.ts';
+import { createCa, issueClient } from '../../../pki/certificate.ts';
 import { Cluster } from '../../kit/cluster.ts';
 import { type Running, start } from '../../kit/process.ts';
 import { serveRuntime } from './cri/serve.ts';

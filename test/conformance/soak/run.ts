@@ -1,6 +1,6 @@
 import { Agent } from 'node:https';
 import { join } from 'node:path';
-import { forEachBounded } from '../../../apiserver/client/calls.ts';
+import { forEachBounded } from '../../../apiserver/controller-api/calls.ts';
 import { sendTo } from '../../apiserver/kit/server.ts';
 import { temporaryFolder } from '../../kit/cluster.ts';
 import { familyOf, gaugeOptions, liveMemory } from '../../kit/gauge.ts';

@@ -6,12 +6,12 @@ import { declaredLength, parseHead } from '../../../apiserver/http/h2-request.ts
 import { HTTP_LIMITS } from '../../../apiserver/http/limits.ts';
 import { protocolsOf } from '../../../apiserver/http/websocket/handshake.ts';
 import { bytesOf } from '../../../base/bytes.ts';
-import { SlabPool } from '../../../http2/frame-writer.ts';
-import { HpackDecoder } from '../../../http2/hpack-decoder.ts';
-import { HpackEncoder } from '../../../http2/hpack-encoder.ts';
-import { CLIENT_PREFACE, ConnectionError, Flag, FrameType, Setting } from '../../../http2/protocol.ts';
-import { Session, type SessionOptions } from '../../../http2/session.ts';
-import { callFields, data, frame, headerBlock, headers, settings, uint32 } from '../../http2/frames.ts';
+import { SlabPool } from '../../../net/http2/frame-writer.ts';
+import { HpackDecoder } from '../../../net/http2/hpack-decoder.ts';
+import { HpackEncoder } from '../../../net/http2/hpack-encoder.ts';
+import { CLIENT_PREFACE, ConnectionError, Flag, FrameType, Setting } from '../../../net/http2/protocol.ts';
+import { Session, type SessionOptions } from '../../../net/http2/session.ts';
+import { callFields, data, frame, headerBlock, headers, settings, uint32 } from '../../net/http2/frames.ts';
 import { repeat, type Target } from '../harness.ts';
 
 const { maxHeaderBytes } = HTTP_LIMITS;

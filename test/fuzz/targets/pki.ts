@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { createPrivateKey, createPublicKey, generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { keyPairWarnings } from '../../../apiserver/api/core/key-pair-warnings.ts';
-import { createCa, pem } from '../../../apiserver/pki/certificate.ts';
-import { parseCertificateRequest } from '../../../apiserver/pki/certificate-request.ts';
-import { der } from '../../../apiserver/pki/der.ts';
-import { certificatesProblem, decodePem } from '../../../apiserver/pki/pem-field.ts';
-import { type Element, parseDer } from '../../../apiserver/pki/strict-der.ts';
-import { hasPlainSubject } from '../../../apiserver/pki/subject.ts';
 import { DerError, derChildren, derElement, Tag } from '../../../base/der.ts';
 import { pemBlocks } from '../../../base/pem.ts';
 import { revokedSerials } from '../../../io/node/tls/revocation.ts';
+import { createCa, pem } from '../../../pki/certificate.ts';
+import { parseCertificateRequest } from '../../../pki/certificate-request.ts';
+import { der } from '../../../pki/der.ts';
+import { certificatesProblem, decodePem } from '../../../pki/pem-field.ts';
+import { type Element, parseDer } from '../../../pki/strict-der.ts';
+import { hasPlainSubject } from '../../../pki/subject.ts';
 import { certificateRequest } from '../../apiserver/kit/certificate-request.ts';
 import { type Pump, repeat, type Target } from '../harness.ts';
 

@@ -4,9 +4,9 @@ import { gzipSync } from 'node:zlib';
 import { Client, compressionAlgorithms, credentials, Metadata } from '@grpc/grpc-js';
 import type { CancelSignal } from '../../../base/cancel.ts';
 import { StoreError } from '../../../base/store-error.ts';
-import type { CallOptions } from '../../../client/kv-client.ts';
-import { GrpcCode } from '../../../client/status.ts';
-import { FrameType } from '../../../http2/protocol.ts';
+import type { CallOptions } from '../../../client/etcd/kv-client.ts';
+import { GrpcCode } from '../../../client/etcd/status.ts';
+import { FrameType } from '../../../net/http2/protocol.ts';
 import {
   decodeRangeResponse,
   EMPTY_PUT_REQUEST,
@@ -15,8 +15,8 @@ import {
   encodePutRequest,
   encodeRangeRequest,
 } from '../../../proto/gen/etcd.ts';
-import { callFields, FrameClient, headers } from '../../http2/frames.ts';
 import { eventually } from '../../kit/process.ts';
+import { callFields, FrameClient, headers } from '../../net/http2/frames.ts';
 import { eachTransport, fakeKv } from '../fake-kv.ts';
 import { framed, RawGrpc, resultOf } from '../raw-grpc.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, suite, test } from 'node:test';
-import { ErrorCode, Flag, FrameType } from '../../../http2/protocol.ts';
+import { ErrorCode, Flag, FrameType } from '../../../net/http2/protocol.ts';
 import { EMPTY_RANGE_REQUEST, encodeLeaseKeepAliveRequest, encodeRangeRequest } from '../../../proto/gen/etcd.ts';
 import { GRPC_LIMITS } from '../../../rpc/grpc/limits.ts';
 import {
@@ -14,7 +14,7 @@ import {
   integer,
   settings,
   uint32,
-} from '../../http2/frames.ts';
+} from '../../net/http2/frames.ts';
 import { type FakeServer, fakeKv, serveFake } from '../fake-kv.ts';
 import { framed, RawGrpc } from '../raw-grpc.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { suite, type TestContext, test } from 'node:test';
 import { StoreError } from '../../../base/store-error.ts';
-import type { KvClient } from '../../../client/kv-client.ts';
-import { CLIENT_PREFACE, ErrorCode, Flag, FrameType, Setting } from '../../../http2/protocol.ts';
+import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import { CLIENT_PREFACE, ErrorCode, Flag, FrameType, Setting } from '../../../net/http2/protocol.ts';
 import {
   decodeRangeResponse,
   EMPTY_PUT_REQUEST,
@@ -13,7 +13,7 @@ import {
   encodeRangeRequest,
 } from '../../../proto/gen/etcd.ts';
 import { GRPC_LIMITS } from '../../../rpc/grpc/limits.ts';
-import { callFields, data, FrameClient, frame, headers, settings, uint32 } from '../../http2/frames.ts';
+import { callFields, data, FrameClient, frame, headers, settings, uint32 } from '../../net/http2/frames.ts';
 import { type FakeServer, fakeKv, serveFake } from '../fake-kv.ts';
 import { framed } from '../raw-grpc.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, suite, test } from 'node:test';
-import { CLIENT_PREFACE, ErrorCode, Flag, FrameType, Setting } from '../../../http2/protocol.ts';
+import { CLIENT_PREFACE, ErrorCode, Flag, FrameType, Setting } from '../../../net/http2/protocol.ts';
 import { EMPTY_RANGE_REQUEST, encodeRangeRequest } from '../../../proto/gen/etcd.ts';
 import {
   callFields,
@@ -12,7 +12,7 @@ import {
   headers,
   settings,
   uint32,
-} from '../../http2/frames.ts';
+} from '../../net/http2/frames.ts';
 import { type FakeServer, fakeKv, serveFake } from '../fake-kv.ts';
 import { framed, RawGrpc } from '../raw-grpc.ts';
 

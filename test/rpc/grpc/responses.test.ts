@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
-import { HpackDecoder } from '../../../http2/hpack-decoder.ts';
-import { HpackEncoder } from '../../../http2/hpack-encoder.ts';
-import type { WriteFields } from '../../../http2/stream.ts';
+import { HpackDecoder } from '../../../net/http2/hpack-decoder.ts';
+import { HpackEncoder } from '../../../net/http2/hpack-encoder.ts';
+import type { WriteFields } from '../../../net/http2/stream.ts';
 import { OK, statusWriter, writeHeaders } from '../../../rpc/grpc/responses.ts';
 
 const BEGIN = [':status: 200', 'content-type: application/grpc'];

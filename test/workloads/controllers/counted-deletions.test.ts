@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { localCaches } from '../../../apiserver/controllers/shared-cache.ts';
+import { localCaches } from '../../../apiserver/controller-runner/shared-cache.ts';
 import { countedDeletions } from '../../../workloads/controllers/core/counted-deletions.ts';
 import { widgets } from '../../apiserver/kit/api.ts';
 import { eventually, testCluster } from '../../apiserver/kit/cluster.ts';

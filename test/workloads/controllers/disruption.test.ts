@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it, test } from 'node:test';
-import { controllerOf } from '../../../apiserver/controllers/runner.ts';
-import { localScales } from '../../../apiserver/controllers/scale.ts';
+import { controllerOf } from '../../../apiserver/controller-runner/runner.ts';
+import { localScales } from '../../../apiserver/controller-runner/scale.ts';
 import { timestamp } from '../../../apiserver/registry/object-meta.ts';
 import { disruptionController } from '../../../workloads/controllers/policy/disruption.ts';
 import { fakeCluster } from '../../apiserver/controllers/fake-registry.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
-import { timestamp } from '../../../apiserver/client/calls.ts';
+import { timestamp } from '../../../apiserver/controller-api/calls.ts';
 import { Prng } from '../../../base/prng.ts';
 import { annotationsFor, REVISION } from '../../../workloads/controllers/apps/deployment-revisions.ts';
 import { maxReplicas } from '../../../workloads/controllers/apps/deployment-sizes.ts';

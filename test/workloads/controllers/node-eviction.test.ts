@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { EventRecorder } from '../../../apiserver/controllers/events.ts';
-import { controllerOf } from '../../../apiserver/controllers/runner.ts';
+import { EventRecorder } from '../../../apiserver/controller-runner/events.ts';
+import { controllerOf } from '../../../apiserver/controller-runner/runner.ts';
 import { at, isArray } from '../../../apiserver/scheme/json.ts';
 import { nodeEvictionController } from '../../../workloads/controllers/core/node-eviction.ts';
 import { DEFAULT_NODE_SETTINGS, type NodeSettings } from '../../../workloads/node-settings.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { EventRecorder } from '../../../apiserver/controllers/events.ts';
-import { controllerOf } from '../../../apiserver/controllers/runner.ts';
+import { EventRecorder } from '../../../apiserver/controller-runner/events.ts';
+import { controllerOf } from '../../../apiserver/controller-runner/runner.ts';
 import { at } from '../../../apiserver/scheme/json.ts';
 import { apiServerSettings } from '../../../config/apiserver/options.ts';
 import { Settings } from '../../../config/settings.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'node:test';
 import { alwaysAllow } from '../../../apiserver/authz/modes.ts';
-import { EventRecorder } from '../../../apiserver/controllers/events.ts';
-import { controllerOf } from '../../../apiserver/controllers/runner.ts';
-import { localCaches } from '../../../apiserver/controllers/shared-cache.ts';
+import { EventRecorder } from '../../../apiserver/controller-runner/events.ts';
+import { controllerOf } from '../../../apiserver/controller-runner/runner.ts';
+import { localCaches } from '../../../apiserver/controller-runner/shared-cache.ts';
 import { at, type Json, type KubeObject } from '../../../apiserver/scheme/json.ts';
 import { nodeEvictionController } from '../../../workloads/controllers/core/node-eviction.ts';
 import { nodeLifecycleController } from '../../../workloads/controllers/core/node-lifecycle.ts';

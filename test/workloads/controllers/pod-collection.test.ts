@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import type { ControllerRecord } from '../../../apiserver/client/record.ts';
-import { controllerOf } from '../../../apiserver/controllers/runner.ts';
+import type { ControllerRecord } from '../../../apiserver/controller-api/record.ts';
+import { controllerOf } from '../../../apiserver/controller-runner/runner.ts';
 import type { KubeObject } from '../../../apiserver/scheme/json.ts';
 import { endedPodsController } from '../../../workloads/controllers/core/ended-pods.ts';
 import { taintEvictionController } from '../../../workloads/controllers/core/taint-eviction.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
-import type { ControllerRecord } from '../../../apiserver/client/record.ts';
-import { keyOf, relatedInSlices } from '../../../apiserver/client/watches.ts';
-import { controllerOf } from '../../../apiserver/controllers/runner.ts';
+import type { ControllerRecord } from '../../../apiserver/controller-api/record.ts';
+import { keyOf, relatedInSlices } from '../../../apiserver/controller-api/watches.ts';
+import { controllerOf } from '../../../apiserver/controller-runner/runner.ts';
 import type { JsonObject } from '../../../apiserver/scheme/json.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { simulatedNodes } from '../../../workloads/nodes/node-objects.ts';

@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { forEachBounded } from '../../../apiserver/client/calls.ts';
+import { forEachBounded } from '../../../apiserver/controller-api/calls.ts';
 import { SKIP } from '../../conformance/kube-components/kit.ts';
 import { FAMILY_NAMES, generate } from './generate.ts';
 import { withPair } from './pair.ts';

@@ -1,4 +1,4 @@
-import { changesBetween } from '../../../kube/objects/changes.ts';
+import { changesBetween } from '../../../client/kube/objects/changes.ts';
 import type { Body } from './kinds.ts';
 import type { Checkpoint } from './play.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
-import { controllerOf } from '../../../apiserver/controllers/runner.ts';
+import { controllerOf } from '../../../apiserver/controller-runner/runner.ts';
 import { at } from '../../../apiserver/scheme/json.ts';
 import { nodeHeartbeat } from '../../../workloads/nodes/node-heartbeat.ts';
 import { simulatedNodes } from '../../../workloads/nodes/node-objects.ts';

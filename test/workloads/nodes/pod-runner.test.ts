@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
-import { controllerOf } from '../../../apiserver/controllers/runner.ts';
+import { controllerOf } from '../../../apiserver/controller-runner/runner.ts';
 import type { KubeObject } from '../../../apiserver/scheme/json.ts';
 import { sleep } from '../../../io/timers.ts';
 import { NODE_LIMITS } from '../../../workloads/nodes/limits.ts';

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import { alwaysAllow } from '../../../apiserver/authz/modes.ts';
-import type { ControllerRecord, EventFacts, EventSubject } from '../../../apiserver/client/record.ts';
-import { controllerRegistries } from '../../../apiserver/controllers/controller-registry.ts';
-import { localCalls } from '../../../apiserver/controllers/object-calls.ts';
-import { controllerOf } from '../../../apiserver/controllers/runner.ts';
-import { localCaches } from '../../../apiserver/controllers/shared-cache.ts';
+import type { ControllerRecord, EventFacts, EventSubject } from '../../../apiserver/controller-api/record.ts';
+import { controllerRegistries } from '../../../apiserver/controller-runner/controller-registry.ts';
+import { localCalls } from '../../../apiserver/controller-runner/object-calls.ts';
+import { controllerOf } from '../../../apiserver/controller-runner/runner.ts';
+import { localCaches } from '../../../apiserver/controller-runner/shared-cache.ts';
 import { apiVersionOf, conform } from '../../../apiserver/scheme/decode.ts';
 import { testCluster } from '../../apiserver/kit/cluster.ts';
 import { ManualClock } from '../../apiserver/kit/manual-clock.ts';

@@ -7,7 +7,7 @@ import type { Environment } from '../../../apiserver/cel/environment.ts';
 import { ExpressionError } from '../../../apiserver/cel/errors.ts';
 import { compileExpression } from '../../../apiserver/cel/program.ts';
 import { typeOfKind } from '../../../apiserver/cel/schema-types.ts';
-import type { Discovery, ServedKind } from '../../../apiserver/client/api-client.ts';
+import type { Discovery, ServedKind } from '../../../apiserver/controller-api/api-client.ts';
 import { matchedKinds } from './matched-kinds.ts';
 
 /** The variables of a policy's expressions when it validates objects of one kind. */

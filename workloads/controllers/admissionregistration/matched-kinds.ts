@@ -1,5 +1,5 @@
 import type { NamedRuleWithOperations } from '../../../apiserver/api/admissionregistration/match-resources.ts';
-import type { Discovery, ServedKind } from '../../../apiserver/client/api-client.ts';
+import type { Discovery, ServedKind } from '../../../apiserver/controller-api/api-client.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 
 /** When a rule has named this many kinds, no further ones are looked for. Source: typechecking.go, maxTypesToCheck. */

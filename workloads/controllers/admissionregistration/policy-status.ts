@@ -2,9 +2,9 @@ import {
   type ValidatingAdmissionPolicy,
   validatingAdmissionPolicy,
 } from '../../../apiserver/api/admissionregistration/validating-admission-policy.ts';
-import type { Discovery } from '../../../apiserver/client/api-client.ts';
-import { type ControllerRecord, defineController } from '../../../apiserver/client/record.ts';
-import { each } from '../../../apiserver/client/watches.ts';
+import type { Discovery } from '../../../apiserver/controller-api/api-client.ts';
+import { type ControllerRecord, defineController } from '../../../apiserver/controller-api/record.ts';
+import { each } from '../../../apiserver/controller-api/watches.ts';
 import { expressionWarnings } from './expression-warnings.ts';
 
 /**

@@ -3,7 +3,7 @@ import type { Node } from '../../../apiserver/api/core/node.ts';
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
 import type { PodSpec } from '../../../apiserver/api/core/pod-spec/pod-spec.ts';
 import type { Toleration } from '../../../apiserver/api/core/pod-spec/scheduling.ts';
-import type { New } from '../../../apiserver/client/record.ts';
+import type { New } from '../../../apiserver/controller-api/record.ts';
 import { memoize } from '../../lookups.ts';
 import { untolerated, wantsNode } from '../../scheduler/node-match.ts';
 import { podOf } from '../core/pod-control.ts';

@@ -3,9 +3,9 @@ import { type DaemonSet, type DaemonSetStatus, daemonSet } from '../../../apiser
 import { type Node, node as nodeShape } from '../../../apiserver/api/core/node.ts';
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
-import { failureOf, forEachBounded } from '../../../apiserver/client/calls.ts';
-import { type ControllerRecord, defineController, type Tools } from '../../../apiserver/client/record.ts';
-import { each, keyOf, ownedBy, related } from '../../../apiserver/client/watches.ts';
+import { failureOf, forEachBounded } from '../../../apiserver/controller-api/calls.ts';
+import { type ControllerRecord, defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
+import { each, keyOf, ownedBy, related } from '../../../apiserver/controller-api/watches.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { claim } from '../claim.ts';
 import { createPod, deletePod, slowStart, wakeWhenAvailable } from '../core/pod-control.ts';

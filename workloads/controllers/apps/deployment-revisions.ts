@@ -2,7 +2,7 @@ import { type Deployment, deployment as deploymentShape } from '../../../apiserv
 import type { ReplicaSet } from '../../../apiserver/api/apps/replica-set.ts';
 import type { PodTemplateSpec } from '../../../apiserver/api/core/pod-spec/pod-spec.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
-import type { New } from '../../../apiserver/client/record.ts';
+import type { New } from '../../../apiserver/controller-api/record.ts';
 import { copyJson } from '../../../apiserver/scheme/defaults.ts';
 import type { Json } from '../../../apiserver/scheme/json.ts';
 import { controllerReference } from '../claim.ts';

@@ -1,5 +1,5 @@
 import { type Deployment, deployment } from '../../../apiserver/api/apps/deployment.ts';
-import type { Tools } from '../../../apiserver/client/record.ts';
+import type { Tools } from '../../../apiserver/controller-api/record.ts';
 import {
   annotationsFrom,
   isSameTemplate,

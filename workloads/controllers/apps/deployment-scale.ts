@@ -1,6 +1,6 @@
 import type { Deployment } from '../../../apiserver/api/apps/deployment.ts';
 import { type ReplicaSet, replicaSet } from '../../../apiserver/api/apps/replica-set.ts';
-import type { Tools } from '../../../apiserver/client/record.ts';
+import type { Tools } from '../../../apiserver/controller-api/record.ts';
 import { DESIRED_REPLICAS, MAX_REPLICAS } from './deployment-revisions.ts';
 import { maxReplicas, replicasOf } from './deployment-sizes.ts';
 

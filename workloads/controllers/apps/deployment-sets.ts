@@ -1,8 +1,8 @@
 import { type Deployment, deployment } from '../../../apiserver/api/apps/deployment.ts';
 import { type ReplicaSet, replicaSet } from '../../../apiserver/api/apps/replica-set.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
-import { isAlreadyThere, isLeavingNamespace } from '../../../apiserver/client/calls.ts';
-import type { Tools } from '../../../apiserver/client/record.ts';
+import { isAlreadyThere, isLeavingNamespace } from '../../../apiserver/controller-api/calls.ts';
+import type { Tools } from '../../../apiserver/controller-api/record.ts';
 import { isControlledBy } from '../claim.ts';
 import { messageOf } from '../core/pod-control.ts';
 import { annotationsFor, isSameTemplate, newReplicaSet, REVISION, revisionOf, split } from './deployment-revisions.ts';

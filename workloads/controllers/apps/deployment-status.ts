@@ -1,6 +1,6 @@
 import type { Deployment, DeploymentCondition, DeploymentStatus } from '../../../apiserver/api/apps/deployment.ts';
 import type { ReplicaSet } from '../../../apiserver/api/apps/replica-set.ts';
-import { timestamp } from '../../../apiserver/client/calls.ts';
+import { timestamp } from '../../../apiserver/controller-api/calls.ts';
 import { clampInt32 } from '../int32.ts';
 import { availableIn, isComplete, maxUnavailable, replicasOf, wantedIn } from './deployment-sizes.ts';
 

@@ -2,8 +2,8 @@ import { type Deployment, deployment } from '../../../apiserver/api/apps/deploym
 import { type ReplicaSet, replicaSet } from '../../../apiserver/api/apps/replica-set.ts';
 import { pod } from '../../../apiserver/api/core/pod.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
-import { defineController, type Tools } from '../../../apiserver/client/record.ts';
-import { changesOf, each, ownedBy } from '../../../apiserver/client/watches.ts';
+import { defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
+import { changesOf, each, ownedBy } from '../../../apiserver/controller-api/watches.ts';
 import { copyJson } from '../../../apiserver/scheme/defaults.ts';
 import type { Json } from '../../../apiserver/scheme/json.ts';
 import { claim } from '../claim.ts';

@@ -3,10 +3,16 @@ import { type Pod, pod } from '../../../apiserver/api/core/pod.ts';
 import type { PodTemplateSpec } from '../../../apiserver/api/core/pod-spec/pod-spec.ts';
 import { selects } from '../../../apiserver/api/meta/label-selector.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
-import { forEachBounded, isLeavingNamespace, isNotFound, timestamp, unless } from '../../../apiserver/client/calls.ts';
-import type { Stored } from '../../../apiserver/client/informer.ts';
-import { type ControllerRecord, defineController, type Tools } from '../../../apiserver/client/record.ts';
-import { each, ownedBy } from '../../../apiserver/client/watches.ts';
+import {
+  forEachBounded,
+  isLeavingNamespace,
+  isNotFound,
+  timestamp,
+  unless,
+} from '../../../apiserver/controller-api/calls.ts';
+import type { Stored } from '../../../apiserver/controller-api/informer.ts';
+import { type ControllerRecord, defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
+import { each, ownedBy } from '../../../apiserver/controller-api/watches.ts';
 import type { LabelSelector } from '../../../apiserver/scheme/meta-v1.ts';
 import type { Shape } from '../../../apiserver/scheme/shapes.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';

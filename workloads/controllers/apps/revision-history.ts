@@ -2,9 +2,9 @@ import { type ControllerRevision, controllerRevision } from '../../../apiserver/
 import { statefulSet } from '../../../apiserver/api/apps/stateful-set.ts';
 import type { PodTemplateSpec } from '../../../apiserver/api/core/pod-spec/pod-spec.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
-import { isAlreadyThere } from '../../../apiserver/client/calls.ts';
-import type { Stored } from '../../../apiserver/client/informer.ts';
-import type { Tools } from '../../../apiserver/client/record.ts';
+import { isAlreadyThere } from '../../../apiserver/controller-api/calls.ts';
+import type { Stored } from '../../../apiserver/controller-api/informer.ts';
+import type { Tools } from '../../../apiserver/controller-api/record.ts';
 import { copyJson } from '../../../apiserver/scheme/defaults.ts';
 import { wholeNumber } from '../../../apiserver/scheme/exact-json.ts';
 import { isArray, isObject, type Json, type JsonObject } from '../../../apiserver/scheme/json.ts';

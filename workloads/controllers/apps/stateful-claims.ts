@@ -5,9 +5,9 @@ import {
 } from '../../../apiserver/api/core/persistent-volume-claim.ts';
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
-import { isAlreadyThere, isNotFound, unless } from '../../../apiserver/client/calls.ts';
-import type { Tools } from '../../../apiserver/client/record.ts';
-import { ifServed, keyOf, related, type Watch } from '../../../apiserver/client/watches.ts';
+import { isAlreadyThere, isNotFound, unless } from '../../../apiserver/controller-api/calls.ts';
+import type { Tools } from '../../../apiserver/controller-api/record.ts';
+import { ifServed, keyOf, related, type Watch } from '../../../apiserver/controller-api/watches.ts';
 import { copyJson } from '../../../apiserver/scheme/defaults.ts';
 import type { Json } from '../../../apiserver/scheme/json.ts';
 import type { OwnerReference } from '../../../apiserver/scheme/meta-v1.ts';

@@ -1,8 +1,8 @@
 import type { ControllerRevision } from '../../../apiserver/api/apps/controller-revision.ts';
 import { type StatefulSet, statefulSet } from '../../../apiserver/api/apps/stateful-set.ts';
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
-import { isAlreadyThere } from '../../../apiserver/client/calls.ts';
-import type { Tools } from '../../../apiserver/client/record.ts';
+import { isAlreadyThere } from '../../../apiserver/controller-api/calls.ts';
+import type { Tools } from '../../../apiserver/controller-api/record.ts';
 import { findNamed } from '../../lookups.ts';
 import { messageOf, podOf } from '../core/pod-control.ts';
 import { REVISION_HASH, templateIn } from './revision-history.ts';

@@ -2,9 +2,9 @@ import { type ControllerRevision, controllerRevision } from '../../../apiserver/
 import { type StatefulSet, type StatefulSetStatus, statefulSet } from '../../../apiserver/api/apps/stateful-set.ts';
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
-import { failureOf, forEachBounded } from '../../../apiserver/client/calls.ts';
-import { defineController, type Tools } from '../../../apiserver/client/record.ts';
-import { each, ownedBy } from '../../../apiserver/client/watches.ts';
+import { failureOf, forEachBounded } from '../../../apiserver/controller-api/calls.ts';
+import { defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
+import { each, ownedBy } from '../../../apiserver/controller-api/watches.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { claim } from '../claim.ts';
 import { slowStart, wakeWhenAvailable } from '../core/pod-control.ts';

@@ -4,10 +4,10 @@ import {
 } from '../../../apiserver/api/autoscaling/horizontal-pod-autoscaler-v2.ts';
 import type { Scale } from '../../../apiserver/api/autoscaling/scale.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
-import type { ApiClient, Scales } from '../../../apiserver/client/api-client.ts';
-import { timestamp } from '../../../apiserver/client/calls.ts';
-import { type ControllerRecord, defineController } from '../../../apiserver/client/record.ts';
-import { each, keyText } from '../../../apiserver/client/watches.ts';
+import type { ApiClient, Scales } from '../../../apiserver/controller-api/api-client.ts';
+import { timestamp } from '../../../apiserver/controller-api/calls.ts';
+import { type ControllerRecord, defineController } from '../../../apiserver/controller-api/record.ts';
+import { each, keyText } from '../../../apiserver/controller-api/watches.ts';
 import { ApiError } from '../../../apiserver/errors.ts';
 import { messageOf } from '../core/pod-control.ts';
 import { ScalingHistory } from './history.ts';

@@ -3,7 +3,7 @@ import type {
   ObjectMetricSource,
 } from '../../../apiserver/api/autoscaling/horizontal-pod-autoscaler-v2.ts';
 import { selectorText, validateLabelSelector } from '../../../apiserver/api/meta/label-selector.ts';
-import type { AggregatedRead, ApiClient } from '../../../apiserver/client/api-client.ts';
+import type { AggregatedRead, ApiClient } from '../../../apiserver/controller-api/api-client.ts';
 import { ApiError } from '../../../apiserver/errors.ts';
 import { at, isArray, isObject, type Json, ownOf, textAt } from '../../../apiserver/scheme/json.ts';
 import { parseQuantity } from '../../../apiserver/scheme/quantity.ts';

@@ -1,8 +1,8 @@
 import type { HPAScalingRules } from '../../../apiserver/api/autoscaling/horizontal-pod-autoscaler-v2.ts';
 import type { Scale } from '../../../apiserver/api/autoscaling/scale.ts';
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
-import { forEachBounded } from '../../../apiserver/client/calls.ts';
-import { keyOf } from '../../../apiserver/client/watches.ts';
+import { forEachBounded } from '../../../apiserver/controller-api/calls.ts';
+import { keyOf } from '../../../apiserver/controller-api/watches.ts';
 import { type LabelSelector, parseLabelSelector } from '../../../apiserver/selectors/label-selector.ts';
 import { Pacer } from '../../../io/pacer.ts';
 import { messageOf } from '../core/pod-control.ts';

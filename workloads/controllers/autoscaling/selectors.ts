@@ -1,5 +1,5 @@
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
-import type { Key } from '../../../apiserver/client/watches.ts';
+import type { Key } from '../../../apiserver/controller-api/watches.ts';
 import type { LabelSelector } from '../../../apiserver/selectors/label-selector.ts';
 import type { Pacer } from '../../../io/pacer.ts';
 

@@ -4,8 +4,8 @@ import {
   type HorizontalPodAutoscalerStatus,
 } from '../../../apiserver/api/autoscaling/horizontal-pod-autoscaler-v2.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
-import { timestamp } from '../../../apiserver/client/calls.ts';
-import type { Tools } from '../../../apiserver/client/record.ts';
+import { timestamp } from '../../../apiserver/controller-api/calls.ts';
+import type { Tools } from '../../../apiserver/controller-api/record.ts';
 
 /** The interval at which each autoscaler is evaluated. Source: --horizontal-pod-autoscaler-sync-period. */
 export const SYNC_MS = 15_000;

@@ -1,9 +1,15 @@
 import { type CronJob, type CronJobStatus, cronJob as cronJobShape } from '../../../apiserver/api/batch/cron-job.ts';
 import { type Job, job as jobShape } from '../../../apiserver/api/batch/job.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
-import { isAlreadyThere, isLeavingNamespace, isNotFound, timestamp, unless } from '../../../apiserver/client/calls.ts';
-import { defineController, type Tools } from '../../../apiserver/client/record.ts';
-import { each, ownedBy } from '../../../apiserver/client/watches.ts';
+import {
+  isAlreadyThere,
+  isLeavingNamespace,
+  isNotFound,
+  timestamp,
+  unless,
+} from '../../../apiserver/controller-api/calls.ts';
+import { defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
+import { each, ownedBy } from '../../../apiserver/controller-api/watches.ts';
 import { copyJson } from '../../../apiserver/scheme/defaults.ts';
 import type { Json } from '../../../apiserver/scheme/json.ts';
 import { memoize } from '../../lookups.ts';

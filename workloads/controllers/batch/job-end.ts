@@ -1,6 +1,6 @@
 import type { Job, JobCondition, JobStatus } from '../../../apiserver/api/batch/job.ts';
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
-import { timestamp } from '../../../apiserver/client/calls.ts';
+import { timestamp } from '../../../apiserver/controller-api/calls.ts';
 import { isActive } from '../core/pod-state.ts';
 import { countIndexes } from './job-indexes.ts';
 import { isEnough, verdictOn } from './job-policies.ts';

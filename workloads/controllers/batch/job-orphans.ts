@@ -1,7 +1,7 @@
 import { type Job, job as jobShape } from '../../../apiserver/api/batch/job.ts';
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
-import { defineController } from '../../../apiserver/client/record.ts';
-import { keyOf, related, relatedInSlices } from '../../../apiserver/client/watches.ts';
+import { defineController } from '../../../apiserver/controller-api/record.ts';
+import { keyOf, related, relatedInSlices } from '../../../apiserver/controller-api/watches.ts';
 import { isTracked, stopTracking } from './job-tracking.ts';
 
 /**

@@ -1,8 +1,8 @@
 import { type Job, type JobStatus, job as jobShape } from '../../../apiserver/api/batch/job.ts';
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
 import type { Container } from '../../../apiserver/api/core/pod-spec/containers.ts';
-import { forEachBounded } from '../../../apiserver/client/calls.ts';
-import type { New, Tools } from '../../../apiserver/client/record.ts';
+import { forEachBounded } from '../../../apiserver/controller-api/calls.ts';
+import type { New, Tools } from '../../../apiserver/controller-api/record.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { podsToDelete } from '../core/deletion-order.ts';
 import { createPod, deletePod, podOf, slowStart } from '../core/pod-control.ts';

@@ -1,7 +1,7 @@
 import type { Job, JobStatus } from '../../../apiserver/api/batch/job.ts';
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
-import { forEachBounded, isNotFound, unless } from '../../../apiserver/client/calls.ts';
-import type { Tools } from '../../../apiserver/client/record.ts';
+import { forEachBounded, isNotFound, unless } from '../../../apiserver/controller-api/calls.ts';
+import type { Tools } from '../../../apiserver/controller-api/record.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { clampInt32 } from '../int32.ts';
 import { addIndexes, countIndexes, indexOf } from './job-indexes.ts';

@@ -1,9 +1,9 @@
 import { type Job, type JobStatus, job as jobShape } from '../../../apiserver/api/batch/job.ts';
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
-import { failureOf, isNotFound, timestamp, unless } from '../../../apiserver/client/calls.ts';
-import { defineController, type Tools } from '../../../apiserver/client/record.ts';
-import { each, ownedBy } from '../../../apiserver/client/watches.ts';
+import { failureOf, isNotFound, timestamp, unless } from '../../../apiserver/controller-api/calls.ts';
+import { defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
+import { each, ownedBy } from '../../../apiserver/controller-api/watches.ts';
 import { isAmong } from '../../../apiserver/scheme/lists.ts';
 import { claim } from '../claim.ts';
 import { hasEnded, isActive, isReady, isTerminating } from '../core/pod-state.ts';

@@ -1,6 +1,6 @@
 import { type Job, job as jobShape } from '../../../apiserver/api/batch/job.ts';
-import { defineController } from '../../../apiserver/client/record.ts';
-import { each } from '../../../apiserver/client/watches.ts';
+import { defineController } from '../../../apiserver/controller-api/record.ts';
+import { each } from '../../../apiserver/controller-api/watches.ts';
 import { isFinished } from './job-end.ts';
 
 /** Deletes Jobs whose `ttlSecondsAfterFinished` has passed. Source: pkg/controller/ttlafterfinished. */

@@ -2,10 +2,10 @@ import {
   type CertificateSigningRequest,
   certificateSigningRequest as requestShape,
 } from '../../../apiserver/api/certificates/certificate-signing-request.ts';
-import type { ApiClient } from '../../../apiserver/client/api-client.ts';
-import { type ControllerRecord, defineController } from '../../../apiserver/client/record.ts';
-import { each } from '../../../apiserver/client/watches.ts';
-import { parseCertificateRequest } from '../../../apiserver/pki/certificate-request.ts';
+import type { ApiClient } from '../../../apiserver/controller-api/api-client.ts';
+import { type ControllerRecord, defineController } from '../../../apiserver/controller-api/record.ts';
+import { each } from '../../../apiserver/controller-api/watches.ts';
+import { parseCertificateRequest } from '../../../pki/certificate-request.ts';
 import { condition, hasCondition, kubeletClientProblem, SIGNERS } from './requests.ts';
 
 /**

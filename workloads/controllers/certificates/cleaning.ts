@@ -3,8 +3,8 @@ import {
   type CertificateSigningRequest,
   certificateSigningRequest as requestShape,
 } from '../../../apiserver/api/certificates/certificate-signing-request.ts';
-import { defineController } from '../../../apiserver/client/record.ts';
-import { each } from '../../../apiserver/client/watches.ts';
+import { defineController } from '../../../apiserver/controller-api/record.ts';
+import { each } from '../../../apiserver/controller-api/watches.ts';
 
 const HOUR_MS = 3_600_000;
 /** How long decided and undecided requests are kept. Source: pkg/controller/certificates/cleaner. */

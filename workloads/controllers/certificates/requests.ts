@@ -2,8 +2,8 @@ import type {
   CertificateSigningRequest,
   CertificateSigningRequestCondition,
 } from '../../../apiserver/api/certificates/certificate-signing-request.ts';
-import type { AlternativeName } from '../../../apiserver/pki/alternative-names.ts';
-import type { CertificateRequest } from '../../../apiserver/pki/certificate-request.ts';
+import type { AlternativeName } from '../../../pki/alternative-names.ts';
+import type { CertificateRequest } from '../../../pki/certificate-request.ts';
 
 /** The names of Kubernetes' built-in signers. */
 export const SIGNERS = {

@@ -4,11 +4,11 @@ import {
   type CertificateSigningRequestCondition,
   certificateSigningRequest as requestShape,
 } from '../../../apiserver/api/certificates/certificate-signing-request.ts';
-import { type ControllerRecord, defineController } from '../../../apiserver/client/record.ts';
-import { each } from '../../../apiserver/client/watches.ts';
-import { type KeyPair, LEAF_VALIDITY_MS, signRequested } from '../../../apiserver/pki/certificate.ts';
-import { type CertificateRequest, parseCertificateRequest } from '../../../apiserver/pki/certificate-request.ts';
-import { usagesOf } from '../../../apiserver/pki/usages.ts';
+import { type ControllerRecord, defineController } from '../../../apiserver/controller-api/record.ts';
+import { each } from '../../../apiserver/controller-api/watches.ts';
+import { type KeyPair, LEAF_VALIDITY_MS, signRequested } from '../../../pki/certificate.ts';
+import { type CertificateRequest, parseCertificateRequest } from '../../../pki/certificate-request.ts';
+import { usagesOf } from '../../../pki/usages.ts';
 import {
   clientProblem,
   condition,

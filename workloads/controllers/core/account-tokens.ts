@@ -1,10 +1,10 @@
 import { type Secret, secret as secretShape } from '../../../apiserver/api/core/secret.ts';
 import { serviceAccount as accountShape } from '../../../apiserver/api/core/service-account.ts';
-import type { Credentials } from '../../../apiserver/client/api-client.ts';
-import { isNotFound, unless } from '../../../apiserver/client/calls.ts';
-import { type ControllerRecord, defineController } from '../../../apiserver/client/record.ts';
-import { keyOf, related } from '../../../apiserver/client/watches.ts';
-import { hasIssuerOf } from '../../../apiserver/pki/root-ca.ts';
+import type { Credentials } from '../../../apiserver/controller-api/api-client.ts';
+import { isNotFound, unless } from '../../../apiserver/controller-api/calls.ts';
+import { type ControllerRecord, defineController } from '../../../apiserver/controller-api/record.ts';
+import { keyOf, related } from '../../../apiserver/controller-api/watches.ts';
+import { hasIssuerOf } from '../../../pki/root-ca.ts';
 
 const TYPE = 'kubernetes.io/service-account-token';
 const NAME = 'kubernetes.io/service-account.name';

@@ -6,9 +6,9 @@ import {
 } from '../../../apiserver/api/core/bootstrap-token.ts';
 import { type ConfigMap, configMap as configMapShape } from '../../../apiserver/api/core/config-map.ts';
 import { secret as secretShape } from '../../../apiserver/api/core/secret.ts';
-import { isNotFound, unless } from '../../../apiserver/client/calls.ts';
-import { defineController } from '../../../apiserver/client/record.ts';
-import { type Key, relatedByName } from '../../../apiserver/client/watches.ts';
+import { isNotFound, unless } from '../../../apiserver/controller-api/calls.ts';
+import { defineController } from '../../../apiserver/controller-api/record.ts';
+import { type Key, relatedByName } from '../../../apiserver/controller-api/watches.ts';
 
 const SYSTEM = 'kube-system';
 const CLUSTER_INFO: Key = { namespace: 'kube-public', name: 'cluster-info' };

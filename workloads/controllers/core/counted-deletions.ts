@@ -1,6 +1,6 @@
 import { resourceQuota } from '../../../apiserver/api/core/resource-quota.ts';
-import type { EncodedObjects } from '../../../apiserver/client/informer.ts';
-import { keyOf, type Watch } from '../../../apiserver/client/watches.ts';
+import type { EncodedObjects } from '../../../apiserver/controller-api/informer.ts';
+import { keyOf, type Watch } from '../../../apiserver/controller-api/watches.ts';
 
 /**
  * Wakes the ResourceQuotas of a namespace when an object is deleted there. The quotas themselves specify which kinds

@@ -1,7 +1,7 @@
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
-import { forEachBounded } from '../../../apiserver/client/calls.ts';
-import { type ControllerRecord, defineController } from '../../../apiserver/client/record.ts';
-import { ALL, relatedInSlices } from '../../../apiserver/client/watches.ts';
+import { forEachBounded } from '../../../apiserver/controller-api/calls.ts';
+import { type ControllerRecord, defineController } from '../../../apiserver/controller-api/record.ts';
+import { ALL, relatedInSlices } from '../../../apiserver/controller-api/watches.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { hasEnded } from './pod-state.ts';
 

@@ -1,7 +1,7 @@
 import { type Node, node as nodeShape } from '../../../apiserver/api/core/node.ts';
-import { forEachBounded, isNotFound, timestamp, unless } from '../../../apiserver/client/calls.ts';
-import { type ControllerRecord, defineController, type Tools } from '../../../apiserver/client/record.ts';
-import { ALL, related } from '../../../apiserver/client/watches.ts';
+import { forEachBounded, isNotFound, timestamp, unless } from '../../../apiserver/controller-api/calls.ts';
+import { type ControllerRecord, defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
+import { ALL, related } from '../../../apiserver/controller-api/watches.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import type { NodeSettings } from '../../node-settings.ts';
 import { evictionKey, isEvictionTaint, isNodeReady, readyCondition, setTaints } from './node-state.ts';

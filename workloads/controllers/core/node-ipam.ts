@@ -1,8 +1,8 @@
 import { type Node, node as nodeShape } from '../../../apiserver/api/core/node.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
-import { isNotFound, unless } from '../../../apiserver/client/calls.ts';
-import { type ControllerRecord, defineController } from '../../../apiserver/client/record.ts';
-import { keyOf, related } from '../../../apiserver/client/watches.ts';
+import { isNotFound, unless } from '../../../apiserver/controller-api/calls.ts';
+import { type ControllerRecord, defineController } from '../../../apiserver/controller-api/record.ts';
+import { keyOf, related } from '../../../apiserver/controller-api/watches.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import type { PodNetwork } from '../../node-settings.ts';
 import { NodeRanges } from './node-ranges.ts';

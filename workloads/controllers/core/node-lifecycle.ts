@@ -2,9 +2,9 @@ import { type Node, type NodeCondition, node as nodeShape, type Taint } from '..
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { setPodCondition } from '../../../apiserver/api/core/pod-conditions.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
-import { failureOf, forEachBounded, isNotFound, timestamp, unless } from '../../../apiserver/client/calls.ts';
-import { type ControllerRecord, defineController, type Tools } from '../../../apiserver/client/record.ts';
-import { keyOf, related } from '../../../apiserver/client/watches.ts';
+import { failureOf, forEachBounded, isNotFound, timestamp, unless } from '../../../apiserver/controller-api/calls.ts';
+import { type ControllerRecord, defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
+import { keyOf, related } from '../../../apiserver/controller-api/watches.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import type { NodeSettings } from '../../node-settings.ts';

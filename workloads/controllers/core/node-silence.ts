@@ -1,6 +1,6 @@
 import { type Lease, lease as leaseShape } from '../../../apiserver/api/coordination/lease.ts';
-import type { EncodedObject } from '../../../apiserver/client/informer.ts';
-import type { Watch } from '../../../apiserver/client/watches.ts';
+import type { EncodedObject } from '../../../apiserver/controller-api/informer.ts';
+import type { Watch } from '../../../apiserver/controller-api/watches.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import type { NodeSettings } from '../../node-settings.ts';

@@ -1,7 +1,7 @@
 import { type Node, node as nodeShape } from '../../../apiserver/api/core/node.ts';
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
-import { isNotFound, timestamp, unless } from '../../../apiserver/client/calls.ts';
-import type { Tools } from '../../../apiserver/client/record.ts';
+import { isNotFound, timestamp, unless } from '../../../apiserver/controller-api/calls.ts';
+import type { Tools } from '../../../apiserver/controller-api/record.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { isNodeReady } from './node-state.ts';
 import { type Disruption, markDisrupted } from './pod-control.ts';

@@ -1,9 +1,15 @@
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { setPodCondition } from '../../../apiserver/api/core/pod-conditions.ts';
 import type { PodTemplateSpec } from '../../../apiserver/api/core/pod-spec/pod-spec.ts';
-import { forEachBounded, isLeavingNamespace, isNotFound, timestamp, unless } from '../../../apiserver/client/calls.ts';
-import type { Stored } from '../../../apiserver/client/informer.ts';
-import type { New, Tools } from '../../../apiserver/client/record.ts';
+import {
+  forEachBounded,
+  isLeavingNamespace,
+  isNotFound,
+  timestamp,
+  unless,
+} from '../../../apiserver/controller-api/calls.ts';
+import type { Stored } from '../../../apiserver/controller-api/informer.ts';
+import type { New, Tools } from '../../../apiserver/controller-api/record.ts';
 import { copyJson } from '../../../apiserver/scheme/defaults.ts';
 import type { Json } from '../../../apiserver/scheme/json.ts';
 import type { Shape } from '../../../apiserver/scheme/shapes.ts';

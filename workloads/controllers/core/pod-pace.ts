@@ -1,7 +1,7 @@
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
 import type { PodTemplateSpec } from '../../../apiserver/api/core/pod-spec/pod-spec.ts';
-import { timestamp } from '../../../apiserver/client/calls.ts';
-import type { Tools } from '../../../apiserver/client/record.ts';
+import { timestamp } from '../../../apiserver/controller-api/calls.ts';
+import type { Tools } from '../../../apiserver/controller-api/record.ts';
 import { writeJson } from '../../../apiserver/scheme/exact-json.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 

@@ -6,10 +6,10 @@ import { type ResourceQuota, resourceQuota } from '../../../apiserver/api/core/r
 import { service } from '../../../apiserver/api/core/service.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
 import { resourceClaim } from '../../../apiserver/api/resource/resource-claim.ts';
-import type { ApiClient } from '../../../apiserver/client/api-client.ts';
-import type { EncodedObjects, Stored } from '../../../apiserver/client/informer.ts';
-import { type ControllerRecord, defineController } from '../../../apiserver/client/record.ts';
-import { changesOf, each, keyOf } from '../../../apiserver/client/watches.ts';
+import type { ApiClient } from '../../../apiserver/controller-api/api-client.ts';
+import type { EncodedObjects, Stored } from '../../../apiserver/controller-api/informer.ts';
+import { type ControllerRecord, defineController } from '../../../apiserver/controller-api/record.ts';
+import { changesOf, each, keyOf } from '../../../apiserver/controller-api/watches.ts';
 import { formatQuantity } from '../../../apiserver/scheme/quantity.ts';
 import { countedDeletions } from './counted-deletions.ts';
 

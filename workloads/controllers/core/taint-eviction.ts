@@ -1,9 +1,9 @@
 import { node as nodeShape, type Taint } from '../../../apiserver/api/core/node.ts';
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
-import type { Informers } from '../../../apiserver/client/informer.ts';
-import { type ControllerRecord, defineController } from '../../../apiserver/client/record.ts';
-import { keyOf, keyText, related, relatedInSlices } from '../../../apiserver/client/watches.ts';
+import type { Informers } from '../../../apiserver/controller-api/informer.ts';
+import { type ControllerRecord, defineController } from '../../../apiserver/controller-api/record.ts';
+import { keyOf, keyText, related, relatedInSlices } from '../../../apiserver/controller-api/watches.ts';
 import { findToleration } from '../../scheduler/node-match.ts';
 import { collectOrphan, failAndRemove, isOutOfService } from './pod-collection.ts';
 import { evictPod } from './pod-control.ts';

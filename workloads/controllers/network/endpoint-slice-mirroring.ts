@@ -12,9 +12,9 @@ import {
 } from '../../../apiserver/api/discovery/endpoint-slice.ts';
 import { formatIp, type IpFamily, parseIp } from '../../../apiserver/api/meta/ip.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
-import { isLeavingNamespace, unless } from '../../../apiserver/client/calls.ts';
-import { defineController, type Tools } from '../../../apiserver/client/record.ts';
-import { keyOf, related } from '../../../apiserver/client/watches.ts';
+import { isLeavingNamespace, unless } from '../../../apiserver/controller-api/calls.ts';
+import { defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
+import { keyOf, related } from '../../../apiserver/controller-api/watches.ts';
 import { sortedJson } from '../../../apiserver/scheme/exact-json.ts';
 import type { Json } from '../../../apiserver/scheme/json.ts';
 import { groupBy } from '../../../apiserver/scheme/lists.ts';

@@ -8,8 +8,8 @@ import {
   endpointSlice as sliceShape,
 } from '../../../apiserver/api/discovery/endpoint-slice.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
-import { type ControllerRecord, defineController, type Tools } from '../../../apiserver/client/record.ts';
-import { each, related } from '../../../apiserver/client/watches.ts';
+import { type ControllerRecord, defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
+import { each, related } from '../../../apiserver/controller-api/watches.ts';
 import { controllerReference } from '../claim.ts';
 import { isReady } from '../core/pod-state.ts';
 import {

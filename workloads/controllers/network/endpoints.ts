@@ -8,8 +8,8 @@ import {
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { type Service, service as serviceShape } from '../../../apiserver/api/core/service.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
-import { type ControllerRecord, defineController } from '../../../apiserver/client/record.ts';
-import { each, keyOf, related } from '../../../apiserver/client/watches.ts';
+import { type ControllerRecord, defineController } from '../../../apiserver/controller-api/record.ts';
+import { each, keyOf, related } from '../../../apiserver/controller-api/watches.ts';
 import { isReady } from '../core/pod-state.ts';
 import { type PortGroup, repackSubsets } from './repack-subsets.ts';
 import {

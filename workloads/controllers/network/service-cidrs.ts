@@ -1,10 +1,10 @@
 import { contains, type IpRange, parseCidr, parseIp } from '../../../apiserver/api/meta/ip.ts';
 import { ipAddress } from '../../../apiserver/api/networking/ip-address.ts';
 import { type ServiceCIDR, serviceCIDR } from '../../../apiserver/api/networking/service-cidr.ts';
-import { timestamp } from '../../../apiserver/client/calls.ts';
-import type { Informers } from '../../../apiserver/client/informer.ts';
-import { defineController, type Tools } from '../../../apiserver/client/record.ts';
-import { each, type Key, keyOf, relatedByName } from '../../../apiserver/client/watches.ts';
+import { timestamp } from '../../../apiserver/controller-api/calls.ts';
+import type { Informers } from '../../../apiserver/controller-api/informer.ts';
+import { defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
+import { each, type Key, keyOf, relatedByName } from '../../../apiserver/controller-api/watches.ts';
 
 const FINALIZER = 'networking.k8s.io/service-cidr-finalizer';
 const ALLOCATOR = 'ipallocator.k8s.io';

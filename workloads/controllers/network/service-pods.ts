@@ -1,8 +1,8 @@
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { type Service, type ServicePort, service as serviceShape } from '../../../apiserver/api/core/service.ts';
 import { hasLabels } from '../../../apiserver/api/meta/label-selector.ts';
-import type { Tools } from '../../../apiserver/client/record.ts';
-import { changesOf, keyOf, type Watch } from '../../../apiserver/client/watches.ts';
+import type { Tools } from '../../../apiserver/controller-api/record.ts';
+import { changesOf, keyOf, type Watch } from '../../../apiserver/controller-api/watches.ts';
 import { groupBy } from '../../../apiserver/scheme/lists.ts';
 import { hasEnded, isReady } from '../core/pod-state.ts';
 

@@ -1,6 +1,6 @@
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
 import type { Service } from '../../../apiserver/api/core/service.ts';
-import { type Key, keyOf, keyText } from '../../../apiserver/client/watches.ts';
+import { type Key, keyOf, keyText } from '../../../apiserver/controller-api/watches.ts';
 import { podCondition } from '../core/pod-state.ts';
 
 export const TRIGGER_TIME = 'endpoints.kubernetes.io/last-change-trigger-time';

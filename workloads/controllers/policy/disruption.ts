@@ -6,10 +6,10 @@ import {
   type PodDisruptionBudget,
   type PodDisruptionBudgetStatus,
 } from '../../../apiserver/api/policy/pod-disruption-budget.ts';
-import type { ApiClient } from '../../../apiserver/client/api-client.ts';
-import { timestamp } from '../../../apiserver/client/calls.ts';
-import { type ControllerRecord, defineController } from '../../../apiserver/client/record.ts';
-import { changesOf, each, keyOf } from '../../../apiserver/client/watches.ts';
+import type { ApiClient } from '../../../apiserver/controller-api/api-client.ts';
+import { timestamp } from '../../../apiserver/controller-api/calls.ts';
+import { type ControllerRecord, defineController } from '../../../apiserver/controller-api/record.ts';
+import { changesOf, each, keyOf } from '../../../apiserver/controller-api/watches.ts';
 import { ApiError } from '../../../apiserver/errors.ts';
 import { scaled } from '../apps/deployment-sizes.ts';
 import { isReady } from '../core/pod-state.ts';

@@ -3,10 +3,10 @@ import { replicaSet as replicaSetShape } from '../../../apiserver/api/apps/repli
 import { statefulSet as statefulSetShape } from '../../../apiserver/api/apps/stateful-set.ts';
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
 import { replicationController as replicationControllerShape } from '../../../apiserver/api/core/replication-controller.ts';
-import type { ApiClient } from '../../../apiserver/client/api-client.ts';
-import { isNotFound, unless } from '../../../apiserver/client/calls.ts';
-import type { Stored } from '../../../apiserver/client/informer.ts';
-import type { Tools } from '../../../apiserver/client/record.ts';
+import type { ApiClient } from '../../../apiserver/controller-api/api-client.ts';
+import { isNotFound, unless } from '../../../apiserver/controller-api/calls.ts';
+import type { Stored } from '../../../apiserver/controller-api/informer.ts';
+import type { Tools } from '../../../apiserver/controller-api/record.ts';
 import { ApiError } from '../../../apiserver/errors.ts';
 import type { OwnerReference } from '../../../apiserver/scheme/meta-v1.ts';
 import type { Shape } from '../../../apiserver/scheme/shapes.ts';

@@ -1,8 +1,8 @@
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { setPodCondition } from '../../../apiserver/api/core/pod-conditions.ts';
-import { isNotFound, timestamp, unless } from '../../../apiserver/client/calls.ts';
-import { defineController } from '../../../apiserver/client/record.ts';
-import { keyOf, relatedInSlices } from '../../../apiserver/client/watches.ts';
+import { isNotFound, timestamp, unless } from '../../../apiserver/controller-api/calls.ts';
+import { defineController } from '../../../apiserver/controller-api/record.ts';
+import { keyOf, relatedInSlices } from '../../../apiserver/controller-api/watches.ts';
 import { isActive, podCondition } from '../core/pod-state.ts';
 
 const STALE_MS = 120_000;

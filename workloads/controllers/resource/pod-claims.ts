@@ -1,6 +1,6 @@
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
 import { type ResourceClaim, resourceClaim } from '../../../apiserver/api/resource/resource-claim.ts';
-import type { Tools } from '../../../apiserver/client/record.ts';
+import type { Tools } from '../../../apiserver/controller-api/record.ts';
 import { findNamed } from '../../lookups.ts';
 
 /** Marks a claim that the scheduler has allocated, and keeps it until its devices are free. */

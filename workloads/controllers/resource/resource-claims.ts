@@ -1,9 +1,9 @@
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { type ResourceClaim, resourceClaim } from '../../../apiserver/api/resource/resource-claim.ts';
 import { resourceClaimTemplate } from '../../../apiserver/api/resource/resource-claim-template.ts';
-import { failureOf, isNotFound, unless } from '../../../apiserver/client/calls.ts';
-import { defineController, type Tools } from '../../../apiserver/client/record.ts';
-import { changesOf, each, keyOf, related, relatedInSlices } from '../../../apiserver/client/watches.ts';
+import { failureOf, isNotFound, unless } from '../../../apiserver/controller-api/calls.ts';
+import { defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
+import { changesOf, each, keyOf, related, relatedInSlices } from '../../../apiserver/controller-api/watches.ts';
 import { groupBy } from '../../../apiserver/scheme/lists.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { findNamed } from '../../lookups.ts';

@@ -4,8 +4,8 @@ import { persistentVolumeClaim as claimShape } from '../../../apiserver/api/core
 import { pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { csiDriver } from '../../../apiserver/api/storage/csi-driver.ts';
 import { volumeAttachment } from '../../../apiserver/api/storage/volume-attachment.ts';
-import { type ControllerRecord, defineController } from '../../../apiserver/client/record.ts';
-import { changesOf, keyOf, related } from '../../../apiserver/client/watches.ts';
+import { type ControllerRecord, defineController } from '../../../apiserver/controller-api/record.ts';
+import { changesOf, keyOf, related } from '../../../apiserver/controller-api/watches.ts';
 import type { NodeSettings } from '../../node-settings.ts';
 import { mayNeedDisks } from './disks.ts';
 import { NodeDisks } from './node-disks.ts';

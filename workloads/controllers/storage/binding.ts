@@ -10,9 +10,9 @@ import { CLASS_ANNOTATION } from '../../../apiserver/api/core/persistent-volume-
 import { newestOf } from '../../../apiserver/api/meta/default-class.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
 import { storageClass as classShape, isDefaultClass } from '../../../apiserver/api/storage/storage-class.ts';
-import type { Informers } from '../../../apiserver/client/informer.ts';
-import { defineController, type Tools } from '../../../apiserver/client/record.ts';
-import { changesOf, each, type Key, keyOf } from '../../../apiserver/client/watches.ts';
+import type { Informers } from '../../../apiserver/controller-api/informer.ts';
+import { defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
+import { changesOf, each, type Key, keyOf } from '../../../apiserver/controller-api/watches.ts';
 import { conflict } from '../../../apiserver/errors.ts';
 import { parseQuantity } from '../../../apiserver/scheme/quantity.ts';
 import {

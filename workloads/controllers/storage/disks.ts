@@ -13,9 +13,9 @@ import {
   type VolumeAttachmentSpec,
   volumeAttachment,
 } from '../../../apiserver/api/storage/volume-attachment.ts';
-import type { Index } from '../../../apiserver/client/informer.ts';
-import type { Tools } from '../../../apiserver/client/record.ts';
-import { keyOf } from '../../../apiserver/client/watches.ts';
+import type { Index } from '../../../apiserver/controller-api/informer.ts';
+import type { Tools } from '../../../apiserver/controller-api/record.ts';
+import { keyOf } from '../../../apiserver/controller-api/watches.ts';
 import { memoize } from '../../lookups.ts';
 import { byNode, hasEnded } from '../core/pod-state.ts';
 import { type CsiForm, csiFormOf, inlineCsiFormOf } from './migration.ts';

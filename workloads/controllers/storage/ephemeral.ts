@@ -3,8 +3,8 @@ import {
   type PersistentVolumeClaim,
 } from '../../../apiserver/api/core/persistent-volume-claim.ts';
 import { pod as podShape } from '../../../apiserver/api/core/pod.ts';
-import { defineController } from '../../../apiserver/client/record.ts';
-import { keyOf, related, relatedInSlices } from '../../../apiserver/client/watches.ts';
+import { defineController } from '../../../apiserver/controller-api/record.ts';
+import { keyOf, related, relatedInSlices } from '../../../apiserver/controller-api/watches.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { isCreatedFor } from './pod-claims.ts';
 

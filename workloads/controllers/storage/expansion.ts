@@ -3,8 +3,8 @@ import {
   persistentVolumeClaim as claimShape,
   type PersistentVolumeClaim,
 } from '../../../apiserver/api/core/persistent-volume-claim.ts';
-import { defineController } from '../../../apiserver/client/record.ts';
-import { changesOf, keyOf, related } from '../../../apiserver/client/watches.ts';
+import { defineController } from '../../../apiserver/controller-api/record.ts';
+import { changesOf, keyOf, related } from '../../../apiserver/controller-api/watches.ts';
 import { amountOf } from '../../scheduler/requests.ts';
 import { RESIZER } from './annotations.ts';
 import { csiFormOf } from './migration.ts';

@@ -9,9 +9,9 @@ import {
 import { CLASS_ANNOTATION } from '../../../apiserver/api/core/persistent-volume-kind.ts';
 import { selects } from '../../../apiserver/api/meta/label-selector.ts';
 import { storageClass as classShape } from '../../../apiserver/api/storage/storage-class.ts';
-import type { Index } from '../../../apiserver/client/informer.ts';
-import type { Tools } from '../../../apiserver/client/record.ts';
-import { keyOf, keyText } from '../../../apiserver/client/watches.ts';
+import type { Index } from '../../../apiserver/controller-api/informer.ts';
+import type { Tools } from '../../../apiserver/controller-api/record.ts';
+import { keyOf, keyText } from '../../../apiserver/controller-api/watches.ts';
 import { isAmong } from '../../../apiserver/scheme/lists.ts';
 import { amountOf } from '../../scheduler/requests.ts';
 import { COMPLETED } from './annotations.ts';

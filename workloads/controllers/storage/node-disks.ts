@@ -3,9 +3,9 @@ import { persistentVolume as volumeShape } from '../../../apiserver/api/core/per
 import { persistentVolumeClaim as claimShape } from '../../../apiserver/api/core/persistent-volume-claim.ts';
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { type VolumeAttachment, volumeAttachment } from '../../../apiserver/api/storage/volume-attachment.ts';
-import { forEachBounded, isAlreadyThere, unless } from '../../../apiserver/client/calls.ts';
-import type { Tools } from '../../../apiserver/client/record.ts';
-import { keyOf } from '../../../apiserver/client/watches.ts';
+import { forEachBounded, isAlreadyThere, unless } from '../../../apiserver/controller-api/calls.ts';
+import type { Tools } from '../../../apiserver/controller-api/record.ts';
+import { keyOf } from '../../../apiserver/controller-api/watches.ts';
 import { conflict } from '../../../apiserver/errors.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { isNodeReady } from '../core/node-state.ts';

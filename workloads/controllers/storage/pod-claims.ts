@@ -1,5 +1,5 @@
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
-import type { Stored } from '../../../apiserver/client/informer.ts';
+import type { Stored } from '../../../apiserver/controller-api/informer.ts';
 
 /** A claim that a Pod uses. */
 export interface PodClaim {

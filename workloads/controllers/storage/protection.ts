@@ -5,9 +5,9 @@ import {
 } from '../../../apiserver/api/core/persistent-volume-claim.ts';
 import { type Pod, pod } from '../../../apiserver/api/core/pod.ts';
 import { volumeAttributesClass } from '../../../apiserver/api/storage/volume-attributes-class.ts';
-import type { Stored } from '../../../apiserver/client/informer.ts';
-import { defineController, type Tools } from '../../../apiserver/client/record.ts';
-import { changesOf, each, type Key, related } from '../../../apiserver/client/watches.ts';
+import type { Stored } from '../../../apiserver/controller-api/informer.ts';
+import { defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
+import { changesOf, each, type Key, related } from '../../../apiserver/controller-api/watches.ts';
 import type { Shape } from '../../../apiserver/scheme/shapes.ts';
 import { memoize } from '../../lookups.ts';
 import { claimsOf } from './pod-claims.ts';

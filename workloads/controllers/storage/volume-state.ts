@@ -6,9 +6,9 @@ import {
   persistentVolumeClaim as claimShape,
   type PersistentVolumeClaim,
 } from '../../../apiserver/api/core/persistent-volume-claim.ts';
-import { timestamp } from '../../../apiserver/client/calls.ts';
-import { defineController, type Tools } from '../../../apiserver/client/record.ts';
-import { changesOf, each, keyOf, keyText } from '../../../apiserver/client/watches.ts';
+import { timestamp } from '../../../apiserver/controller-api/calls.ts';
+import { defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
+import { changesOf, each, keyOf, keyText } from '../../../apiserver/controller-api/watches.ts';
 import { BY_CONTROLLER, MIGRATED_TO, PROVISIONED_BY } from './annotations.ts';
 import { byClaim, mismatchOf } from './matching.ts';
 import { isInTree, successorOf } from './migration.ts';

@@ -4,7 +4,7 @@ import { deviceClass } from '../../../apiserver/api/resource/device-class.ts';
 import { type ResourceClaim, resourceClaim } from '../../../apiserver/api/resource/resource-claim.ts';
 import { resourceSlice } from '../../../apiserver/api/resource/resource-slice.ts';
 import { CostExceeded, EvaluationError } from '../../../apiserver/cel/errors.ts';
-import type { Tools } from '../../../apiserver/client/record.ts';
+import type { Tools } from '../../../apiserver/controller-api/record.ts';
 import { isControlledBy } from '../../controllers/claim.ts';
 import { resourceClaimsOf } from '../../controllers/resource/pod-claims.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';

@@ -7,7 +7,7 @@ import {
   type ResourceClaim,
   resourceClaim,
 } from '../../../apiserver/api/resource/resource-claim.ts';
-import type { Tools } from '../../../apiserver/client/record.ts';
+import type { Tools } from '../../../apiserver/controller-api/record.ts';
 import { conflict } from '../../../apiserver/errors.ts';
 import { ALLOCATED_FINALIZER, removeConsumers } from '../../controllers/resource/pod-claims.ts';
 import type { ClaimedDevices } from './claims.ts';

@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import { forEachBounded } from '../../../../apiserver/client/calls.ts';
+import { forEachBounded } from '../../../../apiserver/controller-api/calls.ts';
 import { PARAMETERS, PRETTY } from '../../../../apiserver/openapi/parameters.ts';
 import { type JsonObject, textAt } from '../../../../apiserver/scheme/json.ts';
 import type { Prng } from '../../../../base/prng.ts';

@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 import { podSpec } from '../../../../apiserver/api/core/pod-spec/pod-spec.ts';
-import { forEachBounded } from '../../../../apiserver/client/calls.ts';
+import { forEachBounded } from '../../../../apiserver/controller-api/calls.ts';
 import { groupBy } from '../../../../apiserver/scheme/lists.ts';
 import { Prng } from '../../../../base/prng.ts';
 import { temporaryFolder } from '../../../kit/cluster.ts';

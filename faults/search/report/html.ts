@@ -1,0 +1,120 @@
+import { lineDiff } from '../../../client/kube/objects/line-diff.ts';
+import { describeDisturbance } from '../disturbance.ts';
+import { escaped } from '../drawing/drawing.ts';
+import { describeStep } from '../exercise.ts';
+import type { Finding } from '../finding.ts';
+import { COMMAND_SEPARATOR } from '../flags.ts';
+import type { TestDefinition } from '../settings.ts';
+import { type Coverage, counted, type Failure, type RunRecord, seconds, type Verdict } from '../verdict.ts';
+import { hintFor } from './hints.ts';
+import { STYLE } from './style.ts';
+import { commandLine, excerpt, explainUntried, HEADINGS, NOT_REPRODUCED } from './text.ts';
+import { timelineHtml } from './timeline.ts';
+
+/** Findings of one failure that are shown unfolded, and lines of output per finding. */
+const [OPEN_FINDINGS, OUTPUT_LINES] = [3, 40];
+
+/** Returns the report as one page without scripts or external resources. */
+export function reportHtml(verdict: Verdict, replays: readonly string[]): string {
+  const {
+    outcome,
+    summary,
+    output,
+    failures,
+    unconfirmed,
+    accepted,
+    baseline,
+    coverage,
+    runs,
+    notCompared,
+    test,
+    command,
+  } = verdict;
+  return `<!doctype html>
+<html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width,initial-scale=1">
+<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
+<title>${HEADINGS[outcome]}: keelson chaos ${command}</title><style>${STYLE}</style></head><body>
+<header class="${outcome}"><p class="muted">keelson chaos ${command}</p><h1>${HEADINGS[outcome]}</h1>
+<p>${escaped(summary.charAt(0).toUpperCase() + summary.slice(1))}.</p>${outputHtml(output)}
+<details${failures.length === 0 ? ' open' : ''}><summary>The test</summary><pre>${escaped(testText(test))}</pre></details></header>
+${[...failures, ...unconfirmed].map((failure, i) => failureHtml(failure, { id: `f${i}`, replay: replays[i] })).join('\n')}
+${coverage.length === 0 ? '' : `<section><h2>Coverage</h2><table><tr><th>Faults<th>Notes<th>Tried<th>Untried${coverage.map(coverageHtml).join('\n')}</table></section>`}
+${accepted.length === 0 ? '' : `<section><h2>Accepted findings</h2>${list(accepted)}</section>`}
+${baseline.length === 0 ? '' : `<section><h2>The program without faults</h2><pre>${escaped(baseline.map(describeStep).join('\n'))}</pre></section>`}
+${runs.length === 0 ? '' : `<section><h2>Runs</h2><table><tr><th>Run<th>Result<th>Faults<th>Time${runs.map(runHtml).join('\n')}</table></section>`}
+${notCompared.length === 0 ? '' : `<section><h2>Not compared</h2><p>These differ between undisturbed runs:</p>${list(notCompared)}</section>`}
+</body></html>
+`;
+}
+
+function testText({ flags, program }: TestDefinition): string {
+  const given = [...flags].flatMap(([name, values]) =>
+    values.split(COMMAND_SEPARATOR).map((value) => commandLine([`--${name}`, value])),
+  );
+  return ['keelson chaos run', ...given, program.length === 0 ? '--no-program' : commandLine(['--', ...program])].join(
+    ' \\\n  ',
+  );
+}
+
+function failureHtml(
+  failure: Failure,
+  { id, replay }: { readonly id: string; readonly replay: string | undefined },
+): string {
+  const { faults, findings, run, step, isReproduced, timeline } = failure;
+  const hint = hintFor(failure);
+  const isUnconfirmed = !isReproduced && run > 0;
+  const facts = [
+    [
+      faults.length > 1 ? 'Faults' : 'Fault',
+      faults.map((fault) => escaped(describeDisturbance(fault))).join('<br>') || 'none',
+    ],
+    [
+      'Seen',
+      `${step === 0 ? 'after the start of the program' : `after step ${step}`} of ${run === 0 ? 'an undisturbed run' : `run ${run}`}. ${isReproduced ? 'It recurred with a longer wait, and not in a control run.' : ''}${isUnconfirmed ? NOT_REPRODUCED : ''}`,
+    ],
+    ['Hint', hint && escaped(hint)],
+    ['Replay', replay && `<code>${escaped(commandLine(['keelson', 'chaos', 'replay', replay]))}</code>`],
+  ];
+  return `<section><h2>${isUnconfirmed ? 'Unconfirmed: ' : ''}${escaped(findings[0]?.text ?? '')}</h2>
+<dl>${facts.flatMap(([name, html]) => (html === undefined ? [] : `<dt>${name}<dd>${html}`)).join('')}</dl>
+<h3>${counted(findings.length, 'finding')}</h3>${findings.map((finding, i) => findingHtml(finding, i < OPEN_FINDINGS)).join('\n')}
+${timelineHtml(timeline, id)}</section>`;
+}
+
+function findingHtml({ kind, text, objects, output = [] }: Finding, isOpen: boolean): string {
+  const title = `<span class="tag">${kind}</span> ${escaped(text)}`;
+  const body = objects === undefined ? outputHtml(output) : diffHtml(objects);
+  return body === ''
+    ? `<p>${title}</p>`
+    : `<details${isOpen ? ' open' : ''}><summary>${title}</summary>${body}</details>`;
+}
+
+const SIGNS = { same: ' ', removed: '-', added: '+', skipped: '…' } as const;
+
+function diffHtml({ expected, actual }: NonNullable<Finding['objects']>): string {
+  const lines = lineDiff(expected, actual).filter(({ kind, text }) => text !== '' || kind === 'same');
+  const rows = lines.map(({ kind, text }) => `<span class="${kind}">${SIGNS[kind]} ${escaped(text)}</span>`);
+  return `<pre class="diff">${rows.join('')}</pre><p class="muted">- without faults, + with faults</p>`;
+}
+
+function outputHtml(output: readonly string[]): string {
+  return output.length === 0 ? '' : `<pre>${escaped(excerpt(output, OUTPUT_LINES).join('\n'))}</pre>`;
+}
+
+function coverageHtml(coverage: Coverage): string {
+  const { group, tried, untried } = coverage;
+  const faults = list(untried.map(({ fault, reason }) => `${describeDisturbance(fault)}: ${reason}`));
+  const why = explainUntried(coverage);
+  const notes = untried.length === 0 ? why : `<details><summary>${why}</summary>${faults}</details>`;
+  return `<tr><td>${group}<td>${notes}<td>${tried}<td>${untried.length}`;
+}
+
+function runHtml({ number, result, faults, text, durationMs }: RunRecord): string {
+  const what = [
+    ...faults.map((fault) => escaped(describeDisturbance(fault))),
+    ...(text === '' ? [] : [`<b>${escaped(text)}</b>`]),
+  ];
+  return `<tr><td>${number}<td><span class="tag ${result}">${result}</span><td>${what.join('<br>')}<td>${seconds(durationMs)}`;
+}
+
+const list = (items: readonly string[]): string => `<ul>${items.map((item) => `<li>${escaped(item)}`).join('')}</ul>`;

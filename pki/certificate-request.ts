@@ -1,0 +1,90 @@
+import { type KeyObject, verify } from 'node:crypto';
+import { DerError, Tag } from '../base/der.ts';
+import { type AlternativeName, parseAlternativeNames } from './alternative-names.ts';
+import { parsePublicKey } from './client-keys.ts';
+import { decodePem } from './pem-field.ts';
+import { bytesOf, type Element, fieldsOf, itemsOf, parseDer, typeOf } from './strict-der.ts';
+import { parseSubject, type Subject } from './subject.ts';
+
+/**
+ * The checked values of a certificate signing request. Admission, the approver and the signer all use these, and the
+ * certificate is encoded from them, so it cannot say more than was approved.
+ */
+export interface CertificateRequest {
+  readonly subject: Required<Subject>;
+  readonly publicKey: KeyObject;
+  readonly alternativeNames: readonly AlternativeName[];
+}
+
+/**
+ * Returns the request if it is well formed and its signature is valid, and an error message otherwise. Source: RFC
+ * 2986; Go's crypto/x509.
+ */
+export function parseCertificateRequest(pem: Buffer): CertificateRequest | { readonly problem: string } {
+  const [block] = decodePem(pem);
+  if (block?.label !== 'CERTIFICATE REQUEST') return { problem: 'PEM block type must be CERTIFICATE REQUEST' };
+  // PEM readers differ in which damaged blocks they skip, so an approver might read another request than the signer.
+  if (pem.toString('latin1').match(/BEGIN (NEW )?CERTIFICATE REQUEST/g)?.length !== 1)
+    return { problem: 'must contain only one CERTIFICATE REQUEST PEM block' };
+  try {
+    const [info, algorithm, signature] = fieldsOf(parseDer(block.bytes), [Tag.SEQUENCE, Tag.SEQUENCE, Tag.BIT_STRING]);
+    const [, subject, key, attributes] = fieldsOf(info, [Tag.INTEGER, Tag.SEQUENCE, Tag.SEQUENCE, Tag.EXPLICIT_0]);
+    const publicKey = parsePublicKey(key);
+    const problem = signatureProblem(publicKey, { info, algorithm, signature });
+    if (problem !== undefined) return { problem };
+    const names = extensionsOf(attributes).get(ALTERNATIVE_NAMES);
+    return { subject: parseSubject(subject), publicKey, alternativeNames: names ? parseAlternativeNames(names) : [] };
+  } catch (error) {
+    if (error instanceof DerError) return { problem: error.message };
+    throw error;
+  }
+}
+
+// Object identifiers, as the hexadecimal digits of their content.
+const EXTENSION_REQUEST = '2a864886f70d01090e';
+const ALTERNATIVE_NAMES = '551d11';
+
+const RSA = { keyType: 'rsa', failure: 'crypto/rsa: verification error' };
+const ECDSA = { keyType: 'ec', failure: 'x509: ECDSA verification failure' };
+const SIGNATURES = new Map([
+  ['2a864886f70d01010b', { ...RSA, hash: 'sha256' }],
+  ['2a864886f70d01010c', { ...RSA, hash: 'sha384' }],
+  ['2a864886f70d01010d', { ...RSA, hash: 'sha512' }],
+  ['2a8648ce3d040302', { ...ECDSA, hash: 'sha256' }],
+  ['2a8648ce3d040303', { ...ECDSA, hash: 'sha384' }],
+  ['2a8648ce3d040304', { ...ECDSA, hash: 'sha512' }],
+  ['2b6570', { keyType: 'ed25519', failure: 'x509: Ed25519 verification failure', hash: null }],
+]);
+
+function signatureProblem(
+  key: KeyObject,
+  { info, algorithm, signature }: Readonly<Record<'info' | 'algorithm' | 'signature', Element>>,
+): string | undefined {
+  const method = SIGNATURES.get(typeOf(algorithm));
+  if (method === undefined) return 'x509: cannot verify signature: algorithm unimplemented';
+  if (method.keyType !== key.asymmetricKeyType) return 'x509: signature algorithm does not match the public key';
+  try {
+    return verify(method.hash, info.whole, key, bytesOf(signature)) ? undefined : method.failure;
+  } catch {
+    return method.failure;
+  }
+}
+
+/** Returns the values of the requested extensions by type. Errors: DerError. */
+function extensionsOf(attributes: Element): ReadonlyMap<string, Buffer> {
+  const found = new Map<string, Buffer>();
+  for (const attribute of attributes.children.filter((one) => typeOf(one) === EXTENSION_REQUEST)) {
+    // Go and OpenSSL read only the first value of this attribute.
+    const [list] = fieldsOf(attribute, [Tag.OBJECT_IDENTIFIER, Tag.SET])[1].children;
+    for (const extension of list === undefined ? [] : itemsOf(list, Tag.SEQUENCE)) {
+      const value =
+        extension.children.length === 2
+          ? fieldsOf(extension, [Tag.OBJECT_IDENTIFIER, Tag.OCTET_STRING])[1]
+          : fieldsOf(extension, [Tag.OBJECT_IDENTIFIER, Tag.BOOLEAN, Tag.OCTET_STRING])[2];
+      if (found.has(typeOf(extension)))
+        throw new DerError('x509: certificate request contains duplicate requested extensions');
+      found.set(typeOf(extension), value.content);
+    }
+  }
+  return found;
+}

@@ -1,0 +1,177 @@
+import { hostname } from 'node:os';
+import type { AuditSettings } from '../../apiserver/audit/audit-log.ts';
+import { type ApiServer, type ApiServerOptions, startApiServer } from '../../apiserver/server.ts';
+import type { Random } from '../../base/random.ts';
+import type { KvClient } from '../../client/etcd/kv-client.ts';
+import { writeKubeconfig } from '../../client/kube/kubeconfig-writer.ts';
+import type { ApiServerSettings } from '../../config/apiserver/options.ts';
+import type { ArchiveSettings } from '../../config/backup-options.ts';
+import type { Clock } from '../../io/interfaces.ts';
+import { nodeRandom } from '../../io/node/random.ts';
+import type { Pki } from '../../pki/store.ts';
+import { openPastArchive } from '../archive/past.ts';
+import { Parts, type Stop } from '../parts.ts';
+import type { Logger } from '../process/log.ts';
+import { machineClock } from '../process/machine.ts';
+import { reread } from '../process/reread.ts';
+import { openAudit } from './audit.ts';
+import { compareCredentials, credentialsOf } from './compare-credentials.ts';
+import { type ClusterKeys, type Credentials, keysIn, loadCredentials } from './credentials.ts';
+import { followEncryption } from './encryption.ts';
+import { hostEmbedded, hostInOwnProcess, type Supervision } from './hosting.ts';
+import { connectOtherStores } from './other-stores.ts';
+import { presenceOf } from './presence.ts';
+
+export interface RunOptions extends Supervision {
+  /** A client for each server of the store, for /healthz and ComponentStatus. */
+  readonly storeServers?: readonly (() => KvClient)[];
+  /** Defaults to the system clock. */
+  readonly clock?: Clock;
+  /** The clock by which the store expires leases. Defaults to the system clock. */
+  readonly storeClock?: Clock;
+  readonly random?: Random;
+  /** Defaults to the keys in --cert-dir. */
+  readonly keys?: ClusterKeys;
+  readonly ownRoutes?: ApiServerOptions['ownRoutes'];
+  readonly listMasters?: ApiServerOptions['listMasters'];
+  readonly takePort?: ApiServerOptions['takePort'];
+  /** Changes what the audit log records. */
+  readonly wrapAudit?: (audit: AuditSettings) => AuditSettings;
+  readonly interceptor?: ApiServerOptions['interceptor'];
+  /** The archive that history, diff and undelete read. */
+  readonly archive?: ArchiveSettings | undefined;
+  /** The server shares its process with the caller, so it starts no process and does not manage the memory. */
+  readonly isEmbedded?: boolean;
+}
+
+/**
+ * Generates the certificates and keys that no flag specifies, and starts an API server once `kv` is available. The
+ * caller keeps ownership of `kv`.
+ */
+export async function runApiServer(
+  settings: ApiServerSettings,
+  kv: KvClient | Promise<KvClient>,
+  logger: Logger,
+  options: RunOptions = {},
+): Promise<ApiServer> {
+  const { wrapAudit = (audit) => audit } = options;
+  const keys = options.keys ?? (await keysIn(settings.certDir));
+  if (settings.idle.length > 0)
+    logger.warn({ flags: settings.idle }, 'ignoring flags for features that are not implemented');
+  const credentials = await loadCredentials(settings, keys, logger);
+  const audit = settings.audit && wrapAudit(await openAudit(settings.audit, logger));
+  const hosting = options.isEmbedded ? hostEmbedded(settings) : hostInOwnProcess(settings, options);
+  const store = await kv;
+  const parts = new Parts();
+  try {
+    const others = hosting.usesOtherStores ? connectOtherStores(settings, store, logger) : undefined;
+    parts.defer(() => others?.close());
+    const encryption = settings.encryption && followEncryption(settings.encryption, logger);
+    parts.defer(() => encryption?.stop());
+    const archive = options.archive && openPastArchive(options.archive);
+    parts.defer(() => archive?.close());
+    const opened = {
+      kv: store,
+      otherStores: others?.stores ?? [],
+      ...encryption?.options,
+      archive,
+      logger,
+      ...(audit && { audit }),
+    };
+    const server = await startApiServer({
+      ...plainOptions(settings, options),
+      ...credentials.options,
+      ...hosting.options,
+      ...opened,
+    });
+    parts.defer(server.close);
+    await announce(settings, keys.pki, server, logger);
+    parts.add(() => followFiles(server, { settings, credentials, logger }));
+    // Servers that are given their keys share them by construction.
+    if (options.keys === undefined) {
+      const { readTls, verifying } = credentials;
+      const own = () => credentialsOf(`${hostname()} (${server.url})`, { clientCaPem: readTls().clientCa, verifying });
+      parts.add(() => compareCredentials(store, { storePrefix: settings.storePrefix, own, logger }));
+    }
+    // Masters revert a change of settings with which a server does not become ready.
+    const ready = encryption?.ready.then(() => server.ready) ?? server.ready;
+    ready.catch(() => undefined); // reported to callers that wait for it
+    return { ...server, ready, close: () => parts.stop() };
+  } catch (error) {
+    await parts.stop();
+    throw error;
+  }
+}
+
+/** Returns the server's options for which nothing has to be read or opened. */
+function plainOptions(settings: ApiServerSettings, options: RunOptions) {
+  const { clock = machineClock, storeClock = machineClock, random = nodeRandom, ownRoutes, storeServers } = options;
+  return {
+    clock,
+    storeClock,
+    random,
+    ...(ownRoutes && { ownRoutes }),
+    ...(storeServers && { storeServers }),
+    interceptor: options.interceptor,
+    listMasters: options.listMasters,
+    identity: `${hostname()}-${process.pid}`,
+    storePrefix: settings.storePrefix,
+    bindAddress: settings.bindAddress,
+    port: settings.port,
+    takePort: options.takePort,
+    presence: (port) => presenceOf(settings, port),
+    compactionIntervalMs: settings.compactionIntervalMs,
+    anonymous: settings.authentication.anonymous,
+    bootstrapTokens: settings.authentication.bootstrapTokens,
+    remoteIdentity: settings.authentication.remoteIdentity,
+    ...(settings.tokenFile === undefined ? {} : { tokenFile: settings.tokenFile }),
+    authorizationModes: settings.authorizationModes,
+    admission: settings.admission,
+    serviceNetwork: settings.serviceNetwork,
+    endpoint: settings.endpoint,
+    runtimeConfig: settings.runtimeConfig,
+    allowPrivileged: settings.allowPrivileged,
+    identityHeaders: settings.frontProxy.identityHeaders,
+    maxReads: settings.maxReads,
+    maxWrites: settings.maxWrites,
+    priorityAndFairness: settings.priorityAndFairness,
+    controllers: settings.controllers,
+    kubelets: settings.kubelets,
+    tuning: settings.tuning,
+  } satisfies Partial<ApiServerOptions>;
+}
+
+/** Applies changes of the files with certificates, authorizers and issuers to a running server. */
+function followFiles(
+  server: ApiServer,
+  {
+    settings,
+    credentials,
+    logger,
+  }: { readonly settings: ApiServerSettings; readonly credentials: Credentials; readonly logger: Logger },
+): Stop {
+  const follow = <T>(read: (() => T) | undefined, use: (changed: T) => void, what: string): Stop | undefined =>
+    read && reread(read, use, { logger, what });
+  const stops = [
+    follow(credentials.readTls, (tls) => server.useTls(tls), 'serving certificate and client CA'),
+    follow(settings.rereadAuthorization, server.useAuthorizers, 'the authorizers'),
+    follow(
+      settings.authentication.rereadIssuers,
+      (jwt) => void server.useIssuers(jwt),
+      'the issuers of --authentication-config',
+    ),
+  ];
+  return () => {
+    for (const stop of stops) stop?.();
+  };
+}
+
+async function announce(settings: ApiServerSettings, pki: Pki, server: ApiServer, logger: Logger): Promise<void> {
+  logger.info({ url: server.url }, 'serving the Kubernetes API');
+  const usable = settings.serving === undefined && settings.clientCaPem === undefined;
+  if (settings.adminKubeconfig === undefined || !usable) return;
+  const address = new URL(server.url);
+  if (address.hostname === '0.0.0.0' || address.hostname === '[::]') address.hostname = '127.0.0.1';
+  await writeKubeconfig(settings.adminKubeconfig, address.origin, pki.ca.certificatePem, pki.admin);
+  logger.info({ kubeconfig: settings.adminKubeconfig }, 'wrote a kubeconfig');
+}

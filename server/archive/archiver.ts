@@ -1,0 +1,98 @@
+import { isDeepStrictEqual } from 'node:util';
+import { CLOCK_LIMITS } from '../../backup/limits.ts';
+import { Archiver } from '../../backup/write/archiver.ts';
+import type { TakenBase } from '../../backup/write/base-requests.ts';
+import { type ArchiverStatus, archiverMetrics } from '../../backup/write/status.ts';
+import type { ArchiveSettings } from '../../config/backup-options.ts';
+import { sleep } from '../../io/timers.ts';
+import type { Member } from '../../member/member.ts';
+import type { MetricSample } from '../../member/observer.ts';
+import { MASTER_LIMITS } from '../master/limits.ts';
+import { SETTINGS_LIMITS } from '../master/settings/limits.ts';
+import type { Logger } from '../process/log.ts';
+import { readCertificates } from './certificates.ts';
+import { openArchive } from './open.ts';
+
+/** The continuous backup of a member, whose archive can change while the member runs. */
+export class MemberBackup {
+  readonly #member: Member;
+  readonly #logger: Logger;
+  #settings: ArchiveSettings | undefined;
+  #archiver: Archiver | undefined;
+
+  constructor(member: Member, settings: ArchiveSettings | undefined, logger: Logger) {
+    this.#member = member;
+    this.#logger = logger;
+    this.#start(settings);
+  }
+
+  get isLeader(): boolean {
+    return this.#member.isLeader;
+  }
+
+  status(): ArchiverStatus | undefined {
+    return this.#archiver?.status();
+  }
+
+  /** Uploads a base with every write so far. Only the leader can. Errors: Error. */
+  async takeBase(): Promise<TakenBase> {
+    if (this.#archiver === undefined) throw new Error('continuous backup is off: the cluster has no --backup-url');
+    return this.#archiver.takeBase();
+  }
+
+  /** Switches to another archive or to none, and reports whether that is a change. */
+  async use(settings: ArchiveSettings | undefined): Promise<boolean> {
+    if (isDeepStrictEqual(identityOf(settings), identityOf(this.#settings)) || !this.#member.isRunning) return false;
+    const old = this.#archiver;
+    this.#start(settings);
+    await old?.close();
+    return true;
+  }
+
+  /** Resolves when the archiver has worked for a while, or has a restorable point. Errors: Error if it fails. */
+  async watchForFailure(): Promise<void> {
+    const { clock } = this.#member.io;
+    const { least, most } = SETTINGS_LIMITS.archiveTrialMs;
+    await sleep(clock, least);
+    for (const untilMs = clock.nowMs() + most; clock.nowMs() < untilMs; await sleep(clock, MASTER_LIMITS.retryMs)) {
+      const status = this.#archiver?.status();
+      if (status?.isFailing === true) throw new Error(`it cannot use the archive: ${this.#archiver?.failure}`);
+      if (status?.isLeader !== true || status.revision > 0) return;
+    }
+  }
+
+  async metrics(): Promise<readonly MetricSample[]> {
+    return this.#archiver === undefined ? [] : archiverMetrics(this.#archiver.status());
+  }
+
+  /** Uploads the last entries. Call it after the member has stopped. */
+  async close(): Promise<void> {
+    await this.#archiver?.close();
+  }
+
+  #start(settings: ArchiveSettings | undefined): void {
+    this.#settings = settings;
+    this.#member.replica.follow(undefined);
+    this.#archiver = settings && startArchiver(this.#member, settings, this.#logger);
+  }
+}
+
+const identityOf = (settings: ArchiveSettings | undefined): unknown =>
+  settings && [JSON.stringify(settings.target), settings.keys, settings.retention];
+
+/** Returns the place of an archive, without credentials. */
+export function locationOf({ target }: ArchiveSettings): string {
+  return target.type === 'file' ? target.path : `${target.s3.bucketUrl}${target.s3.prefix}`;
+}
+
+function startArchiver(member: Member, settings: ArchiveSettings, logger: Logger): Archiver {
+  const { certificates, retention } = settings;
+  const archive = openArchive(settings, { writer: member });
+  logger.info({ location: locationOf(settings), encrypted: archive.isEncrypted }, 'continuous backup is on');
+  if (certificates !== undefined && !archive.isEncrypted)
+    logger.warn({}, 'without --backup-key-file the archive is not encrypted and omits the certificates and keys');
+  const files = certificates && (() => readCertificates(certificates));
+  // Masters without nodes write nothing, and a restore must still see that they run.
+  const limits = certificates?.layout === 'master' ? { heartbeatMs: CLOCK_LIMITS.masterHeartbeatMs } : {};
+  return new Archiver(member, { archive, logger, files, retention, limits });
+}

@@ -1,0 +1,88 @@
+import { readStoredObject } from '../../apiserver/registry/stored-object.ts';
+import { groupBy } from '../../apiserver/scheme/lists.ts';
+import { checkStore, type Finding } from '../../apiserver/store-check/check-store.ts';
+import type { CheckOptions } from '../../apiserver/store-check/stored-resources.ts';
+import type { Files } from '../../backup/files.ts';
+import { utf8Text } from '../../base/bytes.ts';
+import { storePrefix } from '../../config/apiserver/options.ts';
+import { initialSettings } from '../master/settings/convert.ts';
+import { openRecord, RECORD_KEY, type SettingsRecord } from '../master/settings/record.ts';
+import { chooseRestored } from '../master/settings/start-check.ts';
+import { transformersOf } from '../master/settings/stored-secrets.ts';
+import { type ClusterSettings, textIn } from '../master/settings/values.ts';
+import type { BackendValues } from './current-values.ts';
+import { archivedCopy, textOf } from './drill-keys.ts';
+import { counted } from './reports.ts';
+
+/** A report lists this many different reasons. */
+const MAX_REASONS = 10;
+
+/** What a drill may know besides the archive. */
+export interface OutsideKnowledge {
+  /** The prefix and the keys that the operator would give to the restored API server. */
+  readonly given?: Partial<CheckOptions> | undefined;
+  /** The settings of the running masters, which stand in if the archive has none. */
+  readonly cluster?: ClusterSettings | undefined;
+}
+
+export interface ReadObjects {
+  /** How the objects are stored. */
+  readonly stored: CheckOptions;
+  /** Whether masters wrote the store. */
+  readonly isOfMasters: boolean;
+  /** The number of objects that were read. */
+  readonly objects: number;
+  readonly problems: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+/** Decrypts and decodes every Kubernetes object with the settings that a restored master would use. Errors: DiskError. */
+export async function readObjects(
+  values: BackendValues,
+  { files, given, cluster }: OutsideKnowledge & { readonly files: Files },
+): Promise<ReadObjects> {
+  let record: SettingsRecord | undefined;
+  let isOfMasters = false;
+  for await (const { key, value } of values.under('/keelson/masters/')) {
+    isOfMasters = true;
+    if (key === RECORD_KEY) record = JSON.parse(utf8Text(value)) as SettingsRecord;
+  }
+  const copy = archivedCopy(files);
+  const kept = copy?.settings ?? (files.size === 0 ? cluster : undefined) ?? initialSettings(copy?.shared ?? {});
+  const settings = chooseRestored(kept, openRecord(record, textOf(files, 'master/seal.key'))?.current);
+  const stored = {
+    prefix: given?.prefix ?? storePrefix(textIn(settings.values, 'etcd-prefix') || '/registry'),
+    transformerOf: given?.transformerOf ?? transformersOf(settings),
+  };
+  const { objects, findings } = await checkStore(values.under, stored, ([storage], value) => {
+    readStoredObject(storage, value);
+    return undefined;
+  });
+  const unreadable = findings.filter(({ problem }) => problem === 'unreadable');
+  const unserved = findings.filter(({ problem }) => problem !== 'unreadable');
+  const elsewhere = textIn(settings.values, 'etcd-servers-overrides').replace(/#[^,]*/g, '');
+  const lacksKeys = files.size === 0 && record?.encrypts === true;
+  return {
+    stored,
+    isOfMasters,
+    objects: objects - findings.length,
+    problems: summarize(unreadable, 'cannot be read'),
+    warnings: [
+      ...summarize(unserved, 'would not be served'),
+      ...(lacksKeys
+        ? ["the keys of the Secrets are not in the archive: a restore needs a copy of a master's pki/"]
+        : []),
+      ...(elsewhere === '' ? [] : [`other stores have ${elsewhere}: drill their archives too`]),
+    ],
+  };
+}
+
+/** Returns one line for each reason, with the first key that it applies to. */
+function summarize(findings: readonly Finding[], predicate: string): readonly string[] {
+  const reasons = [...groupBy(findings, ({ reason }) => reason)];
+  const lines = reasons
+    .slice(0, MAX_REASONS)
+    .map(([reason, all]) => `${counted(all.length, 'object')} ${predicate}, such as ${all[0]?.key}: ${reason}`);
+  const rest = reasons.slice(MAX_REASONS).flatMap(([, all]) => all);
+  return rest.length === 0 ? lines : [...lines, `${counted(rest.length, 'more object')} ${predicate}`];
+}

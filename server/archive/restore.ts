@@ -1,0 +1,186 @@
+import { existsSync } from 'node:fs';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import type { Archive } from '../../backup/archive.ts';
+import { newestFiles } from '../../backup/files.ts';
+import { type Base, pointText } from '../../backup/format/names.ts';
+import { CLOCK_LIMITS } from '../../backup/limits.ts';
+import { type Plan, planRestore } from '../../backup/read/plan.ts';
+import { fromAnyBase, type Restored, raisedRevision, restoreInto } from '../../backup/read/restore.ts';
+import { started } from '../../backup/read/row-state.ts';
+import { findRunningSource } from '../../backup/read/source.ts';
+import type { BackupRestoreSettings } from '../../config/backup-command-options.ts';
+import type { CertDirectory } from '../../config/backup-options.ts';
+import type { RestoreSettings } from '../../config/snapshot-options.ts';
+import { UsageError } from '../../config/usage-error.ts';
+import { nodeClock } from '../../io/node/clock.ts';
+import { nodeDisk } from '../../io/node/disk.ts';
+import { restoreRows } from '../../member/start/restore-etcd-file.ts';
+import type { Backend } from '../../storage/backend/backend.ts';
+import { rocksStore } from '../../storage/backend/rocks.ts';
+import { etcdSnapshot } from '../../storage/etcd-file/snapshot-stream.ts';
+import { formedStore } from '../../storage/snapshots/backend-forms.ts';
+import { assertNotForeign, pathsOf } from '../master/directory.ts';
+import { checkCertificates, layoutOf, writeCertificates } from './certificates.ts';
+import { progressOf, whileWaiting } from './progress.ts';
+import { counted, pointData, type Report } from './reports.ts';
+import { restoreConfig, restoreIo } from './snapshot-restore.ts';
+
+/** Fills a backend with the restored state. */
+type Fill = (backend: Backend) => Promise<Restored>;
+
+/** Runs `keelson backup restore`. A failure leaves no data behind. Errors: ArchiveError, UsageError, DiskError. */
+export async function restoreReport(archive: Archive, settings: BackupRestoreSettings): Promise<Report> {
+  const { target, snapshotFile } = settings;
+  const plan = await whileWaiting('Listing the archive', planRestore(archive, target, settings.timeline));
+  const { timeline } = plan.listing;
+  const files = await newestFiles(archive, timeline, ({ message }) =>
+    warn(`${message}; using earlier certificates and keys`),
+  );
+  const layout = layoutOf(files);
+  const { member, certDir, command } = destinationOf(settings, layout);
+  if (certDir !== undefined) checkCertificates(files, certDir);
+  // The check takes seconds. Where it only warns, the restore proceeds meanwhile.
+  const checked = snapshotFile === undefined ? started(checkSource(archive, settings, layout)) : undefined;
+  if (settings.startsMaster === true) await checked;
+  for (const warning of plan.warnings) warn(warning);
+  const raiseTo = raisedRevision(plan, member.bumpRevision);
+  const attempt = (base: Base): Promise<Restored> => {
+    const fill: Fill = async (backend) => {
+      const options = { archive, backend, raiseTo, dropAuth: member.dropAuth, onProgress: progressOf('Restoring') };
+      const restored = await restoreInto(plan, base, options);
+      await checked;
+      // Before the data takes effect, so that no server starts on it and creates another CA.
+      if (certDir !== undefined) await writeCertificates(files, certDir);
+      return restored;
+    };
+    return snapshotFile === undefined ? toDirectory(member, { plan, base, raiseTo, fill }) : toFile(snapshotFile, fill);
+  };
+  const { point, keys, leases } = await fromAnyBase(plan, attempt, ({ message }) =>
+    warn(`${message}; using an earlier base`),
+  );
+  const revision = raiseTo ?? point.revision;
+  const place = snapshotFile === undefined ? { dataDir: member.dataDir } : { snapshotFile };
+  return {
+    data: { timeline: timeline.number, ...pointData(point), newRevision: revision, keys, leases, ...place, certDir },
+    lines: [
+      ...(target.type === 'time' ? [`The requested time is ${new Date(target.timeMs).toISOString()}.`] : []),
+      `Restored ${pointText(point)} of timeline ${timeline.number} into ${snapshotFile ?? member.dataDir}: ${counted(keys, 'key')}, ${counted(leases, 'lease')}.`,
+      `The store continues at revision ${revision}.`,
+      ...(certDir === undefined ? [] : [`Restored the certificates and keys into ${certDir}.`]),
+      ...(snapshotFile === undefined && settings.startsMaster !== true
+        ? [nextStep(member), `  keelson ${command} ...`]
+        : []),
+    ],
+  };
+}
+
+/** Two clusters with the same keys and nodes would work against each other, so a master does not start beside its source. */
+async function checkSource(
+  archive: Archive,
+  { startsMaster = false }: BackupRestoreSettings,
+  layout: CertDirectory['layout'] | undefined,
+): Promise<void> {
+  const { masterHeartbeatMs, uploadMs, watchMs } = CLOCK_LIMITS;
+  const watch = { clock: nodeClock, quietMs: layout === 'master' ? masterHeartbeatMs + uploadMs : watchMs };
+  const running = await whileWaiting('Checking that the source has stopped', findRunningSource(archive, watch));
+  if (running === undefined) return;
+  const fact = `the cluster that writes timeline ${running} is still running`;
+  if (startsMaster)
+    throw new UsageError(`--restore: ${fact}; stop all its masters first, or try the backup with keelson backup drill`);
+  warn(`${fact}; stop it before you start the copy, or give the copy another --backup-url`);
+}
+
+interface Destination {
+  readonly member: RestoreSettings;
+  readonly certDir: string | undefined;
+  /** The command that starts the result. */
+  readonly command: string;
+}
+
+/** Places the store and the certificates where the kind of server that archived them expects them. */
+function destinationOf(settings: BackupRestoreSettings, layout: CertDirectory['layout'] | undefined): Destination {
+  const { member, certDir, snapshotFile } = settings;
+  const flags = `--name ${member.name} --data-dir ${member.dataDir}`;
+  if (settings.startsMaster === true && layout !== 'master')
+    throw new UsageError(
+      '--restore: the archive lacks the keys of masters, which only an encrypted one has; use keelson backup restore',
+    );
+  if (layout === undefined && certDir !== undefined)
+    throw new UsageError('--cert-dir: the archive has no certificates; `keelson server` archives them if it encrypts');
+  if (layout === undefined || snapshotFile !== undefined) return { member, certDir, command: `member ${flags}` };
+  if (layout === 'server' || certDir !== undefined) {
+    const own = certDir ?? `${member.dataDir}-pki`;
+    return {
+      member,
+      certDir: own,
+      command: layout === 'server' ? `server ${flags} --cert-dir ${own}` : `member ${flags}`,
+    };
+  }
+  if (member.initialCluster.length > 1)
+    throw new UsageError('--initial-cluster: restore one master, and let the others join it');
+  const paths = pathsOf(member.dataDir);
+  assertNotForeign(paths);
+  if (existsSync(paths.record))
+    throw new UsageError(`--data-dir: ${paths.root} belongs to a master; a restore needs an empty or new directory`);
+  const command = `server --init --data-dir ${paths.root}`;
+  return { member: { ...member, dataDir: paths.store }, certDir: paths.pki, command };
+}
+
+async function toDirectory(
+  member: RestoreSettings,
+  how: { readonly plan: Plan; readonly base: Base; readonly raiseTo: number | undefined; readonly fill: Fill },
+): Promise<Restored> {
+  const { plan, base, raiseTo = 0, fill } = how;
+  // The cluster id derives from this text, so members that were restored to different points reject each other.
+  const { listing, target, end } = plan;
+  const origin = [listing.timeline.id, JSON.stringify(target), target.type === 'latest' && end.index, raiseTo];
+  const token = [member.initialClusterToken, ...origin, member.dropAuth].join('/');
+  return restoreRows(restoreConfig(member), restoreIo(), { token, neededBytes: base.sizeBytes, load: fill });
+}
+
+async function toFile(path: string, fill: Fill): Promise<Restored> {
+  if (existsSync(path)) throw new UsageError(`--snapshot-file: ${path} already exists`);
+  if (!existsSync(dirname(path))) throw new UsageError(`--snapshot-file: ${dirname(path)} does not exist`);
+  const scratch = await mkdtemp(`${path}.part-`);
+  try {
+    const backend = await formedStore(rocksStore(nodeDisk), 'apart', () => undefined).open(join(scratch, 'backend'));
+    try {
+      const restored = await fill(backend);
+      await writeSnapshot(backend, join(scratch, 'snapshot'));
+      await nodeDisk.rename(join(scratch, 'snapshot'), path);
+      await nodeDisk.syncDirectory(dirname(path));
+      return restored;
+    } finally {
+      await backend.close();
+    }
+  } finally {
+    await rm(scratch, { recursive: true, force: true });
+  }
+}
+
+async function writeSnapshot(backend: Backend, path: string): Promise<void> {
+  const onProgress = progressOf('Writing the snapshot');
+  const file = await nodeDisk.open(path, 'create');
+  try {
+    let offset = 0;
+    for await (const { bytes, remainingBytes } of etcdSnapshot(backend.view())) {
+      await file.write(offset, [bytes]);
+      offset += bytes.length;
+      onProgress(offset, offset + remainingBytes);
+    }
+    await file.sync();
+  } finally {
+    await file.close();
+  }
+}
+
+function nextStep({ initialCluster }: RestoreSettings): string {
+  return initialCluster.length > 1
+    ? 'Restore the other members to the same point before you start any, then start each:'
+    : 'Start it; with the same --backup-url it begins a new timeline:';
+}
+
+function warn(text: string): void {
+  process.stderr.write(`keelson: warning: ${text}\n`);
+}

@@ -1,0 +1,89 @@
+import { join } from 'node:path';
+import { StoreError } from '../../base/store-error.ts';
+import { ETCD_SERVER_VERSION } from '../../client/etcd/etcd-version.ts';
+import type { ImportSettings, RestoreSettings } from '../../config/snapshot-options.ts';
+import { nodeClock } from '../../io/node/clock.ts';
+import { nodeDisk } from '../../io/node/disk.ts';
+import { fileLockOwner } from '../../io/node/file-lock-owner.ts';
+import { freeDiskBytes } from '../../io/node/free-space.ts';
+import { nodeNetwork } from '../../io/node/network.ts';
+import { nodeRandom } from '../../io/node/random.ts';
+import type { MemberConfig } from '../../member/config.ts';
+import type { MemberIo } from '../../member/member-io.ts';
+import { importEtcdDirectory } from '../../member/start/import-etcd-directory.ts';
+import { restoreEtcdFile } from '../../member/start/restore-etcd-file.ts';
+import { rocksStore } from '../../storage/backend/rocks.ts';
+import { EtcdFileError } from '../../storage/etcd-file/etcd-file-error.ts';
+import type { Imported } from '../../storage/etcd-file/import.ts';
+
+/**
+ * Creates a member's data directory from a snapshot file. Errors: EtcdFileError, naming the file; StoreError;
+ * DiskError.
+ */
+export function restoreSnapshot(path: string, settings: RestoreSettings): Promise<Imported> {
+  return inFile(path, restoreEtcdFile(restoreConfig(settings), restoreIo(), { path, ...settings }));
+}
+
+/** Creates a member's data directory from that of a stopped etcd. Errors: as for restoreSnapshot. */
+export async function importSnapshot(settings: ImportSettings): Promise<Imported> {
+  const { from, fromWalDir, bumpRevision, dropAuth } = settings;
+  const owner = await fileLockOwner(join(from, 'member', 'snap', 'db'));
+  if (owner !== undefined)
+    throw new StoreError(
+      'INTERNAL',
+      `${from} is in use by etcd (process ${owner}): stop it first. Nothing was written`,
+    );
+  const walDir = fromWalDir === undefined ? {} : { walDir: fromWalDir };
+  return importEtcdDirectory(restoreConfig(settings), restoreIo(), {
+    dataDir: from,
+    ...walDir,
+    bumpRevision,
+    dropAuth,
+  });
+}
+
+/** Returns the configuration of the member that a restore founds. */
+export function restoreConfig(settings: RestoreSettings): MemberConfig {
+  const { name, dataDir, advertisePeerUrls, initialCluster, initialClusterToken } = settings;
+  return {
+    name,
+    dataDir,
+    listenPeerAddresses: [],
+    advertisePeerUrls,
+    advertiseClientUrls: [],
+    initialCluster,
+    initialClusterState: 'new',
+    initialClusterToken,
+    serverVersion: ETCD_SERVER_VERSION,
+  };
+}
+
+export const restoreIo = (): MemberIo => ({
+  clock: nodeClock,
+  random: nodeRandom,
+  disk: nodeDisk,
+  network: nodeNetwork,
+  backends: rocksStore(nodeDisk),
+  freeDiskBytes,
+});
+
+async function inFile<T>(path: string, work: Promise<T>): Promise<T> {
+  return work.catch((error: unknown) => {
+    throw error instanceof EtcdFileError ? error.in(path) : error;
+  });
+}
+
+/** Returns the summary of a restore, and the next command. */
+export function restoredText(settings: RestoreSettings, restored: Imported): string {
+  const { name, dataDir, initialCluster } = settings;
+  const { revision, compactRevision, revisions, leases } = restored;
+  const compacted = compactRevision === 0 ? 'nothing compacted' : `compacted at ${compactRevision}`;
+  const next =
+    initialCluster.length > 1
+      ? 'Restore the other members of its cluster from the same file, then start each'
+      : 'Start it';
+  return `Restored into ${dataDir}: revision ${revision}, ${compacted}, ${revisions} revisions of keys, ${leases} leases.
+${next}:
+  keelson member --name ${name} --data-dir ${dataDir} ...
+`;
+}

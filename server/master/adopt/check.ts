@@ -1,0 +1,123 @@
+import type { Node } from '../../../apiserver/api/core/node.ts';
+import { objectFromStore } from '../../../apiserver/registry/stored-form.ts';
+import { pagesUnder } from '../../../apiserver/store/pages.ts';
+import { checkObject } from '../../../apiserver/store-check/check-object.ts';
+import { checkStore } from '../../../apiserver/store-check/check-store.ts';
+import { versionDocument } from '../../../apiserver/version.ts';
+import { StoreError } from '../../../base/store-error.ts';
+import { connectKvClient, type KvClientOptions } from '../../../client/etcd/grpc-client.ts';
+import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import { readTransformers } from '../../../config/apiserver/encryption-options.ts';
+import { storePrefix } from '../../../config/apiserver/options.ts';
+import type { KeyValue } from '../../../proto/gen/etcd.ts';
+import { checkEtcd } from '../../../takeover/control.ts';
+import { reasonOf } from '../../process/connection.ts';
+import { CALL } from '../membership/steps.ts';
+import { using } from '../store-client.ts';
+import { Findings } from './findings.ts';
+import { etcdAccess, type Kubeadm, readKubeadm } from './kubeadm.ts';
+import { ADOPT_LIMITS } from './limits.ts';
+import { isReplaced } from './manifests.ts';
+import { readProgress } from './progress.ts';
+
+const OWN_MINOR = Number(versionDocument()['minor']);
+
+/** The result of a check. */
+export interface Check {
+  readonly kubeadm: Kubeadm;
+  readonly findings: Findings;
+  /** The number of stored objects that were checked. */
+  readonly objects: number;
+}
+
+/** Checks a kubeadm master and its store, and changes nothing. Errors: as `readKubeadm`. */
+export async function checkAdoption(directory: string): Promise<Check> {
+  const findings = new Findings();
+  const kubeadm = readKubeadm(directory, findings);
+  if (isReplaced(directory)) {
+    findings.block(directory, 'this master is adopted already; keelson server needs the --data-dir that it had then');
+    return { kubeadm, findings, objects: 0 };
+  }
+  checkVersion(kubeadm, findings);
+  const etcd = findings.attempt('etcd', () => etcdAccess({ directory }));
+  return { kubeadm, findings, objects: etcd === undefined ? 0 : await checkData(etcd, { kubeadm, findings }) };
+}
+
+/** Compares the release of the control plane with the one that Keelson serves. */
+export function checkVersion({ apiServer: { image }, kept }: Kubeadm, findings: Findings): void {
+  const minor = minorOf(image);
+  const { oldestMinor } = ADOPT_LIMITS;
+  const range = `Keelson adopts Kubernetes 1.${oldestMinor} to 1.${OWN_MINOR}`;
+  if (Number.isNaN(minor)) findings.note('version', `the image ${image} names no release; ${range}`);
+  else if (minor < oldestMinor || minor > OWN_MINOR) findings.block('version', `this is 1.${minor}, but ${range}`);
+  else if (minor < OWN_MINOR)
+    findings.note(
+      'version',
+      `the API changes from 1.${minor} to 1.${OWN_MINOR}; use no newer fields while you may want to go back`,
+    );
+  for (const component of minor < OWN_MINOR - 1 ? kept : [])
+    findings.note(
+      component,
+      `Kubernetes supports it only from 1.${OWN_MINOR - 1} on with this API; upgrade its image afterwards`,
+    );
+}
+
+const minorOf = (text: string): number => Number(/(?:^|:)v?1\.(\d+)\./.exec(text)?.[1]);
+
+async function checkData(etcd: KvClientOptions, check: Omit<Check, 'objects'>): Promise<number> {
+  const { kubeadm, findings } = check;
+  try {
+    return await using(connectKvClient(etcd), async (kv) => {
+      const { step, reports } = await readProgress(kv);
+      if (step?.stage === 'abandoned' && reports.length > 0)
+        findings.block(
+          'etcd',
+          `an earlier adoption is not over; run keelson adopt --abandon on ${reports.map(({ name }) => name).join(', ')}`,
+        );
+      for (const problem of await checkEtcd(etcd)) findings.block('etcd', problem);
+      const others =
+        kubeadm.etcdPeer === undefined ? 'it ends up read-only for all its clients' : 'it stops at the end';
+      findings.note('etcd', `${others}; the masters serve its data on port ${ADOPT_LIMITS.clientPort}`);
+      return checkObjects(kv, check);
+    });
+  } catch (error) {
+    if (!(error instanceof StoreError)) throw error;
+    findings.block(
+      'etcd',
+      `cannot read ${etcd.endpoints.join()}: ${await reasonOf(error, etcd, etcd.endpoints[0] ?? '')}`,
+    );
+    return 0;
+  }
+}
+
+async function checkObjects(
+  kv: KvClient,
+  { kubeadm: { settings }, findings }: Omit<Check, 'objects'>,
+): Promise<number> {
+  const options = findings.attempt('objects', () => ({
+    prefix: storePrefix(settings['etcd-prefix'] ?? '/registry'),
+    transformerOf: readTransformers(settings['encryption-provider-config'] ?? ''),
+  }));
+  if (options === undefined) return 0;
+  const under = async function* (prefix: string): AsyncGenerator<KeyValue> {
+    for await (const { values } of pagesUnder(kv, prefix, { limit: ADOPT_LIMITS.pageObjects }, CALL)) yield* values;
+  };
+  const result = await checkStore(under, options, (versions, value) => {
+    const [stored] = versions;
+    if (stored.storagePath === 'minions')
+      checkKubelet(objectFromStore(stored, stored, value, 0) as unknown as Node, findings);
+    return checkObject(versions, value);
+  });
+  for (const { key, problem, reason, fields = [] } of result.findings) {
+    const message = [problem, reason, ...fields].join(': ');
+    if (problem === 'unreadable' || problem === 'unknown-fields') findings.block(key, message);
+    else findings.note(key, message);
+  }
+  return result.objects;
+}
+
+function checkKubelet({ metadata, status }: Node, findings: Findings): void {
+  const [minor, oldest] = [minorOf(status.nodeInfo?.kubeletVersion ?? ''), OWN_MINOR - ADOPT_LIMITS.kubeletSkew];
+  if (minor < oldest)
+    findings.block(`node ${metadata.name}`, `its kubelet is 1.${minor}; upgrade it to 1.${oldest} or later`);
+}

@@ -1,0 +1,163 @@
+/** `keelson adopt --finish`, `--abandon`, `--export` and `--revert`. Errors of all: UsageError, ExitError. */
+import { existsSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { StoreError } from '../../../base/store-error.ts';
+import { connectKvClient, type KvClientOptions } from '../../../client/etcd/grpc-client.ts';
+import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import { ExitError, UsageError } from '../../../config/usage-error.ts';
+import { nodeClock } from '../../../io/node/clock.ts';
+import { abandonTakeover, switchTakeover, takeoverStatus } from '../../../takeover/control.ts';
+import { checkDirectory } from '../../process/preflight.ts';
+import { runAudited } from '../audit/queue.ts';
+import { type KubeadmRecord, type MasterPaths, type MasterRecord, requireRecord, storeAccess } from '../directory.ts';
+import { removeMember } from '../membership/remove.ts';
+import { CALL, createFailure, explainErrors } from '../membership/steps.ts';
+import { registrationOf } from '../status/registration.ts';
+import { memberResponds, onStore, using } from '../store-client.ts';
+import { etcdAccess } from './kubeadm.ts';
+import { isRetired, retire } from './local.ts';
+import { ACTIVE, COMPONENTS, moveManifests } from './manifests.ts';
+import { deleteReport, isOnEtcd, readProgress, writeStep } from './progress.ts';
+import { exportStore, finishAdoption, type StepIo } from './steps.ts';
+import { assertHasEtcdutl, assertKubeadmFits, hashSnapshot, restoreEtcd } from './way-back.ts';
+
+type Say = StepIo['say'];
+
+/** Makes the masters the store, and stops etcd, the controller managers and the schedulers. */
+export async function finish(paths: MasterPaths, say: Say): Promise<void> {
+  const record = requireAdopted(paths);
+  const members = storeAccess(paths, record);
+  const { kubeadm } = record;
+  const list = (etcd: KvClient) => etcd.memberList({ linearizable: false }, CALL);
+  await runStep(paths, { name: 'finish', say }, (io) =>
+    finishAdoption(io, {
+      storePrefix: registrationOf(record).storePrefix,
+      isSwitched: async () => (await takeoverStatus(members)).phase === 'switched',
+      listEtcdMembers: async () => (kubeadm.etcdPeer ? (await onEtcd(kubeadm, 'cannot reach etcd', list)).members : []),
+      switchStores: () => switchTakeover(members),
+    }),
+  );
+  say(
+    `The cluster runs on Keelson.${kubeadm.etcdPeer ? '' : ' Stop etcd: it rejects writes, and its data is outdated.'}`,
+  );
+}
+
+/** Ends an adoption that is not finished, and gives this master back to its kube-apiserver. */
+export async function abandon(paths: MasterPaths, say: Say): Promise<void> {
+  const record = requireAdopted(paths);
+  const { kubeadm } = record;
+  if (!isOnEtcd(record.adoption))
+    throw new UsageError('the adoption is finished, and etcd is outdated; use keelson adopt --export');
+  if (!isRetired(paths)) await leaveCluster(paths, record);
+  await retire(paths);
+  await moveManifests(kubeadm.directory, COMPONENTS, ACTIVE);
+  say(`${record.name} is a kubeadm master again. Disable its keelson service, and delete ${paths.root}.`);
+  await onEtcd(kubeadm, "cannot delete Keelson's keys in etcd", async (etcd) => {
+    await deleteReport(etcd, record.peerUrl);
+    const { step, revision, reports } = await readProgress(etcd);
+    if (step?.stage !== 'abandoned') return;
+    if (reports.length === 0) await writeStep(etcd, undefined, revision);
+    else say(`When its kube-apiserver is ready, run this command on: ${reports.map(({ name }) => name).join(', ')}.`);
+  });
+}
+
+/** It must also work if the members are down. Only a write to etcd then proves that they have not switched. */
+async function leaveCluster(paths: MasterPaths, record: AdoptedRecord): Promise<void> {
+  const members = storeAccess(paths, record);
+  const tolerate = (error: unknown): false => {
+    if (error instanceof StoreError || error instanceof ExitError) return false;
+    throw error;
+  };
+  const status = await takeoverStatus(members).catch(tolerate);
+  if (status !== false && status.phase === 'switched')
+    throw createFailure('the masters are the store already; run keelson adopt --finish again, and then --export');
+  if (status !== false) await explainErrors(abandonTakeover(members), 'cannot abandon');
+  const advice = 'cannot write to etcd. If keelson adopt --finish was interrupted, start the masters and run it again';
+  await onEtcd(record.kubeadm, advice, async (etcd) =>
+    writeStep(etcd, { stage: 'abandoned' }, (await readProgress(etcd)).revision),
+  );
+  if (status === false) return;
+  // The masters that stay need a quorum until it is their turn. The last one cannot be removed.
+  const connect = (...endpoints: readonly string[]): KvClient => connectKvClient({ ...members, endpoints });
+  await removeMember({
+    ...members,
+    connect,
+    clock: nodeClock,
+    which: record.address,
+    isDryRun: false,
+    say: () => undefined,
+  }).catch(tolerate);
+}
+
+interface ExportOptions {
+  readonly say: Say;
+  readonly save: (file: string, member: KvClientOptions) => Promise<void>;
+}
+
+/** Stops all API servers, and saves the store for `revert`. */
+export async function exportTo(paths: MasterPaths, file: string, { say, save }: ExportOptions): Promise<void> {
+  const record = requireAdopted(paths);
+  if (existsSync(file)) throw new UsageError(`--export: ${file} exists already`);
+  if (!existsSync(dirname(file))) throw new UsageError(`--export: ${dirname(file)} does not exist`);
+  checkDirectory('export', dirname(file));
+  const isStacked = record.kubeadm.etcdPeer !== undefined;
+  if (isStacked) await assertHasEtcdutl();
+  assertKubeadmFits(paths, record.kubeadm, say);
+  const own = { ...storeAccess(paths, record), endpoints: [record.clientUrl] };
+  await runStep(paths, { name: 'export', say }, (io) =>
+    exportStore(io, async () => {
+      // A snapshot has only what its member has applied, which a linearizable read brings up to date.
+      await using(connectKvClient(own), readProgress);
+      await save(file, own);
+      return hashSnapshot(file);
+    }),
+  );
+  say(
+    `Saved ${file}. ${isStacked ? 'Copy' : 'Restore etcd from it. Then copy'} it to each master, and run there: keelson adopt --revert ${file}`,
+  );
+}
+
+/** Gives this master back to kubeadm's programs, with the data of the last export. */
+export async function revert(paths: MasterPaths, file: string, say: Say): Promise<void> {
+  const { name, kubeadm, adoption } = requireAdopted(paths);
+  const exported = adoption?.stage === 'stopped' ? adoption.exported : undefined;
+  if (exported === undefined) throw new UsageError('--revert: run keelson adopt --export on one master first');
+  if ((await hashSnapshot(file)) !== exported.sha256)
+    throw new UsageError(`--revert: ${file} is not the file of the last keelson adopt --export`);
+  const leave = async (): Promise<void> => {
+    await retire(paths);
+    if (JSON.stringify(requireRecord(paths).adoption) !== JSON.stringify(adoption))
+      throw createFailure('another keelson adopt has run at the same time, and the snapshot is outdated');
+  };
+  if (kubeadm.etcdPeer !== undefined) await restoreEtcd(file, { kubeadm, exported, beforeReplacing: leave, say });
+  else if ((await onEtcd(kubeadm, 'cannot reach etcd', readProgress)).revision === exported.revision) await leave();
+  else throw createFailure(`etcd does not have the data of ${file}; restore it first. Nothing was done`);
+  await moveManifests(kubeadm.directory, COMPONENTS, ACTIVE);
+  say(
+    `${name} is a kubeadm master again. Disable its keelson service, and delete ${paths.root} once the cluster works.`,
+  );
+}
+
+type AdoptedRecord = MasterRecord & { readonly kubeadm: KubeadmRecord };
+
+function requireAdopted(paths: MasterPaths): AdoptedRecord {
+  const record = existsSync(paths.record) ? requireRecord(paths) : undefined;
+  if (record?.kubeadm !== undefined) return { ...record, kubeadm: record.kubeadm };
+  throw new UsageError(
+    `--data-dir: ${paths.root} is not the directory of keelson server --adopt, or this user may not read it`,
+  );
+}
+
+function runStep(
+  paths: MasterPaths,
+  { name, say }: { readonly name: string; readonly say: Say },
+  work: (io: StepIo) => Promise<void>,
+): Promise<void> {
+  const responds: StepIo['responds'] = (urls) => memberResponds(paths, urls);
+  return runAudited(paths.root, { verb: 'post', path: `adoption/${name}` }, () =>
+    onStore(paths.root, `cannot ${name}`, (kv) => work({ kv, clock: nodeClock, responds, say })),
+  );
+}
+
+const onEtcd = <T>(kubeadm: KubeadmRecord, what: string, work: (etcd: KvClient) => Promise<T>): Promise<T> =>
+  explainErrors(using(connectKvClient(etcdAccess(kubeadm)), work), what);

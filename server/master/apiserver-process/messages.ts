@@ -1,0 +1,28 @@
+import type { LogOptions } from '../../../config/member/log-options.ts';
+import type { SettingsJson } from '../../../config/settings.ts';
+import type { MasterPaths, MasterRecord } from '../directory.ts';
+
+/** The first message from a master to its API server's process. SIGTERM stops that process. */
+export interface Assignment {
+  /** The master's version. The installed files may have been replaced since it started. */
+  readonly version: string;
+  /** With the values that the master derives. */
+  readonly settings: SettingsJson;
+  readonly paths: MasterPaths;
+  readonly record: MasterRecord;
+  readonly log: LogOptions;
+}
+
+/** The master's answer to each heartbeat. */
+export interface MemberUsage {
+  readonly memberBytes: number;
+}
+
+/** A message from the API server's process to its master. */
+export type Report =
+  /** `digest` is that of the shared keys which it has read. */
+  | { readonly type: 'listening'; readonly port: number; readonly digest: string }
+  | { readonly type: 'ready' }
+  /** It cannot start, and waits to be killed, so that this message arrives before the exit. */
+  | { readonly type: 'failed'; readonly message: string; readonly code: number }
+  | { readonly type: 'controllersExited'; readonly reason: string };

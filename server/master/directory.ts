@@ -1,0 +1,126 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { utf8Bytes } from '../../base/bytes.ts';
+import type { KvClientOptions } from '../../client/etcd/grpc-client.ts';
+import { readBytes, readText } from '../../config/files.ts';
+import { UsageError } from '../../config/usage-error.ts';
+import { nodeDisk } from '../../io/node/disk.ts';
+import type { Step } from './adopt/progress.ts';
+
+/** The state that a master persists in DIR/master.json. */
+export interface MasterRecord {
+  readonly formatVersion: 1;
+  /**
+   * `founding`: creates the cluster. `joining`: has credentials and has never voted, so its store may be discarded.
+   * `promoting`: may have become a voter. `member`: set-up is complete.
+   */
+  readonly state: 'founding' | 'joining' | 'promoting' | 'member';
+  readonly name: string;
+  readonly address: string;
+  readonly apiUrl: string;
+  readonly clientUrl: string;
+  readonly peerUrl: string;
+  /** The client URLs of the other masters, as last seen. */
+  readonly others: readonly string[];
+  /** All members as last seen, in the form of --initial-cluster. A damaged database is repaired from them. */
+  readonly peers?: string;
+  /** The CA hash of the token that it joined with, which stays in its command line after the CA is rotated. */
+  readonly tokenCaHash?: string;
+  /** The hexadecimal id of the member that a reinstalled master removes before it joins. */
+  readonly predecessor?: string | undefined;
+  /** Set until the cluster has recorded a new address. `hosts` are the addresses to which others may have moved. */
+  readonly move?: { readonly fromApiUrl: string; readonly hosts: readonly string[] } | undefined;
+  /** The flags that must be equal on all masters. */
+  readonly shared: Readonly<Record<string, string>>;
+  /** The last step that it has taken in an adopted cluster. */
+  readonly adoption?: Step | undefined;
+  readonly kubeadm?: KubeadmRecord;
+}
+
+/** The kubeadm master that a master has replaced. */
+export interface KubeadmRecord {
+  readonly directory: string;
+  /** The settings in its manifests that belong to the machine. */
+  readonly settings: Readonly<Record<string, string>>;
+  /** The static Pods that keep running. */
+  readonly kept: readonly string[];
+  /** For a stacked etcd, this machine's entry in --initial-cluster, and the client URLs of all members. */
+  readonly etcdPeer: string | undefined;
+  readonly etcdUrls: readonly string[];
+}
+
+/** The paths in a master's data directory. */
+export interface MasterPaths {
+  readonly root: string;
+  readonly record: string;
+  readonly pki: string;
+  readonly store: string;
+  readonly kubeconfig: string;
+  readonly token: string;
+}
+
+/** Returns the paths in the absolute directory `root`. */
+export const pathsOf = (root: string): MasterPaths => ({
+  root,
+  record: join(root, 'master.json'),
+  pki: join(root, 'pki'),
+  store: join(root, 'store'),
+  kubeconfig: join(root, 'kubeconfig'),
+  token: join(root, 'token'),
+});
+
+/** Returns the record, or undefined if there is none. Errors: UsageError. */
+export function readRecord(paths: MasterPaths): MasterRecord | undefined {
+  if (!existsSync(paths.record)) return undefined;
+  const text = readText(paths.record, '--data-dir');
+  try {
+    const record = JSON.parse(text) as MasterRecord;
+    const urls = [record.apiUrl, record.clientUrl, record.peerUrl, ...record.others];
+    if (record.formatVersion === 1 && urls.every((url) => URL.canParse(url))) return record;
+  } catch {
+    // Reported below.
+  }
+  throw new UsageError(`--data-dir: ${paths.record} is damaged, or of a newer version`);
+}
+
+/** Returns the record. Errors: UsageError, also if there is none. */
+export function requireRecord(paths: MasterPaths): MasterRecord {
+  const record = readRecord(paths);
+  if (record !== undefined) return record;
+  throw new UsageError(
+    `--data-dir: ${paths.root} is not the directory of a master, or this user may not read it; name the directory of keelson server --init or --join`,
+  );
+}
+
+/** Replaces the record durably, and returns it. */
+export async function writeRecord(paths: MasterPaths, record: MasterRecord, disk = nodeDisk): Promise<MasterRecord> {
+  await disk.writeFileAtomically(paths.record, utf8Bytes(`${JSON.stringify(record, undefined, 2)}\n`));
+  return record;
+}
+
+/** Reports whether a member has been started or restored in the directory. */
+export const hasStore = (paths: MasterPaths): boolean => existsSync(join(paths.store, 'FORMAT'));
+
+const FOREIGN: readonly (readonly [sign: string, owner: string])[] = [
+  ['FORMAT', 'a member that was started without --init or --join'],
+  ['cluster.json', 'keelson up'],
+  [join('member', 'wal'), 'etcd'],
+];
+
+/**
+ * Checks that the directory is usable.
+ * Errors: UsageError if another kind of server keeps its data in the directory.
+ */
+export function assertNotForeign({ root }: MasterPaths): void {
+  const [, owner] = FOREIGN.find(([sign]) => existsSync(join(root, sign))) ?? [];
+  if (owner !== undefined) throw new UsageError(`--data-dir: ${root} holds the data of ${owner}; choose another`);
+}
+
+/** Returns how to reach the store: through this master, or else through the others. Errors: UsageError. */
+export function storeAccess({ pki }: MasterPaths, { clientUrl, others }: MasterRecord): KvClientOptions {
+  const read = (name: string): Buffer => readBytes(join(pki, name), '--data-dir');
+  return {
+    endpoints: [clientUrl, ...others],
+    tls: { ca: read('store-ca.crt'), cert: read('store-client.crt'), key: read('store-client.key') },
+  };
+}

@@ -1,0 +1,95 @@
+import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { isIP } from 'node:net';
+import { utf8Bytes, utf8Text } from '../../../base/bytes.ts';
+import type { Disk } from '../../../io/interfaces.ts';
+import { nodeDisk } from '../../../io/node/disk.ts';
+import { issueClient, issueServing, type KeyPair, LEAF_VALIDITY_MS } from '../../../pki/certificate.ts';
+import type { Subject } from '../../../pki/subject.ts';
+
+/** A certificate that Keelson issues and renews. Paths omit the extensions `.crt` and `.key`. */
+export interface Leaf {
+  readonly path: string;
+  /** The first certificate in the CA's file is the one that signs. */
+  readonly caPath: string;
+  /** A file with intermediate certificates to append. */
+  readonly chainFile?: string;
+  readonly subject: Subject;
+  /** The names and addresses of a server. Absent for a client certificate. */
+  readonly hosts?: readonly string[];
+}
+
+/** The result of `ensureLeaves`. */
+export interface Ensured {
+  readonly issued: readonly Leaf[];
+  /** No certificate needs renewal between `fromMs` and `dueMs`. */
+  readonly fromMs: number;
+  readonly dueMs: number;
+}
+
+/**
+ * Issues each certificate that is missing, unusable, or in the last tenth of its lifetime; with `isForced`, all of
+ * them. Errors: DiskError.
+ */
+export async function ensureLeaves(
+  leaves: readonly Leaf[],
+  { nowMs = Date.now(), isForced = false, disk = nodeDisk } = {},
+): Promise<Ensured> {
+  const results = await Promise.all(
+    leaves.map(async (leaf) => {
+      const ca = await readPair(leaf.caPath, disk);
+      const found = isForced ? undefined : await readUsable(leaf, ca, disk);
+      const kept = found !== undefined && periodOf(found, ca);
+      if (kept !== false && kept.fromMs <= nowMs && nowMs < kept.dueMs) return { ...kept, issued: [] };
+      const { subject, hosts } = leaf;
+      const pair = hosts === undefined ? issueClient(ca, subject, nowMs) : issueServing(ca, subject, hosts, nowMs);
+      const chain = leaf.chainFile === undefined ? '' : utf8Text(await disk.readFile(leaf.chainFile));
+      await writePair(leaf.path, { ...pair, certificatePem: pair.certificatePem + chain }, disk);
+      return { ...periodOf(new X509Certificate(pair.certificatePem), ca), issued: [leaf] };
+    }),
+  );
+  return {
+    issued: results.flatMap(({ issued }) => issued),
+    fromMs: Math.max(...results.map(({ fromMs }) => fromMs)),
+    dueMs: Math.min(...results.map(({ dueMs }) => dueMs)),
+  };
+}
+
+/** Reads `path.crt` and `path.key`. Errors: DiskError. */
+export async function readPair(path: string, disk = nodeDisk): Promise<KeyPair> {
+  const [certificatePem, keyPem] = await Promise.all([
+    disk.readFile(`${path}.crt`).then(utf8Text),
+    disk.readFile(`${path}.key`).then(utf8Text),
+  ]);
+  return { certificatePem, keyPem };
+}
+
+/** Writes both files. Between the two writes they do not match, and servers keep using the previous pair. */
+export async function writePair(path: string, { certificatePem, keyPem }: KeyPair, disk = nodeDisk): Promise<void> {
+  await disk.writeFileAtomically(`${path}.key`, utf8Bytes(keyPem));
+  await disk.writeFileAtomically(`${path}.crt`, utf8Bytes(certificatePem));
+}
+
+/** Returns the certificate on disk if it matches its key, its CA and all hosts. */
+async function readUsable({ path, hosts = [] }: Leaf, ca: KeyPair, disk: Disk): Promise<X509Certificate | undefined> {
+  try {
+    const { certificatePem, keyPem } = await readPair(path, disk);
+    const certificate = new X509Certificate(certificatePem);
+    const covers = (host: string): boolean =>
+      (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined;
+    const isSigned = certificate.verify(new X509Certificate(ca.certificatePem).publicKey);
+    const fits = isSigned && certificate.checkPrivateKey(createPrivateKey(keyPem)) && hosts.every(covers);
+    return fits ? certificate : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function periodOf({ validFrom, validTo }: X509Certificate, ca: KeyPair): Pick<Ensured, 'fromMs' | 'dueMs'> {
+  const endMs = Date.parse(validTo);
+  // No certificate outlives its CA, so renewing one that expires with the CA gains nothing.
+  const endsWithCa = endMs >= Date.parse(new X509Certificate(ca.certificatePem).validTo);
+  return {
+    fromMs: Date.parse(validFrom),
+    dueMs: endsWithCa ? Number.POSITIVE_INFINITY : endMs - LEAF_VALIDITY_MS / 10,
+  };
+}

@@ -1,0 +1,156 @@
+import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import { EXIT, ExitError } from '../../../config/usage-error.ts';
+import { every, sleep } from '../../../io/timers.ts';
+import { votersNeededToAdd } from '../../../member/reconfiguration.ts';
+import type { Member } from '../../../proto/gen/etcd.ts';
+import type { RunningMember } from '../../member/run.ts';
+import type { MasterRecord } from '../directory.ts';
+import { conflictOf, freeName, type JoinRequest } from '../join/protocol.ts';
+import { forgetInUse } from '../keys/rotation.ts';
+import { MASTER_LIMITS } from '../limits.ts';
+import { addLearner, type ClusterAccess, promoteLearner, retry } from './changes.ts';
+import { type JoinLock, tryJoinLock } from './lock.ts';
+import { CALL, createFailure, explainErrors, initialCluster, leaderAsSeenBy } from './steps.ts';
+
+/** What a join needs of the member that it starts. */
+export type StartedMember = Pick<RunningMember, 'kv' | 'ended' | 'close'>;
+
+/** A master that has credentials and is not known to be a voter. It reaches `cluster` through the other masters. */
+export interface Joiner<M extends StartedMember = StartedMember>
+  extends ClusterAccess,
+    Pick<JoinRequest, 'names' | 'peerUrl'> {
+  readonly connect: (url: string) => KvClient;
+  /** Whether an earlier start recorded the state `promoting`. */
+  readonly mayVote: boolean;
+  /** Called under the lock, before the master is added. Errors: ExitError if it must not join; StoreError. */
+  readonly check?: (cluster: KvClient) => Promise<void>;
+  /** Updates the master's record durably. */
+  readonly record: (change: Partial<Pick<MasterRecord, 'state' | 'name'>>) => Promise<void>;
+  /** Starts the member. With `initialCluster`, it first discards the member's data. */
+  readonly start: (initialCluster?: string) => Promise<M>;
+  readonly say: (line: string) => void;
+}
+
+/**
+ * Adds this master to the store as a learner, starts it and promotes it. It can be repeated after a crash at any step:
+ * a learner has promised nothing, so one of an earlier attempt is removed and added again. On failure the learner is
+ * removed. Errors: ExitError that names the cause.
+ */
+export async function joinStore<M extends StartedMember>(joiner: Joiner<M>): Promise<M> {
+  // A voter starts first, because the cluster may have no quorum without it.
+  let member = joiner.mayVote ? await joiner.start().catch(unlessRemoved) : undefined;
+  let lock: JoinLock | undefined;
+  try {
+    const held = await waitForLock(joiner);
+    lock = held;
+    await retryStep(joiner, 'cannot undo an earlier join', () => held.settle());
+    const isListed = (await listMembers(joiner)).some(({ peerURLs }) => peerURLs.includes(joiner.peerUrl));
+    if (member === undefined || !isListed) {
+      await member?.close();
+      member = undefined;
+      await joiner.record({ state: 'joining' });
+      const { ID, cluster } = await addSelf(joiner, held);
+      member = await joiner.start(cluster);
+      await waitUntilCaughtUp(joiner, member);
+      // This fails if the lock has expired, after which the cluster's keys may have changed.
+      await retryStep(joiner, 'cannot promote this master', () => held.announce(joiner.peerUrl));
+      await joiner.record({ state: 'promoting' });
+      await explainErrors(promoteLearner(joiner, ID), 'cannot promote this master');
+    }
+    const { kv } = member;
+    // Only a member that knows of its promotion serves this call.
+    await retryStep(joiner, 'cannot confirm the promotion', () => kv.memberList({ linearizable: true }, CALL));
+    await joiner.record({ state: 'member' });
+    await held.settle().catch(() => undefined); // Otherwise a master clears the announcement later.
+    await held.release();
+    return member;
+  } catch (error) {
+    await lock?.settle().catch(() => undefined); // Otherwise a master removes the learner later.
+    await lock?.release();
+    await member?.close();
+    throw error;
+  }
+}
+
+function unlessRemoved(error: unknown): undefined {
+  if (error instanceof ExitError && error.code === EXIT.removed) return undefined;
+  throw error;
+}
+
+async function waitForLock(joiner: Joiner): Promise<JoinLock> {
+  const { cluster, clock, peerUrl, say } = joiner;
+  let awaited = '';
+  for (const untilMs = clock.nowMs() + MASTER_LIMITS.joinMs; ; await sleep(clock, MASTER_LIMITS.retryMs)) {
+    const lock = await retryStep(joiner, "cannot reach the masters' store", () => tryJoinLock(cluster, peerUrl, clock));
+    if (!('holder' in lock)) return lock;
+    if (clock.nowMs() > untilMs) throw createFailure(`cannot join: ${lock.holder} is still busy; try again later`);
+    if (lock.holder !== awaited) say(`waiting for ${lock.holder}, which is joining or changing its keys`);
+    awaited = lock.holder;
+  }
+}
+
+async function addSelf(joiner: Joiner, lock: JoinLock): Promise<{ readonly ID: bigint; readonly cluster: string }> {
+  const { peerUrl } = joiner;
+  const before = await listMembers(joiner);
+  const conflict = conflictOf(before, joiner);
+  if (conflict !== undefined) throw createFailure(`cannot join: ${conflict}`);
+  const name = freeName(before, joiner) ?? '';
+  await joiner.record({ name });
+  await assertVotersRespond(joiner, before);
+  await retryStep(joiner, 'cannot join', async () => joiner.check?.(joiner.cluster));
+  joiner.say(`joining as ${name}`);
+  const { member, members } = await retryStep(joiner, 'cannot add this master', async () => {
+    await lock.settle(); // An attempt whose response was lost may have added the learner.
+    await forgetInUse(joiner.cluster, peerUrl);
+    await lock.announce(peerUrl);
+    // Waiting here rather than in `retryStep` keeps the attempts free of writes.
+    return addLearner(joiner, peerUrl);
+  });
+  const ID = member?.ID ?? 0n;
+  return { ID, cluster: initialCluster(members, ID, name) };
+}
+
+/** The store adds a member only while enough voters are connected. */
+async function assertVotersRespond(joiner: Joiner, members: readonly Member[]): Promise<void> {
+  const { clock } = joiner;
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  for (const untilMs = clock.nowMs() + MASTER_LIMITS.callMs; ; await sleep(clock, MASTER_LIMITS.retryMs)) {
+    const leaders = await Promise.all(voters.map((voter) => leaderAsSeenBy(joiner, voter)));
+    const silent = voters.find((_, i) => leaders[i] === undefined);
+    const responding = leaders.filter((leader) => leader !== undefined).length;
+    if (silent === undefined || responding >= votersNeededToAdd(voters.length)) return;
+    if (clock.nowMs() > untilMs)
+      throw createFailure(
+        `cannot join: the master ${silent.name} does not respond at ${silent.clientURLs.join(', ')}; start it, or run on another master: keelson cluster remove ${silent.name}`,
+      );
+  }
+}
+
+/**
+ * A member has caught up when it has applied its own name, which follows every entry that was committed before it
+ * started.
+ */
+async function waitUntilCaughtUp({ clock, peerUrl, say }: Joiner, member: StartedMember): Promise<void> {
+  const advice = `the other masters must be able to reach ${peerUrl}`;
+  const stopHints = every(clock, MASTER_LIMITS.reachMs, () => say(`still catching up; ${advice}`));
+  const ended = member.ended.then(({ reason }) => reason);
+  try {
+    for (const untilMs = clock.nowMs() + MASTER_LIMITS.joinMs; clock.nowMs() < untilMs; ) {
+      const list = await member.kv.memberList({ linearizable: false }).catch(() => undefined);
+      if (list?.members.some(({ name, peerURLs }) => name !== '' && peerURLs.includes(peerUrl))) return;
+      const reason = await Promise.race([ended, sleep(clock, MASTER_LIMITS.retryMs)]);
+      if (reason !== undefined) throw createFailure(`cannot join: ${reason}`);
+    }
+    throw createFailure(`cannot join: this master did not catch up in time; ${advice}`);
+  } finally {
+    stopHints();
+  }
+}
+
+const listMembers = async (joiner: Joiner): Promise<readonly Member[]> =>
+  (await retryStep(joiner, 'cannot list the masters', () => joiner.cluster.memberList({ linearizable: true }, CALL)))
+    .members;
+
+/** Retries a step for a bounded time while it fails with a store error. Errors: ExitError that begins with `what`. */
+const retryStep = <T>({ clock }: ClusterAccess, what: string, step: () => Promise<T>): Promise<T> =>
+  explainErrors(retry(clock, step), what);

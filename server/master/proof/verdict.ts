@@ -1,0 +1,31 @@
+import { ArchiveError } from '../../../backup/archive-error.ts';
+import type { Drill } from '../../archive/drill.ts';
+import { PROOF_LIMITS } from './limits.ts';
+import type { Verdict } from './records.ts';
+
+/** What a proof must restore: at least the revision that the archiver reports as restorable. */
+export interface Goal {
+  readonly timeline: number;
+  readonly revision: number;
+}
+
+export type DrillResult = Pick<Drill, 'point' | 'objects' | 'problems'>;
+
+/** Returns the verdict of a drill. Errors: those of the drill that say nothing about the archive's contents. */
+export async function judgeDrill(drill: Promise<DrillResult>, goal: Goal): Promise<Verdict> {
+  const fail = (problem: string, { isDamage = true } = {}): Verdict => ({
+    ok: false,
+    problem: problem.slice(0, PROOF_LIMITS.reasonChars),
+    isDamage,
+  });
+  try {
+    const { point, objects, problems } = await drill;
+    if (point.revision < goal.revision)
+      return fail(`the archive ends at revision ${point.revision}, although ${goal.revision} was uploaded`);
+    if (problems.length > 0) return fail(problems.join('; '), { isDamage: false });
+    return { ok: true, revision: point.revision, objects };
+  } catch (error) {
+    if (!(error instanceof ArchiveError) || error.code === 'UNAVAILABLE' || error.code === 'NEWER') throw error;
+    return fail(error.message);
+  }
+}

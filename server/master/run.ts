@@ -1,0 +1,212 @@
+import { hostname } from 'node:os';
+import type { KvClient } from '../../client/etcd/kv-client.ts';
+import { WRONG_DATE } from '../../client/etcd/wrong-clock.ts';
+import { apiServerSettings } from '../../config/apiserver/options.ts';
+import type { LogOptions } from '../../config/member/log-options.ts';
+import { memberOptions } from '../../config/member/options.ts';
+import type { Notice } from '../../config/member/sources.ts';
+import { EXIT, UsageError } from '../../config/usage-error.ts';
+import { nodeClock } from '../../io/node/clock.ts';
+import { nodeDisk } from '../../io/node/disk.ts';
+import { servingHosts } from '../apiserver/serving-hosts.ts';
+import type { Parts, Stop } from '../parts.ts';
+import { lockedDirectory } from '../process/locked-directory.ts';
+import { createLogger, logNotices } from '../process/log.ts';
+import { checkDirectory } from '../process/preflight.ts';
+import type { Service } from '../process/shutdown.ts';
+import type { Placement } from '../start.ts';
+import { followAdoption } from './adopt/follower.ts';
+import { assertNotRetired, stopReplaced, untilRetired, withKubeadmSettings } from './adopt/local.ts';
+import { MasterApiServer, preloadApiServer } from './apiserver-process/spawn.ts';
+import { auditOwn } from './audit/queue.ts';
+import { completeStart } from './complete-start.ts';
+import { checkManaged, deriveApiServerSettings, hostOf, URL_SETTINGS } from './derived-settings.ts';
+import { assertNotForeign, type MasterRecord, pathsOf, readRecord, writeRecord } from './directory.ts';
+import { finishReplacing, placeAuthorities, readAuthorities } from './keys/authorities.ts';
+import { masterLeaves, writeAdminKubeconfig } from './keys/credentials.ts';
+import { ensureLeaves, type Leaf } from './keys/leaves.ts';
+import { keepRenewed } from './keys/renewal.ts';
+import { partMetrics } from './part-metrics.ts';
+import { type MasterCommand, type MasterPlan, namesOf, planMaster } from './plan.ts';
+import { startProofs } from './proof/part.ts';
+import { captureOverrides, initialSettings } from './settings/convert.ts';
+import { readCopy } from './settings/copy.ts';
+import { LocalSettings } from './settings/local.ts';
+import { startSettings } from './settings/part.ts';
+import { detachFromSource, OTHER_STORES } from './settings/start-check.ts';
+import { collectMasterMetrics } from './status/metrics.ts';
+import { registerApiServer } from './status/registration.ts';
+import { startUpkeep, type Upkeep } from './upkeep.ts';
+import { type Master, startVoter, updateRecord } from './voter.ts';
+
+/** What a master takes from the command that runs it. */
+export interface Invocation {
+  readonly environment: NodeJS.ProcessEnv;
+  /** Remarks on the settings, for the log. */
+  readonly notices: readonly Notice[];
+  /** Prints text for the user. */
+  readonly print: (text: string) => void;
+}
+
+/**
+ * Returns the placement of a master, which creates or joins a cluster at its first start. This process runs the member,
+ * the archiver and the upkeep, and supervises the API server's. Errors: UsageError before anything is written; ExitError.
+ */
+export function masterPlacement({ environment, notices, print }: Invocation): Placement<Service> {
+  return async (settings, parts) => {
+    checkManaged(settings);
+    // The flags for URLs need certificates, which do not exist yet; `checkManaged` has checked them.
+    const { log } = memberOptions(settings.without(URL_SETTINGS));
+    const command = { settings, paths: pathsOf(settings.get('data-dir')), environment };
+    const { master, leaves, local } = await openDirectory(command, { log, parts });
+    logNotices(master.logger, notices);
+    const processes = preloadApiServer();
+    parts.defer(() => processes.discard());
+    const retired = untilRetired(master, parts);
+    const member = await startVoter(master, { names: namesOf(settings, master.record), parts });
+    const tasksOf = await startSettings(master, { local, member, issueLeaves: () => ensureLeaves(leavesOf(master)) });
+    const server = new MasterApiServer(master, { kv: member.kv, log, processes });
+    const tasks = tasksOf(server);
+    member.addMetrics(() => partMetrics(server));
+    member.addMetrics(() => collectMasterMetrics(member.kv, { paths: master.paths, apiUrl: master.record.apiUrl }));
+    parts.add(() => startProofs(master, member));
+    parts.defer(() => server.close());
+    parts.add(() => startRenewal(master, leaves, member.kv));
+    const ready = server.ready.then(async () => {
+      // The founder's flags become the cluster's before any master can join.
+      if (master.record.state === 'founding') for (const task of tasks) await task.run();
+      print(await completeStart(master, member.kv));
+    });
+    // The upkeep needs no API server. A founder waits, because a restored store may hold an outdated rotation.
+    const upkeep = (master.record.state === 'founding' ? ready : member.ready).then(() =>
+      parts.add(() => startTasks(master, { kv: member.kv, server, leaves, tasks })),
+    );
+    const failed = Promise.all([ready, upkeep]).then(
+      () => member.ended,
+      (error: unknown) => ({ code: EXIT.failure, reason: `cannot complete the start: ${String(error)}` }),
+    );
+    const ended = Promise.race([member.ended, failed, retired]);
+    await Promise.race([server.start(), ended]);
+    processes.discard(); // An adoption may hold the server back.
+    return {
+      logger: master.logger,
+      ended,
+      delayMs: server.delayMs,
+      ready: ready.catch(() => new Promise<void>(() => {})),
+    };
+  };
+}
+
+/** Plans the start, locks the directory, and writes the record, the keys and the certificates. */
+async function openDirectory(
+  command: MasterCommand,
+  { log, parts }: { readonly log: LogOptions; readonly parts: Parts },
+): Promise<{ readonly master: Master; readonly leaves: readonly Leaf[]; readonly local: LocalSettings }> {
+  const { paths } = command;
+  assertNotForeign(paths);
+  checkDirectory('data-dir', paths.root);
+  const known = readRecord(paths);
+  const say = (line: string): void => createLogger(log, {}).info({}, line);
+  const plan = await planStart(command, known, say);
+  const settings = withKubeadmSettings(command.settings, plan.record.kubeadm);
+  const logger = createLogger(log, { server: plan.record.address });
+  await parts.start(
+    () => lockedDirectory(paths.root),
+    (lock) => lock.release(),
+  );
+  assertNotRetired(paths);
+  if (readRecord(paths)?.state !== known?.state)
+    throw new UsageError(`--data-dir: another process has just used ${paths.root}`);
+  if (plan.authorities !== undefined) await placeAuthorities(paths, plan.authorities);
+  await finishReplacing(paths);
+  readAuthorities(paths);
+  const copy = plan.cluster ?? readCopy(paths)?.settings ?? initialSettings(plan.record.shared);
+  const local = new LocalSettings(settings, {
+    paths,
+    copy: plan.record.state === 'founding' ? detachFromSource(copy, captureOverrides(settings)) : copy,
+  });
+  if ('backup-url' in copy.values && plan.record.state === 'founding' && !settings.has('backup-url'))
+    logger.warn(
+      {},
+      'the restored cluster makes no backup until you run keelson config set backup-url=... backup-key-file=...',
+    );
+  if (OTHER_STORES in copy.values && plan.record.state === 'founding' && !settings.has(OTHER_STORES))
+    logger.warn(
+      {},
+      `the restored cluster keeps Events in its own store until you run keelson config set ${OTHER_STORES}=...`,
+    );
+  if (plan.cluster !== undefined) await local.keep(plan.cluster);
+  const master: Master = {
+    paths,
+    settings: await local.resolve(local.copy),
+    record: await writeRecord(paths, plan.record),
+    logger,
+    preshared: plan.preshared,
+  };
+  const leaves = leavesOf(master);
+  const { issued } = await ensureLeaves(leaves);
+  if (known !== undefined && issued.length > 0) await auditOwn(master, { verb: 'post', path: 'certificates/rotate' });
+  return { master, leaves, local };
+}
+
+async function planStart(
+  command: MasterCommand,
+  known: MasterRecord | undefined,
+  say: (line: string) => void,
+): Promise<MasterPlan> {
+  const { settings, paths } = command;
+  assertNotRetired(paths);
+  if (known === undefined && settings.has('adopt')) return (await import('./adopt/plan.ts')).planAdoption(command, say);
+  if (settings.has('restore') || settings.has('restore-timeline'))
+    await (await import('./restore.ts')).restoreMaster(command, say);
+  return planMaster({ ...command, settings: withKubeadmSettings(settings, known?.kubeadm) }, say);
+}
+
+function startTasks(
+  master: Master,
+  running: Pick<Upkeep, 'kv' | 'leaves' | 'tasks'> & { readonly server: MasterApiServer },
+): Stop {
+  const update = (change: Partial<MasterRecord>): Promise<void> => updateRecord(master, change);
+  const adopt = {
+    failure: 'cannot follow the adoption',
+    run: () => followAdoption({ ...running, record: master.record, updateRecord: update, stopReplaced }),
+  };
+  const register = {
+    failure: 'cannot register the API server',
+    run: () => registerApiServer(running.kv, master.record),
+  };
+  return startUpkeep({
+    ...running,
+    tasks: [register, adopt, ...(running.tasks ?? [])],
+    clock: nodeClock,
+    disk: nodeDisk,
+    logger: master.logger,
+    paths: master.paths,
+    record: () => master.record,
+    updateRecord: update,
+    audit: (action) => auditOwn(master, action),
+  });
+}
+
+function leavesOf({ paths, record, settings: given }: Master): readonly Leaf[] {
+  const settings = apiServerSettings(deriveApiServerSettings(given, { paths, record }));
+  const urls = [record.clientUrl, record.peerUrl, ...given.get('advertise-client-urls')];
+  const ownName = /^[a-z0-9-]+(?:\.[a-z0-9-]+)*$/i.test(hostname()) ? [hostname()] : [];
+  return masterLeaves(paths, {
+    apiHosts: [...servingHosts(settings), ...ownName],
+    storeHosts: [record.address, ...urls.map(hostOf)],
+  });
+}
+
+function startRenewal(master: Master, leaves: readonly Leaf[], kv: KvClient): Stop {
+  const { paths, logger } = master;
+  return keepRenewed(leaves, {
+    isDateWrong: async () => (await kv.status().catch(() => undefined))?.errors.includes(WRONG_DATE) === true,
+    onRenewed: async (renewed) => {
+      await writeAdminKubeconfig(paths, master.record.apiUrl);
+      logger.info({ files: renewed.map(({ path }) => `${path}.crt`) }, 'renewed certificates');
+      await auditOwn(master, { verb: 'post', path: 'certificates/rotate' });
+    },
+    onError: (error) => logger.error({ err: error }, 'cannot renew certificates'),
+  });
+}

@@ -1,0 +1,73 @@
+import { mkdtemp, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { encryptionSettings } from '../../../config/apiserver/encryption-options.ts';
+import { rowOf } from '../../../config/setting.ts';
+import { SETTINGS, type SettingName, Settings } from '../../../config/settings.ts';
+import { suggestion } from '../../../config/suggest.ts';
+import { UsageError } from '../../../config/usage-error.ts';
+import { nodeClock } from '../../../io/node/clock.ts';
+import { assertFinished } from '../adopt/local.ts';
+import { runAudited } from '../audit/queue.ts';
+import { pathsOf, requireRecord } from '../directory.ts';
+import { readSealKey } from '../keys/authorities.ts';
+import { memberResponds, onStore } from '../store-client.ts';
+import { type ChangeIo, type ChangeOptions, changeSettings, rotateSecretKey } from './change.ts';
+import { captureValue, isShareable, resolveSettings } from './convert.ts';
+import { SETTINGS_LIMITS } from './limits.ts';
+import { CLUSTER_NAMES } from './topics.ts';
+import type { ClusterSettings } from './values.ts';
+
+type Say = ChangeIo['say'];
+
+/** Returns the name of one of the cluster's settings. Errors: UsageError. */
+export function requireClusterName(text: string): SettingName {
+  const spelled = text.replaceAll('_', '-');
+  const row = rowOf(SETTINGS, spelled);
+  const name = CLUSTER_NAMES.find((each) => each === (row?.renamed ?? spelled));
+  if (name !== undefined) return name;
+  if (row === undefined) throw new UsageError(`unknown setting "${text}"${suggestion(spelled, CLUSTER_NAMES)}`);
+  throw new UsageError(`${text} belongs to each machine, not to the cluster; set it in a master's file or flags`);
+}
+
+/** Sets the cluster's settings; one without a text gets its default. Errors: UsageError, ExitError. */
+export async function setSettings(
+  root: string,
+  texts: ReadonlyMap<SettingName, string | undefined>,
+  options: Omit<ChangeOptions, 'validate'> & { readonly say: Say },
+): Promise<void> {
+  const given = Settings.of(
+    'master',
+    new Map([...texts].flatMap(([name, text]) => (text === undefined ? [] : [[name, text] as const]))),
+  );
+  encryptionSettings(given.without(['encryption-provider-config-automatic-reload']));
+  const changes = Object.fromEntries([...texts.keys()].map((name) => [name, captureValue(given, name)]));
+  const [large] = Object.entries(changes).find(([, value]) => !isShareable(value)) ?? [];
+  if (large !== undefined)
+    throw new UsageError(
+      `${large} is larger than ${SETTINGS_LIMITS.valueBytes / 1024} KiB; give it to each master as a flag`,
+    );
+  const validate = async (settings: ClusterSettings): Promise<void> => {
+    const directory = await mkdtemp(join(root, 'settings-'));
+    await resolveSettings(given, settings, { overrides: { values: {}, sources: {} }, directory }).finally(() =>
+      rm(directory, { recursive: true }),
+    );
+  };
+  const change = (): Promise<void> =>
+    withIo(root, options.say, (io) => changeSettings(io, changes, { ...options, validate }));
+  const details = { names: Object.keys(changes).join() };
+  await (options.isDryRun ? change() : runAudited(root, { verb: 'post', path: 'settings', details }, change));
+}
+
+/** Replaces the key of the Secrets, and returns its name. Errors: UsageError, ExitError. */
+export const rotateSecrets = (root: string, say: Say): Promise<string> =>
+  runAudited(root, { verb: 'post', path: 'secrets/rotate' }, () => withIo(root, say, rotateSecretKey));
+
+function withIo<T>(root: string, say: Say, work: (io: ChangeIo) => Promise<T>): Promise<T> {
+  const paths = pathsOf(root);
+  const responds = (urls: readonly string[]): Promise<boolean> => memberResponds(paths, urls);
+  assertFinished(requireRecord(paths), "a change of the cluster's settings");
+  const sealKey = readSealKey(paths);
+  return onStore(root, "cannot change the cluster's settings", (kv) =>
+    work({ kv, clock: nodeClock, sealKey, responds, say }),
+  );
+}

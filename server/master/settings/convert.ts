@@ -1,0 +1,105 @@
+/** Converts between one machine's typed settings and the cluster's values. */
+import { mkdir } from 'node:fs/promises';
+import { pathToFileURL } from 'node:url';
+import { apiServerSettings } from '../../../config/apiserver/options.ts';
+import { archiveSettings, backupSettings } from '../../../config/backup-options.ts';
+import { SETTINGS, type SettingName, Settings } from '../../../config/settings.ts';
+import { UsageError } from '../../../config/usage-error.ts';
+import { defaultShared } from '../derived-settings.ts';
+import type { MasterRecord } from '../directory.ts';
+import { captureFile, placeFile } from './files.ts';
+import { SETTINGS_LIMITS } from './limits.ts';
+import { encryptionConfigOf, PROVIDER_CONFIG, SECRETS_ENCRYPTION } from './secret-keys.ts';
+import { CLUSTER_NAMES, effectiveValues, inheritedValues } from './topics.ts';
+import { type ClusterSettings, NO_KEYS, type Overrides, pick, textIn, type Value, type Values } from './values.ts';
+
+/** The EncryptionConfiguration that a master's API server runs with. */
+export const ENCRYPTION_FILE = 'encryption.json';
+
+/** The lists whose order has no meaning. */
+const UNORDERED: readonly SettingName[] = [
+  'enable-admission-plugins',
+  'disable-admission-plugins',
+  'oidc-signing-algs',
+  'requestheader-allowed-names',
+];
+
+/** Returns a setting's value for the cluster, or null for the default. Errors: UsageError. */
+export function captureValue(settings: Settings, name: SettingName): Value | null {
+  const text = UNORDERED.includes(name)
+    ? [...new Set(settings.textOf(name).split(','))].sort().join()
+    : settings.textOf(name);
+  // The defaults that data depends on are recorded, so that a later release may change them.
+  if (text === Settings.of('master').textOf(name) && !defaultShared()[name]) return null;
+  if (SETTINGS[name].type === 'file' || SETTINGS[name].type === 'files')
+    return [settings.get(name)].flat().map((path) => captureFile(String(path), name));
+  const target = name === 'backup-url' ? archiveSettings(settings, process.env)?.target : undefined;
+  return target?.type === 'file' ? pathToFileURL(target.path).href : text;
+}
+
+/** Reports whether a value fits into the record. */
+export const isShareable = (value: Value | null): boolean =>
+  Buffer.byteLength(JSON.stringify(value)) <= SETTINGS_LIMITS.valueBytes;
+
+/** Returns the cluster's settings that a master's own input sets. Errors: UsageError. */
+export function captureOverrides(given: Settings): Overrides {
+  const captured = CLUSTER_NAMES.filter((name) => given.has(name))
+    .map((name) => ({ name, value: captureValue(given, name), ...given.sourceOf(name) }))
+    .filter(({ value }) => isShareable(value));
+  return {
+    values: Object.fromEntries(captured.map(({ name, value }) => [name, value])),
+    sources: Object.fromEntries(captured.map(({ name, kind, place }) => [name, place ?? kind])),
+  };
+}
+
+/** Returns the settings of a cluster that has no record yet. */
+export const initialSettings = (shared: MasterRecord['shared']): ClusterSettings => ({
+  version: 0,
+  values: pick(shared, (name) => shared[name] !== ''),
+  pinned: [],
+  keys: NO_KEYS,
+});
+
+/** Returns the values that `master.json` and older masters know. */
+export const sharedOf = (values: Values): MasterRecord['shared'] =>
+  Object.fromEntries(Object.keys(defaultShared()).map((name) => [name, textIn(values, name)]));
+
+/** Adds the cluster's settings to a master's own, and writes their files into `directory`. Errors: UsageError. */
+export async function resolveSettings(
+  given: Settings,
+  cluster: ClusterSettings,
+  { overrides, directory }: { readonly overrides: Overrides; readonly directory: string },
+): Promise<Settings> {
+  const values = effectiveValues(cluster.values, overrides);
+  checkEncryption(values);
+  await mkdir(directory, { recursive: true, mode: 0o700 });
+  const inherited = { ...sharedOf(values), ...inheritedValues(cluster.values, overrides) };
+  const texts = new Map<string, string>();
+  for (const [name, value] of Object.entries(inherited)) {
+    if (given.has(name as SettingName) || name === PROVIDER_CONFIG) continue;
+    const paths = typeof value === 'string' ? [value] : [];
+    if (typeof value !== 'string') for (const file of value) paths.push(await placeFile(file, directory));
+    texts.set(name, paths.join());
+  }
+  const settings = given.withTexts(texts, { kind: 'cluster', place: "the cluster's settings" });
+  settings.check(() => backupSettings(settings, process.env));
+  const content = encryptionConfigOf({ values, keys: cluster.keys });
+  const resolved = settings.with({
+    [PROVIDER_CONFIG]: content && (await placeFile({ content }, directory, ENCRYPTION_FILE)),
+  });
+  resolved.check(() => apiServerSettings(resolved));
+  return resolved;
+}
+
+/** Checks that --secrets-encryption can take effect. Errors: UsageError. */
+export function checkEncryption(values: Values): void {
+  if (values[SECRETS_ENCRYPTION] !== 'true') return;
+  if (PROVIDER_CONFIG in values)
+    throw new UsageError(
+      `--${SECRETS_ENCRYPTION} and --${PROVIDER_CONFIG} exclude each other, in one master and in a cluster`,
+    );
+  if (/(?:^|,)\/secrets#/.test(textIn(values, 'etcd-servers-overrides')))
+    throw new UsageError(
+      `--${SECRETS_ENCRYPTION} needs the Secrets in the masters' store; see --etcd-servers-overrides`,
+    );
+}

@@ -1,0 +1,72 @@
+import { hash } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { parseYamlDocuments } from '../../../apiserver/scheme/yaml-text.ts';
+import { userText } from '../../../base/user-text.ts';
+import { readBytes, readPem } from '../../../config/files.ts';
+import { writePrivate } from '../../../pki/store.ts';
+import { SETTINGS_LIMITS } from './limits.ts';
+import { PROVIDER_CONFIG } from './secret-keys.ts';
+import type { SharedFile } from './values.ts';
+
+/** The settings whose files may name other files. */
+const NAMES_FILES = [
+  'admission-control-config-file',
+  'audit-webhook-config-file',
+  'authentication-token-webhook-config-file',
+  'authorization-config',
+  'authorization-webhook-config-file',
+];
+
+/** The fields of those files that hold a path. */
+const PATH_FIELDS = [
+  'path',
+  'kubeConfigFile',
+  'certificate-authority',
+  'client-certificate',
+  'client-key',
+  'tokenFile',
+];
+
+const markerOf = (index: number): string => `keelson-file:${index}`;
+
+/** Reads the file of a setting, with the files that it names. Errors: UsageError. */
+export function captureFile(path: string, name: string, depth = 1): SharedFile {
+  const read = userText(readBytes(path, `--${name}`));
+  const content = ('fault' in read ? readPem(path, `--${name}`) : read.text).replaceAll('\r\n', '\n');
+  const isParsed = name === PROVIDER_CONFIG || (NAMES_FILES.includes(name) && depth < SETTINGS_LIMITS.fileDepth);
+  const parts: SharedFile[] = [];
+  const json = JSON.stringify(isParsed ? parseDocument(content) : undefined, (field, value: unknown) => {
+    const named =
+      PATH_FIELDS.includes(field) && typeof value === 'string' && value !== '' && resolve(dirname(path), value);
+    return named && existsSync(named) ? markerOf(parts.push(captureFile(named, name, depth + 1)) - 1) : value;
+  }) as string | undefined;
+  if (json === undefined) return { content };
+  // Masters with the same keys agree, whatever the comments in their files.
+  return parts.length > 0 ? { content: json, parts } : { content: name === PROVIDER_CONFIG ? json : content };
+}
+
+function parseDocument(content: string): unknown {
+  try {
+    const [first] = parseYamlDocuments(content);
+    return first;
+  } catch {
+    return undefined; // A certificate or a token; the setting's own reader reports malformed YAML.
+  }
+}
+
+/** Returns a short name that identifies a file's content. */
+export const digestOfFile = (file: SharedFile): string => hash('sha256', JSON.stringify(file)).slice(0, 16);
+
+/** Writes a file and its parts into a directory, and returns its path. */
+export async function placeFile(file: SharedFile, directory: string, name = digestOfFile(file)): Promise<string> {
+  let { content } = file;
+  for (const [index, part] of (file.parts ?? []).entries()) {
+    const path = JSON.stringify(await placeFile(part, directory));
+    content = content.replace(JSON.stringify(markerOf(index)), () => path);
+  }
+  const path = join(directory, name);
+  // A master whose disk is full can still start with the files that it has.
+  if (!existsSync(path) || readBytes(path, '--data-dir').toString() !== content) await writePrivate(path, content);
+  return path;
+}

@@ -1,0 +1,76 @@
+import { isDeepStrictEqual } from 'node:util';
+import { type SettingName, Settings } from '../../../config/settings.ts';
+import { pathsOf, requireRecord } from '../directory.ts';
+import { readSealKey } from '../keys/authorities.ts';
+import { memberResponds, onStore } from '../store-client.ts';
+import { initialSettings } from './convert.ts';
+import { readCopy } from './copy.ts';
+import { digestOfFile } from './files.ts';
+import { SETTINGS_LIMITS } from './limits.ts';
+import { openRecord, openReport, readState } from './record.ts';
+import { CLUSTER_NAMES, mustAgree } from './topics.ts';
+import type { Value } from './values.ts';
+
+/** A value as it is shown. A file appears as a digest, because it may hold secrets. */
+interface Shown {
+  readonly value: string;
+  readonly source: string;
+}
+
+export interface ListedSetting extends Shown {
+  readonly name: SettingName;
+  /** The masters that set it themselves, or run with another value. */
+  readonly masters: readonly (Shown & { readonly name: string; readonly differs: boolean })[];
+}
+
+export interface Listing {
+  readonly version: number;
+  readonly settings: readonly ListedSetting[];
+  /** What could not be compared. */
+  readonly warnings: readonly string[];
+}
+
+/** Returns the cluster's settings and each master's, or this master's copy if none responds. Errors: UsageError. */
+export async function listSettings(root: string): Promise<Listing> {
+  const paths = pathsOf(root);
+  const { shared } = requireRecord(paths);
+  const sealKey = readSealKey(paths);
+  const timeoutMs = SETTINGS_LIMITS.respondMs;
+  const state = await onStore(root, '', (kv) => readState(kv, { timeoutMs })).catch(() => undefined);
+  const { version, values } =
+    openRecord(state?.record, sealKey)?.current ?? readCopy(paths)?.settings ?? initialSettings(shared);
+  const masters = (state?.masters ?? []).map((master) => ({ ...master, running: openReport(master.report, sealKey) }));
+  const settings = CLUSTER_NAMES.toSorted().map((name) => ({
+    name,
+    value: formatValue(name, values[name]),
+    source: name in values ? 'cluster' : 'default',
+    masters: masters.flatMap(({ name: master, report, running }) => {
+      const differs = mustAgree(name) && !isDeepStrictEqual(running?.[name], values[name]);
+      const source = report?.sources[name];
+      if (running === undefined || (source === undefined && !differs)) return [];
+      return [
+        {
+          name: master,
+          value: formatValue(name, running[name]),
+          source: source ?? `version ${report?.version}`,
+          differs,
+        },
+      ];
+    }),
+  }));
+  const responses = await Promise.all(masters.map(({ clientUrls }) => memberResponds(paths, clientUrls)));
+  const warnings = [
+    ...(state?.record?.changeVersion === undefined ? [] : [`version ${state.record.changeVersion} is being applied`]),
+    ...masters.filter((_, i) => !responses[i]).map(({ name }) => `${name} does not respond; this is its last report`),
+    ...(state === undefined ? ["no majority of the masters responds; this is this master's copy"] : []),
+    ...masters
+      .filter(({ running }) => !running)
+      .map(({ name }) => `${name} has not reported its settings; it is starting, or is not upgraded`),
+  ];
+  return { version, settings, warnings };
+}
+
+function formatValue(name: SettingName, value: Value | undefined): string {
+  if (typeof value === 'object') return value.map((file) => `file ${digestOfFile(file)}`).join(', ');
+  return value ?? Settings.of('master').textOf(name);
+}

@@ -1,0 +1,127 @@
+import { existsSync } from 'node:fs';
+import { dirname, isAbsolute, join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { apiServerSettings } from '../../../config/apiserver/options.ts';
+import type { Settings } from '../../../config/settings.ts';
+import { checkDirectory } from '../../process/preflight.ts';
+import type { MasterPaths } from '../directory.ts';
+import { captureOverrides, captureValue, isShareable, resolveSettings, sharedOf } from './convert.ts';
+import { COPY_FILE, readJson, type SettingsCopy } from './copy.ts';
+import { placeFile } from './files.ts';
+import type { SettingsState } from './record.ts';
+import { encryptionConfigOf, PROVIDER_CONFIG } from './secret-keys.ts';
+import { describeHarm, findOwnHarm } from './start-check.ts';
+import { CLUSTER_NAMES, effectiveValues, outlastsFlags } from './topics.ts';
+import { type ClusterSettings, type Overrides, pick } from './values.ts';
+
+/** Lists the settings that every master was given. Removing one of them from a command line resets it. */
+const COMMON_FILE = 'common.json';
+
+/** The settings of one master: its own input, its copy of the cluster's, and their files in its directory. */
+export class LocalSettings {
+  readonly #given: Settings;
+  readonly #pki: string;
+  readonly #directory: string;
+  #copy: ClusterSettings;
+  #overrides: Overrides;
+
+  /** Errors: UsageError. */
+  constructor(given: Settings, { paths, copy }: { readonly paths: MasterPaths; readonly copy: ClusterSettings }) {
+    this.#given = given;
+    this.#pki = paths.pki;
+    this.#directory = join(paths.root, 'settings');
+    this.#copy = copy;
+    this.#overrides = captureOverrides(given);
+    this.#resetRemoved(readJson<readonly string[]>(join(this.#directory, COMMON_FILE)) ?? []);
+  }
+
+  get copy(): ClusterSettings {
+    return this.#copy;
+  }
+
+  get overrides(): Overrides {
+    return this.#overrides;
+  }
+
+  /** The given settings that are too large to share. */
+  get unshared(): readonly string[] {
+    return CLUSTER_NAMES.filter((name) => this.#given.has(name) && !(name in this.#overrides.values));
+  }
+
+  /** Returns all settings of the master under a version of the cluster's. Errors: UsageError. */
+  async resolve(cluster: ClusterSettings): Promise<Settings> {
+    const settings = await resolveSettings(this.#given, cluster, {
+      overrides: this.#overrides,
+      directory: this.#directory,
+    });
+    // A joining master must fail before it votes, because the quorum then counts on it.
+    const log = settings.get('audit-log-path');
+    if (isAbsolute(log) && !existsSync(log)) checkDirectory('audit-log-path', dirname(log));
+    return settings;
+  }
+
+  /** Replaces the copy durably. */
+  async keep(settings: ClusterSettings): Promise<void> {
+    const values = effectiveValues(settings.values, this.#overrides);
+    const copy: SettingsCopy = {
+      shared: sharedOf(values),
+      encrypts: encryptionConfigOf({ ...settings, values }) !== undefined,
+      settings: settings.version === 0 ? undefined : settings,
+    };
+    await placeFile({ content: `${JSON.stringify(copy, undefined, 2)}\n` }, this.#pki, COPY_FILE);
+    this.#copy = settings;
+  }
+
+  /** Finds further removed flags in the reports from before this start, which are newer than the master's own list. */
+  recallCommon(state: SettingsState): void {
+    this.#resetRemoved(this.#commonIn(state));
+  }
+
+  /** Records the settings that every master was given, and forgets a removed flag once the cluster has dropped it. */
+  async noteCommon(state: SettingsState): Promise<void> {
+    const { values, version } = this.#copy;
+    if (state.record?.version !== version || state.record.changeVersion !== undefined) return;
+    await placeFile({ content: JSON.stringify(this.#commonIn(state)) }, this.#directory, COMMON_FILE);
+    const own = this.#overrides;
+    const isKept = (name: string): boolean => own.sources[name] !== REMOVED || name in values;
+    this.#overrides = { values: pick(own.values, isKept), sources: pick(own.sources, isKept) };
+  }
+
+  /**
+   * Follows the master's own files that the API server reloads. It gets new keys only through this check.
+   * Errors: UsageError for an invalid file; Error for harmful keys.
+   */
+  async reloadFiles(running: ClusterSettings, options: { readonly isAlone: boolean }): Promise<void> {
+    const reloadsKeys = this.#given.get(`${PROVIDER_CONFIG}-automatic-reload`);
+    for (const name of [
+      'authentication-config',
+      'authorization-config',
+      ...(reloadsKeys ? ([PROVIDER_CONFIG] as const) : []),
+    ] as const) {
+      const value = captureValue(this.#given, name);
+      if (value === null || !isShareable(value) || isDeepStrictEqual(value, this.#overrides.values[name])) continue;
+      const overrides = { ...this.#overrides, values: { ...this.#overrides.values, [name]: value } };
+      apiServerSettings(this.#given);
+      const harm = findOwnHarm(running, overrides, options);
+      if (harm !== undefined) throw new Error(describeHarm(harm));
+      this.#overrides = overrides;
+      await this.resolve(running);
+    }
+  }
+
+  #commonIn({ masters }: SettingsState): readonly string[] {
+    return Object.keys(masters[0]?.report?.sources ?? {})
+      .filter((name) => !this.#copy.pinned.includes(name) && !outlastsFlags(name))
+      .filter((name) => masters.every(({ report }) => report?.sources[name] !== undefined));
+  }
+
+  #resetRemoved(common: readonly string[]): void {
+    const { values, sources } = this.#overrides;
+    this.#overrides = {
+      values: { ...Object.fromEntries(common.map((name) => [name, null])), ...values },
+      sources: { ...Object.fromEntries(common.map((name) => [name, REMOVED])), ...sources },
+    };
+  }
+}
+
+const REMOVED = 'flag removed';

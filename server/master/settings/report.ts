@@ -1,0 +1,35 @@
+import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import { readState, type SettingsState } from './record.ts';
+import { topicOf } from './topics.ts';
+
+export interface SettingsProblem {
+  readonly master?: string;
+  readonly problem: string;
+  readonly remedy: string;
+}
+
+/** Returns the problems of the cluster's settings, as one member knows them. It needs no key. Errors: StoreError. */
+export const readSettingsProblems = async (kv: KvClient): Promise<readonly SettingsProblem[]> =>
+  problemsOf(await readState(kv, { serializable: true }));
+
+export function problemsOf({ record, masters }: SettingsState): readonly SettingsProblem[] {
+  if (record === undefined) {
+    if (!masters.every(({ report }) => report?.isProven)) return [];
+    const problem = 'the cluster has no settings yet, because its masters differ in prefix, ranges, issuer or keys';
+    return [{ problem, remedy: 'run keelson config diff, and restart the masters with equal flags' }];
+  }
+  const wanted = record.changeVersion ?? record.version;
+  return masters.flatMap(({ name: master, report }) => {
+    if (report?.version !== wanted) {
+      const problem = `${master} does not run version ${wanted} of the cluster's settings yet`;
+      return [
+        { master, problem, remedy: `if this lasts, check that ${master} runs and is upgraded, and read its log` },
+      ];
+    }
+    return report.differences.map((name) => ({
+      master,
+      problem: `--${name} on ${master} (${report.sources[name] ?? 'replaced'}) differs from the cluster's value`,
+      remedy: `see keelson config diff; give all masters the same settings for ${topicOf(name)}, or run keelson config set`,
+    }));
+  });
+}

@@ -1,0 +1,157 @@
+import { join } from 'node:path';
+import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import { UsageError } from '../../../config/usage-error.ts';
+import type { Clock } from '../../../io/interfaces.ts';
+import { sleep } from '../../../io/timers.ts';
+import { MASTER_LIMITS } from '../limits.ts';
+import { createFailure } from '../membership/steps.ts';
+import { COPY_FILE } from './copy.ts';
+import { findHarm, type Harm, resourcesElsewhere } from './harm.ts';
+import { SETTINGS_LIMITS } from './limits.ts';
+import { nextVersion, openRecord, openReport, readState, type Versions, writeVersions } from './record.ts';
+import { addKey, encryptionConfigOf, nextKeys, PROVIDER_CONFIG, SECRETS_ENCRYPTION } from './secret-keys.ts';
+import { findUnreadableSecret } from './stored-secrets.ts';
+import { effectiveValues, guardsData, topicOf } from './topics.ts';
+import {
+  applyChanges,
+  type ClusterSettings,
+  type KeptSettings,
+  keptSettingsOf,
+  type Overrides,
+  pick,
+  textIn,
+  withoutApplied,
+} from './values.ts';
+
+/** A master whose member runs, and whose API server has not started yet. */
+export interface StartingMaster {
+  readonly kv: KvClient;
+  readonly clock: Clock;
+  readonly sealKey: string;
+  readonly copy: KeptSettings;
+  readonly overrides: Overrides;
+}
+
+/** The newest settings of the cluster, and those to start with. */
+export interface StartSettings {
+  readonly copy: KeptSettings;
+  readonly running: ClusterSettings;
+}
+
+/** Reads the cluster's settings, or uses the copy without a quorum. Errors: UsageError if the master's own do harm. */
+export async function fetchSettings({ kv, clock, sealKey, copy, overrides }: StartingMaster): Promise<StartSettings> {
+  // The record may be about to adopt a flag with which the previous master has just restarted.
+  for (const untilMs = clock.nowMs() + SETTINGS_LIMITS.startMs; ; await sleep(clock, MASTER_LIMITS.retryMs)) {
+    const state = await readState(kv, { timeoutMs: SETTINGS_LIMITS.startMs }).catch(() => undefined);
+    // A master that has just joined may have a newer record than its copy.
+    const known = state ?? (await readState(kv, { serializable: true }).catch(() => undefined));
+    const { current, running } = chooseVersions(copy, openRecord(known?.record, sealKey), {
+      isFresh: state !== undefined,
+    });
+    const harm = findOwnHarm(running, overrides, { isAlone: state?.masters.length === 1 });
+    if ((state === undefined || harm !== undefined) && clock.nowMs() < untilMs) continue;
+    if (harm !== undefined) throw new UsageError(describeHarm(harm));
+    const own = { ...running, values: effectiveValues(running.values, overrides) };
+    if (state?.record !== undefined && encryptionConfigOf(own) !== encryptionConfigOf(running)) {
+      const lost = await findUnreadableSecret(kv, own, running);
+      if (lost !== undefined)
+        throw new UsageError(
+          `--${PROVIDER_CONFIG} lacks the key of ${lost}; rewrite the objects before you remove a key`,
+        );
+    }
+    return { copy: keptSettingsOf(current, running), running };
+  }
+}
+
+/** The others may rely on this master's report of a change, so it runs that unless the record shows it to be over. */
+function chooseVersions(
+  copy: KeptSettings,
+  stored: Versions | undefined,
+  { isFresh }: { readonly isFresh: boolean },
+): { readonly current: ClusterSettings; readonly running: ClusterSettings } {
+  const isKnown = isFresh && stored !== undefined;
+  const current =
+    stored !== undefined && (isKnown || stored.current.version > copy.version) ? stored.current : withoutApplied(copy);
+  const { applied = current } = copy;
+  const isOver = isKnown ? stored.change?.version !== applied.version : applied.version <= current.version;
+  return { current, running: isOver ? current : applied };
+}
+
+/**
+ * Checks that a joining master, which holds the masters' lock, can learn the current settings before it serves.
+ * Errors: ExitError; StoreError.
+ */
+export async function assertCanFollow({
+  kv,
+  sealKey,
+  copy,
+}: Pick<StartingMaster, 'kv' | 'sealKey' | 'copy'>): Promise<void> {
+  const { record, masters } = await readState(kv);
+  if (record === undefined || (record.changeVersion ?? record.version) === copy.version) return;
+  // The record keeps its key while any master still has that key.
+  if (openRecord(record, sealKey) && masters.some(({ report }) => openReport(report, sealKey))) return;
+  throw createFailure(
+    "cannot join: the cluster's CAs and settings have changed since this join began; empty the directory and use a new token",
+  );
+}
+
+/** Returns the harm that a master's own settings would do. Without a record, there is nothing to compare them with. */
+export function findOwnHarm(
+  cluster: ClusterSettings,
+  overrides: Overrides,
+  options?: Parameters<typeof findHarm>[2],
+): Harm | undefined {
+  return cluster.version === 0 ? undefined : findHarm(cluster, effectiveValues(cluster.values, overrides), options);
+}
+
+export const describeHarm = ({ name, effect }: Harm): string =>
+  `--${name} differs from the cluster's: ${effect}. Omit it to use the cluster's value, which keelson config set changes`;
+
+/**
+ * Writes the first record of a new or restored cluster. It takes from the founder only what data depends on; the other
+ * flags are adopted when they have worked. Errors: UsageError if restored Secrets are unreadable, and as for
+ * `detachFromSource`; StoreError.
+ */
+export async function foundSettings(
+  { kv, sealKey, copy, overrides }: StartingMaster,
+  pki: string,
+): Promise<StartSettings> {
+  const state = await readState(kv);
+  const base = chooseRestored(copy, openRecord(state.record, sealKey)?.current);
+  const values = applyChanges(detachFromSource(base, overrides).values, pick(overrides.values, guardsData));
+  const lost = state.record?.encrypts === true ? await findUnreadableSecret(kv, { ...base, values }) : undefined;
+  if (lost !== undefined && overrides.values[SECRETS_ENCRYPTION] !== null)
+    throw new UsageError(
+      `the restored Secrets are encrypted, and no key opens ${lost}. Copy pki/${COPY_FILE} of the old cluster to ${join(pki, COPY_FILE)}, or add its --${PROVIDER_CONFIG}. A KMS plugin must be running. If the keys are lost, add --${SECRETS_ENCRYPTION}=false`,
+    );
+  // No other master has to learn the first key, so it encrypts at once.
+  const known = values[SECRETS_ENCRYPTION] === 'true' && base.keys.all.length === 0 ? addKey(base.keys) : base.keys;
+  // The data may be older than the keys.
+  const keys = { ...(nextKeys({ values, keys: known }) ?? known), isRewritten: known.all.length === 0 };
+  const current = { ...base, version: Math.max(nextVersion(state), copy.version + 1), values, keys };
+  if (!(await writeVersions(kv, { current }, { seen: state, sealKey })))
+    throw createFailure('the settings changed during the start');
+  return { copy: current, running: current };
+}
+
+/** Returns the settings that a restored cluster continues with: those among its keys, unless its store has newer ones. */
+export const chooseRestored = (copy: KeptSettings, stored: ClusterSettings | undefined): ClusterSettings =>
+  stored !== undefined && stored.version > copy.version && stored.keys.all.length >= copy.keys.all.length
+    ? stored
+    : withoutApplied(copy);
+
+export const OTHER_STORES = 'etcd-servers-overrides';
+
+/**
+ * Returns restored settings without those that name the source's archive and other stores. The source may still run, so
+ * a copy writes there only if its own flags say so.
+ * Errors: UsageError if the flags do not say where those resources are now; without them, controllers would replace them.
+ */
+export function detachFromSource(settings: ClusterSettings, own: Overrides): ClusterSettings {
+  const elsewhere = resourcesElsewhere(settings.values);
+  if (elsewhere !== '' && !(OTHER_STORES in own.values))
+    throw new UsageError(
+      `the restored cluster kept ${elsewhere} in other stores, which its source may still use. Add --${OTHER_STORES} with the stores that you restored (it was ${textIn(settings.values, OTHER_STORES)}), or --${OTHER_STORES}= to start without those objects`,
+    );
+  return { ...settings, values: pick(settings.values, (name) => topicOf(name) !== 'backup' && name !== OTHER_STORES) };
+}

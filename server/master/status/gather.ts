@@ -1,0 +1,200 @@
+import type { Candidate } from '../../../apiserver/controller-runner/leadership.ts';
+import { readControllers } from '../../../apiserver/controller-runner/report.ts';
+import { readRouteReports } from '../../../apiserver/controller-runner/route-report.ts';
+import { readReports } from '../../../apiserver/store/unreadable-report.ts';
+import { StoreError } from '../../../base/store-error.ts';
+import { connectKvClient } from '../../../client/etcd/grpc-client.ts';
+import type { CallOptions, KvClient } from '../../../client/etcd/kv-client.ts';
+import { statusOf } from '../../../client/etcd/status.ts';
+import type { Access } from '../../../client/kube/access.ts';
+import { AlarmAction, AlarmType, type Member } from '../../../proto/gen/etcd.ts';
+import { type RecordedStore, recordedStores } from '../../apiserver/store-record.ts';
+import { readProgress } from '../adopt/progress.ts';
+import type { MasterRecord } from '../directory.ts';
+import { readBackupRecord } from '../proof/records.ts';
+import { readSettingsProblems } from '../settings/report.ts';
+import { using } from '../store-client.ts';
+import { locateApiServers, observeApiServer } from './api-servers.ts';
+import { listMembers, probeMember, type StoreTarget } from './members.ts';
+import { readRotationStep } from './metrics.ts';
+import {
+  type ApiServerStatus,
+  type BackupStatus,
+  type ControllersStatus,
+  type MemberStatus,
+  type NotChecked,
+  nameOf,
+  type Observation,
+  type OtherStoreStatus,
+} from './observation.ts';
+import { readRegistrations, registrationOf } from './registration.ts';
+import { UNREPORTED_VERSION } from './scrape.ts';
+
+/** A cluster, with what a data directory on this machine says about it. */
+export interface StatusTarget extends StoreTarget {
+  readonly master?: MasterRecord;
+  /** The API servers of `keelson up`. */
+  readonly apiServers?: readonly string[];
+  /** Without it, probes are anonymous and do not verify certificates; they send nothing secret. */
+  readonly apiAccess?: Access;
+}
+
+/** The reads of one store. */
+interface Survey {
+  readonly listed: readonly Member[];
+  readonly notChecked: NotChecked[];
+  /** Returns the result, or adds the subject to `notChecked`. */
+  read<T>(subject: string, work: (kv: KvClient, call: CallOptions) => Promise<T>): Promise<T | undefined>;
+}
+
+/** Probes every member and API server, and reads the cluster's records. Errors: ExitError if no member is reachable. */
+export const observeCluster = (target: StatusTarget): Promise<Observation> =>
+  observeStore(target, async (survey) => {
+    const [controlPlane, otherStores] = await Promise.all([
+      observeControlPlane(target, survey),
+      survey
+        .read('other stores', recordedStores)
+        .then((stores = []) => Promise.all(stores.map((store) => observeOtherStore(target, store)))),
+    ]);
+    const { master } = target;
+    return {
+      ...controlPlane,
+      ...(otherStores.length > 0 && { otherStores }),
+      ...(master !== undefined && !isListed(master, survey.listed) && { unlistedMaster: master.name }),
+    };
+  });
+
+/** A master that is joining has no name in the list yet, and one that is moving has its old URL there. */
+const isListed = (master: MasterRecord, listed: readonly Member[]): boolean =>
+  listed.some(({ name, peerURLs }) => name === master.name || peerURLs.includes(master.peerUrl));
+
+/** Like `observeCluster`, for the store and its backup alone. */
+export async function observeStore(
+  target: StoreTarget,
+  observeMore?: (survey: Survey) => Promise<Partial<Observation>>,
+): Promise<Observation> {
+  const { header, members: unsorted } = await listMembers(target);
+  const listed = unsorted.toSorted((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
+  const members = await Promise.all(listed.map((member) => probeMember(target, member)));
+  const [newest] = members.filter(({ leaderId }) => leaderId).sort((a, b) => (b.raftTerm ?? 0) - (a.raftTerm ?? 0));
+  const leader = members.find(({ id }) => id === newest?.leaderId);
+  const notChecked = members.flatMap(gapsOf);
+  const endpoints = bestEndpoints(members) ?? target.connection.endpoints;
+  return using(connectKvClient({ ...target.connection, endpoints }), async (kv) => {
+    const read: Survey['read'] = (subject, work) =>
+      work(kv, { timeoutMs: target.timeoutMs }).catch((error: Error) => {
+        const cause = error instanceof StoreError ? statusOf(error).text : error.message;
+        notChecked.push({ subject, reason: leader === undefined ? 'there is no leader' : cause, failed: true });
+        return undefined;
+      });
+    const [alarms = [], unreadable, backup, more] = await Promise.all([
+      read('alarms', (_, call) => readAlarms(kv, members, call)),
+      read('unreadable objects', readReports),
+      addProof(leader?.backup, read),
+      observeMore?.({ listed, notChecked, read }),
+    ]);
+    return {
+      clusterId: (header?.clusterId ?? 0n).toString(16),
+      leader: leader === undefined ? null : nameOf(leader),
+      revision: Math.max(0, ...members.map(({ revision = 0 }) => revision)),
+      ...{ members, alarms, apiServers: [], backup },
+      unreadable: unreadable?.count ? unreadable : undefined,
+      ...more,
+      notChecked: notChecked.sort((a, b) => a.subject.localeCompare(b.subject)),
+    };
+  });
+}
+
+/** Adds the details of the proof. They name objects, so the metrics lack them. */
+async function addProof(backup: BackupStatus | undefined, read: Survey['read']): Promise<BackupStatus | undefined> {
+  if (backup?.proof === undefined) return backup;
+  const record = await read('the proof of the backup', (kv, call) => readBackupRecord(kv, 'proof', call));
+  const { subject: _, ...details } = record?.value ?? {};
+  return { ...backup, proof: { ...details, ...backup.proof } };
+}
+
+function gapsOf({ name, metricsError, keelsonVersion, certificate }: MemberStatus): readonly NotChecked[] {
+  if (metricsError !== undefined) return [{ subject: `the metrics of ${name}`, reason: metricsError, failed: true }];
+  if (keelsonVersion !== UNREPORTED_VERSION || certificate === undefined) return [];
+  return [{ subject: `most certificates of ${name}`, reason: 'this version does not report them', failed: false }];
+}
+
+/** Returns the members that served a read, or else all that respond, so that a frozen member fails no check. */
+function bestEndpoints(members: readonly MemberStatus[]): readonly string[] | undefined {
+  const voters = members.filter(({ role }) => role === 'leader' || role === 'follower');
+  return [voters.filter(({ leaderId, readError }) => leaderId && readError === undefined), voters]
+    .map((group) => group.flatMap(({ clientUrls }) => clientUrls))
+    .find((urls) => urls.length > 0);
+}
+
+async function readAlarms(
+  kv: KvClient,
+  members: readonly MemberStatus[],
+  call: CallOptions,
+): Promise<Observation['alarms']> {
+  const { alarms } = await kv.alarm({ action: AlarmAction.GET, memberID: 0n, alarm: AlarmType.NONE }, call);
+  return alarms.map(({ memberID, alarm }) => ({
+    member: members.find(({ id }) => id === memberID.toString(16))?.name || memberID.toString(16),
+    alarm: Object.entries(AlarmType).find(([, value]) => value === alarm)?.[0] ?? String(alarm),
+  }));
+}
+
+async function observeControlPlane(
+  target: StatusTarget,
+  { listed, notChecked, read }: Survey,
+): Promise<Partial<Observation>> {
+  const { master, timeoutMs, apiAccess: access = { isInsecure: true } } = target;
+  const registrations = new Map(await read('the list of API servers', readRegistrations));
+  if (master !== undefined) registrations.set(master.peerUrl, registrationOf(master));
+  const { servers: ofMasters, unknown } = locateApiServers(listed, registrations);
+  for (const name of unknown)
+    notChecked.push({ subject: `the API server of ${name}`, reason: 'its port is not recorded', failed: true });
+  const servers = target.apiServers?.map((url) => ({ url })) ?? ofMasters;
+  if (servers.length === 0) {
+    notChecked.push({ subject: 'API servers and controllers', reason: 'none is known', failed: false });
+    return {};
+  }
+  const hasMasters = servers === ofMasters;
+  const prefix =
+    listed.map(({ peerURLs: [url = ''] }) => registrations.get(url)).find(Boolean)?.storePrefix ?? '/registry';
+  const [apiServers, controllers, routes = [], step, settingsProblems, progress] = await Promise.all([
+    Promise.all(servers.map((server) => observeApiServer(server, { access, timeoutMs, notChecked }))),
+    read('controllers', (kv, call) => readControllers(kv, prefix, call)),
+    read('routes to Pods', readRouteReports),
+    hasMasters ? read('the rotation of the CAs', readRotationStep) : undefined,
+    hasMasters ? read('settings', (kv) => readSettingsProblems(kv)) : undefined,
+    master?.adoption && read('the adoption', (kv) => readProgress(kv, { serializable: true })),
+  ]);
+  return {
+    apiServers,
+    controllers: controllers && nameServers(controllers, apiServers),
+    ...(routes.length > 0 && {
+      missingRoutes: routes.flatMap((report) =>
+        report.missing.map((route) => ({ ...route, server: serverOf(report, apiServers) })),
+      ),
+    }),
+    rotationStep: step || undefined,
+    adoption: progress?.step?.stage,
+    settingsProblems,
+  };
+}
+
+function nameServers(
+  { leader, pauses, reports }: Awaited<ReturnType<typeof readControllers>>,
+  servers: readonly ApiServerStatus[],
+): ControllersStatus {
+  return {
+    leader: leader === undefined ? null : serverOf(leader, servers),
+    ...(pauses.length > 0 && { pauses }),
+    failures: reports.map((report) => ({ ...report, server: serverOf(report, servers) })),
+  };
+}
+
+const serverOf = ({ identity, address }: Candidate, servers: readonly ApiServerStatus[]): string =>
+  servers.find(({ url }) => url === `https://${address}`)?.master ?? address ?? identity;
+
+const observeOtherStore = ({ connection, timeoutMs }: StoreTarget, store: RecordedStore): Promise<OtherStoreStatus> =>
+  observeStore({ connection: { ...connection, endpoints: store.endpoints }, timeoutMs }).then(
+    (status) => ({ ...store, status }),
+    (error: Error) => ({ ...store, error: error.message }),
+  );

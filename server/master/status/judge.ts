@@ -1,0 +1,180 @@
+import { mergeShortages } from '../../../client/kube/usage/merge.ts';
+import { describeShortage } from '../../../client/kube/usage/text.ts';
+import { describeProof } from './backup.ts';
+import { STATUS_LIMITS } from './limits.ts';
+import { type MemberStatus, nameOf, type Observation } from './observation.ts';
+import { PROBLEMS, type Problem, type ProblemKind } from './problems.ts';
+
+/** Returns the problems of a cluster, those of the store first. It returns none only if no check has failed. */
+export function findProblems(cluster: Observation, nowMs: number): readonly Problem[] {
+  const problems = [
+    ...judgeStore(cluster),
+    ...cluster.members.flatMap((member) => [...judgeMember(member, cluster), ...judgeMaster(member, nowMs)]),
+    ...judgeBackup(cluster),
+    ...judgeApiServers(cluster),
+    ...judgeChanges(cluster),
+    ...judgeOtherStores(cluster, nowMs),
+  ];
+  // A failed check is usually the consequence of another problem.
+  if (problems.length > 0) return problems;
+  return cluster.notChecked
+    .filter(({ failed }) => failed)
+    .map(({ subject, reason }) => problemOf('check-failed', `cannot check ${subject}: ${reason}`));
+}
+
+const problemOf = (kind: ProblemKind, problem: string, remedy: string = PROBLEMS[kind].remedy): Problem => ({
+  kind,
+  problem,
+  remedy,
+});
+
+/** The usual remedies would give a replaced cluster its majority back, and both would accept writes. */
+const remedyIfReplaced = ({ members }: Observation): string | undefined =>
+  members.some(({ isDisplaced }) => isDisplaced)
+    ? 'if the cluster was restored, start no old member: stop each, move its data away and join again; otherwise correct the addresses, and start the missing members'
+    : undefined;
+
+function remedyForDown({ error = '' }: MemberStatus, cluster: Observation): string | undefined {
+  if (!/self.signed|unable to verify/i.test(error)) return remedyIfReplaced(cluster);
+  return 'it has another CA; if it lost its data and founded a new cluster, run keelson cluster remove here, move its data away and join again';
+}
+
+function* judgeStore(cluster: Observation): Iterable<Problem> {
+  const { leader, alarms, unlistedMaster } = cluster;
+  if (unlistedMaster !== undefined)
+    yield problemOf(
+      'member-down',
+      `${unlistedMaster}, the master of this directory, is not a member of the cluster`,
+      'if it was removed, or the cluster was restored or recovered, stop it, move its data away and join again',
+    );
+  if (leader === null)
+    yield problemOf(
+      'no-quorum',
+      'the reachable members have no leader, so they accept no writes',
+      remedyIfReplaced(cluster),
+    );
+  for (const { member, alarm } of alarms)
+    yield problemOf(alarm === 'NOSPACE' ? 'no-space' : 'corrupt', `${member} has the alarm ${alarm}`);
+}
+
+function* judgeMember(member: MemberStatus, cluster: Observation): Iterable<Problem> {
+  const { role, error, readError, quotaShare = 0, clockOffsetSeconds } = member;
+  const name = nameOf(member);
+  const leader = cluster.members.find((other) => nameOf(other) === cluster.leader);
+  const lag = leader?.followerLag?.[member.id] ?? 0;
+  if (member.isLearner) yield problemOf('learner', `${name} is a learner, and does not count toward the quorum`);
+  else if (member.isFrozen) yield problemOf('member-frozen', `${name} accepts connections, but does not respond`);
+  else if (role === 'down')
+    yield problemOf('member-down', `${name} is unreachable: ${error}`, remedyForDown(member, cluster));
+  else if (leader !== undefined && member.leaderId === null)
+    yield problemOf('member-leaderless', `${name} knows no leader`);
+  else if (readError !== undefined)
+    yield problemOf('member-lagging', `${name} cannot serve current data: ${readError}`);
+  else if (lag > STATUS_LIMITS.lagEntries)
+    yield problemOf('member-lagging', `${name} is ${lag} entries behind the leader`);
+  for (const peer of cluster.members.filter(({ id, role }) => role !== 'down' && member.disconnected?.includes(id)))
+    yield problemOf('peer-disconnected', `${name} has no connection to ${nameOf(peer)}`);
+  if (member.hasShortage)
+    yield problemOf('no-space', `${name} is running out of space`, 'read its log, and free disk space or memory');
+  if (member.isDiskSlow) yield problemOf('slow-disk', `the disk of ${name} is too slow for a leader`);
+  if (quotaShare > STATUS_LIMITS.quotaShare)
+    yield problemOf('quota', `${name} uses ${Math.round(quotaShare * 100)} % of its quota`);
+  const skew = clockOffsetSeconds === undefined ? 0 : clockOffsetSeconds - commonClockOffset(cluster);
+  if (Math.abs(skew) > STATUS_LIMITS.clockSkewSeconds)
+    yield problemOf(
+      'clock-skew',
+      `the clock of ${name} is ${Math.abs(skew)} s ${skew > 0 ? 'ahead of' : 'behind'} the others`,
+    );
+}
+
+/** Returns the median. This machine's clock, which may be wrong too, only breaks a tie. */
+function commonClockOffset({ members }: Observation): number {
+  const offsets = members.flatMap(({ clockOffsetSeconds }) => clockOffsetSeconds ?? []);
+  if (offsets.length % 2 === 0) offsets.push(0);
+  return offsets.sort((a, b) => a - b)[offsets.length >> 1] ?? 0;
+}
+
+function* judgeMaster({ name, restarts = [], certificate }: MemberStatus, nowMs: number): Iterable<Problem> {
+  for (const { part, count, secondsAgo } of restarts)
+    if (secondsAgo < STATUS_LIMITS.recentExitSeconds)
+      yield problemOf(
+        'part-restarting',
+        `the ${part} process of ${name} exited ${secondsAgo} s ago (restarts: ${count})`,
+      );
+  if (certificate === undefined) return;
+  const expiresMs = Date.parse(certificate.expires);
+  const state = expiresMs === 0 ? 'is unreadable' : `is valid only until ${certificate.expires.slice(0, 10)}`;
+  if (expiresMs - nowMs < STATUS_LIMITS.certificateMs)
+    yield problemOf('certificate', `${certificate.name} of ${name} ${state}`);
+}
+
+/** Yields the problems of the backup. */
+export function* judgeBackup({
+  members,
+  backup: ofLeader,
+}: Pick<Observation, 'members' | 'backup'>): Iterable<Problem> {
+  if (members.every(({ backup }) => backup === undefined)) return;
+  for (const { name, backup, keelsonVersion } of members) {
+    if (backup?.conflict)
+      yield problemOf(
+        'backup-failing',
+        `${name} shares its archive with another cluster`,
+        'if this master was replaced by a restore or has lost its data, stop it and join again; otherwise give each cluster its own --backup-url; keelson backup remove deletes the timeline of a copy',
+      );
+    else if (backup?.failing) yield problemOf('backup-failing', `${name} cannot use the archive`);
+    else if (backup === undefined && keelsonVersion !== undefined)
+      yield problemOf('backup-missing', `${name} has no backup, so nothing is archived whenever it leads`);
+  }
+  if (ofLeader?.broken) yield problemOf('backup-broken', 'an object that a restore needs is missing or damaged');
+  else if (ofLeader?.revision === 0) yield problemOf('backup-stale', 'nothing is archived yet');
+  else if (ofLeader !== undefined && ofLeader.lagSeconds > STATUS_LIMITS.backupLagSeconds)
+    yield problemOf('backup-stale', `the archive lacks the last ${Math.round(ofLeader.lagSeconds)} s`);
+  else if (ofLeader?.proof?.proven === false)
+    yield problemOf('backup-unproven', `the backup is not proven: ${describeProof(ofLeader.proof)}`);
+}
+
+function* judgeApiServers({ apiServers, controllers, unreadable, missingRoutes = [] }: Observation): Iterable<Problem> {
+  for (const { url, master, isPortAssumed, ready, responds, error } of apiServers) {
+    const server = `the API server ${master === undefined ? `at ${url}` : `of ${master}`}`;
+    if (!responds)
+      yield problemOf(
+        'apiserver-down',
+        `${server} is unreachable${isPortAssumed ? ' at its assumed port' : ''}: ${error}`,
+      );
+    else if (!ready) yield problemOf('apiserver-not-ready', `${server} is not ready: ${error}`);
+  }
+  const reports = apiServers.map(({ url, master: name = url, shortages = [] }) => ({ name, shortages }));
+  for (const shortage of mergeShortages(reports))
+    yield problemOf(`${shortage.resource}-shortage`, describeShortage(shortage));
+  if (controllers?.leader === null) yield problemOf('no-controllers', 'no API server runs the controllers');
+  for (const { server, isFailing, lastFailure, skipped } of controllers?.failures ?? []) {
+    if (isFailing) yield problemOf('controllers-failing', `the controllers of ${server} keep failing: ${lastFailure}`);
+    for (const { controller, object } of skipped)
+      yield problemOf('skipped-object', `the controller ${controller} of ${server} skips ${object}`);
+  }
+  for (const { server, service, reason } of missingRoutes)
+    yield problemOf('no-route-to-pods', `${server} has no route to the Pods of service ${service}: ${reason}`);
+  if (unreadable !== undefined)
+    yield problemOf('unreadable-objects', `stored objects are unreadable: ${unreadable.count}`);
+}
+
+/** Finds unfinished changes of the version, the CAs and the settings. */
+function* judgeChanges({ members, rotationStep, settingsProblems = [] }: Observation): Iterable<Problem> {
+  const versions = new Set(members.flatMap(({ keelsonVersion }) => keelsonVersion ?? []));
+  if (versions.size > 1)
+    yield problemOf('mixed-versions', `the members run the versions ${[...versions].join(' and ')}`);
+  if (rotationStep !== undefined)
+    yield problemOf(
+      'ca-rotation',
+      'the rotation of the CAs is unfinished',
+      rotationStep === 1 ? 'run keelson certs rotate --ca again' : undefined,
+    );
+  for (const { problem, remedy } of settingsProblems) yield problemOf('settings', problem, remedy);
+}
+
+function* judgeOtherStores({ otherStores = [] }: Observation, nowMs: number): Iterable<Problem> {
+  for (const { resources, status, error = '' } of otherStores) {
+    const problems = status === undefined ? [problemOf('member-down', error)] : findProblems(status, nowMs);
+    for (const found of problems) yield { ...found, problem: `store for ${resources.join(', ')}: ${found.problem}` };
+  }
+}

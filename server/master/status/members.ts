@@ -1,0 +1,82 @@
+import { connectKvClient, type KvClientOptions } from '../../../client/etcd/grpc-client.ts';
+import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import { knock } from '../../../client/kube/ready.ts';
+import { EXIT, ExitError } from '../../../config/usage-error.ts';
+import type { Member, MemberListResponse, StatusResponse } from '../../../proto/gen/etcd.ts';
+import { NO_ANSWER, reasonOf } from '../../process/connection.ts';
+import { using } from '../store-client.ts';
+import type { MemberStatus } from './observation.ts';
+import { scrapeMember } from './scrape.ts';
+
+/** A store, and the timeout of each response. */
+export interface StoreTarget {
+  readonly connection: KvClientOptions;
+  readonly timeoutMs: number;
+}
+
+/** Calls one member. Errors: Error with the reason in words. */
+const callAt = <T>({ connection }: StoreTarget, url: string, call: (kv: KvClient) => Promise<T>): Promise<T> =>
+  using(connectKvClient({ ...connection, endpoints: [url] }), call).catch(async (error: unknown) => {
+    throw new Error(await reasonOf(error, connection, url));
+  });
+
+/** Returns the member list of the first endpoint that responds, which needs no leader. Errors: ExitError. */
+export function listMembers(target: StoreTarget): Promise<MemberListResponse> {
+  const { connection, timeoutMs } = target;
+  const list = (kv: KvClient): Promise<MemberListResponse> => kv.memberList({ linearizable: false }, { timeoutMs });
+  return Promise.any(connection.endpoints.map((url) => callAt(target, url, list))).catch(
+    ({ errors }: AggregateError) => {
+      const reasons = errors.map(({ message }: Error, i) => `${connection.endpoints[i]}: ${message}`);
+      throw new ExitError(EXIT.failure, `no member is reachable (${reasons.join('; ')})`);
+    },
+  );
+}
+
+/** Probes a member. One that has not joined yet has no client URL, but may be at one of the given endpoints. */
+export async function probeMember(target: StoreTarget, member: Member): Promise<MemberStatus> {
+  const { connection, timeoutMs } = target;
+  const { ID, name, clientURLs: clientUrls, isLearner } = member;
+  const down = { name, id: ID.toString(16), clientUrls, isLearner, role: 'down' } as const;
+  const [published] = clientUrls;
+  if (published === undefined && name === '') return { ...down, error: 'it was added and has not started yet' };
+  let error = published ? '' : 'it has not joined the cluster yet, and none of the given endpoints belongs to it';
+  let isDisplaced = false;
+  for (const url of published ? clientUrls : connection.endpoints) {
+    try {
+      const status = await callAt(target, url, (kv) => kv.status({ timeoutMs }));
+      if (status.header?.memberId === ID) return { ...down, ...(await measure(target, url, status)) };
+      error ||= `another member answers at ${url}`;
+      isDisplaced = published !== undefined;
+    } catch (failure) {
+      error ||= (failure as Error).message;
+    }
+  }
+  return {
+    ...down,
+    error,
+    ...(isDisplaced && { isDisplaced }),
+    isFrozen: error === NO_ANSWER && published !== undefined && (await knock(published)) === '',
+  };
+}
+
+async function measure(target: StoreTarget, url: string, status: StatusResponse): Promise<Partial<MemberStatus>> {
+  const { connection, timeoutMs } = target;
+  const { header, leader, isLearner, version, raftTerm, raftIndex } = status;
+  // A member whose disk or apply loop is stuck still reports a leader. Unlike a range, this call needs no permission.
+  const tryRead = (): Promise<string | undefined> =>
+    callAt(target, url, (kv) => kv.memberList({ linearizable: true }, { timeoutMs })).then(
+      () => undefined,
+      (error: Error) => error.message,
+    );
+  const [metrics, readError] = await Promise.all([
+    scrapeMember(url, { tls: connection.tls, timeoutMs }),
+    leader === 0n || isLearner ? undefined : tryRead(),
+  ]);
+  return {
+    role: leader === header?.memberId ? 'leader' : isLearner ? 'learner' : 'follower',
+    leaderId: leader === 0n ? null : leader.toString(16),
+    ...{ version, revision: header?.revision ?? 0, raftTerm, raftIndex, readError },
+    ...{ sizeBytes: status.dbSize, inUseBytes: status.dbSizeInUse, quotaBytes: status.dbSizeQuota },
+    ...metrics,
+  };
+}

@@ -1,0 +1,152 @@
+import type { MissingRoute } from '../../../apiserver/admission/extensions/route-monitor.ts';
+import type { Pause } from '../../../apiserver/controller-runner/pauses.ts';
+import type { ControllersReport } from '../../../apiserver/controller-runner/report.ts';
+import type { UnreadableReport } from '../../../apiserver/store/unreadable-report.ts';
+import type { Shortage } from '../../../base/usage-report.ts';
+import type { RecordedStore } from '../../apiserver/store-record.ts';
+import type { Step } from '../adopt/progress.ts';
+import type { ProofRecord } from '../proof/records.ts';
+import type { SettingsProblem } from '../settings/report.ts';
+
+/** The observed state of a cluster. With its problems, it is the JSON of `keelson status`. */
+export interface Observation {
+  /** The cluster ID. Like all IDs here, it is hexadecimal. */
+  readonly clusterId: string;
+  /** The leader's name, or null if the members know of no leader. */
+  readonly leader: string | null;
+  /** The newest revision that a member knows. */
+  readonly revision: number;
+  readonly members: readonly MemberStatus[];
+  readonly alarms: readonly { readonly member: string; readonly alarm: string }[];
+  readonly apiServers: readonly ApiServerStatus[];
+  /** Stored objects that a running API server cannot read. Absent if there are none. */
+  readonly unreadable?: UnreadableReport | undefined;
+  /** The backup status that the leader reports. Absent without continuous backup or without a leader. */
+  readonly backup?: BackupStatus | undefined;
+  readonly controllers?: ControllersStatus | undefined;
+  /** Services of webhooks and aggregated APIs that an API server cannot reach. Absent if there are none. */
+  readonly missingRoutes?: readonly (MissingRoute & { readonly server: string })[];
+  /** The step, from 1, of an unfinished rotation of the CAs. */
+  readonly rotationStep?: number | undefined;
+  /** The name of this machine's master, if the cluster does not list it. */
+  readonly unlistedMaster?: string;
+  /** Set on a master of a cluster that comes from kubeadm. */
+  readonly adoption?: Step['stage'] | undefined;
+  readonly settingsProblems?: readonly SettingsProblem[] | undefined;
+  /** The stores of --etcd-servers-overrides. Absent if there are none. */
+  readonly otherStores?: readonly OtherStoreStatus[];
+  readonly notChecked: readonly NotChecked[];
+}
+
+/** A subject about which nothing is known. */
+export interface NotChecked {
+  readonly subject: string;
+  readonly reason: string;
+  /** Whether the check was attempted and failed. Otherwise it is outside the command's reach. */
+  readonly failed: boolean;
+}
+
+/** Has either the store's status, or the reason why none of its members is reachable. */
+export interface OtherStoreStatus extends RecordedStore {
+  readonly status?: Observation;
+  readonly error?: string;
+}
+
+/** One member. A member that is down has no measurements. */
+export interface MemberStatus extends MemberMetrics {
+  readonly name: string;
+  readonly id: string;
+  readonly clientUrls: readonly string[];
+  readonly role: 'leader' | 'follower' | 'learner' | 'down';
+  /** Also set while the member is down. */
+  readonly isLearner?: boolean;
+  /** The reason why the member is down. */
+  readonly error?: string;
+  /** Whether it accepts connections, but does not respond. */
+  readonly isFrozen?: boolean;
+  /** Whether another member answers at its address, as after a restore. */
+  readonly isDisplaced?: boolean;
+  /** The leader that it knows, or null. */
+  readonly leaderId?: string | null;
+  /** The reason why a linearizable read through it failed. */
+  readonly readError?: string | undefined;
+  /** The version of the etcd API. */
+  readonly version?: string;
+  readonly revision?: number;
+  readonly raftTerm?: number;
+  readonly raftIndex?: number;
+  readonly sizeBytes?: number;
+  readonly inUseBytes?: number;
+  readonly quotaBytes?: number;
+}
+
+/** The state of a member according to its /metrics. */
+export interface MemberMetrics {
+  /** The reason why the other fields are missing. */
+  readonly metricsError?: string;
+  /** Absent for etcd. */
+  readonly keelsonVersion?: string | undefined;
+  readonly quotaShare?: number | undefined;
+  /** Whether its disk or memory is nearly full. */
+  readonly hasShortage?: boolean;
+  /** The IDs of the members to which it has no connection. */
+  readonly disconnected?: readonly string[];
+  readonly isDiskSlow?: boolean;
+  /** On the leader, the entries that each follower lacks, by ID. */
+  readonly followerLag?: Readonly<Record<string, number>>;
+  readonly backup?: BackupStatus | undefined;
+  /** How far its clock is at least ahead of (positive) or behind that of this machine. */
+  readonly clockOffsetSeconds?: number | undefined;
+  /** The certificate of a master that expires first, with an ISO 8601 time. */
+  readonly certificate?: { readonly name: string; readonly expires: string } | undefined;
+  /** The parts of a master that have exited unexpectedly. */
+  readonly restarts?: readonly { readonly part: string; readonly count: number; readonly secondsAgo: number }[];
+}
+
+/** Continuous backup as one member reports it. */
+export interface BackupStatus {
+  readonly timeline: number;
+  /** The newest revision that can be restored; 0 for none. */
+  readonly revision: number;
+  readonly lagSeconds: number;
+  readonly failing: boolean;
+  readonly conflict: boolean;
+  /** Whether an object that a restore needs is missing or damaged. */
+  readonly broken?: boolean;
+  /** Absent if the member schedules no proofs. */
+  readonly proof?: ProofObservation | undefined;
+}
+
+/** The last proof. The fields of the record are set only in the cluster's `backup`. */
+export interface ProofObservation extends Omit<ProofRecord, 'subject'> {
+  /** Whether it has passed and is recent. */
+  readonly proven: boolean;
+  /** Absent if the current timeline and keys have no proof. */
+  readonly ageSeconds: number | undefined;
+}
+
+/** The readiness and the shortages of an API server. */
+export interface ApiServerStatus {
+  readonly url: string;
+  readonly master?: string;
+  /** Set if the master has not recorded its URL, so that the port is that of another master. */
+  readonly isPortAssumed?: boolean;
+  readonly ready: boolean;
+  readonly responds: boolean;
+  readonly error?: string;
+  /** Absent if they could not be checked. */
+  readonly shortages?: readonly Shortage[];
+}
+
+/** Servers are named by their master, or else by their address. */
+export interface ControllersStatus {
+  readonly leader: string | null;
+  /** The programs of Kubernetes that replace the leader's controllers. Absent if there are none. */
+  readonly pauses?: readonly Pause[];
+  readonly failures: readonly (Pick<ControllersReport, 'isFailing' | 'lastFailure' | 'skipped'> & {
+    readonly server: string;
+  })[];
+}
+
+/** Returns a member's name, or its ID if it has not started yet. */
+export const nameOf = ({ name, id }: MemberStatus): string => name || id;

@@ -1,0 +1,316 @@
+import assert from 'node:assert/strict';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, describe, it } from 'node:test';
+import { Registry } from 'prom-client';
+import { AuditLog } from '../../apiserver/audit/audit-log.ts';
+import { textReply } from '../../apiserver/handlers/reply.ts';
+import { serveApi } from '../../apiserver/http/serve.ts';
+import { connectKvClient } from '../../client/etcd/grpc-client.ts';
+import type { KvClient } from '../../client/etcd/kv-client.ts';
+import { memberOptions } from '../../config/member/options.ts';
+import { Settings } from '../../config/settings.ts';
+import { nodeClock } from '../../io/node/clock.ts';
+import { freePorts } from '../../io/node/free-ports.ts';
+import { createCa, issueServing, type KeyPair } from '../../pki/certificate.ts';
+import { decodeKeyValue } from '../../proto/gen/etcd.ts';
+import { compareCredentials } from '../../server/apiserver/compare-credentials.ts';
+import type { MasterRecord } from '../../server/master/directory.ts';
+import { findCluster, requestGrant } from '../../server/master/join/client.ts';
+import { controlPlaneUrl } from '../../server/master/join/kubeadm-objects.ts';
+import { registerToken } from '../../server/master/join/preshared-token.ts';
+import type { JoinGrant, JoinRequest } from '../../server/master/join/protocol.ts';
+import { joinRoutes } from '../../server/master/join/routes.ts';
+import {
+  caHashOf,
+  createToken,
+  deleteToken,
+  type JoinToken,
+  requireToken,
+  tokenText,
+} from '../../server/master/join/token.ts';
+import { createAuthorities } from '../../server/master/keys/authorities.ts';
+import { joinStore } from '../../server/master/membership/join-store.ts';
+import { settleAbandonedJoin } from '../../server/master/membership/lock.ts';
+import { removeMember } from '../../server/master/membership/remove.ts';
+import { type RunningMember, runMember } from '../../server/member/run.ts';
+import { createLogger } from '../../server/process/log.ts';
+import { eventually } from '../kit/process.ts';
+import { rangeOf } from '../kit/writers.ts';
+
+const folder = await mkdtemp(join(tmpdir(), 'keelson-join-'));
+const logger = createLogger({ level: 'fatal', format: 'json', outputs: ['stderr'] }, {});
+const urls = (await freePorts(4)).map((port) => `http://127.0.0.1:${port}`);
+const [firstClient = '', firstPeer = '', secondClient = '', secondPeer = ''] = urls;
+
+function startMember(name: string, flags: Readonly<Record<string, string>>): Promise<RunningMember> {
+  const usual = { name, 'data-dir': join(folder, name), 'unsafe-no-fsync': 'true', 'strict-reconfig-check': 'false' };
+  return runMember(memberOptions(Settings.of('member', { ...usual, 'busy-poll': '0', ...flags })), logger);
+}
+
+const first = await startMember('first', { 'listen-client-urls': firstClient, 'listen-peer-urls': firstPeer });
+await first.ready;
+const { kv } = first;
+after(async () => {
+  await first.close();
+  await rm(folder, { recursive: true, force: true });
+});
+
+describe('obtaining the credentials', () => {
+  const authorities = createAuthorities(Date.now());
+  const ca = { certificatePem: authorities['ca.crt'], keyPem: authorities['ca.key'] };
+  const shared = { 'service-cluster-ip-range': '10.96.0.0/16' };
+  const newToken = (ttlMs = 3_600_000): Promise<JoinToken> =>
+    createToken(kv, { caPem: ca.certificatePem, nowMs: Date.now(), ttlMs });
+  const servingAs = (commonName: string, issuer: KeyPair): KeyPair =>
+    issueServing(issuer, { commonName }, ['127.0.0.1'], Date.now());
+
+  interface Attempt {
+    readonly token?: () => Promise<JoinToken>;
+    readonly joiner?: Partial<JoinRequest>;
+    readonly serving?: KeyPair;
+    readonly caPem?: string;
+    readonly skewMs?: number;
+    readonly audit?: AuditLog;
+  }
+
+  /** Returns the grant or the error message, and whether the server received a token. */
+  async function attempt(how: Attempt): Promise<readonly [outcome: JoinGrant | string, wasSent: boolean]> {
+    const { serving = servingAs('kube-apiserver', ca), caPem = ca.certificatePem, skewMs = 0 } = how;
+    const host = { kv, peerUrl: firstPeer, readSettings: () => ({ shared, encrypts: false }), logger };
+    const routes = joinRoutes({
+      ...host,
+      authorities: { ...authorities, 'ca.crt': caPem },
+      wallMs: () => Date.now() + skewMs,
+    });
+    let wasSent = false;
+    const server = await serveApi({
+      clock: nodeClock,
+      handler: async (request) => {
+        wasSent ||= request.headers.authorization !== undefined;
+        return routes(request, how.audit) ?? textReply(404, '');
+      },
+      host: '127.0.0.1',
+      port: 0,
+      tls: { cert: serving.certificatePem, key: serving.keyPem },
+      logger,
+      stop: () => undefined,
+    });
+    const target = {
+      urls: [secondClient.replace('http', 'https'), `https://127.0.0.1:${server.port}`],
+      reachMs: 0,
+      token: await (how.token ?? newToken)(),
+      onWaiting: () => undefined,
+    };
+    const joiner = { names: ['second'], peerUrl: secondPeer, shared: {}, encrypts: false, ...how.joiner };
+    const outcome = await findCluster(target)
+      .then((found) => requestGrant(target, { caPem: found.caPem, joiner }))
+      .catch((error: Error) => error.message);
+    await server.close();
+    return [outcome, wasSent];
+  }
+
+  it('a valid token obtains them', async () => {
+    assert.deepEqual(await attempt({}), [{ authorities, endpoints: [firstClient], shared }, true]);
+  });
+
+  const other = createCa('keelson-ca', Date.now());
+  const impostor = servingAs('kube-apiserver', other);
+  const deleted = async (): Promise<JoinToken> => {
+    const token = await newToken();
+    await deleteToken(kv, token.id);
+    return token;
+  };
+  const ofReplacedCa = async (): Promise<JoinToken> => ({
+    ...(await createToken(kv, { caPem: other.certificatePem, nowMs: Date.now(), ttlMs: 3_600_000 })),
+    caHash: (await newToken()).caHash,
+  });
+  const preshared = (sealKey: string) => async (): Promise<JoinToken> => {
+    const token = { id: '0a1b2c3d', secret: '1'.repeat(32), proofKey: 'key' };
+    assert.equal(await registerToken(kv, { token, sealKey }), 'added');
+    return { ...token, caHash: caHashOf(ca.certificatePem) };
+  };
+  const failingAudit = new AuditLog(
+    {
+      rules: () => ({ level: 'Metadata', omitStages: [], omitManagedFields: false }),
+      openSink: () => ({ record: async () => false, close: async () => undefined }),
+    },
+    { metrics: new Registry(), logger },
+  );
+  const rows: readonly (readonly [what: string, how: Attempt, message: RegExp, isSent: boolean])[] = [
+    ['another cluster', { serving: impostor, caPem: other.certificatePem }, /does not match the token/, false],
+    ['a server that only has the CA certificate', { serving: impostor }, /cannot join https.*certificate/, false],
+    [
+      'a server that adds its own CA',
+      { serving: impostor, caPem: other.certificatePem + ca.certificatePem },
+      /cannot join https.*certificate/,
+      false,
+    ],
+    ["a kubelet's certificate", { serving: servingAs('system:node:a', ca) }, /not that of a master/, false],
+    ['a skewed clock', { skewMs: 600_000 }, /clock of this machine is \d+ s behind/, false],
+    [
+      'a wrong secret',
+      { token: async () => ({ ...(await newToken()), secret: '0'.repeat(32) }) },
+      /wrong or was deleted/,
+      true,
+    ],
+    ['a deleted token', { token: deleted }, /wrong or was deleted/, true],
+    ['a token of a replaced CA', { token: ofReplacedCa }, /older than the cluster's CA/, true],
+    ['a pre-shared token of replaced keys', { token: preshared('0'.repeat(64)) }, /older than the cluster's CA/, true],
+    [
+      "a running master's replacement",
+      { token: preshared(authorities['seal.key']), joiner: { peerUrl: firstPeer } },
+      /belongs to the master first/,
+      true,
+    ],
+    ['an expired token', { token: () => newToken(-1) }, /the token expired at/, true],
+    [
+      "a node's token",
+      { token: async () => ({ ...(await newToken()), id: 'abcdef', secret: '0123456789abcdef' }) },
+      /a join token is required/,
+      true,
+    ],
+    ['a join that a strict audit log cannot record', { audit: failingAudit }, /failed to store audit event/, true],
+    ['a name in use', { joiner: { names: ['first'] } }, /another master is named first/, true],
+    ['an address in use', { joiner: { peerUrl: firstPeer } }, /belongs to the master first/, true],
+    [
+      'another service range',
+      { joiner: { shared: { 'service-cluster-ip-range': '10.1.0.0/16' } } },
+      /10\.96\.0\.0\/16 in the cluster/,
+      true,
+    ],
+    ['encryption on one master', { joiner: { encrypts: true } }, /runs without --encryption-provider-config/, true],
+    [
+      'a cluster on loopback',
+      { joiner: { peerUrl: 'https://192.0.2.1:2380' } },
+      /only one is a loopback address/,
+      true,
+    ],
+    ['a malformed request', { joiner: { peerUrl: 'nonsense' } }, /malformed/, true],
+  ];
+  for (const [what, how, message, isSent] of rows) {
+    it(`${what} is rejected${isSent ? '' : ' before the token is sent'}`, async () => {
+      const [outcome, wasSent] = await attempt(how);
+      assert.match(String(outcome), message);
+      assert.equal(wasSent, isSent);
+    });
+  }
+
+  it('a token is read with white space around it, and a wrong one is not repeated', async () => {
+    const token = await newToken();
+    assert.deepEqual(requireToken(` ${tokenText(token)}\r\n`, '--token'), token);
+    assert.throws(() => requireToken('abcdef.0123456789abcdef', '--token'), /--token is a node's bootstrap token; run/);
+    assert.throws(
+      () => requireToken(tokenText(token).slice(0, -1), '--token'),
+      /--token is incomplete or not a join token; run/,
+    );
+  });
+});
+
+it('API servers that did not join each other both report their different keys', async () => {
+  const reported = new Set<string>();
+  const stops = ['a', 'b'].map((server) =>
+    compareCredentials(kv, {
+      storePrefix: '/registry',
+      own: () => ({ server, clientCas: [server], tokenKeys: [server] }),
+      logger: { warn: () => void reported.add(server), debug: () => undefined },
+      everyMs: 50,
+    }),
+  );
+  try {
+    await eventually('two warnings', () => reported.size === 2 || undefined, { timeoutMs: 60_000 });
+  } finally {
+    for (const stop of stops) stop();
+  }
+});
+
+describe('adding the member', () => {
+  const connect = (...endpoints: readonly string[]): KvClient => connectKvClient({ endpoints });
+  let state: MasterRecord['state'] = 'joining';
+
+  /** Joins the second member. With `crashAfter`, nothing that it does after that step has any effect. */
+  function joinSecond(crashAfter?: string): Promise<RunningMember> {
+    let isDead = false;
+    const step = async <T>(name: string, work: () => Promise<T>): Promise<T> => {
+      if (isDead) throw new Error('crashed');
+      const result = await work();
+      isDead = name === crashAfter;
+      if (isDead) throw new Error('crashed');
+      return result;
+    };
+    const cluster = new Proxy(kv, {
+      get:
+        (target, name: string) =>
+        (...args: unknown[]) =>
+          step(name, async () => Reflect.apply(Reflect.get(target, name), target, args)),
+    });
+    const ports = { 'listen-client-urls': secondClient, 'listen-peer-urls': secondPeer };
+    return joinStore({
+      cluster,
+      clock: nodeClock,
+      connect,
+      names: ['first', 'second'],
+      peerUrl: secondPeer,
+      mayVote: state === 'promoting',
+      record: (change) =>
+        step(change.state ?? 'name', async () => {
+          state = change.state ?? state;
+        }),
+      start: async (initial) => {
+        if (initial !== undefined) await rm(join(folder, 'second'), { recursive: true, force: true });
+        return startMember('second', {
+          ...ports,
+          'initial-cluster-state': 'existing',
+          ...(initial && { 'initial-cluster': initial }),
+        });
+      },
+      say: () => undefined,
+    });
+  }
+
+  const members = async (): Promise<readonly string[]> =>
+    (await kv.memberList({ linearizable: false })).members
+      .map(({ name, isLearner }) => (isLearner ? 'learner' : name))
+      .sort();
+  const joinKeys = async (): Promise<readonly ReturnType<typeof decodeKeyValue>[]> =>
+    (await kv.range(rangeOf('/keelson/masters/join/', '/keelson/masters/join0'))).kvs.map(decodeKeyValue);
+
+  it('a master removes the learner of a join that stopped, once its lock has expired', async () => {
+    await assert.rejects(joinSecond('memberAdd'), /crashed/);
+    assert.deepEqual(await members(), ['first', 'learner']);
+    for (const { lease } of await joinKeys()) if (lease !== 0n) await kv.leaseRevoke({ ID: lease });
+    assert.equal(await settleAbandonedJoin(kv, firstPeer, nodeClock), secondPeer);
+    assert.deepEqual(await members(), ['first']);
+    assert.deepEqual(await joinKeys(), []);
+  });
+
+  it('a join that crashes after each step in turn completes, and the member can be removed', async () => {
+    for (const step of ['txn', 'name', 'memberAdd', 'promoting', 'memberPromote'])
+      await assert.rejects(joinSecond(step), /crashed/, step);
+    const second = await joinSecond();
+    try {
+      assert.equal(state, 'member');
+      assert.deepEqual(await members(), ['first', 'second']);
+      assert.deepEqual(await joinKeys(), []);
+      const remove = (which: string, isDryRun = false): Promise<void> =>
+        removeMember({ endpoints: [firstClient], clock: nodeClock, connect, which, isDryRun, say: () => undefined });
+      await assert.rejects(remove('third'), /there is no member third/);
+      await remove('second', true);
+      assert.deepEqual(await members(), ['first', 'second']);
+      await remove('second');
+      assert.deepEqual(await members(), ['first']);
+      await assert.rejects(remove('first'), /the only voter/);
+    } finally {
+      await second.close();
+    }
+  });
+});
+
+it("nodes get kubeadm's control plane endpoint, if there is one", () => {
+  const own = 'https://m1:7443';
+  const hosts = { lb: 'lb:7443', 'lb:443': 'lb:443', 'fd00::1': '[fd00::1]:7443', '[fd00::1]:80': '[fd00::1]:80' };
+  for (const [endpoint, host] of Object.entries(hosts))
+    assert.equal(controlPlaneUrl(`controlPlaneEndpoint: "${endpoint}"`, own), `https://${host}`);
+  for (const text of ['', '{', 'a: b', 'controlPlaneEndpoint: ""']) assert.equal(controlPlaneUrl(text, own), own);
+});

@@ -1,0 +1,157 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { formatStatus } from '../../cli/status/text.ts';
+import { locateApiServers } from '../../server/master/status/api-servers.ts';
+import { findProblems } from '../../server/master/status/judge.ts';
+import type { MemberStatus, Observation } from '../../server/master/status/observation.ts';
+import { PROBLEMS, type ProblemKind } from '../../server/master/status/problems.ts';
+
+const NOW_MS = Date.parse('2030-01-01');
+const backup = { timeline: 1, revision: 5, lagSeconds: 60, failing: false, conflict: false };
+const api = { url: 'https://m1:6443', master: 'm1', ready: true, responds: true };
+const failure = { server: 'm1', isFailing: false, lastFailure: 'out of memory', skipped: [] };
+const authors = [{ name: 'user \u001b[2J\nalice', sizeBytes: 9e7 }];
+const memory = { resource: 'memory', usedShare: 0.8, rejects: 'most', authors } as const;
+const store = { resource: 'store', usedShare: 0.86, rejects: 'heaviest', authors: [] } as const;
+const gap = { subject: 'alarms', reason: 'permission denied', failed: true };
+
+/** Every value is just within its threshold, and the clock of the command's machine is wrong. */
+const HEALTHY: Observation = {
+  ...{ clusterId: 'c', leader: 'm1', revision: 5, alarms: [], apiServers: [api], backup },
+  members: ['1', '2', '3'].map((id) => ({
+    ...{ name: `m${id}`, id, clientUrls: [], leaderId: '1', keelsonVersion: '1.0.0', backup },
+    ...{ quotaShare: 0.8, followerLag: { 2: 5_000 }, clockOffsetSeconds: 100 },
+    role: id === '1' ? 'leader' : 'follower',
+    certificate: { name: 'ca.crt', expires: '2030-01-31' },
+    restarts: [{ part: 'apiserver', count: 1, secondsAgo: 600 }],
+  })),
+  controllers: { leader: 'm1', failures: [failure] },
+  notChecked: [{ ...gap, failed: false }],
+};
+
+const member = (change: Partial<MemberStatus>, name = 'm2'): Partial<Observation> => ({
+  members: HEALTHY.members.map((each) => (each.name === name ? { ...each, ...change } : each)),
+});
+const controllers = (change: object): Partial<Observation> => ({
+  controllers: { leader: 'm1', failures: [{ ...failure, ...change }] },
+});
+
+const CASES: readonly (readonly [Partial<Observation>, ProblemKind, string])[] = [
+  [member({ role: 'down', error: 'refused' }), 'member-down', 'm2 is unreachable: refused'],
+  [{ unlistedMaster: 'm4' }, 'member-down', 'm4, the master of this directory, is not a member'],
+  [member({ role: 'down', isFrozen: true }), 'member-frozen', 'm2 accepts connections, but does not respond'],
+  [{ ...member({ leaderId: null }), leader: null, notChecked: [gap] }, 'no-quorum', 'members have no leader'],
+  [member({ leaderId: null }), 'member-leaderless', 'm2 knows no leader'],
+  [member({ disconnected: ['3'] }), 'peer-disconnected', 'm2 has no connection to m3'],
+  [member({ readError: 'no answer' }), 'member-lagging', 'm2 cannot serve current data: no answer'],
+  [member({ followerLag: { 3: 5_001 } }, 'm1'), 'member-lagging', 'm3 is 5001 entries behind'],
+  [member({ hasShortage: true }), 'no-space', 'm2 is running out of space'],
+  [member({ isDiskSlow: true }), 'slow-disk', 'the disk of m2'],
+  [member({ name: '', role: 'down', isLearner: true }), 'learner', '2 is a learner'],
+  [{ alarms: [{ member: 'm2', alarm: 'NOSPACE' }] }, 'no-space', 'm2 has the alarm NOSPACE'],
+  [{ alarms: [{ member: 'm2', alarm: 'CORRUPT' }] }, 'corrupt', 'm2 has the alarm CORRUPT'],
+  [member({ quotaShare: 0.81 }), 'quota', 'm2 uses 81 %'],
+  [member({ clockOffsetSeconds: 89 }, 'm1'), 'clock-skew', 'm1 is 11 s behind'],
+  [member({ keelsonVersion: '1.1.0' }), 'mixed-versions', '1.0.0 and 1.1.0'],
+  [member({ backup: { ...backup, failing: true } }), 'backup-failing', 'm2 cannot use the archive'],
+  [member({ backup: { ...backup, conflict: true } }), 'backup-failing', 'm2 shares its archive'],
+  [member({ backup: undefined }), 'backup-missing', 'm2 has no backup'],
+  [{ backup: { ...backup, lagSeconds: 61 } }, 'backup-stale', 'the last 61 s'],
+  [{ backup: { ...backup, revision: 0, broken: true } }, 'backup-broken', 'missing or damaged'],
+  [{ backup: { ...backup, proof: { proven: false, ageSeconds: undefined } } }, 'backup-unproven', 'tried yet'],
+  [{ backup: { ...backup, proof: { proven: false, ageSeconds: 86_400 } } }, 'backup-unproven', '24 h ago'],
+  [{ backup: { ...backup, revision: 0 } }, 'backup-stale', 'nothing is archived yet'],
+  [{ apiServers: [{ ...api, ready: false, responds: false }] }, 'apiserver-down', 'of m1 is unreachable'],
+  [{ apiServers: [{ ...api, ready: false, error: 'etcd' }] }, 'apiserver-not-ready', 'of m1 is not ready: etcd'],
+  [
+    { apiServers: [{ ...api, shortages: [memory] }] },
+    'memory-shortage',
+    'of m1 is short of memory .80 % used., so .*lists.* rejected; caused by user %1B.2J%0Aalice .90 MB.',
+  ],
+  [
+    { apiServers: ['m1', 'm2'].map((master) => ({ ...api, master, shortages: [store] })) },
+    'store-shortage',
+    '86 % used, reported by m1, m2., so growth by the heaviest users is rejected; no user or namespace stands out',
+  ],
+  [member({ restarts: [{ part: 'apiserver', count: 2, secondsAgo: 9 }] }), 'part-restarting', 'of m2 exited 9 s ago'],
+  [{ controllers: { leader: null, failures: [] } }, 'no-controllers', 'no API server runs'],
+  [controllers({ isFailing: true }), 'controllers-failing', 'of m1 keep failing: out of memory'],
+  [controllers({ skipped: [{ controller: 'job', object: 'jobs a/b' }] }), 'skipped-object', 'job of m1 skips jobs a/b'],
+  [{ missingRoutes: [{ server: 'm1', service: 'a/b', reason: 'timeout' }] }, 'no-route-to-pods', 'm1 has no route'],
+  [{ unreadable: { count: 2, objects: [] } }, 'unreadable-objects', 'unreadable: 2'],
+  [member({ certificate: { name: 'a', expires: '2030-01-30' } }), 'certificate', 'm2 is valid only until 2030-01-30'],
+  [{ rotationStep: 2 }, 'ca-rotation', 'unfinished'],
+  [{ settingsProblems: [{ problem: 'it differs', remedy: 'undo it' }] }, 'settings', 'it differs'],
+  [{ otherStores: [{ endpoints: [], resources: ['events'], error: 'gone' }] }, 'member-down', 'store for events: gone'],
+  [{ notChecked: [gap] }, 'check-failed', 'cannot check alarms: permission denied'],
+];
+
+test('a healthy cluster has no problems', () => assert.deepEqual(findProblems(HEALTHY, NOW_MS), []));
+
+for (const [change, kind, text] of CASES)
+  test(`${kind}: ${text}`, () => {
+    const found = findProblems({ ...HEALTHY, ...change }, NOW_MS).map((each) => `${each.kind}: ${each.problem}`);
+    assert.match(found.join('\n'), new RegExp(`^${kind}: .*${text}.*$`));
+  });
+
+test('a member with another CA is not to be started', () => {
+  const error = 'self-signed certificate in certificate chain';
+  const [found] = findProblems({ ...HEALTHY, ...member({ role: 'down', error }) }, NOW_MS);
+  assert.match(found?.remedy ?? '', /^it has another CA/);
+});
+
+test('the members of a replaced cluster are not to be started', () => {
+  const found = findProblems({ ...HEALTHY, ...member({ role: 'down', isDisplaced: true }), leader: null }, NOW_MS);
+  assert.equal(found.length, 2);
+  for (const { remedy } of found) assert.match(remedy, /start no old member/);
+});
+
+test('every kind has a case, an alert rule and a row in the manual', () => {
+  const read = (name: string): string =>
+    readFileSync(join(import.meta.dirname, '../../../docs/operating', name), 'utf8');
+  const [rules, page] = [read('prometheus-rules.yml'), read('monitoring.md')];
+  assert.deepEqual(new Set(CASES.map(([, kind]) => kind)), new Set(Object.keys(PROBLEMS)));
+  for (const [kind, { alert }] of Object.entries(PROBLEMS)) {
+    assert.ok(rules.includes(`- alert: ${alert}\n`), alert);
+    assert.ok(page.includes(`| \`${kind}\` | \`${alert}\` |`), kind);
+  }
+});
+
+test('alarms that were not read are not reported as absent', () => {
+  assert.doesNotMatch(formatStatus({ ...HEALTHY, notChecked: [gap] }, []), /No alarms/);
+});
+
+test('an adoption is shown until it is finished, and on the way back', () => {
+  assert.match(formatStatus({ ...HEALTHY, adoption: 'following' }, []), /Adoption: etcd is still the store/);
+  assert.match(formatStatus({ ...HEALTHY, adoption: 'stopped' }, []), /--export has stopped the API servers/);
+  assert.doesNotMatch(formatStatus({ ...HEALTHY, adoption: 'adopted' }, []), /Adoption/);
+});
+
+test('a leader without a backup is not reported as silent', () => {
+  const textOf = (change: Partial<MemberStatus>): string =>
+    formatStatus({ ...HEALTHY, ...member({ ...change, backup: undefined }, 'm1'), backup: undefined }, []);
+  assert.match(textOf({}), /The leader has no --backup-url/);
+  assert.match(textOf({ role: 'down' }), /no status from a leader/);
+});
+
+test('the port of an unregistered master is assumed, unless it shares its host', () => {
+  const members = ['a:2380', 'a:2390', '[::2]:2380'].map((host, i) => ({
+    ID: BigInt(i),
+    name: `m${i}`,
+    peerURLs: [`https://${host}`],
+    clientURLs: [],
+    isLearner: false,
+  }));
+  assert.deepEqual(
+    locateApiServers(members, new Map([['https://a:2380', { apiUrl: 'https://a:7443', storePrefix: '' }]])),
+    {
+      servers: [
+        { url: 'https://a:7443', master: 'm0' },
+        { url: 'https://[::2]:7443', master: 'm2', isPortAssumed: true },
+      ],
+      unknown: ['m1'],
+    },
+  );
+});
