@@ -6,7 +6,7 @@ import type { ClusterKeys } from '../server/apiserver/credentials.ts';
 import { runApiServer } from '../server/apiserver/run.ts';
 import { type InProcess, startInProcess } from '../server/in-process.ts';
 import type { Logger } from '../server/process/log.ts';
-import { type Placement, type RunningMaster, startMaster } from '../server/start.ts';
+import { type Placement, type RunningParts, startParts } from '../server/start.ts';
 import { EMBED_LIMITS } from './limits.ts';
 import { type MemberPlace, startEmbeddedMember } from './member.ts';
 import type { World } from './world.ts';
@@ -32,7 +32,7 @@ export interface MachineOptions {
   };
 }
 
-export type Running = RunningMaster<InProcess>;
+export type Running = RunningParts<InProcess>;
 
 /** One machine of a control plane: a store member, and an API server on it without a socket between them. */
 export class EmbeddedMachine {
@@ -101,7 +101,7 @@ export class EmbeddedMachine {
         wrapKv: (kv) => world.activity.counted(kv),
       });
     };
-    this.#running = await startMaster(this.#settings(), { placement });
+    this.#running = await startParts(this.#settings(), { placement });
     await front?.open(this.#running);
   }
 

@@ -18,7 +18,7 @@ const READS_UNKNOWN_JSON = {
   'authn/oidc': 'documents of identity providers',
   'authn/token-webhook.ts': 'answers of a webhook',
   'authz/webhook.ts': 'answers of a webhook',
-  'controllers/aggregated-reads.ts': 'errors of other API servers',
+  'controller-runner/aggregated-reads.ts': 'errors of other API servers',
   'crd/conversion': 'answers of webhooks',
   'crd/scale.ts': 'fields of custom resources that a CRD names',
   'registry/own-writes.ts': 'the indexed fields that a definition names',

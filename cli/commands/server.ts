@@ -1,7 +1,7 @@
 import { Command } from 'commander';
 import { loadServerSettings, serverTable } from '../../config/server-sources.ts';
 import { startAndRun } from '../../server/process/shutdown.ts';
-import { startMaster } from '../../server/start.ts';
+import { startParts } from '../../server/start.ts';
 import { addSettings } from '../flags/add-flags.ts';
 
 /** `keelson server`: a member and an API server on it. */
@@ -30,6 +30,6 @@ Examples:
       settings.mode === 'master'
         ? (await import('../../server/master/run.ts')).masterPlacement({ environment, notices, print })
         : (await import('../../server/standalone.ts')).standalonePlacement(notices);
-    exit(await startAndRun((signal) => startMaster(settings, { placement, signal })));
+    exit(await startAndRun((signal) => startParts(settings, { placement, signal })));
   });
 }

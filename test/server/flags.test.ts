@@ -9,7 +9,7 @@ import { Settings } from '../../config/settings.ts';
 import { addressesOf, defaultShared, deriveApiServerSettings } from '../../server/master/derived-settings.ts';
 import { pathsOf } from '../../server/master/directory.ts';
 import { masterPlacement } from '../../server/master/run.ts';
-import { startMaster } from '../../server/start.ts';
+import { startParts } from '../../server/start.ts';
 
 const folder = await mkdtemp(join(tmpdir(), 'keelson-master-'));
 after(() => rm(folder, { recursive: true, force: true }));
@@ -46,7 +46,7 @@ it('a wrong command line is a usage error, and nothing is written', async () => 
   ] as const;
   const placement = masterPlacement({ environment: {}, notices: [], print: assert.fail });
   for (const [flags, message] of rows) {
-    const start = async () => startMaster(settingsOf(flags).with({ 'data-dir': paths.root }), { placement });
+    const start = async () => startParts(settingsOf(flags).with({ 'data-dir': paths.root }), { placement });
     await assert.rejects(start, { name: 'UsageError', message }, flags);
   }
   assert.ok(!existsSync(paths.root));

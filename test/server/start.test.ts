@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Settings } from '../../config/settings.ts';
-import { type Placement, startMaster } from '../../server/start.ts';
+import { type Placement, startParts } from '../../server/start.ts';
 
 const settings = Settings.of('master');
 
@@ -25,7 +25,7 @@ function threeParts(steps: string[], onStep: (step: string) => void = () => unde
 
 test('parts stop once, in the reverse order', async () => {
   const steps: string[] = [];
-  const master = await startMaster(settings, { placement: threeParts(steps) });
+  const master = await startParts(settings, { placement: threeParts(steps) });
   await Promise.all([master.stop(), master.stop()]);
   assert.equal(steps.join(' '), '+a +b +c -c -b -a');
 });
@@ -33,7 +33,7 @@ test('parts stop once, in the reverse order', async () => {
 test('a failed start stops the earlier parts, even if one of them fails to stop', async () => {
   const steps: string[] = [];
   const placement = threeParts(steps, (step) => assert.ok(step !== '+c' && step !== '-b', step));
-  await assert.rejects(startMaster(settings, { placement }), { message: '+c' });
+  await assert.rejects(startParts(settings, { placement }), { message: '+c' });
   assert.equal(steps.join(' '), '+a +b -a');
 });
 
@@ -41,6 +41,6 @@ test('an interrupted start also stops the part that was starting, and starts no 
   const steps: string[] = [];
   const interruption = new AbortController();
   const placement = threeParts(steps, (step) => step === '+b' && interruption.abort());
-  await assert.rejects(startMaster(settings, { placement, signal: interruption.signal }), { name: 'AbortError' });
+  await assert.rejects(startParts(settings, { placement, signal: interruption.signal }), { name: 'AbortError' });
   assert.equal(steps.join(' '), '+a +b -b -a');
 });
