@@ -4,9 +4,10 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, sep } from 'node:path';
+import { dirname, join, sep } from 'node:path';
 import process from 'node:process';
 import { rootCertificates } from 'node:tls';
+import { buildBundles, buildModules } from './build.mjs';
 
 /** The conformance files that need both cores of a small machine, or judge clients' progress during faults. */
 const RUN_ALONE =
@@ -22,6 +23,7 @@ const root = join(import.meta.dirname, '..');
 const args = process.argv.slice(2);
 const conformance = args.includes('--conformance');
 const wanted = args.filter((arg) => !arg.startsWith('--'));
+await buildModules();
 const files = readdirSync(join(root, 'dist', 'test'), { recursive: true, encoding: 'utf8' })
   .map((file) => file.replaceAll(sep, '/'))
   .filter((file) => file.endsWith('.test.js') && file.startsWith('conformance/') === conformance)
@@ -31,6 +33,7 @@ if (files.length === 0) {
   process.stderr.write(`keelson: no tests match ${wanted.join(' ')}\n`);
   process.exit(1);
 }
+if (mayRunBundle(files)) await buildBundles();
 
 const scratch = mkdtempSync(join(tmpdir(), 'keelson-test-'));
 process.on('exit', () => rmSync(scratch, { recursive: true, force: true }));
@@ -45,6 +48,21 @@ if (conformance) {
   const own = files.filter((file) => args.includes('--isolate') || OWN_PROCESS.test(file));
   const groups = [...groupByModule(files.filter((file) => !own.includes(file))), ...own.map((file) => [file])];
   run(groups.map(writeEntry), 4);
+}
+
+/**
+ * Reports whether these tests, or a module that they import, start a process or name a bundle. A wrong "no" runs no
+ * outdated code, because `buildModules` has removed the outdated bundles.
+ * @param {string[]} tests
+ */
+function mayRunBundle(tests) {
+  const paths = new Set(tests.map((file) => join(root, pathOf(file))));
+  for (const path of paths) {
+    const code = existsSync(path) ? readFileSync(path, 'utf8') : '';
+    if (/node:child_process|\/bundle\b/.test(code)) return true;
+    for (const [, name = ''] of code.matchAll(/"(\.\.?\/[^"]+\.js)"/g)) paths.add(join(dirname(path), name));
+  }
+  return false;
 }
 
 /** Fetches the real programs, and sets the variables that name them. */

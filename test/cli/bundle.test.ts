@@ -172,7 +172,7 @@ test('a bundle that cannot be read counts as missing', TIMEOUT, async () => {
   const script = join(dist, 'open.mjs');
   await writeFile(
     script,
-    `import { openBundle } from './master/process/bundle.js';\nconsole.log(typeof openBundle('program'));\n`,
+    `import { openBundle } from './server/process/bundle.js';\nconsole.log(typeof openBundle('program'));\n`,
   );
   assert.equal(await run(script, []), 'undefined\nexit code 0');
 });
