@@ -4,8 +4,10 @@ import { Agent, request } from 'node:https';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { PROCESS_SETTINGS } from '../../io/node/process-settings.ts';
-import { client, KEELSON } from '../../test/kit/cluster.ts';
+import { client } from '../../test/kit/cluster.ts';
+import { LOOPBACK } from '../../test/kit/hosts.ts';
 import { spawnKubeApiserver, spawnKubeProgram, writeKubeconfig } from '../../test/kit/kubernetes.ts';
+import { Machine } from '../../test/kit/masters.ts';
 import { eventually, type Running, start } from '../../test/kit/process.ts';
 import { ADMIN_TOKEN } from '../envelope/client.ts';
 import { writeCredentials } from '../envelope/master.ts';
@@ -22,16 +24,18 @@ const SERVER = `https://${TARGET.host}:${TARGET.port}`;
 /** Starts a master with default settings, and returns its programs when its controllers work. */
 export async function startMaster(side: SideName, folder: string): Promise<readonly Running[]> {
   await writeCredentials(folder, 0);
-  const data = `--data-dir=${join(folder, 'data')}`;
+  const dataDir = join(folder, 'data');
   const flags = [`--advertise-address=${ADVERTISED}`, `--token-auth-file=${join(folder, 'tokens')}`];
   const programs: Running[] = [];
   const about = (): string => programs.map((program) => program.errors().slice(-1000)).join('\n');
   const waitFor = (path: string) => eventually(path, () => send(path), { timeoutMs: 120_000, about });
   if (side === 'keelson') {
-    programs.push(start(process.execPath, [KEELSON, 'server', '--init', data, ...flags], { env: PROCESS_SETTINGS }));
+    programs.push(
+      new Machine(LOOPBACK, { folder, dataDir, flags, env: PROCESS_SETTINGS }).launch(['server', '--init']),
+    );
   } else {
     flags.push('--etcd-servers=http://127.0.0.1:2379', `--cert-dir=${folder}`, '--authorization-mode=Node,RBAC');
-    programs.push(start(client('ETCD'), [data]), spawnKubeApiserver(folder, flags));
+    programs.push(start(client('ETCD'), [`--data-dir=${dataDir}`]), spawnKubeApiserver(folder, flags));
     await waitFor('/readyz');
     const kubeconfig = writeKubeconfig(join(folder, 'kubeconfig'), { server: SERVER, token: ADMIN_TOKEN });
     const common = [`--kubeconfig=${kubeconfig}`, '--secure-port=0'];

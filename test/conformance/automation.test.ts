@@ -5,10 +5,11 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { temporaryFolder } from '../kit/cluster.ts';
 import { createNetwork } from '../kit/hosts.ts';
-import { eventually } from '../kit/process.ts';
+import { Machine, WAIT } from '../kit/masters.ts';
+import { eventually, output } from '../kit/process.ts';
 import { linkPrograms } from './doc-steps.ts';
 import { ManualReader } from './manual-reader.ts';
-import { Load, Machine, output, WAIT } from './masters-kit.ts';
+import { Load } from './masters-kit.ts';
 
 /** The unattended set-up with the shipped file, and the moves of the manual. The tests build on each other. */
 

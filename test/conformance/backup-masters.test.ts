@@ -5,10 +5,11 @@ import { test } from 'node:test';
 import type { Observation } from '../../server/master/status/observation.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 import { createNetwork } from '../kit/hosts.ts';
-import { eventually } from '../kit/process.ts';
+import { joinArgs, Machine, WAIT } from '../kit/masters.ts';
+import { eventually, output } from '../kit/process.ts';
 import { linkPrograms } from './doc-steps.ts';
 import { ManualReader } from './manual-reader.ts';
-import { joinArgs, Load, Machine, output, WAIT } from './masters-kit.ts';
+import { Load } from './masters-kit.ts';
 import { S3_SECRET, startMinio } from './minio.ts';
 
 const statusOn = async (machine: Machine): Promise<Observation> =>

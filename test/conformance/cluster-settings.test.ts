@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { client, temporaryFolder } from '../kit/cluster.ts';
 import { createNetwork } from '../kit/hosts.ts';
-import { eventually } from '../kit/process.ts';
+import { joinArgs, Machine, WAIT } from '../kit/masters.ts';
+import { eventually, output } from '../kit/process.ts';
 import { linkPrograms } from './doc-steps.ts';
 import { ManualReader } from './manual-reader.ts';
-import { joinArgs, Machine, output, WAIT } from './masters-kit.ts';
 
 function runEtcdctl({ host, dataDir }: Machine, ...args: readonly string[]): Promise<string> {
   const pki = join(dataDir, 'pki');

@@ -6,8 +6,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { Prng } from '../../base/prng.ts';
 import { AlarmAction, AlarmType, MaintenanceService, WatchService } from '../../proto/gen/etcd.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
-import { type RealEtcd, startRealEtcd } from '../kit/etcd.ts';
-import { type Members, startMembers } from '../rpc/members.ts';
+import { type RealEtcd, type Store, startMembers, startRealEtcd } from '../kit/etcd.ts';
 import type { Answer } from './differential/answer.ts';
 import { DIFFERENCES, type Difference } from './differential/differences.ts';
 import { HTTP_ROWS, httpAnswer } from './differential/http.ts';
@@ -32,7 +31,7 @@ const shown = new Set<Difference>();
 
 let folder: { readonly path: string; remove(): Promise<void> };
 let etcd: RealEtcd;
-let members: Members;
+let members: Store;
 let theirs: Side;
 let ours: Side;
 
@@ -41,7 +40,7 @@ before(async () => {
   etcd = await startRealEtcd(folder.path);
   members = await startMembers(1);
   theirs = await Side.connect(etcd.clientUrls);
-  ours = await Side.connect(members.urls);
+  ours = await Side.connect(members.clientUrls);
 }, TIMEOUT);
 after(async () => {
   theirs?.close();
@@ -92,7 +91,7 @@ test('outside the API: health checks with and without alarms, and unknown paths'
     for (const row of HTTP_ROWS) {
       await chapter.test(`${row[1]?.method ?? 'GET'} ${row[0]}, alarm ${alarm}`, TIMEOUT, async () => {
         const [is, etcdSays] = await Promise.all(
-          [members.urls[0], etcd.clientUrls[0]].map((url) => httpAnswer(url ?? '', row)),
+          [members.clientUrls[0], etcd.clientUrls[0]].map((url) => httpAnswer(url ?? '', row)),
         );
         assert.deepEqual(is, etcdSays);
       });
@@ -113,7 +112,7 @@ test('members of three', { timeout: 120_000 }, async (chapter) => {
   chapter.after(() => etcds.stop());
   const three = await startMembers(3);
   chapter.after(() => three.stop());
-  const sides = { ours: await Side.connect(three.urls), theirs: await Side.connect(etcds.clientUrls) };
+  const sides = { ours: await Side.connect(three.clientUrls), theirs: await Side.connect(etcds.clientUrls) };
   try {
     // Changes are rejected until all members have been connected for etcd's HealthInterval.
     await delay(8_000);

@@ -9,9 +9,8 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { client, KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { writeKubeconfig } from '../kit/kubernetes.ts';
-import { eventually, type Running, run, start } from '../kit/process.ts';
-import { LocalMaster, WAIT } from './local-master.ts';
-import { output } from './masters-kit.ts';
+import { Machine, WAIT } from '../kit/masters.ts';
+import { eventually, output, type Running, run, start } from '../kit/process.ts';
 
 const EVENT_TTL_MS = 2_000;
 
@@ -92,15 +91,15 @@ test('a drill proves and serves the archive of a master, and no copy touches pro
   await writeFile(at('key'), randomBytes(32).toString('base64'));
   await writeFile(at('policy'), '{"apiVersion":"audit.k8s.io/v1","kind":"Policy","rules":[{"level":"Metadata"}]}');
   const archive = [`--backup-url=file://${at('archive')}`, `--backup-key-file=${at('key')}`];
-  const source = await LocalMaster.create(at('source'), [
+  const source = await Machine.onLoopback(at('source'));
+  const args = [
     ...['server', '--init', ...archive, '--secrets-encryption', '--etcd-prefix=/acme', `--event-ttl=${EVENT_TTL_MS}ms`],
     `--etcd-servers-overrides=/podtemplates#http://127.0.0.1:${store.port}`,
     ...[`--oidc-issuer-url=${servers.url}`, '--oidc-client-id=acme', `--audit-policy-file=${at('policy')}`],
     `--audit-webhook-config-file=${writeKubeconfig(at('sink'), { server: servers.url, token: 'sink' })}`,
-  ]);
-  const starting = source.start();
-  processes.push(source.process);
-  await starting;
+  ];
+  processes.push(source.launch(args));
+  await source.untilReady();
   const production = kubectlOf(at('source/kubeconfig'));
   await output(
     production('create -f -', JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objectsNaming(servers) })),
@@ -118,7 +117,7 @@ test('a drill proves and serves the archive of a master, and no copy touches pro
   const drill = ['backup', 'drill', `--data-dir=${source.dataDir}`, `--temp-dir=${at('tmp')}`, '-o', 'json'];
   const isArchived = async () => (await keelson(...drill, `--at=${revision + 1}`)).code === 0 || undefined;
   await eventually('the upload', isArchived, WAIT);
-  await source.process?.stop();
+  await source.server?.stop();
   assert.match(await output(keelson('backup', 'verify', `--data-dir=${source.dataDir}`)), /The archive is sound/);
   assert.ok(store.connections > 0 && servers.connections > 0, 'production calls the recorders');
   const archived = await readdir(at('archive'), { recursive: true });
@@ -167,14 +166,14 @@ test('a drill proves and serves the archive of a master, and no copy touches pro
 
   await t.test("a restored master uses the source's other stores only if its flags name them", async () => {
     await output(keelson('backup', 'restore', ...archive, '--latest', `--data-dir=${at('copy')}`));
-    const rejected = (await LocalMaster.create(at('copy'), ['server', '--init'])).launch();
+    const copy = await Machine.onLoopback(at('copy'));
+    const rejected = copy.launch(['server', '--init']);
     processes.push(rejected);
     assert.equal(await rejected.exited, 2);
     assert.match(rejected.errors(), /kept \/podtemplates in other stores/);
-    const copy = await LocalMaster.create(at('copy'), ['server', '--init', '--etcd-servers-overrides=', ...archive]);
-    const started = copy.start();
-    processes.push(copy.process);
-    await started;
+    processes.push(copy.launch(['server', '--init', '--etcd-servers-overrides=', ...archive]));
+    await copy.untilReady();
+    await copy.untilServing();
     assert.equal((await copy.send('GET', '/api/v1/podtemplates')).code, 200);
     assert.equal(store.connections, 0);
   });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
+import { type Machine, WAIT } from '../kit/masters.ts';
 import type { Running } from '../kit/process.ts';
 import { assertAsShown, readManual, type Step, stepsOf } from './doc-steps.ts';
-import { type Machine, WAIT } from './masters-kit.ts';
 
 /** What a reader does differently from the page. */
 export interface Choices {

@@ -8,13 +8,19 @@ import { freePorts } from '../../io/node/free-ports.ts';
 import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
 import { onStore } from '../../server/master/store-client.ts';
 import { client, temporaryFolder } from '../kit/cluster.ts';
-import { eventually, run } from '../kit/process.ts';
-import { LocalMaster, WAIT } from './local-master.ts';
-import { joinArgs, output } from './masters-kit.ts';
+import { type Host, LOOPBACK } from '../kit/hosts.ts';
+import { joinArgs, Machine, WAIT } from '../kit/masters.ts';
+import { eventually, output, run } from '../kit/process.ts';
 
 const MAPS = '/api/v1/namespaces/default/configmaps';
 /** Makes any process of a master fill its heap on a signal. */
 const EXHAUST = "process.on('SIGUSR2', () => { for (const all = []; ; ) all.push(new Array(1e6).fill(0.5)); });";
+
+/** Gives a master its own process group. */
+const IN_OWN_GROUP: Host = {
+  ...LOOPBACK,
+  start: (command, args, options) => LOOPBACK.start('setsid', [command, ...args], options),
+};
 
 function readProc(pid: number, file: string): string {
   try {
@@ -39,11 +45,11 @@ const untilGone = (pid: number): Promise<true> =>
 // A sole master has no quorum to hide behind: any restart of its member would begin a new term.
 describe('the parts of a master', { timeout: 600_000 }, () => {
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-  let master: LocalMaster;
+  let master: Machine;
   let term = 0;
   let joinCommand: readonly string[] = [];
   const at = (name: string): string => join(folder.path, name);
-  const pid = (): number => master.process?.pid ?? Number.NaN;
+  const pid = (): number => master.server?.pid ?? Number.NaN;
   const apiServer = (): Promise<number> => findPart(pid(), 'apiserver');
   const restarts = (part: string): Promise<number> =>
     master.metric(`keelson_master_part_restarts_total{part="${part}"}`);
@@ -59,7 +65,7 @@ describe('the parts of a master', { timeout: 600_000 }, () => {
   }
 
   async function assertApiWorks(): Promise<void> {
-    await master.untilReady();
+    await master.untilServing();
     assert.equal((await master.send('POST', MAPS, { metadata: { generateName: 'a-' } })).code, 201);
   }
 
@@ -67,8 +73,10 @@ describe('the parts of a master', { timeout: 600_000 }, () => {
     folder = await temporaryFolder();
     await writeFile(at('exhaust.cjs'), EXHAUST);
     await writeFile(at('policy.yaml'), 'apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [{ level: None }]\n');
+    const env = { NODE_OPTIONS: `--max-old-space-size=192 --require=${at('exhaust.cjs')}` };
     // The path is too long for a Unix socket.
-    master = await LocalMaster.create(at('m'.repeat(120)), [
+    master = await Machine.onLoopback(at('m'.repeat(120)), { host: IN_OWN_GROUP, env });
+    const founded = await master.start([
       ...['server', '--init', '--secure-port=0', '--max-concurrent-streams=2', '--shutdown-delay-duration=3s'],
       ...[
         `--backup-url=file://${at('archive')}`,
@@ -76,14 +84,11 @@ describe('the parts of a master', { timeout: 600_000 }, () => {
         `--audit-log-path=${at('audit')}`,
       ],
     ]);
-    const running = await master.start({
-      env: { NODE_OPTIONS: `--max-old-space-size=192 --require=${at('exhaust.cjs')}` },
-    });
-    joinCommand = joinArgs(running.output());
+    joinCommand = joinArgs(founded);
     await assertStoreUnaffected();
   });
   after(async () => {
-    await master?.process?.stop('SIGKILL');
+    await master?.server?.stop('SIGKILL');
     await folder?.remove();
   });
 
@@ -119,7 +124,7 @@ describe('the parts of a master', { timeout: 600_000 }, () => {
       await assertStoreUnaffected();
       await assertApiWorks();
       assert.equal(await restarts('apiserver'), count + 1);
-      if (signal === 'SIGUSR2') assert.match(master.process?.errors() ?? '', /heap out of memory/);
+      if (signal === 'SIGUSR2') assert.match(master.server?.errors() ?? '', /heap out of memory/);
     });
   }
 
@@ -127,7 +132,7 @@ describe('the parts of a master', { timeout: 600_000 }, () => {
     await rm(at('audit'));
     await mkdir(at('audit'));
     process.kill(await apiServer(), 'SIGKILL');
-    await master.process?.waitFor(/--audit-log-path: cannot write/, WAIT.timeoutMs);
+    await master.server?.waitFor(/--audit-log-path: cannot write/, WAIT.timeoutMs);
     await assertStoreUnaffected();
     assert.equal(await master.metric('keelson_master_part_up{part="apiserver"}'), 0);
     await rm(at('audit'), { recursive: true });
@@ -139,21 +144,21 @@ describe('the parts of a master', { timeout: 600_000 }, () => {
     const controllers = await findPart(server, 'controllers');
     process.kill(server, 'SIGSTOP');
     await assertStoreUnaffected();
-    await master.process?.stop('SIGKILL');
+    await master.server?.stop('SIGKILL');
     await Promise.all([server, controllers].map(untilGone));
     await master.start();
   });
 
   it('a signal to the process group drains the API server before the member stops', async () => {
-    assert.ok(master.process !== undefined);
+    assert.ok(master.server !== undefined);
     // Until it has its name, a new process does not ignore the signal.
     await findPart(await apiServer(), 'controllers');
-    const exited = once(master.process.child, 'exit');
+    const exited = once(master.server.child, 'exit');
     process.kill(-pid(), 'SIGINT');
     await eventually('the drain', async () => (await master.send('GET', '/readyz')).code !== 200 || undefined, WAIT);
     assert.equal((await master.send('POST', MAPS, { metadata: { name: 'last' } })).code, 201);
     assert.deepEqual(await exited, [0, null]);
-    assert.doesNotMatch(master.process.errors(), /"level":"error"/);
+    assert.doesNotMatch(master.server.errors(), /"level":"error"/);
   });
 
   it('a first start that the API server rejects ends the master with its message', async () => {
@@ -166,8 +171,8 @@ describe('the parts of a master', { timeout: 600_000 }, () => {
 
   it('a signal ends a start that is waiting for its cluster', async () => {
     const nobody = `https://127.0.0.1:${await freePorts(1)}`;
-    master = await LocalMaster.create(at('joiner'), joinCommand.with(2, nobody));
-    const running = master.launch();
+    master = await Machine.onLoopback(at('joiner'));
+    const running = master.launch(joinCommand.with(2, nobody));
     await running.waitFor(/waiting for/, WAIT.timeoutMs);
     assert.equal(await running.stop(), 0);
   });

@@ -1,79 +1,11 @@
 import assert from 'node:assert/strict';
 import { cp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { client, clientAt, KEELSON } from '../kit/cluster.ts';
+import { clientAt } from '../kit/cluster.ts';
 import type { Host } from '../kit/hosts.ts';
-import { eventually, type Running, type RunResult } from '../kit/process.ts';
+import { type Machine, WAIT } from '../kit/masters.ts';
+import { eventually, output, type Running } from '../kit/process.ts';
 import { librariesIn } from './trial-node.ts';
-
-export const WAIT = { timeoutMs: 120_000, everyMs: 500 };
-const READY = /The master (\S+) is ready/;
-
-/** A host with its working directory, in which `keelson` uses its default data directory. */
-export class Machine {
-  readonly host: Host;
-  readonly home: string;
-  readonly dataDir: string;
-  readonly url: string;
-  readonly #clients: Host;
-  /** The arguments of the last start. */
-  args: readonly string[] = [];
-  name = '';
-  server: Running | undefined;
-
-  /** kubectl runs on the host `clients`. */
-  constructor(host: Host, { folder, clients }: { readonly folder: string; readonly clients: Host }) {
-    this.host = host;
-    this.home = join(folder, host.address);
-    this.dataDir = join(this.home, 'keelson-server');
-    this.url = `https://${host.address}:6443`;
-    this.#clients = clients;
-  }
-
-  /** Starts the master and returns its output. */
-  start(args = this.args): Promise<string> {
-    this.args = args;
-    this.server = this.host.start(process.execPath, [KEELSON, ...args], { cwd: this.home });
-    return this.untilReady();
-  }
-
-  /** Waits until the started master is ready, and returns its output. */
-  async untilReady(): Promise<string> {
-    assert.ok(this.server);
-    await this.server.waitFor(READY, WAIT.timeoutMs);
-    this.name = READY.exec(this.server.output())?.[1] ?? '';
-    return this.server.output();
-  }
-
-  keelson(...args: readonly string[]): Promise<RunResult> {
-    return this.host.run(process.execPath, [KEELSON, ...args], { cwd: this.home, timeoutMs: WAIT.timeoutMs });
-  }
-
-  /** Runs kubectl. The words of `args` are separated by spaces. */
-  kubectl(args: string, { kubeconfig = '', input = '' } = {}): Promise<RunResult> {
-    return this.#clients.run(client('KUBECTL'), this.#kubectlArgs(args, kubeconfig), { input, ...WAIT });
-  }
-
-  startKubectl(args: string): Running {
-    return this.#clients.start(client('KUBECTL'), this.#kubectlArgs(args, ''));
-  }
-
-  #kubectlArgs(args: string, kubeconfig: string): readonly string[] {
-    const file = kubeconfig || join(this.dataDir, 'kubeconfig');
-    return [`--kubeconfig=${file}`, `--cache-dir=${join(this.home, '..', 'cache')}`, ...args.split(' ')];
-  }
-}
-
-/** Returns the output of a program that must succeed. */
-export async function output(running: Promise<RunResult>): Promise<string> {
-  const { code, stdout, stderr } = await running;
-  assert.equal(code, 0, stderr);
-  return stdout;
-}
-
-/** Returns the arguments of the join command in a text. */
-export const joinArgs = (text: string): readonly string[] =>
-  /keelson (server --join .*)/.exec(text)?.[1]?.split(' ') ?? [];
 
 /** Creates ConfigMaps through every master, and records those that were acknowledged. */
 export class Load {

@@ -6,10 +6,10 @@ import { after, test } from 'node:test';
 import { VERSION } from '../../base/version.ts';
 import { client, temporaryFolder } from '../kit/cluster.ts';
 import { createNetwork } from '../kit/hosts.ts';
+import { joinArgs, Machine, WAIT } from '../kit/masters.ts';
 import { eventually, type Running, run } from '../kit/process.ts';
 import { assertAsShown, readManual, stepsOf } from './doc-steps.ts';
 import { ManualReader } from './manual-reader.ts';
-import { joinArgs, Machine, WAIT } from './masters-kit.ts';
 import { buildCommit } from './old-version.ts';
 import { bootSystem, SYSTEM_PATH } from './system-host.ts';
 

@@ -7,10 +7,11 @@ import { after, before, test } from 'node:test';
 import type { Pod } from '../../apiserver/api/core/pod.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { createNetwork, type Host, type Network } from '../kit/hosts.ts';
-import { eventually, type RunResult } from '../kit/process.ts';
+import { joinArgs, Machine, WAIT } from '../kit/masters.ts';
+import { eventually, output, type RunResult } from '../kit/process.ts';
 import { linkPrograms, readManual, stepsOf } from './doc-steps.ts';
 import { ManualReader } from './manual-reader.ts';
-import { joinArgs, Load, Machine, output, startHaproxy, WAIT } from './masters-kit.ts';
+import { Load, startHaproxy } from './masters-kit.ts';
 import { startTrialNode, type TrialNode } from './trial-node.ts';
 
 /**

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { after, before, suite, test } from 'node:test';
 import { temporaryFolder } from '../kit/cluster.ts';
-import { type RealEtcd, startRealEtcd } from '../kit/etcd.ts';
+import { type RealEtcd, type Store, startMembers, startRealEtcd } from '../kit/etcd.ts';
 import { eventually } from '../kit/process.ts';
-import { type Members, startMembers } from '../rpc/members.ts';
 
 /**
  * The metrics that dashboards and alerts for etcd use exist under the same names, with the same types and labels, and
@@ -92,7 +91,7 @@ const FAILED_SENDS = 'etcd_network_peer_sent_failures_total';
 suite('metrics', () => {
   let folder: { readonly path: string; remove(): Promise<void> };
   let etcd: RealEtcd;
-  let members: Members;
+  let members: Store;
   let theirs: Metrics;
   let ours: Metrics;
 
@@ -101,7 +100,7 @@ suite('metrics', () => {
     etcd = await startRealEtcd(folder.path, 3, { args: ['--metrics', 'extensive'] });
     members = await startMembers(3);
     theirs = await metricsOfLeader(etcd.clientUrls);
-    ours = await metricsOfLeader(members.urls);
+    ours = await metricsOfLeader(members.clientUrls);
   }, TIMEOUT);
   after(async () => {
     await members?.stop();
@@ -135,7 +134,7 @@ suite('metrics', () => {
 
   test('messages that could not be sent are counted by member once there are some', async () => {
     await members.processes[2]?.stop('SIGKILL');
-    const url = members.urls[0] ?? '';
+    const url = members.clientUrls[0] ?? '';
     await eventually(
       FAILED_SENDS,
       async () => {

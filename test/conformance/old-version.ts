@@ -1,7 +1,6 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { run } from '../kit/process.ts';
-import { output } from './masters-kit.ts';
+import { output, run } from '../kit/process.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
 

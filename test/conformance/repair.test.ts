@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { createNetwork } from '../kit/hosts.ts';
+import { Machine, WAIT } from '../kit/masters.ts';
 import { eventually, type Running, soon } from '../kit/process.ts';
 import { linkPrograms, readManual, stepsOf } from './doc-steps.ts';
 import { ManualReader } from './manual-reader.ts';
-import { Machine, WAIT } from './masters-kit.ts';
 
 /** Damages plain members, and repairs them with the commands of docs/backup. The tests build on each other. */
 
@@ -134,7 +134,7 @@ test('a dead member is replaced by one that starts with the printed command', as
   await replacing.waitFor(/keelson member .*\n/, WAIT.timeoutMs);
   const [, printed = ''] = /keelson (member .*)/.exec(replacing.output()) ?? [];
   const args = printed.replaceAll('HOST:PORT', `${m4.host.address}:2379`).split(' ');
-  m4.server = m4.host.start(process.execPath, [KEELSON, ...args], { cwd: m4.home });
+  m4.launch(args);
   assert.equal(await exitOf(replacing), 0);
   await assertCluster([m1, m2, m4]);
 });

@@ -6,8 +6,8 @@ import { after, before, test } from 'node:test';
 import type { Problem } from '../../server/master/status/problems.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { createNetwork } from '../kit/hosts.ts';
-import { eventually } from '../kit/process.ts';
-import { joinArgs, Machine, output, WAIT } from './masters-kit.ts';
+import { joinArgs, Machine, WAIT } from '../kit/masters.ts';
+import { eventually, output } from '../kit/process.ts';
 
 /** Restores of an archive whose idle cluster still exists. The tests build on each other. */
 

@@ -2,40 +2,37 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { Agent, get } from 'node:https';
-import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { keysIn } from '../../server/apiserver/credentials.ts';
 import { sendTo } from '../apiserver/kit/server.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
+import { layOutMembers, type MemberLayout, memberFlags } from '../kit/etcd.ts';
+import { LOOPBACK } from '../kit/hosts.ts';
+import { startBalancer } from '../kit/masters.ts';
 import { eventually, type Running, start } from '../kit/process.ts';
 
 const MAPS = '/api/v1/namespaces/default/configmaps';
-const MASTERS = [0, 1, 2];
+const SERVERS = [0, 1, 2];
 const WAIT = { timeoutMs: 60_000 };
 
-describe('three masters behind keelson balance', { timeout: 600_000 }, () => {
+describe('three plain servers behind keelson balance', { timeout: 600_000 }, () => {
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   let ports: readonly number[] = [];
   let agent: Agent;
-  let balancer: Running;
-  const masters: Running[] = [];
+  let members: readonly MemberLayout[] = [];
+  let balancer: Awaited<ReturnType<typeof startBalancer>>;
+  const servers: Running[] = [];
   const apiUrl = (i: number): string => `https://127.0.0.1:${ports[i]}`;
-  const peerUrl = (i: number): string => `http://127.0.0.1:${ports[4 + i]}`;
-  const balancerUrl = (): string => apiUrl(3);
   const send = (url: string, method: string, path: string, body?: unknown) =>
     sendTo(url, agent, { method, path, body, headers: undefined });
   const untilReady = (url: string): Promise<true> =>
     eventually(`${url} is ready`, async () => (await send(url, 'GET', '/readyz')).code === 200 || undefined, WAIT);
 
-  function startMaster(i: number): Promise<true> {
-    const client = `http://127.0.0.1:${ports[7 + i]}`;
-    masters[i] = start(process.execPath, [
-      ...[KEELSON, 'server', `--name=m${i}`, `--data-dir=${join(folder.path, `m${i}`)}`, `--cert-dir=${folder.path}`],
-      ...[`--listen-client-urls=${client}`, `--advertise-client-urls=${client}`],
-      ...[`--listen-peer-urls=${peerUrl(i)}`, `--initial-advertise-peer-urls=${peerUrl(i)}`],
-      `--initial-cluster=${MASTERS.map((m) => `m${m}=${peerUrl(m)}`).join()}`,
+  function startServer(i: number): Promise<true> {
+    servers[i] = start(process.execPath, [
+      ...[KEELSON, 'server', ...memberFlags(members[i] ?? assert.fail(), members), `--cert-dir=${folder.path}`],
       ...['--bind-address=127.0.0.1', `--secure-port=${ports[i]}`, '--admin-kubeconfig=none'],
       '--shutdown-delay-duration=1s',
     ]);
@@ -94,28 +91,27 @@ describe('three masters behind keelson balance', { timeout: 600_000 }, () => {
 
   before(async () => {
     folder = await temporaryFolder();
-    ports = await freePorts(10);
+    ports = await freePorts(3);
+    members = await layOutMembers(folder.path, 3);
     const { ca, admin } = (await keysIn(folder.path)).pki;
     agent = new Agent({ keepAlive: true, ca: ca.certificatePem, cert: admin.certificatePem, key: admin.keyPem });
-    const servers = `--servers=${MASTERS.map(apiUrl).join()}`;
-    balancer = start(process.execPath, [KEELSON, 'balance', `--listen=127.0.0.1:${ports[3]}`, servers]);
-    await Promise.all(MASTERS.map(startMaster));
-    await balancer.waitFor(/(?:API server is ready[\s\S]*){3}/, WAIT.timeoutMs);
+    await Promise.all(SERVERS.map(startServer));
+    balancer = await startBalancer(LOOPBACK, SERVERS.map(apiUrl));
   });
   after(async () => {
     agent?.destroy();
-    await Promise.all([balancer, ...masters].map((each) => each?.stop('SIGKILL')));
+    await Promise.all([balancer, ...servers].map((each) => each?.stop('SIGKILL')));
     await folder?.remove();
   });
 
   it('a rolling restart fails no request, and a watch resumes from its final bookmarks', async () => {
-    let from: string = (await send(balancerUrl(), 'GET', MAPS)).body.metadata.resourceVersion;
+    let from: string = (await send(balancer.url, 'GET', MAPS)).body.metadata.resourceVersion;
     const added: string[] = [];
     const endings: string[] = [];
     const watching = (async () => {
       for (;;) {
         let last = 'nothing';
-        for await (const { type, object } of events(balancerUrl(), from)) {
+        for await (const { type, object } of events(balancer.url, from)) {
           assert.match(type, /^(?:ADDED|MODIFIED|BOOKMARK)$/, JSON.stringify(object));
           const { name = '', resourceVersion } = object.metadata;
           if (name === 'end') return;
@@ -126,23 +122,23 @@ describe('three masters behind keelson balance', { timeout: 600_000 }, () => {
       }
     })();
     watching.catch(() => undefined); // awaited below
-    const names = await underLoad('rolling', Array(4).fill(balancerUrl()), async () => {
-      for (const i of MASTERS) {
-        assert.equal(await masters[i]?.stop(), 0, masters[i]?.errors());
-        await startMaster(i);
+    const names = await underLoad('rolling', Array(4).fill(balancer.url), async () => {
+      for (const i of SERVERS) {
+        assert.equal(await servers[i]?.stop(), 0, servers[i]?.errors());
+        await startServer(i);
       }
     });
-    await send(balancerUrl(), 'POST', MAPS, { metadata: { name: 'end' } });
+    await send(balancer.url, 'POST', MAPS, { metadata: { name: 'end' } });
     await watching;
     assert.deepEqual(added.sort(), names.sort());
     assert.deepEqual([...new Set(endings)], ['BOOKMARK']);
   });
 
-  it('clients of the other masters see no error when each master is killed in turn', async () => {
-    for (const i of MASTERS) {
-      const others = MASTERS.filter((other) => other !== i).map(apiUrl);
-      await underLoad(`killed-${i}`, [...others, ...others], async () => void (await masters[i]?.stop('SIGKILL')));
-      await startMaster(i);
+  it('clients of the other servers see no error when each server is killed in turn', async () => {
+    for (const i of SERVERS) {
+      const others = SERVERS.filter((other) => other !== i).map(apiUrl);
+      await underLoad(`killed-${i}`, [...others, ...others], async () => void (await servers[i]?.stop('SIGKILL')));
+      await startServer(i);
     }
   });
 });

@@ -4,9 +4,9 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { client, temporaryFolder } from '../kit/cluster.ts';
 import { createNetwork } from '../kit/hosts.ts';
+import { Machine, WAIT } from '../kit/masters.ts';
 import { linkPrograms } from './doc-steps.ts';
 import { ManualReader } from './manual-reader.ts';
-import { Machine, WAIT } from './masters-kit.ts';
 
 const PAGE = 'backup/snapshots.md';
 const READY = /ready to serve client requests/;

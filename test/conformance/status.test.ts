@@ -9,11 +9,11 @@ import type { Observation } from '../../server/master/status/observation.ts';
 import type { Problem } from '../../server/master/status/problems.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { createNetwork } from '../kit/hosts.ts';
-import { eventually } from '../kit/process.ts';
+import { joinArgs, Machine, WAIT } from '../kit/masters.ts';
+import { eventually, output } from '../kit/process.ts';
 import { assertDocumented } from '../reference/documented.ts';
 import { linkPrograms } from './doc-steps.ts';
 import { ManualReader } from './manual-reader.ts';
-import { joinArgs, Machine, output, WAIT } from './masters-kit.ts';
 
 const RULES = join(import.meta.dirname, '../../../docs/operating/prometheus-rules.yml');
 const NIGHTLY = join(RULES, '../keelson-backup.sh');

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import type { Host } from '../kit/hosts.ts';
-import { type RunOptions, run } from '../kit/process.ts';
-import { output, WAIT } from './masters-kit.ts';
+import { WAIT } from '../kit/masters.ts';
+import { output, type RunOptions, run } from '../kit/process.ts';
 
 /** The start of PATH on such a host: the stand-ins for sudo and systemd, and what was installed. */
 export const SYSTEM_PATH = '/run/stand-ins/bin:/usr/local/bin:/usr/sbin';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { freePorts } from '../../io/node/free-ports.ts';
-import { client, KEELSON } from './cluster.ts';
+import { client, KEELSON, temporaryFolder } from './cluster.ts';
 import { eventually, type Running, start } from './process.ts';
 
 /** A running store: one member or a cluster. */
@@ -18,24 +18,74 @@ export type RealEtcd = Store;
 /** Starts relaying to the members' peer ports, and returns the address at which it offers the same ports. */
 export type PeerRelay = (ports: readonly number[]) => Promise<string>;
 
-/** Debian's etcd (trixie's, or another `binary`). */
+/** A member's name, directory and URLs. */
+export interface MemberLayout {
+  readonly name: string;
+  readonly dataDir: string;
+  readonly clientUrl: string;
+  /** The URL at which peers reach the member. Behind a relay, it listens on a different one. */
+  readonly peerUrl: string;
+  readonly listenPeerUrl: string;
+}
+
+/** Lays out members on free ports of the loopback address. */
+export async function layOutMembers(folder: string, count: number, relay?: PeerRelay): Promise<MemberLayout[]> {
+  const ports = await freePorts(2 * count);
+  const peerHost = (await relay?.(ports.slice(count))) ?? '127.0.0.1';
+  return Array.from({ length: count }, (_, i) => ({
+    name: `m${i}`,
+    dataDir: join(folder, `m${i}`),
+    clientUrl: `http://127.0.0.1:${ports[i]}`,
+    peerUrl: `http://${peerHost}:${ports[count + i]}`,
+    listenPeerUrl: `http://127.0.0.1:${ports[count + i]}`,
+  }));
+}
+
+/** Returns the flags that make etcd, `keelson member` or a plain `keelson server` one of `all`. */
+export const memberFlags = (member: MemberLayout, all: readonly MemberLayout[]): readonly string[] => [
+  ...[`--name=${member.name}`, `--data-dir=${member.dataDir}`],
+  ...[`--listen-client-urls=${member.clientUrl}`, `--advertise-client-urls=${member.clientUrl}`],
+  ...[`--listen-peer-urls=${member.listenPeerUrl}`, `--initial-advertise-peer-urls=${member.peerUrl}`],
+  `--initial-cluster=${all.map(({ name, peerUrl }) => `${name}=${peerUrl}`)}`,
+];
+
+/** Waits until the member at `url` is healthy. A timeout's error has the end of the process's log. */
+export async function untilHealthy(url: string, process: Running | undefined): Promise<void> {
+  const isHealthy = async (): Promise<true | undefined> => {
+    const response = await fetch(`${url}/health`, { signal: AbortSignal.timeout(10_000) });
+    await response.text();
+    return response.ok || undefined;
+  };
+  const about = (): string =>
+    `exit code ${process?.child.exitCode}\n${process?.output().slice(-2000)}\n${process?.errors().slice(-2000)}`;
+  await eventually(`${url} is healthy`, isHealthy, { timeoutMs: 120_000, about });
+}
+
+interface StoreOptions {
+  readonly relay?: PeerRelay | undefined;
+  /** Serves `/health`, if flags have taken HTTP from the client URL of a sole member. */
+  readonly healthUrl?: string;
+}
+
+/** Starts Debian's etcd (trixie's, or another `binary`). */
 export function startRealEtcd(
   folder: string,
   members = 1,
-  options: { readonly binary?: string; readonly args?: readonly string[]; readonly relay?: PeerRelay | undefined } = {},
+  {
+    binary,
+    args = [],
+    ...options
+  }: StoreOptions & { readonly binary?: string; readonly args?: readonly string[] } = {},
 ): Promise<Store> {
-  return startMembers(folder, { members, relay: options.relay }, (args) =>
-    start(options.binary ?? client('ETCD'), [...args, '--log-level', 'error', ...(options.args ?? [])]),
-  );
+  return startStore(folder, { members, ...options }, (flags) => start(binary ?? client('ETCD'), [...flags, ...args]));
 }
 
-interface KeelsonOptions {
+interface KeelsonOptions extends StoreOptions {
   /** Passed to Node. */
   readonly nodeArgs?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
   /** The command line of another build. */
   readonly program?: string | undefined;
-  readonly relay?: PeerRelay | undefined;
 }
 
 /** Starts Keelson members without API servers, on their own ports. */
@@ -43,61 +93,47 @@ export function startKeelson(
   folder: string,
   members: number,
   args: readonly string[] = [],
-  { nodeArgs = [], env = {}, program = KEELSON, relay }: KeelsonOptions = {},
+  { nodeArgs = [], env = {}, program = KEELSON, ...options }: KeelsonOptions = {},
 ): Promise<Store> {
-  return startMembers(folder, { members, relay }, (common) =>
-    start(process.execPath, [...nodeArgs, program, 'member', ...common, '--log-level', 'error', ...args], { env }),
+  return startStore(folder, { members, ...options }, (flags) =>
+    start(process.execPath, [...nodeArgs, program, 'member', ...flags, ...args], { env }),
   );
 }
 
-async function startMembers(
+/** Calls `startKeelson` with a temporary folder. `stop` kills the members and removes it. */
+export async function startMembers(count: number, args?: readonly string[], options?: KeelsonOptions): Promise<Store> {
+  const { path, remove } = await temporaryFolder();
+  const store = await startKeelson(path, count, args, options).catch((error) =>
+    remove().then(() => Promise.reject(error)),
+  );
+  return { ...store, stop: () => Promise.all(store.processes.map((each) => each.stop('SIGKILL'))).then(remove) };
+}
+
+async function startStore(
   folder: string,
-  { members, relay }: { readonly members: number; readonly relay: PeerRelay | undefined },
-  spawn: (args: readonly string[]) => Running,
+  { members, relay, healthUrl }: StoreOptions & { readonly members: number },
+  spawn: (flags: readonly string[]) => Running,
 ): Promise<Store> {
-  const ports = await freePorts(2 * members);
-  const peerHost = (await relay?.(ports.filter((_, i) => i % 2 === 1))) ?? '127.0.0.1';
-  const names = Array.from({ length: members }, (_, i) => ({
-    name: `m${i}`,
-    client: `http://127.0.0.1:${ports[2 * i]}`,
-    peer: `http://${peerHost}:${ports[2 * i + 1]}`,
-    listenPeer: `http://127.0.0.1:${ports[2 * i + 1]}`,
-  }));
-  const initialCluster = names.map((n) => `${n.name}=${n.peer}`).join(',');
-  const started = (m: (typeof names)[number]): Running =>
-    spawn([
-      ...['--name', m.name, '--data-dir', join(folder, m.name), '--initial-cluster', initialCluster],
-      ...['--listen-client-urls', m.client, '--advertise-client-urls', m.client],
-      ...['--listen-peer-urls', m.listenPeer, '--initial-advertise-peer-urls', m.peer],
-    ]);
-  const healthy = (m: (typeof names)[number]): Promise<true> =>
-    eventually(
-      `${m.name} is healthy`,
-      async () => ((await fetch(`${m.client}/health`)).status === 200 ? true : undefined),
-      { timeoutMs: 60_000, about: () => logOf(processes[names.indexOf(m)]) },
-    );
-  const processes = names.map(started);
+  const all = await layOutMembers(folder, members, relay);
+  const launch = (member: MemberLayout): Running => spawn([...memberFlags(member, all), '--log-level=error']);
+  const processes = all.map(launch);
   const stop = async (): Promise<void> => {
-    await Promise.all(processes.map((p) => p.stop()));
+    await Promise.all(processes.map((each) => each.stop()));
   };
   const restart = async (index: number): Promise<void> => {
-    const name = names[index];
-    if (name === undefined) throw new Error(`there is no member ${index}`);
+    const member = all[index];
+    if (member === undefined) throw new Error(`there is no member ${index}`);
     await processes[index]?.stop('SIGKILL');
-    processes[index] = started(name);
-    await healthy(name);
+    processes[index] = launch(member);
+    await untilHealthy(healthUrl ?? member.clientUrl, processes[index]);
   };
   try {
-    for (const m of names) await healthy(m);
+    for (const [i, { clientUrl }] of all.entries()) await untilHealthy(healthUrl ?? clientUrl, processes[i]);
   } catch (error) {
     await stop();
     throw error;
   }
-  return { clientUrls: names.map((m) => m.client), peerUrls: names.map((m) => m.peer), processes, restart, stop };
-}
-
-function logOf(process: Running | undefined): string {
-  return `exit code ${process?.child.exitCode}\n${process?.output().slice(-2000)}\n${process?.errors().slice(-2000)}`;
+  return { clientUrls: all.map((m) => m.clientUrl), peerUrls: all.map((m) => m.peerUrl), processes, restart, stop };
 }
 
 /** Queries all members and returns the index of the leader. */

@@ -8,6 +8,13 @@ export interface Host {
   start(command: string, args: readonly string[], options?: RunOptions): Running;
 }
 
+/** This process's own network namespace. The kernel kills a started program if the test itself is killed. */
+export const LOOPBACK: Host = {
+  address: '127.0.0.1',
+  run,
+  start: (command, args, options) => start('setpriv', ['--pdeathsig=KILL', command, ...args], options),
+};
+
 /** Hosts on one bridge. Nothing connects them to this machine's network. Needs root. */
 export interface Network {
   /** The host with the bridge, for clients. */
@@ -33,8 +40,7 @@ export async function createNetwork(count: number, { includesSelf = false } = {}
       address,
       run: (command, args, options) => run('nsenter', [namespace, command, ...args], options),
       start: (command, args, options) => {
-        // The kernel kills the program if the test itself is killed.
-        const started = start('setpriv', ['--pdeathsig=KILL', 'nsenter', namespace, command, ...args], options);
+        const started = LOOPBACK.start('nsenter', [namespace, command, ...args], options);
         processes.push(started);
         return started;
       },

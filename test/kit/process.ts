@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync, readFileSync } from 'node:fs';
@@ -41,6 +42,13 @@ export async function run(command: string, args: readonly string[], options: Run
   } finally {
     clearTimeout(timer);
   }
+}
+
+/** Returns the output of a program that must succeed. */
+export async function output(running: Promise<RunResult>): Promise<string> {
+  const { code, stdout, stderr } = await running;
+  assert.equal(code, 0, stderr);
+  return stdout;
 }
 
 function spawnRecorded(

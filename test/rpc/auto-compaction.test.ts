@@ -4,14 +4,14 @@ import { StoreError } from '../../base/store-error.ts';
 import { connectKvClient } from '../../client/etcd/grpc-client.ts';
 import type { KvClient } from '../../client/etcd/kv-client.ts';
 import { EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';
+import { startMembers } from '../kit/etcd.ts';
 import { eventually } from '../kit/process.ts';
-import { startMembers } from './members.ts';
 
 test('history of the last second is kept, older history is compacted on every member, also under the next leader', {
   timeout: 60_000,
 }, async () => {
   const members = await startMembers(3, ['--auto-compaction-mode', 'periodic', '--auto-compaction-retention', '1s']);
-  const clients = members.urls.map((url) => connectKvClient({ endpoints: [url] }));
+  const clients = members.clientUrls.map((url) => connectKvClient({ endpoints: [url] }));
   try {
     const [first] = clients as [KvClient, ...KvClient[]];
     const revision = await put(first);

@@ -6,23 +6,23 @@ import { connectKvClient } from '../../client/etcd/grpc-client.ts';
 import type { KvClient } from '../../client/etcd/kv-client.ts';
 import { GrpcCode } from '../../client/etcd/status.ts';
 import { decodeKeyValue, ElectionService, EMPTY_RANGE_REQUEST, LockService } from '../../proto/gen/etcd.ts';
+import { type Store, startMembers } from '../kit/etcd.ts';
 import { eventually } from '../kit/process.ts';
 import { MethodClient } from './concurrency-client.ts';
 import { eachTransport } from './fake-kv.ts';
-import { type Members, startMembers } from './members.ts';
 
 const TIMEOUT = { timeout: 40_000 };
 const SOON = { timeoutMs: 10_000, everyMs: 20 };
 
 eachTransport('locks and elections on three members', {}, (_, transport) => {
-  let members: Members;
+  let members: Store;
   let kv: KvClient;
   let clients: readonly MethodClient[] = [];
 
   before(async () => {
     members = await startMembers(3, ['--grpc-transport', transport]);
-    kv = connectKvClient({ endpoints: members.urls });
-    clients = members.urls.map((url) => new MethodClient(url));
+    kv = connectKvClient({ endpoints: members.clientUrls });
+    clients = members.clientUrls.map((url) => new MethodClient(url));
   }, TIMEOUT);
   after(async () => {
     for (const client of clients) client.close();

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, suite, test } from 'node:test';
 import { freePorts } from '../../io/node/free-ports.ts';
-import { type Members, startMembers } from './members.ts';
+import { type Store, startMembers } from '../kit/etcd.ts';
 import { exchange } from './raw-http.ts';
 
 const CORS = 'http://a.example,http://b.example:81';
@@ -89,7 +89,7 @@ const encode = (text: string): string => Buffer.from(text).toString('base64');
 const decode = (base64: string): string => Buffer.from(base64, 'base64').toString();
 
 suite('clients of the gateway on a member with HTTP of its own', () => {
-  let members: Members;
+  let members: Store;
   let client: GatewayClient;
   let httpUrl = '';
   let metricsUrl = '';
@@ -101,7 +101,7 @@ suite('clients of the gateway on a member with HTTP of its own', () => {
     members = await startMembers(
       1,
       ['--listen-client-http-urls', httpUrl, '--listen-metrics-urls', metricsUrl, '--cors', CORS],
-      () => metricsUrl,
+      { healthUrl: metricsUrl },
     );
     client = new GatewayClient(httpUrl);
   }, TIMEOUT);
@@ -171,7 +171,7 @@ suite('clients of the gateway on a member with HTTP of its own', () => {
   });
 
   test('each port serves its own', TIMEOUT, async () => {
-    await assert.rejects(fetch(`${members.urls[0]}/health`), 'HTTP on the port of gRPC');
+    await assert.rejects(fetch(`${members.clientUrls[0]}/health`), 'HTTP on the port of gRPC');
     const rows: readonly (readonly [string, string, number])[] = [
       [httpUrl, '/health', 200],
       [httpUrl, '/version', 200],

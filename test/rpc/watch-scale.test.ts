@@ -9,15 +9,15 @@ import {
   EMPTY_WATCH_CREATE_REQUEST,
   type WatchResponse,
 } from '../../proto/gen/etcd.ts';
+import { type Store, startMembers } from '../kit/etcd.ts';
 import { eachTransport } from './fake-kv.ts';
-import { type Members, startMembers } from './members.ts';
 
 const TIMEOUT = { timeout: 60_000 };
 const MIB = 1024 * 1024;
 const MAX_REQUEST_BYTES = 131_072;
 const PREFIX = { ...EMPTY_WATCH_CREATE_REQUEST, key: 'w/', rangeEnd: 'w0' };
 
-let members: Members;
+let members: Store;
 let writer: KvClient;
 const clients: KvClient[] = [];
 
@@ -108,7 +108,7 @@ eachTransport('many watchers on a member', {}, (_, transport) => {
 });
 
 function connect(): KvClient {
-  const client = connectKvClient({ endpoints: members.urls });
+  const client = connectKvClient({ endpoints: members.clientUrls });
   clients.push(client);
   return client;
 }

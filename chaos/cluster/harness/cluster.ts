@@ -7,18 +7,13 @@ import type { KvClient } from '../../../client/etcd/kv-client.ts';
 import type { PeerNetwork } from '../../../faults/inject/peer-network.ts';
 import { freePorts } from '../../../io/node/free-ports.ts';
 import type { StatusResponse } from '../../../proto/gen/etcd.ts';
+import { type MemberLayout, memberFlags } from '../../../test/kit/etcd.ts';
 import { SmallDisk } from '../../../test/kit/small-disk.ts';
 import { CLUSTER_LIMITS } from '../limits.ts';
 import { ChaosProcess } from './process.ts';
 
 /** A member of the cluster under test: its process, where it is, and a connection of the harness to it. */
-export interface ChaosMember {
-  readonly name: string;
-  readonly clientUrl: string;
-  /** The URL at which peers reach the member. With proxies, it listens on a different one. */
-  readonly peerUrl: string;
-  readonly listenPeerUrl: string;
-  readonly dataDir: string;
+export interface ChaosMember extends MemberLayout {
   readonly process: ChaosProcess;
   readonly kv: KvClient;
   /** The file system that is its own, where disks are to be filled. */
@@ -65,7 +60,7 @@ export class ChaosCluster {
     mkdirSync(join(directory, 'logs'), { recursive: true, mode: 0o700 });
     const ports = await freePorts(3 * count);
     const disks = options.hasSmallDisks ? await SmallDisk.makeAll(directory, count) : [];
-    const places = Array.from({ length: count }, (_, i): Place => {
+    const places = Array.from({ length: count }, (_, i) => {
       const [client, peer, own] = ports.slice(3 * i, 3 * i + 3);
       return {
         name: `m${i + 1}`,
@@ -78,7 +73,6 @@ export class ChaosCluster {
     });
     for (const { name, peerUrl, listenPeerUrl } of places)
       await options.network?.stand(name, portOf(peerUrl), portOf(listenPeerUrl));
-    const initialCluster = places.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');
     const members = places.map((place): ChaosMember => {
       const member: ChaosMember = {
         ...place,
@@ -88,7 +82,7 @@ export class ChaosCluster {
         process: new ChaosProcess({
           name: place.name,
           script: options.script,
-          args: () => memberArgs(member, initialCluster),
+          args: () => memberArgs(member, places),
           logPath: join(directory, 'logs', `${place.name}.log`),
           onDied: (how) => options.onDied(member, how),
         }),
@@ -154,9 +148,6 @@ export class ChaosCluster {
   }
 }
 
-/** A member's name and location. */
-type Place = Pick<ChaosMember, 'name' | 'clientUrl' | 'peerUrl' | 'listenPeerUrl' | 'dataDir' | 'disk'>;
-
 const portOf = (url: string): number => Number(new URL(url).port);
 
 /** Thrown if some members do not serve clients. */
@@ -187,14 +178,9 @@ async function statusOf({ kv, process }: ChaosMember): Promise<StatusResponse | 
   return kv.status({ timeoutMs: CLUSTER_LIMITS.lookTimeoutMs }).catch(() => undefined);
 }
 
-function memberArgs(member: ChaosMember, initialCluster: string): readonly string[] {
-  const { name, clientUrl, peerUrl, listenPeerUrl, dataDir, isFounder } = member;
+function memberArgs(member: ChaosMember, all: readonly MemberLayout[]): readonly string[] {
   return [
-    ...['member', '--name', name, '--data-dir', dataDir],
-    ...['--listen-client-urls', clientUrl, '--advertise-client-urls', clientUrl],
-    ...['--listen-peer-urls', listenPeerUrl, '--initial-advertise-peer-urls', peerUrl],
-    ...['--initial-cluster-state', isFounder ? 'new' : 'existing'],
-    ...['--initial-cluster', initialCluster, '--initial-cluster-token', 'chaos', '--log-level', 'info'],
-    ...['--snapshot-count', String(CLUSTER_LIMITS.logEntries)],
+    ...['member', ...memberFlags(member, all), `--initial-cluster-state=${member.isFounder ? 'new' : 'existing'}`],
+    ...['--initial-cluster-token=chaos', '--log-level=info', `--snapshot-count=${CLUSTER_LIMITS.logEntries}`],
   ];
 }

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Journal } from '../journal.ts';
-import { type Master, type Site, spawnKeelson } from '../site/masters.ts';
+import { launchKeelson, type Master, type Site } from '../site/masters.ts';
 
 const UNIT = new URL('../../../../packaging/keelson-server.service', import.meta.url);
 
@@ -22,7 +22,7 @@ export async function superviseMaster(
   const finalCodes = `0 ${/^RestartPreventExitStatus=(.*)/m.exec(unit)?.[1]}`.split(' ');
   const delayMs = 1000 * Number(/^RestartSec=(\d+)s/m.exec(unit)?.[1]);
   let lastCode = '';
-  for (let server = master.processes[0]; server !== undefined; server = spawnKeelson(site, master)) {
+  for (let server = master.processes[0]; server !== undefined; server = launchKeelson(site, master).server) {
     const code = String((await server.exited) ?? server.child.signalCode);
     if (signal.aborted) return;
     const lastLine = server.errors().trimEnd().split('\n').at(-1);

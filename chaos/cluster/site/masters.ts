@@ -1,14 +1,18 @@
+import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { sendOnce } from '../../../client/kube/connections.ts';
-import { client, KEELSON } from '../../../test/kit/cluster.ts';
+import { client } from '../../../test/kit/cluster.ts';
+import { type MemberLayout, memberFlags, untilHealthy } from '../../../test/kit/etcd.ts';
 import type { Host } from '../../../test/kit/hosts.ts';
 import { spawnKubeApiserver } from '../../../test/kit/kubernetes.ts';
+import { Machine, startBalancer } from '../../../test/kit/masters.ts';
 import { eventually, type Running } from '../../../test/kit/process.ts';
 import type { SmallDisk } from '../../../test/kit/small-disk.ts';
 
 /** The administrator's static token. */
 export const TOKEN = 'a-token-of-the-site';
+const ETCD_URL = 'http://127.0.0.1:2379';
 const WAIT = { timeoutMs: 240_000, everyMs: 250 };
 
 /** One master's machine. */
@@ -34,19 +38,14 @@ export interface Site {
 export const dataDir = ({ disk }: Master): string => join(disk.path, 'keelson');
 export const apiUrl = ({ host }: Master): string => `https://${host.address}:6443`;
 const metricsUrl = ({ host }: Master): string => `http://${host.address}:2381`;
-const peerUrl = ({ host }: Master): string => `http://${host.address}:2380`;
 
 /** Starts the masters and `keelson balance`, and returns the balancer's URL. Closing the network stops them. */
 export async function startSite(site: Site): Promise<string> {
   await writeFile(join(site.folder, 'tokens'), `${TOKEN},admin,admin,system:masters\n`, { mode: 0o600 });
   if (site.side === 'keelson')
-    for (const master of site.masters)
-      await spawnKeelson(site, master).waitFor(/The master \S+ is ready/, WAIT.timeoutMs);
+    for (const master of site.masters) await launchKeelson(site, master).untilReady(WAIT.timeoutMs);
   else await Promise.all(site.masters.map((master) => startKubernetes(site, master)));
-  const flags = ['--listen=127.0.0.1:0', `--servers=${site.masters.map(apiUrl).join()}`];
-  const balancer = site.outside.start(process.execPath, [KEELSON, 'balance', ...flags]);
-  await balancer.waitFor(/(?:API server is ready[\s\S]*){3}/, WAIT.timeoutMs);
-  return `https://${/127\.0\.0\.1:\d+/.exec(balancer.output() + balancer.errors())?.[0]}`;
+  return (await startBalancer(site.outside, site.masters.map(apiUrl))).url;
 }
 
 /** Returns the master that leads the store. */
@@ -59,37 +58,37 @@ export function findLeader({ masters }: Site): Promise<Master> {
 }
 
 /** Starts `keelson server`, with the same command line every time. */
-export function spawnKeelson(site: Site, master: Master): Running {
-  const [founder = master] = site.masters;
-  const joining = [`--join=${apiUrl(founder)}`, `--token-file=${join(dataDir(founder), 'token')}`];
-  const args = [
-    ...[KEELSON, 'server', ...(master === founder ? ['--init'] : joining), ...apiFlags(site, master)],
-    ...[`--name=m${site.masters.indexOf(master)}`, `--data-dir=${dataDir(master)}`],
-    `--listen-metrics-urls=${metricsUrl(master)}`,
-  ];
-  const server = master.host.start(process.execPath, args, { env: master.env ?? {} });
-  master.processes.push(server);
-  return server;
+export function launchKeelson(site: Site, master: Master): Machine {
+  const machines = site.masters.map(
+    (each) => new Machine(each.host, { folder: site.folder, dataDir: dataDir(each), env: each.env ?? {} }),
+  );
+  const index = site.masters.indexOf(master);
+  const [founder, machine] = [machines[0], machines[index]];
+  assert.ok(founder && machine);
+  const own = [`--name=m${index}`, `--listen-metrics-urls=${metricsUrl(master)}`];
+  master.processes.push(machine.launch([...machine.argsWith(founder), ...apiFlags(site, master), ...own]));
+  return machine;
 }
 
 /** Each API server uses only the member on its own machine, as kubeadm arranges them. */
 async function startKubernetes(site: Site, master: Master): Promise<void> {
   const { host, disk, processes } = master;
-  const storeFlags = [
-    ...[`--name=m${site.masters.indexOf(master)}`, `--data-dir=${join(disk.path, 'etcd')}`],
-    ...[`--listen-peer-urls=${peerUrl(master)}`, `--initial-advertise-peer-urls=${peerUrl(master)}`],
-    `--initial-cluster=${site.masters.map((each, i) => `m${i}=${peerUrl(each)}`).join()}`,
-    `--listen-metrics-urls=${metricsUrl(master)}`,
-  ];
-  processes.push(host.start(client('ETCD'), storeFlags));
-  await awaitSuccess(master, `${metricsUrl(master)}/health`);
+  const layoutOf = (each: Master): MemberLayout => {
+    const [name, peerUrl] = [`m${site.masters.indexOf(each)}`, `http://${each.host.address}:2380`];
+    return { name, dataDir: join(each.disk.path, 'etcd'), clientUrl: ETCD_URL, peerUrl, listenPeerUrl: peerUrl };
+  };
+  const storeFlags = memberFlags(layoutOf(master), site.masters.map(layoutOf));
+  processes.push(host.start(client('ETCD'), [...storeFlags, `--listen-metrics-urls=${metricsUrl(master)}`]));
+  await untilHealthy(metricsUrl(master), processes.at(-1));
   const flags = [
     ...apiFlags(site, master),
-    ...['--etcd-servers=http://127.0.0.1:2379', `--cert-dir=${join(disk.path, 'certs')}`],
+    ...[`--etcd-servers=${ETCD_URL}`, `--cert-dir=${join(disk.path, 'certs')}`],
     ...['--authorization-mode=Node,RBAC', '--shutdown-watch-termination-grace-period=1s'],
   ];
   processes.push(spawnKubeApiserver(site.folder, flags, host.start));
-  await awaitSuccess(master, `${apiUrl(master)}/readyz`);
+  const isReady = async (): Promise<true | undefined> =>
+    (await get(`${apiUrl(master)}/readyz`)).status === 200 || undefined;
+  await eventually(apiUrl(master), isReady, { ...WAIT, about: () => processes.at(-1)?.errors().slice(-2000) ?? '' });
 }
 
 const apiFlags = ({ folder }: Site, { host }: Master): readonly string[] => [
@@ -97,10 +96,5 @@ const apiFlags = ({ folder }: Site, { host }: Master): readonly string[] => [
   `--token-auth-file=${join(folder, 'tokens')}`,
   '--shutdown-delay-duration=2s',
 ];
-
-async function awaitSuccess({ processes }: Master, url: string): Promise<void> {
-  const about = (): string => processes.at(-1)?.errors().slice(-2000) ?? '';
-  await eventually(url, async () => (await get(url)).status === 200 || undefined, { ...WAIT, about });
-}
 
 const get = (url: string) => sendOnce({ isInsecure: true }, { url, accept: '*/*', timeoutMs: 10_000 });

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { freePorts } from '../../../io/node/free-ports.ts';
 import { KEELSON, temporaryFolder } from '../../kit/cluster.ts';
+import { type Store, startMembers } from '../../kit/etcd.ts';
 import { eventually, type Running, start } from '../../kit/process.ts';
 import { assertDocumented } from '../../reference/documented.ts';
-import { type Members, startMembers } from '../../rpc/members.ts';
 
 /**
  * The metrics that dashboards and alerts for kube-apiserver use exist under the same names, with the same types and
@@ -59,7 +59,7 @@ const WANTED: readonly (readonly [name: string, type: string, labels: readonly s
 
 suite('metrics of an API server', { timeout: 90_000 }, () => {
   let folder: { readonly path: string; remove(): Promise<void> };
-  let members: Members;
+  let members: Store;
   let server: Running;
   let text = '';
 
@@ -68,7 +68,7 @@ suite('metrics of an API server', { timeout: 90_000 }, () => {
     members = await startMembers(1);
     const [port = 0] = await freePorts(1);
     server = start(process.execPath, [
-      ...[KEELSON, 'apiserver', '--etcd-servers', members.urls.join(), '--cert-dir', folder.path],
+      ...[KEELSON, 'apiserver', '--etcd-servers', members.clientUrls.join(), '--cert-dir', folder.path],
       ...['--bind-address', '127.0.0.1', '--secure-port', String(port), '--log-level', 'error'],
       '--runtime-config=batch/v1beta1=true',
     ]);
@@ -143,7 +143,7 @@ suite('metrics of an API server', { timeout: 90_000 }, () => {
   });
 
   test('the manual lists every metric', async () => {
-    assertDocumented(text + (await (await fetch(`${members.urls[0]}/metrics`)).text()));
+    assertDocumented(text + (await (await fetch(`${members.clientUrls[0]}/metrics`)).text()));
   });
 
   test('the Grafana dashboard reads only metrics that exist', async () => {
@@ -151,7 +151,7 @@ suite('metrics of an API server', { timeout: 90_000 }, () => {
       new URL('../../../../docs/operating/grafana-dashboard.json', import.meta.url),
       'utf8',
     );
-    const served = text + (await (await fetch(`${members.urls[0]}/metrics`)).text());
+    const served = text + (await (await fetch(`${members.clientUrls[0]}/metrics`)).text());
     const names = [...dashboard.matchAll(/\b((?:apiserver|etcd|workqueue|process)_[a-z_]+?)(?:_bucket)?\b/g)];
     assert.ok(names.length > 10);
     for (const [, name] of names) assert.ok(served.includes(`# TYPE ${name} `), name);

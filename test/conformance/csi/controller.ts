@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import type { PersistentVolume } from '../../../apiserver/api/core/persistent-volume.ts';
 import type { PersistentVolumeClaim } from '../../../apiserver/api/core/persistent-volume-claim.ts';
 import type { VolumeAttachment } from '../../../apiserver/api/storage/volume-attachment.ts';
-import { type Machine, output } from '../masters-kit.ts';
+import type { Machine } from '../../kit/masters.ts';
+import { output } from '../../kit/process.ts';
 import type { TrialNode } from '../trial-node.ts';
 import { DRIVER } from './node-plugin.ts';
 

@@ -2,7 +2,7 @@ import { chmod } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { type handleUnaryCall, Server, ServerCredentials } from '@grpc/grpc-js';
 import protobuf from 'protobufjs';
-import { output } from '../masters-kit.ts';
+import { output } from '../../kit/process.ts';
 import type { TrialNode } from '../trial-node.ts';
 
 export const DRIVER = 'folders.example.com';

@@ -5,19 +5,19 @@ import { connectKvClient } from '../../../client/etcd/grpc-client.ts';
 import type { KvClient } from '../../../client/etcd/kv-client.ts';
 import { EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
 import { client } from '../../kit/cluster.ts';
+import { type Store, startMembers } from '../../kit/etcd.ts';
 import { eventually, type Running, start } from '../../kit/process.ts';
-import { type Members, startMembers } from '../../rpc/members.ts';
 
 const TIMEOUT = { timeout: 40_000 };
 
 suite('locks and elections of etcdctl on three members', () => {
-  let members: Members;
+  let members: Store;
   let kv: KvClient;
   const commands: Running[] = [];
 
   before(async () => {
     members = await startMembers(3);
-    kv = connectKvClient({ endpoints: members.urls });
+    kv = connectKvClient({ endpoints: members.clientUrls });
   }, TIMEOUT);
   after(async () => {
     await Promise.all(commands.map((command) => command.stop('SIGKILL')));
@@ -26,7 +26,7 @@ suite('locks and elections of etcdctl on three members', () => {
   });
 
   const etcdctl = (...words: string[]): Running => {
-    const command = start(client('ETCDCTL'), [`--endpoints=${members.urls.join(',')}`, ...words]);
+    const command = start(client('ETCDCTL'), [`--endpoints=${members.clientUrls.join(',')}`, ...words]);
     commands.push(command);
     return command;
   };

@@ -7,10 +7,9 @@ import { after, before, describe, it } from 'node:test';
 import { SWITCHABLE_CONTROLLERS } from '../../../config/apiserver/options.ts';
 import { type Answer, sendTo } from '../../apiserver/kit/server.ts';
 import { client, KEELSON, Kubectl, temporaryFolder } from '../../kit/cluster.ts';
-import { eventually, type Running, run, start } from '../../kit/process.ts';
+import { Machine, WAIT } from '../../kit/masters.ts';
+import { eventually, output, type Running, run, start } from '../../kit/process.ts';
 import { readManual } from '../doc-steps.ts';
-import { LocalMaster, WAIT } from '../local-master.ts';
-import { output } from '../masters-kit.ts';
 import { CONTROLLER_MANAGER, SCHEDULER, SKIP } from './kit.ts';
 
 const PAGE = readManual('operating/controllers.md');
@@ -20,7 +19,7 @@ const LEASES = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases';
 const podsOf = (label: string): string => `/api/v1/pods?labelSelector=${label}`;
 
 let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-let master: LocalMaster;
+let master: Machine;
 const programs: Running[] = [];
 const at = (name: string): string => join(folder.path, name);
 const keelson = (...args: string[]) =>
@@ -30,7 +29,7 @@ const kubectl = (line: string) =>
 const get = async (path: string) => (await master.send('GET', path)).body;
 
 function until(path: string, holds: (body: Answer['body']) => unknown): Promise<unknown> {
-  const about = () => [master.process, ...programs].map((one) => one?.errors().slice(-2_000)).join('\n');
+  const about = () => [master.server, ...programs].map((one) => one?.errors().slice(-2_000)).join('\n');
   return eventually(`${path}: ${holds}`, async () => holds(await get(path)) || undefined, { ...WAIT, about });
 }
 
@@ -72,15 +71,15 @@ describe("a master with Kubernetes' programs alongside", { skip: SKIP }, () => {
   before(async () => {
     folder = await temporaryFolder();
     const flags = ['--cluster-cidr=10.244.0.0/16', '--controllers=*,workloads,-job', '--node-monitor-grace-period=1h'];
-    master = await LocalMaster.create(at('master'), ['server', '--init', ...flags]);
-    await master.start();
+    master = await Machine.onLoopback(at('master'));
+    await master.start(['server', '--init', ...flags]);
     await writeFile(at('manager.conf'), await keelson('kubeconfig', '--user=system:kube-controller-manager'));
     await writeFile(at('scheduler.conf'), await keelson('kubeconfig', '--user=system:kube-scheduler'));
     await writeFile(at('scheduler.yaml'), /```yaml\n([^`]*)/.exec(PAGE)?.[1]?.replace(/\bscheduler\.conf/, at) ?? '');
   });
   after(async () => {
     await stopPrograms();
-    await master.process?.stop('SIGTERM');
+    await master.server?.stop('SIGTERM');
     await folder.remove();
   });
 
@@ -173,14 +172,14 @@ describe("a master with Kubernetes' programs alongside", { skip: SKIP }, () => {
       '--leader-elect-renew-deadline=3s',
       '--leader-elect-retry-period=500ms',
     );
-    await master.process?.waitFor(/kube-controller-manager holds its lease; pausing/, WAIT.timeoutMs);
+    await master.server?.waitFor(/kube-controller-manager holds its lease; pausing/, WAIT.timeoutMs);
     const paused = /Paused: the controllers that kube-controller-manager replaces/;
     await eventually('the pause in the status', async () => paused.exec(await keelson('status')) ?? undefined, WAIT);
     await master.send('POST', NODES, { metadata: { name: 'b' } });
     await until(`${NODES}/b`, ({ spec }) => spec.podCIDR === '10.244.1.0/24');
     await stopPrograms();
     await master.send('POST', NODES, { metadata: { name: 'c' } });
-    await master.process?.waitFor(/kube-controller-manager no longer holds its lease/, WAIT.timeoutMs);
+    await master.server?.waitFor(/kube-controller-manager no longer holds its lease/, WAIT.timeoutMs);
     assert.equal((await get(`${LEASES}/kube-controller-manager`)).spec.holderIdentity, '');
     await until(`${NODES}/c`, ({ spec }) => spec.podCIDR === '10.244.2.0/24');
   });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { eventually, type Running } from '../../kit/process.ts';
-import { output, WAIT } from '../masters-kit.ts';
+import { WAIT } from '../../kit/masters.ts';
+import { eventually, output, type Running } from '../../kit/process.ts';
 import type { KubeadmMaster } from './cluster.ts';
 
 export const ADOPT = 'server --adopt /etc/kubernetes';

@@ -2,8 +2,8 @@ import { cp, mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { client, clientAt, KEELSON } from '../../kit/cluster.ts';
 import type { Host, Network } from '../../kit/hosts.ts';
-import { eventually, type Running, type RunResult } from '../../kit/process.ts';
-import { output, WAIT } from '../masters-kit.ts';
+import { WAIT } from '../../kit/masters.ts';
+import { eventually, output, type Running, type RunResult } from '../../kit/process.ts';
 import { librariesIn, startTrialNode, type TrialNode } from '../trial-node.ts';
 
 /** A machine with its own network, host name, /etc, /var/lib and /var/log. Commands start in /var/lib. */

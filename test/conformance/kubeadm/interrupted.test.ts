@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { temporaryFolder } from '../../kit/cluster.ts';
 import { createNetwork } from '../../kit/hosts.ts';
-import { joinArgs, output, WAIT } from '../masters-kit.ts';
+import { joinArgs, WAIT } from '../../kit/masters.ts';
+import { output } from '../../kit/process.ts';
 import { ADOPT, assertRejected, startKeelson, Writer } from './adoption-kit.ts';
 import { startKubeadmCluster, untilReady } from './cluster.ts';
 

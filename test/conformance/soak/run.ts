@@ -4,7 +4,7 @@ import { forEachBounded } from '../../../apiserver/controller-api/calls.ts';
 import { sendTo } from '../../apiserver/kit/server.ts';
 import { temporaryFolder } from '../../kit/cluster.ts';
 import { familyOf, gaugeOptions, liveMemory } from '../../kit/gauge.ts';
-import { LocalMaster } from '../local-master.ts';
+import { Machine } from '../../kit/masters.ts';
 import { PREFIX, playRound, type Send } from './round.ts';
 
 const PARTS = ['member', 'API server', 'controllers'];
@@ -30,9 +30,12 @@ interface Measure {
 export async function soak(rounds: number, log: (line: string) => void): Promise<readonly string[]> {
   const folder = await temporaryFolder();
   const flags = ['--init', '--simulated-nodes=3', '--event-ttl=10s', '--etcd-compaction-interval=5s'];
-  const master = await LocalMaster.create(join(folder.path, 'data'), ['server', ...flags]);
+  const master = await Machine.onLoopback(join(folder.path, 'data'), {
+    env: { NODE_OPTIONS: gaugeOptions(folder.path) },
+  });
   try {
-    const { pid } = await master.start({ env: { NODE_OPTIONS: gaugeOptions(folder.path) } });
+    const { pid } = master.launch(['server', ...flags]);
+    await master.untilReady();
     const agent = new Agent({ ...master.credentials(), keepAlive: true });
     const send: Send = (method, path, body) => sendTo(master.url, agent, { method, path, body, headers: undefined });
     const rows = async (): Promise<readonly string[]> => String((await send('GET', '/metrics')).body).split('\n');
@@ -57,7 +60,7 @@ export async function soak(rounds: number, log: (line: string) => void): Promise
     });
     return [...grown, ...(await rows()).filter((row) => row.includes(PREFIX)).slice(0, 10)];
   } finally {
-    await master.process?.stop();
+    await master.server?.stop();
     await folder.remove();
   }
 }

@@ -6,10 +6,11 @@ import { text as readText } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { writeJson } from '../../../../apiserver/scheme/exact-json.ts';
 import { freePorts } from '../../../../io/node/free-ports.ts';
-import { joinArgs } from '../../../conformance/masters-kit.ts';
 import { KEELSON } from '../../../kit/cluster.ts';
 import { familyOf } from '../../../kit/gauge.ts';
-import { type Running, start } from '../../../kit/process.ts';
+import { LOOPBACK } from '../../../kit/hosts.ts';
+import { Machine } from '../../../kit/masters.ts';
+import type { Running } from '../../../kit/process.ts';
 
 /** A master that exceeds a cap ends the run. The deadlines allow for a busy machine. */
 export const CAPS = { heapMegabytes: 2048, residentMegabytes: 3072, silenceMs: 30_000, waitMs: 120_000 } as const;
@@ -41,7 +42,7 @@ export interface Server {
   readonly storePorts: { readonly client: number; readonly peer: number; readonly metrics: number };
 }
 
-/** Three processes of `keelson server` on loopback, with simulated nodes, which are probed all the time. */
+/** Three masters on loopback, with simulated nodes, which are probed all the time. */
 export class Masters {
   readonly kubeconfig: string;
   /** The most memory that a master had, and its longest time for a probe. */
@@ -49,6 +50,7 @@ export class Masters {
   readonly #folder: string;
   readonly #token = randomUUID();
   readonly #setup: Setup;
+  readonly #env: NodeJS.ProcessEnv;
   readonly #servers: (Server & { loggedLength: number })[] = [];
   readonly #programs: Running[] = [];
   readonly #serverErrors: string[] = [];
@@ -57,6 +59,7 @@ export class Masters {
 
   constructor(folder: string, setup: Setup = {}) {
     this.#setup = setup;
+    this.#env = { NODE_OPTIONS: `--max-old-space-size=${CAPS.heapMegabytes} ${setup.nodeOptions ?? ''}` };
     this.#folder = folder;
     this.kubeconfig = join(folder, 'm0', 'kubeconfig');
   }
@@ -70,26 +73,26 @@ export class Masters {
   }
 
   async start(): Promise<void> {
-    const { count = 3, users = [], flags = [] } = this.#setup;
+    const { count = 3, users = [], flags = [], program } = this.#setup;
     const tokens = join(this.#folder, 'tokens');
     const groupOf = (user: string): string =>
       user === ADMINISTRATOR ? 'system:masters' : user.startsWith('system:node:') ? 'system:nodes' : 'users';
     const lines = [ADMINISTRATOR, ...users].map((user, i) => `${this.tokenOf(user)},${user},${i},${groupOf(user)}\n`);
     writeFileSync(tokens, lines.join(''));
+    let founder: Machine | undefined;
     for (const name of ['m0', 'm1', 'm2'].slice(0, count)) {
-      const [port = 0, client = 0, peer = 0, metrics = 0] = await freePorts(4);
-      const [first] = this.#servers;
-      const args = [
-        ...(first === undefined ? ['server', '--init'] : joinArgs(first.process.output())),
-        ...[`--name=${name}`, `--data-dir=${join(this.#folder, name)}`, `--token-auth-file=${tokens}`],
-        ...['--advertise-address=127.0.0.1', `--secure-port=${port}`],
-        ...[`--listen-client-urls=https://127.0.0.1:${client}`, `--listen-peer-urls=https://127.0.0.1:${peer}`],
+      const machine = await Machine.onLoopback(join(this.#folder, name), { program, env: this.#env });
+      const [metrics = 0] = await freePorts(1);
+      founder ??= machine;
+      const running = machine.launch([
+        ...[...machine.argsWith(founder), `--name=${name}`, `--token-auth-file=${tokens}`],
         ...['--simulated-nodes=4', '--etcd-compaction-interval=30s', '--event-ttl=1m'],
         ...[`--listen-metrics-urls=http://127.0.0.1:${metrics}`, ...flags],
-      ];
-      const running = this.launch(args);
-      this.#servers.push({ process: running, port, storePorts: { client, peer, metrics }, loggedLength: 0 });
-      await running.waitFor(first === undefined ? /server --join .*\n/ : /is ready/, CAPS.waitMs);
+      ]);
+      const { api, ...ports } = machine.ports;
+      this.#programs.push(running);
+      this.#servers.push({ process: running, port: api, storePorts: { ...ports, metrics }, loggedLength: 0 });
+      await machine.untilReady();
     }
     this.#agent = new Agent({ keepAlive: true, ca: readFileSync(join(this.#folder, 'm0', 'pki', 'ca.crt')) });
     for (const [i, { process, port }] of this.#servers.entries())
@@ -100,11 +103,9 @@ export class Masters {
       });
   }
 
-  /** Starts a `keelson` command that stops with the masters. The kernel kills it if the run itself is killed. */
+  /** Starts another `keelson` command, which stops with the masters. */
   launch(args: readonly string[]): Running {
-    const { program = KEELSON, nodeOptions = '' } = this.#setup;
-    const env = { NODE_OPTIONS: `--max-old-space-size=${CAPS.heapMegabytes} ${nodeOptions}` };
-    const running = start('setpriv', ['--pdeathsig=KILL', process.execPath, program, ...args], { env });
+    const running = LOOPBACK.start(process.execPath, [this.#setup.program ?? KEELSON, ...args], { env: this.#env });
     this.#programs.push(running);
     return running;
   }
