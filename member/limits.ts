@@ -305,6 +305,12 @@ export const PEER_LIMITS = {
   leastCheckMs: 500,
   pingChecks: 2,
   silentChecks: 6,
+  /**
+   * The leader reports a voter as silent after this many election timeouts without a byte from it. The minimum exceeds
+   * the interval of the probes, which are all that followers send to each other.
+   */
+  silenceElectionTimeouts: 1.5,
+  leastSilenceMs: 1500,
   /** The minimum interval between receipts. */
   receiptMs: 250,
   /** The time between the starts of connection attempts. It doubles up to the last value, minus up to 50 % jitter. */
@@ -333,4 +339,5 @@ assert(
   'founders must be polled again within foundingFreshMs',
 );
 assert(PEER_LIMITS.firstBackoffMs <= PEER_LIMITS.lastBackoffMs, 'firstBackoffMs must not exceed lastBackoffMs');
+assert(FITNESS_LIMITS.probeMs < PEER_LIMITS.leastSilenceMs, 'a new leader must have heard from every running voter');
 assert(PEER_LIMITS.receiptMs < PEER_LIMITS.leastCheckMs, 'every ping must get a receipt');

@@ -164,6 +164,7 @@ export class MemberEvents {
     this.#context.watches.hub.setRaftTerm(term);
     if (role !== 'leader') this.#context.leases.demote();
     this.fact({ type: 'leaderChanged', leader, term, isSelf: role === 'leader' });
+    this.#context.upkeep.silence.judge();
     if (leader === NO_MEMBER) return;
     this.#context.proposals.leaderChanged();
     this.#context.reads.leaderChanged();

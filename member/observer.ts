@@ -53,6 +53,8 @@ export type MemberFact =
   /** The member's clock differs from those of a majority, or no longer does. */
   | { readonly type: 'wrongClock'; readonly fault: ClockFault }
   | { readonly type: 'wrongClockOver' }
+  /** The voters from which this leader hears nothing, in hexadecimal. Empty when they are back or it stops leading. */
+  | { readonly type: 'silentPeers'; readonly peers: readonly string[] }
   /** The member is running out of a resource, or has enough of it again. */
   | { readonly type: 'shortage' | 'shortageOver'; readonly resource: Shortage; readonly freeBytes: number }
   | {

@@ -71,6 +71,7 @@ export function startBackground(
     key: leaderKey(settings.storePrefix),
     identity,
     presence,
+    silentServers: settings.silentServers,
     quorum: settings.quorum,
     hasOwnMember: settings.hasOwnMember,
     isFit: () => host?.isFailing !== true,
@@ -199,6 +200,7 @@ function kubernetesService({ settings, storage, services, network }: BackgroundP
     // Simulated Pods send no traffic, so a machine with only loopback still lists the server.
     address: endpoint?.address ?? settings.extension?.simulation?.apiServerAddress,
     port,
+    silentServers: settings.silentServers,
     keepsEndpoints: endpoint?.isKept === true,
   });
 }

@@ -16,6 +16,7 @@ import type { VerifyingKey } from '../authn/token-keys.ts';
 import type { PackingLimits } from '../cache/packer.ts';
 import type { Extension } from '../controller-api/api-client.ts';
 import type { GuestLauncher } from '../controller-runner/process/host.ts';
+import type { SilentServers } from '../controller-runner/silent-servers.ts';
 import type { Filter } from '../filters/exchange.ts';
 import type { IdentityHeaders } from '../handlers/forwarded-headers.ts';
 import type { KubeletAccess } from '../handlers/resource-call.ts';
@@ -150,6 +151,10 @@ export interface ServerSettings {
   readonly listMasters?: (() => Promise<readonly MasterAddress[] | undefined>) | undefined;
   /** Whether `kv` is one member on this machine, so that its verdict on its clock holds for this server too. */
   readonly hasOwnMember?: boolean;
+  /** The servers whose leadership and endpoints this one ends at once. Default: their leases expire. */
+  readonly silentServers?: SilentServers | undefined;
+  /** Returns additional headers for the response of /readyz. Whoever may call it can read them. */
+  readonly readinessHeaders?: (() => Readonly<Record<string, string>>) | undefined;
   /** Ends the watches while the store has no quorum. Default: they stay open. */
   readonly quorum?: QuorumMonitor | undefined;
   readonly tuning?: Tuning;

@@ -108,7 +108,7 @@ export function buildRequestHandler(
     shortages: releasing(formCache, shortages),
     usage,
     metrics,
-    health: healthChecks({ ...settings, stopping: retiring, problem }),
+    health: { ...healthChecks({ ...settings, stopping: retiring, problem }), readyHeaders: settings.readinessHeaders },
     version,
     aggregation,
     discovery: new Discovery(exposed, aggregation.apis),

@@ -15,6 +15,7 @@ import {
 import type { LeaderFence } from '../store/leader-fence.ts';
 import { NO_QUORUM } from '../store/quorum-monitor.ts';
 import { CONTROLLER_LIMITS } from './limits.ts';
+import type { SilentServers } from './silent-servers.ts';
 
 /** How API servers notice each other's exit. */
 export interface Presence {
@@ -45,7 +46,8 @@ export function parseLeader(value: Uint8Array): Candidate {
 
 /**
  * Elects the API server that runs the controllers: the one whose lease holds the key. The key's revision fences the
- * leader's writes, so a standby may revoke the lease as soon as the leader's process seems to have exited.
+ * leader's writes, so a standby may revoke the lease as soon as the leader's process seems to have exited, or its
+ * machine is reported as silent.
  */
 export class Leadership {
   readonly #kv: KvClient;
@@ -69,6 +71,8 @@ export class Leadership {
   #turn: Promise<void> = Promise.resolve();
   #closed = false;
   readonly #presence: Presence | undefined;
+  readonly #silentServers: SilentServers | undefined;
+  #unsubscribe: (() => void) | undefined;
   /** The leader that this standby is watching. */
   #watched: { readonly lease: bigint; readonly stop: AbortController } | undefined;
   /** The last failure since the store last responded. */
@@ -80,6 +84,7 @@ export class Leadership {
     readonly key: string;
     readonly identity: string;
     readonly presence?: Presence | undefined;
+    readonly silentServers?: SilentServers | undefined;
     /** Reports whether all controllers can run here. If not, the server leads only when no other does. */
     readonly isFit?: () => boolean;
     readonly quorum?: { readonly isLost: boolean } | undefined;
@@ -92,6 +97,7 @@ export class Leadership {
     this.#key = options.key;
     this.#identity = options.identity;
     this.#presence = options.presence;
+    this.#silentServers = options.silentServers;
     this.#isFit = options.isFit ?? (() => true);
     this.#quorum = options.quorum;
     this.#hasOwnMember = options.hasOwnMember === true;
@@ -109,6 +115,7 @@ export class Leadership {
   async start(lead: Lead): Promise<void> {
     this.#lead = lead;
     this.#turn = this.#take();
+    this.#unsubscribe = this.#silentServers?.subscribe(() => this.#enqueue(() => this.#act()));
     await this.#turn;
     this.#schedule();
     await this.#leading;
@@ -116,6 +123,7 @@ export class Leadership {
 
   async close(): Promise<void> {
     this.#closed = true;
+    this.#unsubscribe?.();
     this.#cancel?.();
     await this.#turn;
     this.#watched?.stop.abort();
@@ -138,7 +146,11 @@ export class Leadership {
     if (this.#closed) return;
     const delay = this.isLeader ? CONTROLLER_LIMITS.leadershipRenewMs : CONTROLLER_LIMITS.leadershipAskMs;
     this.#cancel?.();
-    this.#cancel = this.#clock.after(delay, () => this.#enqueue(() => (this.isLeader ? this.#renew() : this.#take())));
+    this.#cancel = this.#clock.after(delay, () => this.#enqueue(() => this.#act()));
+  }
+
+  #act(): Promise<void> {
+    return this.isLeader ? this.#renew() : this.#take();
   }
 
   #enqueue(work: () => Promise<void>): void {
@@ -158,6 +170,16 @@ export class Leadership {
     });
   }
 
+  /** Revokes the lease of a leader whose machine is silent, and reports whether it did. */
+  async #deposeIfSilent({ lease, value }: KeyValue): Promise<boolean> {
+    const { address = '' } = parseLeader(value);
+    if (this.#silentServers?.addresses.includes(address) !== true) return false;
+    return this.#kv.leaseRevoke({ ID: lease }, CALL).then(
+      () => true,
+      () => false, // The next campaign finds the key gone, or tries again.
+    );
+  }
+
   async #takeOver(lease: bigint): Promise<void> {
     // Another standby, or the leader itself, may have revoked the lease already.
     await this.#kv.leaseRevoke({ ID: lease }, CALL).catch(() => undefined);
@@ -171,7 +193,8 @@ export class Leadership {
       this.#reported = '';
       const [holder] = lookup.kvs;
       this.#vacancies = holder === undefined ? this.#vacancies + 1 : 0;
-      if (holder !== undefined) return this.#watch(decodeKeyValue(holder));
+      if (holder !== undefined && !(await this.#deposeIfSilent(decodeKeyValue(holder))))
+        return this.#watch(decodeKeyValue(holder));
       if (!this.#isFit() && this.#vacancies < CONTROLLER_LIMITS.unfitVacancies) return;
       this.#isLastResort = await this.#hasWrongClock();
       if (this.#isLastResort && this.#vacancies < CONTROLLER_LIMITS.wrongClockVacancies) return;

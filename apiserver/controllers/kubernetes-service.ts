@@ -12,6 +12,7 @@ import { serviceCidrs } from '../api/networking/service-cidr-kind.ts';
 import { forEachBounded, isAlreadyThere, isNotFound, unless } from '../controller-api/calls.ts';
 import { builtIn, type ControllerServices } from '../controller-runner/controller.ts';
 import { CONTROLLER_LIMITS } from '../controller-runner/limits.ts';
+import type { SilentServers } from '../controller-runner/silent-servers.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import { timestamp } from '../registry/object-meta.ts';
 import type { KubeObject } from '../scheme/json.ts';
@@ -31,6 +32,8 @@ export interface KubernetesServiceOptions {
   readonly port: number;
   /** False if something else maintains the endpoints (--endpoint-reconciler-type none). */
   readonly keepsEndpoints: boolean;
+  /** The servers that are removed from the endpoints before their leases expire. Each returns with its next renewal. */
+  readonly silentServers?: SilentServers | undefined;
 }
 
 /**
@@ -52,7 +55,18 @@ export class KubernetesService {
 
   /** Resolves after the first attempt, whatever its outcome. Attempts continue until `close`. */
   start(): Promise<void> {
-    this.#stop = every(this.#options.clock, CONTROLLER_LIMITS.apiServerLeaseRenewMs, () => void this.run());
+    const { clock, silentServers } = this.#options;
+    const cancel = every(clock, CONTROLLER_LIMITS.apiServerLeaseRenewMs, () => void this.run());
+    let isStopped = false;
+    // An attempt in progress may have read the previous report.
+    const unsubscribe = silentServers?.subscribe(
+      () => void this.run().then(() => (isStopped ? undefined : this.run())),
+    );
+    this.#stop = () => {
+      isStopped = true;
+      cancel();
+      unsubscribe?.();
+    };
     return this.run();
   }
 
@@ -86,9 +100,13 @@ export class KubernetesService {
   }
 
   async #keepAddress(): Promise<void> {
-    const { address, keepsEndpoints } = this.#options;
+    const { address, keepsEndpoints, silentServers } = this.#options;
     if (address === undefined || !keepsEndpoints) return;
     await this.#leases.renew(address);
+    for (const silent of silentServers?.addresses ?? []) {
+      const host = silent.replace(/^\[|\]?:\d+$/g, '');
+      if (host !== address) await this.#leases.remove(host);
+    }
     await this.#keepEndpoints(await this.#leases.addresses());
   }
 

@@ -1,6 +1,6 @@
 import { Counter, Gauge, Registry } from 'prom-client';
 import type { Endpoint } from '../filters/exchange.ts';
-import { bytesReply, type Reply, textReply } from '../handlers/reply.ts';
+import { bytesReply, type Headers, type Reply, textReply } from '../handlers/reply.ts';
 
 /** One named health check. */
 export interface HealthCheck {
@@ -18,13 +18,15 @@ export interface HealthChecks {
   readonly healthy?: readonly HealthCheck[];
   /** The checks that /readyz has in addition to those. */
   readonly ready: readonly HealthCheck[];
+  /** Returns additional headers for /readyz, after its checks have run. */
+  readonly readyHeaders?: (() => Headers) | undefined;
 }
 
 const PATHS = /^\/(healthz|livez|readyz)(?:\/(.+))?$/;
 const NO_CACHE = { 'cache-control': 'no-cache, private' };
 
 /** Serves /healthz, /livez, /readyz, each of their checks, and /metrics/slis. Source: apiserver pkg/server/healthz. */
-export function health({ live, healthy = [], ready }: HealthChecks): Endpoint {
+export function health({ live, healthy = [], ready, readyHeaders }: HealthChecks): Endpoint {
   const { registry, observe } = indicators();
   return async ({ info: { path }, query }) => {
     if (path === '/metrics/slis') return bytesReply(200, registry.contentType, await registry.metrics());
@@ -32,7 +34,8 @@ export function health({ live, healthy = [], ready }: HealthChecks): Endpoint {
     if (type === undefined) return undefined;
     const checks = type === 'livez' ? live : [...live, ...healthy, ...(type === 'readyz' ? ready : [])];
     if (name !== undefined) return answerOne(checks.find((check) => check.name === name));
-    return answerAll(checks, { type, query, observe });
+    const reply = await answerAll(checks, { type, query, observe });
+    return type === 'readyz' ? { ...reply, headers: { ...reply.headers, ...readyHeaders?.() } } : reply;
   };
 }
 

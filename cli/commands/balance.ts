@@ -78,6 +78,7 @@ Examples:
         problem === undefined
           ? logger.info({ server }, 'API server is ready')
           : logger.warn({ server, problem }, 'API server is not ready'),
+      onDrop: (server, reason) => logger.warn({ server, reason }, 'closing the connections to an API server'),
       onLearnFailure: (problem) => logger.warn({ problem }, 'cannot learn the API servers'),
     });
     const stop = (): Promise<void> => {

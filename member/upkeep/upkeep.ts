@@ -11,13 +11,15 @@ import type { DiskWatch } from '../log/disk-watch.ts';
 import type { MemberIo } from '../member-io.ts';
 import type { MemberMetrics } from '../metrics.ts';
 import type { MemberFact, Shortage } from '../observer.ts';
-import { resultOf } from '../peers/peers.ts';
+import { hex } from '../peers/hello.ts';
+import { type Peers, resultOf } from '../peers/peers.ts';
 import { walPath } from '../start/wal-place.ts';
 import { type AutoCompactor, autoCompactorOf } from './auto-compactor.ts';
 import { ClusterFormat } from './cluster-format.ts';
 import { CorruptCheck } from './corrupt-check.ts';
 import { Fitness } from './fitness.ts';
 import { ShortageWatch } from './shortage-watch.ts';
+import { Silence } from './silence.ts';
 import { SpaceGuard } from './space-guard.ts';
 import { StallMeter } from './stall-meter.ts';
 import { StateCheck } from './state-check.ts';
@@ -27,6 +29,7 @@ export interface UpkeepOptions {
   readonly metrics: MemberMetrics;
   readonly raft: { readonly commit: number };
   readonly disk: DiskWatch;
+  readonly peers: Pick<Peers, 'traffic'>;
   readonly events: { fact(fact: MemberFact): void; fence(reason: string): void };
 }
 
@@ -36,6 +39,7 @@ export interface UpkeepOptions {
  */
 export class Upkeep {
   readonly fitness: Fitness;
+  readonly silence: Silence;
   readonly #context: UpkeepOptions;
   readonly #stalls: StallMeter;
   readonly #member: LocalMember;
@@ -57,6 +61,12 @@ export class Upkeep {
     this.#context = context;
     this.#stalls = new StallMeter(member.times.tickMs);
     this.fitness = createFitness(context);
+    this.silence = new Silence({
+      times: member.times,
+      voters: () => member.machine.conf().voters,
+      isLeader: () => member.isLeader,
+      onChange: (silent) => context.events.fact({ type: 'silentPeers', peers: silent.map(hex) }),
+    });
     this.#autoCompactor = autoCompactorOf(config.autoCompaction);
     this.#watch = new ShortageWatch({
       minFreeDiskBytes: limits.minFreeDiskBytes,
@@ -120,6 +130,7 @@ export class Upkeep {
     this.#corruptCheck?.tick();
     this.#compact();
     this.#probe();
+    this.silence.tick(this.#context.peers.traffic());
   }
 
   /** Called when a write would exceed the quota. Resolves when the alarm is applied or the attempt has failed. */

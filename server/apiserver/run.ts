@@ -34,6 +34,8 @@ export interface RunOptions extends Supervision {
   readonly keys?: ClusterKeys;
   readonly ownRoutes?: ApiServerOptions['ownRoutes'];
   readonly listMasters?: ApiServerOptions['listMasters'];
+  readonly silentServers?: ApiServerOptions['silentServers'];
+  readonly readinessHeaders?: ApiServerOptions['readinessHeaders'];
   readonly takePort?: ApiServerOptions['takePort'];
   /** Changes what the audit log records. */
   readonly wrapAudit?: (audit: AuditSettings) => AuditSettings;
@@ -114,6 +116,8 @@ function plainOptions(settings: ApiServerSettings, options: RunOptions) {
     ...(storeServers && { storeServers }),
     interceptor: options.interceptor,
     listMasters: options.listMasters,
+    silentServers: options.silentServers,
+    readinessHeaders: options.readinessHeaders,
     identity: `${hostname()}-${process.pid}`,
     storePrefix: settings.storePrefix,
     bindAddress: settings.bindAddress,

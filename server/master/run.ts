@@ -65,7 +65,7 @@ export function masterPlacement({ environment, notices, print }: Invocation): Pl
     const retired = untilRetired(master, parts);
     const member = await startVoter(master, { names: namesOf(settings, master.record), parts });
     const tasksOf = await startSettings(master, { local, member, issueLeaves: () => ensureLeaves(leavesOf(master)) });
-    const server = new MasterApiServer(master, { kv: member.kv, log, processes });
+    const server = new MasterApiServer(master, { ...member, log, processes });
     const tasks = tasksOf(server);
     member.addMetrics(() => partMetrics(server));
     member.addMetrics(() => collectMasterMetrics(member.kv, { paths: master.paths, apiUrl: master.record.apiUrl }));

@@ -44,7 +44,8 @@ function logFact(logger: Logger, fact: MemberFact): void {
   const fields = Object.fromEntries(
     Object.entries(facts).map(([key, value]) => [key, typeof value === 'bigint' ? value.toString(16) : value]),
   );
-  const isLost = fact.type === 'disconnected' && fact.wasConnected;
+  const isLost =
+    (fact.type === 'disconnected' && fact.wasConnected) || (fact.type === 'silentPeers' && fact.peers.length > 0);
   if (isLost || WARNINGS.has(type)) logger.warn(fields, type);
   // The endpoint of each API server leaves a lease to expire every few seconds.
   else if (type === 'leasesExpired') logger.debug(fields, type);

@@ -42,6 +42,7 @@ import { openTls } from './tls.ts';
 
 /** A running member with its servers. */
 export interface RunningMember {
+  readonly id: bigint;
   readonly kv: KvClient;
   readonly backup: MemberBackup;
   readonly clientUrls: readonly string[];
@@ -53,6 +54,8 @@ export interface RunningMember {
   serveAlso(url: string, intercept: NonNullable<EtcdServerOptions['intercept']>): Promise<string>;
   /** Adds samples to the member's /metrics. */
   addMetrics(collect: () => readonly MetricSample[] | Promise<readonly MetricSample[]>): void;
+  /** Sets the function that gets the `silentPeers` of the member's observer, now and after each change. */
+  followSilence(listener: (peers: readonly string[]) => void): void;
   /** Stops the member. Further calls wait for the first. */
   close(): Promise<void>;
   /** Stops as much like a crash as a live process can. The member does nothing more from the moment of the call. */
@@ -77,6 +80,8 @@ export async function runMember(
   const published = new Promise<void>((resolve) => {
     onPublished = resolve;
   });
+  let silent: readonly string[] = [];
+  let onSilence: ((peers: readonly string[]) => void) | undefined;
   const logFact = factLog(logger);
   const polling = pollingOfThisThread(options.busyPollMs);
   const member = await startIt(options, logger, {
@@ -100,6 +105,9 @@ export async function runMember(
       fact: (fact) => {
         logFact(fact);
         if (fact.type === 'published') onPublished();
+        if (fact.type !== 'silentPeers') return;
+        silent = fact.peers;
+        onSilence?.(silent);
       },
     },
     soon: (run) => void setImmediate(run),
@@ -123,6 +131,7 @@ export async function runMember(
     logger.info({ clientUrls: server.urls, dataDir }, 'serving the etcd API');
     void published.then(() => logReady(logger, options, server));
     return {
+      id: member.id,
       kv,
       backup,
       clientUrls: server.urls,
@@ -135,6 +144,10 @@ export async function runMember(
         return added.urls[0] ?? url;
       },
       addMetrics: (collect) => exportMemberMetrics(registry, { metrics: async () => collect() }),
+      followSilence: (listener) => {
+        onSilence = listener;
+        listener(silent);
+      },
       close,
       abandon: () => member.abandon().then(close),
     };

@@ -10,6 +10,7 @@ import { startBalancer } from '../../server/master/balance/balancer.ts';
 import { LearnedServers } from '../../server/master/balance/learned.ts';
 import { BALANCE_LIMITS } from '../../server/master/balance/limits.ts';
 import { Monitor } from '../../server/master/balance/monitor.ts';
+import { type CheckResult, Readiness } from '../../server/master/balance/readiness.ts';
 import { Servers } from '../../server/master/balance/servers.ts';
 import { eventually, run } from '../kit/process.ts';
 
@@ -75,6 +76,42 @@ it('ends the requests on a server without its store once another is ready', { ti
   other.readyz = 200;
   assert.deepEqual([await ended, await ask()], [200, 'other']);
 });
+
+const answer = (status: number, member: string, silent?: string): CheckResult => ({
+  status,
+  text: '',
+  headers: { 'keelson-member': member, 'keelson-silent': silent },
+});
+const HANGS = undefined;
+const { overdueMs } = BALANCE_LIMITS;
+
+for (const [name, ofA, ofB, waitedMs, isClosed] of [
+  ['closes a silent master that another reports', HANGS, answer(200, 'b', 'c,a'), overdueMs, true],
+  ['closes a reported master that is not ready', answer(500, 'a'), answer(200, 'b', 'a'), 0, true],
+  ['keeps a reported master whose check has just begun', HANGS, answer(200, 'b', 'a'), overdueMs - 1, false],
+  ['keeps a reported master that passes its checks', answer(200, 'a'), answer(200, 'b', 'a'), overdueMs, false],
+  ['keeps a busy master that nobody reports', HANGS, answer(200, 'b'), overdueMs, false],
+  ['keeps a busy master while another is silent', HANGS, answer(200, 'b', 'c'), overdueMs, false],
+  ['ignores the report of a master that is not ready', HANGS, answer(500, 'b', 'a'), overdueMs, false],
+] as const)
+  it(name, async () => {
+    const servers = new Servers(['https://a', 'https://b']);
+    const results: Record<string, CheckResult | undefined> = { a: answer(200, 'a'), b: answer(200, 'b') };
+    let [nowMs, wasClosed] = [0, false];
+    const request = async ({ host }: { readonly host: string }) => results[host] ?? new Promise<never>(() => {});
+    const readiness = new Readiness(servers, { nowMs: () => nowMs, request });
+    const check = (): Promise<void> => {
+      readiness.checkAll();
+      return new Promise((done) => setImmediate(done));
+    };
+    servers.all[0]?.sockets.add({ destroy: () => (wasClosed = true) });
+    await check();
+    results['a'] = ofA;
+    await check();
+    [nowMs, results['b']] = [waitedMs, ofB];
+    await check();
+    assert.deepEqual([wasClosed, servers.all[0]?.isReady], [isClosed, !isClosed]);
+  });
 
 it('uses only ready servers while there are any', async (t) => {
   const [a, b] = [{ readyz: 500 }, { readyz: 401 }];

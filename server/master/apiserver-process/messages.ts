@@ -11,11 +11,15 @@ export interface Assignment {
   readonly paths: MasterPaths;
   readonly record: MasterRecord;
   readonly log: LogOptions;
+  /** The ID of the master's member, in hexadecimal. */
+  readonly member: string;
 }
 
-/** The master's answer to each heartbeat. */
-export interface MemberUsage {
+/** The master's answer to each heartbeat. It is also sent when `silent` changes. */
+export interface MemberState {
   readonly memberBytes: number;
+  /** The members that the master's own reports as silent, in hexadecimal. */
+  readonly silent: readonly string[];
 }
 
 /** A message from the API server's process to its master. */

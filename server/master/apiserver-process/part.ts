@@ -27,7 +27,8 @@ import { listMasters } from '../status/api-servers.ts';
 import { STATUS_LIMITS } from '../status/limits.ts';
 import { connectStore } from '../store-link/client.ts';
 import { repeatTasks } from '../upkeep.ts';
-import type { Assignment, MemberUsage, Report } from './messages.ts';
+import type { Assignment, MemberState, Report } from './messages.ts';
+import { SilentMasters } from './silent-masters.ts';
 
 /** Runs a master's API server in this process, and resolves when it has drained after SIGTERM. */
 export async function main(): Promise<void> {
@@ -47,7 +48,8 @@ function report(message: Report): void {
   process.send?.(message, () => undefined);
 }
 
-async function serve({ version, settings: json, paths, record, log }: Assignment, parts: Parts): Promise<void> {
+async function serve(assignment: Assignment, parts: Parts): Promise<void> {
+  const { version, settings: json, paths, record, log, member } = assignment;
   if (version !== VERSION)
     throw new ExitError(EXIT.failure, `Keelson ${VERSION} is installed, but ${version} runs: restart this master`);
   const logger = createLogger(log, { server: record.address });
@@ -55,6 +57,8 @@ async function serve({ version, settings: json, paths, record, log }: Assignment
   const settings = apiServerSettings(given);
   // Only a new process gets a new link.
   const kv = connectStore(new Socket({ fd: FIRST_PIPE }).once('close', () => process.exit(EXIT.failure)));
+  const silentMasters = new SilentMasters(kv, member);
+  const memberBytes = followMember(silentMasters);
   const authorities = readAuthorities(paths);
   const { peerUrl, shared } = record;
   const readSettings = () => readCopy(paths) ?? { shared, encrypts: settings.encryption !== undefined };
@@ -66,7 +70,9 @@ async function serve({ version, settings: json, paths, record, log }: Assignment
     ownRoutes: joinRoutes({ kv, authorities, peerUrl, readSettings, wallMs: Date.now, logger }),
     listMasters: () => listMasters(kv, record, { timeoutMs: STATUS_LIMITS.listMastersMs }).catch(() => undefined),
     archive: archiveSettings(given, process.env),
-    memberBytes: followMemberUsage(),
+    memberBytes,
+    silentServers: silentMasters.servers,
+    readinessHeaders: () => silentMasters.headers,
     takePort: portTakerOf(record),
     wrapAudit: withoutNodeTokens,
     onControllersExit: (reason: string) => report({ type: 'controllersExited', reason }),
@@ -91,10 +97,12 @@ async function serve({ version, settings: json, paths, record, log }: Assignment
   report({ type: 'ready' });
 }
 
-function followMemberUsage(): () => number {
+/** Follows the member's state, and returns a function that returns its memory. */
+function followMember(silentMasters: SilentMasters): () => number {
   let sizeBytes = 0;
-  process.on('message', ({ memberBytes }: MemberUsage) => {
+  process.on('message', ({ memberBytes, silent }: MemberState) => {
     sizeBytes = memberBytes;
+    silentMasters.update(silent);
   });
   return () => sizeBytes;
 }

@@ -2,11 +2,11 @@ import type { ChildProcess } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
 import type { Duplex } from 'node:stream';
 import { VERSION } from '../../../base/version.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
 import type { LogOptions } from '../../../config/member/log-options.ts';
 import type { Settings } from '../../../config/settings.ts';
 import { ExitError } from '../../../config/usage-error.ts';
 import { formatAddress } from '../../../io/node/address.ts';
+import type { RunningMember } from '../../member/run.ts';
 import { HeadStart } from '../../process/head-start.ts';
 import { PROCESS_LIMITS } from '../../process/limits.ts';
 import { MemoryMonitor } from '../../process/memory-monitor.ts';
@@ -18,15 +18,14 @@ import { writeAdminKubeconfig } from '../keys/credentials.ts';
 import type { Exits, PartName } from '../part-metrics.ts';
 import { serveStore } from '../store-link/server.ts';
 import { type Master, updateRecord } from '../voter.ts';
-import type { Assignment, MemberUsage, Report } from './messages.ts';
+import type { Assignment, MemberState, Report } from './messages.ts';
 
 const SCRIPT = new URL('./main.js', import.meta.url);
 const HELD = 'keelson adopt --export has stopped the API servers; keelson adopt --finish starts them again';
 const NO_EXITS: Exits = { count: 0, lastMs: 0, reason: '' };
 
-interface Dependencies {
-  /** The client that the process is served. */
-  readonly kv: KvClient;
+/** The process is served the member's `kv`. */
+interface Dependencies extends Pick<RunningMember, 'id' | 'kv' | 'followSilence'> {
   readonly log: LogOptions;
   readonly processes: HeadStart;
 }
@@ -128,7 +127,7 @@ export class MasterApiServer {
     if (error !== undefined) throw error;
   }
 
-  #connect(child: ChildProcess, { kv, log }: Dependencies): void {
+  #connect(child: ChildProcess, { id, kv, followSilence, log }: Dependencies): void {
     const { paths, record } = this.#master;
     const settings = deriveApiServerSettings(this.#settings, this.#master).with({ 'secure-port': this.#port });
     this.#run = {};
@@ -136,13 +135,21 @@ export class MasterApiServer {
     killIfHung(child, () => {
       this.#run.cause = 'it stopped responding';
     });
+    let silent: readonly string[] = [];
+    const sendState = (): void =>
+      void child.send({ memberBytes: this.#memory.measure().sizeBytes, silent } satisfies MemberState, () => undefined);
     // In order, so that the kubeconfig exists when the server counts as ready.
     let handled: Promise<unknown> = Promise.resolve();
     child.on('message', (report: Report | typeof HEARTBEAT) => {
-      if (report === HEARTBEAT) child.send({ memberBytes: this.#memory.measure().sizeBytes } satisfies MemberUsage);
+      if (report === HEARTBEAT) sendState();
       else handled = handled.then(() => this.#child.pid === child.pid && this.#onReport(report));
     });
-    child.send({ version: VERSION, settings: settings.toJSON(), paths, record, log } satisfies Assignment);
+    const member = id.toString(16);
+    child.send({ version: VERSION, settings: settings.toJSON(), paths, record, log, member } satisfies Assignment);
+    followSilence((peers) => {
+      silent = peers;
+      sendState();
+    });
   }
 
   #onReport(report: Report): unknown {

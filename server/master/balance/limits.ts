@@ -20,6 +20,8 @@ export const BALANCE_LIMITS = {
   checkTimeoutMs: 3_000,
   /** Unanswered checks in a row after which a server's connections are closed, provided another server is ready. */
   silentChecks: 3,
+  /** They are closed at once if a ready master reports it as silent, and its own check has taken this long or failed. */
+  overdueMs: 750,
   /** They are also closed when it fails to read its store twice within this time, while another server can. */
   flapMs: 10_000,
   learnIntervalMs: 5_000,

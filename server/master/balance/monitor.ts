@@ -16,6 +16,8 @@ export interface MonitorOptions {
   readonly learns?: boolean;
   /** Called when a server becomes ready (`problem` is undefined) or has a new problem. */
   readonly onChange?: (url: string, problem: string | undefined) => void;
+  /** Called when a server's connections are closed. */
+  readonly onDrop?: (url: string, reason: string) => void;
   /** Called when learning fails for a new reason. */
   readonly onLearnFailure?: (problem: string) => void;
 }
@@ -42,6 +44,7 @@ export class Monitor {
       nowMs: () => performance.now(),
       request: (backend) => this.#check(backend),
       onChange: options.onChange,
+      onDrop: options.onDrop,
     });
     this.#tick();
   }

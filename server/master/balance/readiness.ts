@@ -1,9 +1,10 @@
+import { READINESS_HEADERS } from './headers.ts';
 import { BALANCE_LIMITS } from './limits.ts';
 import type { Backend, Servers } from './servers.ts';
 
 /** A response to `/readyz`, or why there is none. A refused connection is not silence. */
 export type CheckResult =
-  | { readonly status: number; readonly text: string }
+  | { readonly status: number; readonly text: string; readonly headers?: Readonly<Record<string, unknown>> }
   | { readonly failure: string; readonly isSilent: boolean };
 
 export interface ReadinessOptions {
@@ -11,10 +12,15 @@ export interface ReadinessOptions {
   readonly request: (backend: Backend) => Promise<CheckResult>;
   /** Called when a server becomes ready (`problem` is undefined) or has a new problem. */
   readonly onChange?: ((url: string, problem: string | undefined) => void) | undefined;
+  /** Called when a server's connections are closed. */
+  readonly onDrop?: ((url: string, reason: string) => void) | undefined;
 }
 
 interface CheckState {
-  isChecking: boolean;
+  /** The start of the check in progress. */
+  checkingSinceMs?: number | undefined;
+  /** The ID of its member, if it is a master that has sent it. */
+  member?: string;
   silent: number;
   /** Whether the last check returned 200. */
   isConfirmed?: boolean;
@@ -49,15 +55,15 @@ export class Readiness {
   }
 
   async #check(backend: Backend): Promise<void> {
-    const state = this.#states.get(backend) ?? { isChecking: false, silent: 0, problem: 'not checked yet' };
+    const state = this.#states.get(backend) ?? { silent: 0, problem: 'not checked yet' };
     this.#states.set(backend, state);
-    if (state.isChecking) return;
-    state.isChecking = true;
+    if (state.checkingSinceMs !== undefined) return;
     const startMs = this.#options.nowMs();
+    state.checkingSinceMs = startMs;
     // During an election no server is ready, and a check that starts after it succeeds.
     const othersHaveQuorum = this.#readyMs > (state.storeFailedMs ?? startMs);
     const result = await this.#options.request(backend);
-    state.isChecking = false;
+    state.checkingSinceMs = undefined;
     if (this.#isClosed) return;
     let isCutOff = false;
     if ('status' in result) {
@@ -73,14 +79,42 @@ export class Readiness {
     state.silent = 'failure' in result && result.isSilent ? state.silent + 1 : 0;
     state.isConfirmed = 'status' in result && result.status === 200;
     const isAnyConfirmed = this.#servers.all.some((server) => this.#states.get(server)?.isConfirmed);
-    const problem = problemOf(result, { isAnyConfirmed });
-    backend.isReady = problem === undefined;
-    if (problem !== state.problem) this.#options.onChange?.(backend.url, problem);
-    state.problem = problem;
+    this.#setProblem(backend, state, problemOf(result, { isAnyConfirmed }));
+    if ('status' in result) {
+      const { [READINESS_HEADERS.member]: member, [READINESS_HEADERS.silent]: silent } = result.headers ?? {};
+      if (typeof member === 'string') state.member = member;
+      if (typeof silent === 'string' && backend.isReady) this.#dropSilent(silent.split(','));
+    }
     // Watches on a frozen or unplugged server would otherwise stay silent until their clients give up, and requests
     // on one that is cut off from the store would wait for their timeout.
     if ((isCutOff || state.silent >= BALANCE_LIMITS.silentChecks) && this.#servers.all.some(({ isReady }) => isReady))
-      for (const socket of backend.sockets) socket.destroy();
+      this.#drop(backend, isCutOff ? 'it cannot read its store' : 'it does not answer');
+  }
+
+  /**
+   * Gives up the masters that another reports as silent. The report is not authenticated, so it only confirms what the
+   * balancer sees itself: a server that passes its checks keeps its clients, and so does one that is merely busy.
+   */
+  #dropSilent(members: readonly string[]): void {
+    const nowMs = this.#options.nowMs();
+    for (const backend of this.#servers.all) {
+      const state = this.#states.get(backend);
+      if (state?.member === undefined || !members.includes(state.member)) continue;
+      if (backend.isReady && nowMs - (state.checkingSinceMs ?? nowMs) >= BALANCE_LIMITS.overdueMs)
+        this.#setProblem(backend, state, 'no answer');
+      if (!backend.isReady) this.#drop(backend, 'another master reports it as silent');
+    }
+  }
+
+  #drop({ url, sockets }: Backend, reason: string): void {
+    if (sockets.size > 0) this.#options.onDrop?.(url, reason);
+    for (const socket of sockets) socket.destroy();
+  }
+
+  #setProblem(backend: Backend, state: CheckState, problem: string | undefined): void {
+    backend.isReady = problem === undefined;
+    if (problem !== state.problem) this.#options.onChange?.(backend.url, problem);
+    state.problem = problem;
   }
 }
 

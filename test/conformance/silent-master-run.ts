@@ -1,0 +1,106 @@
+// The steps of silent-master.test.ts, in a network namespace of their own. They keep renewing the victim's leases, so
+// only the survivors' report can end its leadership and remove its address, however slow the machine is.
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import type { ClientHttp2Session } from 'node:http2';
+import type { TLSSocket } from 'node:tls';
+import { rangeOf } from '../../apiserver/store/range-request.ts';
+import type { KvClient } from '../../client/etcd/kv-client.ts';
+import { sendOnce } from '../../client/kube/connections.ts';
+import { decodeKeyValue } from '../../proto/gen/etcd.ts';
+import { temporaryFolder } from '../kit/cluster.ts';
+import { createNetwork } from '../kit/hosts.ts';
+import { Machine, startBalancer, startMasters, WAIT } from '../kit/masters.ts';
+import { output, soon } from '../kit/process.ts';
+import { CALL, connectMember, findControllers, openWatching } from './soak/balanced.ts';
+
+const network = await createNetwork(3, { includesSelf: true });
+const folder = await temporaryFolder();
+const machines = network.hosts.map(
+  (host, i) =>
+    new Machine(host, { folder: folder.path, flags: [`--name=m${i}`, `--advertise-address=${host.address}`] }),
+);
+try {
+  await startMasters(machines);
+  await runSteps();
+} finally {
+  await network.close();
+  await folder.remove();
+}
+process.exit(0);
+
+async function runSteps(): Promise<void> {
+  const balancer = await startBalancer(
+    network.outside,
+    machines.map(({ url }) => url),
+  );
+  const { url, lease } = await findControllers(connectMember(machines[0] as Machine));
+  const victim = machines.find((machine) => machine.url === url) as Machine;
+  const survivors = machines.filter((machine) => machine !== victim);
+  const witness = survivors[0] as Machine;
+  const kv = connectMember(witness);
+  const sessions = await Promise.all(machines.map(() => openWatching(balancer.url, witness)));
+  const isOnVictim = ({ socket }: ClientHttp2Session): boolean =>
+    String((socket as TLSSocket).getPeerCertificate().subjectaltname)
+      .split(', ')
+      .includes(`IP Address:${victim.host.address}`);
+  const stranded = sessions.map(isOnVictim);
+  assert.ok(stranded.includes(true));
+  const member = (await askReadiness(victim))['keelson-member'];
+  const reports = async () =>
+    (await Promise.all(survivors.map(askReadiness))).flatMap((of) => of['keelson-silent'] ?? []);
+  const endpoints = async (): Promise<readonly string[]> => {
+    const { body } = await witness.send(
+      'GET',
+      '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes',
+    );
+    return body.endpoints.map(({ addresses }: { addresses: string[] }) => addresses[0]);
+  };
+  keepLeases(kv, victim, lease);
+
+  // A check times out later than a member counts as silent.
+  const apiServer = findApiServer(victim);
+  process.kill(apiServer, 'SIGSTOP');
+  await balancer.waitFor(new RegExp(`"server":"${victim.url}","problem":"no answer"`), WAIT.timeoutMs);
+  const whileBusy = [await reports(), (await findControllers(kv)).lease, sessions.map(({ destroyed }) => destroyed)];
+  process.kill(apiServer, 'SIGCONT');
+  assert.deepEqual(whileBusy, [[], lease, [false, false, false]], 'a busy API server is not silent');
+  await balancer.waitFor(/(?:API server is ready[\s\S]*){4}/, WAIT.timeoutMs);
+
+  await output(victim.host.run('ip', ['link', 'set', 'eth0', 'down']));
+  await soon('the survivors have given it up', async () => {
+    assert.deepEqual(await reports(), [member]);
+    assert.notEqual((await findControllers(kv)).url, victim.url);
+    assert.deepEqual(
+      await endpoints(),
+      survivors.map(({ host }) => host.address),
+    );
+    assert.deepEqual(
+      sessions.map(({ destroyed }) => destroyed),
+      stranded,
+    );
+  });
+  assert.match(balancer.errors(), /another master reports it as silent/);
+
+  await output(victim.host.run('ip', ['link', 'set', 'eth0', 'up']));
+  await soon('it is back', async () => assert.deepEqual([await reports(), (await endpoints()).length], [[], 3]));
+}
+
+/** Returns the headers of an anonymous request for /readyz. */
+async function askReadiness({ url }: Machine) {
+  return (await sendOnce({ isInsecure: true }, { url: `${url}/readyz`, ...CALL })).headers;
+}
+
+/** Renews the lease of the controllers, and the one that lists the master among the endpoints. */
+function keepLeases(kv: KvClient, { host }: Machine, controllers: bigint): void {
+  const renew = async (): Promise<void> => {
+    const { kvs } = await kv.range(rangeOf({ key: `/registry/masterleases/${host.address}` }), CALL);
+    for (const id of [controllers, ...kvs.map((each) => decodeKeyValue(each).lease)]) await kv.leaseKeepAlive(id, CALL);
+  };
+  setInterval(() => renew().catch(() => undefined), 500);
+}
+
+function findApiServer({ server }: Machine): number {
+  const children = readFileSync(`/proc/${server?.pid}/task/${server?.pid}/children`, 'utf8').trim().split(' ');
+  return Number(children.find((pid) => readFileSync(`/proc/${pid}/cmdline`, 'utf8').startsWith('keelson: apiserver')));
+}
