@@ -25,6 +25,7 @@ import { impersonation } from './filters/impersonation.ts';
 import { requestCounts } from './filters/request-counts.ts';
 import { responseHeaders, strictTransport } from './filters/response-headers.ts';
 import type { Routes } from './filters/route.ts';
+import { retryWhileStarting } from './filters/starting.ts';
 import { limitUnsent } from './filters/unsent.ts';
 import type { ApiRequest } from './handlers/api-request.ts';
 import { create } from './handlers/create.ts';
@@ -52,6 +53,7 @@ export function handlerChain(server: ChainParts): (request: ApiRequest) => Promi
       errorsAsStatus(server),
       authentication(server),
       auditedRequests(server),
+      ...(server.isStarting === undefined ? [] : [retryWhileStarting(server.isStarting)]),
       impersonation(server),
       ...(server.interceptor === undefined ? [] : [server.interceptor]),
       chargedRequests(server),
@@ -123,6 +125,8 @@ export type ChainParts = AuthenticationParts &
     readonly limit: Filter;
     readonly usage?: Parameters<typeof usage>[0];
     readonly interceptor?: Filter | undefined;
+    /** Default: the server has started. */
+    readonly isStarting?: () => boolean;
     readonly requestTimeoutMs?: number;
     readonly hsts?: string;
     readonly health: HealthChecks;

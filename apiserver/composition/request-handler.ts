@@ -46,6 +46,7 @@ interface HandlerParts {
   readonly retiring: AbortSignal;
   /** Returns why the server is not ready for requests, or undefined if it is. */
   readonly problem: () => string | undefined;
+  readonly isStarting: () => boolean;
   /** Undefined if priority and fairness is disabled. */
   readonly fairness: Fairness | undefined;
 }
@@ -67,6 +68,7 @@ export function buildRequestHandler(
     stopping,
     retiring,
     problem,
+    isStarting,
     fairness,
   }: HandlerParts,
 ): (request: ApiRequest) => Promise<Reply> {
@@ -109,6 +111,7 @@ export function buildRequestHandler(
     usage,
     metrics,
     health: { ...healthChecks({ ...settings, stopping: retiring, problem }), readyHeaders: settings.readinessHeaders },
+    isStarting,
     version,
     aggregation,
     discovery: new Discovery(exposed, aggregation.apis),

@@ -217,6 +217,7 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
     stopping: stopping.signal,
     retiring: life.retiring,
     problem: () => life.problem,
+    isStarting: () => life.isStarting,
     fairness,
   });
   const close = async (): Promise<void> => {

@@ -8,6 +8,7 @@ export class ServerLife {
   readonly #retiring = new AbortController();
   #background: Background | undefined;
   #problem: string | undefined = 'still starting';
+  #isStarting = true;
 
   constructor(parts: BackgroundParts, stopping: AbortController) {
     this.#parts = parts;
@@ -17,6 +18,11 @@ export class ServerLife {
   /** Why the server is not ready for requests; undefined if it is. */
   get problem(): string | undefined {
     return this.#problem;
+  }
+
+  /** Whether the caches or the default objects may still be incomplete. */
+  get isStarting(): boolean {
+    return this.#isStarting;
   }
 
   /** Begins the work in the background. Rejects when the server cannot become ready. */
@@ -34,6 +40,7 @@ export class ServerLife {
     }
     if (this.#stopping.signal.aborted) return;
     this.#problem = undefined;
+    this.#isStarting = false;
     logger.info({}, 'ready');
   }
 
