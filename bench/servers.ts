@@ -1,4 +1,4 @@
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { PROCESS_SETTINGS } from '../io/node/process-settings.ts';
 import { temporaryFolder } from '../test/kit/cluster.ts';
 import { leaderOf, type PeerRelay, type Store, startKeelson, startRealEtcd } from '../test/kit/etcd.ts';
@@ -87,7 +87,7 @@ async function startOurs(folder: string, { members, profileFolder, relay }: Keel
 
 /** Returns the flags with which Node writes a CPU profile to `folder` on exit. */
 export const profileArgs = (folder: string | undefined): readonly string[] =>
-  folder === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${folder}`];
+  folder === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${resolve(folder)}`];
 
 /** Starts the same number of members of the other side, with the same flags. */
 async function startTheirs(folder: string, { members, baseline, relay }: KeelsonOptions): Promise<Side> {

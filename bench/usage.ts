@@ -11,21 +11,29 @@ export interface Usage {
 export const TICKS_PER_SECOND = 100;
 
 /** Returns the sum over `pids` and their running descendants. Linux only: elsewhere everything is 0. */
-export function usageOf(pids: readonly number[]): Usage {
-  return [...new Set(pids.flatMap(withDescendants))].map(one).reduce((sum, { cpuSeconds, residentBytes }) => ({
-    cpuSeconds: sum.cpuSeconds + cpuSeconds,
-    residentBytes: sum.residentBytes + residentBytes,
-  }));
+export const usageOf = (pids: readonly number[]): Usage => ownUsageOf([...new Set(pids.flatMap(withDescendants))]);
+
+/** Returns the sum over `pids` alone. */
+export function ownUsageOf(pids: readonly number[]): Usage {
+  return pids.map(one).reduce(
+    (sum, { cpuSeconds, residentBytes }) => ({
+      cpuSeconds: sum.cpuSeconds + cpuSeconds,
+      residentBytes: sum.residentBytes + residentBytes,
+    }),
+    { cpuSeconds: 0, residentBytes: 0 },
+  );
 }
 
-function withDescendants(pid: number): readonly number[] {
+/** Returns the running children of a process. */
+export function childrenOf(pid: number): readonly number[] {
   try {
-    const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean);
-    return [pid, ...children.map(Number).flatMap(withDescendants)];
+    return readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean).map(Number);
   } catch {
-    return [pid];
+    return [];
   }
 }
+
+const withDescendants = (pid: number): readonly number[] => [pid, ...childrenOf(pid).flatMap(withDescendants)];
 
 function one(pid: number): Usage {
   try {

@@ -1,75 +1,98 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { freePorts } from '../../io/node/free-ports.ts';
 import { PROCESS_SETTINGS } from '../../io/node/process-settings.ts';
-import { KEELSON } from '../../test/kit/cluster.ts';
 import { spawnKubeApiserver, spawnKubeProgram, writeKubeconfig } from '../../test/kit/kubernetes.ts';
-import { type Running, start } from '../../test/kit/process.ts';
+import { Machine } from '../../test/kit/masters.ts';
+import type { Running } from '../../test/kit/process.ts';
 import { profileArgs } from '../servers.ts';
+import { childrenOf } from '../usage.ts';
 import { ADMIN_TOKEN, Client, nodeName, tokenOf, until } from './client.ts';
 import type { Options, Side } from './options.ts';
 
-export interface MasterOptions extends Pick<Options, 'nodes' | 'soakMs' | 'profileFolder' | 'limitMs'> {
+export interface MasterOptions extends Options {
   readonly side: Side;
   /** Shared by all masters, and prepared by `writeCredentials`. */
   readonly folder: string;
-  readonly storeUrls: readonly string[];
-  readonly port: number;
 }
 
+/** How a master's programs are started. */
+interface Programs {
+  readonly port: number;
+  readonly limitMs: number;
+  /** Starts `keelson server` or kube-apiserver. */
+  readonly server: () => Running;
+  /** Start when the API server is ready. */
+  readonly components: readonly (() => Running)[];
+  /** Keelson's side only. */
+  readonly machine?: Machine;
+}
+
+export const STORE_FLAGS = [`--quota-backend-bytes=${8 * 2 ** 30}`];
 /** The delay before a program that has exited is restarted. */
 const RESTART_MS = 200;
 
-/** The programs of one master, without the store. Each is restarted when it exits, as by a service manager. */
+/** The programs of one master. Each is restarted when it exits, as by a service manager. */
 export class Master {
-  readonly #options: MasterOptions;
-  /** The API server is the first. */
-  #programs: Running[] = [];
+  readonly port: number;
+  readonly #programs: Programs;
+  /** The server is the first. */
+  #running: Running[] = [];
+  readonly #everStarted: Running[] = [];
   #exits = 0;
 
-  constructor(options: MasterOptions) {
-    this.#options = options;
+  constructor(programs: Programs) {
+    this.port = programs.port;
+    this.#programs = programs;
   }
 
   get pids(): readonly number[] {
-    return this.#programs.map(({ pid }) => pid);
+    return this.#running.map(({ pid }) => pid);
   }
 
-  /** Number of times that a program has exited without being killed by the benchmark. */
+  /** Number of times that a program, or the API server of a `keelson server`, has exited by itself. */
   get exits(): number {
-    return this.#exits;
+    const logged = this.#everStarted.flatMap((each) => each.errors().match(/the API server exited/g) ?? []);
+    return this.#exits + logged.length;
   }
 
   /** Resolves when the API server is ready. */
   async start(): Promise<void> {
-    const { side, port, limitMs } = this.#options;
-    this.#programs = [];
-    this.#supervise(side === 'kubernetes' ? kubeApiserver(this.#options) : keelson(this.#options));
-    const client = new Client([port]);
+    const { server, components, machine, limitMs } = this.#programs;
+    this.#running = [];
+    const { child, errors } = this.#supervise(server);
+    await machine?.untilReady(limitMs);
+    const client = new Client([this.port]);
     const isReady = async (): Promise<boolean> => (await client.send('GET', '/readyz')).status === 200;
-    const readyMs = await until(async () => this.#programs[0]?.child.exitCode !== null || isReady(), limitMs);
+    const readyMs = await until(async () => child.exitCode !== null || isReady(), limitMs);
     await client.close();
-    if (readyMs === undefined || this.#programs[0]?.child.exitCode !== null)
-      throw new Error(`an API server did not become ready\n${this.#programs[0]?.errors().slice(-3000)}`);
-    if (side === 'kubernetes') for (const program of kubeComponents(this.#options)) this.#supervise(program);
+    if (readyMs === undefined || child.exitCode !== null)
+      throw new Error(`an API server did not become ready\n${errors().slice(-3000)}`);
+    for (const component of components) this.#supervise(component);
   }
 
   /** Kills the API server, which is then restarted. */
   killApiServer(): void {
-    this.#programs[0]?.child.kill('SIGKILL');
+    const [server] = this.#running;
+    if (this.#programs.machine === undefined) return void server?.child.kill('SIGKILL');
+    for (const pid of this.pids.flatMap(childrenOf)) process.kill(pid, 'SIGKILL');
+    this.#exits--; // the master logs this exit too
   }
 
   /** Ends all programs until the next `start`. */
   async stop(signal: NodeJS.Signals): Promise<void> {
-    await Promise.all(this.#programs.splice(0).map((program) => program.stop(signal)));
+    await Promise.all(this.#running.splice(0).map((program) => program.stop(signal)));
   }
 
-  #supervise(spawn: () => Running, index = this.#programs.length): void {
+  #supervise(spawn: () => Running, index = this.#running.length): Running {
     const program = spawn();
-    this.#programs[index] = program;
+    this.#running[index] = program;
+    this.#everStarted.push(program);
     program.child.once('exit', () => {
       if (!program.child.killed) this.#exits++;
-      setTimeout(() => this.#programs[index] === program && this.#supervise(spawn, index), RESTART_MS);
+      setTimeout(() => this.#running[index] === program && this.#supervise(spawn, index), RESTART_MS);
     });
+    return program;
   }
 }
 
@@ -80,29 +103,43 @@ export async function writeCredentials(folder: string, nodes: number): Promise<v
   await writeFile(join(folder, 'tokens'), `${ADMIN_TOKEN},admin,admin,system:masters\n${lines.join('')}`);
 }
 
-const apiServerFlags = ({ storeUrls, folder, port, soakMs }: MasterOptions): readonly string[] => [
-  ...[`--etcd-servers=${storeUrls.join(',')}`, `--token-auth-file=${join(folder, 'tokens')}`],
-  ...['--bind-address=127.0.0.1', `--secure-port=${port}`, `--cert-dir=${join(folder, 'certs')}`],
-  '--authorization-mode=Node,RBAC',
+/** Returns masters in the directories `m0` and so on. The first starts with `--init`, and the others with `--join`. */
+export async function layOutKeelson(options: MasterOptions, count: number): Promise<readonly Master[]> {
+  const { side, folder, nodes, profileFolder, limitMs } = options;
+  const flags = [...apiServerFlags(options), ...STORE_FLAGS, `--simulated-nodes=${side === 'simulated' ? nodes : 0}`];
+  const common = { flags, nodeArgs: profileArgs(profileFolder), env: PROCESS_SETTINGS };
+  const machines: Machine[] = [];
+  for (let i = 0; i < count; i++) machines.push(await Machine.onLoopback(join(folder, `m${i}`), common));
+  return machines.map((machine, i) => {
+    const server = (): Running => machine.launch([...machine.argsWith(machines[0] ?? machine), `--name=m${i}`]);
+    return new Master({ port: machine.ports.api, limitMs, server, components: [], machine });
+  });
+}
+
+/** Returns two sets of kube-apiserver, kube-controller-manager and kube-scheduler on an external etcd. */
+export async function layOutKubernetes(
+  options: MasterOptions,
+  storeUrls: readonly string[],
+): Promise<readonly Master[]> {
+  const { folder, limitMs } = options;
+  return (await freePorts(2)).map((port) => {
+    const flags = [
+      ...[...apiServerFlags(options), `--etcd-servers=${storeUrls}`, `--cert-dir=${join(folder, 'certs')}`],
+      ...['--bind-address=127.0.0.1', `--secure-port=${port}`],
+      ...['--authorization-mode=Node,RBAC', '--enable-admission-plugins=NodeRestriction'],
+    ];
+    const server = (): Running => spawnKubeApiserver(folder, flags);
+    return new Master({ port, limitMs, server, components: kubeComponents(folder, port) });
+  });
+}
+
+const apiServerFlags = ({ folder, soakMs }: MasterOptions): readonly string[] => [
+  `--token-auth-file=${join(folder, 'tokens')}`,
   // With the default of an hour, the number of events would grow during the whole soak.
   ...(soakMs > 0 ? ['--event-ttl=10m'] : []),
 ];
 
-function keelson(options: MasterOptions): () => Running {
-  const { side, nodes, profileFolder } = options;
-  const args = [
-    ...profileArgs(profileFolder),
-    ...[KEELSON, 'apiserver', ...apiServerFlags(options), '--controllers=*,workloads'],
-    `--simulated-nodes=${side === 'simulated' ? nodes : 0}`,
-  ];
-  return () => start(process.execPath, args, { env: PROCESS_SETTINGS });
-}
-
-function kubeApiserver(options: MasterOptions): () => Running {
-  return () => spawnKubeApiserver(options.folder, apiServerFlags(options));
-}
-
-function kubeComponents({ folder, port }: MasterOptions): readonly (() => Running)[] {
+function kubeComponents(folder: string, port: number): readonly (() => Running)[] {
   const server = `https://127.0.0.1:${port}`;
   const path = writeKubeconfig(join(folder, `kubeconfig-${port}`), { server, token: ADMIN_TOKEN });
   const common = [`--kubeconfig=${path}`, '--secure-port=0', '--kube-api-qps=5000', '--kube-api-burst=5000'];

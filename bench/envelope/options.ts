@@ -16,7 +16,7 @@ export interface Options {
   readonly limitMs: number;
   /** The limit for filling through kubelet clients. */
   readonly kubeletLimitMs: number;
-  /** Whether both masters serve from the start, each for half of the kubelet clients. */
+  /** Whether two masters serve from the start, each for half of the kubelet clients. */
   readonly isSpread: boolean;
   /** 0: measure the table instead. */
   readonly soakMs: number;
@@ -37,9 +37,9 @@ export const ENVELOPE_HELP = `keelson bench envelope: one master at Kubernetes' 
   --limit SECONDS       time after which filling ends; the later phases use the size that it has reached (900)
   --kubelet-limit SECONDS  the same for the two sides with kubelet clients (--limit)
   --spread              only fill, with two masters that each serve half of the kubelet clients
-  --soak MINUTES        instead of the table: run rollouts on two masters, and kill one of them periodically
+  --soak MINUTES        instead of the table: run rollouts on all masters, and kill them in turn
   --kill-every MINUTES  the interval between the kills of a soak (3)
-  --profile DIR         only fill, and write CPU profiles of Keelson's API server and its threads to DIR
+  --profile DIR         only fill, and write CPU profiles of the processes of Keelson's master to DIR
 `;
 
 const FLAGS = {

@@ -2,26 +2,27 @@ import { once } from 'node:events';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
-import { freePorts } from '../../io/node/free-ports.ts';
-import { PROCESS_SETTINGS } from '../../io/node/process-settings.ts';
 import { temporaryFolder } from '../../test/kit/cluster.ts';
-import { type Store, startKeelson, startRealEtcd } from '../../test/kit/etcd.ts';
-import { type Usage, usageOf } from '../usage.ts';
+import { startRealEtcd } from '../../test/kit/etcd.ts';
+import { childrenOf, ownUsageOf, type Usage, usageOf } from '../usage.ts';
 import { Client, until } from './client.ts';
-import { Master, writeCredentials } from './master.ts';
+import { layOutKeelson, layOutKubernetes, type Master, STORE_FLAGS, writeCredentials } from './master.ts';
 import type { Options, Side } from './options.ts';
 import { Probe } from './probe.ts';
 
-const STORE_FLAGS = [`--quota-backend-bytes=${8 * 2 ** 30}`];
-
-/** A store of one member, two masters of which the first runs, and all nodes. */
+/**
+ * Masters, of which the first runs, and all nodes. Kubernetes has two masters on one etcd. Keelson has three, because
+ * each has a member, and the store must keep its quorum when one is killed.
+ */
 export interface ControlPlane {
-  readonly masters: readonly [Master, Master];
+  readonly masters: readonly Master[];
   readonly client: Client;
   readonly probe: Probe;
   /** Returns the number of kubelet clients that are not connected. Undefined with simulated nodes. */
   readonly missingKubelets: (() => Promise<number>) | undefined;
-  usage(): { readonly masters: Usage; readonly store: Usage };
+  /** `api` covers the API servers, the controllers and the schedulers. */
+  usage(): { readonly api: Usage; readonly store: Usage };
+  /** Returns the size of the first member's data. */
   diskBytes(): Promise<number>;
 }
 
@@ -34,16 +35,15 @@ export async function withControlPlane<T>(
   const { path: folder, remove } = await temporaryFolder();
   const stops: (() => Promise<unknown>)[] = [remove];
   try {
-    const { nodes, limitMs, profileFolder } = options;
-    const store = await startStore(side, join(folder, 'store'));
-    stops.push(() => store.stop());
+    const { nodes, limitMs, profileFolder, isSpread } = options;
+    const etcd = side === 'kubernetes' ? await startRealEtcd(folder, 1, { args: STORE_FLAGS }) : undefined;
+    if (etcd !== undefined) stops.push(etcd.stop);
     await writeCredentials(folder, nodes);
-    const ports = await freePorts(2);
-    const masterAt = (port = 0): Master => new Master({ ...options, side, folder, storeUrls: store.clientUrls, port });
-    const masters = [masterAt(ports[0]), masterAt(ports[1])] as const;
+    const setup = { ...options, side, folder };
+    const masters = await (etcd ? layOutKubernetes(setup, etcd.clientUrls) : layOutKeelson(setup, isSpread ? 2 : 3));
     stops.push(() => Promise.all(masters.map((one) => one.stop(profileFolder === undefined ? 'SIGKILL' : 'SIGTERM'))));
-    await masters[0].start();
-    if (options.isSpread) await masters[1].start();
+    for (const master of isSpread ? masters : masters.slice(0, 1)) await master.start();
+    const ports = masters.map(({ port }) => port);
     const [client, probe] = [new Client(ports), new Probe(ports)];
     stops.push(() => Promise.all([client.close(), probe.stop()]));
     const kubelets = side === 'simulated' ? undefined : startKubelets(options, ports);
@@ -54,21 +54,18 @@ export async function withControlPlane<T>(
       throw new Error(`${side}: the nodes did not register in time`);
     return await use({
       ...{ masters, client, probe, missingKubelets: kubelets?.missing },
-      usage: () => ({
-        masters: usageOf(masters.flatMap(({ pids }) => pids)),
-        store: usageOf(store.processes.map(({ pid }) => pid)),
-      }),
-      diskBytes: () => sizeOf(join(folder, 'store')),
+      usage() {
+        const pids = masters.flatMap((master) => master.pids);
+        // The first process of a Keelson master is its member, and the parent of its API server.
+        if (etcd === undefined) return { api: usageOf(pids.flatMap(childrenOf)), store: ownUsageOf(pids) };
+        return { api: usageOf(pids), store: usageOf(etcd.processes.map(({ pid }) => pid)) };
+      },
+      diskBytes: () => sizeOf(join(folder, 'm0')),
     });
   } finally {
     for (const stop of stops.reverse()) await stop();
   }
 }
-
-const startStore = (side: Side, folder: string): Promise<Store> =>
-  side === 'kubernetes'
-    ? startRealEtcd(folder, 1, { args: STORE_FLAGS })
-    : startKeelson(folder, 1, STORE_FLAGS, { env: PROCESS_SETTINGS });
 
 function startKubelets({ nodes, isSpread }: Options, ports: readonly number[]) {
   const worker = new Worker(new URL('./kubelet-worker.js', import.meta.url), {

@@ -28,21 +28,24 @@ export async function measureColumn(plane: ControlPlane, options: Options, repor
   await measureList(plane, '/api/v1/pods?fieldSelector=status.phase%3DFailed', under('list by `status.phase`'));
   await measureList(plane, '/api/v1/pods', under('list of all Pods'));
   await measureDeletion(plane, under('deletion of a namespace'));
-  const [first, second] = plane.masters;
+  const [first, ...standbys] = plane.masters;
   const restartMs = await measureKill(
     plane,
-    { name: 'after-restart', kill: () => first.killApiServer() },
+    { name: 'after-restart', kill: () => first?.killApiServer() },
     under('API server killed and restarted'),
   );
-  await second.start();
+  for (const standby of standbys) await standby.start();
   await pause(restartMs + STANDBY_MS);
   await measureKill(
     plane,
-    { name: 'after-failover', kill: () => void first.stop('SIGKILL') },
+    { name: 'after-failover', kill: () => void first?.stop('SIGKILL') },
     under('master killed, with a standby'),
   );
-  report('programs that exited by themselves', String(first.exits + second.exits));
+  report('programs that exited by themselves', String(countExits(plane)));
 }
+
+/** Returns how often a program has exited by itself. */
+export const countExits = ({ masters }: ControlPlane): number => masters.reduce((sum, { exits }) => sum + exits, 0);
 
 /** The result of filling a cluster, with the latencies of the small read meanwhile. */
 interface Filling extends Latencies, Readonly<Record<'before' | 'after', ReturnType<ControlPlane['usage']>>> {
@@ -59,8 +62,8 @@ export async function fillCluster(plane: ControlPlane, options: Options): Promis
   const limitMs = plane.missingKubelets === undefined ? options.limitMs : options.kubeletLimitMs;
   const ready = await fill(client, { ...options, limitMs }, (count) =>
     progress(() => {
-      const { masters, store } = plane.usage();
-      return `${count} Pods are ready, ${megabytes(masters.residentBytes)} + ${megabytes(store.residentBytes)}`;
+      const { api, store } = plane.usage();
+      return `${count} Pods are ready, ${megabytes(api.residentBytes)} + ${megabytes(store.residentBytes)}`;
     }),
   );
   return { ready, elapsedMs: performance.now() - startMs, before, after: plane.usage(), ...probe.take() };
@@ -68,17 +71,17 @@ export async function fillCluster(plane: ControlPlane, options: Options): Promis
 
 async function measureFilling(plane: ControlPlane, options: Options, report: Report): Promise<void> {
   const { ready, elapsedMs, before, after, p99Ms, maxMs, rejected } = await fillCluster(plane, options);
-  const { masters, store } = after;
+  const { api, store } = after;
   const perPod = (cpuSeconds: number): string => `${((1000 * cpuSeconds) / ready).toFixed(2)} ms`;
   report('ready Pods', ready.toLocaleString('en'));
   report('Pods made ready per second', ((1000 * ready) / elapsedMs).toFixed(0));
-  report('CPU per Pod: master', perPod(masters.cpuSeconds - before.masters.cpuSeconds));
+  report('CPU per Pod: API server and controllers', perPod(api.cpuSeconds - before.api.cpuSeconds));
   report('CPU per Pod: store', perPod(store.cpuSeconds - before.store.cpuSeconds));
   report('small read while filling: p99', seconds(p99Ms));
   report('small read while filling: longest', seconds(maxMs));
   report('small read while filling: rejected', String(rejected));
-  report('memory without Pods: master and store', megabytes(before.masters.residentBytes + before.store.residentBytes));
-  report('memory when full: master and store', megabytes(masters.residentBytes + store.residentBytes));
+  report('memory without Pods: all programs', megabytes(before.api.residentBytes + before.store.residentBytes));
+  report('memory when full: all programs', megabytes(api.residentBytes + store.residentBytes));
   report('memory when full: store', megabytes(store.residentBytes));
   report('disk when full', megabytes(await plane.diskBytes()));
 }

@@ -1,27 +1,14 @@
+import assert from 'node:assert/strict';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Connections } from '../../client/kube/connections.ts';
-import { freePorts } from '../../io/node/free-ports.ts';
-import { client, KEELSON } from '../../test/kit/cluster.ts';
-import type { PeerRelay } from '../../test/kit/etcd.ts';
-import { spawnKubeApiserver, spawnKubeProgram, writeKubeconfig } from '../../test/kit/kubernetes.ts';
-import { eventually, type Running, start } from '../../test/kit/process.ts';
+import { LOOPBACK } from '../../test/kit/hosts.ts';
+import { startBalancer, WAIT } from '../../test/kit/masters.ts';
+import { eventually, type Running } from '../../test/kit/process.ts';
 import { type SideName, TOKEN } from '../kube/servers.ts';
+import { layOutKeelson, layOutKubernetes, type Master, type PlaneOptions } from './sides.ts';
 
-interface PlaneOptions {
-  readonly folder: string;
-  readonly relay?: PeerRelay;
-  /** Runs Kubernetes' controllers and scheduler at their best: on the same master, and without rate limits. */
-  readonly isTuned?: boolean;
-}
-
-export const MASTERS = [0, 1, 2] as const;
-const WAIT = { timeoutMs: 180_000, everyMs: 100 };
-
-/**
- * Three masters behind `keelson balance`. A master is one `keelson server`, or etcd, kube-apiserver,
- * kube-controller-manager and kube-scheduler stacked as kubeadm does. Election and lease times are the defaults.
- */
+/** Three masters behind `keelson balance`. Election and lease times are the defaults. */
 export class ControlPlane {
   readonly connections = new Connections({ token: TOKEN, isInsecure: true });
   /** Sends a request without retries, so that every failure is counted. The status is 0 if there is no response. */
@@ -30,144 +17,68 @@ export class ControlPlane {
       ({ status, text }) => ({ status, body: text }),
       (error: Error) => ({ status: 0, body: error.message }),
     );
-  readonly #name: SideName;
-  readonly #folder: string;
-  readonly #isTuned: boolean;
-  #peerHost = '127.0.0.1';
-  readonly #ports: readonly number[];
-  /** The processes of each master, in the order of their start. */
-  readonly #processes: Running[][] = [[], [], []];
-  #balancer: Running | undefined;
+  /** The balancer's URL. */
+  readonly url: string;
+  readonly #masters: readonly Master[];
 
-  constructor(
-    name: SideName,
-    { folder, ports, isTuned = false }: PlaneOptions & { readonly ports: readonly number[] },
-  ) {
-    this.#name = name;
-    this.#folder = folder;
-    this.#isTuned = isTuned;
-    this.#ports = ports;
+  private constructor(masters: readonly Master[], url: string) {
+    this.#masters = masters;
+    this.url = url;
   }
 
   /** Starts a control plane, calls `use` and stops it. */
   static async use<T>(name: SideName, options: PlaneOptions, use: (plane: ControlPlane) => Promise<T>): Promise<T> {
-    const { folder, relay } = options;
-    await mkdir(folder, { recursive: true });
-    await writeFile(join(folder, 'tokens'), `${TOKEN},admin,admin,system:masters\n`, { mode: 0o600 });
-    const plane = new ControlPlane(name, { ...options, ports: await freePorts(10) });
-    if (relay !== undefined) plane.#peerHost = await relay(plane.#ports.slice(7));
+    await mkdir(options.folder, { recursive: true });
+    await writeFile(join(options.folder, 'tokens'), `${TOKEN},admin,admin,system:masters\n`, { mode: 0o600 });
+    const masters = await (name === 'keelson' ? layOutKeelson : layOutKubernetes)(options);
+    const others: Running[] = [];
     try {
-      await Promise.all(MASTERS.map((i) => plane.start(i)));
-      const flags = [`--listen=${new URL(plane.url).host}`, `--servers=${MASTERS.map((i) => plane.apiUrl(i)).join()}`];
-      plane.#balancer = start(process.execPath, [KEELSON, 'balance', ...flags]);
-      await plane.#balancer.waitFor(/(?:API server is ready[\s\S]*){3}/, WAIT.timeoutMs);
-      return await use(plane);
+      // Keelson's masters join one at a time, whereas etcd's founders wait for each other.
+      if (name === 'keelson') for (const master of masters) await master.start();
+      else await Promise.all(masters.map((master) => master.start()));
+      const urls = masters.map(({ url }) => url);
+      const balancer = await startBalancer(LOOPBACK, urls);
+      others.push(balancer);
+      const plane = new ControlPlane(masters, balancer.url);
+      return await use(plane).finally(() => plane.connections.close());
     } finally {
-      plane.connections.close();
-      await Promise.all([plane.#balancer, ...plane.#processes.flat()].map((each) => each?.stop('SIGKILL')));
+      const all = [...others, ...masters.flatMap(({ processes }) => processes)];
+      await Promise.all(all.map((each) => each.stop('SIGKILL')));
     }
   }
 
-  /** The balancer's URL. */
-  get url(): string {
-    return this.apiUrl(3);
-  }
-
-  apiUrl(i: number): string {
-    return `https://127.0.0.1:${this.#ports[i]}`;
-  }
-
-  /** Starts a master, and resolves when its API server is ready. */
-  async start(i: number): Promise<void> {
-    const processes: Running[] = [];
-    this.#processes[i] = processes;
-    const about = (): string => processes.map((each) => each.errors().slice(-2000)).join('\n');
-    if (this.#name === 'keelson') {
-      const flags = [...this.#storeFlags(i), ...this.#apiFlags(i), `--cert-dir=${this.#folder}`];
-      const own = ['--admin-kubeconfig=none', '--controllers=*,workloads'];
-      processes.push(start(process.execPath, [KEELSON, 'server', ...flags, ...own]));
-    } else {
-      processes.push(start(client('ETCD'), this.#storeFlags(i)));
-      const isHealthy = async (): Promise<true | undefined> =>
-        (await fetch(`${this.#storeUrl(i)}/health`)).ok || undefined;
-      await eventually(`etcd ${i} is healthy`, isHealthy, { ...WAIT, about });
-      processes.push(spawnKubeApiserver(this.#folder, [...this.#apiFlags(i), ...this.#kubeApiserverFlags(i)]));
-    }
-    const isReady = async (): Promise<true | undefined> =>
-      (await this.send('GET', `${this.apiUrl(i)}/readyz`)).status === 200 || undefined;
-    await eventually(`master ${i} is ready`, isReady, { ...WAIT, about });
-    if (this.#name === 'keelson' || (this.#isTuned && i > 0)) return;
-    const kubeconfig = writeKubeconfig(join(this.#folder, `kubeconfig${i}`), { server: this.apiUrl(i), token: TOKEN });
-    const flags = [`--kubeconfig=${kubeconfig}`, '--secure-port=0'];
-    if (this.#isTuned) flags.push('--kube-api-qps=10000', '--kube-api-burst=10000');
-    processes.push(spawnKubeProgram('kube-controller-manager', flags), spawnKubeProgram('kube-scheduler', flags));
+  master(i: number): Master {
+    return this.#masters[i] ?? assert.fail(`there is no master ${i}`);
   }
 
   /** Kills all processes of a master at once, or stops them in the reverse order of their start. */
   async stop(i: number, signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
-    const processes = this.#processes[i] ?? [];
+    const processes = this.master(i).processes.splice(0);
     if (signal === 'SIGKILL') await Promise.all(processes.map((each) => each.stop(signal)));
     else for (const each of processes.toReversed()) await each.stop(signal);
-    this.#processes[i] = [];
   }
 
   /** Returns the master that runs the controllers, after making it the leader of the store as well. */
   async leadingMaster(): Promise<number> {
-    const leader = await eventually('a master runs the controllers', () => this.#controllersLeader(), WAIT);
-    const status = (i: number) =>
-      this.#callStore<{ header: { member_id: string }; leader: string }>(i, 'maintenance/status', {});
+    const find = async (): Promise<number | undefined> => {
+      const index = (await Promise.all(this.#masters.map((master) => master.runsControllers()))).indexOf(true);
+      return index < 0 ? undefined : index;
+    };
+    const index = await eventually('a master runs the controllers', find, WAIT);
     const leads = async (): Promise<true | undefined> => {
-      const { header, leader: current } = await status(leader);
-      if (header.member_id === current) return true;
+      const { header, leader } = await this.master(index).callStore<Status>('maintenance/status', {});
+      if (header.member_id === leader) return true;
       // Only the leader accepts the request.
-      for (const i of MASTERS)
-        await this.#callStore(i, 'maintenance/transfer-leadership', { targetID: header.member_id });
+      for (const master of this.#masters)
+        await master.callStore('maintenance/transfer-leadership', { targetID: header.member_id });
       return undefined;
     };
-    await eventually(`master ${leader} leads the store`, leads, WAIT);
-    return leader;
+    await eventually(`master ${index} leads the store`, leads, WAIT);
+    return index;
   }
+}
 
-  async #controllersLeader(): Promise<number | undefined> {
-    if (this.#name === 'kubernetes')
-      return MASTERS.find((i) => /successfully acquired lease/i.test(this.#processes[i]?.[2]?.errors() ?? ''));
-    const key = btoa('/keelson/registry/controllers');
-    const { kvs } = await this.#callStore<{ kvs?: readonly { value: string }[] }>(0, 'kv/range', { key });
-    return MASTERS.find((i) => atob(kvs?.[0]?.value ?? '').endsWith(`:${this.#ports[i]}`));
-  }
-
-  async #callStore<T>(i: number, path: string, body: object): Promise<T> {
-    const options = { method: 'POST', body: JSON.stringify(body), signal: AbortSignal.timeout(10_000) };
-    return (await (await fetch(`${this.#storeUrl(i)}/v3/${path}`, options)).json()) as T;
-  }
-
-  #storeUrl(i: number): string {
-    return `http://127.0.0.1:${this.#ports[4 + i]}`;
-  }
-
-  #storeFlags(i: number): readonly string[] {
-    const peerUrl = (m: number, host = this.#peerHost): string => `http://${host}:${this.#ports[7 + m]}`;
-    return [
-      ...[`--name=m${i}`, `--data-dir=${join(this.#folder, `m${i}`)}`],
-      ...[`--listen-client-urls=${this.#storeUrl(i)}`, `--advertise-client-urls=${this.#storeUrl(i)}`],
-      ...[`--listen-peer-urls=${peerUrl(i, '127.0.0.1')}`, `--initial-advertise-peer-urls=${peerUrl(i)}`],
-      `--initial-cluster=${MASTERS.map((m) => `m${m}=${peerUrl(m)}`).join()}`,
-    ];
-  }
-
-  #apiFlags(i: number): readonly string[] {
-    return [
-      ...['--bind-address=127.0.0.1', `--secure-port=${this.#ports[i]}`, '--authorization-mode=RBAC'],
-      ...[`--token-auth-file=${join(this.#folder, 'tokens')}`, '--shutdown-delay-duration=2s'],
-    ];
-  }
-
-  #kubeApiserverFlags(i: number): readonly string[] {
-    return [
-      ...[`--etcd-servers=${this.#storeUrl(i)}`, `--cert-dir=${join(this.#folder, `certs${i}`)}`],
-      '--endpoint-reconciler-type=none',
-      // Without a grace period, it waits a minute for open watches before it exits.
-      '--shutdown-watch-termination-grace-period=1s',
-    ];
-  }
+interface Status {
+  readonly header: { readonly member_id: string };
+  readonly leader: string;
 }

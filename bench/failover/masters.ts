@@ -2,7 +2,8 @@ import { randomUUID } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import { eventually } from '../../test/kit/process.ts';
-import { type ControlPlane, MASTERS } from './control-plane.ts';
+import type { ControlPlane } from './control-plane.ts';
+import { MASTERS } from './sides.ts';
 import { type Outage, startWrites } from './writes.ts';
 
 const DEFAULT = '/api/v1/namespaces/default';
@@ -39,13 +40,13 @@ export async function prepare(plane: ControlPlane): Promise<void> {
 export async function measureLoss(plane: ControlPlane, signal: 'SIGKILL' | 'SIGTERM'): Promise<Loss> {
   const victim = await plane.leadingMaster();
   await pause(SETTLE_MS);
-  const url = plane.apiUrl((victim + 1) % MASTERS.length);
+  const { url } = plane.master((victim + 1) % MASTERS.length);
   const stopWrites = startWrites(() => createConfigMap(plane, url), WRITE_EVERY_MS);
   await pause(300);
   await plane.stop(victim, signal);
   const [schedulingMs] = await Promise.all([schedulePod(plane, url), pause(OBSERVE_MS)]);
   const outage = await stopWrites();
-  await plane.start(victim);
+  await plane.master(victim).start();
   return { ...outage, schedulingMs };
 }
 
@@ -62,7 +63,7 @@ export async function measureRestart(plane: ControlPlane): Promise<Restart> {
     await pause(1000);
     for (const i of MASTERS) {
       await plane.stop(i, 'SIGTERM');
-      await plane.start(i);
+      await plane.master(i).start();
     }
     await pause(1000);
   } catch (error) {

@@ -10,7 +10,7 @@ import { createNodes, scheduled } from '../cluster/scheduling.ts';
 import { clustersOf, ENVTEST } from '../cluster/sides.ts';
 import { type Side as EnvelopeSide, optionsOf } from '../envelope/options.ts';
 import { withControlPlane } from '../envelope/plane.ts';
-import { fillCluster } from '../envelope/table.ts';
+import { countExits, fillCluster } from '../envelope/table.ts';
 import { deploymentOf } from '../failover/masters.ts';
 import { createAll } from '../kube/objects.ts';
 import { makePodNamespace, podsPath } from '../kube/pods.ts';
@@ -104,10 +104,8 @@ export function measureFill(
     const { ready, elapsedMs, after, p99Ms } = await fillCluster(plane, options);
     record(`${countText(pods)} Pods made ready on ${countText(nodes)} nodes`, '/s', [(1000 * ready) / elapsedMs]);
     record('99th percentile of a small read meanwhile', 'ms', [p99Ms]);
-    record('memory of master and store when full', 'MB', [
-      (after.masters.residentBytes + after.store.residentBytes) / 1e6,
-    ]);
+    record('memory when full', 'MB', [(after.api.residentBytes + after.store.residentBytes) / 1e6]);
     assert(ready >= pods, `only ${countText(ready)} Pods were ready after ${size.limitSeconds} s`);
-    assert(plane.masters[0].exits === 0, 'a program of the master exited');
+    assert(countExits(plane) === 0, 'a program of the master exited');
   });
 }

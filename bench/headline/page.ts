@@ -33,8 +33,11 @@ once. Servers and clients share the cores. Read [the method and its limits](meth
 
 function formatExtremes(sections: Headline['sections']): string {
   const ranked = Object.entries(sections)
-    .flatMap(([key, { samples }]) =>
-      samples.map((sample) => ({ name: `${SECTIONS[key]?.title}: ${sample.name}`, ratio: ratioOf(sample) })),
+    .flatMap(([key, { samples, measuredAs }]) =>
+      samples.map((sample) => ({
+        name: `${measuredAs?.title ?? SECTIONS[key]?.title}: ${sample.name}`,
+        ratio: ratioOf(sample),
+      })),
     )
     .filter(({ ratio }) => Number.isFinite(ratio))
     .sort((a, b) => a.ratio - b.ratio)
@@ -46,7 +49,8 @@ function formatExtremes(sections: Headline['sections']): string {
   );
 }
 
-function formatSection({ title, text, sides }: Section, result: SectionResult | undefined): readonly string[] {
+function formatSection(section: Section, result: SectionResult | undefined): readonly string[] {
+  const { title, text, sides } = { ...section, ...result?.measuredAs };
   if (result === undefined) return [`## ${title}`, '**Not measured.**'];
   const head = ['measure', ...sides, ...(sides.length > 1 ? ['ratio'] : [])];
   const rows = result.samples.map((sample) => formatRow(sample).slice(0, head.length));

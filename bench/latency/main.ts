@@ -74,7 +74,7 @@ async function comparePods(plan: Plan): Promise<void> {
       { folder: join(folder.path, side), relay: plan.relay.listen, isTuned: true },
       async (plane) => {
         await prepare(plane);
-        await use(plane.apiUrl(await plane.leadingMaster()));
+        await use(plane.master(await plane.leadingMaster()).url);
       },
     );
   await withPlane('kubernetes', (theirs) =>

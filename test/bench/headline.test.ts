@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { formatPage, formatRow } from '../../bench/headline/page.ts';
 import type { Sample } from '../../bench/headline/results.ts';
@@ -23,4 +24,10 @@ test('the page shows the weakest row, failures, missing sections and a reduced s
   assert.match(page, /\*\*Failed\.\*\* memory: too slow\n\| measure \| Keelson \| etcd \| ratio \|/);
   assert.match(page, /## A restore\n\*\*Not measured/);
   assert.match(page, /scale 0\.5\. These figures are not results/);
+});
+
+test('the published page is what its results generate', () => {
+  const read = (name: string): string =>
+    readFileSync(new URL(`../../../docs/benchmarks/${name}`, import.meta.url), 'utf8');
+  assert.equal(read('results.md'), `${formatPage(JSON.parse(read('results.json'))).join('\n\n')}\n`);
 });
