@@ -4,6 +4,7 @@ import { start } from '../../test/kit/process.ts';
 import { installClients } from '../clients.ts';
 import { anyText, isGiven, parseFlags, positive, UsageError } from '../flags.ts';
 import { machineText, stampOf, thisMachine } from '../report/machine.ts';
+import { jsonOf } from '../report/results.ts';
 import { readSaved, writeSaved } from '../report/save.ts';
 import { runPart } from './isolate.ts';
 import { formatPage, formatRow } from './page.ts';
@@ -34,8 +35,9 @@ const print = (line: string): void => void process.stdout.write(`${line}\n`);
 export async function benchHeadline(args: readonly string[]): Promise<number> {
   const { values, positionals } = parseFlags(args.slice(1), FLAGS, Object.keys(SECTIONS));
   const { scale, save: folder = scale === 1 ? PUBLISHED : 'none' } = values;
+  // The page has the rounded figures of the JSON, so that --render reproduces it.
   const save = (results: Headline): void => {
-    if (folder !== 'none') writeSaved(folder, 'results', { results, page: formatPage(results) });
+    if (folder !== 'none') writeSaved(folder, 'results', { results, page: formatPage(JSON.parse(jsonOf(results))) });
   };
   const saved = values.render || positionals.length > 0 ? readSaved<Headline>(folder, 'results') : undefined;
   if (values.render) {
