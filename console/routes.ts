@@ -91,8 +91,12 @@ export function routes(
   });
 
   app.post<{ Params: { name: string } }>('/api/members/:name/kill', async (request) => {
-    await demand(sessionOf(request).api, 'everything', 'kill a master: that requires all permissions in the cluster');
-    if (kill?.(request.params.name) !== true) throw new StatusError(404, 'no process of this master runs here');
+    await demand(
+      sessionOf(request).api,
+      'everything',
+      'kill an instance: that requires all permissions in the cluster',
+    );
+    if (kill?.(request.params.name) !== true) throw new StatusError(404, 'no process of this instance runs here');
     return {};
   });
 

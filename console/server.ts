@@ -20,7 +20,7 @@ export interface ConsoleOptions {
   /** The connection to the store. If undefined, members are not shown. */
   readonly store?: KvClientOptions;
   readonly observeBackup?: ObserveBackup;
-  /** Kills the named master and reports whether it exists. If undefined, the page does not offer this action. */
+  /** Kills the named instance and reports whether it exists. If undefined, the page does not offer this action. */
   readonly kill?: (name: string) => boolean;
   /** Called with the next sign-in link after one was used. */
   readonly onSignIn?: (user: string, nextLink: string) => void;

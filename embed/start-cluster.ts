@@ -17,7 +17,7 @@ import { type ClusterKeys, keysIn } from '../server/apiserver/credentials.ts';
 import { type Balancer, startBalancer } from '../server/master/balance/balancer.ts';
 import { Servers } from '../server/master/balance/servers.ts';
 import type { Logger } from '../server/process/log.ts';
-import { machinesWithFaults } from './faults/masters.ts';
+import { machinesWithFaults } from './faults/instances.ts';
 import type {
   Cluster,
   ClusterOptions,

@@ -1,7 +1,7 @@
 /** Stops one part. */
 export type Stop = () => unknown;
 
-/** The parts of a master that have started or are starting. They stop in the reverse order. */
+/** The parts of a server that have started or are starting. They stop in the reverse order. */
 export class Parts {
   readonly #stops: Stop[] = [];
   #stopped: Promise<void> | undefined;
@@ -46,6 +46,6 @@ export class Parts {
   }
 
   #checkRunning(): void {
-    if (this.#stopped !== undefined) throw new Error('the master is stopping');
+    if (this.#stopped !== undefined) throw new Error('the server is stopping');
   }
 }

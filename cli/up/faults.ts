@@ -7,7 +7,7 @@ import { Injector } from '../../faults/inject/injector.ts';
 import { PeerNetwork } from '../../faults/inject/peer-network.ts';
 import type { SupervisedChild } from '../../server/process/supervisor.ts';
 import type { Endpoints } from './endpoints.ts';
-import { type LocalMaster, ProcessMaster } from './fault-master.ts';
+import { type LocalInstance, ProcessInstance } from './fault-instance.ts';
 import type { ClusterPlan } from './plan.ts';
 
 export interface LocalFaultsOptions {
@@ -19,26 +19,26 @@ export interface LocalFaultsOptions {
   readonly members: readonly SupervisedChild[];
   readonly apiServers: readonly SupervisedChild[];
   readonly storeAccess: KvClientOptions;
-  readonly apiAccess: LocalMaster['apiAccess'];
+  readonly apiAccess: LocalInstance['apiAccess'];
 }
 
 /** The faults of `keelson up --allow-faults`: proxies between the members, an injector, and its control socket. */
 export class LocalFaults {
   readonly #options: LocalFaultsOptions;
   readonly #network = new PeerNetwork(new Prng(0));
-  readonly #masters: ProcessMaster[] = [];
+  readonly #instances: ProcessInstance[] = [];
   readonly #injector: Injector;
   #control: { close(): Promise<void> } | undefined;
 
   constructor(options: LocalFaultsOptions) {
     this.#options = options;
     this.#injector = new Injector({
-      masters: this.#masters,
+      instances: this.#instances,
       backupPath: join(controlDirectory(options.dataDir), 'backup.db'),
       part: (group, others) => this.#network.part(group, others),
     });
     for (const i of options.members.keys())
-      this.#masters.push(new ProcessMaster(masterAt(i, options), this.#injector.linkOf(i)));
+      this.#instances.push(new ProcessInstance(instanceAt(i, options), this.#injector.linkOf(i)));
   }
 
   /** Opens the proxies, before the members start. Errors: those of listen. */
@@ -58,7 +58,7 @@ export class LocalFaults {
   async release(): Promise<void> {
     await this.#control?.close();
     await this.#injector.close();
-    await Promise.all(this.#masters.map((master) => master.close()));
+    await Promise.all(this.#instances.map((instance) => instance.close()));
   }
 
   /** Closes the proxies, after the members have stopped. */
@@ -67,10 +67,10 @@ export class LocalFaults {
   }
 }
 
-function masterAt(index: number, options: LocalFaultsOptions): LocalMaster {
+function instanceAt(index: number, options: LocalFaultsOptions): LocalInstance {
   const { plan, endpoints, storeAccess, apiAccess } = options;
   const [member, apiServer, own] = [options.members[index], options.apiServers[index], endpoints.members[index]];
-  assert(member !== undefined && apiServer !== undefined && own !== undefined, 'every master has both processes');
+  assert(member !== undefined && apiServer !== undefined && own !== undefined, 'every instance has both processes');
   return {
     member,
     apiServer,

@@ -7,7 +7,7 @@ export interface SessionInfo {
   readonly members: boolean;
   /** Whether the user may see who loads the cluster. */
   readonly usage: boolean;
-  /** Whether masters can be killed. If so, the page may also write, to show that writes continue. */
+  /** Whether instances can be killed. If so, the page may also write, to show that writes continue. */
   readonly kill: boolean;
 }
 

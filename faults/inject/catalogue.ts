@@ -60,15 +60,15 @@ const REQUESTS: readonly Field[] = [...OBJECTS, 'verb', 'nth', 'times'];
 
 /** Every kind of fault, with a summary for `--help` and the fields that it takes. */
 export const FAULT_KINDS: Readonly<Record<Fault['kind'], { summary: string; fields: readonly Field[] }>> = {
-  kill: { summary: 'crash masters, and keep them down', fields: ['target', 'forMs'] },
-  freeze: { summary: 'suspend masters', fields: ['target', 'forMs'] },
+  kill: { summary: 'crash instances, and keep them down', fields: ['target', 'forMs'] },
+  freeze: { summary: 'suspend instances', fields: ['target', 'forMs'] },
   partition: { summary: 'separate store members from the others', fields: ['target', 'forMs'] },
-  'lose-quorum': { summary: 'crash masters until fewer than a majority run', fields: ['forMs'] },
-  'fill-disk': { summary: 'leave masters too little disk space for new data', fields: ['target', 'forMs'] },
-  restart: { summary: 'stop masters cleanly and start them again', fields: ['target'] },
+  'lose-quorum': { summary: 'crash instances until fewer than a majority run', fields: ['forMs'] },
+  'fill-disk': { summary: 'leave instances too little disk space for new data', fields: ['target', 'forMs'] },
+  restart: { summary: 'stop instances cleanly and start them again', fields: ['target'] },
   compact: { summary: "discard the store's history", fields: [] },
   backup: { summary: 'take the snapshot that restore returns to', fields: [] },
-  restore: { summary: 'crash all masters and restore the last backup', fields: ['bumpRevision'] },
+  restore: { summary: 'crash all instances and restore the last backup', fields: ['bumpRevision'] },
   'lose-response': { summary: 'apply a write, but lose its response', fields: [...REQUESTS, 'as'] },
   'after-write': { summary: 'call a hook between a write and its response', fields: REQUESTS },
   error: { summary: 'reject a request', fields: [...REQUESTS, 'code', 'retryAfterSeconds'] },
@@ -108,16 +108,16 @@ export function parseFault(value: unknown): Fault {
 
 export const targetsUser = (fault: Fault): fault is AimedFault => 'user' in fault;
 
-/** Returns a one-line description. `masters` names the resolved target, if it is known. */
-export function describeFault(fault: Fault, masters?: string): string {
-  const action = targetsUser(fault) ? `${fault.user}: ${describeAimed(fault)}` : describeOfMasters(fault, masters);
+/** Returns a one-line description. `instances` names the resolved target, if it is known. */
+export function describeFault(fault: Fault, instances?: string): string {
+  const action = targetsUser(fault) ? `${fault.user}: ${describeAimed(fault)}` : describeOfInstances(fault, instances);
   return 'forMs' in fault ? `${action}, for ${seconds(fault.forMs ?? 0)}` : action;
 }
 
-function describeOfMasters(fault: Exclude<Fault, AimedFault>, masters: string | undefined): string {
+function describeOfInstances(fault: Exclude<Fault, AimedFault>, instances: string | undefined): string {
   const given = ('target' in fault ? fault.target : undefined) ?? 'leader';
   const role = describeTarget(given);
-  const target = masters === undefined ? role : typeof given === 'string' ? `${role} (${masters})` : masters;
+  const target = instances === undefined ? role : typeof given === 'string' ? `${role} (${instances})` : instances;
   switch (fault.kind) {
     case 'kill':
     case 'freeze':
@@ -127,7 +127,7 @@ function describeOfMasters(fault: Exclude<Fault, AimedFault>, masters: string | 
     case 'fill-disk':
       return `fill the disk of ${target}`;
     case 'lose-quorum':
-      return masters === undefined ? 'lose quorum' : `lose quorum (kill ${masters})`;
+      return instances === undefined ? 'lose quorum' : `lose quorum (kill ${instances})`;
     case 'compact':
       return 'compact the store';
     case 'backup':

@@ -13,7 +13,7 @@ interface Call {
   isEnded: boolean;
 }
 
-/** Decides what happens to each request of all masters, given the faults that are aimed at its user. */
+/** Decides what happens to each request of all instances, given the faults that are aimed at its user. */
 export class ClientFaults {
   readonly #record: FaultRecord;
   readonly #onSpent: (aim: Aim) => void;
@@ -43,12 +43,12 @@ export class ClientFaults {
     this.#wake();
   }
 
-  /** Returns the link for the interceptors of one master. */
-  linkOf(master: number): InjectorLink {
+  /** Returns the link for the interceptors of one instance. */
+  linkOf(instance: number): InjectorLink {
     return {
       begin: (facts, onOrder) => {
         const { stream: _stream, acceptsRevision: _accepts, ...recorded } = facts;
-        const request = { id: ++this.#lastId, master, atMs: Date.now(), ...recorded, faults: [] };
+        const request = { id: ++this.#lastId, master: instance, atMs: Date.now(), ...recorded, faults: [] };
         const call: Call = { facts, request, onOrder, isStreaming: false, isCutOff: false, isEnded: false };
         this.#record.add(request);
         return {

@@ -3,7 +3,7 @@ import type { KvClient } from '../../client/etcd/kv-client.ts';
 
 /** A cluster as control-plane faults act on it: in this process (`embed/`), or as processes (`keelson up`). */
 export interface ControlPlane {
-  readonly masters: readonly Master[];
+  readonly instances: readonly Instance[];
   /** The file that holds the backup. */
   readonly backupPath: string;
   /** Cuts both directions between two groups of store members, given by name, until the returned function is called. */
@@ -11,7 +11,7 @@ export interface ControlPlane {
 }
 
 /** A store member and the API server beside it. Calls that change whether it runs do not overlap. */
-export interface Master {
+export interface Instance {
   readonly name: string;
   /** Returns a client of this member alone, or undefined if it is known to be down. */
   store(): KvClient | undefined;
@@ -26,7 +26,7 @@ export interface Master {
   setFrozen(isFrozen: boolean): void;
   /** Sets whether the member finds its disk full. It outlasts restarts. */
   setDiskFull(isFull: boolean): void;
-  /** Replaces the data of a master that is down with a snapshot file. */
+  /** Replaces the data of an instance that is down with a snapshot file. */
   restore(path: string, bumpRevision: number): Promise<void>;
   /** Opens another etcd endpoint, whose calls are intercepted as the user's, and returns its URL. It outlasts restarts. */
   serveUser(user: string): Promise<string>;

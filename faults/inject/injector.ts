@@ -2,9 +2,9 @@ import { Aim } from './aim.ts';
 import { type AimedFault, describeFault, parseFault, targetsUser } from './catalogue.ts';
 import { ClientFaults } from './client-faults.ts';
 import type { ControlPlane } from './control-plane.ts';
+import { InstanceFaults } from './instance-faults.ts';
 import { INJECT_LIMITS } from './limits.ts';
 import type { InjectorLink } from './link.ts';
-import { MasterFaults } from './master-faults.ts';
 import { FaultRecord } from './record.ts';
 import type {
   ActiveFault,
@@ -31,7 +31,7 @@ export class Injector implements Faults {
   readonly #plane: ControlPlane;
   readonly #record = new FaultRecord();
   readonly #clients = new ClientFaults(this.#record, ({ id }) => void this.#take(id));
-  readonly #masters: MasterFaults;
+  readonly #instances: InstanceFaults;
   readonly #active = new Map<number, Entry>();
   readonly #etcdEndpoints = new Map<string, Promise<readonly string[]>>();
   readonly #closed = new AbortController();
@@ -39,16 +39,16 @@ export class Injector implements Faults {
 
   constructor(plane: ControlPlane) {
     this.#plane = plane;
-    this.#masters = new MasterFaults(plane, this.#closed.signal);
+    this.#instances = new InstanceFaults(plane, this.#closed.signal);
   }
 
-  /** Returns the link for the interceptors of the master with this index. */
-  linkOf(master: number): InjectorLink {
-    return this.#clients.linkOf(master);
+  /** Returns the link for the interceptors of the instance with this index. */
+  linkOf(instance: number): InjectorLink {
+    return this.#clients.linkOf(instance);
   }
 
   leader(): Promise<number> {
-    return this.#masters.leader();
+    return this.#instances.leader();
   }
 
   async inject(given: Fault, onFired?: FaultHook): Promise<InjectedFault> {
@@ -58,7 +58,7 @@ export class Injector implements Faults {
       throw new TypeError('a hook must be a function, and needs a fault that is aimed at a user');
     if (this.#active.size >= INJECT_LIMITS.maxActiveFaults)
       throw new RangeError(`${INJECT_LIMITS.maxActiveFaults} faults are active: heal some first`);
-    const state = targetsUser(fault) ? await this.#aim(fault, onFired) : await this.#hitMasters(fault);
+    const state = targetsUser(fault) ? await this.#aim(fault, onFired) : await this.#hitInstances(fault);
     const entry = this.#active.get(state.id);
     if (entry !== undefined && 'forMs' in fault)
       entry.timer = setTimeout(() => this.#record.guarded(() => this.healOne(state.id)), fault.forMs);
@@ -86,12 +86,12 @@ export class Injector implements Faults {
   async heal(): Promise<void> {
     this.#closed.signal.throwIfAborted();
     await Promise.all([...this.#active.keys()].map((id) => this.healOne(id)));
-    await this.#masters.untilServing();
+    await this.#instances.untilServing();
     this.#record.rethrow();
   }
 
   ready(): Promise<void> {
-    return this.#masters.untilServing();
+    return this.#instances.untilServing();
   }
 
   /** Heals the fault with this ID, if it is active. */
@@ -134,22 +134,22 @@ export class Injector implements Faults {
     if (known !== undefined) return known;
     if (this.#etcdEndpoints.size >= INJECT_LIMITS.maxEtcdUsers)
       throw new RangeError(`at most ${INJECT_LIMITS.maxEtcdUsers} users can have etcd endpoints`);
-    const urls = Promise.all(this.#plane.masters.map((master) => master.serveUser(user)));
+    const urls = Promise.all(this.#plane.instances.map((instance) => instance.serveUser(user)));
     this.#etcdEndpoints.set(user, urls);
     return urls;
   }
 
-  /** Releases everything that waits, so that the cluster can stop. Masters that are down stay down. */
+  /** Releases everything that waits, so that the cluster can stop. Instances that are down stay down. */
   async close(): Promise<void> {
     this.#closed.abort(new TypeError('the cluster was stopped'));
     await Promise.all([...this.#active.keys()].map((id) => this.#take(id)?.undo()));
-    await this.#masters.idle();
-    for (const master of this.#plane.masters) master.setFrozen(false);
+    await this.#instances.idle();
+    for (const instance of this.#plane.instances) instance.setFrozen(false);
   }
 
   async #aim(given: AimedFault, onFired: FaultHook | undefined): Promise<ActiveFault> {
     const isOpen = given.kind === 'stale-read' && given.revision === undefined;
-    const fault = isOpen ? { ...given, revision: await this.#masters.revision() } : given;
+    const fault = isOpen ? { ...given, revision: await this.#instances.revision() } : given;
     const aim = new Aim({ id: ++this.#lastId, text: describeFault(fault) }, fault, onFired);
     this.#active.set(aim.id, { state: aim, undo: () => this.#clients.remove(aim) });
     this.#record.note('injected', aim);
@@ -157,13 +157,13 @@ export class Injector implements Faults {
     return aim;
   }
 
-  async #hitMasters(fault: ControlPlaneFault): Promise<ActiveFault> {
-    const masters = await this.#masters.targetsOf(fault);
-    const names = masters.map((i) => this.#plane.masters[i]?.name).join(', ');
-    const state = { id: ++this.#lastId, fault, text: describeFault(fault, names), masters, fired: 1 };
+  async #hitInstances(fault: ControlPlaneFault): Promise<ActiveFault> {
+    const instances = await this.#instances.targetsOf(fault);
+    const names = instances.map((i) => this.#plane.instances[i]?.name).join(', ');
+    const state = { id: ++this.#lastId, fault, text: describeFault(fault, names), masters: instances, fired: 1 };
     this.#record.note('injected', state);
     try {
-      await this.#masters.apply(fault, masters, (undo) => this.#active.set(state.id, { state, undo }));
+      await this.#instances.apply(fault, instances, (undo) => this.#active.set(state.id, { state, undo }));
     } catch (error) {
       await this.healOne(state.id);
       throw error;

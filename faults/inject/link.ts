@@ -2,7 +2,7 @@ import type { ErrorCode, RecordedRequest } from './types.d.ts';
 
 /**
  * The injector as a server's interceptor sees it. Interceptors only report requests and follow instructions, so that
- * matches are counted in one place for all masters. Everything that crosses this interface is JSON.
+ * matches are counted in one place for all instances. Everything that crosses this interface is JSON.
  */
 export interface InjectorLink {
   /** Reports a request's arrival. `onOrder` is called for a stream, possibly before the admission resolves. */

@@ -12,9 +12,9 @@ export interface Faults {
   kill(target?: Target): Promise<InjectedFault>;
   /** Short for `inject({ kind: 'partition', target })`. */
   partition(target?: Target): Promise<InjectedFault>;
-  /** Heals all faults, and resolves when every master serves again. Rejects with the error of a hook that failed. */
+  /** Heals all faults, and resolves when every instance serves again. Rejects with the error of a hook that failed. */
   heal(): Promise<void>;
-  /** Resolves when every master that is neither killed nor frozen serves. It heals nothing. */
+  /** Resolves when every instance that is neither killed nor frozen serves. It heals nothing. */
   ready(): Promise<void>;
   /** Returns the faults that are in effect or waiting for a request, oldest first. */
   active(): readonly ActiveFault[];
@@ -30,7 +30,7 @@ export interface Faults {
 
 export type Fault = ControlPlaneFault | (ClientFault & { readonly user: string });
 
-/** Masters, by role or by zero-based index. A master is a store member and its API server. */
+/** Instances, by role or by zero-based index. An instance is a store member and its API server. */
 export type Target = 'leader' | 'follower' | 'all' | number | readonly number[];
 
 export interface Lasting {
@@ -40,23 +40,23 @@ export interface Lasting {
 
 /** The default target is the leader. */
 export type ControlPlaneFault =
-  /** Crashes masters: connections are reset, and nothing is drained. Healing starts them again. */
+  /** Crashes instances: connections are reset, and nothing is drained. Healing starts them again. */
   | ({ readonly kind: 'kill'; readonly target?: Target } & Lasting)
-  /** Suspends masters: their connections stay open and silent. */
+  /** Suspends instances: their connections stay open and silent. */
   | ({ readonly kind: 'freeze'; readonly target?: Target } & Lasting)
   /** Separates the targets' store members from the others; with `all`, each from each. Clients still reach them. */
   | ({ readonly kind: 'partition'; readonly target?: Target } & Lasting)
-  /** Kills masters, followers first, until fewer than a majority run. */
+  /** Kills instances, followers first, until fewer than a majority run. */
   | ({ readonly kind: 'lose-quorum' } & Lasting)
-  /** Leaves masters too little disk space, so that the store rejects writes that add data. */
+  /** Leaves instances too little disk space, so that the store rejects writes that add data. */
   | ({ readonly kind: 'fill-disk'; readonly target?: Target } & Lasting)
-  /** Stops masters cleanly and starts them again, one at a time. */
+  /** Stops instances cleanly and starts them again, one at a time. */
   | { readonly kind: 'restart'; readonly target?: Target }
   /** Discards the store's history before the current revision. */
   | { readonly kind: 'compact' }
   /** Takes the snapshot that `restore` returns to. */
   | { readonly kind: 'backup' }
-  /** Kills all masters and restores the last `backup`. With `bumpRevision: 0`, revisions go backwards. */
+  /** Kills all instances and restores the last `backup`. With `bumpRevision: 0`, revisions go backwards. */
   | { readonly kind: 'restore'; readonly bumpRevision?: number };
 
 /** Selects requests. An absent field matches every request. */
@@ -74,7 +74,7 @@ export interface Match {
   readonly name?: string;
 }
 
-/** Selects among the matching requests, which are counted from the injection, across all masters. */
+/** Selects among the matching requests, which are counted from the injection, across all instances. */
 export interface Count {
   /** The first match that is hit, from 1. Default: 1. */
   readonly nth?: number;
@@ -114,14 +114,14 @@ export interface ActiveFault {
   readonly fault: Fault;
   /** A one-line description. */
   readonly text: string;
-  /** The indexes of the masters that a control-plane fault hit. */
+  /** The indexes of the instances that a control-plane fault hit. */
   readonly masters: readonly number[];
   /** How many requests a client fault has hit so far; 1 for a control-plane fault. */
   readonly fired: number;
 }
 
 export interface InjectedFault extends ActiveFault {
-  /** Ends this fault. Further calls do nothing. It does not wait for restarted masters to be ready. */
+  /** Ends this fault. Further calls do nothing. It does not wait for restarted instances to be ready. */
   heal(): Promise<void>;
 }
 
@@ -142,7 +142,7 @@ export interface RecordedRequest {
   readonly id: number;
   readonly user: string;
   readonly api: 'kubernetes' | 'etcd';
-  /** The index of the master that received it. */
+  /** The index of the instance that received it. */
   readonly master: number;
   /** Unix time in milliseconds of its arrival, and of its end. */
   readonly atMs: number;

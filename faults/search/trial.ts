@@ -38,7 +38,7 @@ export interface TrialResult extends Recording {
 /** Runs the test once on a new cluster. Errors: CannotTest, and the signal's reason. */
 export async function runTrial(settings: Settings, plan: TrialPlan, signal: AbortSignal): Promise<TrialResult> {
   signal.throwIfAborted();
-  // Only faults of the control plane need more than one master.
+  // Only faults of the control plane need more than one instance.
   const members = plan.disturbances.some(({ kind }) => kind === 'control-plane') ? 3 : 1;
   const stage = await Stage.start(settings, members, signal);
   try {
@@ -123,7 +123,7 @@ class Trial {
     if (replica === undefined) return;
     replica.isConnected = true;
     // No client of the Kubernetes API can detect that it was frozen before it writes, so only the effects are judged.
-    // The same holds for a write that a failing master delays.
+    // The same holds for a write that a failing instance delays.
     const hadOutage = this.#disturber.fired.some(({ kind }) => kind === 'control-plane');
     const isExempt = activity.step === 0 || hadOutage || this.#disturber.frozen.has(replica.name);
     const isIgnored = settings.ignore.some(

@@ -55,7 +55,7 @@ test('only the owner reaches the control socket, and mistakes are named', OPTION
   assert.equal((await stat(join(dataDir(), 'faults'))).mode & 0o777, 0o700);
   assert.equal((await stat(join(dataDir(), 'faults', 'control.socket'))).mode & 0o777, 0o600);
   const { code, stderr } = await attempt('kill', '--target', 'm4');
-  assert.deepEqual([code, stderr], [2, 'keelson: there is no such master: the cluster has 3\n']);
+  assert.deepEqual([code, stderr], [2, 'keelson: there is no such instance: the cluster has 3\n']);
 });
 
 test(
@@ -127,7 +127,7 @@ test('a lock passes on when its holder is cut off', OPTIONS, async (t) => {
   );
 });
 
-test('masters are frozen, partitioned, killed and restored', OPTIONS, async () => {
+test('instances are frozen, partitioned, killed and restored', OPTIONS, async () => {
   const leader = async (): Promise<number> => (await inject<{ index: number }>('leader')).index;
   const { members, apiservers } = await endpoints();
   const states = (i: number): Promise<unknown[]> => Promise.all([members[i]?.pid, apiservers[i]?.pid].map(stateOf));
@@ -151,7 +151,7 @@ test('masters are frozen, partitioned, killed and restored', OPTIONS, async () =
   assert.equal((await kubectl('get configmap lost -o name')).stdout, 'configmap/lost\n');
 });
 
-test('a full disk rejects writes, and the cluster stops with a master frozen', OPTIONS, async () => {
+test('a full disk rejects writes, and the cluster stops with an instance frozen', OPTIONS, async () => {
   await inject('fill-disk --target m3');
   const isFull = async (): Promise<boolean> =>
     /database space exceeded/.test((await kubectl('create configmap full')).stderr);

@@ -12,9 +12,9 @@ before(async () => {
 });
 after(() => cluster.stop());
 
-/** Returns a client of one master, or of the balancer. */
-function at(t: TestContext, master?: number): User {
-  const user = new User(cluster.kubeconfig, { url: master === undefined ? undefined : cluster.urls[master] });
+/** Returns a client of one instance, or of the balancer. */
+function at(t: TestContext, instance?: number): User {
+  const user = new User(cluster.kubeconfig, { url: instance === undefined ? undefined : cluster.urls[instance] });
   t.after(() => user.session.destroy());
   return user;
 }
@@ -69,7 +69,7 @@ test('a frozen leader is replaced, and answers on the same connection when it is
   assert.equal((await waiting).status, 200);
 });
 
-test('a partitioned master serves stale lists, and no consistent ones', async (t) => {
+test('a partitioned instance serves stale lists, and no consistent ones', async (t) => {
   const [isolated] = (await cluster.faults.partition()).masters;
   await created(at(t, await otherLeaderThan(isolated)), 'partitioned');
   const user = at(t, isolated);
@@ -121,7 +121,7 @@ test('a restore returns to the backup, with revisions that were never used', asy
 test('a fault heals itself after forMs, and a cluster stops with faults in effect', async () => {
   await cluster.faults.inject({ kind: 'partition', target: 'all', forMs: 1 });
   await until('it is healed', () => cluster.faults.active().length === 0 || undefined);
-  await assert.rejects(cluster.faults.kill(3), /there is no such master: the cluster has 3/);
+  await assert.rejects(cluster.faults.kill(3), /there is no such instance: the cluster has 3/);
   await cluster.faults.inject({ kind: 'freeze', target: [0, 1] });
   await cluster.faults.kill(1);
   await cluster.stop();

@@ -376,7 +376,7 @@ describe('the console of a cluster', { timeout: 120_000 }, () => {
     });
   });
 
-  it('kills a master and writes, for a user with all permissions', async () => {
+  it('kills an instance and writes, for a user with all permissions', async () => {
     assert.equal((await page.post('/api/members/nobody/kill')).status, 404);
     assert.equal((await page.post('/api/members/m1/kill')).status, 200);
     assert.deepEqual(killed, ['m1']);

@@ -2,9 +2,9 @@ import { clock } from './clock.ts';
 import { failedRead, failedSync, failedWrite, slowDisk } from './disk.ts';
 import { diskFull } from './disk-full.ts';
 import type { ClusterFault } from './fault.ts';
+import { killApi, killInstance, pauseApi } from './instances.ts';
 import { kill, killAll } from './kill.ts';
 import { delay, loss } from './lag.ts';
-import { killApi, killMaster, pauseApi } from './masters.ts';
 import { oneWay, partition } from './partition.ts';
 import { pause } from './pause.ts';
 import { replace } from './replace.ts';
@@ -27,5 +27,5 @@ export const FAULTS: readonly ClusterFault[] = [
   replace,
   killApi,
   pauseApi,
-  killMaster,
+  killInstance,
 ];

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import type { KvClient } from '../../client/etcd/kv-client.ts';
 import { apiInterceptor, type InterceptorHooks } from '../../faults/inject/api-interceptor.ts';
-import { type Master, setAside } from '../../faults/inject/control-plane.ts';
+import { type Instance, setAside } from '../../faults/inject/control-plane.ts';
 import { etcdInterceptor } from '../../faults/inject/etcd-interceptor.ts';
 import { INJECT_LIMITS } from '../../faults/inject/limits.ts';
 import type { InjectorLink } from '../../faults/inject/link.ts';
@@ -18,11 +18,11 @@ import { type MemberPlace, memoryOfMember, peerUrl } from '../member.ts';
 import { Gate } from './gate.ts';
 import type { CuttableNetwork } from './network.ts';
 
-export interface MasterParts {
+export interface InstanceParts {
   readonly network: CuttableNetwork;
   readonly link: InjectorLink;
   readonly hooks: InterceptorHooks;
-  /** Called when the balancer should, or should not, prefer this master. */
+  /** Called when the balancer should, or should not, prefer this instance. */
   readonly onReady: (isReady: boolean) => void;
 }
 
@@ -30,11 +30,11 @@ export interface MasterParts {
  * A machine in this process that can be killed and frozen. Its servers listen on private ports behind gates, and its
  * timers and peer connections pass through this class.
  */
-export class EmbeddedMaster implements Master {
+export class EmbeddedInstance implements Instance {
   readonly name: string;
   readonly machine: EmbeddedMachine;
   readonly #options: MachineOptions;
-  readonly #parts: MasterParts;
+  readonly #parts: InstanceParts;
   /** The public etcd URL of each user. */
   readonly #users = new Map<string, string>();
   #gates: Gate[] = [];
@@ -42,7 +42,7 @@ export class EmbeddedMaster implements Master {
   #frozen: { readonly deferred: (() => void)[]; readonly reconnect: () => void } | undefined;
   #isDiskFull = false;
 
-  constructor(options: MachineOptions, parts: MasterParts) {
+  constructor(options: MachineOptions, parts: InstanceParts) {
     const { place, world } = options;
     this.name = place.name;
     this.#options = options;
@@ -175,7 +175,7 @@ export class EmbeddedMaster implements Master {
     return this.#options.place.memory === undefined ? freeDiskBytes(path) : undefined;
   }
 
-  /** Returns a clock whose timers wait while the master is frozen. Its time goes on. */
+  /** Returns a clock whose timers wait while the instance is frozen. Its time goes on. */
   #freezable(clock: Clock): Clock {
     return {
       nowMs: () => clock.nowMs(),

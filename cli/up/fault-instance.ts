@@ -5,14 +5,14 @@ import type { Access } from '../../client/kube/access.ts';
 import { untilReady } from '../../client/kube/ready.ts';
 import type { RestoreSettings } from '../../config/snapshot-options.ts';
 import { sendState, serveChild } from '../../faults/inject/child-channel.ts';
-import { type Master, setAside } from '../../faults/inject/control-plane.ts';
+import { type Instance, setAside } from '../../faults/inject/control-plane.ts';
 import type { InjectorLink } from '../../faults/inject/link.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
 import type { SupervisedChild } from '../../server/process/supervisor.ts';
 import { UP_LIMITS } from './limits.ts';
 
 /** A member of a local cluster and the API server beside it. */
-export interface LocalMaster {
+export interface LocalInstance {
   readonly member: SupervisedChild;
   readonly apiServer: SupervisedChild;
   readonly apiUrl: string;
@@ -25,10 +25,10 @@ export interface LocalMaster {
   >;
 }
 
-/** The processes of one master under faults: signals act on them from outside, and the rest goes over their channels. */
-export class ProcessMaster implements Master {
+/** The processes of one instance under faults: signals act on them from outside, and the rest goes over their channels. */
+export class ProcessInstance implements Instance {
   readonly name: string;
-  readonly #local: LocalMaster;
+  readonly #local: LocalInstance;
   readonly #users: { readonly user: string; readonly url: string }[] = [];
   #process: ChildProcess | undefined;
   #kv: KvClient | undefined;
@@ -36,7 +36,7 @@ export class ProcessMaster implements Master {
   #isFrozen = false;
 
   /** Must be called before the processes start. */
-  constructor(local: LocalMaster, link: InjectorLink) {
+  constructor(local: LocalInstance, link: InjectorLink) {
     this.name = local.identity.name;
     this.#local = local;
     local.apiServer.onSpawn((child) => serveChild(child, link));

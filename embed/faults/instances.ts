@@ -4,7 +4,7 @@ import { Injector } from '../../faults/inject/injector.ts';
 import type { Network } from '../../io/interfaces.ts';
 import type { Servers } from '../../server/master/balance/servers.ts';
 import type { EmbeddedMachine, MachineOptions } from '../machine.ts';
-import { EmbeddedMaster } from './master.ts';
+import { EmbeddedInstance } from './instance.ts';
 import { CuttableNetwork } from './network.ts';
 
 /** Creates the machines of a cluster with faults, and their injector. */
@@ -18,16 +18,16 @@ export function machinesWithFaults(
   },
 ): { readonly machines: readonly EmbeddedMachine[]; readonly injector: Injector } {
   const network = new CuttableNetwork(cluster.network);
-  const masters: EmbeddedMaster[] = [];
+  const instances: EmbeddedInstance[] = [];
   const injector = new Injector({
-    masters,
+    instances,
     backupPath: join(cluster.directory, 'faults-backup.db'),
     part: (group, others) => network.part(group, others),
   });
   for (const [i, each] of options.entries()) {
-    const onReady = (isReady: boolean): void => cluster.servers.setReady(master.machine.url, isReady);
-    const master = new EmbeddedMaster(each, { network, link: injector.linkOf(i), hooks: cluster.hooks, onReady });
-    masters.push(master);
+    const onReady = (isReady: boolean): void => cluster.servers.setReady(instance.machine.url, isReady);
+    const instance = new EmbeddedInstance(each, { network, link: injector.linkOf(i), hooks: cluster.hooks, onReady });
+    instances.push(instance);
   }
-  return { machines: masters.map(({ machine }) => machine), injector };
+  return { machines: instances.map(({ machine }) => machine), injector };
 }

@@ -40,7 +40,7 @@ export const pauseApi: ClusterFault = {
 };
 
 /** Kills a member and its API server at the same time. */
-export const killMaster: ClusterFault = {
+export const killInstance: ClusterFault = {
   name: 'kill-master',
   summary: 'SIGKILL of a member and the API server beside it; started again after a second',
   needs: ['api servers'],

@@ -4,22 +4,22 @@ import { StoreError } from '../../base/store-error.ts';
 import type { KvClient } from '../../client/etcd/kv-client.ts';
 import { findShortage } from '../../client/etcd/shortage.ts';
 import { AlarmAction, AlarmType, EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';
-import type { ControlPlane, Master } from './control-plane.ts';
+import type { ControlPlane, Instance } from './control-plane.ts';
 import { INJECT_LIMITS } from './limits.ts';
 import type { ControlPlaneFault, Target } from './types.d.ts';
 
-/** A state that faults put masters in. A master is in it as long as any fault says so. */
+/** A state that faults put instances in. An instance is in it as long as any fault says so. */
 interface Condition {
   readonly type: 'down' | 'frozen' | 'full';
-  readonly masters: readonly number[];
+  readonly instances: readonly number[];
 }
 
 type Heal = () => Promise<void>;
 
 const CALL = { timeoutMs: INJECT_LIMITS.statusMs };
 
-/** Applies control-plane faults to the masters of a cluster. */
-export class MasterFaults {
+/** Applies control-plane faults to the instances of a cluster. */
+export class InstanceFaults {
   readonly #plane: ControlPlane;
   readonly #signal: AbortSignal;
   readonly #conditions = new Set<Condition>();
@@ -37,10 +37,10 @@ export class MasterFaults {
 
   /** Returns the index of the member that a majority follows. Errors: a timeout. */
   leader(): Promise<number> {
-    const { masters } = this.#plane;
+    const { instances } = this.#plane;
     return this.#until('the store has no leader', INJECT_LIMITS.electionMs, async () => {
       const statuses = await Promise.all(
-        masters.map((_, i) =>
+        instances.map((_, i) =>
           this.#storeOf(i)
             ?.status(CALL)
             .catch(() => undefined),
@@ -48,7 +48,7 @@ export class MasterFaults {
       );
       const followers = (id: bigint | undefined): number => statuses.filter((one) => one && one.leader === id).length;
       const found = statuses.findIndex(
-        (status) => status?.leader === status?.header?.memberId && followers(status?.leader) > masters.length / 2,
+        (status) => status?.leader === status?.header?.memberId && followers(status?.leader) > instances.length / 2,
       );
       return found < 0 ? undefined : found;
     });
@@ -61,7 +61,7 @@ export class MasterFaults {
     });
   }
 
-  /** Returns the masters that a fault hits now. Errors: RangeError, or a timeout if it needs a leader. */
+  /** Returns the instances that a fault hits now. Errors: RangeError, or a timeout if it needs a leader. */
   async targetsOf(fault: ControlPlaneFault): Promise<readonly number[]> {
     switch (fault.kind) {
       case 'compact':
@@ -92,21 +92,21 @@ export class MasterFaults {
   }
 
   /** Applies a fault. `onLasting` is called as soon as a lasting fault has begun, with the function that heals it. */
-  async apply(fault: ControlPlaneFault, masters: readonly number[], onLasting: (heal: Heal) => void): Promise<void> {
+  async apply(fault: ControlPlaneFault, instances: readonly number[], onLasting: (heal: Heal) => void): Promise<void> {
     switch (fault.kind) {
       case 'kill':
       case 'lose-quorum':
-        return this.#impose({ type: 'down', masters }, onLasting);
+        return this.#impose({ type: 'down', instances }, onLasting);
       case 'freeze':
-        return this.#impose({ type: 'frozen', masters }, onLasting);
+        return this.#impose({ type: 'frozen', instances }, onLasting);
       case 'fill-disk':
         this.#wasFull = true;
-        await this.#impose({ type: 'full', masters }, onLasting);
+        await this.#impose({ type: 'full', instances }, onLasting);
         return this.#untilAlarm(true);
       case 'partition':
-        return onLasting(this.#partition(masters));
+        return onLasting(this.#partition(instances));
       case 'restart':
-        return this.#restart(masters);
+        return this.#restart(instances);
       case 'compact':
         return this.#compact();
       case 'backup':
@@ -119,10 +119,10 @@ export class MasterFaults {
   /** Resolves when every running member has caught up and every API server is ready. Errors: a timeout. */
   async untilServing(): Promise<void> {
     await this.#last;
-    for (const [i, master] of this.#plane.masters.entries()) {
+    for (const [i, instance] of this.#plane.instances.entries()) {
       if (this.#is('down', i) || this.#is('frozen', i)) continue;
-      await master.ready();
-      await this.#until(`${master.name} does not serve`, INJECT_LIMITS.servingMs, async () => {
+      await instance.ready();
+      await this.#until(`${instance.name} does not serve`, INJECT_LIMITS.servingMs, async () => {
         return (await this.#storeOf(i)?.range({ ...EMPTY_RANGE_REQUEST, key: '\0', countOnly: true }, CALL)) ?? true;
       });
     }
@@ -135,7 +135,7 @@ export class MasterFaults {
     this.#wasFull = false;
   }
 
-  /** Resolves when no master is being started or stopped. */
+  /** Resolves when no instance is being started or stopped. */
   async idle(): Promise<void> {
     await this.#last;
   }
@@ -145,7 +145,7 @@ export class MasterFaults {
     if (typeof target !== 'string') {
       const indexes = [...new Set([target].flat())];
       const unknown = indexes.find((i) => i >= this.#all.length);
-      if (unknown !== undefined) throw new RangeError(`there is no such master: the cluster has ${this.#all.length}`);
+      if (unknown !== undefined) throw new RangeError(`there is no such instance: the cluster has ${this.#all.length}`);
       return indexes;
     }
     const leader = await this.leader();
@@ -157,7 +157,7 @@ export class MasterFaults {
 
   #impose(condition: Condition, onLasting: (heal: Heal) => void): Promise<void> {
     const reconcile = (): Promise<void> =>
-      this.#next(() => Promise.all(condition.masters.map((i) => this.#reconcile(i, condition.type === 'down'))));
+      this.#next(() => Promise.all(condition.instances.map((i) => this.#reconcile(i, condition.type === 'down'))));
     this.#conditions.add(condition);
     onLasting(() => {
       this.#conditions.delete(condition);
@@ -167,15 +167,15 @@ export class MasterFaults {
   }
 
   async #reconcile(index: number, changesPower: boolean): Promise<void> {
-    const master = this.#master(index);
-    master.setDiskFull(this.#is('full', index));
-    if (changesPower) await (this.#is('down', index) ? master.kill() : master.start());
-    master.setFrozen(this.#is('frozen', index));
+    const instance = this.#instance(index);
+    instance.setDiskFull(this.#is('full', index));
+    if (changesPower) await (this.#is('down', index) ? instance.kill() : instance.start());
+    instance.setFrozen(this.#is('frozen', index));
   }
 
-  #partition(masters: readonly number[]): Heal {
-    const groups = masters.length === this.#all.length ? masters.map((i) => [i]) : [masters];
-    const names = (indexes: readonly number[]): readonly string[] => indexes.map((i) => this.#master(i).name);
+  #partition(instances: readonly number[]): Heal {
+    const groups = instances.length === this.#all.length ? instances.map((i) => [i]) : [instances];
+    const names = (indexes: readonly number[]): readonly string[] => indexes.map((i) => this.#instance(i).name);
     const undo = groups.map((group) =>
       this.#plane.part(names(group), names(this.#all.filter((i) => !group.includes(i)))),
     );
@@ -184,16 +184,16 @@ export class MasterFaults {
     };
   }
 
-  async #restart(masters: readonly number[]): Promise<void> {
-    for (const index of masters) {
-      const master = this.#master(index);
+  async #restart(instances: readonly number[]): Promise<void> {
+    for (const index of instances) {
+      const instance = this.#instance(index);
       if (this.#is('down', index) || this.#is('frozen', index))
-        throw new RangeError(`${master.name} is killed or frozen: heal that fault instead`);
+        throw new RangeError(`${instance.name} is killed or frozen: heal that fault instead`);
       await this.#next(async () => {
-        await master.stop();
+        await instance.stop();
         await this.#reconcile(index, true);
       });
-      await master.ready();
+      await instance.ready();
     }
   }
 
@@ -222,10 +222,10 @@ export class MasterFaults {
 
   async #restore(bumpRevision: number): Promise<void> {
     if (!this.#hasBackup) throw new RangeError('there is no backup to restore: inject backup first');
-    const { masters, backupPath } = this.#plane;
+    const { instances, backupPath } = this.#plane;
     await this.#next(async () => {
-      await Promise.all(masters.map((master) => master.kill()));
-      for (const master of masters) await master.restore(backupPath, bumpRevision);
+      await Promise.all(instances.map((instance) => instance.kill()));
+      for (const instance of instances) await instance.restore(backupPath, bumpRevision);
       await Promise.all(this.#all.map((i) => this.#reconcile(i, true)));
     });
     if (this.#conditions.size === 0) await this.untilServing();
@@ -271,21 +271,21 @@ export class MasterFaults {
   }
 
   get #all(): readonly number[] {
-    return this.#plane.masters.map((_, i) => i);
+    return this.#plane.instances.map((_, i) => i);
   }
 
   #is(type: Condition['type'], index: number): boolean {
-    return [...this.#conditions].some((one) => one.type === type && one.masters.includes(index));
+    return [...this.#conditions].some((one) => one.type === type && one.instances.includes(index));
   }
 
   #storeOf(index: number): KvClient | undefined {
-    return this.#is('down', index) || this.#is('frozen', index) ? undefined : this.#master(index).store();
+    return this.#is('down', index) || this.#is('frozen', index) ? undefined : this.#instance(index).store();
   }
 
-  #master(index: number): Master {
-    const master = this.#plane.masters[index];
-    if (master === undefined) throw new RangeError(`there is no master ${index}`);
-    return master;
+  #instance(index: number): Instance {
+    const instance = this.#plane.instances[index];
+    if (instance === undefined) throw new RangeError(`there is no instance ${index}`);
+    return instance;
   }
 }
 

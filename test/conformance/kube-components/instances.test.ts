@@ -9,14 +9,14 @@ import { eventually, type Running, soon } from '../../kit/process.ts';
 import { leaderOf, SKIP, startControllerManager, startScheduler } from './kit.ts';
 
 /**
- * Three masters, each a member of the store and an API server; two of them with the real kube-controller-manager and
+ * Three instances, each a member of the store and an API server; two of them with the real kube-controller-manager and
  * kube-scheduler. The one whose programs lead is killed during a rollout and stays down. Nothing is lost.
  */
 
 const REPLICAS = 20;
 const contentType = 'application/vnd.kubernetes.protobuf';
 
-describe('three masters', { skip: SKIP, concurrency: false }, () => {
+describe('three instances', { skip: SKIP, concurrency: false }, () => {
   let folder: { readonly path: string; remove(): Promise<void> };
   let cluster: Cluster;
   let kubectl: Kubectl;
@@ -55,8 +55,8 @@ describe('three masters', { skip: SKIP, concurrency: false }, () => {
       timeoutMs: 60_000,
     });
     await Promise.all(programs.slice(0, 2).map((program) => program.stop('SIGKILL')));
-    const master = holdDown(cluster, 0);
-    t.after(() => master.release());
+    const instance = holdDown(cluster, 0);
+    t.after(() => instance.release());
     const before = writer.acknowledged.length;
     await rolledOut();
     await eventually('writes go on', () => writer.acknowledged.length > before + 20 || undefined, {
@@ -76,14 +76,14 @@ describe('three masters', { skip: SKIP, concurrency: false }, () => {
     };
     await isThere();
 
-    // The master returns and catches up on the changes that it missed.
-    assert.ok((await master.release()) >= 2, 'a member and an API server were killed');
+    // The instance returns and catches up on the changes that it missed.
+    assert.ok((await instance.release()) >= 2, 'a member and an API server were killed');
     const first = `--server=${cluster.endpoints.apiservers[0]?.url}`;
     const count = async (): Promise<true | undefined> => {
       const { stdout } = await kubectl.try([first, 'get', 'configmaps', '-o', 'name']);
       return writer.acknowledged.every((name) => stdout.includes(`configmap/${name}\n`)) || undefined;
     };
-    await eventually('the master is back', count, { timeoutMs: 90_000, everyMs: 500 });
+    await eventually('the instance is back', count, { timeoutMs: 90_000, everyMs: 500 });
     await isThere();
   });
 });
