@@ -9,7 +9,7 @@ import { prune } from '../scheme/prune.ts';
 import { finish } from '../scheme/steps.ts';
 import { hasSpace } from '../scheme/unknown-fields.ts';
 
-/** Why Keelson cannot take over one key as it is. */
+/** Why Keelson cannot use one key as it is. */
 export interface Problem {
   readonly problem: 'unreadable' | 'not-served' | 'unknown-fields' | 'changed' | 'invalid';
   readonly reason: string;

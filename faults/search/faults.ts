@@ -177,7 +177,7 @@ function loseLease({ step }: Trigger, { stage, at, begin, excuseExits }: FaultCo
       settings.stepTimeoutMs,
     );
     if (!isReplaced || !electsByLease) await fault.heal();
-    await stage.pause(RUNNER_LIMITS.takeoverGraceMs);
+    await stage.pause(RUNNER_LIMITS.failoverGraceMs);
     // A later fault may stop the new leader, and then the old one must be able to win again.
     at({ type: 'settled', step: settings.workload.length }, () => fault.heal());
   });

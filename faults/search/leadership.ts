@@ -7,7 +7,7 @@ import { describeRequest, isForLease, isSuccess } from './requests.ts';
 import { type Entry, ETCD_KEY } from './state/entry.ts';
 
 /** The moment at which a replica got a lock, or at which it became free. */
-interface Takeover {
+interface Failover {
   readonly holder: string | undefined;
   readonly at: number;
 }
@@ -25,7 +25,7 @@ export class Leadership {
   /** The number of successful writes to Leases. */
   leaseWrites = 0;
   /** By `namespace/name`. */
-  readonly #leases = new Map<string, { readonly users: Set<string>; readonly takeovers: Takeover[] }>();
+  readonly #leases = new Map<string, { readonly users: Set<string>; readonly failovers: Failover[] }>();
   readonly #acts: Act[] = [];
   readonly #etcdWrites = new Map<number, RecordedRequest[]>();
   readonly #keyChanges: Change[] = [];
@@ -62,7 +62,7 @@ export class Leadership {
 
   /** Returns the Leases that a replica wrote last, as `namespace/name`. */
   leasesOf(user: string): readonly string[] {
-    return [...this.#leases].filter(([, { takeovers }]) => takeovers.at(-1)?.holder === user).map(([id]) => id);
+    return [...this.#leases].filter(([, { failovers }]) => failovers.at(-1)?.holder === user).map(([id]) => id);
   }
 
   /** Returns the replica that created an etcd key. */
@@ -72,7 +72,7 @@ export class Leadership {
 
   /** Reports a write that a replica sent while another one held the Lease. */
   checkLeases(): Finding | undefined {
-    return firstViolation(this.#contested(), this.#acts, RUNNER_LIMITS.takeoverGraceMs);
+    return firstViolation(this.#contested(), this.#acts, RUNNER_LIMITS.failoverGraceMs);
   }
 
   /** Reports a key that a replica changed while another one held the lock. */
@@ -89,33 +89,33 @@ export class Leadership {
   #noteLease(request: RecordedRequest): void {
     if (request.name === '') return;
     const id = `${request.namespace}/${request.name}`;
-    const lease = this.#leases.get(id) ?? { users: new Set<string>(), takeovers: [] };
+    const lease = this.#leases.get(id) ?? { users: new Set<string>(), failovers: [] };
     this.#leases.set(id, lease);
     lease.users.add(request.user);
     if (!request.isWrite || !isSuccess(request)) return;
     this.leaseWrites++;
-    if (lease.takeovers.at(-1)?.holder !== request.user) lease.takeovers.push({ holder: request.user, at: Date.now() });
+    if (lease.failovers.at(-1)?.holder !== request.user) lease.failovers.push({ holder: request.user, at: Date.now() });
   }
 
-  #contested(): readonly (readonly Takeover[])[] {
-    return [...this.#leases.values()].filter(({ users }) => users.size > 1).map(({ takeovers }) => takeovers);
+  #contested(): readonly (readonly Failover[])[] {
+    return [...this.#leases.values()].filter(({ users }) => users.size > 1).map(({ failovers }) => failovers);
   }
 
-  #keyLocks(): readonly (readonly Takeover[])[] {
-    const locks = new Map<string, { readonly queue: Map<string, Entry>; readonly takeovers: Takeover[] }>();
+  #keyLocks(): readonly (readonly Failover[])[] {
+    const locks = new Map<string, { readonly queue: Map<string, Entry>; readonly failovers: Failover[] }>();
     for (const { before, after, revision } of this.#keyChanges) {
       const entry = after ?? before;
       if (entry === undefined || entry.lease === 0n) continue;
       // etcd's locks and elections name a key after its lease. Other programs compete for a single key.
       const name = entry.name.replace(/\/[0-9a-f]{8,}$|\/-?\d{8,}$/, '');
-      const lock = locks.get(name) ?? { queue: new Map<string, Entry>(), takeovers: [] };
+      const lock = locks.get(name) ?? { queue: new Map<string, Entry>(), failovers: [] };
       locks.set(name, lock);
       if (after === undefined) lock.queue.delete(entry.key);
       else lock.queue.set(entry.key, after);
       const [oldest] = lock.queue.values();
-      lock.takeovers.push({ holder: oldest && this.ownerOf(oldest), at: revision });
+      lock.failovers.push({ holder: oldest && this.ownerOf(oldest), at: revision });
     }
-    return [...locks.values()].map(({ takeovers }) => takeovers);
+    return [...locks.values()].map(({ failovers }) => failovers);
   }
 }
 
@@ -125,15 +125,15 @@ function actOf(request: RecordedRequest, at: number): Act {
 
 /** With several locks, a replica may act as long as one of them is not another replica's. */
 function firstViolation(
-  locks: readonly (readonly Takeover[])[],
+  locks: readonly (readonly Failover[])[],
   acts: readonly Act[],
   grace: number,
 ): Finding | undefined {
-  const leadersByLock = locks.map((takeovers) => {
-    const terms = takeovers.flatMap(({ holder, at }, i): Term[] =>
+  const leadersByLock = locks.map((failovers) => {
+    const terms = failovers.flatMap(({ holder, at }, i): Term[] =>
       holder === undefined
         ? []
-        : [{ holder, transitions: i, from: at + grace, until: takeovers[i + 1]?.at ?? Infinity }],
+        : [{ holder, transitions: i, from: at + grace, until: failovers[i + 1]?.at ?? Infinity }],
     );
     return new Map(overlappingTerms([...terms, ...acts]));
   });

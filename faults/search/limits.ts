@@ -12,8 +12,8 @@ export const RUNNER_LIMITS = {
   forgivenExits: 8,
   /** Duration of a fault of the control plane. It exceeds an election timeout of the embedded store. */
   outageMs: 1500,
-  /** A former leader's request that arrives this soon after a takeover may have been sent before it. */
-  takeoverGraceMs: 500,
+  /** A former leader's request that arrives this soon after a failover may have been sent before it. */
+  failoverGraceMs: 500,
   /** Longest delay of a simulated Pod's probes and hooks. */
   podDelayMs: 200,
   /** Time for which the response to a write is held to see whether it changed anything. After it, it counts. */

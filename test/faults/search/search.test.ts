@@ -234,7 +234,7 @@ describe('leadership', () => {
     ['the old leader, with a request that was on its way', 'a', 0, undefined],
     ['the old leader', 'a', 60_000, 'a sent "update things default/x" while b was the leader'],
   ] as const)
-    it(`a write by ${name} after a takeover`, () => {
+    it(`a write by ${name} after a failover`, () => {
       const leadership = new Leadership();
       const atMs = Date.now() + afterMs;
       for (const user of ['a', 'b']) leadership.noteRequest(request(user, {}), { needsLead: false });

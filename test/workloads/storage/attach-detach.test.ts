@@ -170,7 +170,7 @@ describe('detaching', () => {
     assert.deepEqual(listed(s), [[id]]);
   });
 
-  it('leaves mounted and foreign disks alone after a takeover, even without their volumes', async (t) => {
+  it('leaves mounted and foreign disks alone after a hand-over, even without their volumes', async (t) => {
     const s = await startMoving(t);
     await s.stop();
     const spec = { attacher: CSI.csi.driver, nodeName: 'b', source: { persistentVolumeName: 'other' } };
