@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { loadName, measured, runText, type SizedLoad } from './measure.ts';
 import { type Comparison, MEASURES, type MeasuredRun, warmUpText } from './report.ts';
-import { inRounds, type Plan } from './rounds.ts';
+import { inRounds, type RoundPlan } from './rounds.ts';
 import { type Side, withSides } from './servers.ts';
 import { warmUp } from './warm-up.ts';
 
-export interface CompareOptions extends Plan {
+export interface CompareOptions extends RoundPlan {
   readonly members: number;
   readonly seconds: number;
   /** The maximum warm-up of each side before its first measured run. */

@@ -11,7 +11,7 @@ export interface SharedRun {
 export const DISTURBED_CORES = 0.15;
 
 /** How often each side runs. */
-export interface Plan {
+export interface RoundPlan {
   /** The rounds that count. */
   readonly rounds: number;
   /** Maximum number of extra rounds that replace disturbed ones. */
@@ -24,7 +24,7 @@ export interface Plan {
  */
 export async function inRounds<Side, Run extends SharedRun>(
   sides: readonly Side[],
-  { rounds, extraRounds }: Plan,
+  { rounds, extraRounds }: RoundPlan,
   measure: (side: Side, round: number) => Promise<Run>,
 ): Promise<ReadonlyMap<Side, readonly Run[]>> {
   const all: { readonly runs: ReadonlyMap<Side, Run>; readonly cores: number }[] = [];

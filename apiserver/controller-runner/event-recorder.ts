@@ -8,7 +8,7 @@ import type { KubeObject } from '../scheme/json.ts';
 import { builtIn, type ControllerServices } from './controller.ts';
 
 /** An event that a controller reports about an object. */
-export interface Report {
+export interface ReportedEvent {
   readonly about: {
     readonly definition: ResourceDefinition;
     readonly namespace: string;
@@ -25,7 +25,10 @@ export interface Report {
  * Event while it exists. Events of cluster-scoped objects are in the namespace `default`.
  * Source: client-go tools/record.
  */
-export async function warnAbout({ catalog, registry, clock }: ControllerServices, report: Report): Promise<void> {
+export async function warnAbout(
+  { catalog, registry, clock }: ControllerServices,
+  report: ReportedEvent,
+): Promise<void> {
   const events = builtIn(catalog, '', 'v1', 'events');
   if (events === undefined) return;
   const { about, component, reason, message } = report;

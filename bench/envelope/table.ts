@@ -6,7 +6,7 @@ import type { ControlPlane } from './plane.ts';
 import type { Latencies } from './probe.ts';
 
 /** Records one row of a side's column. */
-export type Report = (row: string, figure: string) => void;
+export type RowRecorder = (row: string, figure: string) => void;
 
 const PROGRESS_MS = 15_000;
 /** A standby gets as long as a restarted master needed, and this much more, to load the cluster. */
@@ -18,11 +18,11 @@ const since = (startMs: number, endMs: number | undefined): string =>
   endMs === undefined ? 'not in time' : seconds(endMs - startMs);
 
 /** Measures one side's column. */
-export async function measureColumn(plane: ControlPlane, options: Options, report: Report): Promise<void> {
+export async function measureColumn(plane: ControlPlane, options: Options, report: RowRecorder): Promise<void> {
   await measureFilling(plane, options, report);
   if (options.profileFolder !== undefined || options.isSpread) return;
   const under =
-    (phase: string): Report =>
+    (phase: string): RowRecorder =>
     (row, figure) =>
       report(`${phase}: ${row}`, figure);
   await measureList(plane, '/api/v1/pods?fieldSelector=status.phase%3DFailed', under('list by `status.phase`'));
@@ -69,7 +69,7 @@ export async function fillCluster(plane: ControlPlane, options: Options): Promis
   return { ready, elapsedMs: performance.now() - startMs, before, after: plane.usage(), ...probe.take() };
 }
 
-async function measureFilling(plane: ControlPlane, options: Options, report: Report): Promise<void> {
+async function measureFilling(plane: ControlPlane, options: Options, report: RowRecorder): Promise<void> {
   const { ready, elapsedMs, before, after, p99Ms, maxMs, rejected } = await fillCluster(plane, options);
   const { api, store } = after;
   const perPod = (cpuSeconds: number): string => `${((1000 * cpuSeconds) / ready).toFixed(2)} ms`;
@@ -86,7 +86,7 @@ async function measureFilling(plane: ControlPlane, options: Options, report: Rep
   report('disk when full', megabytes(await plane.diskBytes()));
 }
 
-async function measureList({ client, probe }: ControlPlane, path: string, report: Report): Promise<void> {
+async function measureList({ client, probe }: ControlPlane, path: string, report: RowRecorder): Promise<void> {
   probe.take();
   const startMs = performance.now();
   const status = await client.drain(path);
@@ -94,7 +94,7 @@ async function measureList({ client, probe }: ControlPlane, path: string, report
   report('longest small read', seconds(probe.take().maxMs));
 }
 
-async function measureDeletion({ client, probe }: ControlPlane, report: Report): Promise<void> {
+async function measureDeletion({ client, probe }: ControlPlane, report: RowRecorder): Promise<void> {
   probe.take();
   const startMs = performance.now();
   report('time', since(startMs, await deleteNamespace(client, PATIENCE_MS)));
@@ -105,7 +105,7 @@ async function measureDeletion({ client, probe }: ControlPlane, report: Report):
 async function measureKill(
   { client, probe, missingKubelets }: ControlPlane,
   { name, kill }: { readonly name: string; readonly kill: () => void },
-  report: Report,
+  report: RowRecorder,
 ): Promise<number> {
   probe.take();
   const startMs = performance.now();

@@ -1,6 +1,6 @@
 import { figure } from '../report/format.ts';
 import { markdown, median } from '../report.ts';
-import type { Headline, Sample, SectionResult, Unit, Values } from './results.ts';
+import type { Figures, Headline, Sample, SectionResult, Unit } from './results.ts';
 import { SECTIONS, type Section } from './sections.ts';
 
 const EXTREMES = 5;
@@ -68,9 +68,9 @@ export function formatRow(sample: Sample): readonly string[] {
   return [name, formatValues(ours, unit), formatValues(theirs, unit), formatRatio(ratioOf(sample))];
 }
 
-const numbersOf = (values: Values): readonly number[] => values.map((value) => value ?? Number.POSITIVE_INFINITY);
+const numbersOf = (values: Figures): readonly number[] => values.map((value) => value ?? Number.POSITIVE_INFINITY);
 
-function formatValues(values: Values | undefined, unit: Unit): string {
+function formatValues(values: Figures | undefined, unit: Unit): string {
   if (values === undefined) return '–';
   const numbers = numbersOf(values);
   if (!Number.isFinite(median(numbers))) return 'no recovery';

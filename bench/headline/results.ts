@@ -2,14 +2,14 @@
 export type Unit = '/s' | 'ms' | 'µs' | 's' | 'ms/s' | 'MB';
 
 /** The figures of each round. Null stands for a client that did not recover. */
-export type Values = readonly (number | null)[];
+export type Figures = readonly (number | null)[];
 
 /** The figures of one row. Samples with the same name are joined, so the sides can be measured separately. */
 export interface Sample {
   readonly name: string;
   readonly unit: Unit;
-  readonly ours?: Values;
-  readonly theirs?: Values;
+  readonly ours?: Figures;
+  readonly theirs?: Figures;
 }
 
 /** What one section has measured, and the reason for each failure. */
@@ -43,7 +43,7 @@ export interface Run {
 }
 
 /** Records a row of one side. */
-export type Recorder = (name: string, unit: Unit, values: Values) => void;
+export type Recorder = (name: string, unit: Unit, values: Figures) => void;
 
 /** Returns the recorder for the column of a side. */
 export const recorderOf =

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { temporaryFolder } from '../../test/kit/cluster.ts';
 import { anyText, notNegative, oneOf, parseFlags, positives, saveFolder } from '../flags.ts';
 import { machineText, stampOf, thisMachine } from '../report/machine.ts';
-import { disturbanceText, inRounds, type Plan } from '../rounds.ts';
+import { disturbanceText, inRounds, type RoundPlan } from '../rounds.ts';
 import { ApiConnection } from './api-connection.ts';
 import { DEFAULT_SCALE, measure, measureStart, prepare } from './measure.ts';
 import { type ApiComparison, type ApiRun, loadTable, type StartRun, startTable } from './report.ts';
@@ -118,7 +118,7 @@ async function compare(
   sides: readonly Side[],
   workload: ApiWorkload,
   scale: Scale,
-  { warmUpSeconds, ...plan }: Plan & { readonly warmUpSeconds: number },
+  { warmUpSeconds, ...plan }: RoundPlan & { readonly warmUpSeconds: number },
 ): Promise<ApiComparison> {
   for (const side of sides) await prepare(side, workload, { ...scale, seconds: warmUpSeconds });
   const bySide = await inRounds(sides, plan, async (side, round) => {

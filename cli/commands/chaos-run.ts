@@ -8,14 +8,14 @@ import {
   CHAOS_TEST_FLAGS,
   TEST_FILE,
 } from '../../faults/search/flags.ts';
-import type { Report } from '../../faults/search/report/files.ts';
+import type { SearchReport } from '../../faults/search/report/files.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { addOutput } from './output.ts';
 
 type Exit = (code: number) => void;
 
 /** 130 is what a shell reports for a command that SIGINT ended. */
-const EXIT_CODES: Readonly<Record<Report['outcome'], number>> = {
+const EXIT_CODES: Readonly<Record<SearchReport['outcome'], number>> = {
   passed: EXIT.ok,
   failed: EXIT.failure,
   error: EXIT.usage,
@@ -105,7 +105,7 @@ export function chaosReplayCommand(exit: Exit): Command {
   });
 }
 
-function addReport(command: Command, exit: Exit): (report: Report) => Promise<void> {
+function addReport(command: Command, exit: Exit): (report: SearchReport) => Promise<void> {
   const print = addOutput(command.optionsGroup('Results:'));
   return async ({ outcome, text, data }) => {
     if (outcome === 'error') process.stderr.write(`${text}\n`);

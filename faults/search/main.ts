@@ -11,7 +11,7 @@ import { CHAOS_SEARCH_FLAGS, CHAOS_SESSION_FLAGS } from './flags.ts';
 import { Judge } from './judge.ts';
 import { RUNNER_LIMITS } from './limits.ts';
 import { readReplay } from './replay-file.ts';
-import { type Report, writeReports } from './report/files.ts';
+import { type SearchReport, writeReports } from './report/files.ts';
 import { Search, type SearchOptions } from './search.ts';
 import { positiveMs, type Settings, settingsOf, type TestDefinition } from './settings.ts';
 import { withShortDelays } from './simulation.ts';
@@ -19,13 +19,13 @@ import { glob } from './state/ignore.ts';
 import { counted, seconds, type Verdict } from './verdict.ts';
 
 /** Runs `keelson chaos run`. `flags` has the search's and the session's flags. Errors: UsageError. */
-export function chaosRun(test: TestDefinition, flags: Given): Promise<Report> {
+export function chaosRun(test: TestDefinition, flags: Given): Promise<SearchReport> {
   const options = searchOptions(parseFlags(CHAOS_SEARCH_FLAGS, givenOf(CHAOS_SEARCH_FLAGS, flags)));
   return session({ command: 'run', test }, flags, (search) => search.explore(options));
 }
 
 /** Runs `keelson chaos replay`. A `program` that is not empty replaces the file's. Errors: UsageError. */
-export function chaosReplay(path: string, program: readonly string[], flags: Given): Promise<Report> {
+export function chaosReplay(path: string, program: readonly string[], flags: Given): Promise<SearchReport> {
   const { test, faults } = readReplay(path, program);
   if (test.directory !== process.cwd()) progress(`running in ${test.directory}`);
   return session({ command: 'replay', test }, flags, (search) => search.replay(faults));
@@ -76,7 +76,7 @@ async function session(
   what: Pick<Verdict, 'command' | 'test'>,
   given: Given,
   work: (search: Search) => Promise<void>,
-): Promise<Report> {
+): Promise<SearchReport> {
   const flags = parseFlags(CHAOS_SESSION_FLAGS, givenOf(CHAOS_SESSION_FLAGS, given));
   const [settings, timeoutMs] = [settingsOf(what.test), positiveMs(flags.get('timeout'), 'timeout')];
   await settings.deploy?.release();

@@ -17,7 +17,7 @@ export interface PlanOptions {
 type Faults = readonly Disturbance[];
 
 /** Hands out the runs of a search, and knows which faults they have tried. */
-export class Plan {
+export class SearchPlan {
   readonly #trace: Trace;
   readonly #options: PlanOptions;
   readonly #random: Generator<Faults>;

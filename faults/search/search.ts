@@ -4,7 +4,7 @@ import { systematicRuns } from './explore.ts';
 import { CannotTest, type Finding, nameOf, overlap } from './finding.ts';
 import type { Judge } from './judge.ts';
 import { RUNNER_LIMITS } from './limits.ts';
-import { Plan, type PlanOptions } from './plan.ts';
+import { type PlanOptions, SearchPlan } from './plan.ts';
 import { runInParallel } from './pool.ts';
 import type { TrialResult } from './trial.ts';
 import { counted, type Failure, type RunRecord, seconds } from './verdict.ts';
@@ -22,7 +22,7 @@ interface Suspect {
   isInProgress: boolean;
 }
 
-type Source = Pick<Plan, 'size' | 'take' | 'note'>;
+type Source = Pick<SearchPlan, 'size' | 'take' | 'note'>;
 
 /** Runs faults and collects the results, which stay available if it is cancelled. */
 export class Search {
@@ -32,7 +32,7 @@ export class Search {
   readonly unconfirmed: Failure[] = [];
   /** The names of the accepted findings that occurred. */
   readonly accepted = new Set<string>();
-  plan: Plan | undefined;
+  plan: SearchPlan | undefined;
   readonly #judge: Judge;
   readonly #report: (line: string) => void;
   readonly #suspects = new Set<Suspect>();
@@ -60,7 +60,7 @@ export class Search {
       throw new CannotTest(
         'the undisturbed runs have no write or watch that the chosen faults could hit: does the workload give the program any work?',
       );
-    this.plan = new Plan(trace, options);
+    this.plan = new SearchPlan(trace, options);
     this.#accept = options.accept;
     this.#report(
       `${counted(all.flat().length, 'fault')} fit into ${counted(all.length, 'systematic run')}; random ones follow; up to ${jobs} at a time`,

@@ -26,8 +26,8 @@ import {
   firstPlace,
   ifStillThere,
   leavePlace,
-  type Place,
   prefixOf,
+  type QueuePlace,
   sessionLease,
   takePlace,
   untilFirst,
@@ -72,7 +72,7 @@ async function campaign(kv: KvClient, request: CampaignRequest, context: CallCon
 /**
  * Fails if the candidate's lease expired while it waited. etcd omits this check and reports such a candidate as leader.
  */
-async function checkStillThere(kv: KvClient, place: Place, context: CallContext): Promise<void> {
+async function checkStillThere(kv: KvClient, place: QueuePlace, context: CallContext): Promise<void> {
   const { kvs } = await kv.range({ ...EMPTY_RANGE_REQUEST, key: place.key }, context);
   if (kvs.length === 0) throw new RpcError(GrpcCode.UNKNOWN, 'election: session expired');
 }

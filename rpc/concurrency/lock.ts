@@ -11,7 +11,7 @@ import {
 import { RpcError } from '../errors.ts';
 import { type CallContext, type MethodHandler, unary } from '../service.ts';
 import { asClientOfTheStore } from './callers.ts';
-import { abandonPlace, type Place, sessionLease, takePlace, untilFirst } from './queue.ts';
+import { abandonPlace, type QueuePlace, sessionLease, takePlace, untilFirst } from './queue.ts';
 
 /** v3lockpb.Lock. A lock is held as long as its key exists; the key's create revision is the fencing token. */
 export function lockService(kv: KvClient): readonly MethodHandler[] {
@@ -41,7 +41,7 @@ async function lock(kv: KvClient, request: LockRequest, context: CallContext): P
 }
 
 /** Confirms that the lock is held. It is not if the caller's lease expired while it waited. */
-async function held(kv: KvClient, place: Place, context: CallContext): Promise<LockResponse> {
+async function held(kv: KvClient, place: QueuePlace, context: CallContext): Promise<LockResponse> {
   const { header, kvs } = await kv.range({ ...EMPTY_RANGE_REQUEST, key: place.key }, context);
   if (kvs.length === 0) throw new RpcError(GrpcCode.UNKNOWN, 'mutex: session is expired');
   return { header, key: place.key };

@@ -29,7 +29,7 @@ import { eventsOf } from './events.ts';
  * create revision; the first is the holder. A key is deleted with its lease, so a dead caller blocks the others for at
  * most its TTL. Source: etcd client/v3/concurrency.
  */
-export interface Place {
+export interface QueuePlace {
   readonly prefix: string;
   readonly key: string;
   readonly createRevision: number;
@@ -42,7 +42,7 @@ export function prefixOf(name: string): string {
 
 /** The result of taking a place. `previous` is the existing key if the session was already in the queue. */
 export interface Taken {
-  readonly place: Place;
+  readonly place: QueuePlace;
   readonly header: ResponseHeader | undefined;
   readonly previous: KeyValue | undefined;
   /** The queue's first key as of the transaction. */
@@ -78,7 +78,7 @@ export async function takePlace(
 }
 
 /** Waits until all earlier places are released. */
-export async function untilFirst(kv: KvClient, place: Place, context: CallContext): Promise<void> {
+export async function untilFirst(kv: KvClient, place: QueuePlace, context: CallContext): Promise<void> {
   for (;;) {
     checkCaller(context);
     const before = await kv.range(
@@ -110,7 +110,7 @@ export async function firstPlace(
 }
 
 /** Releases a place after a failure. If that fails too, the key is deleted when its lease expires. */
-export async function abandonPlace(kv: KvClient, place: Place, context: CallContext): Promise<void> {
+export async function abandonPlace(kv: KvClient, place: QueuePlace, context: CallContext): Promise<void> {
   try {
     await leavePlace(kv, place, withoutCaller(context));
   } catch (error) {
@@ -119,7 +119,11 @@ export async function abandonPlace(kv: KvClient, place: Place, context: CallCont
 }
 
 /** Deletes a place if it is still the one that was taken. */
-export function leavePlace(kv: KvClient, place: Omit<Place, 'prefix'>, context: CallContext): Promise<TxnResponse> {
+export function leavePlace(
+  kv: KvClient,
+  place: Omit<QueuePlace, 'prefix'>,
+  context: CallContext,
+): Promise<TxnResponse> {
   const requestDeleteRange = { key: place.key, rangeEnd: '', prevKv: false };
   return ifStillThere(kv, place, { case: 'requestDeleteRange', requestDeleteRange }, context);
 }
@@ -127,7 +131,7 @@ export function leavePlace(kv: KvClient, place: Omit<Place, 'prefix'>, context: 
 /** Runs an operation if the place's key still has its original create revision. */
 export function ifStillThere(
   kv: KvClient,
-  place: Omit<Place, 'prefix'>,
+  place: Omit<QueuePlace, 'prefix'>,
   request: Exclude<RequestOp['request'], undefined>,
   context: CallContext,
 ): Promise<TxnResponse> {

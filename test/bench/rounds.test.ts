@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { inRounds, type Plan } from '../../bench/rounds.ts';
+import { inRounds, type RoundPlan } from '../../bench/rounds.ts';
 
 /** Runs sides a and b, where `taken` has the cores that something else takes in a run, such as `{ b2: 0.5 }`. */
-async function rounds(plan: Plan, taken: Readonly<Record<string, number>>): Promise<{ ran: string; kept: string }> {
+async function rounds(
+  plan: RoundPlan,
+  taken: Readonly<Record<string, number>>,
+): Promise<{ ran: string; kept: string }> {
   const ran: string[] = [];
   const runs = await inRounds(['a', 'b'], plan, async (side, round) => {
     const name = `${side}${round}`;

@@ -14,7 +14,7 @@ import type { SimulatedNode } from './node-objects.ts';
 import { containerEvents, mountEvents, warning } from './pod-events.ts';
 import { type Circumstances, lifeAt, stopped } from './pod-life.ts';
 import { environmentFailure, mountFailure } from './pod-needs.ts';
-import type { Place } from './pod-status.ts';
+import type { PodLocation } from './pod-status.ts';
 import { asAllocated, mayBeResized, resizeEvents, withResizeCondition } from './resize.ts';
 import { behaviourOf, ignoresMissing } from './simulation.ts';
 
@@ -177,7 +177,7 @@ export class Kubelet {
     };
   }
 
-  #placeOf(pod: Pod): Place {
+  #placeOf(pod: Pod): PodLocation {
     const { index } = this.#node;
     return { hostIP: hostIpOf(index), podIP: podIpOf(index, this.#addresses.of(pod)) };
   }

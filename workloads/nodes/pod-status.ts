@@ -5,14 +5,14 @@ import { memoize } from '../lookups.ts';
 import { hasRun, terminated } from './container-life.ts';
 
 /** Where a Pod runs. */
-export interface Place {
+export interface PodLocation {
   readonly hostIP: string;
   readonly podIP: string;
 }
 
 /** The place and time for which a status is computed. */
 export interface When {
-  readonly place: Place;
+  readonly place: PodLocation;
   readonly nowMs: number;
 }
 

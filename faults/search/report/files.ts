@@ -8,7 +8,7 @@ import { reportJunit } from './junit.ts';
 import { reportText } from './text.ts';
 
 /** What the command prints and returns. */
-export interface Report {
+export interface SearchReport {
   readonly outcome: Verdict['outcome'];
   readonly text: string;
   /** For `-o json`. */
@@ -16,7 +16,7 @@ export interface Report {
 }
 
 /** Writes the HTML page, the JUnit file and, for `run`, a replay file per failure. Errors: system errors. */
-export async function writeReports(verdict: Verdict, directory: string): Promise<Report> {
+export async function writeReports(verdict: Verdict, directory: string): Promise<SearchReport> {
   const { command, outcome, summary, failures, unconfirmed, accepted, baseline, test, notCompared, output } = verdict;
   const [html, junit] = [join(directory, 'report.html'), join(directory, 'junit.xml')];
   const all = [...failures, ...unconfirmed];

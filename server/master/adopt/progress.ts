@@ -31,7 +31,7 @@ export interface Exported {
 }
 
 /** A master's confirmation of the step that was written at `revision`. */
-export interface Report {
+export interface Confirmation {
   readonly name: string;
   readonly apiUrl: string;
   readonly peerUrl: string;
@@ -43,7 +43,7 @@ export interface Progress {
   readonly step: Step | undefined;
   /** The revision of `step`; 0 if there is none. */
   readonly revision: number;
-  readonly reports: readonly Report[];
+  readonly reports: readonly Confirmation[];
 }
 
 const PREFIX = '/keelson/adoption/';
@@ -67,7 +67,7 @@ export async function readProgress(kv: KvClient, { serializable = false } = {}):
   return {
     step: found && (JSON.parse(utf8Text(found.value)) as Step),
     revision: found?.modRevision ?? 0,
-    reports: rows.filter((row) => row !== found).map(({ value }) => JSON.parse(utf8Text(value)) as Report),
+    reports: rows.filter((row) => row !== found).map(({ value }) => JSON.parse(utf8Text(value)) as Confirmation),
   };
 }
 
@@ -83,7 +83,7 @@ export async function writeStep(kv: KvClient, step: Step | undefined, revision: 
 }
 
 /** Stores a report if its step is still the current one. Errors: StoreError. */
-export async function writeReport(kv: KvClient, report: Report): Promise<void> {
+export async function writeReport(kv: KvClient, report: Confirmation): Promise<void> {
   const success = [put(REPORTS + report.peerUrl, JSON.stringify(report))];
   await kv.txn({ compare: [unchangedSince(STEP, report.revision)], success, failure: [] }, CALL);
 }

@@ -9,7 +9,7 @@ import { MASTER_LIMITS } from '../limits.ts';
 import { retry } from '../membership/changes.ts';
 import { CALL, createFailure } from '../membership/steps.ts';
 import { ADOPT_LIMITS } from './limits.ts';
-import { isOnEtcd, type Report, readProgress, type Step, writeStep } from './progress.ts';
+import { type Confirmation, isOnEtcd, readProgress, type Step, writeStep } from './progress.ts';
 
 /** The cluster as a command reaches it. */
 export interface StepIo {
@@ -64,7 +64,7 @@ async function takeStep(
   io: StepIo,
   step: Step,
   after: number,
-): Promise<{ readonly revision: number; readonly reports: readonly Report[] }> {
+): Promise<{ readonly revision: number; readonly reports: readonly Confirmation[] }> {
   const revision = await writeStep(io.kv, step, after);
   if (revision === undefined) throw createFailure(CONCURRENT);
   return { revision, reports: await waitForMasters(io, revision) };
@@ -73,11 +73,11 @@ async function takeStep(
 const CONCURRENT = 'another keelson adopt has run at the same time; check its result';
 
 /** Returns the reports of all members, once each has taken the step of `revision`. */
-async function waitForMasters({ kv, clock }: StepIo, revision: number): Promise<readonly Report[]> {
+async function waitForMasters({ kv, clock }: StepIo, revision: number): Promise<readonly Confirmation[]> {
   for (const untilMs = clock.nowMs() + ADOPT_LIMITS.stepMs; ; await sleep(clock, MASTER_LIMITS.retryMs)) {
     const [progress, members] = await retry(clock, () => Promise.all([readProgress(kv), listMembers(kv)]));
     if (progress.revision !== revision) throw createFailure(CONCURRENT);
-    const reportOf = ({ peerURLs }: Member): Report | undefined =>
+    const reportOf = ({ peerURLs }: Member): Confirmation | undefined =>
       progress.reports.find((report) => peerURLs.includes(report.peerUrl) && report.revision === revision);
     const awaited = members.filter((member) => reportOf(member) === undefined).map(({ name }) => name);
     if (awaited.length === 0) return members.flatMap((member) => reportOf(member) ?? []);
@@ -100,7 +100,7 @@ async function assertAllRespond({ kv, responds }: StepIo): Promise<void> {
 }
 
 /** A kube-apiserver that is left would serve the fenced etcd, whose data no longer changes. */
-async function assertAllAdopted(kv: KvClient, takeover: Takeover, masters: readonly Report[]): Promise<void> {
+async function assertAllAdopted(kv: KvClient, takeover: Takeover, masters: readonly Confirmation[]): Promise<void> {
   const prefix = `${takeover.storePrefix}/masterleases/`;
   const serving: string[] = [];
   for await (const { values } of pagesUnder(kv, prefix, { keysOnly: true }))

@@ -10,7 +10,7 @@ import {
 } from '../../../faults/search/disturbance.ts';
 import { FAULT_GROUPS, randomRuns, systematicRuns, type Trace } from '../../../faults/search/explore.ts';
 import { Leadership } from '../../../faults/search/leadership.ts';
-import { Plan, type PlanOptions } from '../../../faults/search/plan.ts';
+import { type PlanOptions, SearchPlan } from '../../../faults/search/plan.ts';
 import { reduce } from '../../../faults/search/reduce.ts';
 import type { TrialResult } from '../../../faults/search/trial.ts';
 import { key } from './entries.ts';
@@ -120,7 +120,7 @@ describe('the choice of runs', () => {
 describe('a plan', () => {
   /** Returns the untried faults after all runs, in each of which `fire` selects the faults that occur. */
   function untriedOf(options: Partial<PlanOptions>, fire = (faults: readonly Disturbance[]) => faults) {
-    const plan = new Plan(TRACE, {
+    const plan = new SearchPlan(TRACE, {
       runs: undefined,
       groups: FAULT_GROUPS,
       seed: 1,

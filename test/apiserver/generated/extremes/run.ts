@@ -19,7 +19,7 @@ interface Options {
 }
 
 /** The result of a run. */
-export interface Report {
+export interface ExtremesReport {
   stored: number;
   /** The cases for which no valid object was found. */
   readonly skipped: string[];
@@ -32,14 +32,14 @@ const BUG =
   /TypeError|RangeError|BigInt|Invalid (time value|array length|string length)|call stack|Cannot read|is not (a function|iterable)|cannot unmarshal|parsing time|quantit|out of (memory|range)|panic/;
 
 /** Stores the wanted cases on three masters, a few at a time. A master that stops serving ends the run. */
-export async function runExtremes({ seed, kubectl, isWanted, log }: Options): Promise<Report> {
+export async function runExtremes({ seed, kubectl, isWanted, log }: Options): Promise<ExtremesReport> {
   const all = subjects();
   const samples = samplesOf(all);
   samples.learn({ ephemeralContainers: [{ name: 'debug', image: 'x' }] }, { schema: podSpec, id: '' });
   const folder = await temporaryFolder();
   const masters = new Masters(folder.path);
   const stage = new Stage(masters);
-  const report: Report = { stored: 0, skipped: [], findings: [], peaks: masters.peaks };
+  const report: ExtremesReport = { stored: 0, skipped: [], findings: [], peaks: masters.peaks };
 
   const play = async (cases: readonly Case[], namespace: string): Promise<void> => {
     const collections = cases.map(({ subject }) => collectionOf(subject.definition, namespace));
