@@ -27,8 +27,6 @@ describe('three plain servers behind keelson balance', { timeout: 600_000 }, () 
   const apiUrl = (i: number): string => `https://127.0.0.1:${ports[i]}`;
   const send = (url: string, method: string, path: string, body?: unknown) =>
     sendTo(url, agent, { method, path, body, headers: undefined });
-  const untilReady = (url: string): Promise<true> =>
-    eventually(`${url} is ready`, async () => (await send(url, 'GET', '/readyz')).code === 200 || undefined, WAIT);
 
   function startServer(i: number): Promise<true> {
     servers[i] = start(process.execPath, [
@@ -36,7 +34,9 @@ describe('three plain servers behind keelson balance', { timeout: 600_000 }, () 
       ...['--bind-address=127.0.0.1', `--secure-port=${ports[i]}`, '--admin-kubeconfig=none'],
       '--shutdown-delay-duration=1s',
     ]);
-    return untilReady(apiUrl(i));
+    const isReady = async (): Promise<true | undefined> =>
+      (await send(apiUrl(i), 'GET', '/readyz')).code === 200 || undefined;
+    return eventually(`server ${i} is ready`, isReady, { ...WAIT, about: () => servers[i]?.errors() ?? '' });
   }
 
   /** Creates and then updates objects at each URL, without any retry, while `during` runs. Returns their names. */
