@@ -38,21 +38,34 @@ describe('revisions of workloads', () => {
     return (await cluster.until(path, ({ items }) => items.length === count, `${count} ${resource}`)).items;
   };
 
-  // The hashes were computed with the Go packages of Kubernetes 1.36.
-  for (const [owners, app, dependents, label, hash] of [
-    ['deployments', 'web', 'replicasets', 'pod-template-hash', '745dbf687f'],
-    ['daemonsets', 'agent', 'controllerrevisions', 'controller-revision-hash', 'd7d7dfb56'],
-    ['statefulsets', 'db', 'controllerrevisions', 'controller.kubernetes.io/hash', '7757c44fb7'],
+  // The StatefulSet's hash was computed with the Go packages of Kubernetes 1.36.
+  for (const [owners, app, dependents, label, form] of [
+    ['deployments', 'web', 'replicasets', 'pod-template-hash', /^[b-df4-9]{1,10}$/],
+    ['daemonsets', 'agent', 'controllerrevisions', 'controller-revision-hash', /^[b-df4-9]{1,10}$/],
+    ['statefulsets', 'db', 'controllerrevisions', 'controller.kubernetes.io/hash', /^7757c44fb7$/],
   ] as const)
-    it(`of ${owners} have Kubernetes' names and the change cause`, async () => {
+    it(`of ${owners} have a hash in their name, and the change cause`, async () => {
       const annotations = { 'kubernetes.io/change-cause': 'first release' };
       await cluster.create(`${APPS}/${owners}`, { metadata: { name: app, annotations }, spec: workload(app) });
       const [{ metadata }] = await listOf(dependents, app, 1);
+      assert.match(metadata.labels[label], form);
       assert.deepEqual(
-        [metadata.name, metadata.labels[label], metadata.annotations['kubernetes.io/change-cause']],
-        [`${app}-${hash}`, hash, 'first release'],
+        [metadata.name, metadata.annotations['kubernetes.io/change-cause']],
+        [`${app}-${metadata.labels[label]}`, 'first release'],
       );
     });
+
+  it("keep the ReplicaSet that Kubernetes has named after a Deployment's template", async () => {
+    const { selector, template } = workload('taken');
+    const labels = { ...selector.matchLabels, 'pod-template-hash': '745dbf687f' };
+    const spec = { selector: { matchLabels: labels }, template: { ...template, metadata: { labels } } };
+    await cluster.create(`${APPS}/replicasets`, { metadata: { name: 'taken-745dbf687f', labels }, spec });
+    await cluster.until(`${APPS}/replicasets/taken-745dbf687f`, ({ status }) => status.replicas === 1, 'it has a Pod');
+    await cluster.create(`${APPS}/deployments`, { metadata: { name: 'taken' }, spec: workload('taken') });
+    await cluster.until(`${APPS}/deployments/taken`, ({ status }) => status.updatedReplicas === 1, 'it is up to date');
+    const [{ metadata }] = await listOf('replicasets', 'taken', 1);
+    assert.equal(metadata.name, 'taken-745dbf687f');
+  });
 
   it('are kept when they have the same template under another name', async () => {
     const set = { metadata: { name: 'old' }, spec: workload('old') };

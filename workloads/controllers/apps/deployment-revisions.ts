@@ -70,7 +70,7 @@ export function newReplicaSet(
   deployment: Deployment,
 ): New<ReplicaSet> & { readonly metadata: { readonly name: string } } {
   const { metadata, spec, status } = deployment;
-  const hash = templateHash(spec.template, status.collisionCount);
+  const hash = templateHash(spec.template as Json, status.collisionCount);
   const template = templateOf({ spec } as unknown as ReplicaSet);
   const labels = { ...template.metadata.labels, [HASH_LABEL]: hash };
   template.metadata.labels = labels;

@@ -11,7 +11,7 @@ import { isArray, isObject, type Json, type JsonObject } from '../../../apiserve
 import type { LabelSelector } from '../../../apiserver/scheme/meta-v1.ts';
 import type { Shape } from '../../../apiserver/scheme/shapes.ts';
 import { claim, controllerReference } from '../claim.ts';
-import { revisionHash, templateHash } from './template-hash.ts';
+import { templateHash } from './template-hash.ts';
 
 /** The label that names a Pod's revision. */
 export const REVISION_HASH = 'controller-revision-hash';
@@ -79,10 +79,11 @@ function newRevision<T extends Revised>(shape: Shape<T>, owner: T, revision: num
   const { template } = owner.spec;
   const { collisionCount } = owner.status;
   const data = copyJson(dataOf(template));
+  // The contents differ, so that a StatefulSet and a DaemonSet with one name and template do not share a revision.
   const [label, hash] =
     shape.name === statefulSet.name
-      ? ['controller.kubernetes.io/hash', revisionHash(data, collisionCount)]
-      : [REVISION_HASH, templateHash(template, collisionCount)];
+      ? ['controller.kubernetes.io/hash', templateHash(data, collisionCount)]
+      : [REVISION_HASH, templateHash(template as Json, collisionCount)];
   const name = `${prefix.slice(0, 223)}-${hash}`;
   const labels = { ...template.metadata.labels, [label]: hash };
   const ownerReferences = [controllerReference(shape, owner)];
