@@ -1,17 +1,16 @@
 import type { FieldError } from '../errors.ts';
-import type { ResourceDefinition, Strategy } from '../registry/definition.ts';
+import type { MetadataChecks, ResourceDefinition, Strategy, UndeleteRules } from '../registry/definition.ts';
 import type { PartSubresource, Subresource } from '../registry/subresource.ts';
 import type { RequestContext } from '../request.ts';
 import { copyJson } from '../scheme/defaults.ts';
 import type { Json, JsonObject, KubeObject } from '../scheme/json.ts';
 import type { ObjectMeta } from '../scheme/meta-v1.ts';
-import type { Shape } from '../scheme/shapes.ts';
+import type { KindName, KindShape, Shape } from '../scheme/shapes.ts';
 import type { Steps } from '../scheme/steps.ts';
 import { fillUnset } from '../scheme/unset.ts';
 import type { ColumnOf } from './columns.ts';
 import { ratcheting } from './core/pod-spec/ratcheting.ts';
 import { resourceListRounding } from './core/resource-lists.ts';
-import { metadataChecksOf } from './metadata-checks.ts';
 
 /** How objects of a kind are deleted; see the functions of the same names in Strategy. */
 export interface DeletionRules<T> {
@@ -31,6 +30,10 @@ export interface KindFacts<T> {
   readonly shortNames?: readonly string[];
   readonly categories?: readonly string[];
   readonly scope: 'Namespaced' | 'Cluster';
+  /** Differences from `USUAL_CHECKS`. Source: Kubernetes apis/<group>/validation. */
+  readonly metadataChecks?: Partial<MetadataChecks>;
+  readonly olderVersions?: ResourceDefinition['olderVersions'];
+  readonly undelete?: UndeleteRules<T>;
   /** If they include `status`, clients of the main resource cannot set or change the status. */
   readonly subresources?: readonly Subresource[];
   readonly columns?: readonly ColumnOf<T>[];
@@ -90,13 +93,19 @@ export interface KindFacts<T> {
   >;
 }
 
+const USUAL_CHECKS: MetadataChecks = {
+  onCreate: true,
+  onUpdate: ['update'],
+  onStatus: ['update'],
+  finalizersNeedDomain: true,
+};
+
 /**
  * Defines a built-in kind by its shape, which also names group, version and kind, and by its settings. The functions of
  * `facts` work on the type derived from the shape.
  */
-export function defineKind<T>(shape: Shape<T>, facts: KindFacts<T>): ResourceDefinition {
-  const gvk = shape.groupVersionKinds?.[0];
-  if (gvk === undefined) throw new TypeError(`${shape.name} is the shape of no kind`);
+export function defineKind<T, N extends KindName>(shape: KindShape<T, N>, facts: KindFacts<T>): ResourceDefinition & N {
+  const [gvk] = shape.groupVersionKinds;
   const { plural, scope, subresources = [], columns = [], fieldSelectors = {} } = facts;
   return {
     ...gvk,
@@ -109,6 +118,7 @@ export function defineKind<T>(shape: Shape<T>, facts: KindFacts<T>): ResourceDef
     verbs: ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch'],
     schema: shape,
     storageVersion: gvk.version,
+    olderVersions: facts.olderVersions ?? {},
     storagePath: plural,
     subresources: subresources.map(withRatcheting),
     columns: columns as ResourceDefinition['columns'],
@@ -116,7 +126,8 @@ export function defineKind<T>(shape: Shape<T>, facts: KindFacts<T>): ResourceDef
       ? {}
       : { rowConditions: facts.rowConditions as (object: KubeObject) => readonly JsonObject[] }),
     fieldSelectors: fieldSelectors as ResourceDefinition['fieldSelectors'],
-    strategy: { metadataChecks: metadataChecksOf(gvk), ...strategyOf(shape, facts) },
+    strategy: { metadataChecks: { ...USUAL_CHECKS, ...facts.metadataChecks }, ...strategyOf(shape, facts) },
+    undelete: (facts.undelete ?? {}) as UndeleteRules,
     stored: true,
     builtIn: true,
     strategicMerge: true,

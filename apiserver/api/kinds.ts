@@ -1,4 +1,5 @@
 import type { ResourceDefinition } from '../registry/definition.ts';
+import type { KnownKind } from '../scheme/known-kinds.ts';
 import { mutatingAdmissionPolicyBindings } from './admissionregistration/mutating-admission-policy-binding.ts';
 import { mutatingAdmissionPolicies } from './admissionregistration/mutating-admission-policy-kind.ts';
 import { mutatingWebhookConfigurations } from './admissionregistration/mutating-webhook-configuration-kind.ts';
@@ -140,4 +141,4 @@ export const KINDS: readonly ResourceDefinition[] = [
   ipAddresses,
   networkPolicies,
   serviceCidrs,
-];
+] satisfies readonly KnownKind[];

@@ -1,7 +1,7 @@
 import type { ResourceDefinition } from '../registry/definition.ts';
 import type { RequestContext } from '../request.ts';
 import type { KubeObject } from '../scheme/json.ts';
-import type { Shape } from '../scheme/shapes.ts';
+import type { KindShape } from '../scheme/shapes.ts';
 import { defineKind, type KindFacts } from './define-kind.ts';
 
 /** Handles a posted review and returns it with its status. Errors: ApiError. */
@@ -9,7 +9,7 @@ export type ReviewHandler<T> = (review: T, context: RequestContext) => Promise<T
 
 /** Defines a kind that is not stored: a client can only create it, and receives the handler's result. */
 export function defineReview<T>(
-  shape: Shape<T>,
+  shape: KindShape<T>,
   facts: Pick<KindFacts<T>, 'plural' | 'scope'>,
   handler: ReviewHandler<T>,
 ): ResourceDefinition {

@@ -10,6 +10,7 @@ import { decodeUnconverted, objectFromStore, storedApiVersion } from '../registr
 import type { StoredObject } from '../registry/stored-object.ts';
 import { apiVersionOf } from '../scheme/decode.ts';
 import type { KubeObject } from '../scheme/json.ts';
+import type { KnownKind } from '../scheme/known-kinds.ts';
 import { withKeys } from '../scheme/pending-key.ts';
 import { KeyUnavailable, TransformError } from '../store/encryption/transformer.ts';
 import { objectKey, parseObjectPath, resourcePrefix } from '../store/keys.ts';
@@ -45,8 +46,8 @@ export const objectName = ({ definition, namespace, name }: Located): ObjectName
 });
 
 /** Reports whether a definition is a built-in kind. */
-export const isKind = ({ definition }: Pick<Located, 'definition'>, ...kinds: readonly string[]): boolean =>
-  definition.builtIn && kinds.includes(definition.kind);
+export const isKind = ({ definition }: Pick<Located, 'definition'>, ...kinds: readonly KnownKind['kind'][]): boolean =>
+  definition.builtIn && (kinds as readonly string[]).includes(definition.kind);
 
 /** Events expire, and only describe other objects. */
 export const expires = ({ strategy }: ResourceDefinition): boolean => strategy.ttlSeconds !== undefined;

@@ -121,6 +121,25 @@ export interface Component {
   readonly problem: string | undefined;
 }
 
+/** An older version of a kind in which a kube-apiserver may have stored objects. */
+export interface StoredVersion {
+  /** Its shape, if that differs from the current version's in JSON names or protobuf numbers. */
+  readonly schema?: Schema;
+  /** Converts a decoded object to the current version, except for its apiVersion. May mutate its argument. */
+  readonly upgrade?: (object: KubeObject) => KubeObject;
+}
+
+/** How undelete treats the objects of a built-in kind. */
+export interface UndeleteRules<T = KubeObject> {
+  /**
+   * Kinds that others need are restored first, in the order of these names. Kinds that measure or restrict others are
+   * `last`. By default, an object is restored between the two, after its dependents.
+   */
+  readonly wave?: 'containers' | 'prerequisites' | 'data' | 'services' | 'last';
+  /** Reports whether the control plane removes or creates such an object by itself, although it has no controller. */
+  readonly isRoutine?: (object: T) => boolean;
+}
+
 /** One served version of a built-in or custom resource. */
 export interface ResourceDefinition {
   readonly group: string;
@@ -136,6 +155,12 @@ export interface ResourceDefinition {
   readonly schema: Schema;
   /** The version objects are stored in; convert() is applied to and from it. */
   readonly storageVersion: string;
+  /**
+   * The versions that are not served but may be in a store, with their group if it differs (`extensions/v1beta1`). `{}`
+   * differs only in its name. A kube-apiserver stores a kind in its beta version until one release after it became
+   * stable, and never rewrites an object on its own.
+   */
+  readonly olderVersions?: Readonly<Record<string, StoredVersion>>;
   /** All versions that a custom resource's CRD names, served or not. */
   readonly knownVersions?: readonly string[];
   /**
@@ -177,6 +202,7 @@ export interface ResourceDefinition {
    */
   readonly internalAnnotations?: readonly string[];
   readonly strategy: Strategy;
+  readonly undelete?: UndeleteRules;
   /**
    * False for kinds without metadata or storage (SubjectAccessReview …): verbs is ['create'] and strategy.virtualCreate
    * is set.

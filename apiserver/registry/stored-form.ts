@@ -46,7 +46,7 @@ function readInVersion(
   value: Buffer,
   isOwn = false,
 ): StoredObject {
-  const { object: stored, unknown } = isOwn ? readOwnObject(value) : readStoredObject(storage, value);
+  const { object: stored, unknown } = isOwn ? readOwnObject(storage, value) : readStoredObject(storage, value);
   const { group, knownVersions } = definition;
   const isKnown = knownVersions?.some((version) => stored.apiVersion === `${group}/${version}`) ?? true;
   const object = toVersion(definition, stored, apiVersionOf(definition));

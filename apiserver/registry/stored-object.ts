@@ -1,11 +1,10 @@
 import { isMislabelledCrd } from '../api/stored-versions/apiextensions.ts';
-import type { StoredVersion } from '../api/stored-versions/stored-version.ts';
-import { STORED_VERSIONS } from '../api/stored-versions/table.ts';
+import { olderVersionsOf } from '../api/stored-versions/older-versions.ts';
 import { apiVersionOf } from '../scheme/decode.ts';
 import { decodeTyped, TypeMismatch } from '../scheme/decode-typed.ts';
 import { decodeEnvelope, isEnvelope } from '../scheme/envelope.ts';
 import { readJson } from '../scheme/exact-json.ts';
-import { isObject, type Json, type KubeObject, ownOf } from '../scheme/json.ts';
+import { isObject, type Json, type KubeObject } from '../scheme/json.ts';
 import { findProperty, skipValue, startsWithAt } from '../scheme/json-bytes.ts';
 import { objectMeta } from '../scheme/meta-v1.ts';
 import { ProtobufError } from '../scheme/protobuf-error.ts';
@@ -14,7 +13,7 @@ import type { Schema } from '../scheme/schema.ts';
 import { FROM_STORE, parseWithFieldSets } from '../scheme/shared-field-sets.ts';
 import { unknownFields } from '../scheme/unknown-fields.ts';
 import { UnreadableValue } from '../store/unreadable.ts';
-import type { ResourceDefinition } from './definition.ts';
+import type { ResourceDefinition, StoredVersion } from './definition.ts';
 import { LAST_TIME, metaOf } from './object-meta.ts';
 
 /** A decoded value of the store. */
@@ -32,7 +31,7 @@ export interface StoredObject {
 export function readStoredObject(storage: ResourceDefinition, value: Buffer): StoredObject {
   try {
     if (isEnvelope(value)) return readProtobuf(storage, value);
-    const object = parseObject(value);
+    const object = parseObject(storage, value);
     if (!storage.builtIn) return readCustom(storage, object);
     if (hasCurrentLayout(storage, value)) return { object, unknown: takeUnknown(object, storage.schema) };
     if (String(object.metadata?.deletionTimestamp).startsWith('+')) metaOf(object).deletionTimestamp = LAST_TIME;
@@ -51,7 +50,10 @@ export function readStoredObject(storage: ResourceDefinition, value: Buffer): St
 }
 
 /** Decodes a built-in object that this server has encoded. */
-export const readOwnObject = (value: Buffer): StoredObject => ({ object: parseObject(value), unknown: [] });
+export const readOwnObject = (storage: ResourceDefinition, value: Buffer): StoredObject => ({
+  object: parseObject(storage, value),
+  unknown: [],
+});
 
 /**
  * Reports whether a value is a built-in object as Keelson writes it today, which can be served without decoding. The
@@ -83,7 +85,7 @@ function headOf(storage: ResourceDefinition): string {
   return head;
 }
 
-function parseObject(value: Buffer): KubeObject {
+function parseObject({ schema }: ResourceDefinition, value: Buffer): KubeObject {
   const text = value.toString('utf8');
   let parsed: Json;
   try {
@@ -92,7 +94,7 @@ function parseObject(value: Buffer): KubeObject {
     throw new UnreadableValue('the value is neither JSON nor protobuf');
   }
   if (!isObject(parsed) || !isObject(parsed['metadata'])) throw new UnreadableValue('the value has no metadata');
-  noteRawTexts(parsed, text);
+  noteRawTexts(parsed, text, schema);
   return parsed;
 }
 
@@ -127,7 +129,7 @@ function storedVersion(storage: ResourceDefinition, apiVersion?: Json, kind?: Js
   const [foundVersion, foundKind] = [String(apiVersion || apiVersionOf(storage)), String(kind || storage.kind)];
   if (foundKind !== storage.kind) throw new UnreadableValue(`the kind is ${quoted(foundKind)}, not "${storage.kind}"`);
   if (foundVersion === apiVersionOf(storage)) return CURRENT;
-  const version = ownOf(STORED_VERSIONS, foundVersion)?.[storage.kind];
+  const version = olderVersionsOf(storage).get(foundVersion);
   if (version === undefined) throw new UnreadableValue(`unknown version ${quoted(foundVersion)} of ${storage.kind}`);
   return version;
 }

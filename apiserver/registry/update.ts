@@ -172,7 +172,7 @@ async function writeChanged(
   metaOf(next).resourceVersion = String(stored.revision);
   const undo = await prepareUpdate(parts, target, { next, old, claim, pacer });
   const isRemoved = goesWithUpdate(definition, next, old);
-  inheritRawTexts(next, old);
+  inheritRawTexts(next, old, definition.schema);
   const loss = isRemoved ? undefined : lossOnRewrite(definition, next, base);
   if (options.dryRun === true && loss !== undefined && !isUnchanged(next, old)) throw loss;
   if (options.dryRun === true) return { done: true, object: next };

@@ -58,7 +58,8 @@ export function* decodeBody(
     wanted.builtIn && parsed.source !== undefined
       ? yield* conformSource(parsed, parsed.source, wanted)
       : conform(parsed.value ?? {}, wanted, { faults: parsed.faults, sortsUnknown: mediaType === 'yaml' });
-  if (mediaType === 'json' && rawPathsOf(decoded.object) !== undefined) noteRawTexts(decoded.object, utf8Text(bytes));
+  if (mediaType === 'json' && rawPathsOf(wanted.schema) !== undefined)
+    noteRawTexts(decoded.object, utf8Text(bytes), wanted.schema);
   return decoded;
 }
 

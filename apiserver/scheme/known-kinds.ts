@@ -2,7 +2,7 @@
  * The kinds that kube-apiserver's decoder knows by version, including those that it no longer serves. The error for a
  * wrong body depends on them. Each also has a list kind. Source: Kubernetes staging/src/k8s.io/api register.go.
  */
-const KINDS: Readonly<Record<string, string>> = {
+const KINDS = {
   'admissionregistration.k8s.io/v1': `MutatingAdmissionPolicy MutatingAdmissionPolicyBinding MutatingWebhookConfiguration ValidatingAdmissionPolicy
     ValidatingAdmissionPolicyBinding ValidatingWebhookConfiguration`,
   'admissionregistration.k8s.io/v1alpha1':
@@ -63,7 +63,20 @@ const KINDS: Readonly<Record<string, string>> = {
   'storage.k8s.io/v1alpha1': 'CSIStorageCapacity VolumeAttachment VolumeAttributesClass',
   'storage.k8s.io/v1beta1': 'CSIDriver CSINode CSIStorageCapacity StorageClass VolumeAttachment VolumeAttributesClass',
   'storagemigration.k8s.io/v1beta1': 'StorageVersionMigration',
-};
+} as const;
+
+type Words<S, Found = never> = S extends `${infer Word} ${infer Rest}`
+  ? Words<Rest, Found | (Word extends `${infer Last}\n` ? Last : Word)>
+  : Found | S;
+type Row<V> = V extends keyof typeof KINDS
+  ? { readonly kind: Words<(typeof KINDS)[V]>; readonly version: V extends `${string}/${infer Name}` ? Name : V }
+  : never;
+
+/**
+ * A kind of the table, or one of the two that have a decoder of their own. `api/kinds.ts` accepts no other, so a missing
+ * row does not compile.
+ */
+export type KnownKind = Row<keyof typeof KINDS> | { readonly kind: 'APIService' | 'CustomResourceDefinition' };
 
 const known = new Map(Object.entries(KINDS).map(([version, kinds]) => [version, new Set(kinds.split(/\s+/))]));
 

@@ -23,13 +23,13 @@ export function transcode(json: Buffer, schema: Schema, tag?: number): Uint8Arra
     if (!(error instanceof SyntaxError)) throw error;
   }
   // A value that was edited in the store may have spaces between its tokens, or escapes in its names.
-  return written(tag, () => encodeMessage(parseObject(json.toString('utf8')), schema, writer));
+  return written(tag, () => encodeMessage(parseObject(json.toString('utf8'), schema), schema, writer));
 }
 
-function parseObject(text: string): JsonObject {
+function parseObject(text: string, schema: Schema): JsonObject {
   try {
     const object = readJson(text) as JsonObject;
-    noteRawTexts(object, text);
+    noteRawTexts(object, text, schema);
     return object;
   } catch {
     // The parser's message quotes the text, which may be a secret.

@@ -12,34 +12,31 @@ import type { Schema } from './schema.ts';
 /** The properties that lead to RawExtensions; lists on the way are implied. `true` marks a RawExtension. */
 export type RawPaths = true | { readonly [name: string]: RawPaths };
 
-const DEVICES = { config: { opaque: { parameters: true } } } as const;
-
-/** The RawExtensions of the stored kinds. A test compares this table with the shapes. */
-export const RAW_PATHS: Readonly<Record<string, RawPaths>> = {
-  'apps ControllerRevision': { data: true },
-  'resource.k8s.io DeviceClass': { spec: DEVICES },
-  'resource.k8s.io ResourceClaim': {
-    spec: { devices: DEVICES },
-    status: { allocation: { devices: DEVICES }, devices: { data: true } },
-  },
-  'resource.k8s.io ResourceClaimTemplate': { spec: { spec: { devices: DEVICES } } },
-};
-
-const RAW_KINDS = new Set(Object.keys(RAW_PATHS).map((name) => name.slice(name.indexOf(' ') + 1)));
-
 /** Reports whether a field is a RawExtension, and not one of the raw fields that Kubernetes re-encodes. */
 export const isRawExtension = ({ name }: Schema): boolean => name === 'io.k8s.apimachinery.pkg.runtime.RawExtension';
 
-type Typed = { readonly apiVersion?: Json | undefined; readonly kind?: Json | undefined };
+const known = new WeakMap<object, RawPaths | undefined>();
 
-/** Returns the paths to a kind's RawExtensions, or undefined if it has none. */
-export function rawPathsOf({ apiVersion, kind }: Typed): RawPaths | undefined {
-  if (typeof kind !== 'string' || !RAW_KINDS.has(kind) || typeof apiVersion !== 'string') return undefined;
-  return RAW_PATHS[`${apiVersion.split('/', 1)[0]} ${kind}`];
+/** Returns the paths to the RawExtensions of a built-in shape, or undefined if it has none. */
+export function rawPathsOf(schema: Schema): RawPaths | undefined {
+  if (isRawExtension(schema)) return true;
+  const { properties } = schema.items ?? schema;
+  if (properties === undefined) return undefined;
+  if (!known.has(properties)) {
+    let paths: Record<string, RawPaths> | undefined;
+    for (const name in properties) {
+      const property = properties[name];
+      const below = property?.proto && rawPathsOf(property);
+      if (below !== undefined) paths = { ...paths, [name]: below };
+    }
+    known.set(properties, paths);
+  }
+  return known.get(properties);
 }
 
 /** Attaches their texts to the RawExtensions of an object that was parsed from `text`. */
-export function noteRawTexts(object: JsonObject, text: string, paths = rawPathsOf(object)): void {
+export function noteRawTexts(object: JsonObject, text: string, schema: Schema): void {
+  const paths = rawPathsOf(schema);
   if (paths !== undefined) scan(text, skipSpace(text, 0), object, paths);
 }
 
@@ -51,8 +48,8 @@ export function keepRawText(value: Json | undefined, text: string): void {
 }
 
 /** Gives each RawExtension of `next` the text of an equal one in `old`, so that an update does not re-encode it. */
-export function inheritRawTexts(next: JsonObject, old: JsonObject): void {
-  const paths = rawPathsOf(next);
+export function inheritRawTexts(next: JsonObject, old: JsonObject, schema: Schema): void {
+  const paths = rawPathsOf(schema);
   if (paths === undefined) return;
   const texts = new Map(rawValues(old, paths).map((value) => [goText(value), rawText(value)]));
   for (const value of rawValues(next, paths)) {

@@ -110,7 +110,7 @@ type ElementValue<E> = E extends 'string' | 'bytes' | 'quantity' | 'time'
             : never;
 
 interface ShapeOptions {
-  readonly kinds?: readonly { readonly group: string; readonly version: string; readonly kind: string }[];
+  readonly kinds?: readonly KindName[];
   readonly mapType?: 'atomic';
 }
 
@@ -146,14 +146,25 @@ interface TypeMeta {
   kind: string;
 }
 
+export interface KindName {
+  readonly group: string;
+  readonly version: string;
+  readonly kind: string;
+}
+
+/** The shape of a kind. `N` has its name as literal types. */
+export interface KindShape<T, N extends KindName = KindName> extends Shape<T> {
+  readonly groupVersionKinds: readonly [N];
+}
+
 /** A kind: apiVersion, kind and then its fields. */
-export function kind<const F extends Fields>(
+export function kind<const F extends Fields, const N extends KindName>(
   name: string,
-  gvk: { readonly group: string; readonly version: string; readonly kind: string },
+  gvk: N,
   description: string,
   fields: F,
-): Shape<Flat<TypeMeta & ObjectOf<F>>> {
-  return objectSchema(name, description, { ...TYPE_META, ...fields }, { kinds: [gvk] });
+): KindShape<Flat<TypeMeta & ObjectOf<F>>, N> {
+  return objectSchema(name, description, { ...TYPE_META, ...fields }, { kinds: [gvk] }) as KindShape<never, N>;
 }
 
 /** In protobuf, apiVersion and kind are in the envelope and not in the message, so they have no number. */

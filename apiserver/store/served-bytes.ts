@@ -1,3 +1,5 @@
+import { KINDS } from '../api/kinds.ts';
+import { apiVersionOf } from '../scheme/decode.ts';
 import { writeJson } from '../scheme/exact-json.ts';
 import type { JsonObject, KubeObject } from '../scheme/json.ts';
 import { findProperty, type Span, skipValue, startsWithAt } from '../scheme/json-bytes.ts';
@@ -28,8 +30,11 @@ export function encodeServed(object: KubeObject): Buffer {
   return encode({ kind, apiVersion, metadata: { ...version, ...kept }, ...rest });
 }
 
+const RAW_KINDS = KINDS.filter(({ schema }) => rawPathsOf(schema) !== undefined);
+
 function encode(object: JsonObject): Buffer {
-  const paths = rawPathsOf(object);
+  const raw = RAW_KINDS.find((one) => one.kind === object['kind'] && apiVersionOf(one) === object['apiVersion']);
+  const paths = raw && rawPathsOf(raw.schema);
   const text = paths === undefined ? writeWithFieldSets(object) : writeWithRawTexts(object, paths);
   if (!/^\d/.test(Object.keys(object)[0] ?? '')) return Buffer.from(text);
   // JavaScript puts the keys that are integers first, and a custom object may have some.

@@ -51,6 +51,8 @@ export const mutatingAdmissionPolicyBindings = defineKind(mutatingAdmissionPolic
   plural: 'mutatingadmissionpolicybindings',
   categories: ['api-extensions'],
   scope: 'Cluster',
+  metadataChecks: { onUpdate: ['create'], onStatus: [], finalizersNeedDomain: false },
+  olderVersions: { v1alpha1: {}, v1beta1: {} },
   generationOf: ({ spec }) => spec,
   defaults: ({ spec }) => defaultMatchResources(spec.matchResources),
   validate: ({ spec }) => [

@@ -11,6 +11,8 @@ export const mutatingAdmissionPolicies = defineKind(mutatingAdmissionPolicy, {
   plural: 'mutatingadmissionpolicies',
   categories: ['api-extensions'],
   scope: 'Cluster',
+  metadataChecks: { onUpdate: ['create'], onStatus: [], finalizersNeedDomain: false },
+  olderVersions: { v1alpha1: {}, v1beta1: {} },
   generationOf: ({ spec }) => spec,
   defaults: ({ spec }) => {
     spec.failurePolicy ??= 'Fail';

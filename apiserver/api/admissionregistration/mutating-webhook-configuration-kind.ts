@@ -1,5 +1,6 @@
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { defineKind } from '../define-kind.ts';
+import { webhooksV1beta1 } from '../stored-versions/webhooks.ts';
 import { mutatingWebhookConfiguration } from './mutating-webhook-configuration.ts';
 import { defaultWebhooks, validateWebhooks } from './webhook-rules.ts';
 
@@ -8,6 +9,9 @@ export const mutatingWebhookConfigurations = defineKind(mutatingWebhookConfigura
   plural: 'mutatingwebhookconfigurations',
   categories: ['api-extensions'],
   scope: 'Cluster',
+  metadataChecks: { onUpdate: ['create'], onStatus: [], finalizersNeedDomain: false },
+  olderVersions: { v1beta1: webhooksV1beta1 },
+  undelete: { wave: 'last' },
   generationOf: ({ webhooks }) => webhooks ?? null,
   defaults: (configuration) => {
     defaultWebhooks(configuration);

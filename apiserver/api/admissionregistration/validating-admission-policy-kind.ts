@@ -18,6 +18,8 @@ export const validatingAdmissionPolicies = defineKind(validatingAdmissionPolicy,
   plural: 'validatingadmissionpolicies',
   categories: ['api-extensions'],
   scope: 'Cluster',
+  metadataChecks: { onUpdate: ['create'], onStatus: [], finalizersNeedDomain: false },
+  olderVersions: { v1alpha1: {}, v1beta1: {} },
   subresources: [
     statusOf(validatingAdmissionPolicy, {
       ...ONLY_STATUS,

@@ -2,6 +2,7 @@ import type { ResourceDefinition } from '../../registry/definition.ts';
 import { createdAtColumn, nameColumn } from '../columns.ts';
 import { defineKind, statusOf } from '../define-kind.ts';
 import type { BuiltInServices } from '../services.ts';
+import { crdV1beta1 } from '../stored-versions/apiextensions.ts';
 import { type CustomResourceDefinition, customResourceDefinition } from './crd-schema.ts';
 
 /** Unlike most built-in kinds this one is stored below its group. */
@@ -20,6 +21,9 @@ export function customResourceDefinitions(
     shortNames: ['crd', 'crds'],
     categories: ['api-extensions'],
     scope: 'Cluster',
+    metadataChecks: { finalizersNeedDomain: false },
+    olderVersions: { v1beta1: crdV1beta1 },
+    undelete: { wave: 'containers' },
     subresources: [statusOf(customResourceDefinition, { validate: validateStatus, hasTable: false })],
     generationOf: ({ spec }) => spec,
     defaults: setDefaults,

@@ -95,6 +95,12 @@ export const apiServices = defineKind(apiService, {
   plural: 'apiservices',
   categories: ['api-extensions'],
   scope: 'Cluster',
+  metadataChecks: { onUpdate: ['create', 'update'], finalizersNeedDomain: false },
+  olderVersions: { v1beta1: {} },
+  undelete: {
+    wave: 'last',
+    isRoutine: ({ metadata }) => metadata.labels?.['kube-aggregator.kubernetes.io/automanaged'] !== undefined,
+  },
   subresources: [
     statusOf(apiService, {
       ...ONLY_STATUS,

@@ -28,6 +28,8 @@ export type ControllerRevision = Infer<typeof controllerRevision>;
 export const controllerRevisions = defineKind(controllerRevision, {
   plural: 'controllerrevisions',
   scope: 'Namespaced',
+  metadataChecks: { onUpdate: ['create', 'update'] },
+  olderVersions: { v1beta1: {}, v1beta2: {} },
 
   validate: ({ revision, data }) => [...nonNegative(revision, 'revision'), ...validateData(data)],
   validateUpdate: (next, old) => [...nonNegative(next.revision, 'revision'), ...immutable(next.data, old.data, 'data')],

@@ -134,6 +134,7 @@ export const daemonSets = defineKind(daemonSet, {
   shortNames: ['ds'],
   categories: ['all'],
   scope: 'Namespaced',
+  olderVersions: { v1beta2: {} },
   subresources: [
     statusOf(daemonSet, {
       prepare: (next, old) => setTemplateGeneration(next, templateGenerationOf(old)),

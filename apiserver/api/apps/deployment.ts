@@ -161,6 +161,7 @@ export const deployments = defineKind(deployment, {
   shortNames: ['deploy'],
   categories: ['all'],
   scope: 'Namespaced',
+  olderVersions: { v1beta2: {} },
   subresources: [
     scaleOf(deployment, {
       replicas: ({ spec }) => spec.replicas,

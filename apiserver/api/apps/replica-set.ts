@@ -84,6 +84,7 @@ export const replicaSets = defineKind(replicaSet, {
   shortNames: ['rs'],
   categories: ['all'],
   scope: 'Namespaced',
+  olderVersions: { v1beta2: {}, 'extensions/v1beta1': {} },
   subresources: [
     scaleOf(replicaSet, {
       replicas: ({ spec }) => spec.replicas,

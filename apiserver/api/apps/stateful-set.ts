@@ -179,6 +179,7 @@ export const statefulSets = defineKind(statefulSet, {
   shortNames: ['sts'],
   categories: ['all'],
   scope: 'Namespaced',
+  olderVersions: { v1beta1: {}, v1beta2: {} },
   subresources: [
     scaleOf(statefulSet, {
       replicas: ({ spec }) => spec.replicas,

@@ -36,6 +36,8 @@ export const horizontalPodAutoscalers = defineKind(horizontalPodAutoscaler, {
   shortNames: ['hpa'],
   categories: ['all'],
   scope: 'Namespaced',
+  olderVersions: { v2beta2: {} },
+  undelete: { wave: 'last' },
   subresources: [statusOf(horizontalPodAutoscaler, { validate: ({ status }) => validateAutoscalerStatus(status) })],
   defaults: (autoscaler) => {
     autoscaler.metadata = withoutConversion(autoscaler).metadata;

@@ -79,6 +79,7 @@ export const cronJobs = defineKind(cronJob, {
   shortNames: ['cj'],
   categories: ['all'],
   scope: 'Namespaced',
+  metadataChecks: { onStatus: [] },
   subresources: [statusOf(cronJob)],
   generationOf: ({ spec }) => spec,
   defaults: ({ spec }) => {

@@ -24,6 +24,12 @@ export const jobs = defineKind(job, {
   plural: 'jobs',
   categories: ['all'],
   scope: 'Namespaced',
+  metadataChecks: { onUpdate: ['create', 'update'] },
+  undelete: {
+    isRoutine: ({ spec, status: { conditions = [] } }) =>
+      spec.ttlSecondsAfterFinished !== undefined &&
+      conditions.some(({ type, status }) => ['Complete', 'Failed'].includes(type) && status === 'True'),
+  },
   subresources: [statusOf(job, { validate: validateJobStatusUpdate })],
   // In batch/v1 the Pods are only deleted with the Job when the client asks for it.
   strategy: {

@@ -26,6 +26,9 @@ export const certificateSigningRequests = defineKind(certificateSigningRequest, 
   plural: 'certificatesigningrequests',
   shortNames: ['csr'],
   scope: 'Cluster',
+  metadataChecks: { onUpdate: ['create', 'update'], onStatus: ['create', 'update'] },
+  olderVersions: { v1beta1: {} },
+  undelete: { isRoutine: () => true },
   subresources: [
     {
       ...statusOf(certificateSigningRequest, {

@@ -50,6 +50,9 @@ export type Lease = Infer<typeof lease>;
 export const leases = defineKind(lease, {
   plural: 'leases',
   scope: 'Namespaced',
+  metadataChecks: { finalizersNeedDomain: false },
+  olderVersions: { v1beta1: {} },
+  undelete: { isRoutine: () => true },
   prepareForCreate: (object) => dropCoordination(object),
   prepareForUpdate: dropCoordination,
   validate: ({ spec }) => [

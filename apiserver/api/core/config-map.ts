@@ -36,6 +36,8 @@ export const configMaps = defineKind(configMap, {
   plural: 'configmaps',
   shortNames: ['cm'],
   scope: 'Namespaced',
+  metadataChecks: { onUpdate: ['create', 'update'] },
+  undelete: { wave: 'data', isRoutine: ({ metadata }) => metadata.name === 'kube-root-ca.crt' },
   validate,
   validateUpdate: (next, old) => [...validateFrozen(next, old), ...validate(next)],
   columns: [

@@ -12,6 +12,8 @@ export const endpointsKind = defineKind(endpoints, {
   plural: 'endpoints',
   shortNames: ['ep'],
   scope: 'Namespaced',
+  metadataChecks: { onUpdate: ['create', 'update'] },
+  undelete: { wave: 'services', isRoutine: () => true },
   defaults: ({ subsets }) => {
     for (const { ports } of subsets ?? []) for (const port of ports ?? []) port.protocol ||= 'TCP';
   },

@@ -10,6 +10,7 @@ export const events = defineKind(event, {
   plural: 'events',
   shortNames: ['ev'],
   scope: 'Namespaced',
+  metadataChecks: { onCreate: false, onUpdate: [], onStatus: [], finalizersNeedDomain: false },
   fieldSelectors: {
     ...referenceSelectors('involvedObject', ({ involvedObject }: Event) => involvedObject),
     reason: ({ reason = '' }) => reason,

@@ -8,6 +8,8 @@ export const limitRanges = defineKind(limitRange, {
   plural: 'limitranges',
   shortNames: ['limits'],
   scope: 'Namespaced',
+  metadataChecks: { onUpdate: ['create'] },
+  undelete: { wave: 'prerequisites' },
   strategy: { allowCreateOnUpdate: true },
   defaults: ({ spec }) => spec.limits?.forEach(setItemDefaults),
   prepareForCreate: ({ metadata }) => {

@@ -78,6 +78,8 @@ export const namespaces = defineKind(namespace, {
   plural: 'namespaces',
   shortNames: ['ns'],
   scope: 'Cluster',
+  metadataChecks: { onUpdate: ['create', 'update'] },
+  undelete: { wave: 'containers' },
   subresources: [finalize, statusOf(namespace, { validate: validateStatus })],
   fieldSelectors: { 'status.phase': ({ status }) => status.phase ?? '' },
   defaults: (object) => {

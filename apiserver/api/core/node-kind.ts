@@ -12,6 +12,9 @@ export const nodes = defineKind(node, {
   plural: 'nodes',
   shortNames: ['no'],
   scope: 'Cluster',
+  metadataChecks: { onUpdate: ['create', 'update'] },
+  // Autoscalers remove Nodes, and a kubelet that still runs registers again.
+  undelete: { isRoutine: () => true },
   subresources: [
     nodeProxy(),
     statusOf(node, {

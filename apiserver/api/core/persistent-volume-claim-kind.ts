@@ -27,6 +27,8 @@ export const persistentVolumeClaims = defineKind(persistentVolumeClaim, {
   plural: 'persistentvolumeclaims',
   shortNames: ['pvc'],
   scope: 'Namespaced',
+  metadataChecks: { onUpdate: ['create', 'update'] },
+  undelete: { wave: 'data' },
   strategy: { returnsDeleted: true },
   subresources: [statusOf(persistentVolumeClaim, { validate: ({ status, spec }) => validateStatus(status, spec) })],
   defaults: ({ spec, status }) => {

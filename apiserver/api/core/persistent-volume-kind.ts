@@ -10,6 +10,11 @@ export const persistentVolumes = defineKind(persistentVolume, {
   plural: 'persistentvolumes',
   shortNames: ['pv'],
   scope: 'Cluster',
+  metadataChecks: { onUpdate: ['create', 'create'] },
+  undelete: {
+    wave: 'data',
+    isRoutine: ({ spec, status }) => spec.persistentVolumeReclaimPolicy === 'Delete' && status.phase === 'Released',
+  },
   strategy: { returnsDeleted: true },
   subresources: [statusOf(persistentVolume, { prepare: noteTransition })],
   defaults: ({ spec, status }) => {

@@ -25,6 +25,14 @@ export const pods = defineKind(pod, {
   shortNames: ['po'],
   categories: ['all'],
   scope: 'Namespaced',
+  metadataChecks: { onUpdate: ['create', 'update'] },
+  undelete: {
+    wave: 'services',
+    isRoutine: ({ status: { phase, conditions = [] } }) =>
+      phase === 'Succeeded' ||
+      phase === 'Failed' ||
+      conditions.some(({ type, status }) => type === 'DisruptionTarget' && status === 'True'),
+  },
   subresources: [
     ...podConnections(),
     bindingOf(),

@@ -13,6 +13,7 @@ export const resourceQuotas = defineKind(resourceQuota, {
   plural: 'resourcequotas',
   shortNames: ['quota'],
   scope: 'Namespaced',
+  undelete: { wave: 'last' },
   strategy: { returnsDeleted: true },
   subresources: [
     statusOf(resourceQuota, {

@@ -40,6 +40,13 @@ const ACCOUNT_NAME = 'kubernetes.io/service-account.name';
 export const secrets = defineKind(secret, {
   plural: 'secrets',
   scope: 'Namespaced',
+  metadataChecks: { onUpdate: ['create', 'update'] },
+  undelete: {
+    wave: 'data',
+    isRoutine: ({ type, metadata }) =>
+      type === 'bootstrap.kubernetes.io/token' ||
+      metadata.labels?.['kubernetes.io/legacy-token-invalid-since'] !== undefined,
+  },
   fieldSelectors: { type: ({ type = '' }) => type },
   definition: { textFields: ['type'] },
   defaults: (object) => {

@@ -53,6 +53,8 @@ export function serviceAccounts(createToken: CreateToken, apiAudiences: readonly
     plural: 'serviceaccounts',
     shortNames: ['sa'],
     scope: 'Namespaced',
+    metadataChecks: { onUpdate: ['create', 'update'] },
+    undelete: { wave: 'prerequisites', isRoutine: ({ metadata }) => metadata.name === 'default' },
     strategy: { returnsDeleted: true },
     prepareForCreate: keepSecretNames,
     prepareForUpdate: keepSecretNames,

@@ -15,6 +15,7 @@ export const services = defineKind(service, {
   shortNames: ['svc'],
   categories: ['all'],
   scope: 'Namespaced',
+  undelete: { wave: 'services' },
   subresources: [
     serviceProxy(),
     statusOf(service, {

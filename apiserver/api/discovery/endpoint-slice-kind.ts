@@ -20,6 +20,8 @@ const PROTOCOLS = ['SCTP', 'TCP', 'UDP'];
 export const endpointSlices = defineKind(endpointSlice, {
   plural: 'endpointslices',
   scope: 'Namespaced',
+  metadataChecks: { onUpdate: ['create'] },
+  undelete: { wave: 'services' },
   strategy: { countsDroppedFields: true },
   generationOf: ({ addressType, endpoints, ports, metadata }) => [
     addressType,

@@ -10,6 +10,8 @@ import { validateFlowSchema, validateFlowStatus } from './flow-schema-rules.ts';
 export const flowSchemas = defineKind(flowSchema, {
   plural: 'flowschemas',
   scope: 'Cluster',
+  metadataChecks: { onUpdate: ['create'], onStatus: [] },
+  olderVersions: { v1beta1: {}, v1beta2: {}, v1beta3: {} },
   subresources: [
     statusOf(flowSchema, {
       ...ONLY_STATUS,

@@ -1,6 +1,7 @@
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { defineKind, ONLY_STATUS, statusOf, USER_METADATA } from '../define-kind.ts';
 import { goForm } from '../meta/go-form.ts';
+import { priorityLevelV1beta2, priorityLevelV1beta3 } from '../stored-versions/flowcontrol.ts';
 import { validateFlowStatus } from './flow-schema-rules.ts';
 import { priorityLevelConfiguration, priorityLevelConfigurationSpec } from './priority-level-configuration.ts';
 import { defaultPriorityLevel, validatePriorityLevel } from './priority-level-rules.ts';
@@ -11,6 +12,8 @@ import { defaultPriorityLevel, validatePriorityLevel } from './priority-level-ru
 export const priorityLevelConfigurations = defineKind(priorityLevelConfiguration, {
   plural: 'prioritylevelconfigurations',
   scope: 'Cluster',
+  metadataChecks: { onUpdate: ['create'], onStatus: [] },
+  olderVersions: { v1beta1: priorityLevelV1beta2, v1beta2: priorityLevelV1beta2, v1beta3: priorityLevelV1beta3 },
   subresources: [
     statusOf(priorityLevelConfiguration, {
       ...ONLY_STATUS,

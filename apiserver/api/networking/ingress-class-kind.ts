@@ -17,6 +17,8 @@ import { validateTypedReference } from './typed-reference.ts';
 export const ingressClasses = defineKind(ingressClass, {
   plural: 'ingressclasses',
   scope: 'Cluster',
+  metadataChecks: { onUpdate: ['create', 'update'] },
+  olderVersions: { v1beta1: {} },
   generationOf: ({ spec }) => spec,
   defaults: ({ spec }) => {
     if (spec.parameters !== undefined) spec.parameters.scope ??= 'Cluster';

@@ -6,6 +6,7 @@ import { defineKind, statusOf } from '../define-kind.ts';
 import { parseIp } from '../meta/ip.ts';
 import { ipWarnings, legacyIp } from '../meta/ip-rules.ts';
 import { portNameFaults, portNumber } from '../meta/ports.ts';
+import { ingressV1beta1 } from '../stored-versions/networking.ts';
 import { type HTTPIngressPath, type Ingress, type IngressBackend, type IngressRule, ingress } from './ingress.ts';
 import { validateTypedReference } from './typed-reference.ts';
 
@@ -16,6 +17,8 @@ export const ingresses = defineKind(ingress, {
   plural: 'ingresses',
   shortNames: ['ing'],
   scope: 'Namespaced',
+  metadataChecks: { onUpdate: ['create', 'update'] },
+  olderVersions: { v1beta1: ingressV1beta1, 'extensions/v1beta1': ingressV1beta1 },
   subresources: [
     statusOf(ingress, {
       validate: validateStatus,

@@ -16,6 +16,9 @@ export const ipAddresses = defineKind(ipAddress, {
   plural: 'ipaddresses',
   shortNames: ['ip'],
   scope: 'Cluster',
+  metadataChecks: { onUpdate: ['create', 'update'] },
+  olderVersions: { v1alpha1: {}, v1beta1: {} },
+  undelete: { isRoutine: () => true },
   validate: validateIpAddress,
   validateUpdate: (next, old) => [
     ...validateIpAddress(next),

@@ -19,6 +19,8 @@ export const networkPolicies = defineKind(networkPolicy, {
   plural: 'networkpolicies',
   shortNames: ['netpol'],
   scope: 'Namespaced',
+  olderVersions: { 'extensions/v1beta1': {} },
+  undelete: { wave: 'prerequisites' },
   generationOf: ({ spec }) => spec,
   defaults: setPolicyDefaults,
   validate: (policy) => validatePolicy(policy, { cidrs: [], lenient: false }),

@@ -12,6 +12,7 @@ import { type ServiceCIDR, serviceCIDR } from './service-cidr.ts';
 export const serviceCidrs = defineKind(serviceCIDR, {
   plural: 'servicecidrs',
   scope: 'Cluster',
+  olderVersions: { v1alpha1: {}, v1beta1: {} },
   subresources: [statusOf(serviceCIDR, { ...ONLY_STATUS })],
   validate: ({ spec }) => validateCidrs(spec.cidrs ?? [], spec),
   validateUpdate: validateChange,

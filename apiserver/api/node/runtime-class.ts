@@ -66,6 +66,9 @@ export type RuntimeClass = Infer<typeof runtimeClass>;
 export const runtimeClasses = defineKind(runtimeClass, {
   plural: 'runtimeclasses',
   scope: 'Cluster',
+  metadataChecks: { onUpdate: ['create', 'update'], finalizersNeedDomain: false },
+  olderVersions: { v1beta1: {} },
+  undelete: { wave: 'prerequisites' },
   strategy: { allowCreateOnUpdate: true, allowUnconditionalUpdate: false },
   validate: validateClass,
   validateUpdate: (next, old) => [...validateClass(next), ...immutable(next.handler, old.handler, 'handler')],

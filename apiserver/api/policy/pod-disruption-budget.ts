@@ -85,6 +85,8 @@ export const podDisruptionBudgets = defineKind(podDisruptionBudget, {
   plural: 'poddisruptionbudgets',
   shortNames: ['pdb'],
   scope: 'Namespaced',
+  metadataChecks: { onCreate: false, onUpdate: [], onStatus: [], finalizersNeedDomain: false },
+  undelete: { wave: 'last' },
   subresources: [statusOf(podDisruptionBudget, { validate: ({ status }) => validateStatus(status) })],
   strategy: { allowUnconditionalUpdate: false, validateName: pathSegment },
   generationOf: ({ spec }) => spec,

@@ -22,6 +22,9 @@ export type ClusterRoleBinding = Infer<typeof clusterRoleBinding>;
 export const clusterRoleBindings = defineKind(clusterRoleBinding, {
   plural: 'clusterrolebindings',
   scope: 'Cluster',
+  metadataChecks: { onUpdate: ['create', 'update'] },
+  olderVersions: { v1beta1: {} },
+  undelete: { wave: 'data' },
   defaults: setBindingDefaults,
   validate: (binding) => validateBinding(binding, false),
   validateUpdate: (next, old) => [...validateBinding(next, false), ...validateSameRole(next, old)],

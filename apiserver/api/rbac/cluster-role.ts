@@ -33,6 +33,9 @@ export type ClusterRole = Infer<typeof clusterRole>;
 export const clusterRoles = defineKind(clusterRole, {
   plural: 'clusterroles',
   scope: 'Cluster',
+  metadataChecks: { onUpdate: ['create', 'update'] },
+  olderVersions: { v1beta1: {} },
+  undelete: { wave: 'prerequisites' },
   validate: (role) => [...validateRules(role.rules, false), ...validateAggregation(role.aggregationRule)],
   strategy: { allowCreateOnUpdate: true, validateName: pathSegment },
   columns: [nameColumn, createdAtColumn],

@@ -24,6 +24,9 @@ export type RoleBinding = Infer<typeof roleBinding>;
 export const roleBindings = defineKind(roleBinding, {
   plural: 'rolebindings',
   scope: 'Namespaced',
+  metadataChecks: { onUpdate: ['create', 'update'] },
+  olderVersions: { v1beta1: {} },
+  undelete: { wave: 'data' },
   defaults: setBindingDefaults,
   validate: (binding) => validateBinding(binding, true),
   validateUpdate: (next, old) => [...validateBinding(next, true), ...validateSameRole(next, old)],

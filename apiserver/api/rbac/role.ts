@@ -26,6 +26,9 @@ export type Role = Infer<typeof role>;
 export const roles = defineKind(role, {
   plural: 'roles',
   scope: 'Namespaced',
+  metadataChecks: { onUpdate: ['create', 'update'] },
+  olderVersions: { v1beta1: {} },
+  undelete: { wave: 'prerequisites' },
   validate: ({ rules }) => validateRules(rules, true),
   strategy: { allowCreateOnUpdate: true, validateName: pathSegment },
   columns: [nameColumn, createdAtColumn],

@@ -63,6 +63,8 @@ export type DeviceClass = Infer<typeof deviceClass>;
 export const deviceClasses = defineKind(deviceClass, {
   plural: 'deviceclasses',
   scope: 'Cluster',
+  metadataChecks: { onUpdate: ['create', 'update'] },
+  olderVersions: { v1alpha3: {}, v1beta1: {}, v1beta2: {} },
   strategy: { returnsDeleted: true, validateName: nameWithAnyPrefix },
   generationOf: ({ spec }) => spec,
   validate: (one) => validateDeviceClass(one),

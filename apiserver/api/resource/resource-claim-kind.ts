@@ -1,14 +1,19 @@
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { defineKind, ONLY_STATUS, statusOf } from '../define-kind.ts';
 import { immutable } from '../meta/rules.ts';
+import { claimV1beta1 } from '../stored-versions/resource.ts';
 import { defaultClaim, validateClaimSpec } from './claim-rules.ts';
 import { dropDeallocatedDevices, validateClaimStatus } from './claim-status-rules.ts';
 import { type ResourceClaim, resourceClaim, resourceClaimSpec } from './resource-claim.ts';
+
+const beforeV1beta2 = claimV1beta1(resourceClaim, 'spec');
 
 /** ResourceClaim: devices that Pods request. Source: Kubernetes resource/v1, registry/resource/resourceclaim. */
 export const resourceClaims = defineKind(resourceClaim, {
   plural: 'resourceclaims',
   scope: 'Namespaced',
+  metadataChecks: { onUpdate: ['create', 'update'] },
+  olderVersions: { v1alpha3: beforeV1beta2, v1beta1: beforeV1beta2, v1beta2: {} },
   strategy: { returnsDeleted: true },
   subresources: [
     statusOf(resourceClaim, {

@@ -5,6 +5,7 @@ import { type Infer, kind, message, shape } from '../../scheme/shapes.ts';
 import { ageColumn, nameColumn } from '../columns.ts';
 import { defineKind } from '../define-kind.ts';
 import { immutable } from '../meta/rules.ts';
+import { claimV1beta1 } from '../stored-versions/resource.ts';
 import { defaultClaim, validateClaimSpec } from './claim-rules.ts';
 import { resourceClaimSpec } from './resource-claim.ts';
 
@@ -31,6 +32,8 @@ export const resourceClaimTemplate = kind(
 );
 export type ResourceClaimTemplate = Infer<typeof resourceClaimTemplate>;
 
+const beforeV1beta2 = claimV1beta1(resourceClaimTemplate, 'spec.spec');
+
 /**
  * ResourceClaimTemplate: a template for the claims created for each Pod. Source: Kubernetes resource/v1,
  * registry/resource/resourceclaimtemplate.
@@ -38,6 +41,8 @@ export type ResourceClaimTemplate = Infer<typeof resourceClaimTemplate>;
 export const resourceClaimTemplates = defineKind(resourceClaimTemplate, {
   plural: 'resourceclaimtemplates',
   scope: 'Namespaced',
+  metadataChecks: { onUpdate: ['create', 'update'] },
+  olderVersions: { v1alpha3: beforeV1beta2, v1beta1: beforeV1beta2, v1beta2: {} },
   strategy: { returnsDeleted: true },
   defaults: ({ spec }) => defaultClaim(spec.spec),
   validate: validateTemplate,

@@ -1,5 +1,6 @@
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { defineKind } from '../define-kind.ts';
+import { sliceV1alpha3, sliceV1beta1 } from '../stored-versions/resource.ts';
 import { type Device, type DeviceAttribute, type ResourceSlice, resourceSlice } from './resource-slice.ts';
 import { validateSlice } from './slice-rules.ts';
 
@@ -14,6 +15,7 @@ export const resourceSlices = defineKind(resourceSlice, {
     unknownFieldSelector: (field) => `field label not supported for resource.k8s.io/v1, Kind=ResourceSlice: ${field}`,
   },
   scope: 'Cluster',
+  olderVersions: { v1alpha3: sliceV1alpha3, v1beta1: sliceV1beta1, v1beta2: {} },
   strategy: { returnsDeleted: true, countsDroppedFields: true },
   generationOf: ({ spec }) => spec,
 

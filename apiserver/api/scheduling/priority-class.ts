@@ -37,6 +37,8 @@ export const priorityClasses = defineKind(priorityClass, {
   plural: 'priorityclasses',
   shortNames: ['pc'],
   scope: 'Cluster',
+  olderVersions: { v1beta1: {} },
+  undelete: { wave: 'prerequisites' },
   defaults: (object) => {
     object.preemptionPolicy ??= 'PreemptLowerPriority';
   },

@@ -103,6 +103,8 @@ export type CSIDriver = Infer<typeof csiDriver>;
 export const csiDrivers = defineKind(csiDriver, {
   plural: 'csidrivers',
   scope: 'Cluster',
+  olderVersions: { v1beta1: {} },
+  undelete: { wave: 'prerequisites' },
   strategy: { returnsDeleted: true, allowUnconditionalUpdate: false },
   defaults: setDriverDefaults,
   generationOf: ({ spec }) => spec,

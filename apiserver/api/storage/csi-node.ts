@@ -58,6 +58,9 @@ export type CSINode = Infer<typeof csiNode>;
 export const csiNodes = defineKind(csiNode, {
   plural: 'csinodes',
   scope: 'Cluster',
+  metadataChecks: { onUpdate: ['create'] },
+  olderVersions: { v1beta1: {} },
+  undelete: { isRoutine: () => true },
   strategy: { returnsDeleted: true, allowUnconditionalUpdate: false },
   validate: ({ spec }) => validateDrivers(spec.drivers ?? []),
   validateUpdate: ({ spec }, old) => [

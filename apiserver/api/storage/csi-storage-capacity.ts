@@ -42,6 +42,9 @@ export type CSIStorageCapacity = Infer<typeof csiStorageCapacity>;
 export const csiStorageCapacities = defineKind(csiStorageCapacity, {
   plural: 'csistoragecapacities',
   scope: 'Namespaced',
+  metadataChecks: { onUpdate: ['create', 'update'] },
+  olderVersions: { v1alpha1: {}, v1beta1: {} },
+  undelete: { isRoutine: () => true },
   strategy: { allowUnconditionalUpdate: false },
   validate: (object) => validateCapacityOf(object, false),
   validateUpdate: (next, old) => [

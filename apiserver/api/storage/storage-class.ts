@@ -57,6 +57,9 @@ export const storageClasses = defineKind(storageClass, {
   plural: 'storageclasses',
   shortNames: ['sc'],
   scope: 'Cluster',
+  metadataChecks: { onUpdate: ['create', 'update'] },
+  olderVersions: { v1beta1: {} },
+  undelete: { wave: 'prerequisites' },
   strategy: { returnsDeleted: true },
   defaults: (object) => {
     object.reclaimPolicy ??= 'Delete';

@@ -77,6 +77,9 @@ export type VolumeAttachment = Infer<typeof volumeAttachment>;
 export const volumeAttachments = defineKind(volumeAttachment, {
   plural: 'volumeattachments',
   scope: 'Cluster',
+  metadataChecks: { onUpdate: ['create'], onStatus: ['create'] },
+  olderVersions: { v1alpha1: {}, v1beta1: {} },
+  undelete: { isRoutine: () => true },
   strategy: { returnsDeleted: true, allowUnconditionalUpdate: false },
   subresources: [
     statusOf(volumeAttachment, {

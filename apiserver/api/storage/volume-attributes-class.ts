@@ -24,6 +24,9 @@ export const volumeAttributesClasses = defineKind(volumeAttributesClass, {
   plural: 'volumeattributesclasses',
   shortNames: ['vac'],
   scope: 'Cluster',
+  metadataChecks: { onUpdate: ['create', 'update'] },
+  olderVersions: { v1alpha1: {}, v1beta1: {} },
+  undelete: { wave: 'prerequisites' },
   strategy: { returnsDeleted: true },
   validate: validateClass,
   validateUpdate: (next, old) => [

@@ -1,3 +1,4 @@
+import type { StoredVersion } from '../../registry/definition.ts';
 import { copyJson } from '../../scheme/defaults.ts';
 import { isObject, type JsonObject, type KubeObject } from '../../scheme/json.ts';
 import { bool, list, message, text } from '../../scheme/shapes.ts';
@@ -10,7 +11,7 @@ import {
   selectableField,
   webhookClientConfig,
 } from '../apiextensions/crd-schema.ts';
-import { revised, type StoredVersion } from './stored-version.ts';
+import { revised } from './revised-shapes.ts';
 
 const column = revised(customResourceColumnDefinition, '', { jsonPath: undefined, JSONPath: text(6, '') });
 

@@ -1,10 +1,11 @@
+import type { StoredVersion } from '../../registry/definition.ts';
 import type { JsonObject } from '../../scheme/json.ts';
 import { int32 } from '../../scheme/shapes.ts';
 import {
   type PriorityLevelConfiguration,
   priorityLevelConfiguration,
 } from '../flowcontrol/priority-level-configuration.ts';
-import { revised, type StoredVersion } from './stored-version.ts';
+import { revised } from './revised-shapes.ts';
 
 /** In the beta versions zero shares mean the default, unless a v1beta3 object has this annotation. */
 const PRESERVE_ZERO = 'flowcontrol.k8s.io/v1beta3-preserve-zero-concurrency-shares';

@@ -1,7 +1,8 @@
+import type { StoredVersion } from '../../registry/definition.ts';
 import type { JsonObject } from '../../scheme/json.ts';
 import { intOrString, message, text } from '../../scheme/shapes.ts';
 import { type Ingress, ingress, ingressBackend } from '../networking/ingress.ts';
-import { revised, type StoredVersion } from './stored-version.ts';
+import { revised } from './revised-shapes.ts';
 
 const backend = revised(ingressBackend, '', {
   service: undefined,

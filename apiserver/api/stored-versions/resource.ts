@@ -1,10 +1,10 @@
+import type { StoredVersion } from '../../registry/definition.ts';
 import type { JsonObject, KubeObject } from '../../scheme/json.ts';
 import type { Schema } from '../../scheme/schema.ts';
 import { bool, type Field, list, map, message, shape, text } from '../../scheme/shapes.ts';
-import { deviceSubRequest, exactDeviceRequest, resourceClaim } from '../resource/resource-claim.ts';
-import { resourceClaimTemplate } from '../resource/resource-claim-template.ts';
+import { deviceSubRequest, exactDeviceRequest } from '../resource/resource-claim.ts';
 import { device, resourceSlice } from '../resource/resource-slice.ts';
-import { renumbered, revised, type StoredVersion } from './stored-version.ts';
+import { renumbered, revised } from './revised-shapes.ts';
 
 /** Dynamic resource allocation before v1beta2, which has the shapes of v1. */
 
@@ -25,31 +25,20 @@ const request = shape('io.k8s.api.resource.v1beta1.DeviceRequest', '', {
   ),
 });
 
-function upgradeRequests(spec: JsonObject): void {
-  const devices = spec['devices'] as JsonObject;
-  const requests = (devices['requests'] ?? []) as JsonObject[];
-  devices['requests'] = requests.map(({ name = '', firstAvailable = [], ...exactly }) => ({
-    name,
-    ...(Object.keys(exactly).length === 0 ? {} : { exactly }),
-    firstAvailable,
-  }));
-}
-
-export const claimV1beta1: StoredVersion = {
-  schema: revised(resourceClaim, 'spec.devices', { requests: list(1, request, '') }),
+/** A ResourceClaim or its template. `path` leads to the claim's spec. */
+export const claimV1beta1 = (current: Schema, path: 'spec' | 'spec.spec'): StoredVersion => ({
+  schema: revised(current, `${path}.devices`, { requests: list(1, request, '') }),
   upgrade(object) {
-    upgradeRequests(object['spec'] as JsonObject);
+    const devices = `${path}.devices`.split('.').reduce<JsonObject>((part, name) => part[name] as JsonObject, object);
+    const requests = (devices['requests'] ?? []) as JsonObject[];
+    devices['requests'] = requests.map(({ name = '', firstAvailable = [], ...exactly }) => ({
+      name,
+      ...(Object.keys(exactly).length === 0 ? {} : { exactly }),
+      firstAvailable,
+    }));
     return object;
   },
-};
-
-export const claimTemplateV1beta1: StoredVersion = {
-  schema: revised(resourceClaimTemplate, 'spec.spec.devices', { requests: list(1, request, '') }),
-  upgrade(object) {
-    upgradeRequests((object['spec'] as JsonObject)['spec'] as JsonObject);
-    return object;
-  },
-};
+});
 
 /** A device has everything but its name in `basic`. */
 const basicDevice = shape('io.k8s.api.resource.v1beta1.BasicDevice', '', {

@@ -114,7 +114,7 @@ export class Collection {
 
   async #addCompanions(source: Source): Promise<void> {
     const { objects } = this.#query;
-    const [endpoints, secrets, volumes] = ['Endpoints', 'Secret', 'PersistentVolume'].map((kind) =>
+    const [endpoints, secrets, volumes] = (['Endpoints', 'Secret', 'PersistentVolume'] as const).map((kind) =>
       source.resources.find((definition) => isKind({ definition }, kind)),
     );
     for (const item of source.added) {

@@ -1,4 +1,5 @@
 import type { PersistentVolume } from '../../api/core/persistent-volume.ts';
+import type { UndeleteRules } from '../../registry/definition.ts';
 import { groupBy } from '../../scheme/lists.ts';
 import { isKind } from '../objects.ts';
 import type { Item } from './item.ts';
@@ -6,32 +7,16 @@ import type { Item } from './item.ts';
 /** Objects that are written in one transaction. */
 export type Group = readonly Item[];
 
-const CLASSES = ['PriorityClass', 'RuntimeClass', 'StorageClass', 'VolumeAttributesClass', 'CSIDriver'];
+/**
+ * The waves of the kinds that others need. They do not wait for their dependents. Pods end the last one, because
+ * containers get the addresses of the Services that exist when they start.
+ */
+const EARLY: readonly UndeleteRules['wave'][] = ['containers', 'prerequisites', 'data', 'services'];
 
-/** The kinds that others need, by wave. They do not wait for their dependents. */
-const EARLY: readonly (readonly string[])[] = [
-  ['Namespace', 'CustomResourceDefinition'],
-  ['ServiceAccount', 'Role', 'ClusterRole', 'NetworkPolicy', 'LimitRange', ...CLASSES],
-  ['ConfigMap', 'Secret', 'RoleBinding', 'ClusterRoleBinding', 'PersistentVolumeClaim', 'PersistentVolume'],
-  // Containers get the addresses of the Services that exist when they start.
-  ['Service', 'Endpoints', 'EndpointSlice', 'Pod'],
-];
-
-const earlyOf = (item: Item): number => EARLY.findIndex((kinds) => isKind(item, ...kinds));
+const earlyOf = ({ definition }: Item): number => EARLY.indexOf(definition.undelete?.wave);
 
 /** Reports whether an object may be written before its dependents. */
 export const isEarly = (item: Item): boolean => earlyOf(item) >= 0;
-
-/** The kinds that measure or restrict others, and so come last unless an owner must find them. */
-const LATE = [
-  'ResourceQuota',
-  'HorizontalPodAutoscaler',
-  'PodDisruptionBudget',
-  'MutatingWebhookConfiguration',
-  'ValidatingWebhookConfiguration',
-  'ValidatingAdmissionPolicyBinding',
-  'APIService',
-];
 
 /**
  * Orders the objects to create. A controller must find its dependents when it first sees an owner, or it would create
@@ -87,7 +72,9 @@ function waveNumbers(items: readonly Item[]): ReadonlyMap<Item, number> {
       if (waiting.get(owner) === 0) ready.push(owner);
     }
   }
+  // A kind of the last wave comes earlier if an owner must find it.
   for (const item of items)
-    if (isKind(item, ...LATE) && ownersOf(item).length === 0) waves.set(item, Number.MAX_SAFE_INTEGER);
+    if (item.definition.undelete?.wave === 'last' && ownersOf(item).length === 0)
+      waves.set(item, Number.MAX_SAFE_INTEGER);
   return waves;
 }

@@ -1,23 +1,17 @@
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
-import { KINDS } from '../../../apiserver/api/kinds.ts';
-import { isRawExtension, RAW_PATHS, type RawPaths } from '../../../apiserver/scheme/raw-extension.ts';
-import type { Schema } from '../../../apiserver/scheme/schema.ts';
+import { pod } from '../../../apiserver/api/core/pod.ts';
+import { resourceClaim } from '../../../apiserver/api/resource/resource-claim.ts';
+import { rawPathsOf } from '../../../apiserver/scheme/raw-extension.ts';
 import { startWholeServer, type WholeServer } from '../kit/server.ts';
 
-function pathsIn(schema: Schema): RawPaths | undefined {
-  if (isRawExtension(schema)) return true;
-  if (schema.items !== undefined) return pathsIn(schema.items);
-  const found = Object.entries(schema.properties ?? {}).flatMap(([name, property]) => {
-    const below = pathsIn(property);
-    return below === undefined ? [] : [[name, below] as const];
+it('finds the RawExtensions of a kind in its shape, also in lists', () => {
+  const devices = { config: { opaque: { parameters: true } } };
+  assert.deepEqual(rawPathsOf(resourceClaim), {
+    spec: { devices },
+    status: { allocation: { devices }, devices: { data: true } },
   });
-  return found.length === 0 ? undefined : Object.fromEntries(found);
-}
-
-it('the table has the RawExtensions of all kinds', () => {
-  const found = KINDS.map(({ group, kind, schema }) => [`${group} ${kind}`, pathsIn(schema)]);
-  assert.deepEqual(RAW_PATHS, Object.fromEntries(found.filter(([, paths]) => paths !== undefined)));
+  assert.equal(rawPathsOf(pod), undefined);
 });
 
 let server: WholeServer;

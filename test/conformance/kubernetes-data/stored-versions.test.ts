@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { KINDS } from '../../../apiserver/api/kinds.ts';
-import { STORED_VERSIONS } from '../../../apiserver/api/stored-versions/table.ts';
+import { olderVersionsOf } from '../../../apiserver/api/stored-versions/older-versions.ts';
 import { readStoredObject } from '../../../apiserver/registry/stored-object.ts';
 import { writeJson } from '../../../apiserver/scheme/exact-json.ts';
 import { checkObject } from '../../../apiserver/store-check/check-object.ts';
@@ -11,12 +11,11 @@ import { kubernetesBytes, noKubernetesData } from './data.ts';
 describe('older storage versions', { skip: noKubernetesData }, () => {
   /** Kubernetes 1.36 has no samples of these. */
   const WITHOUT_SAMPLE = /^api(extensions|registration)|v2beta2$|^networking.*v1alpha1$|v1alpha3$/;
-  for (const [apiVersion, kinds] of Object.entries(STORED_VERSIONS)) {
-    if (WITHOUT_SAMPLE.test(apiVersion)) continue;
-    for (const kind of Object.keys(kinds)) {
+  for (const storage of KINDS.filter((one) => one.version === one.storageVersion)) {
+    const { kind } = storage;
+    for (const apiVersion of olderVersionsOf(storage).keys()) {
+      if (WITHOUT_SAMPLE.test(apiVersion)) continue;
       it(`${apiVersion} ${kind} is understood completely in both encodings`, () => {
-        const storage = KINDS.find((one) => one.kind === kind && one.version === one.storageVersion);
-        assert.ok(storage);
         const [json, protobuf] = ['json', 'pb'].map((extension) =>
           readStoredObject(storage, kubernetesBytes('golden', `${apiVersion.replace('/', '.')}.${kind}.${extension}`)),
         );

@@ -1,14 +1,5 @@
-import type { KubeObject } from '../../scheme/json.ts';
 import type { Schema } from '../../scheme/schema.ts';
 import type { Field } from '../../scheme/shapes.ts';
-
-/** An older version of a kind in which a kube-apiserver may have stored objects. */
-export interface StoredVersion {
-  /** Its shape, if that differs from the current version's in JSON names or protobuf numbers. */
-  readonly schema?: Schema;
-  /** Converts a decoded object to the current version, except for its apiVersion. May mutate its argument. */
-  readonly upgrade?: (object: KubeObject) => KubeObject;
-}
 
 /**
  * Returns a copy of `schema` in which the message at `path` (`spec.versions`; lists on the way are implied) has other
