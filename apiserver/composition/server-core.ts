@@ -12,7 +12,7 @@ import { serviceClaims } from '../allocation/service-claims.ts';
 import { DEFAULT_SERVICE_NETWORK } from '../allocation/service-network.ts';
 import { builtInResources } from '../api/built-ins.ts';
 import type { ClusterObjects } from '../api/cluster-objects.ts';
-import { GATED_PLUGINS } from '../api/gates/names.ts';
+import { GATED_PLUGINS } from '../api/gates/rules.ts';
 import { withoutFeatures } from '../api/gates/switch-off.ts';
 import { servedVersions } from '../api/runtime-config.ts';
 import { AuditLog } from '../audit/audit-log.ts';

@@ -1,10 +1,10 @@
-import type { Gate } from '../api/gates/names.ts';
 import { extraIn, headerValues } from '../authn/header-text.ts';
 import { impersonate } from '../authn/impersonation.ts';
 import { attributesOf } from '../authz/authorize.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
 import { badRequest } from '../errors.ts';
 import type { UserInfo } from '../request.ts';
+import type { Gate } from '../scheme/gates.ts';
 import type { Filter } from './exchange.ts';
 import { FILTER_LIMITS } from './limits.ts';
 

@@ -1,3 +1,4 @@
+import type { Gate } from './gates.ts';
 import type { Json, JsonObject } from './json-value.ts';
 
 /**
@@ -80,6 +81,19 @@ export interface Schema {
    * is completed by the message's own properties.
    */
   readonly unset?: Json;
+  /** On a property of a built-in shape: writes drop it while this gate is off, unless the object uses the feature. */
+  readonly gate?: Gate;
+  readonly go?: GoField;
+}
+
+/** How a field of kube-apiserver's internal type, which its messages print, differs from the property. */
+export interface GoField {
+  readonly name?: string;
+  /** It follows this property of the same shape. */
+  readonly after?: string;
+  /** It is among the first fields of this property of the same shape. */
+  readonly within?: string;
+  readonly isOmitted?: boolean;
 }
 
 /**

@@ -3,6 +3,7 @@ import { apiVersionOf } from '../scheme/decode.ts';
 import { writeJson } from '../scheme/exact-json.ts';
 import type { JsonObject, KubeObject } from '../scheme/json.ts';
 import { findProperty, type Span, skipValue, startsWithAt } from '../scheme/json-bytes.ts';
+import { groupBy } from '../scheme/lists.ts';
 import { rawPathsOf, writeWithRawTexts } from '../scheme/raw-extension.ts';
 import { writeWithFieldSets } from '../scheme/shared-field-sets.ts';
 
@@ -30,10 +31,12 @@ export function encodeServed(object: KubeObject): Buffer {
   return encode({ kind, apiVersion, metadata: { ...version, ...kept }, ...rest });
 }
 
-const RAW_KINDS = KINDS.filter(({ schema }) => rawPathsOf(schema) !== undefined);
+const BUILT_IN = groupBy(KINDS, ({ kind }): unknown => kind);
 
 function encode(object: JsonObject): Buffer {
-  const raw = RAW_KINDS.find((one) => one.kind === object['kind'] && apiVersionOf(one) === object['apiVersion']);
+  const raw = BUILT_IN.get(object['kind'])?.find(
+    (one) => rawPathsOf(one.schema) !== undefined && apiVersionOf(one) === object['apiVersion'],
+  );
   const paths = raw && rawPathsOf(raw.schema);
   const text = paths === undefined ? writeWithFieldSets(object) : writeWithRawTexts(object, paths);
   if (!/^\d/.test(Object.keys(object)[0] ?? '')) return Buffer.from(text);

@@ -1,4 +1,4 @@
-// The feature gates of Kubernetes 1.34 and 1.36, except those in apiserver/api/gates/names.ts.
+// The feature gates of Kubernetes 1.34 and 1.36, except those in apiserver/scheme/gates.ts.
 
 const names = (text: string): readonly string[] => text.trim().split(/\s+/);
 

@@ -1,4 +1,4 @@
-import { type Gate, SWITCHABLE_GATES } from '../../apiserver/api/gates/names.ts';
+import { type Gate, SWITCHABLE_GATES } from '../../apiserver/scheme/gates.ts';
 import { boolOf } from '../flag.ts';
 import { MEMBER_GATES } from '../member/feature-gates.ts';
 import type { Settings } from '../settings.ts';

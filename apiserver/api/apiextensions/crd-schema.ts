@@ -462,7 +462,9 @@ export const customResourceDefinitionCondition = shape(
     lastTransitionTime: time(3, "Time at which the condition's status last changed."),
     reason: text(4, 'Machine-readable reason for the last transition, in CamelCase.'),
     message: text(5, 'Human-readable details about the last transition.'),
-    observedGeneration: int64(6, 'Value of `metadata.generation` for which the condition was computed.'),
+    observedGeneration: int64(6, 'Value of `metadata.generation` for which the condition was computed.', {
+      gate: 'CRDObservedGenerationTracking',
+    }),
   },
 );
 export type CustomResourceDefinitionCondition = Infer<typeof customResourceDefinitionCondition>;
@@ -490,7 +492,9 @@ export const customResourceDefinitionStatus = shape(
         'A version cannot be removed from `spec.versions` while it is listed here.',
       { listType: 'atomic', written: true },
     ),
-    observedGeneration: int64(4, 'Most recent `metadata.generation` that the controller has processed.'),
+    observedGeneration: int64(4, 'Most recent `metadata.generation` that the controller has processed.', {
+      gate: 'CRDObservedGenerationTracking',
+    }),
   },
 );
 export type CustomResourceDefinitionStatus = Infer<typeof customResourceDefinitionStatus>;

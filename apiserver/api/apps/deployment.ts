@@ -128,7 +128,7 @@ export const deploymentStatus = shape('io.k8s.api.apps.v1.DeploymentStatus', 'Ob
   terminatingReplicas: int32(
     9,
     'Number of Pods that are being deleted but have not yet reached the Succeeded or Failed phase.',
-    { optional: true },
+    { optional: true, gate: 'DeploymentReplicaSetTerminatingReplicas' },
   ),
   conditions: list(6, deploymentCondition, 'Current conditions of the Deployment, at most one of each type.', {
     listType: 'map',

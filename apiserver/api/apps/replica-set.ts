@@ -55,7 +55,7 @@ export const replicaSetStatus = shape('io.k8s.api.apps.v1.ReplicaSetStatus', 'Ob
   terminatingReplicas: int32(
     7,
     'Number of Pods that are being deleted but have not yet reached the Succeeded or Failed phase.',
-    { optional: true },
+    { optional: true, gate: 'DeploymentReplicaSetTerminatingReplicas' },
   ),
   observedGeneration: int64(3, 'Most recent `metadata.generation` that the controller has processed.'),
   conditions: list(6, replicaSetCondition, 'Current conditions of the ReplicaSet, at most one of each type.', {

@@ -88,7 +88,7 @@ export const containerResourceMetricSource = shape(
   {
     name: text(1, 'Name of the resource, such as cpu or memory.', { required: true }),
     target: message(2, metricTarget, 'Target value of the metric.', { required: true }),
-    container: text(3, 'Container to measure in each Pod of the target.', { required: true }),
+    container: text(3, 'Container to measure in each Pod of the target.', { required: true, go: { after: 'name' } }),
   },
 );
 export type ContainerResourceMetricSource = Infer<typeof containerResourceMetricSource>;
@@ -170,7 +170,7 @@ export const hpaScalingRules = shape(
       4,
       'Relative deviation from the target below which no scaling occurs, such as 0.05 for 5%. ' +
         'If unset, the cluster-wide tolerance applies (10% by default).',
-      { optional: true },
+      { optional: true, gate: 'HPAConfigurableTolerance' },
     ),
   },
 );
@@ -270,7 +270,7 @@ export const containerResourceMetricStatus = shape(
   {
     name: text(1, 'Name of the resource, such as cpu or memory.', { required: true }),
     current: message(2, metricValueStatus, 'Current value of the metric.', { required: true }),
-    container: text(3, 'Container to measure in each Pod of the target.', { required: true }),
+    container: text(3, 'Container to measure in each Pod of the target.', { required: true, go: { after: 'name' } }),
   },
 );
 export type ContainerResourceMetricStatus = Infer<typeof containerResourceMetricStatus>;

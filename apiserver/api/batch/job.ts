@@ -118,7 +118,7 @@ export const jobSpec = shape('io.k8s.api.batch.v1.JobSpec', 'Desired state of a 
     3,
     'Number of seconds after `status.startTime` at which the Job fails and its Pods are terminated. ' +
       'If unset, there is no deadline.',
-    { optional: true },
+    { optional: true, go: { after: 'successPolicy' } },
   ),
   podFailurePolicy: message(
     11,
@@ -237,7 +237,7 @@ export const jobStatus = shape('io.k8s.api.batch.v1.JobStatus', 'Observed state 
   active: int32(4, 'Number of pending and running Pods that are not terminating.'),
   succeeded: int32(5, 'Number of Pods that reached the Succeeded phase.'),
   failed: int32(6, 'Number of Pods that reached the Failed phase.'),
-  terminating: int32(11, 'Number of Pods that are terminating.', { optional: true }),
+  terminating: int32(11, 'Number of Pods that are terminating.', { optional: true, go: { after: 'active' } }),
   completedIndexes: text(7, 'Indexes of an Indexed Job that have succeeded, as numbers and ranges, such as `1,3-5`.'),
   failedIndexes: text(
     10,
@@ -251,7 +251,7 @@ export const jobStatus = shape('io.k8s.api.batch.v1.JobStatus', 'Observed state 
     'Terminated Pods that the controller has not yet added to the `succeeded` and `failed` counters.',
     { optional: true },
   ),
-  ready: int32(9, 'Number of Pods whose Ready condition is true.', { optional: true }),
+  ready: int32(9, 'Number of Pods whose Ready condition is true.', { optional: true, go: { after: 'terminating' } }),
 });
 export type JobStatus = Infer<typeof jobStatus>;
 

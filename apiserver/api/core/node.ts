@@ -231,7 +231,7 @@ export const nodeStatus = shape('io.k8s.api.core.v1.NodeStatus', 'Observed state
     14,
     'string',
     'Names of the features that the kubelet declares support for, used in scheduling and admission.',
-    { listType: 'atomic' },
+    { listType: 'atomic', gate: 'NodeDeclaredFeatures' },
   ),
 });
 export type NodeStatus = Infer<typeof nodeStatus>;

@@ -2,7 +2,7 @@ import { type FieldError, fieldForbidden, fieldInvalid, fieldNotSupported, field
 import { emptyAt } from '../../scheme/empty-lists.ts';
 import type { Json } from '../../scheme/json.ts';
 import { dns1123Subdomain } from '../../scheme/names.ts';
-import type { Schema } from '../../scheme/schema.ts';
+import { type Infer, shape } from '../../scheme/shapes.ts';
 import { goForm, inKeyOrder } from '../meta/go-form.ts';
 import { immutable, same } from '../meta/rules.ts';
 import { unifiedDiff } from '../meta/unified-diff.ts';
@@ -10,7 +10,7 @@ import { validateAccessModes } from './access-modes.ts';
 import {
   type PersistentVolume,
   type PersistentVolumeSpec,
-  persistentVolumeSpec,
+  persistentVolumeSourceFields,
   volumeNodeAffinity,
 } from './persistent-volume.ts';
 import { validateSources } from './persistent-volume-source-rules.ts';
@@ -185,42 +185,10 @@ export function validateChangedVolume(next: PersistentVolume, old: PersistentVol
   return [...errors, ...errors.slice(0, errors.length - mount), ...changes];
 }
 
-/** In the order of Kubernetes' struct, which the error message shows. */
-const SOURCE_NAMES = [
-  'gcePersistentDisk',
-  'awsElasticBlockStore',
-  'hostPath',
-  'glusterfs',
-  'nfs',
-  'rbd',
-  'quobyte',
-  'iscsi',
-  'flexVolume',
-  'cinder',
-  'cephfs',
-  'fc',
-  'flocker',
-  'azureFile',
-  'vsphereVolume',
-  'azureDisk',
-  'photonPersistentDisk',
-  'portworxVolume',
-  'scaleIO',
-  'local',
-  'storageos',
-  'csi',
-] as const;
-type Sources = Partial<Pick<PersistentVolumeSpec, (typeof SOURCE_NAMES)[number]>>;
+const SOURCES = shape('PersistentVolumeSource', '', persistentVolumeSourceFields);
 
-const SOURCES: Schema = {
-  type: 'object',
-  properties: Object.fromEntries(
-    SOURCE_NAMES.map((name) => [name, persistentVolumeSpec.properties?.[name] ?? {}] as const),
-  ),
-};
-
-const sourcesOf = (spec: PersistentVolumeSpec): Sources =>
-  Object.fromEntries(SOURCE_NAMES.flatMap((name) => (spec[name] === undefined ? [] : [[name, spec[name]]])));
+const sourcesOf = (spec: PersistentVolumeSpec): Infer<typeof SOURCES> =>
+  Object.fromEntries(Object.entries(spec).filter(([name]) => name in persistentVolumeSourceFields));
 
 const GA_LABELS: Readonly<Record<string, string>> = {
   'failure-domain.beta.kubernetes.io/zone': 'topology.kubernetes.io/zone',

@@ -34,7 +34,10 @@ export const glusterfsPersistentVolumeSource = shape(
   'io.k8s.api.core.v1.GlusterfsPersistentVolumeSource',
   'Identifies a GlusterFS volume and its servers.',
   {
-    endpoints: text(1, 'Name of the Endpoints object that lists the GlusterFS servers.', { required: true }),
+    endpoints: text(1, 'Name of the Endpoints object that lists the GlusterFS servers.', {
+      required: true,
+      go: { name: 'EndpointsName' },
+    }),
     path: text(2, 'Name of the GlusterFS volume.', { required: true }),
     readOnly: bool(3, 'Whether to mount the volume read-only. Defaults to false.'),
     endpointsNamespace: text(
@@ -53,11 +56,12 @@ export const rbdPersistentVolumeSource = shape(
     monitors: list(1, 'string', 'Addresses of the Ceph monitors. At least one is required.', {
       required: true,
       listType: 'atomic',
+      go: { name: 'CephMonitors' },
     }),
-    image: text(2, 'Name of the RADOS image.', { required: true }),
+    image: text(2, 'Name of the RADOS image.', { required: true, go: { name: 'RBDImage' } }),
     fsType: text(3, 'Filesystem type to mount, such as ext4 or xfs. The node must support it.'),
-    pool: text(4, 'Name of the RADOS pool. Defaults to rbd.', { default: 'rbd' }),
-    user: text(5, 'Ceph user to authenticate as. Defaults to admin.', { default: 'admin' }),
+    pool: text(4, 'Name of the RADOS pool. Defaults to rbd.', { default: 'rbd', go: { name: 'RBDPool' } }),
+    user: text(5, 'Ceph user to authenticate as. Defaults to admin.', { default: 'admin', go: { name: 'RadosUser' } }),
     keyring: text(6, "Path of the user's keyring on the node. Defaults to `/etc/ceph/keyring`.", {
       default: '/etc/ceph/keyring',
     }),
@@ -91,8 +95,12 @@ export const iscsiPersistentVolumeSource = shape(
       'Additional addresses of the target for multipath access, in the format of `targetPortal`.',
       { listType: 'atomic' },
     ),
-    chapAuthDiscovery: bool(8, 'Whether to use CHAP authentication for target discovery.'),
-    chapAuthSession: bool(11, 'Whether to use CHAP authentication for the session.'),
+    chapAuthDiscovery: bool(8, 'Whether to use CHAP authentication for target discovery.', {
+      go: { name: 'DiscoveryCHAPAuth' },
+    }),
+    chapAuthSession: bool(11, 'Whether to use CHAP authentication for the session.', {
+      go: { name: 'SessionCHAPAuth' },
+    }),
     secretRef: message(10, secretReference, 'Secret that holds the credentials for the storage system.', {
       optional: true,
     }),
@@ -306,7 +314,7 @@ export const persistentVolumeSourceFields = fields({
     9,
     cephFSPersistentVolumeSource,
     'A CephFS filesystem. Deprecated and no longer supported by the kubelet.',
-    { optional: true },
+    { optional: true, go: { name: 'CephFS' } },
   ),
   fc: message(10, fcVolumeSource, 'A Fibre Channel disk that is attached to the node and mounted into the Pod.', {
     optional: true,
@@ -318,7 +326,7 @@ export const persistentVolumeSourceFields = fields({
     12,
     flexPersistentVolumeSource,
     'A volume provided by a FlexVolume plugin. Deprecated: use a CSI driver instead.',
-    { optional: true },
+    { optional: true, go: { after: 'iscsi' } },
   ),
   azureFile: message(
     13,
@@ -334,6 +342,7 @@ export const persistentVolumeSourceFields = fields({
   ),
   quobyte: message(15, quobyteVolumeSource, 'A Quobyte volume. Deprecated and no longer supported by the kubelet.', {
     optional: true,
+    go: { after: 'rbd' },
   }),
   azureDisk: message(
     16,
@@ -369,7 +378,7 @@ export const persistentVolumeSourceFields = fields({
     21,
     storageOSPersistentVolumeSource,
     'A StorageOS volume. Deprecated and no longer supported by the kubelet.',
-    { optional: true },
+    { optional: true, go: { name: 'StorageOS' } },
   ),
   csi: message(22, csiPersistentVolumeSource, 'A volume that is managed by a CSI driver.', { optional: true }),
 });

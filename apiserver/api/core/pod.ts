@@ -146,7 +146,10 @@ export const resourceHealth = shape(
   {
     resourceID: text(1, 'Unique identifier of the device.', { required: true }),
     health: text(2, 'Health of the device: Healthy, Unhealthy or Unknown.'),
-    message: text(6, "Human-readable details about the device's health.", { optional: true }),
+    message: text(6, "Human-readable details about the device's health.", {
+      optional: true,
+      gate: 'ResourceHealthStatusMessage',
+    }),
   },
 );
 export type ResourceHealth = Infer<typeof resourceHealth>;
@@ -202,6 +205,7 @@ export const containerStatus = shape('io.k8s.api.core.v1.ContainerStatus', 'Obse
     listType: 'map',
     listMapKeys: ['name'],
     merge: 'name',
+    gate: 'ResourceHealthStatus',
   }),
   stopSignal: text(15, 'Signal that is used to stop the container.', { optional: true, enum: STOP_SIGNALS }),
 });
@@ -310,11 +314,14 @@ export const podStatus = shape(
       18,
       podExtendedResourceClaimStatus,
       "ResourceClaim that the scheduler generated for the Pod's extended resource requests.",
-      { optional: true },
+      { optional: true, gate: 'DRAExtendedResource' },
     ),
-    allocatedResources: map(19, 'quantity', 'Total resource requests that the node has allocated to the Pod.'),
+    allocatedResources: map(19, 'quantity', 'Total resource requests that the node has allocated to the Pod.', {
+      gate: 'InPlacePodLevelResourcesVerticalScaling',
+    }),
     resources: message(20, resourceRequirements, 'Pod-level requests and limits that are currently in effect.', {
       optional: true,
+      gate: 'InPlacePodLevelResourcesVerticalScaling',
     }),
     nodeAllocatableResourceClaimStatuses: list(
       21,

@@ -17,7 +17,7 @@ export const azureDiskVolumeSource = shape(
   'Identifies a disk in Azure and how to mount it.',
   {
     diskName: text(1, 'Name of the data disk in Azure.', { required: true }),
-    diskURI: text(2, 'URI of the data disk in Azure.', { required: true }),
+    diskURI: text(2, 'URI of the data disk in Azure.', { required: true, go: { name: 'DataDiskURI' } }),
     cachingMode: text(3, 'Host caching mode: None, ReadOnly or ReadWrite. Defaults to ReadWrite.', {
       optional: true,
       enum: ['None', 'ReadOnly', 'ReadWrite'],
@@ -49,6 +49,7 @@ export const fcVolumeSource = shape(
     readOnly: bool(4, 'Whether to mount the volume read-only. Defaults to false.'),
     wwids: list(5, 'string', 'World Wide Identifiers of the volume, as an alternative to `targetWWNs` and `lun`.', {
       listType: 'atomic',
+      go: { name: 'WWIDs' },
     }),
   },
 );
@@ -109,7 +110,7 @@ export const photonPersistentDiskVolumeSource = shape(
   'io.k8s.api.core.v1.PhotonPersistentDiskVolumeSource',
   'Identifies a disk in Photon Controller.',
   {
-    pdID: text(1, 'ID of the disk in Photon Controller.', { required: true }),
+    pdID: text(1, 'ID of the disk in Photon Controller.', { required: true, go: { name: 'PdID' } }),
     fsType: text(2, 'Filesystem type to mount, such as ext4 or xfs. The node must support it.'),
   },
 );

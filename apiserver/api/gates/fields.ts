@@ -1,4 +1,5 @@
 import { isArray, isObject, type Json, type JsonObject, ownOf } from '../../scheme/json.ts';
+import type { Schema } from '../../scheme/schema.ts';
 
 /** One occurrence of a field. */
 export interface Found {
@@ -25,4 +26,25 @@ function find(value: Json | undefined, steps: readonly string[], field: string):
     if (inner === undefined || inner === null) return [];
     return rest.length === 0 ? [{ parent: value, name, value: inner, field: path }] : find(inner, rest, path);
   });
+}
+
+/** A shape or one of its properties at any depth, with its path as `findFields` takes it. */
+export type Placed = readonly [path: string, schema: Schema];
+
+/** Returns a function that lists the wanted parts of a shape. It searches a shape that kinds share only once. */
+export function shapeSearch(isWanted: (schema: Schema) => boolean): (schema: Schema) => readonly Placed[] {
+  const known = new Map<object, readonly Placed[]>();
+  return function search(schema): readonly Placed[] {
+    const { properties, additionalProperties: values } = schema.items ?? schema;
+    const inner = properties ?? (typeof values === 'object' ? { '*': values } : undefined);
+    const own: readonly Placed[] = isWanted(schema) ? [['', schema]] : [];
+    if (inner === undefined) return own;
+    const found =
+      known.get(inner) ??
+      Object.entries(inner).flatMap(([name, property]) =>
+        search(property).map(([path, one]): Placed => [path === '' ? name : `${name}.${path}`, one]),
+      );
+    known.set(inner, found);
+    return [...own, ...found];
+  };
 }

@@ -1,113 +1,51 @@
 import { type FieldError, fieldForbidden, fieldInvalid, fieldNotSupported } from '../../errors.ts';
+import type { Gate } from '../../scheme/gates.ts';
 import type { KubeObject } from '../../scheme/json.ts';
 import { dns1035Label, dns1123Label } from '../../scheme/names.ts';
+import type { Schema } from '../../scheme/schema.ts';
+import { pod } from '../core/pod.ts';
+import { podSpec } from '../core/pod-spec/pod-spec.ts';
+import { service } from '../core/service.ts';
+import { ingress } from '../networking/ingress.ts';
 import { type Found, findFields } from './fields.ts';
-import type { Gate } from './names.ts';
 
-/** What changes for one resource when a gate is off. Neither part applies to an object that already uses the feature. */
+/** What a gate that is off changes, besides dropping the fields that name it. */
 export interface GateRule {
-  readonly plural: string;
-  /** Returns the fields that are dropped. */
-  readonly dropped?: (object: KubeObject) => readonly Found[];
-  /** Returns the errors for values that only the feature allows. */
-  readonly errors?: (object: KubeObject) => readonly FieldError[];
+  /** The rule applies to each kind that is or contains this shape. */
+  readonly shape: Schema;
+  /** Reports whether a field of the gate has a value that is valid without the feature. */
+  readonly isKept?: (found: Found) => boolean;
+  /**
+   * Returns the errors for values that only the feature allows; `path` leads to the shape. Not applied to an object that
+   * already has such a value.
+   */
+  readonly errors?: (object: KubeObject, path: string) => readonly FieldError[];
   /** Returns the errors for a change through `/resize`. */
   readonly resizeErrors?: (next: KubeObject, old: KubeObject) => readonly FieldError[];
 }
 
-const TEMPLATE = 'spec.template.spec';
-const POD_SPECS = Object.entries({
-  pods: 'spec',
-  podtemplates: 'template.spec',
-  cronjobs: `spec.jobTemplate.${TEMPLATE}`,
-  daemonsets: TEMPLATE,
-  deployments: TEMPLATE,
-  jobs: TEMPLATE,
-  replicasets: TEMPLATE,
-  replicationcontrollers: TEMPLATE,
-  statefulsets: TEMPLATE,
-});
-const CONTAINERS = 'containers|initContainers|ephemeralContainers';
-const HEALTH = 'status.containerStatuses|initContainerStatuses|ephemeralContainerStatuses.allocatedResourcesStatus';
-const RESULTS = 'status.allocation.devices.results';
-
-const drop = (plural: string, ...paths: readonly string[]): GateRule => ({
-  plural,
-  dropped: (object) => paths.flatMap((path) => findFields(object, path)),
-});
-
-const dropFromPodSpecs = (path: string): readonly GateRule[] =>
-  POD_SPECS.map(([plural, spec]) => drop(plural, `${spec}.${path}`));
-
-const dropFromClaimSpecs = (...paths: readonly string[]): readonly GateRule[] => [
-  drop('resourceclaims', ...paths.map((path) => `spec.devices.${path}`)),
-  drop('resourceclaimtemplates', ...paths.map((path) => `spec.spec.devices.${path}`)),
-];
-
 /** Source: the functions dropDisabled… of Kubernetes' pkg/api and pkg/registry, and the options of its validation. */
 export const GATE_RULES: Readonly<Partial<Record<Gate, readonly GateRule[]>>> = {
-  ContainerRestartRules: POD_SPECS.map(([plural, spec]) => ({
-    plural,
-    dropped: (object) => [
-      ...findFields(object, `${spec}.${CONTAINERS}.restartPolicyRules`),
-      ...findFields(object, `${spec}.containers|ephemeralContainers.restartPolicy`),
-      ...findFields(object, `${spec}.initContainers.restartPolicy`).filter(({ value }) => value !== 'Always'),
-    ],
-  })),
-  CRDObservedGenerationTracking: [
-    drop('customresourcedefinitions', 'status.observedGeneration', 'status.conditions.observedGeneration'),
+  ContainerRestartRules: [
+    { shape: podSpec, isKept: ({ field, value }) => field.includes('.initContainers[') && value === 'Always' },
   ],
-  DeploymentReplicaSetTerminatingReplicas: [
-    drop('deployments', 'status.terminatingReplicas'),
-    drop('replicasets', 'status.terminatingReplicas'),
-  ],
-  DRAConsumableCapacity: [
-    drop('resourceslices', 'spec.devices.allowMultipleAllocations', 'spec.devices.capacity.*.requestPolicy'),
-    drop('resourceclaims', `${RESULTS}.shareID|consumedCapacity`, 'status.devices.shareID'),
-    ...dropFromClaimSpecs('constraints.distinctAttribute', 'requests.exactly|firstAvailable.capacity'),
-  ],
-  DRADeviceBindingConditions: [
-    drop('resourceslices', 'spec.devices.bindingConditions|bindingFailureConditions|bindsToNode'),
-    drop('resourceclaims', `${RESULTS}.bindingConditions|bindingFailureConditions`),
-  ],
-  DRADeviceTaints: [
-    drop('resourceslices', 'spec.devices.taints'),
-    ...dropFromClaimSpecs('requests.exactly|firstAvailable.tolerations'),
-  ],
-  DRAExtendedResource: [
-    drop('deviceclasses', 'spec.extendedResourceName'),
-    drop('pods', 'status.extendedResourceClaimStatus'),
-  ],
-  DRAPartitionableDevices: [
-    drop(
-      'resourceslices',
-      'spec.sharedCounters|perDeviceNodeSelection',
-      'spec.devices.consumesCounters|nodeName|nodeSelector|allNodes',
-    ),
-  ],
-  DRAPrioritizedList: dropFromClaimSpecs('requests.firstAvailable'),
-  EnvFiles: dropFromPodSpecs(`${CONTAINERS}.env.valueFrom.fileKeyRef`),
-  HostnameOverride: dropFromPodSpecs('hostnameOverride'),
-  HPAConfigurableTolerance: [drop('horizontalpodautoscalers', 'spec.behavior.scaleUp|scaleDown.tolerance')],
-  InPlacePodLevelResourcesVerticalScaling: [
-    { ...drop('pods', 'status.resources|allocatedResources'), resizeErrors: podLevelResizeErrors },
-  ],
-  InPlacePodVerticalScalingInitContainers: [{ plural: 'pods', resizeErrors: initResizeErrors }],
-  NodeDeclaredFeatures: [drop('nodes', 'status.declaredFeatures')],
-  PodLevelResources: dropFromPodSpecs('resources'),
+  InPlacePodLevelResourcesVerticalScaling: [{ shape: pod, resizeErrors: podLevelResizeErrors }],
+  InPlacePodVerticalScalingInitContainers: [{ shape: pod, resizeErrors: initResizeErrors }],
   RelaxedServiceNameValidation: [
-    { plural: 'services', errors: serviceNameErrors('metadata.name') },
+    { shape: service, errors: serviceNameErrors('metadata.name') },
     {
-      plural: 'ingresses',
+      shape: ingress,
       errors: serviceNameErrors('spec.defaultBackend.service.name', 'spec.rules.http.paths.backend.service.name'),
     },
   ],
-  ResourceHealthStatus: [drop('pods', HEALTH)],
-  ResourceHealthStatusMessage: [drop('pods', `${HEALTH}.resources.message`)],
-  RestartAllContainersOnContainerExits: POD_SPECS.map(([plural, spec]) => ({
-    plural,
-    errors: (object) => restartAllErrors(object, spec),
-  })),
+  RestartAllContainersOnContainerExits: [{ shape: podSpec, errors: restartAllErrors }],
+};
+
+/** The admission plug-ins that do nothing when their gate is off. */
+export const GATED_PLUGINS: Readonly<Partial<Record<Gate, string>>> = {
+  MutatingAdmissionPolicy: 'MutatingAdmissionPolicy',
+  NodeDeclaredFeatures: 'NodeDeclaredFeatureValidator',
+  PodTopologyLabelsAdmission: 'PodTopologyLabels',
 };
 
 function serviceNameErrors(...paths: readonly string[]): (object: KubeObject) => readonly FieldError[] {

@@ -1,8 +1,10 @@
 import type { FieldError } from '../../errors.ts';
 import type { ResourceDefinition } from '../../registry/definition.ts';
 import type { Subresource } from '../../registry/subresource.ts';
+import type { Gate } from '../../scheme/gates.ts';
 import type { KubeObject } from '../../scheme/json.ts';
-import type { Gate } from './names.ts';
+import { groupBy } from '../../scheme/lists.ts';
+import { type Found, findFields, type Placed, shapeSearch } from './fields.ts';
 import { GATE_RULES, type GateRule } from './rules.ts';
 
 /** Returns the built-in kinds as they behave when these gates are off. */
@@ -10,11 +12,35 @@ export function withoutFeatures(
   kinds: readonly ResourceDefinition[],
   disabled: readonly Gate[] = [],
 ): readonly ResourceDefinition[] {
-  const rules = disabled.flatMap((gate) => GATE_RULES[gate] ?? []);
-  return kinds.map((kind) => rules.filter(({ plural }) => plural === kind.plural).reduce(restricted, kind));
+  if (disabled.length === 0) return kinds;
+  const ruled = disabled.flatMap((gate) => GATE_RULES[gate] ?? []).map(({ shape }) => shape.name);
+  const search = shapeSearch(({ gate, name }) => gate !== undefined || ruled.includes(name));
+  return kinds.map((kind) =>
+    disabled.flatMap((gate) => restrictionsOf(gate, search(kind.schema))).reduce(restricted, kind),
+  );
 }
 
-function restricted(kind: ResourceDefinition, rule: GateRule): ResourceDefinition {
+interface Restriction extends Pick<GateRule, 'resizeErrors'> {
+  readonly dropped?: (object: KubeObject) => readonly Found[];
+  readonly errors?: (object: KubeObject) => readonly FieldError[];
+}
+
+function restrictionsOf(gate: Gate, fields: readonly Placed[]): readonly Restriction[] {
+  const rules = (GATE_RULES[gate] ?? []).flatMap((rule) =>
+    fields.filter(([, { name }]) => name === rule.shape.name).map(([path]) => ({ ...rule, path })),
+  );
+  const isDropped = (found: Found): boolean => !rules.some(({ isKept }) => isKept?.(found));
+  const paths = fields.filter(([, schema]) => schema.gate === gate).map(([path]) => path);
+  return [
+    // The spec and the status each keep their fields only if they use the feature themselves.
+    ...[...groupBy(paths, (path) => path.split('.')[0]).values()].map((part) => ({
+      dropped: (object: KubeObject) => part.flatMap((path) => findFields(object, path)).filter(isDropped),
+    })),
+    ...rules.map((rule) => ({ ...rule, errors: (object: KubeObject) => rule.errors?.(object, rule.path) ?? [] })),
+  ];
+}
+
+function restricted(kind: ResourceDefinition, rule: Restriction): ResourceDefinition {
   const { strategy } = kind;
   return {
     ...kind,
@@ -38,7 +64,7 @@ function restricted(kind: ResourceDefinition, rule: GateRule): ResourceDefinitio
   };
 }
 
-function restrictedPart(part: Subresource, rule: GateRule): Subresource {
+function restrictedPart(part: Subresource, rule: Restriction): Subresource {
   if (part.type !== 'part') return part;
   const { resizeErrors } = rule;
   return {
@@ -54,11 +80,11 @@ function restrictedPart(part: Subresource, rule: GateRule): Subresource {
   };
 }
 
-function dropFields({ dropped }: GateRule, object: KubeObject, old?: KubeObject): void {
+function dropFields({ dropped }: Restriction, object: KubeObject, old?: KubeObject): void {
   if (dropped === undefined || (old !== undefined && dropped(old).length > 0)) return;
   for (const { parent, name } of dropped(object)) delete parent[name];
 }
 
-function errorsOf({ errors }: GateRule, object: KubeObject, old?: KubeObject): readonly FieldError[] {
+function errorsOf({ errors }: Restriction, object: KubeObject, old?: KubeObject): readonly FieldError[] {
   return errors === undefined || (old !== undefined && errors(old).length > 0) ? [] : errors(object);
 }

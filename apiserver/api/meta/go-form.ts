@@ -4,9 +4,9 @@ import { type Schema, shapeOf } from '../../scheme/schema.ts';
 
 /**
  * Returns a value as kube-apiserver shows it in messages. It validates objects of internal types, whose fields have
- * Go's names and a different order, and are printed even when empty. Types common to all kinds (metadata, selectors,
- * timestamps) appear as in JSON, with their fields and keys in Go's order. Source: Kubernetes
- * pkg/apis/<group>/types.go.
+ * Go's names and are printed even when empty; a field's option `go` states any other difference. Types common to all
+ * kinds (metadata, selectors, timestamps) appear as in JSON, with their fields and keys in Go's order. Source:
+ * Kubernetes pkg/apis/<group>/types.go.
  */
 export function goForm(value: unknown, schema: Schema): Json {
   const shape = shapeOf(schema);
@@ -36,35 +36,43 @@ function plainStruct(object: JsonObject, { properties = {} }: Schema): JsonObjec
   return result;
 }
 
-function internalStruct(given: JsonObject, shape: Schema): JsonObject {
-  const { name = '', properties = {}, groupVersionKinds } = shape;
-  const own = name.slice(name.lastIndexOf('.') + 1);
-  const isKind = groupVersionKinds !== undefined;
-  const object = own === 'PodSpec' ? withHostSettings(given) : given;
-  const order = ORDERS[own]?.split(/\s+/) ?? Object.keys(properties);
+type Property = readonly [name: string, schema: Schema];
+
+function internalStruct(given: JsonObject, { properties = {}, groupVersionKinds }: Schema): JsonObject {
+  const all = inGoOrder(Object.entries(properties));
+  const isTypeMeta = (name: string): boolean =>
+    groupVersionKinds !== undefined && ['apiVersion', 'kind'].includes(name);
+  const own = all.filter(([name, { go }]) => !isTypeMeta(name) && !go?.isOmitted && go?.within === undefined);
+  const moved = all.filter(([, { go }]) => go?.within !== undefined);
+  // A struct with moved fields is a copy, and shows its empty lists as null.
+  const object = moved.length === 0 ? given : { ...given };
   const result: JsonObject = {};
-  for (const entry of order) {
-    const [field = '', goName = goNameOf(field)] = entry.split(':');
-    const property = properties[field] ?? { type: 'boolean' };
-    if (isKind && (field === 'apiVersion' || field === 'kind')) continue;
+  for (const [name, schema] of own) {
+    const inner = moved.filter(([, { go }]) => go?.within === name);
     // Go embeds the metadata.
-    if (field === 'metadata') Object.assign(result, goForm(object[field] ?? {}, property));
-    else {
-      const value = object[field] ?? emptyAt(object, field);
-      result[goName] = value === undefined ? zeroOf(property) : goForm(value, property);
-    }
+    if (name === 'metadata') Object.assign(result, goForm(object[name] ?? {}, schema));
+    else if (inner.length === 0) result[goNameOf(name, schema)] = fieldForm(object, name, schema);
+    else
+      result[goNameOf(name, schema)] = {
+        ...Object.fromEntries(inner.map((one) => [goNameOf(...one), fieldForm(object, ...one)])),
+        ...internalStruct({ ...(object[name] as JsonObject | undefined) }, schema),
+      };
   }
   return result;
 }
 
-/** Fields that the internal types have in PodSecurityContext, and v1 has in PodSpec. */
-const HOST_SETTINGS = ['hostNetwork', 'hostPID', 'hostIPC', 'shareProcessNamespace', 'hostUsers'];
+function inGoOrder(properties: readonly Property[]): readonly Property[] {
+  const ordered = properties.filter(([, { go }]) => go?.after === undefined);
+  for (const one of properties) {
+    const after = one[1].go?.after;
+    if (after !== undefined) ordered.splice(ordered.findIndex(([name]) => name === after) + 1, 0, one);
+  }
+  return ordered;
+}
 
-function withHostSettings(spec: JsonObject): JsonObject {
-  const context: JsonObject = { ...(spec['securityContext'] as JsonObject | undefined) };
-  for (const name of HOST_SETTINGS)
-    context[name] = spec[name] ?? (name === 'shareProcessNamespace' || name === 'hostUsers' ? null : false);
-  return { ...spec, securityContext: context };
+function fieldForm(object: object, name: string, schema: Schema): Json {
+  const value = (object as JsonObject)[name] ?? emptyAt(object, name);
+  return value === undefined ? zeroOf(schema) : goForm(value, schema);
 }
 
 /** Go's zero value of a field: null for pointers, lists and maps. */
@@ -93,48 +101,10 @@ function zeroOf(schema: Schema): Json {
 /** Words that Go's field names have in capital letters. */
 const ABBREVIATION =
   /^(api|aws|csi|dns|fc|fs|gce|gmsa|grpc|http|ip|iqn|iscsi|nfs|os|pd|rbd|se|ssl|tcp|ttl|tty|uid)(?=[A-Z]|$)/;
-const SPECIAL: Readonly<Record<string, string>> = { cephfs: 'CephFS', storageos: 'StorageOS', wwids: 'WWIDs' };
 
-const goNameOf = (field: string): string =>
-  SPECIAL[field] ??
-  field.replace(ABBREVIATION, (word) => word.toUpperCase()).replace(/^./, (letter) => letter.toUpperCase());
-
-/** Structs whose fields are in a different order than in v1, or have a different name (`monitors:CephMonitors`). */
-const ORDERS: Readonly<Record<string, string>> = {
-  PodSpec: `volumes initContainers containers ephemeralContainers restartPolicy terminationGracePeriodSeconds activeDeadlineSeconds dnsPolicy
-    nodeSelector serviceAccountName automountServiceAccountToken nodeName securityContext imagePullSecrets hostname subdomain setHostnameAsFQDN
-    affinity schedulerName tolerations hostAliases priorityClassName priority preemptionPolicy dnsConfig readinessGates runtimeClassName overhead
-    enableServiceLinks topologySpreadConstraints os schedulingGates resourceClaims resources hostnameOverride schedulingGroup`,
-  PodSecurityContext: `hostNetwork hostPID hostIPC shareProcessNamespace hostUsers seLinuxOptions windowsOptions runAsUser runAsGroup runAsNonRoot
-    supplementalGroups supplementalGroupsPolicy fsGroup fsGroupChangePolicy sysctls seccompProfile appArmorProfile seLinuxChangePolicy`,
-  Volume: `name hostPath emptyDir gcePersistentDisk awsElasticBlockStore gitRepo secret nfs iscsi glusterfs persistentVolumeClaim rbd quobyte
-    flexVolume cinder cephfs flocker downwardAPI fc azureFile configMap vsphereVolume azureDisk photonPersistentDisk projected portworxVolume scaleIO
-    storageos csi ephemeral image`,
-  ISCSIVolumeSource: `targetPortal iqn lun iscsiInterface fsType readOnly portals chapAuthDiscovery:DiscoveryCHAPAuth
-    chapAuthSession:SessionCHAPAuth secretRef initiatorName`,
-  GlusterfsVolumeSource: 'endpoints:EndpointsName path readOnly',
-  RBDVolumeSource: 'monitors:CephMonitors image:RBDImage fsType pool:RBDPool user:RadosUser keyring secretRef readOnly',
-  AzureDiskVolumeSource: 'diskName diskURI:DataDiskURI cachingMode fsType readOnly kind',
-  PersistentVolumeSpec: `capacity gcePersistentDisk awsElasticBlockStore hostPath glusterfs nfs rbd quobyte iscsi flexVolume cinder cephfs fc flocker
-    azureFile vsphereVolume azureDisk photonPersistentDisk portworxVolume scaleIO local storageos csi accessModes claimRef
-    persistentVolumeReclaimPolicy storageClassName mountOptions volumeMode nodeAffinity volumeAttributesClassName`,
-  GlusterfsPersistentVolumeSource: 'endpoints:EndpointsName path readOnly endpointsNamespace',
-  RBDPersistentVolumeSource:
-    'monitors:CephMonitors image:RBDImage fsType pool:RBDPool user:RadosUser keyring secretRef readOnly',
-  ISCSIPersistentVolumeSource: `targetPortal iqn lun iscsiInterface fsType readOnly portals chapAuthDiscovery:DiscoveryCHAPAuth
-    chapAuthSession:SessionCHAPAuth secretRef initiatorName`,
-  JobSpec: `parallelism completions podFailurePolicy successPolicy activeDeadlineSeconds backoffLimit backoffLimitPerIndex maxFailedIndexes selector
-    manualSelector template ttlSecondsAfterFinished completionMode suspend podReplacementPolicy managedBy`,
-  JobStatus: `conditions startTime completionTime active terminating ready succeeded failed completedIndexes failedIndexes
-    uncountedTerminatedPods`,
-  ContainerResourceMetricSource: 'name container target',
-  ContainerResourceMetricStatus: 'name container current',
-  PhotonPersistentDiskVolumeSource: 'pdID:PdID fsType',
-};
+const goNameOf = (name: string, { go }: Schema): string =>
+  go?.name ?? name.replace(ABBREVIATION, (word) => word.toUpperCase()).replace(/^./, (letter) => letter.toUpperCase());
 
 /** Returns the Go form of one field of an object; of an unset field, its zero value. */
-export function goField<T extends object>(object: T, schema: Schema, name: keyof T & string): Json {
-  const property = schema.properties?.[name] ?? {};
-  const value = object[name] ?? emptyAt(object, name);
-  return value === undefined ? zeroOf(property) : goForm(value, property);
-}
+export const goField = <T extends object>(object: T, schema: Schema, name: keyof T & string): Json =>
+  fieldForm(object, name, schema.properties?.[name] ?? {});

@@ -40,7 +40,7 @@ export const deviceClassSpec = shape(
     extendedResourceName: text(
       4,
       'Extended resource name by which containers can request a device of the class, such as `example.com/gpu`.',
-      { optional: true },
+      { optional: true, gate: 'DRAExtendedResource' },
     ),
   },
 );

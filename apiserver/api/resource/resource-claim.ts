@@ -56,8 +56,12 @@ export const exactDeviceRequest = shape(
     ),
     tolerations: list(6, deviceToleration, 'Device taints that the request tolerates. At most 16.', {
       listType: 'atomic',
+      gate: 'DRADeviceTaints',
     }),
-    capacity: message(7, capacityRequirements, 'Capacity that the request needs from each device.', { optional: true }),
+    capacity: message(7, capacityRequirements, 'Capacity that the request needs from each device.', {
+      optional: true,
+      gate: 'DRAConsumableCapacity',
+    }),
   },
 );
 export type ExactDeviceRequest = Infer<typeof exactDeviceRequest>;
@@ -84,8 +88,12 @@ export const deviceSubRequest = shape(
     count: int64(5, 'Number of devices to allocate. Applies only when `allocationMode` is ExactCount; defaults to 1.'),
     tolerations: list(6, deviceToleration, 'Device taints that the request tolerates. At most 16.', {
       listType: 'atomic',
+      gate: 'DRADeviceTaints',
     }),
-    capacity: message(7, capacityRequirements, 'Capacity that the request needs from each device.', { optional: true }),
+    capacity: message(7, capacityRequirements, 'Capacity that the request needs from each device.', {
+      optional: true,
+      gate: 'DRAConsumableCapacity',
+    }),
   },
 );
 export type DeviceSubRequest = Infer<typeof deviceSubRequest>;
@@ -105,7 +113,7 @@ export const deviceRequest = shape(
       3,
       deviceSubRequest,
       'Alternatives in order of preference, at most 8. The first one that can be satisfied is allocated.',
-      { listType: 'atomic' },
+      { listType: 'atomic', gate: 'DRAPrioritizedList' },
     ),
   },
 );
@@ -128,7 +136,7 @@ export const deviceConstraint = shape(
     distinctAttribute: text(
       3,
       'Fully qualified name of an attribute that must have a different value on each device.',
-      { optional: true },
+      { optional: true, gate: 'DRAConsumableCapacity' },
     ),
   },
 );
@@ -201,18 +209,21 @@ export const deviceRequestAllocationResult = shape(
       7,
       'string',
       'Types of the device conditions that must all be true before the Pod is bound to its node. At most 4.',
-      { listType: 'atomic' },
+      { listType: 'atomic', gate: 'DRADeviceBindingConditions' },
     ),
     bindingFailureConditions: list(
       8,
       'string',
       'Types of the device conditions that indicate, when true, that binding has failed. At most 4.',
-      { listType: 'atomic' },
+      { listType: 'atomic', gate: 'DRADeviceBindingConditions' },
     ),
     shareID: text(9, "Identifier of this allocation's share of a device that allows multiple allocations.", {
       optional: true,
+      gate: 'DRAConsumableCapacity',
     }),
-    consumedCapacity: map(10, 'quantity', 'Amount of each capacity that this allocation consumes on a shared device.'),
+    consumedCapacity: map(10, 'quantity', 'Amount of each capacity that this allocation consumes on a shared device.', {
+      gate: 'DRAConsumableCapacity',
+    }),
   },
 );
 export type DeviceRequestAllocationResult = Infer<typeof deviceRequestAllocationResult>;
@@ -301,6 +312,7 @@ export const allocatedDeviceStatus = shape(
     device: text(3, 'Name of the device within its pool.', { required: true }),
     shareID: text(7, "Identifier of this allocation's share of a device that allows multiple allocations.", {
       optional: true,
+      gate: 'DRAConsumableCapacity',
     }),
     conditions: list(4, condition, 'Current conditions of the device, such as Ready. At most 8.', {
       written: true,

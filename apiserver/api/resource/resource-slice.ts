@@ -100,7 +100,7 @@ export const deviceCapacity = shape(
       2,
       capacityRequestPolicy,
       'Policy for how much each request consumes. Requires `allowMultipleAllocations`.',
-      { optional: true },
+      { optional: true, gate: 'DRAConsumableCapacity' },
     ),
   },
 );
@@ -159,46 +159,48 @@ export const device = shape(
       4,
       deviceCounterConsumption,
       "Amounts that the device consumes from the pool's shared counters when it is allocated.",
-      { listType: 'atomic' },
+      { listType: 'atomic', gate: 'DRAPartitionableDevices' },
     ),
     nodeName: text(
       5,
       'Name of the node on which the device is available. Allowed only with `perDeviceNodeSelection`.',
-      { optional: true },
+      { optional: true, gate: 'DRAPartitionableDevices' },
     ),
     nodeSelector: message(
       6,
       nodeSelector,
       'Nodes on which the device is available. Allowed only with `perDeviceNodeSelection`.',
-      { optional: true },
+      { optional: true, gate: 'DRAPartitionableDevices' },
     ),
     allNodes: bool(7, 'Whether the device is available on all nodes. Allowed only with `perDeviceNodeSelection`.', {
       optional: true,
+      gate: 'DRAPartitionableDevices',
     }),
     taints: list(8, deviceTaint, 'Taints that repel the claims that do not tolerate them. At most 16.', {
       listType: 'atomic',
+      gate: 'DRADeviceTaints',
     }),
     bindsToNode: bool(
       9,
       'Whether an allocation of the device is restricted to the node that was chosen when it was allocated.',
-      { optional: true },
+      { optional: true, gate: 'DRADeviceBindingConditions' },
     ),
     bindingConditions: list(
       10,
       'string',
       'Types of the device conditions that must all be true before the Pod is bound to its node. At most 4.',
-      { listType: 'atomic' },
+      { listType: 'atomic', gate: 'DRADeviceBindingConditions' },
     ),
     bindingFailureConditions: list(
       11,
       'string',
       'Types of the device conditions that indicate, when true, that binding has failed. At most 4.',
-      { listType: 'atomic' },
+      { listType: 'atomic', gate: 'DRADeviceBindingConditions' },
     ),
     allowMultipleAllocations: bool(
       12,
       'Whether the device can be allocated to several requests at once, which share its capacity.',
-      { optional: true },
+      { optional: true, gate: 'DRAConsumableCapacity' },
     ),
     nodeAllocatableResourceMappings: map(
       13,
@@ -240,12 +242,13 @@ export const resourceSliceSpec = shape(
     ),
     perDeviceNodeSelection: bool(7, 'Whether each device specifies for itself the nodes on which it is available.', {
       optional: true,
+      gate: 'DRAPartitionableDevices',
     }),
     sharedCounters: list(
       8,
       counterSet,
       'Counter sets that the devices of the pool can consume from. Cannot be combined with `devices`.',
-      { listType: 'atomic' },
+      { listType: 'atomic', gate: 'DRAPartitionableDevices' },
     ),
   },
 );

@@ -1,4 +1,4 @@
-import type { Gate } from '../../../apiserver/api/gates/names.ts';
+import type { Gate } from '../../../apiserver/scheme/gates.ts';
 import type { Answer, Send } from '../kit/server.ts';
 
 /** A request that succeeds by default, and its result when the gate is off, as kube-apiserver 1.36 returns it. */

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { Agent, get } from 'node:https';
 import { after, before, test } from 'node:test';
-import { type Gate, SWITCHABLE_GATES } from '../../../apiserver/api/gates/names.ts';
+import { type Gate, SWITCHABLE_GATES } from '../../../apiserver/scheme/gates.ts';
 import { eventually } from '../../kit/process.ts';
 import { MemoryKv } from '../kit/memory-kv.ts';
 import { type Answer, sendTo, startWholeServer, type WholeServer } from '../kit/server.ts';

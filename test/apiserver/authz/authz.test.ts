@@ -3,6 +3,7 @@ import { before, describe, it } from 'node:test';
 import type { AdmissionRequest } from '../../../apiserver/admission/plugin.ts';
 import { subjectAccessReview } from '../../../apiserver/api/authorization/access-reviews.ts';
 import { selfSubjectRulesReview } from '../../../apiserver/api/authorization/rules-review.ts';
+import { builtInResources } from '../../../apiserver/api/built-ins.ts';
 import type { AccessAttributes } from '../../../apiserver/authz/authorizer.ts';
 import { denial, denialText } from '../../../apiserver/authz/denial.ts';
 import { escalationCheck } from '../../../apiserver/authz/escalation.ts';
@@ -19,6 +20,7 @@ import type { JsonObject, KubeObject } from '../../../apiserver/scheme/json.ts';
 import { finish } from '../../../apiserver/scheme/steps.ts';
 import { FakeCache, fakeCluster } from '../controllers/fake-registry.ts';
 import { decoded } from '../kit/decoded.ts';
+import { echoServices } from '../services.ts';
 
 const user = (name: string, ...groups: string[]): UserInfo => ({ name, uid: '', groups, extra: {} });
 const ask = (who: UserInfo, text: string): AccessAttributes => {
@@ -418,6 +420,29 @@ describe('the default policy', () => {
       [clusterRoles.length, clusterRoleBindings.length, roles.length, roleBindings.length],
       [69, 50, 7, 7],
     );
+  });
+
+  it('names only resources that are served, or that exist for authorization alone', () => {
+    const served = builtInResources(echoServices).flatMap(({ group, plural, subresources }) =>
+      ['', '/finalizers', ...subresources.map(({ name }) => `/${name}`)].map((part) => `${group} ${plural}${part}`),
+    );
+    const named = [...clusterRoles, ...roles]
+      .flatMap(({ rules }) => rules ?? [])
+      .flatMap(({ apiGroups = [], resources = [] }) =>
+        apiGroups.flatMap((group) => resources.map((resource) => `${group} ${resource}`)),
+      );
+    // Kubernetes' roles still name the removed group `extensions`. Other servers provide the metrics.
+    const unserved = named.filter((name) => !served.includes(name) && !/^(\*|extensions|.*metrics.k8s.io) /.test(name));
+    assert.deepEqual([...new Set(unserved)].sort(), [
+      ' endpoints/restricted',
+      ...['configz', 'healthz', 'log', 'metrics', 'pods', 'stats'].map((name) => ` nodes/${name}`),
+      'apps deployments/rollback',
+      'certificates.k8s.io certificatesigningrequests/nodeclient',
+      'certificates.k8s.io certificatesigningrequests/selfnodeclient',
+      'certificates.k8s.io signers',
+      'coordination.k8s.io leasecandidates',
+      'resource.k8s.io resourceclaims/binding',
+    ]);
   });
 
   it('binds only the basic roles to the groups of all users', () => {

@@ -186,14 +186,14 @@ export const containerFields = fields({
     24,
     "Restart policy that overrides the Pod's for this container: Always, OnFailure or Never. " +
       'An init container with Always is a sidecar that runs alongside the main containers.',
-    { optional: true },
+    { optional: true, gate: 'ContainerRestartRules' },
   ),
   restartPolicyRules: list(
     25,
     containerRestartRule,
     'Rules by exit code that take precedence over `restartPolicy`, which must be set. ' +
       'At most 20; the first match applies.',
-    { listType: 'atomic' },
+    { listType: 'atomic', gate: 'ContainerRestartRules' },
   ),
   volumeMounts: list(9, volumeMount, 'Volumes that the container mounts, and their paths. Immutable in a Pod.', {
     listType: 'map',

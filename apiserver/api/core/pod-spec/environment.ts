@@ -40,6 +40,7 @@ export const envVarSource = shape(
     ),
     fileKeyRef: message(5, fileKeySelector, "Takes the value from an environment file in one of the Pod's volumes.", {
       optional: true,
+      gate: 'EnvFiles',
     }),
   },
 );

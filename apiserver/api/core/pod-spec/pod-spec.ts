@@ -141,7 +141,7 @@ export const podSpec = shape(
       8,
       'Name of the ServiceAccount that the Pod runs as. If unset, admission sets it to `default`.',
     ),
-    serviceAccount: text(9, 'Deprecated alias of `serviceAccountName`.'),
+    serviceAccount: text(9, 'Deprecated alias of `serviceAccountName`.', { go: { isOmitted: true } }),
     automountServiceAccountToken: bool(
       21,
       'Whether to mount a ServiceAccount token into the containers. ' +
@@ -153,14 +153,20 @@ export const podSpec = shape(
       'Name of the node that the Pod is assigned to. ' +
         'Usually set by the scheduler; setting it yourself bypasses scheduling.',
     ),
-    hostNetwork: bool(11, "Whether the Pod uses the node's network namespace. Defaults to false."),
-    hostPID: bool(12, "Whether the Pod uses the node's process namespace. Defaults to false."),
-    hostIPC: bool(13, "Whether the Pod uses the node's IPC namespace. Defaults to false."),
+    hostNetwork: bool(11, "Whether the Pod uses the node's network namespace. Defaults to false.", {
+      go: { within: 'securityContext' },
+    }),
+    hostPID: bool(12, "Whether the Pod uses the node's process namespace. Defaults to false.", {
+      go: { within: 'securityContext' },
+    }),
+    hostIPC: bool(13, "Whether the Pod uses the node's IPC namespace. Defaults to false.", {
+      go: { within: 'securityContext' },
+    }),
     shareProcessNamespace: bool(
       27,
       "Whether the containers share one process namespace and can see each other's processes. " +
         'Cannot be combined with `hostPID`; defaults to false.',
-      { optional: true },
+      { optional: true, go: { within: 'securityContext' } },
     ),
     securityContext: message(
       14,
@@ -225,13 +231,14 @@ export const podSpec = shape(
       31,
       'Whether the Pod may preempt Pods of lower priority: PreemptLowerPriority or Never. ' +
         'Set from the PriorityClass during admission.',
-      { optional: true, enum: ['Never', 'PreemptLowerPriority'] },
+      { optional: true, enum: ['Never', 'PreemptLowerPriority'], go: { after: 'priority' } },
     ),
     overhead: map(
       32,
       'quantity',
       'Resources that the Pod consumes in addition to those of its containers. ' +
         'Set from the RuntimeClass during admission.',
+      { go: { after: 'runtimeClassName' } },
     ),
     topologySpreadConstraints: list(
       33,
@@ -242,7 +249,7 @@ export const podSpec = shape(
     setHostnameAsFQDN: bool(
       35,
       "Whether the hostname in the containers is the Pod's fully qualified domain name. Defaults to false.",
-      { optional: true },
+      { optional: true, go: { after: 'subdomain' } },
     ),
     os: message(
       36,
@@ -253,6 +260,7 @@ export const podSpec = shape(
     ),
     hostUsers: bool(37, "Whether the Pod uses the node's user namespace; false gives it its own. True if unset.", {
       optional: true,
+      go: { within: 'securityContext' },
     }),
     schedulingGates: list(
       38,
@@ -270,13 +278,13 @@ export const podSpec = shape(
       40,
       resourceRequirements,
       'Requests and limits of CPU, memory and huge pages for the Pod as a whole, shared by its containers.',
-      { optional: true },
+      { optional: true, gate: 'PodLevelResources' },
     ),
     hostnameOverride: text(
       41,
       'Hostname that the containers see, overriding `hostname` and `subdomain` without affecting DNS records. ' +
         'At most 64 characters.',
-      { optional: true },
+      { optional: true, gate: 'HostnameOverride' },
     ),
     schedulingGroup: message(
       43,

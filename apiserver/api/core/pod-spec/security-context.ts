@@ -189,7 +189,7 @@ export const podSecurityContext = shape(
       9,
       'When to apply `fsGroup` to the files of a volume: Always, or OnRootMismatch only if its root directory ' +
         'differs. Always if unset.',
-      { optional: true, enum: ['Always', 'OnRootMismatch'] },
+      { optional: true, enum: ['Always', 'OnRootMismatch'], go: { after: 'fsGroup' } },
     ),
     seccompProfile: message(
       10,

@@ -101,8 +101,12 @@ export const iscsiVolumeSource = shape(
       'Additional addresses of the target for multipath access, in the format of `targetPortal`.',
       { listType: 'atomic' },
     ),
-    chapAuthDiscovery: bool(8, 'Whether to use CHAP authentication for target discovery.'),
-    chapAuthSession: bool(11, 'Whether to use CHAP authentication for the session.'),
+    chapAuthDiscovery: bool(8, 'Whether to use CHAP authentication for target discovery.', {
+      go: { name: 'DiscoveryCHAPAuth' },
+    }),
+    chapAuthSession: bool(11, 'Whether to use CHAP authentication for the session.', {
+      go: { name: 'SessionCHAPAuth' },
+    }),
     secretRef: message(
       10,
       localObjectReference,
@@ -118,7 +122,10 @@ export const glusterfsVolumeSource = shape(
   'io.k8s.api.core.v1.GlusterfsVolumeSource',
   'Identifies a GlusterFS volume and its servers.',
   {
-    endpoints: text(1, 'Name of the Endpoints object that lists the GlusterFS servers.', { required: true }),
+    endpoints: text(1, 'Name of the Endpoints object that lists the GlusterFS servers.', {
+      required: true,
+      go: { name: 'EndpointsName' },
+    }),
     path: text(2, 'Name of the GlusterFS volume.', { required: true }),
     readOnly: bool(3, 'Whether to mount the volume read-only. Defaults to false.'),
   },
@@ -142,11 +149,12 @@ export const rbdVolumeSource = shape(
     monitors: list(1, 'string', 'Addresses of the Ceph monitors. At least one is required.', {
       required: true,
       listType: 'atomic',
+      go: { name: 'CephMonitors' },
     }),
-    image: text(2, 'Name of the RADOS image.', { required: true }),
+    image: text(2, 'Name of the RADOS image.', { required: true, go: { name: 'RBDImage' } }),
     fsType: text(3, 'Filesystem type to mount, such as ext4 or xfs. The node must support it.'),
-    pool: text(4, 'Name of the RADOS pool. Defaults to rbd.', { default: 'rbd' }),
-    user: text(5, 'Ceph user to authenticate as. Defaults to admin.', { default: 'admin' }),
+    pool: text(4, 'Name of the RADOS pool. Defaults to rbd.', { default: 'rbd', go: { name: 'RBDPool' } }),
+    user: text(5, 'Ceph user to authenticate as. Defaults to admin.', { default: 'admin', go: { name: 'RadosUser' } }),
     keyring: text(6, "Path of the user's keyring on the node. Defaults to `/etc/ceph/keyring`.", {
       default: '/etc/ceph/keyring',
     }),
@@ -442,6 +450,7 @@ export const volumeSourceFields = fields({
   ),
   cephfs: message(14, cephFSVolumeSource, 'A CephFS filesystem. Deprecated and no longer supported by the kubelet.', {
     optional: true,
+    go: { name: 'CephFS' },
   }),
   flocker: message(15, flockerVolumeSource, 'A Flocker dataset. Deprecated and no longer supported by the kubelet.', {
     optional: true,
@@ -469,6 +478,7 @@ export const volumeSourceFields = fields({
   ),
   quobyte: message(21, quobyteVolumeSource, 'A Quobyte volume. Deprecated and no longer supported by the kubelet.', {
     optional: true,
+    go: { after: 'rbd' },
   }),
   azureDisk: message(
     22,
@@ -501,7 +511,7 @@ export const volumeSourceFields = fields({
     27,
     storageOSVolumeSource,
     'A StorageOS volume. Deprecated and no longer supported by the kubelet.',
-    { optional: true },
+    { optional: true, go: { name: 'StorageOS' } },
   ),
   csi: message(28, csiVolumeSource, 'An ephemeral volume that a CSI driver provides for the lifetime of the Pod.', {
     optional: true,

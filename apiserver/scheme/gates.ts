@@ -27,10 +27,3 @@ export const SWITCHABLE_GATES = {
   WatchList: [],
 } as const;
 export type Gate = keyof typeof SWITCHABLE_GATES;
-
-/** The admission plug-ins that do nothing when their gate is off. */
-export const GATED_PLUGINS: Readonly<Partial<Record<Gate, string>>> = {
-  MutatingAdmissionPolicy: 'MutatingAdmissionPolicy',
-  NodeDeclaredFeatures: 'NodeDeclaredFeatureValidator',
-  PodTopologyLabelsAdmission: 'PodTopologyLabels',
-};
