@@ -63,19 +63,20 @@ describe('a Deployment', () => {
     await cluster.create(`${APPS}/deployments`, deployment('roll', { strategy: { rollingUpdate: limits } }));
     await cluster.until(`${APPS}/deployments/roll`, isDone(3), 'the first revision runs');
     await cluster.patch(`${APPS}/deployments/roll`, { spec: { template: template('roll', 'two') } });
-    const seen: Body[] = [];
-    const keep = (body: Body): boolean => {
-      seen.push(body.status);
-      return isDone(3)(body);
+    // The Deployment's status may count more, because it adds up statuses that lag behind the sizes.
+    const seen: (readonly [size: number, available: number])[] = [];
+    const keep = ({ items }: Body): boolean => {
+      const sum = (of: (set: Body) => number | undefined): number =>
+        items.reduce((total: number, set: Body) => total + (of(set) ?? 0), 0);
+      seen.push([sum(({ spec }) => spec.replicas), sum(({ status }) => status.availableReplicas)]);
+      return items.some(({ spec }: Body) => spec.replicas === 0 && spec.template.spec.containers[0].image !== 'two');
     };
-    await cluster.until(`${APPS}/deployments/roll`, keep, 'the second revision runs');
-    assert.ok(
-      seen.every(({ replicas }) => replicas <= 4),
-      'never more Pods than the surge allows',
-    );
-    assert.ok(
-      seen.every(({ availableReplicas }) => availableReplicas >= 3),
-      'never fewer available Pods than wanted',
+    await cluster.until(`${APPS}/replicasets?labelSelector=app%3Droll`, keep, 'the first revision is scaled down');
+    await cluster.until(`${APPS}/deployments/roll`, isDone(3), 'the second revision runs');
+    assert.deepEqual(
+      seen.filter(([size, available]) => size > 4 || available < 3),
+      [],
+      'never more Pods than the surge allows, or fewer available ones than wanted',
     );
     const [first, second] = await setsOf('roll');
     assert.deepEqual([first.spec.replicas, second.spec.replicas], [0, 3]);
