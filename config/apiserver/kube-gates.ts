@@ -50,10 +50,10 @@ function readPair(pair: string): readonly [name: string, value: boolean] {
 
 function problemOf(name: string, value: boolean): string | undefined {
   if (name === 'AllBeta') return 'Keelson has only some beta features and cannot switch all; name the gates';
-  const [, accepted, why] = ONE_VALUE.find(([names]) => names.includes(name)) ?? [];
-  if (accepted !== undefined) return value === accepted ? undefined : why;
   const free = [...SWITCHABLE, ...WITHOUT_EFFECT];
   if (free.includes(name)) return undefined;
+  const [, accepted, why] = ONE_VALUE.find(([names]) => names.includes(name)) ?? [];
+  if (accepted !== undefined) return value === accepted ? undefined : why;
   return `unrecognized feature gate: ${name}${suggestion(name, [...free, ...ONE_VALUE.flatMap(([names]) => names)])}`;
 }
 
