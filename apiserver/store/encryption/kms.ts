@@ -81,7 +81,15 @@ export class KmsProvider implements ValueTransformer {
     const { callPlugin } = await withKeys(protocol);
     const { version, healthz, keyId } = await callPlugin(this.#settings, 'Status', {});
     if (version !== 'v2' && version !== 'v2beta1') throw new TransformError(`its API version is "${version}", not v2`);
-    if (healthz !== 'ok') throw new TransformError(`its status is ${JSON.stringify(healthz)}`);
+    // A plugin whose KMS is down still names its key, and writing with the seed of that key needs no KMS.
+    const following = this.#follow(keyId);
+    if (healthz === 'ok') return following;
+    await following.catch(() => undefined);
+    throw new TransformError(`its status is ${JSON.stringify(healthz)}`);
+  }
+
+  /** Extends the time for writing with the current seed, or replaces the seed if the key has changed. */
+  async #follow(keyId: string): Promise<void> {
     const current = this.#writing?.wrapped.keyId === keyId ? this.#writing : await this.#createSeed(keyId);
     this.#writing = { ...current, untilMs: this.#nowMs() + KMS_LIMITS.writeMs };
   }

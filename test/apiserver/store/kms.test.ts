@@ -75,11 +75,24 @@ test('during an outage, known seeds keep reading, and write for three minutes', 
   for (const stored of [foreign, await write(provider)]) assert.deepEqual((await read(provider, stored)).value, WORD);
 });
 
+test('a plugin that reports an error keeps the seed in use for as long as it names its key', async (t) => {
+  const { plugin, time, open } = await setUp(t);
+  const provider = open();
+  await write(provider);
+  plugin.faults = { Status: { healthz: 'down' }, Encrypt: { keyId: 'none' } };
+  time.nowMs += 2 * KMS_LIMITS.writeMs;
+  await write(provider);
+  assert.match((await provider.check()) ?? '', /its status is "down"/);
+  plugin.faults = { ...plugin.faults, Status: { healthz: 'down', keyId: 'next' } };
+  time.nowMs += KMS_LIMITS.writeMs;
+  await assert.rejects(write(provider), /its status is "down"/);
+});
+
 test('nothing is written through a plugin that misbehaves', async (t) => {
   const { plugin, open } = await setUp(t);
   const rows: readonly [KmsPlugin['faults'], RegExp][] = [
     [{ Status: { version: 'v1' } }, /API version is "v1"/],
-    [{ Status: { healthz: 'sealed' } }, /status is "sealed"/],
+    [{ Status: { healthz: 'sealed' }, Encrypt: { keyId: 'other' } }, /status is "sealed"/],
     [{ Status: 'hang' }, /DEADLINE_EXCEEDED/],
     [{ Encrypt: { keyId: 'other' } }, /different key ids/],
     [{ Encrypt: { ciphertext: Buffer.alloc(1025) } }, /Encrypt returned an invalid/],
