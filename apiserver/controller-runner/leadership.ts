@@ -166,7 +166,7 @@ export class Leadership {
     this.#watched = watched;
     void this.#presence.waitForExit(address, watched.stop.signal).then((hasExited) => {
       if (this.#watched === watched) this.#watched = undefined;
-      if (hasExited) this.#enqueue(() => this.#takeOver(lease));
+      if (hasExited) this.#enqueue(() => this.#failOver(lease));
     });
   }
 
@@ -180,7 +180,7 @@ export class Leadership {
     );
   }
 
-  async #takeOver(lease: bigint): Promise<void> {
+  async #failOver(lease: bigint): Promise<void> {
     // Another standby, or the leader itself, may have revoked the lease already.
     await this.#kv.leaseRevoke({ ID: lease }, CALL).catch(() => undefined);
     if (!this.isLeader) await this.#take();

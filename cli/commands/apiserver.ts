@@ -1,5 +1,6 @@
 import { Command } from 'commander';
 import { Settings, tableOf } from '../../config/settings.ts';
+import { runRetriable } from '../../server/process/passing.ts';
 import { addSettings } from '../flags/add-flags.ts';
 
 /** `keelson apiserver`: one stateless API server. The caller provides `run`, and so decides when the server is loaded. */
@@ -19,5 +20,7 @@ Examples:
     --secure-port 6443 --client-ca-file ca.crt --tls-cert-file apiserver.crt --tls-private-key-file apiserver.key
   kubectl --kubeconfig keelson-pki/admin.kubeconfig get namespaces`,
   );
-  return command.allowExcessArguments(false).action(async () => exit(await run(Settings.of('apiserver', given))));
+  return command
+    .allowExcessArguments(false)
+    .action(async () => exit(await runRetriable(() => run(Settings.of('apiserver', given)))));
 }

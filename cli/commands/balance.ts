@@ -5,6 +5,7 @@ import type { KubeContext } from '../../client/kube/kubeconfig.ts';
 import { logLevelOf } from '../../config/log-level.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
+import { runRetriable } from '../../server/process/passing.ts';
 import { assertCanListen } from '../../server/process/preflight.ts';
 import { addSettings } from '../flags/add-flags.ts';
 
@@ -37,7 +38,7 @@ Examples:
   keelson balance --servers https://10.0.0.1:6443,https://10.0.0.2:6443,https://10.0.0.3:6443
   keelson balance --listen 127.0.0.1:7443 --servers https://10.0.0.1:6443 --kubeconfig admin.kubeconfig`,
   );
-  return command.allowExcessArguments(false).action(async () => {
+  const run = async (): Promise<number> => {
     const flags = parseFlags(BALANCE_FLAGS, given);
     const level = logLevelOf(flags.get('log-level'));
     const listen = listenAddress(flags.get('listen'));
@@ -86,8 +87,9 @@ Examples:
       monitor.close();
       return balancer.close();
     };
-    exit(await runUntilStopped(stop, { logger }));
-  });
+    return runUntilStopped(stop, { logger });
+  };
+  return command.allowExcessArguments(false).action(async () => exit(await runRetriable(run)));
 }
 
 interface Address {

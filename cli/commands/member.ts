@@ -8,6 +8,7 @@ import { EXIT, UsageError } from '../../config/usage-error.ts';
 import type { MemberIo } from '../../member/member-io.ts';
 import { runMember } from '../../server/member/run.ts';
 import { createLogger, logNotices } from '../../server/process/log.ts';
+import { runRetriable } from '../../server/process/passing.ts';
 import { checkMember } from '../../server/process/preflight.ts';
 import { IN_NEW_CLUSTER, runUntilStopped, SUPERVISED } from '../../server/process/shutdown.ts';
 import { supervisedMember } from '../up/supervised-member.ts';
@@ -15,13 +16,17 @@ import { memberHelp } from './member-help.ts';
 
 /**
  * Runs one store member until it is asked to stop, and returns the exit code. `name` is the name under which the
- * program was invoked (`etcd` through a link of that name). Test builds can replace some of the I/O interfaces. Errors:
- * UsageError, before anything is written.
+ * program was invoked (`etcd` through a link of that name). Test builds can replace some of the I/O interfaces.
  */
-export async function runMemberCommand(
+export function runMemberCommand(name: string, args: readonly string[], io: Partial<MemberIo> = {}): Promise<number> {
+  return runRetriable((useDirectory) => run(name, args, { io, useDirectory }));
+}
+
+/** Errors: UsageError, before anything is written. */
+async function run(
   name: string,
   args: readonly string[],
-  io: Partial<MemberIo> = {},
+  { io, useDirectory }: { readonly io: Partial<MemberIo>; readonly useDirectory: (path: string) => void },
 ): Promise<number> {
   if (args[0] === 'gateway' || args[0] === 'grpc-proxy')
     throw new UsageError(`'${args[0]}' is not supported: connect clients to the members directly`);
@@ -31,6 +36,7 @@ export async function runMemberCommand(
     return EXIT.ok;
   }
   const sources = loadMemberSettings(given, process.env);
+  useDirectory(sources.settings.get('data-dir') || `${sources.settings.get('name')}.etcd`);
   const options = memberOptions(sources.settings);
   await checkMember(options);
   const logger = createLogger(options.log, { member: options.config.name });

@@ -1,5 +1,6 @@
 import { Command } from 'commander';
 import { loadServerSettings, serverTable } from '../../config/server-sources.ts';
+import { runRetriable } from '../../server/process/passing.ts';
 import { startAndRun } from '../../server/process/shutdown.ts';
 import { startParts } from '../../server/start.ts';
 import { addSettings } from '../flags/add-flags.ts';
@@ -22,14 +23,18 @@ Examples:
   keelson server --data-dir ./keelson
   keelson server --data-dir ./keelson --secure-port 6443 --listen-client-urls http://127.0.0.1:2379`,
   );
-  return command.allowExcessArguments(false).action(async () => {
+  const run = async (useDirectory: (path: string) => void): Promise<number> => {
     const environment = process.env;
+    // The configuration file may be what cannot be read.
+    if (given.has('data-dir')) useDirectory(given.get('data-dir') ?? '');
     const { settings, notices } = loadServerSettings(given, environment);
+    useDirectory(settings.get('data-dir') || `${settings.get('name')}.etcd`);
     const print = (text: string): void => void process.stdout.write(text);
     const placement =
       settings.mode === 'master'
         ? (await import('../../server/master/run.ts')).masterPlacement({ environment, notices, print })
         : (await import('../../server/standalone.ts')).standalonePlacement(notices);
-    exit(await startAndRun((signal) => startParts(settings, { placement, signal })));
-  });
+    return startAndRun((signal) => startParts(settings, { placement, signal }));
+  };
+  return command.allowExcessArguments(false).action(async () => exit(await runRetriable(run)));
 }

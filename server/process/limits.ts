@@ -8,6 +8,9 @@ export const PROCESS_LIMITS = {
   stopMs: 25_000,
   /** The same for a master's API server, after its shutdown delay. It leaves the member time to stop. */
   drainMs: 15_000,
+  /** How long an exiting server waits for its calls to the file system before it kills itself, and how often it looks. */
+  blockedCallMs: 3_000,
+  blockedCallPollMs: 10,
   /** How long an API server that restarts with new settings or keys may take to become ready. */
   readyMs: 120_000,
   /** A part reports at this interval that its event loop runs, and is killed after so many intervals of silence. */

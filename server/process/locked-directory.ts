@@ -1,11 +1,11 @@
-import { mkdir } from 'node:fs/promises';
 import { UsageError } from '../../config/usage-error.ts';
 import { DiskError } from '../../io/interfaces.ts';
+import { nodeDisk } from '../../io/node/disk.ts';
 import { lockDirectory } from '../../io/node/lock.ts';
 
 /** Creates and locks --data-dir. Errors: UsageError, ending in `advice`, if another process uses it. */
 export async function lockedDirectory(dataDir: string, advice?: string): Promise<{ release(): Promise<void> }> {
-  await mkdir(dataDir, { recursive: true, mode: 0o700 });
+  await nodeDisk.makeDirectory(dataDir);
   return lockDirectory(dataDir).catch((error: unknown) => {
     if (!(error instanceof DiskError && error.code === 'LOCKED')) throw error;
     throw new UsageError(`--data-dir: ${error.message}${advice === undefined ? '' : `; ${advice}`}`);

@@ -1,9 +1,9 @@
-import { accessSync, constants, existsSync, mkdirSync, rmdirSync, statSync } from 'node:fs';
+import { accessSync, constants, mkdirSync, rmdirSync, statSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { dirname, resolve } from 'node:path';
 import type { ApiServerSettings } from '../../config/apiserver/options.ts';
 import type { MemberOptions } from '../../config/member/options.ts';
-import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
+import { UsageError } from '../../config/usage-error.ts';
 
 /** An address that a process is about to listen on, and the flag that names it. */
 export interface ListenAddress {
@@ -88,9 +88,8 @@ function listenError({ flag, host, port }: ListenAddress, code: string): string 
 }
 
 /**
- * Checks that a directory that a flag names can be written or created. Errors: UsageError that names the flag;
- * ExitError if a data directory has become read-only. It removes the directories that it created: the member that uses
- * them makes them durable.
+ * Checks that a directory that a flag names can be written or created. Errors: UsageError that names the flag.
+ * It removes the directories that it created: the member that uses them makes them durable.
  */
 export function checkDirectory(flag: string, path: string): void {
   const full = resolve(path);
@@ -100,11 +99,7 @@ export function checkDirectory(flag: string, path: string): void {
     if (!statSync(full).isDirectory()) throw Object.assign(new Error(), { code: 'ENOTDIR' });
     accessSync(full, constants.W_OK | constants.X_OK);
   } catch (error) {
-    const message = `--${flag}: cannot use ${full} as a directory: ${reasonOf(error)}`;
-    // A used directory was writable once, so its disk has failed. Service managers give up after a usage error.
-    const wasUsed = ['FORMAT', 'master.json'].some((name) => existsSync(resolve(full, name)));
-    if (wasUsed && (error as NodeJS.ErrnoException).code === 'EROFS') throw new ExitError(EXIT.failure, message);
-    throw new UsageError(message);
+    throw new UsageError(`--${flag}: cannot use ${full} as a directory: ${reasonOf(error)}`);
   } finally {
     removeEmpty(made);
   }

@@ -1,4 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
+import { leaveBlockedCalls } from './blocked-calls.ts';
 import type { Logger } from './log.ts';
 import { serviceManager } from './systemd.ts';
 
@@ -54,7 +55,7 @@ export async function runUntilStopped(stop: () => Promise<void>, options: Servic
   const afterMs = STOP_MS + (options.delayMs ?? 0);
   const timer = setTimeout(() => {
     logger.error({ afterMs }, 'could not stop in time');
-    process.exit(1);
+    void leaveBlockedCalls().then(() => process.exit(1));
   }, afterMs);
   await stop();
   clearTimeout(timer);
