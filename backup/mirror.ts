@@ -2,7 +2,7 @@ import type { KvClient, WatchStream } from '../client/etcd/kv-client.ts';
 import type { Clock } from '../io/interfaces.ts';
 import { sleep } from '../io/timers.ts';
 import type { Member } from '../member/member.ts';
-import type { CommandBody } from '../proto/command.ts';
+import type { CommandBody } from '../proto/command-rules.ts';
 import {
   type Compare,
   CompareTarget,

@@ -47,7 +47,6 @@ export interface Logger {
 
 export interface WriteOptions {
   readonly durable?: boolean;
-  readonly mayBlock?: boolean;
 }
 
 /** An open file. Offsets and sizes are in bytes. Methods fail with DiskError, and with CLOSED after `close`. */
@@ -61,8 +60,7 @@ export interface DiskFile {
   /**
    * Writes the parts consecutively at `offset`. They are not durable before `sync`, unless `durable` is set: then they
    * are durable when this resolves, in a single system call if the file was opened with `durableWrites`, and must be
-   * considered lost after a failure. `mayBlock` means that the caller has nothing else to do, so an idle thread may
-   * write synchronously.
+   * considered lost after a failure.
    */
   write(offset: number, parts: readonly Uint8Array[], options?: WriteOptions): Promise<void>;
   /** Makes all written data durable (fdatasync). After a failure, the data must be considered lost. */

@@ -2,12 +2,11 @@ import type { RaftNode } from '../raft/types.ts';
 import type { Replica } from './apply/replica.ts';
 import { PasswordCheck } from './auth/password-check.ts';
 import type { TokenProvider } from './auth/token-provider.ts';
-import type { ClientActivity } from './clients/client-activity.ts';
+import { ClientActivity } from './clients/client-activity.ts';
 import type { LinearizableReads } from './clients/linearizable-reads.ts';
 import type { Proposals } from './clients/proposals.ts';
 import type { WatchService } from './clients/watch-service.ts';
 import {
-  makeClientActivity,
   makeCompactor,
   makeDriver,
   makeLeases,
@@ -84,7 +83,7 @@ export class MemberAssembly implements MemberContext {
     this.raft = makeRaft(this);
     this.replica = makeReplica(this);
     this.watches = makeWatches(this);
-    this.clientActivity = makeClientActivity(this);
+    this.clientActivity = new ClientActivity();
     this.reads = makeReads(this);
     this.founding = makeFounding(this);
     this.peers = makePeers(this);

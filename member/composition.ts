@@ -9,7 +9,6 @@ import { Replica } from './apply/replica.ts';
 import { SignedTokens } from './auth/signed-tokens.ts';
 import { SimpleTokens } from './auth/simple-tokens.ts';
 import type { TokenProvider } from './auth/token-provider.ts';
-import { ClientActivity } from './clients/client-activity.ts';
 import { LinearizableReads } from './clients/linearizable-reads.ts';
 import { Proposals } from './clients/proposals.ts';
 import { WatchService } from './clients/watch-service.ts';
@@ -100,13 +99,6 @@ export function makeWatches(context: MemberContext): WatchService {
   });
 }
 
-export function makeClientActivity({ member, watches }: MemberContext): ClientActivity {
-  return new ClientActivity({
-    watchers: () => watches.hub.watcherCount,
-    patientWatchers: member.limits.patientWatchers,
-  });
-}
-
 export function makeReads(context: MemberContext): LinearizableReads {
   const { member } = context;
   return new LinearizableReads({
@@ -184,6 +176,7 @@ export function makeProposals(context: MemberContext): Proposals {
     maxRequestBytes: member.limits.maxRequestBytes,
     quotaBytes: member.config.quotaBytes ?? 0,
     firstId: freshId(member),
+    clusterFormat: () => member.machine.clusterFormat,
     leader: () => context.driver.leader,
     isSelf: (id) => id === member.id,
     connectedSinceMs: (id) => context.peers.connectedSinceMs(id),

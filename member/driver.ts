@@ -61,8 +61,8 @@ export class Driver {
   /** When the Ready that is being written was taken. */
   #writingSinceMs = 0;
   #cancelGathering: (() => void) | undefined;
-  /** Set while entries are deferred for some follower. */
-  #cancelDeferring: (() => void) | undefined;
+  /** Set while a read round waits for only some voters. */
+  #cancelHurrying: (() => void) | undefined;
   #stopped = false;
   #installing = false;
   #unpersisted = 0;
@@ -114,7 +114,7 @@ export class Driver {
     this.#stopped = true;
     this.#cancelTick();
     this.#cancelGathering?.();
-    this.#cancelDeferring?.();
+    this.#cancelHurrying?.();
     this.#notices.stop();
     await Promise.all(this.#writing.map(({ settled }) => settled));
   }
@@ -137,10 +137,7 @@ export class Driver {
     if (role !== 'leader' || this.#propose(proposal) !== 'accepted') return undefined;
     this.schedule();
     const index = (lastIndex + 1) as Index;
-    if (from !== undefined) {
-      this.#notices.awaits(from, index);
-      this.#raft.attend(from);
-    }
+    if (from !== undefined) this.#notices.awaits(from, index);
     return { index, term };
   }
 
@@ -225,14 +222,14 @@ export class Driver {
     while (!this.#stopped && !this.#installing && this.#unpersisted < MEMBER_LIMITS.maxUnpersistedReadys) {
       if (!this.#takeOne()) break;
     }
-    if (this.#cancelDeferring === undefined && this.#raft.holdsBack) this.#sendDeferredLater();
+    if (this.#cancelHurrying === undefined && this.#raft.holdsBackReads) this.#hurryReadsLater();
   }
 
-  #sendDeferredLater(): void {
-    this.#cancelDeferring = this.#options.clock.after(MEMBER_LIMITS.deferMs, () => {
-      this.#cancelDeferring = undefined;
+  #hurryReadsLater(): void {
+    this.#cancelHurrying = this.#options.clock.after(MEMBER_LIMITS.hurryReadsMs, () => {
+      this.#cancelHurrying = undefined;
       if (this.#stopped) return;
-      this.#raft.sendDeferred();
+      this.#raft.hurryReads();
       this.schedule('urgent');
     });
   }

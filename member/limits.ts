@@ -31,14 +31,8 @@ export const MEMBER_LIMITS = {
    * How long a commit index update may be delayed for a follower without waiting clients. A shared timer can extend it.
    */
   commitNoticeMs: 1,
-  /** How long entries may be deferred for a follower that has no waiting clients and that the quorum does not need. */
-  deferMs: 10,
-  /**
-   * A member has waiting clients if it has more than `patientWatchers` watchers, or received a command or linearizable
-   * read within `attendedTicks`.
-   */
-  patientWatchers: 0,
-  attendedTicks: 10,
+  /** A read round that went to only a quorum is sent to all voters after one to two times this. */
+  hurryReadsMs: 10,
   /** How far the backend may lag, in operations and bytes. Beyond that, applying and compaction wait for it. */
   maxUnwrittenOps: 100_000,
   maxUnwrittenBytes: 64 * 1024 * 1024,

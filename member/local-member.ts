@@ -1,6 +1,7 @@
 import type { MemberId } from '../base/brand.ts';
 import type { CancelSignal } from '../base/cancel.ts';
-import type { CommandBody, CommandOptions } from '../proto/command.ts';
+import type { CommandOptions } from '../proto/command.ts';
+import type { CommandBody } from '../proto/command-rules.ts';
 import type { HashKVResponse, ResponseHeader } from '../proto/gen/etcd.ts';
 import type { ConfChange, RaftStatus } from '../raft/types.ts';
 import type { Applied, Machine } from '../storage/machine/machine.ts';

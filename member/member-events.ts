@@ -172,9 +172,9 @@ export class MemberEvents {
   }
 
   onTick(): void {
-    const { watches, raft, clientActivity, leases, upkeep, slowDisk, startElection } = this.#context;
+    const { watches, clientActivity, leases, upkeep, slowDisk, startElection } = this.#context;
     watches.tick();
-    raft.setUnattended(clientActivity.tick());
+    clientActivity.tick();
     const { config, machine } = this.#context.member;
     const count = config.keepsExpiredLeases === true || followsEtcd(machine.takeover) ? 0 : leases.tick();
     if (count > 0) this.fact({ type: 'leasesExpired', count });

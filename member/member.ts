@@ -1,13 +1,13 @@
 import type { Index, MemberId } from '../base/brand.ts';
 import type { CancelSignal } from '../base/cancel.ts';
 import { StoreError } from '../base/store-error.ts';
-import { COMMAND_FORMAT, type CommandBody, type CommandOptions } from '../proto/command.ts';
+import { COMMAND_FORMAT, type CommandOptions } from '../proto/command.ts';
+import { type CommandBody, costOf } from '../proto/command-rules.ts';
 import type { HashKVResponse, ResponseHeader } from '../proto/gen/etcd.ts';
 import { encodeConfChange } from '../raft/conf-change.ts';
 import type { ConfChange, RaftStatus } from '../raft/types.ts';
 import type { BackendView } from '../storage/backend/backend.ts';
 import type { Applied, Machine } from '../storage/machine/machine.ts';
-import { costOf } from '../storage/machine/quota.ts';
 import type { Replica } from './apply/replica.ts';
 import { MemberAssembly } from './assembly.ts';
 import type { PasswordCheck } from './auth/password-check.ts';

@@ -1,21 +1,15 @@
+import { StoreError } from '../base/store-error.ts';
+import { COMMAND_RULES, type CommandBody, TAKEOVER_FORMAT } from './command-rules.ts';
 import { type Command, decodeCommand, encodeCommand } from './gen/command.ts';
 import { WireError } from './reader.ts';
 
-/**
- * The newest command format (command.proto) that this code understands. The cluster's format is the members' minimum.
- */
-export const COMMAND_FORMAT = 2;
+/** The newest command format that this code understands. The cluster's format is the members' minimum. */
+export const COMMAND_FORMAT = Math.max(
+  ...Object.entries(COMMAND_RULES).map(([name, { format }]) => (name === 'takeover' ? 0 : format)),
+);
 
 /** The format that every version understands, and the cluster's format until it is raised. */
 export const FIRST_COMMAND_FORMAT = 1;
-
-/**
- * The format of a takeover's commands. It makes an older member stop instead of skipping them. Only clusters that a
- * takeover founded have them, so no cluster's format is raised to it, and the others can still be downgraded.
- */
-const TAKEOVER_FORMAT = 3;
-
-export type CommandBody = NonNullable<Command['body']>;
 
 /** The fields of a command besides its body. */
 export interface CommandOptions {
@@ -23,28 +17,26 @@ export interface CommandOptions {
   readonly identity?: Command['identity'];
   /** The limit on live data that the command must not exceed; 0 means unlimited. */
   readonly quotaBytes?: number;
-}
-
-/** Encodes a command as the data of a log entry. The proposer must never reuse an `id`. */
-export function sealCommand(id: bigint, body: CommandBody, options: CommandOptions = {}): Uint8Array {
-  const { identity, quotaBytes = 0 } = options;
-  return encodeCommand({ format: formatOf(body), id, identity, body, quotaBytes });
+  /** The format that all members understand. Default: the first. */
+  readonly clusterFormat?: number;
 }
 
 /**
- * Returns the format that introduced a command. A command newer than the cluster's format must not be proposed, because
- * an older member could not apply it.
+ * Encodes a command as the data of a log entry. The proposer must never reuse an `id`.
+ * Errors: UNIMPLEMENTED if the command is newer than the cluster's format, because a member could not apply it.
  */
-export function formatOf({ case: name }: CommandBody): number {
-  return SINCE_FORMAT[name] ?? FIRST_COMMAND_FORMAT;
+export function sealCommand(id: bigint, body: CommandBody, options: CommandOptions = {}): Uint8Array {
+  const { identity, quotaBytes = 0, clusterFormat = FIRST_COMMAND_FORMAT } = options;
+  const { format } = COMMAND_RULES[body.case];
+  // The command that raises the format states what all members understand.
+  const understood = body.case === 'clusterFormat' ? Math.max(clusterFormat, body.clusterFormat.format) : clusterFormat;
+  if (format > understood && body.case !== 'takeover')
+    throw new StoreError(
+      'UNIMPLEMENTED',
+      `the cluster has format ${clusterFormat}, this needs ${format}: upgrade all members`,
+    );
+  return encodeCommand({ format, id, identity, body, quotaBytes });
 }
-
-const SINCE_FORMAT: { readonly [K in CommandBody['case']]?: number } = {
-  clusterFormat: 2,
-  stateHashMark: 2,
-  stateHashVote: 2,
-  takeover: TAKEOVER_FORMAT,
-};
 
 export type OpenedCommand =
   | {

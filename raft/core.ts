@@ -21,8 +21,6 @@ export interface Leadership {
   pendingConfIndex: Index;
   /** The target of a leadership transfer, or NO_MEMBER. */
   transferee: MemberId;
-  /** The entry that is sent to all members at once to find the fastest quorum; undefined once the race is decided. */
-  raceIndex: Index | undefined;
   /** Whether read rounds are sent to all voters, to find the fastest quorum. */
   readRace: boolean;
   /** The newest read round at the time of the last check for late rounds. */
@@ -59,8 +57,6 @@ export class Core {
   receiver: SnapshotReceiver | undefined;
   /** Set only while `leader` is NO_MEMBER. */
   leaderLoss: LeaderLoss | undefined;
-  /** Whether no client of this member is waiting for replicated entries. */
-  unattended = false;
 
   /** Ticks since the last message from the leader or, on the leader, since the last quorum check. */
   electionElapsed = 0;

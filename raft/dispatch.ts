@@ -5,7 +5,6 @@ import type { Core } from './core.ts';
 import { answerStaleLeader, onAppend, onHeartbeat, onSnapshotChunk, onTimeoutNow, onVoteRequest } from './follower.ts';
 import { appendProposals, startTransfer, stepLeader } from './leader.ts';
 import { outranksRival, replaceLaggingCandidate } from './leader-loss.ts';
-import { attendAt } from './thrift.ts';
 import type { Message } from './types.ts';
 
 type Request = Extract<Message, { type: 'propose' | 'read-index' | 'transfer-leader' }>;
@@ -33,7 +32,6 @@ function stepRequest(core: Core, message: Request): void {
       return;
     case 'read-index': {
       const { from, context, term } = message;
-      attendAt(core, from);
       const isTaken = leadership !== undefined && core.reads.add({ from, context, isInTerm: term === core.term });
       if (!isTaken) core.refuseRead(from, context);
       return;

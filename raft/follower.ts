@@ -30,7 +30,7 @@ export function onHeartbeat(core: Core, message: Extract<Message, { type: 'heart
   heardLeader(core, message.from);
   core.log.commitTo(message.commit);
   const { context, from: to } = message;
-  core.send({ type: 'heartbeat-response', to, context, unattended: core.unattended });
+  core.send({ type: 'heartbeat-response', to, context });
 }
 
 export function onSnapshotChunk(core: Core, message: Chunk): void {
@@ -81,7 +81,7 @@ export function onTimeoutNow(core: Core): void {
 export function answerStaleLeader(core: Core, to: MemberId): void {
   // Do not use an append-response: if the sender has since become leader of this term, it would misread the response as
   // information about this member's log.
-  core.send({ type: 'heartbeat-response', to, context: 0n, unattended: core.unattended });
+  core.send({ type: 'heartbeat-response', to, context: 0n });
 }
 
 function heardLeader(core: Core, leader: MemberId): void {

@@ -54,7 +54,7 @@ export function outranksRival(core: Core, rival: VoteRequest): boolean {
 
 /**
  * Campaigns in place of a pre-candidate whose log is too short to win, if this member's leader lease has expired too.
- * Thrifty replication usually leaves one follower behind, so otherwise only the other one's timeout would count.
+ * Under load one follower is usually behind, so otherwise only the other one's timeout would count.
  */
 export function replaceLaggingCandidate(core: Core, rival: VoteRequest): void {
   const hasExpiredLease = core.options.checkQuorum && core.leader !== NO_MEMBER && !core.hasLeaderLease();

@@ -9,7 +9,6 @@ import { Progress } from './progress.ts';
 import { quorumValue, voteResult } from './quorum.ts';
 import { confirmReads, raceForReads, serveReads } from './reading.ts';
 import { acknowledge, replicate } from './replication.ts';
-import { attend, onCommitted, startRace } from './thrift.ts';
 import type { Entry, Message } from './types.ts';
 
 type Proposal = { readonly type: Entry['type']; readonly data: Uint8Array };
@@ -24,13 +23,11 @@ export function becomeLeader(core: Core): void {
     // The tail of the log may contain a membership change, so wait until all of it is applied.
     pendingConfIndex: core.log.lastIndex,
     transferee: NO_MEMBER,
-    raceIndex: undefined,
     readRace: true,
     readsSeen: 0,
   };
   core.leadership = leadership;
   updateMembers(core, leadership, { recentActive: false });
-  startRace(core, leadership);
   // Entries of older terms are committed only through an entry of this term (Raft paper §5.4.2), so append one now.
   core.log.append(core.term, 'normal', EMPTY_BYTES);
 }
@@ -49,7 +46,6 @@ export function tickLeader(core: Core, leadership: Leadership): void {
   for (const progress of leadership.progress.values()) progress.sender?.tick();
   if (core.heartbeatElapsed < core.options.heartbeatTicks) return;
   core.heartbeatElapsed = 0;
-  startRace(core, leadership);
   leadership.readRace = true;
   broadcastHeartbeat(core, leadership);
 }
@@ -138,7 +134,6 @@ export function stepDown(core: Core, leadership: Leadership): void {
 /** Called after a configuration change. The leader steps down if it is no longer a voter (Raft thesis §4.2.2). */
 export function onConfigurationChanged(core: Core, leadership: Leadership): void {
   updateMembers(core, leadership, { recentActive: true });
-  startRace(core, leadership);
   raceForReads(core, leadership);
   if (!isVoter(core.configuration, core.id)) {
     stepDown(core, leadership);
@@ -171,8 +166,6 @@ function onHeartbeatResponse(
 ): void {
   progress.probeSent = false;
   progress.nudged = progress.match < progress.next - 1; // in-flight appends may have been lost
-  if (message.unattended) progress.unattended = true;
-  else attend(progress);
   const round = Number(message.context);
   if (round <= progress.readRound || round > core.reads.newestContext) return;
   progress.readRound = round;
@@ -186,7 +179,6 @@ function advanceCommit(core: Core, leadership: Leadership): void {
   // (Raft paper §5.4.2, figure 8).
   if (reached <= log.commit || log.termOf(reached as Index) !== core.term) return;
   log.commitTo(reached as Index);
-  onCommitted(core, leadership);
 }
 
 function broadcastHeartbeat(core: Core, leadership: Leadership): void {

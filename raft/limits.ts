@@ -45,9 +45,6 @@ export const MAX_WAITING_READS = 65_536;
 /** Maximum read rounds in flight. At the limit, new reads are batched into the next round. */
 export const MAX_READ_ROUNDS_IN_FLIGHT = 4;
 
-/** Maximum log bytes deferred for a follower that the quorum does not need. At the limit, they are sent immediately. */
-export const MAX_DEFERRED_BYTES = 64 * KIB;
-
 /** Maximum snapshot chunks read or sent beyond the follower's last acknowledgement. */
 export const MAX_SNAPSHOT_CHUNKS_IN_FLIGHT = 4;
 

@@ -21,7 +21,6 @@ import { changeConfiguration, confStateOf } from './membership.ts';
 import { holdsBackReads, hurryReads, raceForReads } from './reading.ts';
 import { compactionLimit, sendSnapshotChunk } from './replication.ts';
 import type { SnapshotChunk } from './snapshot.ts';
-import { attendAt, holdsBack, sendDeferred } from './thrift.ts';
 import type {
   ConfChange,
   ConfState,
@@ -80,9 +79,9 @@ class Node implements RaftNode {
     return this.#core.log.commit;
   }
 
-  get holdsBack(): boolean {
+  get holdsBackReads(): boolean {
     const core = this.#core;
-    return core.leadership !== undefined && (holdsBack(core, core.leadership) || holdsBackReads(core, core.leadership));
+    return core.leadership !== undefined && holdsBackReads(core, core.leadership);
   }
 
   get hasNews(): boolean {
@@ -143,19 +142,9 @@ class Node implements RaftNode {
     }
   }
 
-  setUnattended(unattended: boolean): void {
-    this.#core.unattended = unattended;
-  }
-
-  attend(member: MemberId): void {
-    attendAt(this.#touched, member);
-  }
-
-  sendDeferred(): void {
+  hurryReads(): void {
     const core = this.#touched;
-    if (core.leadership === undefined) return;
-    sendDeferred(core, core.leadership);
-    hurryReads(core, core.leadership);
+    if (core.leadership !== undefined) hurryReads(core, core.leadership);
   }
 
   transferLeader(to: MemberId): void {
@@ -286,17 +275,14 @@ class Node implements RaftNode {
       firstIndex: log.firstIndex,
       conf: confStateOf(configuration),
       transferee: leadership?.transferee ?? NO_MEMBER,
-      progress: [...(leadership?.progress ?? [])].map(
-        ([member, { match, next, state, recentActive, learner, deferred }]) => ({
-          member,
-          match,
-          next,
-          state,
-          recentActive: recentActive || member === id,
-          learner,
-          deferred,
-        }),
-      ),
+      progress: [...(leadership?.progress ?? [])].map(([member, { match, next, state, recentActive, learner }]) => ({
+        member,
+        match,
+        next,
+        state,
+        recentActive: recentActive || member === id,
+        learner,
+      })),
     };
   }
 

@@ -70,12 +70,6 @@ export class Progress {
   readRound = 0;
   /** Whether the member was in the quorum that won the last read race, and so receives subsequent read rounds. */
   readsFirst = false;
-  /** Whether no client of the member is waiting for replicated entries. */
-  unattended = false;
-  /** Whether new entries are deferred, because the member is unattended and the quorum does not need it. */
-  deferred = false;
-  /** Whether the next Ready sends all pending entries, even deferred ones. */
-  due = false;
   sender: SnapshotSender | undefined;
   /** Whether the member is catching up after a snapshot. More log is retained for it, to avoid a second snapshot. */
   followsSnapshot = false;
@@ -145,8 +139,6 @@ export class Progress {
     this.state = state;
     this.probeSent = false;
     this.nudged = false;
-    this.deferred = false;
-    this.due = false;
     this.sender = undefined;
     this.inflights.reset();
   }

@@ -3,7 +3,6 @@ import type { Core, Leadership } from './core.ts';
 import type { Progress } from './progress.ts';
 import type { SnapshotChunk } from './snapshot.ts';
 import { SnapshotSender } from './snapshot.ts';
-import { isHeldBack, missesChange } from './thrift.ts';
 import type { Entry, KeptLog, Message } from './types.ts';
 
 /**
@@ -14,10 +13,7 @@ export function replicate(core: Core, leadership: Leadership): void {
   for (const [member, progress] of leadership.progress) {
     if (member === core.id) continue;
     if (progress.state === 'probe') probe(core, member, progress);
-    else if (progress.state === 'replicate' && (progress.due || !isHeldBack(core, leadership, member, progress))) {
-      progress.due = false;
-      stream(core, leadership, member, progress);
-    }
+    else if (progress.state === 'replicate') stream(core, leadership, member, progress);
     if (progress.state === 'snapshot') askForChunks(core, member, progress);
   }
 }
@@ -120,7 +116,8 @@ function stream(core: Core, leadership: Leadership, to: MemberId, progress: Prog
     }
     // When the window is full, a required append is sent empty. Its rejection reveals lost messages.
     const entries = log.slice(progress.next, flows ? log.lastIndex : prevIndex, options.maxMessageBytes);
-    const quiet = entries.length === 0 && !progress.nudged && !missesChange(leadership, progress);
+    // A removed member receives no further messages, so the commit of a membership change must not be delayed.
+    const quiet = entries.length === 0 && !progress.nudged && progress.sentCommit >= leadership.pendingConfIndex;
     sendAppend(core, to, { progress, prevTerm, entries, quiet });
     progress.nudged = false;
     if (entries.length === 0) return;

@@ -81,12 +81,7 @@ export type Message =
       readonly hintTerm: Term;
     })
   | (Addressed & { readonly type: 'heartbeat'; readonly commit: Index; readonly context: bigint })
-  | (Addressed & {
-      readonly type: 'heartbeat-response';
-      readonly context: bigint;
-      /** Whether no client of the sender is waiting for entries, so that the leader may defer and batch them. */
-      readonly unattended: boolean;
-    })
+  | (Addressed & { readonly type: 'heartbeat-response'; readonly context: bigint })
   | (Addressed & {
       readonly type: 'snapshot-chunk';
       readonly meta: SnapshotMeta;
@@ -199,8 +194,6 @@ export interface ProgressStatus {
   readonly state: 'probe' | 'replicate' | 'snapshot';
   readonly recentActive: boolean;
   readonly learner: boolean;
-  /** Whether new entries for the member may be deferred. */
-  readonly deferred: boolean;
 }
 
 export interface RaftStatus {
@@ -253,11 +246,8 @@ export interface RaftNode {
   readonly term: Term;
   readonly lastIndex: Index;
   readonly commit: Index;
-  /**
-   * Whether entries are deferred for a follower, or a read round was sent to only some voters. If so, call
-   * sendDeferred() soon. A heartbeat tick also sends them.
-   */
-  readonly holdsBack: boolean;
+  /** Whether a read round was sent to only some voters. If so, call hurryReads() soon. */
+  readonly holdsBackReads: boolean;
   /** False if ready() is known to return nothing. */
   readonly hasNews: boolean;
   tick(): void;
@@ -275,12 +265,8 @@ export interface RaftNode {
   applyConfChange(change: ConfChange): ConfState;
   /** Requests a linearizable read. A member must never reuse a `context`. */
   readIndex(context: bigint): void;
-  /** Sets whether no local client is waiting for entries. The leader learns it from heartbeat responses. */
-  setUnattended(unattended: boolean): void;
-  /** Records that a client is waiting at `member`. Nothing is deferred for it until it reports itself unattended. */
-  attend(member: MemberId): void;
-  /** Sends deferred entries with the next Ready, and sends read rounds pending since the last call to all voters. */
-  sendDeferred(): void;
+  /** Sends the read rounds that have been pending since the last call to all voters. */
+  hurryReads(): void;
   transferLeader(to: MemberId): void;
   campaign(): void;
   ready(): Ready | undefined;

@@ -9,14 +9,6 @@ export const CONSENSUS_MUTATIONS: readonly Mutation[] = [
     find: 'if (reached <= log.commit || log.termOf(reached) !== core.term)',
     replace: 'if (reached <= log.commit)',
   }),
-  planted('commit-counts-who-is-held-back', {
-    story: 'thrifty replication: entries deferred for a follower count as replicated',
-    profile: 'unattended',
-    file: 'raft/leader.js',
-    find: '(voter) => leadership.progress.get(voter)?.match ?? 0)',
-    replace:
-      '(voter) => leadership.progress.get(voter)?.deferred ? log.lastIndex : (leadership.progress.get(voter)?.match ?? 0))',
-  }),
   planted('killed-leader-unnoticed', {
     story: 'fast failover: the followers of a killed leader wait for their election timeout',
     profile: 'failover',

@@ -60,8 +60,8 @@ export const DURABILITY_MUTATIONS: readonly Mutation[] = [
       // Most writes are durable when they end, without an fsync of their own.
       {
         file: 'storage/wal/segment.js',
-        find: '{ durable: isSynced, mayBlock });',
-        replace: '{ durable: isSynced, mayBlock }).catch(() => undefined);',
+        find: '{ durable: isSynced });',
+        replace: '{ durable: isSynced }).catch(() => undefined);',
       },
     ],
   },

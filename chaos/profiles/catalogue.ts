@@ -20,7 +20,6 @@ import { slowDisks } from './slow-disks.ts';
 import { slowWatchers } from './slow-watchers.ts';
 import { snapshots } from './snapshots.ts';
 import { takeover } from './takeover.ts';
-import { unattended } from './unattended.ts';
 import { workloads } from './workloads.ts';
 
 /** All profiles by name; `mixed` is entirely random. */
@@ -49,6 +48,5 @@ export const PROFILES = {
   'slow-watchers': slowWatchers,
   snapshots,
   takeover,
-  unattended,
   workloads,
 } as const satisfies Record<ProfileName, Profile>;

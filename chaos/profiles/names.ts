@@ -16,7 +16,6 @@ export const PROFILE_NAMES = [
   'slow-disks',
   'slow-watchers',
   'snapshots',
-  'unattended',
   'failover',
   'archive',
   'archive-leaders',

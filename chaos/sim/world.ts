@@ -66,8 +66,6 @@ export class World {
   isStopped = false;
   /** Whether the profile's scripted sequence is still running. */
   isAiming = false;
-  /** Members that clients keep away from, by name, as long as another one runs. */
-  readonly unvisited = new Set<string>();
   /** The names of clients that are changing the membership. */
   readonly changers = new Set<string>();
   #stop: () => void = () => undefined;
@@ -114,8 +112,7 @@ export class World {
   someMember(prng: Prng): { readonly name: string; readonly run: ActiveRun; readonly at: SimMember } | undefined {
     const running = this.present.filter(({ running }) => running !== undefined && !running.member.isLearner);
     if (running.length === 0) return undefined;
-    const visited = running.filter(({ name }) => !this.unvisited.has(name));
-    const at = prng.pick(visited.length > 0 ? visited : running);
+    const at = prng.pick(running);
     const run = at.running;
     return run === undefined ? undefined : { name: at.name, run, at };
   }
@@ -302,7 +299,6 @@ export class World {
       limits: {
         ...limits,
         foundingListenMs,
-        patientWatchers: 1, // the recorder of all events does not depend on when they arrive
         sweepRows: 3,
         twoStatesBytes: this.plan.seed % 4 < 2 ? 0 : Number.POSITIVE_INFINITY,
         copyFromBytes: this.plan.seed % 2 === 0 ? 0 : Number.POSITIVE_INFINITY,

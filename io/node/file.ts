@@ -1,8 +1,7 @@
-import { close, fdatasync, fstat, ftruncate, open, read, readSync, write, writeSync, writev } from 'node:fs';
+import { close, fdatasync, fstat, ftruncate, open, read, readSync, write, writev } from 'node:fs';
 import { DiskError, type DiskFile, type WriteOptions } from '../interfaces.ts';
 import { IO_LIMITS } from '../limits.ts';
 import { toDiskError } from './disk-error.ts';
-import { thisThread } from './waiting-thread.ts';
 
 type Callback<T> = (error: NodeJS.ErrnoException | null, value: T) => void;
 
@@ -71,14 +70,6 @@ export class NodeFile implements DiskFile {
   write(offset: number, parts: readonly Uint8Array[], options?: WriteOptions): Promise<void> {
     const durable = options?.durable ? this.#durableDescriptor : undefined;
     const [only] = parts;
-    if (options?.mayBlock && durable !== undefined && only !== undefined && parts.length === 1) {
-      const startMs = performance.now();
-      if (thisThread.mayWait(only.length, startMs)) {
-        const written = this.#writeNow(durable, offset, only);
-        thisThread.waited(startMs, performance.now());
-        return written;
-      }
-    }
     const descriptor = durable ?? this.#descriptor;
     const written =
       only !== undefined && parts.length === 1 && only.length > 0
@@ -95,18 +86,6 @@ export class NodeFile implements DiskFile {
       if (written === 0) throw this.#nothingWritten();
       return this.#writeOne(descriptor, offset + written, piece.subarray(written));
     });
-  }
-
-  /** Writes a single buffer synchronously. The remainder of a partial write is written asynchronously. */
-  async #writeNow(descriptor: number, offset: number, piece: Uint8Array): Promise<void> {
-    if (this.#closed) throw this.#closedError();
-    let written: number;
-    try {
-      written = writeSync(descriptor, piece, 0, piece.length, offset);
-    } catch (error) {
-      throw toDiskError(error, this.#path);
-    }
-    if (written < piece.length) await this.#writeAll(descriptor, offset + written, [piece.subarray(written)]);
   }
 
   async #writeAll(descriptor: number, offset: number, parts: readonly Uint8Array[]): Promise<void> {

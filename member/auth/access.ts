@@ -1,6 +1,7 @@
 import { StoreError } from '../../base/store-error.ts';
 import type { CallCredentials, CallOptions } from '../../client/etcd/kv-client.ts';
-import type { CommandBody, CommandOptions } from '../../proto/command.ts';
+import type { CommandOptions } from '../../proto/command.ts';
+import type { CommandBody, ForwardedBody } from '../../proto/command-rules.ts';
 import type { Identity } from '../../proto/gen/command.ts';
 import { NOBODY, type Rights } from '../../storage/auth/authorize.ts';
 import type { Applied, Outcome } from '../../storage/machine/machine.ts';
@@ -78,7 +79,7 @@ export class Access {
 
   /** Like `propose`, for a write that etcd decides until a takeover has switched. */
   async forward<T extends Outcome['type']>(
-    body: CommandBody,
+    body: ForwardedBody,
     expected: T,
     options: CallOptions | undefined,
   ): Promise<Accepted<T>> {

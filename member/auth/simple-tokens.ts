@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { byteString } from '../../base/bytes.ts';
 import type { Random } from '../../base/random.ts';
 import type { Clock } from '../../io/interfaces.ts';
-import type { CommandBody } from '../../proto/command.ts';
+import type { CommandBody } from '../../proto/command-rules.ts';
 import type { Identity } from '../../proto/gen/command.ts';
 import type { Applied, AuthFact } from '../../storage/machine/machine.ts';
 import type { Deadline } from '../clients/deadline.ts';

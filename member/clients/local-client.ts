@@ -4,7 +4,7 @@ import type { CallCredentials, CallOptions, KvClient, WatchStream } from '../../
 import { formatShortage } from '../../client/etcd/shortage.ts';
 import { WRONG_CLOCK, WRONG_DATE } from '../../client/etcd/wrong-clock.ts';
 import { Ticker } from '../../io/timers.ts';
-import type { CommandBody } from '../../proto/command.ts';
+import type { CommandBody, ForwardedBody } from '../../proto/command-rules.ts';
 import type { Identity } from '../../proto/gen/command.ts';
 import {
   AlarmAction,
@@ -307,7 +307,7 @@ class LocalClient implements KvClient {
   }
 
   async #outcomeOf<T extends Outcome['type']>(
-    body: CommandBody,
+    body: ForwardedBody,
     expected: T,
     options: CallOptions | undefined,
   ): Promise<Extract<Outcome, { type: T }>> {

@@ -2,7 +2,7 @@ import type { MemberId } from '../../base/brand.ts';
 import { StoreError } from '../../base/store-error.ts';
 import type { ClusterClient } from '../../client/etcd/cluster-client.ts';
 import type { CallOptions } from '../../client/etcd/kv-client.ts';
-import type { CommandBody } from '../../proto/command.ts';
+import type { CommandBody } from '../../proto/command-rules.ts';
 import {
   AlarmAction,
   type AlarmRequest,

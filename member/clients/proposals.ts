@@ -2,9 +2,9 @@ import type { Index, MemberId, Term } from '../../base/brand.ts';
 import { NO_MEMBER } from '../../base/brand.ts';
 import { StoreError } from '../../base/store-error.ts';
 import type { Clock } from '../../io/interfaces.ts';
-import { type CommandBody, type CommandOptions, sealCommand } from '../../proto/command.ts';
+import { type CommandOptions, sealCommand } from '../../proto/command.ts';
+import { type CommandBody, costOf } from '../../proto/command-rules.ts';
 import type { Applied } from '../../storage/machine/machine.ts';
-import { costOf } from '../../storage/machine/quota.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
 import { NotSentError } from '../peers/calls.ts';
 import type { Deadline } from './deadline.ts';
@@ -28,6 +28,7 @@ export interface ProposalsOptions {
   readonly quotaBytes: number;
   /** The first command id. Different members, and different runs of one member, must not share any. */
   readonly firstId: bigint;
+  readonly clusterFormat: () => number;
   readonly leader: () => { readonly id: MemberId; readonly electedMs: number };
   /** Returns the term in which `leader` leads. */
   readonly term: () => Term;
@@ -172,10 +173,14 @@ export class Proposals {
     if (this.#pending.has(placed)) this.#retry(placed);
   };
 
-  /** Errors: REQUEST_TOO_LARGE, TOO_MANY_REQUESTS. */
+  /** Errors: UNIMPLEMENTED, REQUEST_TOO_LARGE, TOO_MANY_REQUESTS. */
   #seal(id: bigint, body: CommandBody, { identity, wrap }: ProposeOptions): ProposalData {
-    const { maxPending, applyGap, maxApplyGap, maxRequestBytes, quotaBytes } = this.#options;
-    const command = sealCommand(id, body, { identity, quotaBytes: costOf(body) > 0 ? quotaBytes : 0 });
+    const { maxPending, applyGap, maxApplyGap, maxRequestBytes, quotaBytes, clusterFormat } = this.#options;
+    const command = sealCommand(id, body, {
+      identity,
+      clusterFormat: clusterFormat(),
+      quotaBytes: costOf(body) > 0 ? quotaBytes : 0,
+    });
     // A copied revision lists every key that one small request has deleted.
     if (command.length > (body.case === 'takeover' ? MEMBER_LIMITS.greatestRequestBytes : maxRequestBytes))
       throw new StoreError('REQUEST_TOO_LARGE');

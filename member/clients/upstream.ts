@@ -1,10 +1,9 @@
-import { assert } from '../../base/assert.ts';
 import type { Index, Revision } from '../../base/brand.ts';
 import { Cancellation } from '../../base/cancel.ts';
 import { StoreError } from '../../base/store-error.ts';
 import { currentHeader } from '../../client/etcd/current-header.ts';
 import type { CallOptions, KvClient } from '../../client/etcd/kv-client.ts';
-import type { CommandBody } from '../../proto/command.ts';
+import { COMMAND_RULES, type ForwardedBody } from '../../proto/command-rules.ts';
 import { TakeoverPhase } from '../../proto/gen/command.ts';
 import { followsEtcd } from '../../storage/machine/commands/takeover.ts';
 import type { Applied } from '../../storage/machine/machine.ts';
@@ -64,7 +63,11 @@ export class Upstream {
    * Sends a write to etcd, and holds it while etcd is fenced. Returns undefined if the member must propose it itself.
    * Errors: StoreError.
    */
-  async write(body: CommandBody, deadline: Deadline, authorize: () => Promise<unknown>): Promise<Written | undefined> {
+  async write(
+    body: ForwardedBody,
+    deadline: Deadline,
+    authorize: () => Promise<unknown>,
+  ): Promise<Written | undefined> {
     for (;;) {
       await this.barrier(deadline);
       await authorize();
@@ -73,8 +76,7 @@ export class Upstream {
       if (written !== undefined) {
         // Waiting keeps writers from outrunning the copy. The write has succeeded either way.
         await this.until(() => this.#member.machine.revision >= written.revision, deadline).catch(() => undefined);
-        // A watch does not report compactions, so both stores get the command.
-        return body.case === 'compaction' ? undefined : written;
+        return COMMAND_RULES[body.case].inTakeover === 'both' ? undefined : written;
       }
       const { clock } = this.#member.io;
       await withDeadline(clock, deadline, pause(clock, UPSTREAM_LIMITS.heldRetryMs));
@@ -122,20 +124,26 @@ function unlessFenced(error: unknown): undefined {
   throw error;
 }
 
-async function send(etcd: KvClient, body: CommandBody, options: CallOptions): Promise<Written> {
-  if (body.case === 'put') {
-    const { header, prevKv } = await etcd.put(body.put, options);
-    return { outcome: { type: 'put', prevKv }, revision: (header?.revision ?? 0) as Revision };
+async function send(etcd: KvClient, body: ForwardedBody, options: CallOptions): Promise<Written> {
+  switch (body.case) {
+    case 'put': {
+      const { header, prevKv } = await etcd.put(body.put, options);
+      return { outcome: { type: 'put', prevKv }, revision: (header?.revision ?? 0) as Revision };
+    }
+    case 'txn':
+      return written({ type: 'txn', response: await etcd.txn(body.txn, options) });
+    case 'deleteRange':
+      return written({ type: 'deleteRange', response: await etcd.deleteRange(body.deleteRange, options) });
+    case 'compaction':
+      return written({
+        type: 'compact',
+        response: await etcd.compact({ ...body.compaction, physical: false }, options),
+      });
+    case 'leaseGrant':
+      return written({ type: 'leaseGrant', response: await etcd.leaseGrant(body.leaseGrant, options) });
+    case 'leaseRevoke':
+      return written({ type: 'leaseRevoke', response: await etcd.leaseRevoke(body.leaseRevoke, options) });
   }
-  if (body.case === 'txn') return written({ type: 'txn', response: await etcd.txn(body.txn, options) });
-  if (body.case === 'deleteRange')
-    return written({ type: 'deleteRange', response: await etcd.deleteRange(body.deleteRange, options) });
-  if (body.case === 'compaction')
-    return written({ type: 'compact', response: await etcd.compact({ ...body.compaction, physical: false }, options) });
-  if (body.case === 'leaseGrant')
-    return written({ type: 'leaseGrant', response: await etcd.leaseGrant(body.leaseGrant, options) });
-  assert(body.case === 'leaseRevoke', 'only writes of keys and leases are forwarded');
-  return written({ type: 'leaseRevoke', response: await etcd.leaseRevoke(body.leaseRevoke, options) });
 }
 
 function written(outcome: Extract<Written['outcome'], { readonly response: unknown }>): Written {

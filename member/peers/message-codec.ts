@@ -77,7 +77,6 @@ export function fromWire(wire: RaftMessage): Message | undefined {
         term,
         type: 'heartbeat-response',
         context: body.heartbeatResponse.context,
-        unattended: body.heartbeatResponse.unattended,
       };
     case 'snapshotChunk': {
       const { meta, offset, data, done } = body.snapshotChunk;

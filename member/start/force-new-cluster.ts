@@ -1,7 +1,8 @@
 import type { Index, MemberId } from '../../base/brand.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
-import { type CommandBody, sealCommand } from '../../proto/command.ts';
+import { sealCommand } from '../../proto/command.ts';
+import type { CommandBody } from '../../proto/command-rules.ts';
 import { encodeConfChange } from '../../raft/conf-change.ts';
 import type { ConfChange, Entry, RaftState } from '../../raft/types.ts';
 import type { Backend } from '../../storage/backend/backend.ts';

@@ -1,5 +1,5 @@
 import type { MemberId } from '../../base/brand.ts';
-import type { CommandBody } from '../../proto/command.ts';
+import type { CommandBody } from '../../proto/command-rules.ts';
 import type { Machine } from '../../storage/machine/machine.ts';
 import { commandFormatOf } from '../peers/hello.ts';
 

@@ -1,5 +1,5 @@
 import { StoreError } from '../../base/store-error.ts';
-import type { CommandBody } from '../../proto/command.ts';
+import type { CommandBody } from '../../proto/command-rules.ts';
 import type { LeaseTimes } from '../../proto/gen/command.ts';
 import type { LeaseCheckpoint } from '../../proto/gen/etcd.ts';
 import type { Deadlines } from '../../storage/lease/deadlines.ts';

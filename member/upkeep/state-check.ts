@@ -1,6 +1,6 @@
 import type { MemberId } from '../../base/brand.ts';
 import type { Clock } from '../../io/interfaces.ts';
-import type { CommandBody } from '../../proto/command.ts';
+import type { CommandBody } from '../../proto/command-rules.ts';
 import { AlarmType } from '../../proto/gen/etcd.ts';
 import { STATE_HASH_FORMAT } from '../../storage/machine/commands/cluster-format.ts';
 import type { Machine } from '../../storage/machine/machine.ts';

@@ -1,5 +1,5 @@
 import type { MemberId } from '../../base/brand.ts';
-import type { CommandBody } from '../../proto/command.ts';
+import type { CommandBody } from '../../proto/command-rules.ts';
 import { AlarmType } from '../../proto/gen/etcd.ts';
 import type { PeerMemberStatus } from '../../proto/gen/peer.ts';
 import { ALL_MEMBERS } from '../../storage/machine/commands/state-hash.ts';

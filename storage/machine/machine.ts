@@ -1,6 +1,6 @@
 import type { Index, MemberId, Revision, Term } from '../../base/brand.ts';
 import type { StoreError } from '../../base/store-error.ts';
-import type { CommandBody } from '../../proto/command.ts';
+import type { CommandBody } from '../../proto/command-rules.ts';
 import type { Identity, LeaseTimes, TakeoverRow } from '../../proto/gen/command.ts';
 import type {
   CompactionResponse,

@@ -1,5 +1,5 @@
 import type { StoreError } from '../../base/store-error.ts';
-import type { CommandBody } from '../../proto/command.ts';
+import type { CommandBody } from '../../proto/command-rules.ts';
 import type { Identity } from '../../proto/gen/command.ts';
 import {
   checkAuthenticated,

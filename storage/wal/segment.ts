@@ -138,7 +138,7 @@ export class Segment {
    * Writes one frame per append, in order, with a single write. If `durable` is set and all earlier writes are durable,
    * the frames are durable when this resolves. Otherwise they need a sync().
    */
-  write(appends: readonly WalRecords[], { durable = false, mayBlock = false }: WriteOptions = {}): Promise<void> {
+  write(appends: readonly WalRecords[], { durable = false }: WriteOptions = {}): Promise<void> {
     const isSynced = durable && this.isDurable;
     let size = 0;
     for (const records of appends) size += sizeOfFrame(records);
@@ -149,8 +149,7 @@ export class Segment {
     for (const records of appends)
       at += encodeFrame(buffer, at, { records, prologue, offset: start + at, durableBytes: this.#durableBytes });
     assert(at === size, 'a frame has the size that was announced');
-    const write = (): Promise<void> =>
-      this.#file.write(start, [buffer.subarray(0, size)], { durable: isSynced, mayBlock });
+    const write = (): Promise<void> => this.#file.write(start, [buffer.subarray(0, size)], { durable: isSynced });
     const end = start + size;
     const written = end <= this.#allocatedBytes ? write() : this.#reserve(end).then(write);
     return written.then(() => {

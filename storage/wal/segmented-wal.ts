@@ -237,9 +237,7 @@ export class SegmentedWal implements Wal {
     if (appends.length === 0) return;
     const waiting = syncsOf(batch);
     const startMs = this.#observer?.clock.nowMs() ?? 0;
-    // A single entry suggests one sequential client, so blocking the event loop delays no other work.
-    const mayBlock = appends.length === 1 && appends[0]?.entries?.length === 1;
-    await this.#segment.write(appends, { durable: waiting > 0, mayBlock });
+    await this.#segment.write(appends, { durable: waiting > 0 });
     if (waiting > 0 && this.#segment.isDurable) this.#observer?.synced(this.#observer.clock.nowMs() - startMs, waiting);
     this.#isFresh = false;
     for (const { hardState, snapshot, entries = [] } of appends) {

@@ -39,9 +39,9 @@ async function diskSuite(disk: Disk, root: string): Promise<void> {
   await Promise.all([file.close(), file.close()]);
   await assert.rejects(file.sync(), hasCode('CLOSED'));
   const log = await disk.open(path, 'write', { durableWrites: true });
-  for (const mayBlock of [true, false]) await log.write(10, [Buffer.from('one')], { durable: true, mayBlock });
+  await log.write(10, [Buffer.from('one')], { durable: true });
   await log.close();
-  await assert.rejects(log.write(10, [Buffer.from('two')], { durable: true, mayBlock: true }), hasCode('CLOSED'));
+  await assert.rejects(log.write(10, [Buffer.from('two')], { durable: true }), hasCode('CLOSED'));
   assert.equal(Buffer.from(await disk.readFile(path)).toString('latin1'), `${'\0'.repeat(10)}one`);
   await disk.writeFileAtomically(path, Buffer.from('first'));
   await disk.writeFileAtomically(path, Buffer.from('second'));

@@ -15,6 +15,7 @@ async function followerWithCommand({ checksTerm = true } = {}) {
   let term = 1 as Term;
   const calls: { readonly term: Term; readonly answer: (positions: readonly Position[]) => void }[] = [];
   const proposals = new Proposals({
+    clusterFormat: () => 1,
     clock: new HandClock(),
     ...{ maxPending: 10, maxApplyGap: 10, maxRequestBytes: 1000, quotaBytes: 0, firstId: 0n },
     leader: () => ({ id: 2n as MemberId, electedMs: 0 }),

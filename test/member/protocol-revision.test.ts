@@ -100,6 +100,7 @@ test('proposals of one turn go to the leader together, and one by one to a leade
     const forwarded: number[] = [];
     const clock = new HandClock();
     const proposals = new Proposals({
+      clusterFormat: () => 1,
       ...{ clock, maxPending: 100, maxApplyGap: 100, maxRequestBytes: 2 ** 21, quotaBytes: 0, firstId: 0n },
       leader: () => ({ id: 2n as MemberId, electedMs: 0 }),
       isSelf: () => false,

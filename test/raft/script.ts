@@ -23,8 +23,7 @@ type Words = readonly string[];
  * | `tick 1 [n]`, `tick all [n]` | advances time |
  * | `play n` | n times: the clocks of all members tick, and all messages are delivered |
  * | `campaign 1`, `propose 1 a b`, `read 1 7`, `transfer 1 2`, `stepdown 1`, `compact 1 5 [bytes kept]`, `unreachable 1 2`, `gone 2 1` | calls of RaftNode |
- * | `unattended 3`, `attended 3` | no client waits there, or one does again |
- * | `flush 1` | sends the messages that are held back |
+ * | `flush 1` | sends late read rounds to all voters |
  * | `conf 1 [joint\|explicit] add=4 learner=5 remove=2`, `conf 1 leave` | proposes a membership change |
  * | `deliver [link [n]]` | delivers until no message is left; with a link, only the messages queued on it now |
  * | `trace [link [n]]` | the same, and prints every message |
@@ -67,9 +66,7 @@ export class Script implements Scripted {
     read: ([id, context]) => this.#with(id, (raft) => raft.readIndex(BigInt(context ?? 0))),
     transfer: ([id, to]) => this.#with(id, (raft) => raft.transferLeader(memberId(to))),
     stepdown: ([id]) => this.#with(id, (raft) => raft.stepDown()),
-    unattended: ([id]) => this.#with(id, (raft) => raft.setUnattended(true)),
-    attended: ([id]) => this.#with(id, (raft) => raft.setUnattended(false)),
-    flush: ([id]) => this.#with(id, (raft) => raft.sendDeferred()),
+    flush: ([id]) => this.#with(id, (raft) => raft.hurryReads()),
     unreachable: ([id, other]) => this.#with(id, (raft) => raft.reportUnreachable(memberId(other))),
     gone: ([id, other]) => this.#with(id, (raft) => raft.reportGone(memberId(other))),
     compact: ([id, index, bytes]) => this.#member(id).compact(Number(index) as Index, Number(bytes ?? 0)),
@@ -237,8 +234,8 @@ export class Script implements Scripted {
     this.#print(
       `${id}: ${role}${handing} in term ${term} commit ${commit} applied ${applied} last ${lastIndex} ${describeConf(conf)}`,
     );
-    for (const { member, match, next, state, learner, deferred } of progress) {
-      const words = `${state}${learner ? ' learner' : ''}${deferred ? ' deferred' : ''}`;
+    for (const { member, match, next, state, learner } of progress) {
+      const words = `${state}${learner ? ' learner' : ''}`;
       if (member !== id) this.#print(`   ${member}: ${words} match ${match} next ${next}`);
     }
   }

@@ -1,9 +1,10 @@
+import { COMMAND_RULES } from '../../../proto/command-rules.ts';
 import type { ClusterFormat } from '../../../proto/gen/command.ts';
 import { clusterFormatRow } from '../rows.ts';
 import type { Effect, State } from '../state.ts';
 
 /** The first cluster format that includes the state hash. */
-export const STATE_HASH_FORMAT = 2;
+export const STATE_HASH_FORMAT = COMMAND_RULES.stateHashMark.format;
 
 /** Records that all members understand `format`. The cluster format never decreases, so a lower one is ignored. */
 export function applyClusterFormat(state: State, { format }: ClusterFormat): Effect {

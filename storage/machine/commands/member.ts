@@ -1,5 +1,5 @@
 import { StoreError } from '../../../base/store-error.ts';
-import type { CommandBody } from '../../../proto/command.ts';
+import type { CommandBody } from '../../../proto/command-rules.ts';
 import type { Member } from '../../../proto/gen/etcd.ts';
 import { changeConfiguration, configurationOf, confStateOf } from '../../../raft/membership.ts';
 import type { ConfChange } from '../../../raft/types.ts';

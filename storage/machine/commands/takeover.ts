@@ -1,5 +1,4 @@
 import { StoreError } from '../../../base/store-error.ts';
-import type { CommandBody } from '../../../proto/command.ts';
 import {
   type CopiedAuth,
   type CopiedLeases,
@@ -41,12 +40,6 @@ export function followsEtcd({ phase }: TakeoverRow): boolean {
 /** Reports whether a takeover can move to `phase`. */
 export function canEnter(takeover: TakeoverRow, phase: number): boolean {
   return TRANSITIONS[phase]?.from.includes(takeover.phase) === true;
-}
-
-/** Reports whether a command would make a copy differ from etcd. */
-export function changesCopy(body: CommandBody): boolean {
-  if (body.case === 'auth') return body.auth.change?.case !== 'authenticate';
-  return ['put', 'deleteRange', 'txn', 'leaseGrant', 'leaseRevoke'].includes(body.case);
 }
 
 /** Applies a step of a takeover. Errors: UNKNOWN if it is outdated or malformed. */

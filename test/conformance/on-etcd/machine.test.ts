@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { freePorts } from '../../../io/node/free-ports.ts';
-import type { CommandBody } from '../../../proto/command.ts';
+import type { CommandBody } from '../../../proto/command-rules.ts';
 import type { RangeRequest, RequestOp, TxnRequest } from '../../../proto/gen/etcd.ts';
 import { client } from '../../kit/cluster.ts';
 import { command, rangeRequest } from '../../storage/machine/arbitraries.ts';

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
-import { type CommandBody, sealCommand } from '../../../proto/command.ts';
+import { sealCommand } from '../../../proto/command.ts';
+import type { CommandBody } from '../../../proto/command-rules.ts';
+import { costOf } from '../../../proto/command-rules.ts';
 import { AlarmType, EMPTY_TXN_REQUEST } from '../../../proto/gen/etcd.ts';
 import type { Outcome } from '../../../storage/machine/machine.ts';
-import { costOf } from '../../../storage/machine/quota.ts';
 import { deleteRange, put, World } from './world.ts';
 
 let nextId = 1000n;

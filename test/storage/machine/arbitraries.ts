@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { bytesOf } from '../../../base/bytes.ts';
-import type { CommandBody } from '../../../proto/command.ts';
+import type { CommandBody } from '../../../proto/command-rules.ts';
 import type {
   Compare,
   DeleteRangeRequest,

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { byteString, utf8Bytes } from '../../../base/bytes.ts';
-import { type CommandBody, sealCommand } from '../../../proto/command.ts';
+import { sealCommand } from '../../../proto/command.ts';
+import type { CommandBody } from '../../../proto/command-rules.ts';
 import type { AuthChange, Identity } from '../../../proto/gen/command.ts';
 import { EMPTY_USER, encodeUser, PermissionType } from '../../../proto/gen/etcd.ts';
 import { NOBODY } from '../../../storage/auth/authorize.ts';

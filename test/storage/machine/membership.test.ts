@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { MemberId } from '../../../base/brand.ts';
-import { type CommandBody, sealCommand } from '../../../proto/command.ts';
+import { sealCommand } from '../../../proto/command.ts';
+import type { CommandBody } from '../../../proto/command-rules.ts';
 import type { Member } from '../../../proto/gen/etcd.ts';
 import { encodeConfChange } from '../../../raft/conf-change.ts';
 import type { ConfChange } from '../../../raft/types.ts';

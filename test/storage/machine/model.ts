@@ -1,6 +1,6 @@
 import { byteString } from '../../../base/bytes.ts';
 import type { StoreErrorCode } from '../../../base/store-error.ts';
-import type { CommandBody } from '../../../proto/command.ts';
+import type { CommandBody } from '../../../proto/command-rules.ts';
 import {
   type Compare,
   type DeleteRangeRequest,

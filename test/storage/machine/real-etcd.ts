@@ -1,5 +1,5 @@
 import { byteString, bytesOf } from '../../../base/bytes.ts';
-import type { CommandBody } from '../../../proto/command.ts';
+import type { CommandBody } from '../../../proto/command-rules.ts';
 import type {
   Compare,
   DeleteRangeRequest,

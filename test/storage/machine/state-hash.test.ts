@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import type { MemberId } from '../../../base/brand.ts';
-import { type CommandBody, formatOf } from '../../../proto/command.ts';
+import type { CommandBody } from '../../../proto/command-rules.ts';
 import { AlarmType, type Member } from '../../../proto/gen/etcd.ts';
 import type { Machine } from '../../../storage/machine/machine.ts';
 import { put, World } from './world.ts';
@@ -58,8 +58,6 @@ suite('the hash of the state', () => {
     const world = new World();
     world.apply(PUT);
     assert.deepEqual([world.machine.stateHash.value, world.machine.stateHash.isChanged], [0, false]);
-    assert.equal(formatOf(MARK), 2);
-    assert.equal(formatOf(PUT), 1);
   });
 });
 

@@ -1,7 +1,8 @@
 import type { Index, Term } from '../../../base/brand.ts';
 import { byteString, bytesOf } from '../../../base/bytes.ts';
 import { OrderedMap } from '../../../base/ordered-map.ts';
-import { type CommandBody, sealCommand } from '../../../proto/command.ts';
+import { COMMAND_FORMAT, sealCommand } from '../../../proto/command.ts';
+import type { CommandBody } from '../../../proto/command-rules.ts';
 import {
   type Compare,
   type DeleteRangeRequest,
@@ -43,7 +44,10 @@ export class World {
 
   /** Applies one command as the next entry, its values fetched, its writes written. */
   apply(body: CommandBody): Applied {
-    return this.applyEntry({ type: 'normal', data: sealCommand(++this.#nextId, body) });
+    return this.applyEntry({
+      type: 'normal',
+      data: sealCommand(++this.#nextId, body, { clusterFormat: COMMAND_FORMAT }),
+    });
   }
 
   applyEntry({ type, data }: Pick<Entry, 'type' | 'data'>): Applied {

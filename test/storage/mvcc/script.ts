@@ -1,6 +1,6 @@
 import type { Revision } from '../../../base/brand.ts';
 import { byteString, bytesOf } from '../../../base/bytes.ts';
-import type { CommandBody } from '../../../proto/command.ts';
+import type { CommandBody } from '../../../proto/command-rules.ts';
 import {
   type Compare,
   type DeleteRangeResponse,

@@ -1,0 +1,32 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { COMMAND_FORMAT, openCommand, sealCommand } from '../../proto/command.ts';
+import { COMMAND_RULES, type CommandBody } from '../../proto/command-rules.ts';
+
+/** The commands of each released format. Members of that release know no others, so a row here never changes. */
+const RELEASED: Record<number, string> = {
+  1: 'alarm auth compaction deleteRange leaseGrant leaseRevoke leaseTimes memberAdd memberAttributes memberPromote memberRemove memberUpdate put txn',
+  2: 'clusterFormat stateHashMark stateHashVote',
+  3: 'takeover',
+};
+const MARK: CommandBody = { case: 'stateHashMark', stateHashMark: {} };
+
+test('no command joins or leaves a released format', () => {
+  for (const [released, names] of Object.entries(RELEASED)) {
+    const rows = Object.entries(COMMAND_RULES).filter(([, { format }]) => format === Number(released));
+    assert.deepEqual(rows.map(([name]) => name).sort(), names.split(' '), `format ${released}`);
+  }
+});
+
+test('a command is sealed only in a cluster that has its format', () => {
+  assert.throws(() => sealCommand(1n, MARK), { code: 'UNIMPLEMENTED' });
+  assert.throws(() => sealCommand(1n, MARK, { clusterFormat: 1 }), /the cluster has format 1, this needs 2/);
+  const sealed = sealCommand(1n, MARK, { clusterFormat: 2 });
+  assert.equal(openCommand(sealed).type, 'command');
+  assert.deepEqual(openCommand(sealed, 1), { type: 'newer', id: 1n, format: 2 });
+});
+
+test('the command that raises the format needs no earlier one', () => {
+  const raise: CommandBody = { case: 'clusterFormat', clusterFormat: { format: COMMAND_FORMAT } };
+  assert.equal(openCommand(sealCommand(1n, raise, { clusterFormat: 1 })).type, 'command');
+});
