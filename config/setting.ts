@@ -1,19 +1,29 @@
 /** The ways to run Keelson. `server` is `keelson server` without a master's management; `embedded` is startCluster. */
 export type Mode = 'member' | 'apiserver' | 'server' | 'master' | 'up' | 'embedded';
 
-/** The subjects on which the masters of a cluster must agree. */
-export type Topic =
-  | 'storage'
-  | 'ranges'
-  | 'network'
-  | 'nodes'
-  | 'issuer'
-  | 'encryption'
-  | 'backup'
-  | 'authentication'
-  | 'authorization'
-  | 'admission'
-  | 'audit';
+/**
+ * The subjects on which the masters of a cluster must agree. The settings of a topic depend on each other.
+ * - `guardsData`: stored objects or issued tokens depend on it (server/master/settings/harm.ts).
+ * - `outlastsFlags`: it stays when its flags are removed from every master, because losing it could lose data.
+ */
+export const TOPICS = {
+  storage: { guardsData: true, outlastsFlags: true },
+  ranges: { guardsData: true, outlastsFlags: true },
+  network: { guardsData: true, outlastsFlags: true },
+  issuer: { guardsData: true, outlastsFlags: true },
+  encryption: { guardsData: true, outlastsFlags: true },
+  backup: { guardsData: false, outlastsFlags: true },
+  nodes: { guardsData: false, outlastsFlags: false },
+  authentication: { guardsData: false, outlastsFlags: false },
+  authorization: { guardsData: false, outlastsFlags: false },
+  admission: { guardsData: false, outlastsFlags: false },
+  audit: { guardsData: false, outlastsFlags: false },
+  api: { guardsData: false, outlastsFlags: false },
+  controllers: { guardsData: false, outlastsFlags: false },
+  kubelets: { guardsData: false, outlastsFlags: false },
+} as const;
+
+export type Topic = keyof typeof TOPICS;
 
 /** The value of each type of setting. Paths are absolute, or '' if there is none. */
 export interface ValueTypes {
@@ -58,8 +68,6 @@ export interface Setting {
   readonly modes?: readonly Mode[];
   /** The modes that set it themselves, and reject it as input. */
   readonly managed?: readonly Mode[];
-  /** Present if it belongs to the cluster and not to one machine. */
-  readonly cluster?: Topic;
   /** Whether the value, or the content of a file, must never be shown. */
   readonly secret?: boolean;
   /** The bounds of an integer. */
@@ -87,8 +95,19 @@ export interface Setting {
   readonly renamed?: string;
 }
 
+/** A setting of a server, as opposed to a flag of another command. */
+export interface ScopedSetting extends Setting {
+  /** `machine` if each master has its own value, or else the topic under which it belongs to the cluster. */
+  readonly scope: 'machine' | Topic;
+  /** Whether a master may override the cluster's value without a warning, because it depends on its disks. */
+  readonly mayDiffer?: boolean;
+  /** Whether two lists or maps with the same items are the same value. */
+  readonly unordered?: boolean;
+}
+
 /** Settings by the names of their flags. */
 export type Table = Readonly<Record<string, Setting>>;
+export type SettingsTable = Readonly<Record<string, ScopedSetting>>;
 
 /** The types of a table's values. Only a number without a default can be undefined. */
 export type ValuesOf<T extends Table> = {
@@ -107,9 +126,15 @@ export function section<const T extends Table>(common: Partial<Setting>, rows: T
   return Object.fromEntries(Object.entries(rows).map(([name, row]) => [name, { ...common, ...row }])) as T;
 }
 
+/** Like `section`, for a server's settings. Each row must state its own scope. */
+export const settingsSection: <const T extends SettingsTable>(common: Partial<Setting>, rows: T) => T = section;
+
 /** Returns the row of a name that comes from input. */
-export const rowOf = (table: Table, name: string): Setting | undefined =>
-  Object.hasOwn(table, name) ? table[name] : undefined;
+export function rowOf(table: SettingsTable, name: string): ScopedSetting | undefined;
+export function rowOf(table: Table, name: string): Setting | undefined;
+export function rowOf(table: Table, name: string): Setting | undefined {
+  return Object.hasOwn(table, name) ? table[name] : undefined;
+}
 
 /** Reports whether a mode takes a setting as input. */
 export const accepts = (mode: Mode, { modes, managed }: Setting): boolean =>

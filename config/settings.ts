@@ -1,4 +1,4 @@
-import { accepts, type Mode, type Setting, type Table, type ValuesOf } from './setting.ts';
+import { accepts, type Mode, type ScopedSetting, type Table, type ValuesOf } from './setting.ts';
 import { APISERVER_SETTINGS } from './table/apiserver.ts';
 import { MASTER_SETTINGS } from './table/master.ts';
 import { MEMBER_SETTINGS } from './table/member.ts';
@@ -14,8 +14,13 @@ export type SettingName<V = unknown> = {
   [Name in keyof SettingValues]: SettingValues[Name] extends V ? Name : never;
 }[keyof SettingValues];
 
+/** The names of the settings with one of these scopes. */
+export type NameIn<Scope> = {
+  [Name in SettingName]: (typeof ROWS)[Name] extends { readonly scope: Scope } ? Name : never;
+}[SettingName];
+
 /** The table of all settings. */
-export const SETTINGS: Readonly<Record<SettingName, Setting>> = ROWS;
+export const SETTINGS: Readonly<Record<SettingName, ScopedSetting>> = ROWS;
 
 /** The parsed settings of one mode. */
 export type Settings = Values<SettingValues, Mode>;
@@ -29,7 +34,7 @@ export const Settings = {
 };
 
 /** Returns the names of the settings that satisfy a condition. */
-export function settingNames(isWanted: (row: Setting) => boolean): readonly SettingName[] {
+export function settingNames(isWanted: (row: ScopedSetting) => boolean): readonly SettingName[] {
   return (Object.keys(SETTINGS) as SettingName[]).filter((name) => isWanted(SETTINGS[name]));
 }
 

@@ -231,11 +231,11 @@ export class MemberMetrics {
           to(member),
         ),
       ),
-      ...followers.map(({ member, deferred }) =>
+      ...followers.map(({ member }) =>
         gauge(
           'keelson_follower_held_back',
-          'Whether entries for a follower are deferred because the quorum does not need it and it has no waiting clients.',
-          deferred ? 1 : 0,
+          'Deprecated. Always 0: entries are sent to every follower at once.',
+          0,
           to(member),
         ),
       ),

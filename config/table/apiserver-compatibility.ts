@@ -1,20 +1,23 @@
-import { section, type Table } from '../setting.ts';
+import { type SettingsTable, settingsSection } from '../setting.ts';
 import { APISERVER_MODES } from './modes.ts';
 
 /** Returns flags that are accepted and logged. A name that ends in `=` takes a value; the others are switches. */
-function ignored(why: string, ...names: readonly string[]): Table {
+function ignored(why: string, ...names: readonly string[]): SettingsTable {
   return Object.fromEntries(
-    names.map((name) => [name.replace('=', ''), { type: name.endsWith('=') ? 'text' : 'switch', ignored: true, why }]),
+    names.map((name) => [
+      name.replace('=', ''),
+      { type: name.endsWith('=') ? 'text' : 'switch', ignored: true, why, scope: 'machine' },
+    ]),
   );
 }
 
 /** Returns a flag that is rejected unless it has one of `values`. */
-function only(name: string, why: string, ...values: readonly string[]): Table {
-  return { [name]: { type: 'text', only: values, why } };
+function only(name: string, why: string, ...values: readonly string[]): SettingsTable {
+  return { [name]: { type: 'text', only: values, why, scope: 'machine' } };
 }
 
 /** The flags of kube-apiserver that Keelson does not implement. None that restricts access is ignored. */
-export const KUBE_COMPATIBILITY: Table = section(
+export const KUBE_COMPATIBILITY: SettingsTable = settingsSection(
   { modes: APISERVER_MODES },
   {
     ...ignored(
@@ -70,6 +73,6 @@ export const KUBE_COMPATIBILITY: Table = section(
     ...only('cors-allowed-origins', 'cross-origin requests are never allowed', ''),
     ...only('max-connection-bytes-per-sec', 'connections are not throttled', '0'),
     ...only('tls-curve-preferences', "the key exchanges are Node's defaults"),
-    'permit-port-sharing': { type: 'switch', only: ['false'], why: 'SO_REUSEPORT is not available' },
+    'permit-port-sharing': { type: 'switch', only: ['false'], why: 'SO_REUSEPORT is not available', scope: 'machine' },
   },
 );

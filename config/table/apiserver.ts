@@ -3,7 +3,7 @@ import { ADDRESS_TYPES } from '../../apiserver/api/core/node-address.ts';
 import { API_CONTROLLERS } from '../../apiserver/controller-runner/names.ts';
 import { WORKLOAD_CONTROLLERS, WORKLOADS } from '../../workloads/names.ts';
 import { MAX_NODES } from '../../workloads/nodes/limits.ts';
-import { section } from '../setting.ts';
+import { settingsSection } from '../setting.ts';
 import { KUBE_COMPATIBILITY } from './apiserver-compatibility.ts';
 import { AUDIT_SETTINGS } from './audit.ts';
 import { AUTHENTICATION_SETTINGS } from './authentication.ts';
@@ -17,21 +17,22 @@ import { LIMIT_SETTINGS, SERVING_SETTINGS } from './serving.ts';
 const CLUSTER_SERVICE_RANGE = '10.96.0.0/16';
 
 /** The settings that reach a store in another process. */
-export const STORE_CONNECTION = section(
+export const STORE_CONNECTION = settingsSection(
   { modes: ['apiserver'], group: 'Store' },
   {
-    'etcd-servers': { type: 'urls', help: 'client URLs of the Keelson or etcd members (required)' },
+    'etcd-servers': { type: 'urls', help: 'client URLs of the Keelson or etcd members (required)', scope: 'machine' },
     'etcd-prefer-first': {
       type: 'switch',
       help: 'send writes to the first of --etcd-servers while it works: the member on this machine',
+      scope: 'machine',
     },
-    'etcd-cafile': { type: 'file', help: "CA bundle that verifies the store's certificates" },
-    'etcd-certfile': { type: 'file', help: 'client certificate for connections to the store' },
-    'etcd-keyfile': { type: 'file', help: 'private key for --etcd-certfile' },
+    'etcd-cafile': { type: 'file', help: "CA bundle that verifies the store's certificates", scope: 'machine' },
+    'etcd-certfile': { type: 'file', help: 'client certificate for connections to the store', scope: 'machine' },
+    'etcd-keyfile': { type: 'file', help: 'private key for --etcd-certfile', scope: 'machine' },
   },
 );
 
-const STORE = section(
+const STORE = settingsSection(
   { modes: APISERVER_MODES, group: 'Store' },
   {
     'etcd-prefix': {
@@ -40,36 +41,47 @@ const STORE = section(
       help: 'prefix of all keys in the store',
       default: '/registry',
       managed: ['up'],
-      cluster: 'storage',
+      scope: 'storage',
     },
     'etcd-servers-overrides': {
       type: 'list',
       value: 'LIST',
       help: 'other stores for built-in resources, as GROUP/RESOURCE#URL;URL: /events#https://10.0.0.4:2379',
-      cluster: 'storage',
+      scope: 'storage',
     },
     'etcd-compaction-interval': {
       type: 'duration',
       help: "interval between compactions of the store's history; 0 disables compaction",
       default: '5m',
+      scope: 'machine',
     },
     'encryption-provider-config': {
       type: 'file',
       help: 'EncryptionConfiguration file: the resources to encrypt in the store, and the keys',
       secret: true,
-      cluster: 'encryption',
+      scope: 'encryption',
     },
     'encryption-provider-config-automatic-reload': {
       type: 'switch',
       help: 'reload --encryption-provider-config when it changes',
-      cluster: 'encryption',
+      scope: 'encryption',
     },
-    'etcd-healthcheck-timeout': { type: 'duration', help: 'time limit of the etcd health check', default: '2s' },
-    'etcd-readycheck-timeout': { type: 'duration', help: 'time limit of the etcd-readiness check', default: '2s' },
+    'etcd-healthcheck-timeout': {
+      type: 'duration',
+      help: 'time limit of the etcd health check',
+      default: '2s',
+      scope: 'machine',
+    },
+    'etcd-readycheck-timeout': {
+      type: 'duration',
+      help: 'time limit of the etcd-readiness check',
+      default: '2s',
+      scope: 'machine',
+    },
   },
 );
 
-const SERVICES = section(
+const SERVICES = settingsSection(
   { modes: APISERVER_MODES, group: 'Services' },
   {
     'service-cluster-ip-range': {
@@ -79,36 +91,39 @@ const SERVICES = section(
       default: DEFAULT_SERVICE_RANGE,
       defaults: inClusters(CLUSTER_SERVICE_RANGE),
       derived: { master: `${CLUSTER_SERVICE_RANGE} for IPv4, and a private range for IPv6` },
-      cluster: 'ranges',
+      scope: 'ranges',
     },
     'service-node-port-range': {
       type: 'text',
       value: 'PORTS',
       help: 'port range for NodePort Services',
       default: DEFAULT_NODE_PORTS,
-      cluster: 'ranges',
+      scope: 'ranges',
     },
     'endpoint-reconciler-type': {
       type: 'text',
       value: 'TYPE',
       help: "lease or master-count: maintain this server's endpoint in the kubernetes Service; none: do not",
       default: 'lease',
+      scope: 'machine',
     },
   },
 );
 
-const KUBELETS = section(
+const KUBELETS = settingsSection(
   { modes: APISERVER_MODES, group: 'Kubelets' },
   {
     'kubelet-client-certificate': {
       type: 'file',
       help: 'client certificate for kubelet connections (logs, exec and port-forward)',
+      scope: 'machine',
     },
-    'kubelet-client-key': { type: 'file', help: 'private key for --kubelet-client-certificate' },
+    'kubelet-client-key': { type: 'file', help: 'private key for --kubelet-client-certificate', scope: 'machine' },
     'kubelet-certificate-authority': {
       type: 'file',
       help: 'CA bundle that verifies kubelet certificates',
       derived: 'no verification',
+      scope: 'kubelets',
     },
     'kubelet-preferred-address-types': {
       type: 'list',
@@ -117,17 +132,20 @@ const KUBELETS = section(
       default: ADDRESS_TYPES.join(','),
       // The host names of nodes often do not resolve.
       defaults: { master: 'InternalIP,ExternalIP,Hostname' },
+      scope: 'machine',
     },
   },
 );
 
-const OTHER = section(
+const OTHER = settingsSection(
   { modes: APISERVER_MODES, group: 'Other' },
   {
     'runtime-config': {
       type: 'map',
       value: 'VERSIONS',
       help: 'groups, versions or resources to enable or disable: batch=false, batch/v1beta1=true, v1/secrets=false, api/beta=true …; old versions: CronJob, PodDisruptionBudget, EndpointSlice as v1beta1',
+      scope: 'api',
+      unordered: true,
     },
     controllers: {
       type: 'list',
@@ -135,6 +153,7 @@ const OTHER = section(
       summary: 'controllers to run; -NAME disables one',
       default: '*',
       defaults: inClusters(`*,${WORKLOADS}`),
+      scope: 'controllers',
     },
     'simulated-nodes': {
       type: 'integer',
@@ -143,18 +162,26 @@ const OTHER = section(
       managed: ['up'],
       min: 0,
       max: MAX_NODES,
+      scope: 'controllers',
     },
-    'simulation-file': { type: 'file', help: 'YAML file with rules for the behavior of Pods on simulated nodes' },
+    'simulation-file': {
+      type: 'file',
+      help: 'YAML file with rules for the behavior of Pods on simulated nodes',
+      scope: 'controllers',
+    },
     'feature-gates': {
       type: 'map',
       value: 'NAME=BOOL,...',
       help: 'features of Kubernetes to switch off, such as WatchList=false; see docs/reference/feature-gates.md',
+      scope: 'api',
+      unordered: true,
     },
     'log-level': {
       type: 'text',
       value: 'LEVEL',
       help: 'minimum log level: debug, info, warn, error, panic or fatal',
       default: 'info',
+      scope: 'machine',
     },
   },
 );

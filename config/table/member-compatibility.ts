@@ -1,4 +1,4 @@
-import type { Setting, Table } from '../setting.ts';
+import type { ScopedSetting, SettingsTable } from '../setting.ts';
 import { ETCD } from './modes.ts';
 
 const NO_BBOLT = 'Keelson has no bbolt file';
@@ -117,18 +117,19 @@ const RENAMED: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Returns a member's settings together with etcd's ignored, unsupported and deprecated flags. */
-export function withEtcdCompatibility<T extends Table>(served: T): T {
-  const rows: Record<string, Setting> = { ...served };
+export function withEtcdCompatibility<T extends SettingsTable>(served: T): T {
+  const rows: Record<string, ScopedSetting> = { ...served };
+  const common = { ...ETCD, scope: 'machine' } as const;
   for (const [name, isSwitch, why] of IGNORED)
-    rows[name] = { ...ETCD, type: isSwitch ? 'switch' : 'text', ignored: true, why };
+    rows[name] = { ...common, type: isSwitch ? 'switch' : 'text', ignored: true, why };
   for (const [name, only, why] of UNSUPPORTED)
     rows[name] = {
-      ...ETCD,
+      ...common,
       type: only.includes('false') ? 'switch' : 'text',
       only,
       why,
       secret: name === 'discovery-password',
     };
-  for (const [name, renamed] of RENAMED) rows[name] = { ...ETCD, type: rows[renamed]?.type ?? 'text', renamed };
+  for (const [name, renamed] of RENAMED) rows[name] = { ...common, type: rows[renamed]?.type ?? 'text', renamed };
   return rows as T;
 }

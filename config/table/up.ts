@@ -1,11 +1,11 @@
 import { MAX_NODES } from '../../workloads/nodes/limits.ts';
-import { PORT, section } from '../setting.ts';
+import { PORT, settingsSection } from '../setting.ts';
 
 /** The default port of the console. */
 export const CONSOLE_PORT = '6480';
 
 /** The settings that only `keelson up` has. */
-export const UP_SETTINGS = section(
+export const UP_SETTINGS = settingsSection(
   { modes: ['up'], group: 'Local cluster' },
   {
     members: {
@@ -13,6 +13,7 @@ export const UP_SETTINGS = section(
       help: 'number of members in a new cluster, each with an API server',
       derived: '3',
       min: 1,
+      scope: 'machine',
     },
     'client-port': {
       ...PORT,
@@ -20,6 +21,7 @@ export const UP_SETTINGS = section(
       default: '2379',
       min: 1,
       max: 65_000,
+      scope: 'machine',
     },
     'api-port': {
       ...PORT,
@@ -27,6 +29,7 @@ export const UP_SETTINGS = section(
       default: '6443',
       min: 1,
       max: 65_500,
+      scope: 'machine',
     },
     port: {
       type: 'text',
@@ -34,6 +37,7 @@ export const UP_SETTINGS = section(
       help: 'set to 0 to pick free ports for all servers',
       only: ['0'],
       why: 'use --client-port and --api-port to choose ports',
+      scope: 'machine',
     },
     nodes: {
       type: 'integer',
@@ -41,18 +45,25 @@ export const UP_SETTINGS = section(
       default: '3',
       min: 0,
       max: MAX_NODES,
+      scope: 'machine',
     },
-    detach: { type: 'switch', help: 'return when the cluster is ready, and leave it running until `keelson down`' },
-    host: { type: 'text', value: 'ADDRESS', help: 'address to listen on', default: '127.0.0.1' },
-    console: { type: 'switch', help: 'serve the console, a web page on 127.0.0.1', default: 'true' },
+    detach: {
+      type: 'switch',
+      help: 'return when the cluster is ready, and leave it running until `keelson down`',
+      scope: 'machine',
+    },
+    host: { type: 'text', value: 'ADDRESS', help: 'address to listen on', default: '127.0.0.1', scope: 'machine' },
+    console: { type: 'switch', help: 'serve the console, a web page on 127.0.0.1', default: 'true', scope: 'machine' },
     'console-port': {
       ...PORT,
       help: 'console port; 0 picks a free one',
       derived: `${CONSOLE_PORT}, a free one with --port 0`,
+      scope: 'machine',
     },
     'allow-faults': {
       type: 'switch',
       help: 'accept `keelson chaos inject` from the owner of the data directory; for tests only',
+      scope: 'machine',
     },
   },
 );

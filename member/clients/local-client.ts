@@ -4,7 +4,7 @@ import type { CallCredentials, CallOptions, KvClient, WatchStream } from '../../
 import { formatShortage } from '../../client/etcd/shortage.ts';
 import { WRONG_CLOCK, WRONG_DATE } from '../../client/etcd/wrong-clock.ts';
 import { Ticker } from '../../io/timers.ts';
-import type { CommandBody, ForwardedBody } from '../../proto/command-rules.ts';
+import type { ForwardedBody } from '../../proto/command-rules.ts';
 import type { Identity } from '../../proto/gen/command.ts';
 import {
   AlarmAction,
@@ -316,7 +316,7 @@ class LocalClient implements KvClient {
 
   /** Proposes a command. It may throw synchronously as well as reject. */
   #propose<T extends Outcome['type']>(
-    body: CommandBody,
+    body: ForwardedBody,
     expected: T,
     options: CallOptions | undefined,
   ): Promise<Accepted<T>> {

@@ -22,7 +22,7 @@ export const URL_SETTINGS = [
 type UrlSetting = (typeof URL_SETTINGS)[number];
 
 /** The settings in a master's record, which a joining master takes from the cluster. */
-const SHARED = settingNames(({ cluster }) => cluster === 'storage' || cluster === 'ranges' || cluster === 'issuer');
+const SHARED = settingNames(({ scope }) => scope === 'storage' || scope === 'ranges' || scope === 'issuer');
 
 /** Checks the flags of a managed master. Errors: UsageError for a conflicting flag. */
 export function checkManaged(settings: Settings): void {

@@ -127,7 +127,6 @@ suite('promoting a learner', () => {
         state: 'replicate',
         recentActive: true,
         learner: false,
-        deferred: false,
       },
       {
         member: 4n as MemberId,
@@ -136,7 +135,6 @@ suite('promoting a learner', () => {
         state: 'probe',
         recentActive: true,
         learner: true,
-        deferred: false,
       },
     ],
   });

@@ -121,7 +121,8 @@ export class Member {
 
   /** The disk finishes the oldest `count` writes. */
   persist(count = this.unpersisted.length): void {
-    for (const ready of this.unpersisted.splice(0, count)) {
+    for (const ready of this.unpersisted.slice(0, count)) {
+      this.unpersisted.shift();
       this.#write(ready);
       this.raft?.persisted(ready.sequence);
       this.#checkSnapshot(ready);

@@ -2,6 +2,7 @@ import { describeDefault, groupsOf, type NamedSetting, namedRows, usageOf } from
 import { FEATURE_GATES, SERVED_GATES } from '../../config/member/feature-gates.ts';
 import type { Mode } from '../../config/setting.ts';
 import { SETTINGS, tableOf } from '../../config/settings.ts';
+import { clusterTopicOf } from '../../server/master/settings/topics.ts';
 import { type Blocks, code, codeList, escapeText, paragraphs, table, wrap } from './markdown.ts';
 
 type Rows = readonly NamedSetting[];
@@ -42,7 +43,7 @@ export function masterBlocks(): Blocks {
   const supported = groups.flatMap(([, rows]) => rows);
   return {
     settings: paragraphs(sections),
-    topics: flagsBy('topic', supported, ({ cluster }) => cluster),
+    topics: flagsBy('topic', supported, ({ name }) => clusterTopicOf(name)),
     managed: managedBy('master'),
   };
 }

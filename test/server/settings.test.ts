@@ -2,12 +2,15 @@ import assert from 'node:assert/strict';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { TOPICS } from '../../config/setting.ts';
 import { Settings } from '../../config/settings.ts';
+import { createPki } from '../../pki/store.ts';
 import { defaultShared } from '../../server/master/derived-settings.ts';
 import { pathsOf } from '../../server/master/directory.ts';
 import { captureOverrides, initialSettings } from '../../server/master/settings/convert.ts';
 import { findHarm } from '../../server/master/settings/harm.ts';
 import { LocalSettings } from '../../server/master/settings/local.ts';
+import { sharesTopicOf } from '../../server/master/settings/topics.ts';
 import { applyChanges, type ClusterSettings, type Values } from '../../server/master/settings/values.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 
@@ -67,6 +70,41 @@ test('masters agree whatever the order of their plugins, and whether or not they
   assert.deepEqual(
     valuesOf({ 'enable-admission-plugins': 'A,B', 'anonymous-auth': 'true' }),
     valuesOf({ 'enable-admission-plugins': 'B,A,B' }),
+  );
+  assert.deepEqual(valuesOf({ 'feature-gates': 'B=true,A=true,B=false' }), { 'feature-gates': 'A=true,B=false' });
+});
+
+test('the API, the controllers and the trust in kubelets are the same on a master that has no flags', async (t) => {
+  const folder = await temporaryFolder();
+  t.after(folder.remove);
+  const [first, second] = [pathsOf(join(folder.path, 'm1')), pathsOf(join(folder.path, 'm2'))];
+  for (const { pki, record } of [first, second]) {
+    await mkdir(pki, { recursive: true });
+    await writeFile(record, '{}');
+    await writeFile(join(pki, 'ca.crt'), createPki().ca.certificatePem);
+  }
+  const flags = {
+    'feature-gates': 'InitialCorruptCheck=true,WatchList=false',
+    'runtime-config': 'batch/v1=false',
+    controllers: '*',
+    'simulated-nodes': '3',
+  } as const;
+  const given = { ...flags, 'kubelet-certificate-authority': join(first.pki, 'ca.crt') };
+  const copy = clusterWith(applyChanges({}, captureOverrides(Settings.of('master', given)).values));
+  const settings = await new LocalSettings(Settings.of('master'), { paths: second, copy }).resolve(copy);
+  for (const [name, text] of Object.entries(flags)) assert.equal(settings.textOf(name as keyof typeof flags), text);
+  assert.equal(settings.get('kubelet-certificate-authority'), join(second.pki, 'ca.crt'));
+});
+
+test('a difference in a new topic counts only when no master is of an older release', () => {
+  const [old, upgraded] = [{}, { topics: Object.keys(TOPICS) }];
+  assert.deepEqual(
+    [old, upgraded].map((report) => sharesTopicOf(report, 'simulated-nodes')),
+    [false, true],
+  );
+  assert.deepEqual(
+    [old, upgraded].map((report) => sharesTopicOf(report, 'anonymous-auth')),
+    [true, true],
   );
 });
 

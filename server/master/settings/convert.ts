@@ -1,12 +1,14 @@
 /** Converts between one machine's typed settings and the cluster's values. */
+import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { apiServerSettings } from '../../../config/apiserver/options.ts';
 import { archiveSettings, backupSettings } from '../../../config/backup-options.ts';
 import { SETTINGS, type SettingName, Settings } from '../../../config/settings.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import { defaultShared } from '../derived-settings.ts';
-import type { MasterRecord } from '../directory.ts';
+import { type MasterRecord, pathsOf } from '../directory.ts';
 import { captureFile, placeFile } from './files.ts';
 import { SETTINGS_LIMITS } from './limits.ts';
 import { encryptionConfigOf, PROVIDER_CONFIG, SECRETS_ENCRYPTION } from './secret-keys.ts';
@@ -16,19 +18,13 @@ import { type ClusterSettings, NO_KEYS, type Overrides, pick, textIn, type Value
 /** The EncryptionConfiguration that a master's API server runs with. */
 export const ENCRYPTION_FILE = 'encryption.json';
 
-/** The lists whose order has no meaning. */
-const UNORDERED: readonly SettingName[] = [
-  'enable-admission-plugins',
-  'disable-admission-plugins',
-  'oidc-signing-algs',
-  'requestheader-allowed-names',
-];
+/** Each master uses its own copy of the cluster's CA to verify kubelets, so that the value follows a rotation. */
+const OWN_CA = { name: 'kubelet-certificate-authority', value: 'pki/ca.crt' } as const;
 
 /** Returns a setting's value for the cluster, or null for the default. Errors: UsageError. */
 export function captureValue(settings: Settings, name: SettingName): Value | null {
-  const text = UNORDERED.includes(name)
-    ? [...new Set(settings.textOf(name).split(','))].sort().join()
-    : settings.textOf(name);
+  const text = SETTINGS[name].unordered ? sortItems(settings.textOf(name)) : settings.textOf(name);
+  if (name === OWN_CA.name && isMastersCa(text)) return OWN_CA.value;
   // The defaults that data depends on are recorded, so that a later release may change them.
   if (text === Settings.of('master').textOf(name) && !defaultShared()[name]) return null;
   if (SETTINGS[name].type === 'file' || SETTINGS[name].type === 'files')
@@ -36,6 +32,13 @@ export function captureValue(settings: Settings, name: SettingName): Value | nul
   const target = name === 'backup-url' ? archiveSettings(settings, process.env)?.target : undefined;
   return target?.type === 'file' ? pathToFileURL(target.path).href : text;
 }
+
+/** Sorts a list or a map. Of several items with one key, the last counts. */
+const sortItems = (text: string): string =>
+  [...new Map(text.split(',').map((item) => [item.replace(/=.*/, ''), item])).values()].sort().join();
+
+const isMastersCa = (path: string): boolean =>
+  path.endsWith(`/${OWN_CA.value}`) && existsSync(pathsOf(dirname(dirname(path))).record);
 
 /** Reports whether a value fits into the record. */
 export const isShareable = (value: Value | null): boolean =>
@@ -64,7 +67,7 @@ export const initialSettings = (shared: MasterRecord['shared']): ClusterSettings
 export const sharedOf = (values: Values): MasterRecord['shared'] =>
   Object.fromEntries(Object.keys(defaultShared()).map((name) => [name, textIn(values, name)]));
 
-/** Adds the cluster's settings to a master's own, and writes their files into `directory`. Errors: UsageError. */
+/** Adds the cluster's settings to a master's own, and writes their files into `directory`, a folder in the master's. Errors: UsageError. */
 export async function resolveSettings(
   given: Settings,
   cluster: ClusterSettings,
@@ -79,7 +82,8 @@ export async function resolveSettings(
     if (given.has(name as SettingName) || name === PROVIDER_CONFIG) continue;
     const paths = typeof value === 'string' ? [value] : [];
     if (typeof value !== 'string') for (const file of value) paths.push(await placeFile(file, directory));
-    texts.set(name, paths.join());
+    const isOwnCa = name === OWN_CA.name && value === OWN_CA.value;
+    texts.set(name, isOwnCa ? join(dirname(directory), value) : paths.join());
   }
   const settings = given.withTexts(texts, { kind: 'cluster', place: "the cluster's settings" });
   settings.check(() => backupSettings(settings, process.env));

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import { TOPICS } from '../../../config/setting.ts';
 import type { Clock, Logger } from '../../../io/interfaces.ts';
 import { seal } from '../keys/sealing.ts';
 import { tryJoinLock } from '../membership/lock.ts';
@@ -17,7 +18,7 @@ import {
 } from './record.ts';
 import { encryptionConfigOf } from './secret-keys.ts';
 import { rewriteSecrets } from './stored-secrets.ts';
-import { effectiveValues, inheritedValues, mustAgree } from './topics.ts';
+import { effectiveValues, inheritedValues, mustAgree, sharesTopicOf } from './topics.ts';
 import {
   type ClusterSettings,
   differingNames,
@@ -159,11 +160,15 @@ export class SettingsFollower {
     if (own === undefined) return false;
     const overrides = this.#host.overrides();
     const values = effectiveValues(this.#running.values, overrides);
+    // During an upgrade, a new topic cannot become the cluster's yet, so a difference in it is no problem.
+    const others = state.masters.filter((master) => master !== own);
+    const isShared = (name: string): boolean => others.every((other) => sharesTopicOf(other.report, name));
     const report = {
+      topics: Object.keys(TOPICS),
       version: this.#running.version,
       isProven: this.#host.isProven(),
       sources: overrides.sources,
-      differences: differingNames(values, this.#running.values).filter(mustAgree),
+      differences: differingNames(values, this.#running.values).filter((name) => mustAgree(name) && isShared(name)),
     };
     const stored = { ...own.report, sealed: openReport(own.report, sealKey) };
     if (isDeepStrictEqual(stored, { ...report, sealed: values })) return false;

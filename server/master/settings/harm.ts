@@ -3,6 +3,8 @@ import { covers, parseCidr } from '../../../apiserver/api/meta/ip.ts';
 import { parseEncryptionConfiguration } from '../../../apiserver/store/encryption/config.ts';
 import { groupResourceOf } from '../../../apiserver/store/encryption/resource-names.ts';
 import { identity } from '../../../apiserver/store/encryption/transformer.ts';
+import type { TOPICS, Topic } from '../../../config/setting.ts';
+import type { NameIn } from '../../../config/settings.ts';
 import { encryptionConfigOf, PROVIDER_CONFIG } from './secret-keys.ts';
 import { reveal, transformersOf } from './stored-secrets.ts';
 import { type ClusterSettings, textIn, type Values } from './values.ts';
@@ -21,10 +23,10 @@ export function findHarm(
   values: Values,
   { isAlone = false }: { readonly isAlone?: boolean } = {},
 ): Harm | undefined {
-  const rule = RULES.find(({ name, isSafe }) => !isSafe(itemsOf(cluster.values, name), itemsOf(values, name)));
-  if (rule !== undefined) {
-    const shown = itemsOf(cluster.values, rule.name).join() || 'none';
-    return { name: rule.name, effect: `${rule.effect} (the cluster has ${shown})` };
+  for (const [name, rule] of Object.entries(RULES)) {
+    const before = itemsOf(cluster.values, name);
+    if (typeof rule !== 'string' && !rule.isSafe(before, itemsOf(values, name)))
+      return { name, effect: `${rule.effect} (the cluster has ${before.join() || 'none'})` };
   }
   const next = { values, keys: cluster.keys };
   if (encryptionConfigOf(cluster) === encryptionConfigOf(next)) return undefined;
@@ -41,19 +43,20 @@ export function findHarm(
 
 type Items = readonly string[];
 
-const RULES: readonly (Harm & { readonly isSafe: (before: Items, after: Items) => boolean })[] = [
-  {
-    name: 'etcd-prefix',
+type Rule = Pick<Harm, 'effect'> & { readonly isSafe: (before: Items, after: Items) => boolean };
+type GuardedTopic = { [T in Topic]: (typeof TOPICS)[T]['guardsData'] extends true ? T : never }[Topic];
+
+/** The rule for each setting that data depends on. `findHarm` judges the keys by trying them. */
+const RULES: Readonly<Record<NameIn<GuardedTopic>, Rule | 'harmless' | 'keys'>> = {
+  'etcd-prefix': {
     effect: 'the existing objects would not be found',
     isSafe: (before, after) => before.join().replace(/\/+$/, '') === after.join().replace(/\/+$/, ''),
   },
-  {
-    name: 'etcd-servers-overrides',
+  'etcd-servers-overrides': {
     effect: 'masters would keep one resource in different stores',
     isSafe: (before, after) => movedResources(before) === movedResources(after),
   },
-  {
-    name: 'service-cluster-ip-range',
+  'service-cluster-ip-range': {
     effect: 'existing Services would lose their addresses',
     isSafe: (before, after) => {
       const [old, now] = [parseServiceRanges(before.join()), parseServiceRanges(after.join())];
@@ -61,25 +64,33 @@ const RULES: readonly (Harm & { readonly isSafe: (before: Items, after: Items) =
       return old.every(({ first, last }, i) => now[i]?.first === first && now[i].last >= last);
     },
   },
-  {
-    name: 'cluster-cidr',
+  'cluster-cidr': {
     effect: 'existing nodes would have ranges outside the Pod network',
     isSafe: (before, after) => {
       const rangesOf = (cidrs: Items) => cidrs.flatMap((cidr) => parseCidr(cidr) ?? []);
       return rangesOf(before).every((old) => rangesOf(after).some((now) => covers(now, old)));
     },
   },
-  {
-    name: 'service-account-issuer',
+  'service-account-issuer': {
     effect: 'existing service-account tokens would be rejected; list the old issuer too',
     isSafe: ([signer], after) => signer === undefined || after.includes(signer),
   },
-  {
-    name: 'api-audiences',
+  'api-audiences': {
     effect: 'existing service-account tokens would be rejected; list an old audience too',
     isSafe: (before, after) => before.length === 0 || before.some((audience) => after.includes(audience)),
   },
-];
+  'encryption-provider-config': 'keys',
+  'secrets-encryption': 'keys',
+  'encryption-provider-config-automatic-reload': 'harmless',
+  'service-node-port-range': 'harmless',
+  'allocate-node-cidrs': 'harmless',
+  'node-cidr-mask-size': 'harmless',
+  'node-cidr-mask-size-ipv4': 'harmless',
+  'node-cidr-mask-size-ipv6': 'harmless',
+  addons: 'harmless',
+  'coredns-image': 'harmless',
+  'kube-proxy-image': 'harmless',
+};
 
 function itemsOf(values: Values, name: string): Items {
   const items = textIn(values, name)

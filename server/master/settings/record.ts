@@ -30,6 +30,8 @@ export interface Report {
   /** Whether its API server has been ready with its own settings. */
   readonly isProven: boolean;
   readonly sources: Overrides['sources'];
+  /** The topics that its release shares. A master of 0.3.0 does not list them. */
+  readonly topics?: readonly string[];
   /** The settings in which it differs from that version. */
   readonly differences: readonly string[];
   /** Its effective `Values`. */

@@ -1,31 +1,38 @@
-import { rowOf } from '../../../config/setting.ts';
+import { rowOf, TOPICS, type Topic } from '../../../config/setting.ts';
 import { SETTINGS, settingNames } from '../../../config/settings.ts';
 import { applyChanges, type Overrides, pick, type Values } from './values.ts';
 
 /** The names of the settings that belong to the cluster. */
-export const CLUSTER_NAMES = settingNames(({ cluster, renamed }) => cluster !== undefined && renamed === undefined);
-
-/** The place and size of the audit log depend on a machine's disks. */
-const MAY_DIFFER = [
-  'audit-log-path',
-  'audit-log-maxsize',
-  'audit-log-maxbackup',
-  'audit-log-maxage',
-  'audit-log-compress',
-];
+export const CLUSTER_NAMES = settingNames(({ scope, renamed }) => scope !== 'machine' && renamed === undefined);
 
 /** Reports whether a difference between masters is a problem. */
-export const mustAgree = (name: string): boolean => !MAY_DIFFER.includes(name);
+export const mustAgree = (name: string): boolean => rowOf(SETTINGS, name)?.mayDiffer !== true;
 
 /** Returns the group of settings that a setting is valid with. */
-export const topicOf = (name: string): string => (mustAgree(name) && rowOf(SETTINGS, name)?.cluster) || name;
+export const topicOf = (name: string): string => (mustAgree(name) && clusterTopicOf(name)) || name;
 
 /** Reports whether stored objects or issued tokens depend on a setting. */
-export const guardsData = (name: string): boolean =>
-  ['storage', 'ranges', 'network', 'issuer', 'encryption'].includes(topicOf(name));
+export const guardsData = (name: string): boolean => rulesOf(name)?.guardsData === true;
 
-/** Reports whether a setting stays when its flag is removed from every master, because losing it could lose data. */
-export const outlastsFlags = (name: string): boolean => guardsData(name) || topicOf(name) === 'backup';
+/** Reports whether a setting stays when its flag is removed from every master. */
+export const outlastsFlags = (name: string): boolean => rulesOf(name)?.outlastsFlags === true;
+
+/** Returns the topic of a setting that belongs to the cluster. */
+export function clusterTopicOf(name: string): Topic | undefined {
+  const scope = rowOf(SETTINGS, name)?.scope;
+  return scope === 'machine' ? undefined : scope;
+}
+
+function rulesOf(name: string): (typeof TOPICS)[Topic] | undefined {
+  const topic = clusterTopicOf(name);
+  return topic && TOPICS[topic];
+}
+
+const NEWER_THAN_0_3_0: readonly string[] = ['api', 'controllers', 'kubelets'];
+
+/** Reports whether the master that wrote a report treats a setting as the cluster's. */
+export const sharesTopicOf = (report: { readonly topics?: readonly string[] } | undefined, name: string): boolean =>
+  report?.topics?.includes(topicOf(name)) ?? !NEWER_THAN_0_3_0.includes(topicOf(name));
 
 /** Pairs of groups that exclude each other. */
 const ALTERNATIVES: readonly (readonly [readonly string[], readonly string[]])[] = [
