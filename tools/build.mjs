@@ -4,74 +4,101 @@ import { createHash } from 'node:crypto';
 import { chmodSync, existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
+import { setTimeout as delay } from 'node:timers/promises';
 
 const root = join(import.meta.dirname, '..');
 const dist = join(root, 'dist');
 /** Every folder that holds TypeScript. @type {string[]} */
 const modules = JSON.parse(readFileSync(join(root, 'tsconfig.json'), 'utf8')).include;
-const NOT_BUNDLED = ['test', 'chaos', 'bench'];
 const TOOLS = ['tsconfig.json', 'package-lock.json', 'tools/bundle.mjs', 'tools/licenses.mjs', 'tools/transpile.mjs'];
-/** Each stamp holds the state of the sources from which a step was completed. */
+const POLL_MS = 500;
+/** Holds the state of the sources when they were last transpiled. */
 const modulesStamp = join(dist, '.keelson-build');
-const bundlesStamp = join(dist, '.keelson-bundles');
+/** Holds the inputs of each bundle, and their state when it was written. */
+const bundlesStamp = join(dist, '.keelson-bundles.json');
 
 /** Transpiles the changed sources, and removes the bundles that they outdate. Programs then run from the modules. */
 export async function buildModules() {
-  await runStep('compiling', modulesStamp, sourceState(modules), async () => {
-    if (!isStamped(bundlesStamp, bundledState())) removeBundles();
+  const state = stateOf(filesOfModules().filter((path) => path.endsWith('.ts')));
+  if (existsSync(modulesStamp) && readFileSync(modulesStamp, 'utf8') === state) return;
+  await runStep('compiling', async () => {
+    rmSync(modulesStamp, { force: true });
     const { transpile } = await import('./transpile.mjs');
     await transpile(root, modules);
     chmodSync(join(dist, 'cli', 'main.js'), 0o755);
+    removeOutdatedBundles();
+    writeFileSync(modulesStamp, state);
   });
 }
 
-/** Writes the bundles, unless they are current. Call `buildModules` first. */
+/** Writes the bundles that are missing. Call `buildModules` first. */
 export async function buildBundles() {
-  await runStep('bundling', bundlesStamp, bundledState(), async () => {
+  const recorded = recordedBundles();
+  const present = recorded.filter(([name]) => existsSync(join(dist, 'bundle', `${name}.cjs`)));
+  if (recorded.length > 0 && present.length === recorded.length) return;
+  await runStep('bundling', async () => {
+    rmSync(bundlesStamp, { force: true });
     const { bundle } = await import('./bundle.mjs');
-    await bundle(root);
+    const all = Object.entries(await bundle(root, Object.fromEntries(present)));
+    const stamp = all.map(([name, bundled]) => [name, { ...bundled, state: stateOf(bundled.modules) }]);
+    writeFileSync(bundlesStamp, JSON.stringify(stamp));
   });
-}
-
-/** @param {string} what @param {string} stamp @param {string} state @param {() => Promise<void>} action */
-async function runStep(what, stamp, state, action) {
-  if (isStamped(stamp, state)) return;
-  process.stderr.write(`keelson: ${what} …\n`);
-  const started = Date.now();
-  rmSync(stamp, { force: true });
-  await action();
-  writeFileSync(stamp, state);
-  process.stderr.write(`keelson: ${what}: ${((Date.now() - started) / 1000).toFixed(1)} s\n`);
-}
-
-/** @param {string} stamp @param {string} state */
-const isStamped = (stamp, state) => existsSync(stamp) && readFileSync(stamp, 'utf8') === state;
-
-const bundledState = () => sourceState(modules.filter((module) => !NOT_BUNDLED.includes(module)));
-
-function removeBundles() {
-  rmSync(bundlesStamp, { force: true });
-  rmSync(join(dist, 'bundle'), { recursive: true, force: true });
 }
 
 /**
- * Returns a digest of the names, sizes and times of the sources: a removed file counts as a change, too.
- * @param {string[]} folders
+ * Calls `action`, and resolves when a file of a module differs from its state before that call.
+ * @param {() => void} action
  */
-function sourceState(folders) {
-  const hash = createHash('sha256');
-  /** @param {string} path */
-  const visit = (path) => {
-    for (const entry of readdirSync(path, { withFileTypes: true }).sort((a, b) => (a.name < b.name ? -1 : 1))) {
-      const child = join(path, entry.name);
-      if (entry.isDirectory()) visit(child);
-      else if (entry.name.endsWith('.ts')) {
-        const { size, mtimeMs } = statSync(child);
-        hash.update(`${child} ${size} ${mtimeMs}\n`);
-      }
-    }
-  };
-  for (const folder of folders) if (existsSync(join(root, folder))) visit(join(root, folder));
+export async function waitForEdit(action) {
+  const before = stateOf(filesOfModules());
+  action();
+  while (stateOf(filesOfModules()) === before) await delay(POLL_MS);
+}
+
+/** @param {string} what @param {() => Promise<void>} action */
+async function runStep(what, action) {
+  process.stderr.write(`keelson: ${what} …\n`);
+  const started = Date.now();
+  await action();
+  process.stderr.write(`keelson: ${what}: ${((Date.now() - started) / 1000).toFixed(1)} s\n`);
+}
+
+function removeOutdatedBundles() {
+  const directory = join(dist, 'bundle');
+  const current = recordedBundles().filter(([, bundled]) => bundled.state === stateOf(bundled.modules));
+  for (const file of existsSync(directory) ? readdirSync(directory) : [])
+    if (file.endsWith('.cjs') && !current.some(([name]) => file === `${name}.cjs`)) rmSync(join(directory, file));
+}
+
+/** @returns {[name: string, bundled: import('./bundle.mjs').Bundled & { state: string }][]} */
+function recordedBundles() {
+  try {
+    return JSON.parse(readFileSync(bundlesStamp, 'utf8'));
+  } catch {
+    return []; // No build has been completed.
+  }
+}
+
+function filesOfModules() {
+  /** @param {string} folder @returns {string[]} */
+  const below = (folder) =>
+    readdirSync(folder, { withFileTypes: true }).flatMap((entry) =>
+      entry.isDirectory() ? below(join(folder, entry.name)) : join(folder, entry.name),
+    );
+  const folders = modules.map((module) => join(root, module));
+  return folders
+    .filter((folder) => existsSync(folder))
+    .flatMap(below)
+    .sort();
+}
+
+/** Returns a digest of the tools, and of the names, sizes and times of the files. @param {string[]} paths */
+function stateOf(paths) {
+  const hash = createHash('sha256').update(root);
+  for (const path of paths) {
+    const stats = statSync(path, { throwIfNoEntry: false });
+    hash.update(`${path} ${stats?.size} ${stats?.mtimeMs}\n`);
+  }
   for (const file of TOOLS) hash.update(readFileSync(join(root, file)));
   return hash.digest('hex');
 }

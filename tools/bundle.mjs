@@ -89,31 +89,37 @@ export function replaced(code, text, replacement) {
 }
 
 /**
- * Writes `dist/bundle/<name>.cjs` for each program, and the license notices of the packages in them. A bundle is an
- * expression whose value is a function of (module, require, directory, globals). Its first line is a comment with the
- * digest of the rest. It is ASCII, so that it can be read without decoding, and keeps all names, for stack traces.
- * @param {string} root
+ * What a bundle was made from: the paths of our own modules and of the packages' files. `digest` names its code caches.
+ * @typedef {{ modules: string[], packageFiles: string[], digest?: string }} Bundled
  */
-export async function bundle(root) {
-  const directory = join(root, 'dist', 'bundle');
-  mkdirSync(directory, { recursive: true });
-  const unusedEdits = new Set(PACKAGE_EDITS);
-  const [awsInputs, bundles] = await Promise.all([
-    bundleAwsProviders(directory, unusedEdits),
-    Promise.all(PROGRAMS.map((program) => bundleProgram(directory, program, unusedEdits))),
-  ]);
-  await stop(); // Otherwise esbuild's process would run for as long as the cluster of `npm start`.
-  for (const { file } of unusedEdits) throw new Error(`tools/bundle.mjs: no bundled file matches ${file}`);
-  const files = [...awsInputs, ...bundles.flatMap(({ inputs }) => inputs)];
-  writeFileSync(join(directory, 'THIRD-PARTY-NOTICES.txt'), licenseNotices(files));
-  removeOldCaches(join(directory, 'caches'), bundles);
-}
 
 /**
- * Writes one bundle. Returns the start of its digest and the paths of the files in it.
- * @param {string} directory @param {{ name: string, entry: string }} options @param {Set<object>} unusedEdits
+ * Writes `dist/bundle/<name>.cjs` for each program that is not in `current`, and the license notices of the packages in
+ * all bundles. Returns the records of all bundles. A bundle is an expression whose value is a function of (module,
+ * require, directory, globals). Its first line is a comment with the digest of the rest. It is ASCII, so that it can be
+ * read without decoding, and keeps all names, for stack traces.
+ * @param {string} root @param {Record<string, Bundled>} current @returns {Promise<Record<string, Bundled>>}
  */
-async function bundleProgram(directory, { name, entry }, unusedEdits) {
+export async function bundle(root, current) {
+  const directory = join(root, 'dist', 'bundle');
+  mkdirSync(directory, { recursive: true });
+  const bundles = { ...current };
+  await Promise.all([
+    (async () => (bundles['aws-credentials'] ??= await bundleAwsProviders(directory)))(),
+    ...PROGRAMS.map(async (program) => (bundles[program.name] ??= await bundleProgram(directory, program))),
+  ]);
+  await stop(); // Otherwise esbuild's process would run for as long as the cluster of `npm start`.
+  const files = Object.values(bundles).flatMap(({ packageFiles }) => packageFiles);
+  for (const { file } of PACKAGE_EDITS)
+    if (!files.some((path) => file.test(path.replaceAll('\\', '/'))))
+      throw new Error(`tools/bundle.mjs: no bundled file matches ${file}`);
+  writeFileSync(join(directory, 'THIRD-PARTY-NOTICES.txt'), licenseNotices(files));
+  removeOldCaches(join(directory, 'caches'), Object.values(bundles));
+  return bundles;
+}
+
+/** @param {string} directory @param {{ name: string, entry: string }} program @returns {Promise<Bundled>} */
+async function bundleProgram(directory, { name, entry }) {
   const { outputFiles, metafile, warnings } = await build({
     entryPoints: [join(directory, '..', entry)],
     absWorkingDir: directory,
@@ -130,29 +136,19 @@ async function bundleProgram(directory, { name, entry }, unusedEdits) {
     minifySyntax: true,
     legalComments: 'none',
     logLevel: 'warning',
-    plugins: [editing(directory, unusedEdits)],
+    plugins: [editing(directory)],
   });
   // One such warning is a use of `import.meta` that was not replaced, and would be undefined at run time.
   if (warnings.length > 0) throw new Error(`tools/bundle.mjs: esbuild reported warnings for ${name}`);
   const text = outputFiles.map((file) => file.text).join('');
-  // A member's request rates showed no gain.
-  const body = name === 'member-program' ? text : withSharedClasses(text);
-  const code = `(function(module,require,directory,globals){${PROLOGUE}${URL_HELPERS}${toAscii(body)}\n})`;
+  const code = `(function(module,require,directory,globals){${PROLOGUE}${URL_HELPERS}${toAscii(text)}\n})`;
   const digest = createHash('sha256').update(code).digest('hex');
   writeFileSync(join(directory, `${name}.cjs`), `//${digest}\n${code}`);
-  return {
-    digest: digest.slice(0, 16),
-    inputs: Object.keys(metafile.inputs)
-      .filter(isOfPackage)
-      .map((path) => resolve(directory, path)),
-  };
+  return { ...sortInputs(directory, Object.keys(metafile.inputs)), digest: digest.slice(0, 16) };
 }
 
-/**
- * Writes AWS_PROVIDERS as an ordinary CommonJS module. Returns the paths of the files in it.
- * @param {string} directory @param {Set<object>} unusedEdits
- */
-async function bundleAwsProviders(directory, unusedEdits) {
+/** Writes AWS_PROVIDERS as an ordinary CommonJS module. @param {string} directory @returns {Promise<Bundled>} */
+async function bundleAwsProviders(directory) {
   const { metafile } = await build({
     stdin: { contents: AWS_PROVIDERS, resolveDir: directory },
     absWorkingDir: directory,
@@ -170,21 +166,17 @@ async function bundleAwsProviders(directory, unusedEdits) {
     minifySyntax: true,
     legalComments: 'none',
     logLevel: 'warning',
-    plugins: [editing(directory, unusedEdits)],
+    plugins: [editing(directory)],
   });
-  return Object.values(metafile.outputs)
-    .flatMap(({ inputs }) => Object.keys(inputs))
-    .filter(isOfPackage)
-    .map((path) => resolve(directory, path));
+  const used = Object.values(metafile.outputs).flatMap(({ inputs }) => Object.keys(inputs));
+  return sortInputs(directory, used.filter(isOfPackage));
 }
 
-/**
- * On Node 20, every result of `{ ...a, b }` gets a hidden class of its own. A literal that begins by spreading null has
- * the same value, and shares its class (docs/decisions/hidden-classes.md). test/cli/bundle.test.ts checks that no
- * string is affected. `{...rest}=` is a pattern, not a literal.
- * @param {string} code
- */
-const withSharedClasses = (code) => code.replaceAll(/\{\.\.\.(?![\w$]+\}=)/g, '{...null,...');
+/** @param {string} directory @param {string[]} inputs paths relative to `directory` */
+const sortInputs = (directory, inputs) => ({
+  modules: inputs.filter((path) => !isOfPackage(path)).map((path) => resolve(directory, path)),
+  packageFiles: inputs.filter(isOfPackage).map((path) => resolve(directory, path)),
+});
 
 /**
  * server/process/bundle.ts reads one byte per character, and esbuild leaves non-ASCII characters in regular expressions.
@@ -198,9 +190,9 @@ const isOfPackage = (path) => path.startsWith('../../');
 
 /**
  * Applies PACKAGE_EDITS, and lets our own modules find the files next to them, such as a worker.
- * @param {string} directory @param {Set<object>} unusedEdits @returns {import('esbuild').Plugin}
+ * @param {string} directory @returns {import('esbuild').Plugin}
  */
-function editing(directory, unusedEdits) {
+function editing(directory) {
   return {
     name: 'edits',
     setup({ onLoad }) {
@@ -211,7 +203,6 @@ function editing(directory, unusedEdits) {
           return { contents: code.replaceAll('import.meta.url', `urlOfOwn(${JSON.stringify(own)})`), loader: 'js' };
         const found = PACKAGE_EDITS.find(({ file }) => file.test(own));
         if (found === undefined) return undefined;
-        unusedEdits.delete(found);
         return { contents: found.edit(code), loader: 'js' };
       });
     },
@@ -220,10 +211,11 @@ function editing(directory, unusedEdits) {
 
 /**
  * Removes the code caches (server/process/bundle.ts) of earlier bundles.
- * @param {string} directory @param {{ digest: string }[]} bundles
+ * @param {string} directory @param {Bundled[]} bundles
  */
 function removeOldCaches(directory, bundles) {
   if (!existsSync(directory)) return;
   for (const name of readdirSync(directory))
-    if (!bundles.some(({ digest }) => name.includes(digest))) rmSync(join(directory, name), { force: true });
+    if (!bundles.some(({ digest }) => digest !== undefined && name.includes(digest)))
+      rmSync(join(directory, name), { force: true });
 }

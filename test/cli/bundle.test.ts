@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { transform } from 'esbuild';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { startKeelson } from '../kit/etcd.ts';
 
@@ -133,15 +132,6 @@ test('a program that ends soon after it had a cluster keeps the compiled code, t
   assert.equal(await run(script, []), 'exit code 0');
   const kept = (await readdir(caches())).filter((name) => name.startsWith('embed-program-'));
   assert.equal(kept.length, 1);
-});
-
-test('the rewriting of spreads changes only code, and leaves it valid', TIMEOUT, async () => {
-  for (const name of BUNDLES.filter((one) => one !== 'member-program')) {
-    // Formatted code has a space after a brace, but strings and regular expressions stay as they are.
-    const { code } = await transform(await readFile(join(ROOT, 'dist', 'bundle', `${name}.cjs`), 'latin1'));
-    assert.ok(code.includes('{ ...null, ...'), name);
-    assert.equal(/\{\.\.\.null,.*/.exec(code)?.[0], undefined, name);
-  }
 });
 
 test("a server's bundle wraps almost none of Keelson's modules for loading on demand", async () => {
