@@ -1,54 +1,54 @@
-// Runs the compiled tests with node:test. `npm test` runs all but the conformance tests; arguments choose folders or
-// files (`npm test -- raft storage/wal`). `--conformance` runs the tests that need real programs or recorded data, and
-// `--isolate` gives every file its own process. With `--no-skips`, a skipped test fails the run.
+// Builds what the tests need, and runs them with node:test. test/README.md describes the arguments.
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, sep } from 'node:path';
 import process from 'node:process';
 import { rootCertificates } from 'node:tls';
-import { buildBundles, buildModules } from './build.mjs';
+import { parseArgs } from 'node:util';
+import { buildBundles, buildModules, waitForEdit } from './build.mjs';
+import { PLACEHOLDER } from './test-named.mjs';
+import { planTests } from './test-plan.mjs';
 
-/** The conformance files that need both cores of a small machine, or judge clients' progress during faults. */
-const RUN_ALONE =
-  /\/(?:chaos|chaos-run|costs|etcdctl-differential|faults|kube-chaos|masters-upgrade|rolling-restart|sick-masters|status)\.test\.js$/;
-/** The files that measure or change the state of their process. */
-const OWN_PROCESS =
-  /\/(?:after-collection|after-compaction|process-metrics|server-sources|slab-pool|start-cluster|unread)\.test\.js$/;
-/** Larger groups would leave a core idle at the end of a run. */
-const MAX_GROUP_FILES = 30;
-const PROCESS_TIMEOUT_MS = 900_000;
+const PROCESS_TIMEOUT_MS = 1_200_000;
 
 const root = join(import.meta.dirname, '..');
-const args = process.argv.slice(2);
-const conformance = args.includes('--conformance');
-const wanted = args.filter((arg) => !arg.startsWith('--'));
+const flag = /** @type {const} */ ({ type: 'boolean', default: false });
+const { values: options, positionals: prefixes } = parseArgs({
+  allowPositionals: true,
+  options: { conformance: flag, isolate: flag, name: { type: 'string' }, 'no-skips': flag, times: flag, watch: flag },
+});
+
+while (options.watch) {
+  const args = process.argv.slice(1).filter((arg) => arg !== '--watch');
+  await waitForEdit(() => {
+    spawnSync(process.execPath, args, { stdio: 'inherit' });
+    process.stderr.write('keelson: waiting for a change; Ctrl-C stops\n');
+  });
+}
+
 await buildModules();
-const files = readdirSync(join(root, 'dist', 'test'), { recursive: true, encoding: 'utf8' })
+const all = readdirSync(join(root, 'dist', 'test'), { recursive: true, encoding: 'utf8' })
   .map((file) => file.replaceAll(sep, '/'))
-  .filter((file) => file.endsWith('.test.js') && file.startsWith('conformance/') === conformance)
-  .filter((file) => wanted.length === 0 || wanted.some((part) => file.startsWith(part)))
+  .filter((file) => file.endsWith('.test.js'))
   .sort();
+const phases = planTests(all, { ...options, prefixes });
+const files = phases.flatMap(({ groups }) => groups.flat());
 if (files.length === 0) {
-  process.stderr.write(`keelson: no tests match ${wanted.join(' ')}\n`);
+  process.stderr.write(`keelson: no tests match ${prefixes.join(' ')}\n`);
   process.exit(1);
 }
-if (mayRunBundle(files)) await buildBundles();
+if (options.conformance || mayRunBundle(files)) await buildBundles();
 
 const scratch = mkdtempSync(join(tmpdir(), 'keelson-test-'));
-process.on('exit', () => rmSync(scratch, { recursive: true, force: true }));
-if (conformance) fetchClients();
+const timesPath = join(scratch, 'times');
+process.on('exit', () => {
+  if (options.times && existsSync(timesPath)) printTimes();
+  rmSync(scratch, { recursive: true, force: true });
+});
+if (options.conformance) fetchClients();
 cleanEnvironment();
-
-// Many tests mostly wait, so several processes run at a time.
-if (conformance) {
-  run(files.filter((file) => !RUN_ALONE.test(file)).map(pathOf), 2);
-  run(files.filter((file) => RUN_ALONE.test(file)).map(pathOf), 1);
-} else {
-  const own = files.filter((file) => args.includes('--isolate') || OWN_PROCESS.test(file));
-  const groups = [...groupByModule(files.filter((file) => !own.includes(file))), ...own.map((file) => [file])];
-  run(groups.map(writeEntry), 4);
-}
+for (const { groups, concurrency } of phases) run(groups.map(writeEntry), concurrency);
 
 /**
  * Reports whether these tests, or a module that they import, start a process or name a bundle. A wrong "no" runs no
@@ -56,7 +56,7 @@ if (conformance) {
  * @param {string[]} tests
  */
 function mayRunBundle(tests) {
-  const paths = new Set(tests.map((file) => join(root, pathOf(file))));
+  const paths = new Set(tests.map((file) => join(root, 'dist', 'test', file)));
   for (const path of paths) {
     const code = existsSync(path) ? readFileSync(path, 'utf8') : '';
     if (/node:child_process|\/bundle\b/.test(code)) return true;
@@ -93,26 +93,17 @@ function cleanEnvironment() {
   delete env['NODE_EXTRA_CA_CERTS'];
 }
 
-/** @param {string} file */
-function pathOf(file) {
-  return join('dist', 'test', file);
-}
-
-/** Divides the files of each module into groups of about equal size. @param {string[]} all */
-function groupByModule(all) {
-  return [...new Set(all.map((file) => file.split('/')[0]))].flatMap((module) => {
-    const rest = all.filter((file) => file.split('/')[0] === module);
-    const count = Math.ceil(rest.length / MAX_GROUP_FILES);
-    return Array.from({ length: count }, (_, i) => rest.splice(0, Math.ceil(rest.length / (count - i))));
-  });
-}
-
-/** Writes the program that runs a group, named after its first and last file, and returns its path. @param {string[]} group */
-function writeEntry(group) {
+/**
+ * Writes the program that runs a group, and returns its path. node:test starts the programs in the order of their names.
+ * @param {string[]} group @param {number} index
+ */
+function writeEntry(group, index) {
   const name = [...new Set([group[0], group.at(-1)])].join('..').replaceAll('.test.js', '').replaceAll('/', '.');
-  const path = join(scratch, `${name}.mjs`);
+  const path = join(scratch, `${String(index).padStart(3, '0')}-${name}.mjs`);
   const runner = JSON.stringify(new URL('test-group.mjs', import.meta.url));
-  writeFileSync(path, `import { runGroup } from ${runner};\nawait runGroup(${JSON.stringify(group)});\n`);
+  const settings = JSON.stringify({ entry: path, timesPath, isByName: options.name !== undefined });
+  const call = options.conformance ? `runFile(${JSON.stringify(group[0])}` : `runGroup(${JSON.stringify(group)}`;
+  writeFileSync(path, `import { runFile, runGroup } from ${runner};\nawait ${call}, ${settings});\n`);
   return path;
 }
 
@@ -120,11 +111,21 @@ function writeEntry(group) {
 function run(paths, concurrency) {
   if (paths.length === 0) return;
   // `spec` repeats the failures at the end, because some CI systems keep only the end of a long output.
-  const reporters = ['spec', ...(args.includes('--no-skips') ? [new URL('no-skips.mjs', import.meta.url).href] : [])];
+  const reporters = [options.name === undefined ? 'spec' : new URL('test-named.mjs', import.meta.url).href];
+  if (options['no-skips']) reporters.push(new URL('no-skips.mjs', import.meta.url).href);
+  const patterns = options.name === undefined ? [] : [options.name, PLACEHOLDER];
   const flags = [
     ...['--test', `--test-timeout=${PROCESS_TIMEOUT_MS}`, `--test-concurrency=${concurrency}`],
+    ...patterns.map((pattern) => `--test-name-pattern=${pattern}`),
     ...reporters.flatMap((name) => [`--test-reporter=${name}`, '--test-reporter-destination=stdout']),
   ];
   const { status } = spawnSync(process.execPath, [...flags, ...paths], { cwd: root, stdio: 'inherit' });
   if (status !== 0) process.exit(status ?? 1);
+}
+
+/** Prints the time of each file, the longest last. */
+function printTimes() {
+  const rows = readFileSync(timesPath, 'utf8').trimEnd().split('\n');
+  rows.sort((a, b) => Number.parseFloat(a) - Number.parseFloat(b));
+  process.stdout.write(`\n elapsed     CPU  (seconds)\n${rows.join('\n')}\n`);
 }

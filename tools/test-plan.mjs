@@ -1,0 +1,71 @@
+// Decides which test files run in which command, in which processes and in which order. Files are paths below dist/test.
+
+/** The files that `npm test` without arguments leaves to the acceptance run. `--times` shows what a file costs. */
+export const SLOW = [
+  'apiserver/http/unread',
+  'apiserver/webhooks/misbehaving',
+  'chaos/sim-archive',
+  'chaos/sim-masters',
+  'chaos/sim-runs',
+  'chaos/sim-sick',
+  'cli/bundle',
+  'cli/busy-poll',
+  'cli/emptied-disks',
+  'cli/up',
+  'embed/examples',
+  'member/space-reclaimer',
+  'rpc/watch-scale',
+].map((name) => `${name}.test.js`);
+/** The conformance files that need both cores of a small machine, or judge clients' progress during faults. */
+const RUN_ALONE =
+  /\/(?:chaos|chaos-run|costs|etcdctl-differential|faults|kube-chaos|masters-upgrade|rolling-restart|sick-masters|silent-master|status)\.test\.js$/;
+/** The files that measure or change the state of their process. */
+const OWN_PROCESS =
+  /\/(?:after-collection|after-compaction|process-metrics|server-sources|slab-pool|start-cluster|unread)\.test\.js$/;
+/** The modules with the longest groups. They start first, so that short groups keep the cores busy at the end. */
+const FIRST = ['cli', 'apiserver', 'rpc', 'member', 'server', 'embed', 'workloads', 'storage'];
+const MAX_GROUP_FILES = 30;
+
+/**
+ * The processes of a phase start in order, `concurrency` at a time. Each runs one group of files.
+ * @typedef {{ groups: string[][], concurrency: number }} Phase
+ */
+
+/**
+ * Returns the phases that run the files with one of the prefixes, or all files of the command if there is no prefix.
+ * @param {string[]} all @param {{ prefixes: string[], conformance: boolean, isolate: boolean }} options
+ * @returns {Phase[]}
+ */
+export function planTests(all, { prefixes, conformance, isolate }) {
+  const files = all.filter((file) => prefixes.length === 0 || prefixes.some((prefix) => file.startsWith(prefix)));
+  const external = files.filter((file) => file.startsWith('conformance/'));
+  const slow = files.filter((file) => SLOW.includes(file));
+  if (conformance) {
+    const shared = [...external.filter((file) => !RUN_ALONE.test(file)), ...slow];
+    // The third process waits for an idle core: see `runFile` in test-group.mjs.
+    return [
+      { groups: shared.map((file) => [file]), concurrency: 3 },
+      { groups: external.filter((file) => RUN_ALONE.test(file)).map((file) => [file]), concurrency: 1 },
+    ];
+  }
+  const chosen = files.filter((file) => !external.includes(file) && (prefixes.length > 0 || !slow.includes(file)));
+  const own = chosen.filter((file) => isolate || OWN_PROCESS.test(file));
+  const groups = [...groupByModule(chosen.filter((file) => !own.includes(file))), ...own.map((file) => [file])];
+  // Many tests mostly wait, so there are more processes than cores.
+  return [{ groups: groups.sort((a, b) => rankOf(a) - rankOf(b)), concurrency: 4 }];
+}
+
+/** Divides the files of each module into groups of about equal size. @param {string[]} files */
+function groupByModule(files) {
+  return [...new Set(files.map(moduleOf))].flatMap((module) => {
+    const rest = files.filter((file) => moduleOf(file) === module);
+    const count = Math.ceil(rest.length / MAX_GROUP_FILES);
+    return Array.from({ length: count }, (_, i) => rest.splice(0, Math.ceil(rest.length / (count - i))));
+  });
+}
+
+/** @param {string[]} group */
+const rankOf = ([file = '']) => (FIRST.includes(moduleOf(file)) ? FIRST.indexOf(moduleOf(file)) : FIRST.length);
+
+/** @param {string} file */
+const moduleOf = (file) => file.split('/')[0] ?? '';
