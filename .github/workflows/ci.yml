@@ -10,6 +10,11 @@ permissions:
 
 jobs:
   ci:
+    name: ${{ matrix.stage }}
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: [test, check, acceptance, newest-node]
     runs-on: ubuntu-latest
     timeout-minutes: 90
     container:
@@ -19,9 +24,10 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: mamba-org/setup-micromamba@v2
+        if: matrix.stage == 'acceptance'
         with:
           init-shell: none
       - run: |
           git config --global --add safe.directory "$PWD"
           apt-get update -qq
-          bash .ci/run
+          bash .ci/run ${{ matrix.stage }}
