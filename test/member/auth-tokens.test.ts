@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { SignJWT } from 'jose';
 import type { CallOptions } from '../../client/etcd/kv-client.ts';
+import { nodeClock } from '../../io/node/clock.ts';
 import type { MemberAuthConfig } from '../../member/config.ts';
 import { EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';
 import { CHEAP_AUTH, comesTo, guard, login, PASSWORDS } from './auth-kit.ts';
@@ -68,15 +69,17 @@ test('a token ends with the password, with the user, and with authentication', T
   }),
 );
 
-test('a token stays valid as long as it is used', TIMEOUT, () =>
-  withCluster(1, { ...CHEAP_AUTH, tokens: { type: 'simple', ttlMs: 400 } }, async (cluster, name) => {
+test('a token stays valid as long as it is used', TIMEOUT, (t) =>
+  withCluster(1, { ...CHEAP_AUTH, tokens: { type: 'simple', ttlMs: 40_000 } }, async (cluster, name) => {
+    let skippedMs = 0;
+    t.mock.method(nodeClock, 'nowMs', () => performance.now() + skippedMs);
     const kv = cluster.public(name);
     const alice = await login(cluster.auth(name), 'alice');
     for (let i = 0; i < 6; i++) {
-      await new Promise((resolve) => setTimeout(resolve, 100));
+      skippedMs += 10_000;
       assert.equal(await comesTo(kv.range(a1, alice)), 'ok');
     }
-    await new Promise((resolve) => setTimeout(resolve, 500));
+    skippedMs += 40_000;
     assert.equal(await comesTo(kv.range(a1, alice)), 'AUTH_INVALID_TOKEN');
   }),
 );

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
+import { ClusterFormat } from '../../member/upkeep/cluster-format.ts';
 import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
-import { destroyClusters, RealCluster, until } from './kit.ts';
+import { destroyClusters, RealCluster, until, untilCalled } from './kit.ts';
 
 after(destroyClusters);
 
@@ -17,8 +18,10 @@ test(
     await cluster.start();
     await cluster.leader();
     const put = (name: string, key: string) => cluster.client(name).put({ ...EMPTY_PUT_REQUEST, key });
+    // The leader has heard both peers and decided. A proposal would precede these puts in the log.
+    await untilCalled(ClusterFormat.prototype, 'heard', 2);
+    await untilCalled(ClusterFormat.prototype, 'tick', 1);
     for (const name of cluster.names) await put(name, name);
-    await new Promise((resolve) => setTimeout(resolve, 300));
     for (const name of cluster.names) assert.equal(cluster.member(name).machine.clusterFormat, 1);
     const { applied } = cluster.member('m1').machine;
 

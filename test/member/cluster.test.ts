@@ -8,6 +8,7 @@ import { startMember } from '../../member/member.ts';
 import type { MemberFact } from '../../member/observer.ts';
 import { addedMemberId } from '../../member/start/identity.ts';
 import { MemberRemovedError } from '../../member/start/removed.ts';
+import { ShortageWatch } from '../../member/upkeep/shortage-watch.ts';
 import {
   AlarmAction,
   AlarmType,
@@ -17,7 +18,7 @@ import {
   EMPTY_WATCH_CREATE_REQUEST,
 } from '../../proto/gen/etcd.ts';
 import { healthReason } from '../../rpc/health-checks.ts';
-import { destroyClusters, freePort, RealCluster, realIo, runningCluster, until } from './kit.ts';
+import { destroyClusters, freePort, RealCluster, realIo, runningCluster, until, untilCalled } from './kit.ts';
 
 after(destroyClusters);
 
@@ -249,7 +250,7 @@ test('an alarm that a client raised stays until a client clears it, also through
   await cluster.client(first).alarm({ ...alarm, action: AlarmAction.ACTIVATE });
   await cluster.kill(second);
   await cluster.start(second);
-  await new Promise((resolve) => setTimeout(resolve, 300));
+  await untilCalled(ShortageWatch.prototype, 'measureDisk', 5); // each check of the alarms begins with it
   const listed = await cluster.client(second).alarm({ action: AlarmAction.GET, memberID: 0n, alarm: AlarmType.NONE });
   assert.deepEqual(
     listed.alarms.map(({ memberID, alarm: type }) => [memberID, type]),

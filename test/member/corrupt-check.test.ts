@@ -5,12 +5,13 @@ import { utf8Bytes } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import type { CorruptChecks, MemberConfig } from '../../member/config.ts';
+import { CorruptCheck } from '../../member/upkeep/corrupt-check.ts';
 import { compareHashes, type MemberHash } from '../../member/upkeep/hash-comparison.ts';
 import { AlarmAction, AlarmType, EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';
 import type { BackendOp, BackendRow } from '../../storage/backend/backend.ts';
 import { rocksStore } from '../../storage/backend/rocks.ts';
 import { BackendDirectory } from '../../storage/snapshots/backend-directory.ts';
-import { destroyClusters, RealCluster, until } from './kit.ts';
+import { destroyClusters, RealCluster, until, untilCalled } from './kit.ts';
 
 after(destroyClusters);
 
@@ -122,7 +123,7 @@ test('a row that was lost at rest is detected after a compaction, under concurre
     for (let i = 0; isWriting; i++)
       await cluster.client(healthy[0] ?? '').put({ ...EMPTY_PUT_REQUEST, key: 'busy', value: utf8Bytes(String(i)) });
   })();
-  await new Promise((resolve) => setTimeout(resolve, 300));
+  await untilCalled(CorruptCheck.prototype, 'tick', 15); // three intervals of the check
   assert.equal(cluster.member(damaged).fenced, undefined, 'nobody has compacted yet');
   await cluster.client(healthy[0] ?? '').compact({ revision: KEYS, physical: false });
   await assertFencedAlone(cluster, damaged, healthy);

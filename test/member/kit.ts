@@ -1,6 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { mock } from 'node:test';
 import type { AuthClient } from '../../client/etcd/auth-client.ts';
 import type { KvClient } from '../../client/etcd/kv-client.ts';
 import type { Disk } from '../../io/interfaces.ts';
@@ -177,6 +178,19 @@ export async function until<T>(ask: () => T | undefined | Promise<T | undefined>
     await new Promise((resolve) => setTimeout(resolve, 10));
   }
   throw new Error('waited too long');
+}
+
+/** Resolves when each of three members has called `method` of its instance of a class another `count` times. */
+export async function untilCalled<K extends string>(
+  prototype: Record<NoInfer<K>, (...args: never[]) => unknown>,
+  method: K,
+  count: number,
+): Promise<void> {
+  const spy = mock.method<Record<string, (...args: never[]) => unknown>, string>(prototype, method).mock;
+  await until(() => {
+    const callers = spy.calls.map((call) => call.this);
+    return [...new Set(callers)].filter((one) => callers.filter((each) => each === one).length >= count).length >= 3;
+  }).finally(() => spy.restore());
 }
 
 /** Finds a free port of the loopback interface. */

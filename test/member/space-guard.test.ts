@@ -15,8 +15,8 @@ class Fake {
   isLeader = true;
   voters = [1n];
   others: readonly SpaceReport[] = [{ memberId: 2n, hasShortage: false, appliedIndex: 0 }];
-  /** How long the log takes, in real time rather than on the test's clock. */
-  logMs = 0;
+  /** While this is set, the log hangs, and collects the functions that let its writes continue. */
+  hanging: (() => void)[] | undefined;
   alarms: readonly ActiveAlarm[] = [];
   readonly changes: string[] = [];
   readonly guard = new SpaceGuard({
@@ -33,7 +33,7 @@ class Fake {
       }) as unknown as Machine,
     isLeader: () => this.isLeader,
     raise: async (change) => {
-      if (this.logMs > 0) await new Promise((resolve) => setTimeout(resolve, this.logMs));
+      if (this.hanging !== undefined) await new Promise<void>((resolve) => this.hanging?.push(resolve));
       this.#apply(change);
     },
     watch: new ShortageWatch({
@@ -84,10 +84,11 @@ test('a log that hangs while an alarm is cleared: it is cleared once, and one th
   fake.usedBytes = 990;
   await fake.guard.exceeded();
   fake.usedBytes = 700;
-  fake.logMs = 50;
+  fake.hanging = [];
   await fake.pass(3000);
-  await new Promise((resolve) => setTimeout(resolve, 100));
-  fake.logMs = 0;
+  for (const resume of fake.hanging) resume();
+  fake.hanging = undefined;
+  await fake.pass(100);
   fake.usedBytes = 990;
   await fake.guard.exceeded();
   await fake.pass(1000);

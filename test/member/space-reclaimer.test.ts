@@ -79,7 +79,8 @@ test('a compaction that frees little rewrites nothing', { timeout: 30_000 }, asy
     await client.compact({ revision: 10, physical: true });
     await client.put({ ...EMPTY_PUT_REQUEST, key: 'k', value: randomBytes(1000) });
     await client.compact({ revision: 11, physical: true });
-    await new Promise((resolve) => setTimeout(resolve, 200)); // it would have begun
+    // A physical compaction returns only after the work of the earlier ones.
+    await client.compact({ revision: 12, physical: true });
     const facts = (cluster.facts.get('m1') ?? []).map(({ type }) => type);
     assert.ok(facts.includes('storeCompacted') && !facts.includes('spaceReclaimed'));
   } finally {

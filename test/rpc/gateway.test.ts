@@ -211,8 +211,10 @@ suite('the JSON gateway', () => {
       sent.on('error', () => undefined);
       const untilGot = (count: number): Promise<unknown> =>
         eventually(`${count} lines`, () => got.split('\n').length === count + 1 || undefined, SOON);
+      /** The server has read what was sent before it answers a later request. */
+      const roundTrip = async (): Promise<string> => (await fetch(`${url}/version`)).text();
       sent.write('{"create_request":{"key":"YQ==","wat');
-      await delay(20);
+      await roundTrip();
       assert.equal(watchers.created.length, 0);
       sent.write('ch_id":"5"}}');
       await untilGot(1);
@@ -224,7 +226,7 @@ suite('the JSON gateway', () => {
       );
       assert.deepEqual([watchers.created[0]?.key, watchers.canceled], ['a', [5]]);
       sent.end();
-      await delay(50);
+      await roundTrip();
       assert.equal(watchers.closed, false, 'the end of the requests is not the end of the watchers');
       sent.destroy();
       await eventually('the watchers are gone', () => watchers.closed || undefined, SOON);

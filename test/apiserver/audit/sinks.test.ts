@@ -4,7 +4,6 @@ import { mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { setTimeout as pause } from 'node:timers/promises';
 import { gunzipSync } from 'node:zlib';
 import { Batches } from '../../../apiserver/audit/batches.ts';
 import type { AuditEvent } from '../../../apiserver/audit/event.ts';
@@ -15,6 +14,7 @@ import { truncating } from '../../../apiserver/audit/truncation.ts';
 import { webhookSink } from '../../../apiserver/audit/webhook-sink.ts';
 import { readKubeconfig } from '../../../apiserver/webhooks/kubeconfig-file.ts';
 import { WebhookServer } from '../../../apiserver/webhooks/webhook-server.ts';
+import { eventually } from '../../kit/process.ts';
 import { sendJson, startWebhook } from '../kit/webhook.ts';
 
 const eventOf = (auditId: string, body = ''): AuditEvent => ({
@@ -129,7 +129,7 @@ describe('batches of events', { timeout: 30_000 }, () => {
     const { batches, sink } = collecting();
     const buffer = new Batches(sink, SETTINGS, () => assert.fail());
     for (const id of '12345') await buffer.record([eventOf(id)]);
-    await pause(150);
+    await eventually('two batches', () => batches[1], { timeoutMs: 10_000 });
     assert.deepEqual(batches, [['1', '2', '3', '4'], ['5']]);
     await buffer.record([eventOf('6')]);
     await buffer.close();

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
-import { setTimeout as pause } from 'node:timers/promises';
 import { type JwtAuthenticator, parseAuthenticationConfiguration } from '../../../apiserver/authn/oidc/config.ts';
 import { configurationErrors } from '../../../apiserver/authn/oidc/config-errors.ts';
 import { Issuers } from '../../../apiserver/authn/oidc/issuers.ts';
+import { OIDC_LIMITS } from '../../../apiserver/authn/oidc/limits.ts';
 import { OidcAuthenticator, SIGNING_ALGORITHMS } from '../../../apiserver/authn/oidc/oidc-authenticator.ts';
 import { ConfigFileError, refuseFieldErrors } from '../../../apiserver/scheme/config-file.ts';
 import { soon } from '../../kit/process.ts';
@@ -187,18 +187,20 @@ describe('tokens of an issuer', { timeout: 60_000 }, () => {
     assert.equal((await ask(issuers, await issuer.token())).type, 'user');
   });
 
-  it('of a new key are valid once it is published, and those of the old key no longer are', async () => {
+  it('of a new key are valid once it is published, and those of the old key no longer are', async (t) => {
+    let nowMs = Math.ceil(performance.now());
+    t.mock.method(performance, 'now', () => nowMs);
     const made = await authenticator(SUB);
     const before = await issuer.token();
     assert.equal((await ask(made, before)).type, 'user');
     await issuer.rotate();
-    await pause(1_050);
+    nowMs += OIDC_LIMITS.refreshMs;
     const reads = issuer.received.length;
     assert.equal((await ask(made, await issuer.token())).type, 'user');
     assert.equal(issuer.received.length, reads + 1);
     const late = await issuer.token({ sub: 'late' }, { kid: 'key-0' });
     for (let i = 0; i < 20; i++) assert.equal((await ask(made, late)).type, 'rejected');
-    assert.ok(issuer.received.length <= reads + 2, 'anybody can send tokens: the issuer is not asked for each');
+    assert.equal(issuer.received.length, reads + 1, 'anybody can send tokens: the issuer is not asked for each');
   });
 
   it('are rejected while the issuer cannot be found, does not respond, or redirects', async () => {

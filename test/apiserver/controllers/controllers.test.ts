@@ -167,7 +167,7 @@ describe('a new cluster', () => {
       await eventually(() => pem() === 'ours', 'repaired');
     }
     insist();
-    await pause(100);
+    await eventually(() => cluster.errors.some((error) => error.includes('it is left as it is')), 'given up');
     assert.equal(pem(), 'theirs');
   });
 });
@@ -285,10 +285,10 @@ describe('a controller record', () => {
     await run(controllerOf(record, cluster));
     for (const text of ['first', 'second']) {
       maps.put({ metadata: { namespace: 'a', name: 'x' }, data: { text } });
-      await pause(20);
+      await eventually(() => seen.includes(text), text);
     }
     maps.remove('a', 'x');
-    await pause(20);
+    await eventually(() => seen.includes(undefined), 'removed');
     assert.deepEqual(seen, ['first', 'second', undefined]);
   });
 });

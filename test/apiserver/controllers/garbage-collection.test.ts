@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'node:test';
-import { setTimeout as pause } from 'node:timers/promises';
+import type { Controller } from '../../../apiserver/controller-runner/controller.ts';
 import { localCaches } from '../../../apiserver/controller-runner/shared-cache.ts';
 import { standIn } from '../../../apiserver/controller-runner/stand-in.ts';
 import { garbageCollection } from '../../../apiserver/controllers/garbage-collection/collector.ts';
@@ -10,6 +10,7 @@ import { apiVersionOf } from '../../../apiserver/scheme/decode.ts';
 import { at, type JsonObject, type KubeObject, textAt } from '../../../apiserver/scheme/json.ts';
 import type { OwnerReference } from '../../../apiserver/scheme/meta-v1.ts';
 import { eventually, type TestCluster, testCluster } from '../kit/cluster.ts';
+import { ManualClock } from '../kit/manual-clock.ts';
 
 let cluster: TestCluster;
 afterEach(() => cluster.close());
@@ -33,6 +34,13 @@ async function create(line: string): Promise<void> {
     metadata,
   });
   uids.set(subject, textAt(created, 'metadata', 'uid'));
+}
+
+/** Resolves when the collector has deleted a new object, which it queues after all earlier changes. */
+async function collectMarker(): Promise<void> {
+  await create('marker -> ghost');
+  await cluster.registry.cache(place('marker').definition).waitFresh();
+  await eventually(() => get('marker') === undefined, 'the marker is collected');
 }
 
 const uids = new Map<string, string>();
@@ -108,7 +116,7 @@ describe('the garbage collector', () => {
             )
             .join(', ');
         await eventually(() => state() === left, `${left}; it is ${state()}`).catch(() => assert.equal(state(), left));
-        await pause(20);
+        await collectMarker();
         assert.equal(state(), left);
         assert.deepEqual(cluster.errors, []);
       });
@@ -160,7 +168,7 @@ describe('the garbage collector', () => {
       apiVersion: 'v1',
       metadata: { name: 'd', ownerReferences },
     });
-    await pause(50);
+    await collectMarker();
     assert.ok(get('d'));
     cluster.catalog.replace([], widgets);
     await eventually(() => get('d') === undefined, 'collected');
@@ -179,24 +187,36 @@ describe('the garbage collector', () => {
     await cluster.registry.create(leases, 'kube-system', lease('kcm', '2026-01-01T00:00:01.000000Z'));
     await cluster.registry.cache(cluster.definition('configmaps')).ready();
     const caches = localCaches(cluster.registry, cluster.catalog);
-    await cluster.run(standIn({ ...cluster, caches }, garbageCollection(cluster)));
+    const clock = new ManualClock(0);
+    const changes: string[] = [];
+    const collector: Controller = {
+      name: 'collector',
+      async start() {
+        changes.push('started');
+        const stop = await garbageCollection(cluster).start();
+        return () => stop().then(() => void changes.push('stopped'));
+      },
+    };
+    const renew = async (second: number): Promise<void> => {
+      const spec = lease('kcm', `2026-01-01T00:00:0${second}.000000Z`)['spec'] as JsonObject;
+      await cluster.registry.update(leases, 'kube-system', 'kube-controller-manager', (old) => ({ ...old, spec }));
+      await cluster.registry.cache(leases).waitFresh();
+    };
+    await cluster.run(standIn({ ...cluster, caches, clock }, collector));
     await create('d -> ghost');
     for (let second = 2; second < 5; second++) {
-      await pause(500);
+      await clock.advance(999);
+      assert.deepEqual(changes, []);
       assert.ok(get('d'), 'it is the controller manager that collects');
-      await cluster.registry.update(leases, 'kube-system', 'kube-controller-manager', (current) => ({
-        ...current,
-        ...{ spec: lease('kcm', `2026-01-01T00:00:0${second}.000000Z`)['spec'] as JsonObject },
-      }));
+      await renew(second);
     }
+    await clock.advance(1000);
     await eventually(() => get('d') === undefined, 'collected when the lease has run out');
-    await cluster.registry.update(leases, 'kube-system', 'kube-controller-manager', (current) => ({
-      ...current,
-      ...{ spec: lease('kcm', '2026-01-01T00:01:00.000000Z')['spec'] as JsonObject },
-    }));
-    await pause(50);
+    await renew(9);
+    await eventually(() => changes.includes('stopped'), 'it has handed over');
     await create('e -> ghost');
-    await pause(200);
-    assert.ok(get('e'), 'it has handed over');
+    await clock.advance(999);
+    assert.ok(get('e'));
+    assert.deepEqual(changes, ['started', 'stopped']);
   });
 });

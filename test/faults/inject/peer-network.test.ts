@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { after, mock, test } from 'node:test';
-import { setTimeout as pause } from 'node:timers/promises';
 import { Prng } from '../../../base/prng.ts';
 import { PeerNetwork } from '../../../faults/inject/peer-network.ts';
 import { freePorts } from '../../../io/node/free-ports.ts';
@@ -64,6 +64,19 @@ async function scene(): Promise<{ network: PeerNetwork; b: Listener; a: Socket; 
   return { network, b, a, replies: () => replies, heard: () => b.heard.subarray(helloBytes.length).toString('latin1') };
 }
 
+/** Resolves when data that is sent now has crossed a healthy link of the network twice. */
+async function roundTrip(network: PeerNetwork): Promise<void> {
+  const [port = 0, own = 0] = await freePorts(2);
+  const echo = createServer((socket) => socket.on('error', () => undefined).pipe(socket)).listen(own, '127.0.0.1');
+  await once(echo, 'listening');
+  await network.stand('echo', port, own);
+  const socket = connect({ host: '127.0.0.1', port });
+  socket.write('marker');
+  await once(socket, 'data');
+  socket.destroy();
+  echo.close();
+}
+
 const soon = { timeoutMs: 10_000, everyMs: 5 };
 const untilIs = (text: () => string, wanted: string): Promise<true> =>
   eventually(`"${wanted}" arrives`, () => (text() === wanted ? true : undefined), soon);
@@ -81,7 +94,7 @@ test('a partition holds bytes back in both directions, and delivers them in orde
   const heal = network.part(['a'], ['b']);
   a.write('one');
   b.sockets[0]?.write('two');
-  await pause(100);
+  await roundTrip(network);
   assert.deepEqual([heard(), replies()], ['', '']);
   a.write(' more');
   heal();
@@ -96,7 +109,7 @@ test('a one-way cut leaves the other direction open, and other members unaffecte
   a.write('unheard');
   b.sockets[0]?.write('heard');
   await untilIs(replies, 'heard');
-  await pause(50);
+  await roundTrip(network);
   assert.equal(heard(), '');
 });
 
@@ -106,20 +119,21 @@ test('two cuts must both be healed', async () => {
   const second = network.part(['a'], ['b']);
   a.write('late');
   first();
-  await pause(50);
+  await roundTrip(network);
   assert.equal(heard(), '');
   second();
   await untilIs(heard, 'late');
 });
 
 /** Runs `send` while the network's clock stands still, and returns what has arrived when that clock is `ms` further. */
-async function heardAfter(ms: number, send: () => void, heard: () => string): Promise<string> {
+async function heardAfter(network: PeerNetwork, ms: number, send: () => void, heard: () => string): Promise<string> {
   let nowMs = performance.now();
   const clock = mock.method(performance, 'now', () => nowMs);
   send();
-  await pause(50);
+  await roundTrip(network);
   nowMs += ms;
-  await pause(ms);
+  network.impair({ from: [], to: [] })(); // any change forwards the data that is due
+  await roundTrip(network);
   clock.mock.restore();
   return heard();
 }
@@ -127,7 +141,7 @@ async function heardAfter(ms: number, send: () => void, heard: () => string): Pr
 test('delayed bytes come late and in order', async () => {
   const { network, a, heard } = await scene();
   network.impair({ from: ['a'], to: ['b'], delayMs: [150, 200] });
-  assert.equal(await heardAfter(149, () => a.write('1'), heard), '');
+  assert.equal(await heardAfter(network, 149, () => a.write('1'), heard), '');
   for (const part of ['2', '3']) a.write(part);
   await untilIs(heard, '123');
 });
@@ -135,7 +149,7 @@ test('delayed bytes come late and in order', async () => {
 test('lost segments are retransmitted, and later data waits for them', async () => {
   const { network, a, heard } = await scene();
   const heal = network.impair({ from: ['a'], to: ['b'], loss: 0.99 });
-  assert.equal(await heardAfter(199, () => a.write('x'), heard), '', 'the first wait of TCP');
+  assert.equal(await heardAfter(network, 199, () => a.write('x'), heard), '', 'the first wait of TCP');
   heal();
   a.write('y');
   await untilIs(heard, 'xy');
@@ -145,7 +159,7 @@ test('the close of a connection does not cross a cut before it is healed', async
   const { network, a, b } = await scene();
   const heal = network.part(['a'], ['b']);
   a.destroy();
-  await pause(100);
+  await roundTrip(network);
   assert.equal(b.sockets[0]?.destroyed, false);
   heal();
   await eventually('b hears of the end', () => (b.sockets[0]?.destroyed ? true : undefined), soon);

@@ -217,7 +217,12 @@ suite('two sessions', () => {
     recorder.isPaused = true;
     await until('the window is full', () => recorder.body.length === WINDOW);
     assert.equal(accepted, false, 'the writer was asked to wait');
-    await new Promise((resolve) => setTimeout(resolve, 50));
+    serve = (server, other, incoming) => {
+      if (incoming === asked[0]?.recorder || !incoming.ended || other.isGone) return;
+      server.headers(other, (encoder) => encoder.keep(':status', '204'), true);
+    };
+    const marker = request(session).recorder;
+    await until('a later response has come', () => marker.status === '204');
     assert.equal(recorder.body.length, WINDOW, 'nothing beyond the window comes');
     assert.equal(asked[0]?.recorder.rooms, 0);
     recorder.isPaused = false;

@@ -8,22 +8,27 @@ import { EarlySync } from '../../../storage/backend/early-sync.ts';
 import { BACKEND_LIMITS } from '../../../storage/backend/limits.ts';
 import { temporaryFolder } from '../../kit/cluster.ts';
 
-const LOOKS_MS = 10 * BACKEND_LIMITS.earlySyncMs;
-
 test('files that a compaction writes are synced as they grow, and only then', { timeout: 30_000 }, async () => {
   const folder = await temporaryFolder();
   const synced: string[] = [];
   let isCompacting = true;
+  let rounds = 0;
   const early = new EarlySync({
     disk: noting(synced),
     directory: folder.path,
-    isCompacting: () => isCompacting,
+    isCompacting: () => {
+      rounds++;
+      return isCompacting;
+    },
   });
   const grow = (name: string, sizeBytes: number): Promise<void> =>
     appendFile(join(folder.path, name), Buffer.alloc(sizeBytes));
+  const untilRound = async (round: number): Promise<void> => {
+    while (rounds < round) await pause(5);
+  };
   const isSynced = async (count: number): Promise<void> => {
     while (synced.length < count) await pause(5);
-    await pause(LOOKS_MS);
+    await untilRound(rounds + 2); // one whole round
     assert.equal(synced.length, count, synced.join(' '));
   };
   try {
@@ -40,17 +45,21 @@ test('files that a compaction writes are synced as they grow, and only then', { 
     assert.deepEqual(synced, ['000009.blob', '000010.sst', '000009.blob']);
 
     isCompacting = false;
-    await pause(LOOKS_MS);
+    await untilRound(rounds + 1);
     await grow('000009.blob', BACKEND_LIMITS.earlySyncBytes);
+    const idle = untilRound(rounds + 2);
     early.wake();
-    await isSynced(3);
+    await idle;
+    assert.equal(synced.length, 3);
     isCompacting = true;
     early.wake();
     await isSynced(4);
     await early.stop();
     await grow('000009.blob', BACKEND_LIMITS.earlySyncBytes);
+    const last = rounds;
     early.wake();
-    await isSynced(4);
+    await early.stop();
+    assert.deepEqual([rounds, synced.length], [last, 4]);
   } finally {
     await early.stop();
     await folder.remove();

@@ -50,7 +50,9 @@ describe('certificates that clients request', { timeout: 60_000 }, () => {
       CLIENT_USAGES,
       certificateRequest(keys, { commonName: 'ada', organizations: ['crew'] }),
     );
-    await pause(100);
+    // The controllers take requests in order, so they have seen the first when they have signed a later one.
+    await ask('marker', 'kube-apiserver-client-kubelet', CLIENT_USAGES, certificateRequest(keys, NODE));
+    await until('marker', (status) => status.certificate !== undefined);
     assert.deepEqual((await server.send('GET', `${REQUESTS}/ada`)).body.status, {});
     await approve('ada');
     const { certificate } = await until('ada', (status) => status.certificate !== undefined);
