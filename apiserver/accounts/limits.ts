@@ -12,6 +12,9 @@ export const TURN_LIMITS = {
   /** Jobs run for this long before the sockets are read again, or up to the second value if other work is long. */
   sliceMs: 10,
   longestSliceMs: 20,
+  /** A share with this much recent time is heavy. It uses only a part of a slice while lighter ones are being served. */
+  heavyMs: 200,
+  shortSliceShare: 1 / 5,
   /** After a longer stretch, its user pauses for twice as long while users with fewer of them are being served. */
   longStretchMs: 25,
   pauseFactor: 2,
@@ -28,9 +31,8 @@ export const TURN_LIMITS = {
   maxBatchJobs: 16,
   /** A share may run for this long without a turn, within a period of twice the length. */
   immediateMs: 20,
-  /** A share with this many requests in flight and this much recent time occupies seats only to wait for the thread. */
+  /** A heavy share with this many requests in flight occupies seats only to wait for the thread. */
   crowdingRequests: 16,
-  crowdingMs: 200,
   /** The cost of a write to a socket, which happens after its caller has returned. */
   writeMs: 0.003,
   writtenBytesPerMs: 500_000,

@@ -54,6 +54,7 @@ export class Turns {
   /** Whether a call of `#next` is due. */
   #isDue = false;
   #leftMs: number = TURN_LIMITS.sliceMs;
+  #sliceMs: number = TURN_LIMITS.sliceMs;
   #quietUntilMs = 0;
   #cancelPause: (() => void) | undefined;
   #arrivedMs = Number.NEGATIVE_INFINITY;
@@ -138,7 +139,7 @@ export class Turns {
     if (share.active > 1 || this.#waiting.length > TURN_LIMITS.crowdingRequests) return false;
     const nowMs = this.#clock.nowMs();
     for (const other of this.#active) {
-      const isHeavy = other.time.rank > share.time.rank && other.time.at(nowMs) >= TURN_LIMITS.crowdingMs;
+      const isHeavy = other.time.rank > share.time.rank && other.time.at(nowMs) >= TURN_LIMITS.heavyMs;
       if (isHeavy && other.active >= TURN_LIMITS.crowdingRequests) return true;
     }
     return false;
@@ -157,7 +158,8 @@ export class Turns {
     if (nowMs - this.#sampledMs > TURN_LIMITS.cpuSampleMs) this.#noteOtherWork(nowMs);
     this.#cancelPause?.();
     this.#cancelPause = undefined;
-    const share = this.#leftMs > 0 ? this.#choose(nowMs) : undefined;
+    let share = this.#leftMs > 0 ? this.#choose(nowMs) : undefined;
+    if (share !== undefined && this.#mustYield(share, nowMs)) [share, this.#leftMs] = [undefined, 0];
     if (this.#flushes.length > 0 && (share === undefined || share !== this.#lastShare)) {
       while (this.#flushes.length > 0) this.#flushes.pop()?.();
       nowMs = this.#clock.nowMs();
@@ -232,14 +234,24 @@ export class Turns {
       await clock.turn();
     } while (this.#hasArrival && clock.nowMs() < sinceMs + TURN_LIMITS.longestSliceMs);
     const { sliceMs, longestSliceMs } = TURN_LIMITS;
-    this.#leftMs = Math.min(Math.max(sliceMs, (clock.nowMs() - sinceMs) / 2), longestSliceMs);
+    this.#sliceMs = Math.min(Math.max(sliceMs, (clock.nowMs() - sinceMs) / 2), longestSliceMs);
+    this.#leftMs = this.#sliceMs;
     clock.afterMicrotasks?.(this.#next);
   }
 
   /**
-   * A small request needs several turns of the event loop, for its handshake and for the store. The pause after a long
-   * stretch keeps it from meeting another one in each.
+   * A small request needs a dozen turns of the event loop, for its handshake and for the store. While one is under way,
+   * heavy shares use only a part of each slice.
    */
+  #mustYield(share: Share, nowMs: number): boolean {
+    const { heavyMs, shortSliceShare, arrivalMs } = TURN_LIMITS;
+    if (this.#leftMs > this.#sliceMs * (1 - shortSliceShare) || share.time.at(nowMs) < heavyMs) return false;
+    if (nowMs - this.#arrivedMs < arrivalMs) return true;
+    for (const other of this.#active) if (other.time.at(nowMs) < heavyMs) return true;
+    return false;
+  }
+
+  /** The pause after a long stretch keeps a small request from meeting another one in each turn of the event loop. */
   #mustPause(share: Share, nowMs: number): boolean {
     if (nowMs >= this.#quietUntilMs || share.longTime.at(nowMs) < TURN_LIMITS.longStretchMs / 2) return false;
     if (nowMs - this.#arrivedMs < TURN_LIMITS.arrivalMs) return true;

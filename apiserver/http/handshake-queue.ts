@@ -14,9 +14,9 @@ interface Waiting {
  * Begins TLS handshakes in slices. Each takes about a millisecond, and when a master dies, thousands of clients greet
  * the next one at once. A connection joins the queue with its first bytes, so silent ones delay nobody.
  *
- * Addresses take turns, because no user is known yet. Of one address, the newest connection goes first. A health check
- * then waits only for later arrivals, and clients that may have given up come last: client-go waits ten seconds for its
- * handshake.
+ * Addresses take turns, because no user is known yet. If many connections of one address wait, the newest goes first.
+ * A health check then waits only for later arrivals, and clients that may have given up come last: client-go waits ten
+ * seconds for its handshake.
  */
 export class HandshakeQueue {
   readonly #begin: (socket: Socket) => void;
@@ -75,12 +75,12 @@ export class HandshakeQueue {
 
   #take(): Waiting | undefined {
     const [own] = this.#waiting.values();
-    const newest = own?.at(-1);
-    if (own === undefined || newest === undefined) return undefined;
-    this.#waiting.delete(newest.address);
-    this.#waiting.set(newest.address, own);
-    this.#remove(newest);
-    return newest;
+    const next = own?.at(own.length > HTTP_LIMITS.orderedHandshakes ? -1 : 0);
+    if (own === undefined || next === undefined) return undefined;
+    this.#waiting.delete(next.address);
+    this.#waiting.set(next.address, own);
+    this.#remove(next);
+    return next;
   }
 
   #displace(): void {

@@ -15,6 +15,10 @@ export const HTTP_LIMITS = {
   meanHeaderBytes: 32 * 1024,
   /** An HTTP/1.1 connection on which more requests wait for earlier responses is closed. */
   maxPipelinedRequests: 128,
+  /** Up to this many waiting handshakes of one address begin in the order of their arrival. */
+  orderedHandshakes: 32,
+  /** HTTP/1.1 input up to this size is parsed as it arrives. More waits for a turn of its connection. */
+  immediateInputBytes: 2 * 1024,
   /** Request headers must be complete within this. Source: apiserver ReadHeaderTimeout. */
   headersTimeoutMs: 32_000,
   /** The interval at which HTTP/1.1 connection timeouts are checked. */

@@ -23,6 +23,7 @@ import { H2Server } from './h2-server.ts';
 import { HandshakeQueue } from './handshake-queue.ts';
 import { headBytes } from './header-budget.ts';
 import { Http1Response } from './http1-response.ts';
+import { readInTurns } from './input-turns.ts';
 import { HTTP_LIMITS } from './limits.ts';
 import { serveInOrder } from './pipelining.ts';
 import { bodyReader } from './read-body.ts';
@@ -162,7 +163,13 @@ function http1Server(given: ServeOptions, connections: Connections): HttpServer 
     serveInOrder(request, response, () => void exchange(options, request, response));
   });
   const { accounts } = given;
-  if (accounts !== undefined) server.on('connection', (socket) => inlets.set(socket, new Inlet(accounts)));
+  if (accounts !== undefined)
+    server.on('connection', (socket) => {
+      if (inlets.has(socket)) return; // It is announced again after a declined upgrade.
+      const inlet = new Inlet(accounts);
+      inlets.set(socket, inlet);
+      readInTurns(socket, inlet);
+    });
   server.maxHeadersCount = HTTP_LIMITS.maxHeaders;
   server.on('clientError', (error, socket) => connections.reject(socket as Socket, error));
   const exempt = limitRequestWait(server, HTTP_LIMITS.keepAliveTimeoutMs + headersTimeout);

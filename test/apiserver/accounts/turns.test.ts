@@ -111,6 +111,22 @@ it('a small request with eight waits meets at most one long stretch, or one slic
   }
 });
 
+it('a heavy user gets only short slices while a small request is under way', async () => {
+  const [thread, light, heavy] = [new Thread(), new Share(), new Share()];
+  const load = Promise.all(times(1_000, () => thread.serve(heavy, [0.25, 0.25, 0.25])));
+  const probe = async (): Promise<number> => {
+    while (thread.busyMs < 2 * TURN_LIMITS.heavyMs) await loopTurn();
+    const beforeMs = thread.busyMs;
+    await thread.serve(
+      light,
+      times(8, () => 0),
+    );
+    return thread.busyMs - beforeMs;
+  };
+  const [waitMs] = await thread.run(Promise.all([probe(), load]));
+  assert.ok(waitMs > 0 && waitMs <= 9 * TURN_LIMITS.sliceMs * TURN_LIMITS.shortSliceShare, `${waitMs} ms`);
+});
+
 it('a job does not pay for the time in which the machine ran other programs', async () => {
   const thread = new Thread();
   const job = new SharedJob(thread.turns, new Share());

@@ -41,7 +41,7 @@ function newQueue() {
 }
 
 describe('the queue of TLS handshakes', () => {
-  it('begins a few in each turn, the newest first and with their first bytes', async () => {
+  it('begins a few in each turn, the newest first while many wait, and with their first bytes', async () => {
     const { begun, deadlines, connect, turn } = newQueue();
     const greetings = Array.from({ length: 100 }, (_, i) => `hello ${i}`);
     for (const greeting of greetings) connect(greeting);
@@ -50,7 +50,8 @@ describe('the queue of TLS handshakes', () => {
     assert.deepEqual(begun, greetings.slice(0, 5));
     connect('health check');
     for (let i = 0; i < 20; i++) await turn();
-    assert.deepEqual(begun, greetings.toSpliced(5, 0, 'health check'));
+    const oldest = greetings.splice(-HTTP_LIMITS.orderedHandshakes).reverse();
+    assert.deepEqual(begun, [...greetings.toSpliced(5, 0, 'health check'), ...oldest]);
     assert.equal(deadlines.size, 0);
   });
 
