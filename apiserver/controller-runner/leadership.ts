@@ -170,37 +170,38 @@ export class Leadership {
     });
   }
 
-  /** Revokes the lease of a leader whose machine is silent, and reports whether it did. */
-  async #deposeIfSilent({ lease, value }: KeyValue): Promise<boolean> {
-    const { address = '' } = parseLeader(value);
-    if (this.#silentServers?.addresses.includes(address) !== true) return false;
-    return this.#kv.leaseRevoke({ ID: lease }, CALL).then(
-      () => true,
-      () => false, // The next campaign finds the key gone, or tries again.
-    );
-  }
-
+  /** Replaces a leader that is gone. Another standby, or the leader itself, may have revoked its lease already. */
   async #failOver(lease: bigint): Promise<void> {
-    // Another standby, or the leader itself, may have revoked the lease already.
-    await this.#kv.leaseRevoke({ ID: lease }, CALL).catch(() => undefined);
-    if (!this.isLeader) await this.#take();
+    const revoked = this.#kv.leaseRevoke({ ID: lease }, CALL).catch(() => undefined);
+    if (!this.isLeader) await this.#claim(revoked);
+    await revoked;
   }
 
   async #take(): Promise<void> {
+    let holder: KeyValue | undefined;
+    try {
+      [holder] = (await this.#kv.range({ ...EMPTY_RANGE_REQUEST, key: this.#key }, CALL)).kvs.map(decodeKeyValue);
+    } catch (error) {
+      return this.#failed(0n, error);
+    }
+    this.#reported = '';
+    this.#vacancies = holder === undefined ? this.#vacancies + 1 : 0;
+    if (holder === undefined) return this.#claim();
+    const { address = '' } = parseLeader(holder.value);
+    return this.#silentServers?.addresses.includes(address) ? this.#failOver(holder.lease) : this.#watch(holder);
+  }
+
+  /** Takes the key if it is free once `revoked` has settled. The new lease is granted in the meantime. */
+  async #claim(revoked?: Promise<unknown>): Promise<void> {
     let granted = 0n;
     try {
-      const lookup = await this.#kv.range({ ...EMPTY_RANGE_REQUEST, key: this.#key }, CALL);
-      this.#reported = '';
-      const [holder] = lookup.kvs;
-      this.#vacancies = holder === undefined ? this.#vacancies + 1 : 0;
-      if (holder !== undefined && !(await this.#deposeIfSilent(decodeKeyValue(holder))))
-        return this.#watch(decodeKeyValue(holder));
       if (!this.#isFit() && this.#vacancies < CONTROLLER_LIMITS.unfitVacancies) return;
       this.#isLastResort = await this.#hasWrongClock();
       if (this.#isLastResort && this.#vacancies < CONTROLLER_LIMITS.wrongClockVacancies) return;
       this.#vacancies = 0;
       granted = (await this.#kv.leaseGrant({ ID: 0n, TTL: CONTROLLER_LIMITS.leadershipTtlSeconds }, CALL)).ID;
       const value = [this.#identity, this.#presence?.address].filter((part) => part !== undefined).join(' ');
+      await revoked;
       const taken = await this.#kv.txn(takeIfAbsent(this.#key, value, granted), CALL);
       if (!taken.succeeded) {
         await this.#kv.leaseRevoke({ ID: granted }, CALL);

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Leadership } from '../../../apiserver/controller-runner/leadership.ts';
 import { CONTROLLER_LIMITS } from '../../../apiserver/controller-runner/limits.ts';
+import { SilentServers } from '../../../apiserver/controller-runner/silent-servers.ts';
 import { StoreError } from '../../../base/store-error.ts';
 import { sleep } from '../../../io/timers.ts';
 import { EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
@@ -113,6 +114,25 @@ test('a standby takes over when the process of the leader exits, and only then',
   // If the evidence was wrong, the former leader resigns at its next renewal.
   await clock.advance(CONTROLLER_LIMITS.leadershipRenewMs);
   assert.deepEqual([leader.isLeader, standby.isLeader], [false, true]);
+  await Promise.all([leader.close(), standby.close()]);
+});
+
+test('a standby replaces a leader that is reported as silent, without waiting for its next campaign', async () => {
+  const [kv, clock, silentServers] = [new MemoryKv(), new ManualClock(0), new SilentServers()];
+  const [leader, standby] = ['a', 'b'].map((identity) => {
+    const presence = { address: `${identity}:6443`, waitForExit: async () => false };
+    const onError = (_: string, error: unknown) => assert.ifError(error);
+    return new Leadership({ kv, clock, key: '/k', identity, presence, silentServers, onError });
+  }) as [Leadership, Leadership];
+  for (const each of [leader, standby]) await each.start(async () => async () => undefined);
+  for (const [address, leads] of [
+    ['c:6443', false],
+    ['a:6443', true],
+  ] as const) {
+    silentServers.report([address]);
+    await clock.advance(1);
+    assert.equal(standby.isLeader, leads);
+  }
   await Promise.all([leader.close(), standby.close()]);
 });
 
