@@ -126,7 +126,15 @@ export function section<const T extends Table>(common: Partial<Setting>, rows: T
   return Object.fromEntries(Object.entries(rows).map(([name, row]) => [name, { ...common, ...row }])) as T;
 }
 
-/** Like `section`, for a server's settings. Each row must state its own scope. */
+type Unscoped = Omit<ScopedSetting, 'scope'>;
+
+/** Returns the row of a setting of which each master has its own value. */
+export const machine = <const Row extends Unscoped>(row: Row) => ({ ...row, scope: 'machine' as const });
+
+/** Returns the row of a setting that belongs to the cluster. */
+export const cluster = <Scope extends Topic, const Row extends Unscoped>(scope: Scope, row: Row) => ({ ...row, scope });
+
+/** Like `section`, for a server's settings. Each row must come from `machine` or `cluster`. */
 export const settingsSection: <const T extends SettingsTable>(common: Partial<Setting>, rows: T) => T = section;
 
 /** Returns the row of a name that comes from input. */

@@ -39,11 +39,6 @@ export class MessageReader {
     return this.#length < 0 ? 0 : this.#length - this.#have;
   }
 
-  /** The buffered bytes of the current message. */
-  get gatheredBytes(): number {
-    return this.#length < 0 ? 0 : this.#have;
-  }
-
   /** Discards the buffered bytes and ignores further input. */
   stop(): void {
     this.#isStopped = true;

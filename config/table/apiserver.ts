@@ -3,7 +3,7 @@ import { ADDRESS_TYPES } from '../../apiserver/api/core/node-address.ts';
 import { API_CONTROLLERS } from '../../apiserver/controller-runner/names.ts';
 import { WORKLOAD_CONTROLLERS, WORKLOADS } from '../../workloads/names.ts';
 import { MAX_NODES } from '../../workloads/nodes/limits.ts';
-import { settingsSection } from '../setting.ts';
+import { cluster, machine, settingsSection } from '../setting.ts';
 import { KUBE_COMPATIBILITY } from './apiserver-compatibility.ts';
 import { AUDIT_SETTINGS } from './audit.ts';
 import { AUTHENTICATION_SETTINGS } from './authentication.ts';
@@ -20,169 +20,149 @@ const CLUSTER_SERVICE_RANGE = '10.96.0.0/16';
 export const STORE_CONNECTION = settingsSection(
   { modes: ['apiserver'], group: 'Store' },
   {
-    'etcd-servers': { type: 'urls', help: 'client URLs of the Keelson or etcd members (required)', scope: 'machine' },
-    'etcd-prefer-first': {
+    'etcd-servers': machine({ type: 'urls', help: 'client URLs of the Keelson or etcd members (required)' }),
+    'etcd-prefer-first': machine({
       type: 'switch',
       help: 'send writes to the first of --etcd-servers while it works: the member on this machine',
-      scope: 'machine',
-    },
-    'etcd-cafile': { type: 'file', help: "CA bundle that verifies the store's certificates", scope: 'machine' },
-    'etcd-certfile': { type: 'file', help: 'client certificate for connections to the store', scope: 'machine' },
-    'etcd-keyfile': { type: 'file', help: 'private key for --etcd-certfile', scope: 'machine' },
+    }),
+    'etcd-cafile': machine({ type: 'file', help: "CA bundle that verifies the store's certificates" }),
+    'etcd-certfile': machine({ type: 'file', help: 'client certificate for connections to the store' }),
+    'etcd-keyfile': machine({ type: 'file', help: 'private key for --etcd-certfile' }),
   },
 );
 
 const STORE = settingsSection(
   { modes: APISERVER_MODES, group: 'Store' },
   {
-    'etcd-prefix': {
+    'etcd-prefix': cluster('storage', {
       type: 'text',
       value: 'PREFIX',
       help: 'prefix of all keys in the store',
       default: '/registry',
       managed: ['up'],
-      scope: 'storage',
-    },
-    'etcd-servers-overrides': {
+    }),
+    'etcd-servers-overrides': cluster('storage', {
       type: 'list',
       value: 'LIST',
       help: 'other stores for built-in resources, as GROUP/RESOURCE#URL;URL: /events#https://10.0.0.4:2379',
-      scope: 'storage',
-    },
-    'etcd-compaction-interval': {
+    }),
+    'etcd-compaction-interval': machine({
       type: 'duration',
       help: "interval between compactions of the store's history; 0 disables compaction",
       default: '5m',
-      scope: 'machine',
-    },
-    'encryption-provider-config': {
+    }),
+    'encryption-provider-config': cluster('encryption', {
       type: 'file',
       help: 'EncryptionConfiguration file: the resources to encrypt in the store, and the keys',
       secret: true,
-      scope: 'encryption',
-    },
-    'encryption-provider-config-automatic-reload': {
+    }),
+    'encryption-provider-config-automatic-reload': cluster('encryption', {
       type: 'switch',
       help: 'reload --encryption-provider-config when it changes',
-      scope: 'encryption',
-    },
-    'etcd-healthcheck-timeout': {
+    }),
+    'etcd-healthcheck-timeout': machine({
       type: 'duration',
       help: 'time limit of the etcd health check',
       default: '2s',
-      scope: 'machine',
-    },
-    'etcd-readycheck-timeout': {
+    }),
+    'etcd-readycheck-timeout': machine({
       type: 'duration',
       help: 'time limit of the etcd-readiness check',
       default: '2s',
-      scope: 'machine',
-    },
+    }),
   },
 );
 
 const SERVICES = settingsSection(
   { modes: APISERVER_MODES, group: 'Services' },
   {
-    'service-cluster-ip-range': {
+    'service-cluster-ip-range': cluster('ranges', {
       type: 'text',
       value: 'CIDRS',
       help: 'CIDR range for Service cluster IPs; for dual stack, an IPv4 and an IPv6 range separated by a comma',
       default: DEFAULT_SERVICE_RANGE,
       defaults: inClusters(CLUSTER_SERVICE_RANGE),
       derived: { master: `${CLUSTER_SERVICE_RANGE} for IPv4, and a private range for IPv6` },
-      scope: 'ranges',
-    },
-    'service-node-port-range': {
+    }),
+    'service-node-port-range': cluster('ranges', {
       type: 'text',
       value: 'PORTS',
       help: 'port range for NodePort Services',
       default: DEFAULT_NODE_PORTS,
-      scope: 'ranges',
-    },
-    'endpoint-reconciler-type': {
+    }),
+    'endpoint-reconciler-type': machine({
       type: 'text',
       value: 'TYPE',
       help: "lease or master-count: maintain this server's endpoint in the kubernetes Service; none: do not",
       default: 'lease',
-      scope: 'machine',
-    },
+    }),
   },
 );
 
 const KUBELETS = settingsSection(
   { modes: APISERVER_MODES, group: 'Kubelets' },
   {
-    'kubelet-client-certificate': {
+    'kubelet-client-certificate': machine({
       type: 'file',
       help: 'client certificate for kubelet connections (logs, exec and port-forward)',
-      scope: 'machine',
-    },
-    'kubelet-client-key': { type: 'file', help: 'private key for --kubelet-client-certificate', scope: 'machine' },
-    'kubelet-certificate-authority': {
+    }),
+    'kubelet-client-key': machine({ type: 'file', help: 'private key for --kubelet-client-certificate' }),
+    'kubelet-certificate-authority': cluster('kubelets', {
       type: 'file',
       help: 'CA bundle that verifies kubelet certificates',
       derived: 'no verification',
-      scope: 'kubelets',
-    },
-    'kubelet-preferred-address-types': {
+    }),
+    'kubelet-preferred-address-types': machine({
       type: 'list',
       value: 'TYPES',
       help: 'node address types for kubelet connections, in order of preference',
       default: ADDRESS_TYPES.join(','),
       // The host names of nodes often do not resolve.
       defaults: { master: 'InternalIP,ExternalIP,Hostname' },
-      scope: 'machine',
-    },
+    }),
   },
 );
 
 const OTHER = settingsSection(
   { modes: APISERVER_MODES, group: 'Other' },
   {
-    'runtime-config': {
+    'runtime-config': cluster('api', {
       type: 'map',
       value: 'VERSIONS',
       help: 'groups, versions or resources to enable or disable: batch=false, batch/v1beta1=true, v1/secrets=false, api/beta=true …; old versions: CronJob, PodDisruptionBudget, EndpointSlice as v1beta1',
-      scope: 'api',
       unordered: true,
-    },
-    controllers: {
+    }),
+    controllers: cluster('controllers', {
       type: 'list',
       help: `controllers to run; * stands for ${API_CONTROLLERS.join(', ')}; ${WORKLOADS} for ${WORKLOAD_CONTROLLERS.join(', ')}; -NAME disables one`,
       summary: 'controllers to run; -NAME disables one',
       default: '*',
       defaults: inClusters(`*,${WORKLOADS}`),
-      scope: 'controllers',
-    },
-    'simulated-nodes': {
+    }),
+    'simulated-nodes': cluster('controllers', {
       type: 'integer',
       help: 'number of nodes that exist only in the API, at most 10,000; their Pods change status as on real nodes, but no container runs',
       default: '0',
       managed: ['up'],
       min: 0,
       max: MAX_NODES,
-      scope: 'controllers',
-    },
-    'simulation-file': {
+    }),
+    'simulation-file': cluster('controllers', {
       type: 'file',
       help: 'YAML file with rules for the behavior of Pods on simulated nodes',
-      scope: 'controllers',
-    },
-    'feature-gates': {
+    }),
+    'feature-gates': cluster('api', {
       type: 'map',
       value: 'NAME=BOOL,...',
       help: 'features of Kubernetes to switch off, such as WatchList=false; see docs/reference/feature-gates.md',
-      scope: 'api',
       unordered: true,
-    },
-    'log-level': {
+    }),
+    'log-level': machine({
       type: 'text',
       value: 'LEVEL',
       help: 'minimum log level: debug, info, warn, error, panic or fatal',
       default: 'info',
-      scope: 'machine',
-    },
+    }),
   },
 );
 

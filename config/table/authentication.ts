@@ -1,88 +1,75 @@
-import { settingsSection } from '../setting.ts';
+import { cluster, machine, settingsSection } from '../setting.ts';
 import { APISERVER_MODES } from './modes.ts';
 
 const METHODS = settingsSection(
   { modes: APISERVER_MODES, group: 'Authentication' },
   {
-    'requestheader-client-ca-file': {
+    'requestheader-client-ca-file': cluster('authentication', {
       type: 'file',
       help: 'CA bundle that verifies proxies allowed to identify users in request headers',
       derived: 'no proxy is trusted',
-      scope: 'authentication',
-    },
-    'requestheader-allowed-names': {
+    }),
+    'requestheader-allowed-names': cluster('authentication', {
       type: 'list',
       help: 'allowed common names of proxy certificates',
       derived: 'any',
-      scope: 'authentication',
       unordered: true,
-    },
-    'requestheader-username-headers': {
+    }),
+    'requestheader-username-headers': cluster('authentication', {
       type: 'list',
       help: 'request headers that carry the user name',
       default: 'X-Remote-User',
-      scope: 'authentication',
-    },
-    'requestheader-uid-headers': {
+    }),
+    'requestheader-uid-headers': cluster('authentication', {
       type: 'list',
       help: "request headers that carry the user's UID",
-      scope: 'authentication',
-    },
-    'requestheader-group-headers': {
+    }),
+    'requestheader-group-headers': cluster('authentication', {
       type: 'list',
       help: "request headers that carry the user's groups",
       default: 'X-Remote-Group',
-      scope: 'authentication',
-    },
-    'requestheader-extra-headers-prefix': {
+    }),
+    'requestheader-extra-headers-prefix': cluster('authentication', {
       type: 'list',
       value: 'PREFIXES',
       help: 'prefixes of request headers that carry extra user attributes',
       default: 'X-Remote-Extra-',
-      scope: 'authentication',
-    },
-    'token-auth-file': {
+    }),
+    'token-auth-file': cluster('authentication', {
       type: 'file',
       help: 'CSV file of static tokens: token,user,uid,"group1,group2"',
       secret: true,
-      scope: 'authentication',
-    },
-    'anonymous-auth': {
+    }),
+    'anonymous-auth': cluster('authentication', {
       type: 'switch',
       help: 'treat requests without credentials as system:anonymous; always false with AlwaysAllow',
       default: 'true',
-      scope: 'authentication',
-    },
-    'enable-bootstrap-token-auth': {
+    }),
+    'enable-bootstrap-token-auth': cluster('authentication', {
       type: 'switch',
       help: 'authenticate joining nodes with tokens from Secrets of type bootstrap.kubernetes.io/token in kube-system',
       defaults: { master: 'true' },
-      scope: 'authentication',
-    },
-    'authentication-config': {
+    }),
+    'authentication-config': cluster('authentication', {
       type: 'file',
       help: 'AuthenticationConfiguration file: token issuers and paths that allow anonymous requests; reloaded when it changes',
-      scope: 'authentication',
-    },
-    'authentication-token-webhook-config-file': {
+    }),
+    'authentication-token-webhook-config-file': cluster('authentication', {
       type: 'file',
       help: 'kubeconfig of a webhook that authenticates tokens',
       secret: true,
-      scope: 'authentication',
-    },
-    'authentication-token-webhook-version': {
+    }),
+    'authentication-token-webhook-version': cluster('authentication', {
       type: 'text',
       value: 'VERSION',
       help: 'TokenReview version to send to the webhook: v1 or v1beta1',
       default: 'v1beta1',
-      scope: 'authentication',
-    },
-    'authentication-token-webhook-cache-ttl': {
+    }),
+    'authentication-token-webhook-cache-ttl': cluster('authentication', {
       type: 'duration',
       help: "how long to cache the token webhook's responses",
       default: '2m',
-      scope: 'authentication',
-    },
+    }),
   },
 );
 
@@ -90,108 +77,93 @@ const METHODS = settingsSection(
 export const OIDC_SETTINGS = settingsSection(
   { modes: APISERVER_MODES, group: 'OpenID Connect' },
   {
-    'oidc-issuer-url': {
+    'oidc-issuer-url': cluster('authentication', {
       type: 'text',
       value: 'URL',
       help: 'https URL of the OpenID Connect issuer',
-      scope: 'authentication',
-    },
-    'oidc-client-id': {
+    }),
+    'oidc-client-id': cluster('authentication', {
       type: 'text',
       value: 'ID',
       help: 'audience that OpenID Connect tokens must have',
-      scope: 'authentication',
-    },
-    'oidc-ca-file': {
+    }),
+    'oidc-ca-file': cluster('authentication', {
       type: 'file',
       help: "CA bundle that verifies the issuer's certificate",
       derived: "the system's CAs",
-      scope: 'authentication',
-    },
-    'oidc-username-claim': {
+    }),
+    'oidc-username-claim': cluster('authentication', {
       type: 'text',
       value: 'CLAIM',
       help: 'claim to use as the user name',
       default: 'sub',
-      scope: 'authentication',
-    },
-    'oidc-username-prefix': {
+    }),
+    'oidc-username-prefix': cluster('authentication', {
       type: 'text',
       help: 'prefix for user names; - disables it',
       derived: 'the issuer URL and #, or none for the email claim',
-      scope: 'authentication',
-    },
-    'oidc-groups-claim': {
+    }),
+    'oidc-groups-claim': cluster('authentication', {
       type: 'text',
       value: 'CLAIM',
       help: "claim to use as the user's groups",
-      scope: 'authentication',
-    },
-    'oidc-groups-prefix': { type: 'text', help: 'prefix for group names', scope: 'authentication' },
-    'oidc-signing-algs': {
+    }),
+    'oidc-groups-prefix': cluster('authentication', { type: 'text', help: 'prefix for group names' }),
+    'oidc-signing-algs': cluster('authentication', {
       type: 'list',
       help: 'accepted token signing algorithms',
       default: 'RS256',
-      scope: 'authentication',
       unordered: true,
-    },
-    'oidc-required-claim': {
+    }),
+    'oidc-required-claim': cluster('authentication', {
       type: 'map',
       value: 'CLAIM=VALUE',
       help: 'a claim that a token must have; repeatable',
       separator: '\n',
-      scope: 'authentication',
-    },
+    }),
   },
 );
 
 const SERVICE_ACCOUNTS = settingsSection(
   { modes: APISERVER_MODES, group: 'Service accounts' },
   {
-    'service-account-key-file': {
+    'service-account-key-file': cluster('authentication', {
       type: 'files',
       help: 'keys that verify service-account tokens; repeatable',
       secret: true,
-      scope: 'authentication',
-    },
-    'service-account-signing-key-file': {
+    }),
+    'service-account-signing-key-file': machine({
       type: 'file',
       help: 'key that signs service-account tokens',
       managed: ['master'],
-      scope: 'machine',
-    },
-    'service-account-issuer': {
+    }),
+    'service-account-issuer': cluster('issuer', {
       type: 'list',
       value: 'URL',
       help: 'issuer of service-account tokens; repeatable, the first one signs',
       default: 'https://kubernetes.default.svc.cluster.local',
-      scope: 'issuer',
-    },
-    'service-account-jwks-uri': {
+    }),
+    'service-account-jwks-uri': cluster('authentication', {
       type: 'text',
       value: 'URL',
       help: 'URL of the public keys, as published in the discovery document',
-      scope: 'authentication',
-    },
-    'service-account-max-token-expiration': {
+    }),
+    'service-account-max-token-expiration': cluster('authentication', {
       type: 'duration',
       help: 'maximum lifetime of a service-account token; 0 means no limit',
       default: '0',
-      scope: 'authentication',
-    },
-    'service-account-extend-token-expiration': {
+    }),
+    'service-account-extend-token-expiration': cluster('authentication', {
       type: 'switch',
       help: "keep the tokens of Pods' default volumes valid for a year, or for the maximum lifetime if that is shorter",
       default: 'true',
-      scope: 'authentication',
-    },
-    'api-audiences': { type: 'list', help: 'accepted token audiences', derived: 'the issuers', scope: 'issuer' },
-    'service-account-lookup': {
+    }),
+    'api-audiences': cluster('issuer', { type: 'list', help: 'accepted token audiences', derived: 'the issuers' }),
+    'service-account-lookup': cluster('authentication', {
       type: 'switch',
       help: 'check that the Secret and the ServiceAccount of a legacy token still exist; without it, such a token cannot be revoked',
       default: 'true',
-      scope: 'authentication',
-    },
+    }),
   },
 );
 

@@ -1,4 +1,4 @@
-import { settingsSection } from '../setting.ts';
+import { cluster, settingsSection } from '../setting.ts';
 import { APISERVER_MODES } from './modes.ts';
 
 const MASK = { type: 'integer', value: 'BITS', min: 1, max: 128 } as const;
@@ -6,37 +6,32 @@ const MASK = { type: 'integer', value: 'BITS', min: 1, max: 128 } as const;
 const POD_NETWORK = settingsSection(
   { modes: APISERVER_MODES, group: 'Pod network' },
   {
-    'cluster-cidr': {
+    'cluster-cidr': cluster('network', {
       type: 'list',
       value: 'CIDRS',
       help: 'CIDR range for Pods; for dual stack, an IPv4 and an IPv6 range separated by a comma',
-      scope: 'network',
-    },
-    'allocate-node-cidrs': {
+    }),
+    'allocate-node-cidrs': cluster('network', {
       type: 'switch',
       help: 'give each node a part of --cluster-cidr, if that is set',
       default: 'true',
-      scope: 'network',
-    },
-    'node-cidr-mask-size': {
+    }),
+    'node-cidr-mask-size': cluster('network', {
       ...MASK,
       help: "prefix length of a node's range in a single-stack cluster",
       derived: 'that of its family',
-      scope: 'network',
-    },
-    'node-cidr-mask-size-ipv4': {
+    }),
+    'node-cidr-mask-size-ipv4': cluster('network', {
       ...MASK,
       max: 32,
       help: "prefix length of a node's IPv4 range",
       default: '24',
-      scope: 'network',
-    },
-    'node-cidr-mask-size-ipv6': {
+    }),
+    'node-cidr-mask-size-ipv6': cluster('network', {
       ...MASK,
       help: "prefix length of a node's IPv6 range",
       default: '64',
-      scope: 'network',
-    },
+    }),
   },
 );
 
@@ -45,71 +40,62 @@ const IMAGE = { type: 'text', value: 'IMAGE', derived: 'one from registry.k8s.io
 const ADDONS = settingsSection(
   { modes: ['master'], group: 'Pod network' },
   {
-    addons: {
+    addons: cluster('network', {
       type: 'list',
       help: 'add-ons to install: coredns, kube-proxy, or none; those that Keelson has installed and that are not listed are removed',
       derived: 'both in a cluster that is created with --cluster-cidr',
-      scope: 'network',
-    },
-    'coredns-image': { ...IMAGE, help: 'image of the add-on coredns', scope: 'network' },
-    'kube-proxy-image': { ...IMAGE, help: 'image of the add-on kube-proxy', scope: 'network' },
+    }),
+    'coredns-image': cluster('network', { ...IMAGE, help: 'image of the add-on coredns' }),
+    'kube-proxy-image': cluster('network', { ...IMAGE, help: 'image of the add-on kube-proxy' }),
   },
 );
 
 const FAILURES = settingsSection(
   { modes: APISERVER_MODES, group: 'Failed nodes and Pods' },
   {
-    'node-monitor-grace-period': {
+    'node-monitor-grace-period': cluster('nodes', {
       type: 'duration',
       help: 'time without a heartbeat after which a node is unreachable',
       default: '50s',
-      scope: 'nodes',
-    },
-    'node-startup-grace-period': {
+    }),
+    'node-startup-grace-period': cluster('nodes', {
       type: 'duration',
       help: 'time that a new node has to report its first status',
       default: '1m',
-      scope: 'nodes',
-    },
-    'node-eviction-rate': {
+    }),
+    'node-eviction-rate': cluster('nodes', {
       type: 'text',
       value: 'RATE',
       help: 'failed nodes per second and zone whose Pods are evicted; 0 stops eviction',
       default: '0.1',
-      scope: 'nodes',
-    },
-    'secondary-node-eviction-rate': {
+    }),
+    'secondary-node-eviction-rate': cluster('nodes', {
       type: 'text',
       value: 'RATE',
       help: 'replaces --node-eviction-rate in an unhealthy zone',
       default: '0.01',
-      scope: 'nodes',
-    },
-    'unhealthy-zone-threshold': {
+    }),
+    'unhealthy-zone-threshold': cluster('nodes', {
       type: 'text',
       value: 'SHARE',
       help: 'share of failed nodes, at least three, that makes a zone unhealthy',
       default: '0.55',
-      scope: 'nodes',
-    },
-    'large-cluster-size-threshold': {
+    }),
+    'large-cluster-size-threshold': cluster('nodes', {
       type: 'integer',
       min: 0,
       help: 'eviction stops in an unhealthy zone of at most this many nodes',
       default: '50',
-      scope: 'nodes',
-    },
-    'disable-force-detach-on-timeout': {
+    }),
+    'disable-force-detach-on-timeout': cluster('nodes', {
       type: 'switch',
       help: 'do not detach mounted volumes from a failed node six minutes after their Pods are gone',
-      scope: 'nodes',
-    },
-    'terminated-pod-gc-threshold': {
+    }),
+    'terminated-pod-gc-threshold': cluster('nodes', {
       type: 'integer',
       help: 'maximum number of ended Pods; 0 or less keeps all',
       default: '12500',
-      scope: 'nodes',
-    },
+    }),
   },
 );
 
