@@ -52,7 +52,7 @@ test('the bundles mean the same when they are read as one byte per character', a
 test('every bundled package has its license in the notices', async () => {
   const read = (name: string): Promise<string> => readFile(join(ROOT, 'dist', 'bundle', name), 'utf8');
   const [code, notices] = await Promise.all([read('program.cjs'), read('THIRD-PARTY-NOTICES.txt')]);
-  const bundled = code.matchAll(/"\.\.\/\.\.\/node_modules\/((?:@[\w-]+\/)?[\w.-]+)\//g);
+  const bundled = code.matchAll(/"\.\.\/[^"]*?\/node_modules\/((?:@[\w-]+\/)?[\w.-]+)\//g);
   const names = new Set([...bundled].map(([, name]) => name));
   assert.ok(names.has('pino') && names.has('ws'));
   for (const name of names) assert.match(notices, new RegExp(`^${name} \\d.*\\n=+\\n\\n\\S`, 'm'));
