@@ -77,6 +77,24 @@ test("the manifests become a master's settings, also once they are set aside", a
   assert.equal(findings, "difference: keeps running in place of Keelson's own, because of --config");
 });
 
+test("the store trusts etcd's CA only if that signs for etcd's clients, and for nobody else", () => {
+  const etcd = createPki();
+  const bundle = `${etcd.ca.certificatePem}${pki.ca.certificatePem}`;
+  for (const [name, ca, client, isTrusted] of [
+    ['its own CA', etcd.ca, etcd.admin, true],
+    ["a serving certificate from the cluster's CA", pki.ca, etcd.admin, false],
+    ["all certificates from the cluster's CA", pki.ca, pki.admin, false],
+    ["a bundle with the cluster's CA", { ...etcd.ca, certificatePem: bundle }, etcd.admin, false],
+    ['a serving certificate from a third CA', createPki().ca, etcd.admin, false],
+  ] as const) {
+    write('pki/etcd.crt', ca.certificatePem);
+    write('pki/etcd.key', ca.keyPem);
+    write('pki/client.crt', client.certificatePem);
+    placeApiServer('--etcd-cafile=/certs/etcd.crt --etcd-certfile=/certs/client.crt');
+    assert.equal(read().pki?.authorities['store-ca.crt'], isTrusted ? ca.certificatePem : undefined, name);
+  }
+});
+
 const CASES: readonly (readonly [name: string, change: () => void, findings: RegExp])[] = [
   ['an unknown flag', () => placeApiServer('--init'), /^blocker: Keelson has no --init$/],
   ['an ignored flag', () => placeApiServer('--profiling=false'), /^difference: --profiling has no effect/],

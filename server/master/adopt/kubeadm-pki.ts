@@ -1,4 +1,4 @@
-import { X509Certificate } from 'node:crypto';
+import { type KeyObject, X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { pemBlocks } from '../../../base/pem.ts';
 import { readPem } from '../../../config/files.ts';
@@ -12,7 +12,7 @@ type Flags = Manifest['flags'];
 
 /** The keys of a kubeadm master. */
 export interface KubeadmPki {
-  /** Lacks the CAs of etcd and of the front proxy if their keys are not on the machine. */
+  /** Lacks the CAs of etcd and of the front proxy if their keys are not on the machine, or must not be trusted. */
   readonly authorities: Partial<Authorities> & Pick<Authorities, 'ca.crt'>;
   /** The names and addresses in the serving certificate. */
   readonly hosts: readonly string[];
@@ -42,7 +42,7 @@ export function readKubeadmPki(flags: Flags): KubeadmPki {
   const serving = new X509Certificate(read(flags, 'tls-cert-file', certificatesOf));
   if (!isIssued(flags, 'tls-cert-file', ca))
     throw new UsageError("--tls-cert-file is not from the cluster's CA; serve it with --tls-sni-cert-key instead");
-  const [store, proxy] = [readCa(flags, 'etcd-cafile'), readCa(flags, 'requestheader-client-ca-file')];
+  const [store, proxy] = [readStoreCa(flags), readCa(flags, 'requestheader-client-ca-file')];
   const isUsualProxy =
     proxy !== undefined && Object.entries(REQUEST_HEADERS).every(([name, text]) => flags.get(name) === text);
   return {
@@ -72,6 +72,21 @@ function read(flags: Flags, name: string, parse: (text: string, path: string, fl
     .split(',')
     .map((path) => parse(readPem(path, flag), path, flag))
     .join('');
+}
+
+/**
+ * Returns etcd's CA if the store may trust it for clients too. --etcd-cafile only names the issuer of etcd's own
+ * certificate, which may also sign for nodes or users. Without it, the masters create a CA for the store.
+ */
+function readStoreCa(flags: Flags): KeyPair | undefined {
+  const ca = readCa(flags, 'etcd-cafile');
+  if (ca === undefined || !isIssued(flags, 'etcd-certfile', ca)) return undefined;
+  const keysIn = (name: string): readonly KeyObject[] =>
+    flags.has(name)
+      ? pemBlocks(read(flags, name, certificatesOf)).map(({ pem }) => new X509Certificate(pem).publicKey)
+      : [];
+  const others = ['client-ca-file', 'requestheader-client-ca-file'].flatMap(keysIn);
+  return keysIn('etcd-cafile').some((key) => others.some((other) => other.equals(key))) ? undefined : ca;
 }
 
 /** Returns undefined unless masters can issue and verify certificates with it. OpenSSL needs a chain up to a root. */
