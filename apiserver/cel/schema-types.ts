@@ -105,8 +105,18 @@ function objectType({ properties = {}, required = [] }: Schema): Type {
 
 const TEXT: Schema = { type: 'string' };
 
+const MAX_NAME_CHARS = 253;
+
+/** Names are limited by their validation, or by the schema. Source: apiextensions-apiserver WithTypeAndObjectMeta (1.37). */
 function withResourceFields(schema: Schema): Schema {
-  const metadata: Schema = { type: 'object', properties: { name: TEXT, generateName: TEXT } };
+  const nameOf = (field: string): Schema => {
+    const { maxLength = MAX_NAME_CHARS } = schema.properties?.['metadata']?.properties?.[field] ?? {};
+    return { ...TEXT, maxLength: Math.min(maxLength, MAX_NAME_CHARS) };
+  };
+  const metadata: Schema = {
+    type: 'object',
+    properties: { name: nameOf('name'), generateName: nameOf('generateName') },
+  };
   return { ...schema, type: 'object', properties: { ...schema.properties, apiVersion: TEXT, kind: TEXT, metadata } };
 }
 

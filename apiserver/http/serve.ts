@@ -201,7 +201,8 @@ function tlsServer(
       // Requested but not required: tokens work too, and a bad certificate gets a 401 rather than a failed handshake.
       ...(tls.clientCa === undefined ? {} : { requestCert: true, rejectUnauthorized: false }),
       ALPNProtocols: to.protocols,
-      SNICallback: (name, use) => use(null, contextFor(server, name)),
+      // Only with named certificates: in some releases of Node, any client can end a process that has this callback.
+      ...((tls.named ?? []).length > 0 && { SNICallback: (name, use) => use(null, contextFor(server, name)) }),
       handshakeTimeout: HTTP_LIMITS.tlsHandshakeTimeoutMs,
     },
     (socket: TLSSocket) => {

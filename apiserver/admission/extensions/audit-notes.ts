@@ -49,21 +49,15 @@ export function noteMutation(
     audit.annotate(`patch.${key}`, writeJson({ configuration, webhook, patch, patchType: 'JSONPatch' }));
 }
 
-/** Records a failed validation of a policy whose binding has the Audit action. */
-export function noteFailure(
-  request: AdmissionRequest,
-  { spec, metadata }: ValidatingAdmissionPolicyBinding,
-  { message, index }: { readonly message: string; readonly index: number },
-): void {
-  const { policyName: policy, validationActions } = spec;
-  const failure = { message, policy, binding: metadata.name, expressionIndex: index, validationActions };
-  request.context.audit?.annotate('validation.policy.admission.k8s.io/validation_failure', JSON.stringify([failure]));
-}
-
 const MAX_VALUE_CHARS = 10 * 1024;
+const MAX_FAILURES = 50;
 
-/** The auditAnnotations of policies. Bindings with other parameters may give other values: they are joined. */
+/**
+ * The audit annotations of one request's policies: their failed validations, and their auditAnnotations. Bindings with
+ * other parameters may give other values, which are joined. Source: apiserver policy/validating/dispatcher.go (1.37).
+ */
 export class PolicyNotes {
+  readonly #failures: object[] = [];
   readonly #values = new Map<string, Set<string>>();
 
   add(policy: string, key: string, value: string): void {
@@ -72,7 +66,22 @@ export class PolicyNotes {
     this.#values.set(name, values.add(value.slice(0, MAX_VALUE_CHARS)));
   }
 
+  /** Records a failed validation of a policy whose binding has the Audit action. */
+  addFailure(
+    { spec, metadata }: ValidatingAdmissionPolicyBinding,
+    { message, index }: { readonly message: string; readonly index: number },
+  ): void {
+    const { policyName: policy, validationActions } = spec;
+    if (this.#failures.length < MAX_FAILURES)
+      this.#failures.push({ message, policy, binding: metadata.name, expressionIndex: index, validationActions });
+  }
+
   publish(request: AdmissionRequest): void {
+    if (this.#failures.length > 0)
+      request.context.audit?.annotate(
+        'validation.policy.admission.k8s.io/validation_failure',
+        JSON.stringify(this.#failures),
+      );
     for (const [name, values] of this.#values) request.context.audit?.annotate(name, [...values].join(', '));
   }
 }

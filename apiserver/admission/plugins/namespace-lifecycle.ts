@@ -33,7 +33,9 @@ export function namespaceLifecycle({ namespaces }: { readonly namespaces: Namesp
         }
         return;
       }
-      if (request.namespace === '' || operation === 'DELETE' || definition.group === 'authorization.k8s.io') return;
+      if (request.namespace === '' || definition.group === 'authorization.k8s.io') return;
+      // An object can outlive a namespace that was finalized by force, and its finalizers must stay removable.
+      if (operation === 'DELETE' || operation === 'UPDATE') return;
       const live = () => namespaces.live(request.namespace);
       const namespace = namespaces.cached(request.namespace) ?? (await live());
       if (operation === 'CREATE')

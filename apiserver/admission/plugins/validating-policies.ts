@@ -6,7 +6,7 @@ import type { ValidatingAdmissionPolicyBinding as Binding } from '../../api/admi
 import { EvaluationError } from '../../cel/errors.ts';
 import { CEL_LIMITS } from '../../cel/limits.ts';
 import { ApiError, type StatusReason } from '../../errors.ts';
-import { noteFailure, PolicyNotes } from '../extensions/audit-notes.ts';
+import { PolicyNotes } from '../extensions/audit-notes.ts';
 import { type Evaluation, OutOfBudget } from '../extensions/expressions.ts';
 import { evaluationOf, policyCases } from '../extensions/policy-cases.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../plugin.ts';
@@ -41,7 +41,7 @@ export const validatingPolicies = (services: AdmissionServices): AdmissionPlugin
       const actions = one.binding.spec.validationActions ?? [];
       for (const failure of failures) {
         if (actions.includes('Warn')) request.context.warn(`Validation failed for ${subject}: ${failure.message}`);
-        if (actions.includes('Audit')) noteFailure(request, one.binding, failure);
+        if (actions.includes('Audit')) notes.addFailure(one.binding, failure);
         if (actions.includes('Deny')) deny(failure.message, failure.reason);
       }
       for (const [key, value] of annotations) notes.add(name, key, value);

@@ -1,9 +1,12 @@
-import { ApiError, badRequest, conflict } from '../../errors.ts';
+import { ApiError, badRequest, conflict, fieldInvalid, invalid } from '../../errors.ts';
 import type { Subresource } from '../../registry/subresource.ts';
 import { copyJson } from '../../scheme/defaults.ts';
+import { validateAnnotations, validateLabels } from '../../scheme/metadata.ts';
+import { subdomainName } from '../../scheme/names.ts';
 import { type Binding, binding } from './binding.ts';
 import type { Pod } from './pod.ts';
 import { setPodCondition } from './pod-conditions.ts';
+import { validatePodAnnotations } from './pod-spec/annotation-rules.ts';
 
 /** `/binding`: the scheduler assigns a Pod to a node. Source: Kubernetes registry/core/pod/storage BindingREST. */
 export const bindingOf = (): Subresource => ({
@@ -38,8 +41,25 @@ function assign(pod: Pod, { metadata, target }: Binding, now: string): void {
   if (annotations !== undefined) pod.metadata.annotations = { ...pod.metadata.annotations, ...annotations };
   if (labels !== undefined) pod.metadata.labels = { ...pod.metadata.labels, ...labels };
   if (target.name !== undefined) pod.spec.nodeName = target.name;
+  checkResult(pod, { metadata, target });
   delete pod.status.nominatedNodeName;
   setPodCondition(pod.status, { type: 'PodScheduled', status: 'True' }, now);
+}
+
+/** Rejects a Binding that would make its Pod invalid, because no later update of that Pod would pass. */
+function checkResult(pod: Pod, { metadata, target: { name = '' } }: Pick<Binding, 'metadata' | 'target'>): void {
+  const field = 'metadata.annotations';
+  const errors = [
+    ...subdomainName(name, false).map((why) => fieldInvalid('target.name', name, why)),
+    ...validateLabels(metadata.labels, 'metadata.labels'),
+    ...(metadata.annotations === undefined
+      ? []
+      : [
+          ...validateAnnotations(pod.metadata.annotations, field),
+          ...validatePodAnnotations(pod.metadata, pod.spec, field),
+        ]),
+  ];
+  if (errors.length > 0) throw invalid({ group: '', kind: 'Binding' }, metadata.name ?? '', errors);
 }
 
 /** kube-apiserver has no specific Status for these errors and returns them as internal errors. */

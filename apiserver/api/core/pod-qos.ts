@@ -7,17 +7,19 @@ import { type Amounts, parseAmounts, sumAmounts } from './pod-spec/resources.ts'
  * no container has either. Source: Kubernetes apis/core/helper/qos ComputePodQOS.
  */
 export function qosClassOf(spec: PodSpec): 'Guaranteed' | 'Burstable' | 'BestEffort' {
-  // Pod-level resources take precedence if any are set.
+  // Pod-level resources take precedence if they have a request or a limit, as in Kubernetes 1.37.
+  const own =
+    Object.keys({ ...spec.resources?.requests, ...spec.resources?.limits }).length > 0 ? spec.resources : undefined;
   const all =
-    spec.resources === undefined
+    own === undefined
       ? [...(spec.containers ?? []), ...(spec.initContainers ?? [])].map(({ resources }) => resources)
-      : [spec.resources];
+      : [own];
   const requests = sumAmounts(all.map((one) => countedOf(one.requests)));
   const limits = sumAmounts(all.map((one) => countedOf(one.limits)));
   if (requests.size === 0 && limits.size === 0) return 'BestEffort';
   const areAllLimited = all.every((one) => {
     // A Pod without limits of its own is classified by the sums alone.
-    const isPodWithoutLimits = spec.resources !== undefined && Object.keys(one.limits ?? {}).length === 0;
+    const isPodWithoutLimits = own !== undefined && Object.keys(one.limits ?? {}).length === 0;
     return isPodWithoutLimits || countedOf(one.limits).size === COUNTED.length;
   });
   const isSame = (name: string): boolean => {

@@ -156,7 +156,8 @@ const validateUsers = (statuses: readonly ContainerStatus[], field: string, isWi
     if (linux === undefined) return [];
     if (isWindows) return [fieldForbidden(place, 'cannot be set for a windows pod')];
     return [
-      ...unixId(linux.uid, `${place}.uid`),
+      // An image may run as any user of Linux, and the kubelet must be able to report it.
+      ...unixId(linux.uid, `${place}.uid`, 2 ** 32 - 1),
       ...unixId(linux.gid, `${place}.gid`),
       ...(linux.supplementalGroups ?? []).flatMap((id, j) => unixId(id, `${place}.supplementalGroups[${j}]`)),
     ];

@@ -61,8 +61,8 @@ describe('NamespaceLifecycle', () => {
     ['creates where the cache knows the namespace', request('CREATE', 'configmaps', 'known', 'x'), undefined],
     ['creates where only the store knows it', request('CREATE', 'configmaps', 'fresh', 'x'), undefined],
     ['not where nobody knows it', request('CREATE', 'configmaps', 'nope', 'x'), 'namespaces "nope" not found'],
-    ['nor updates there', request('UPDATE', 'configmaps', 'nope', 'x'), 'namespaces "nope" not found'],
-    ['but deletes there', request('DELETE', 'configmaps', 'nope', 'x'), undefined],
+    ['but updates of what remains there', request('UPDATE', 'configmaps', 'nope', 'x'), undefined],
+    ['and deletes there', request('DELETE', 'configmaps', 'nope', 'x'), undefined],
     [
       'not where it goes',
       request('CREATE', 'configmaps', 'going', 'x'),

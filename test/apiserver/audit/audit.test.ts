@@ -155,7 +155,10 @@ describe('the audit log', { timeout: 60_000 }, () => {
       metadata: { name: 'naming' },
       spec: {
         matchConstraints: { resourceRules },
-        validations: [{ expression: 'false', message: 'no' }],
+        validations: [
+          { expression: 'false', message: 'no' },
+          { expression: 'false', message: 'never' },
+        ],
         auditAnnotations: [{ key: 'name', valueExpression: "'it is ' + object.metadata.name" }],
       },
     });
@@ -171,6 +174,7 @@ describe('the audit log', { timeout: 60_000 }, () => {
     assert.equal(noted['naming/name'], 'it is x');
     assert.deepEqual(JSON.parse(noted['validation.policy.admission.k8s.io/validation_failure'] ?? ''), [
       { message: 'no', policy: 'naming', binding: 'everywhere', expressionIndex: 0, validationActions: ['Audit'] },
+      { message: 'never', policy: 'naming', binding: 'everywhere', expressionIndex: 1, validationActions: ['Audit'] },
     ]);
   });
 

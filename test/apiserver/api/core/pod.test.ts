@@ -40,6 +40,40 @@ describe('Pods', () => {
     }
   });
 
+  it('reject a Binding that would make them invalid', async () => {
+    const annotations = { own: 'x'.repeat(200_000) };
+    await server.send('POST', PODS, { ...pod('valid'), metadata: { name: 'valid', annotations } });
+    for (const [node, metadata, field] of [
+      ['Not A Node', {}, 'target.name'],
+      ['a', { labels: { 'no key!': 'x' } }, 'metadata.labels'],
+      ['a', { annotations: { more: annotations.own } }, 'metadata.annotations'],
+      ['a', { annotations: { 'controller.kubernetes.io/pod-deletion-cost': 'x' } }, 'metadata.annotations['],
+    ] as const) {
+      const binding = { metadata: { name: 'valid', ...metadata }, target: { name: node } };
+      const { code, body } = await server.send('POST', `${PODS}/valid/binding`, binding);
+      assert.deepEqual([code, body.details.causes[0].field.slice(0, field.length)], [422, field]);
+    }
+    assert.equal((await server.send('GET', `${PODS}/valid`)).body.spec.nodeName, undefined);
+  });
+
+  it("have their containers' class if their own resources are empty", async () => {
+    const containers = [{ name: 'c', image: 'x', resources: { limits: { cpu: '1', memory: '1Gi' } } }];
+    for (const resources of [{}, { requests: {} }]) {
+      const { body } = await server.send('POST', `${PODS}?dryRun=All`, pod('class', { resources, containers }));
+      assert.equal(body.status.qosClass, 'Guaranteed');
+    }
+  });
+
+  it('may report any user of Linux', async () => {
+    const { body } = await server.send('POST', PODS, pod('user'));
+    const report = async (uid: number): Promise<number> => {
+      const containerStatuses = [{ name: 'web', image: 'nginx', user: { linux: { uid, gid: 0 } } }];
+      const status = { ...body.status, containerStatuses };
+      return (await server.send('PUT', `${PODS}/user/status`, { ...body, metadata: { name: 'user' }, status })).code;
+    };
+    assert.deepEqual([await report(2 ** 32 - 1), await report(2 ** 32)], [200, 422]);
+  });
+
   it('are deleted immediately without a node, and after their grace period with one', async () => {
     await server.send('POST', PODS, pod('free'));
     const gone = await server.send('DELETE', `${PODS}/free`);
