@@ -2,6 +2,7 @@
 
 /** The files that `npm test` without arguments leaves to the acceptance run. `--times` shows what a file costs. */
 export const SLOW = [
+  'apiserver/cases/extension-cases',
   'apiserver/http/unread',
   'apiserver/webhooks/misbehaving',
   'chaos/sim-archive',
@@ -11,6 +12,7 @@ export const SLOW = [
   'cli/bundle',
   'cli/busy-poll',
   'cli/emptied-disks',
+  'cli/snapshot',
   'cli/up',
   'embed/examples',
   'member/space-reclaimer',
