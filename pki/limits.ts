@@ -1,4 +1,4 @@
-/** Bounds on the certificate requests and keys that clients send. Input beyond one is rejected as malformed. */
+/** The limits of this module. A client's certificate request or key beyond one is rejected as malformed. */
 export const PKI_LIMITS = {
   /** A request with a thousand DNS names, or the largest RSA key, is smaller. */
   maxDerBytes: 128 * 1024,
@@ -8,4 +8,6 @@ export const PKI_LIMITS = {
   minRsaBits: 1024,
   /** Go's limit. The cost of verifying a signature grows with the exponent. */
   maxRsaExponentBytes: 4,
+  /** The memory for the results of checks of stored keys. */
+  checkResultBytes: 32 * 1024,
 } as const;

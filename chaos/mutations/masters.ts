@@ -68,9 +68,9 @@ export const MASTER_MUTATIONS: readonly Mutation[] = [
   plant('rotate-torn-files', {
     story: 'a crash leaves key files of two stages, and the next start does not complete them',
     file: 'server/master/keys/authorities.js',
-    find: 'for (const name of SHARED_FILES) await disk.writeFileAtomically(join(paths.pki, name), utf8Bytes(authorities[name])); await disk.remove(pendingFile(paths));',
+    find: 'await writeChecked(join(paths.pki, PENDING_FILE), authorities, disk);',
     replace:
-      'await disk.remove(pendingFile(paths)); for (const name of SHARED_FILES) await disk.writeFileAtomically(join(paths.pki, name), utf8Bytes(authorities[name]));',
+      'for (const name of SHARED_FILES) await writeText(join(paths.pki, name), authorities[name], disk); await writeSpare(paths, { authorities }, disk);',
   }),
   plant('settings-first-master-decides', {
     story: 'a change is final as soon as one master runs with it',

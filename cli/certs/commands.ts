@@ -5,7 +5,7 @@ import { ADMIN } from '../../pki/store.ts';
 import { runAudited } from '../../server/master/audit/queue.ts';
 import { pathsOf, readRecord } from '../../server/master/directory.ts';
 import { writeAdminKubeconfig } from '../../server/master/keys/credentials.ts';
-import { ensureLeaves, readPair } from '../../server/master/keys/leaves.ts';
+import { assertCanSign, ensureLeaves, readPair } from '../../server/master/keys/leaves.ts';
 import { certificateAt, openInstallation } from './installation.ts';
 
 /** A certificate as `keelson certs list` shows it. */
@@ -59,6 +59,7 @@ export async function issueKubeconfig(
 ): Promise<string> {
   const { pki, apiUrl } = openInstallation(directory);
   const ca = await readPair(join(pki, 'ca'));
+  assertCanSign(join(pki, 'ca'), ca);
   const subject = wanted.user === undefined ? ADMIN : { commonName: wanted.user, organizations: wanted.groups };
   const client = issueClient(ca, subject, Date.now());
   return kubeconfig(wanted.server ?? apiUrl, ca.certificatePem, client, subject.commonName);

@@ -1,3 +1,4 @@
+import { chmod } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { Command, Option } from 'commander';
 import type { Given } from '../../config/flag.ts';
@@ -94,6 +95,7 @@ async function restoreAsMaster(file: string, given: Given): Promise<void> {
   const [dataDir, pki] = [masterDirectory(given), parseFlags(RESTORE_FLAGS, given).get('pki')];
   const { restoreMasterSnapshot } = await import('../../server/master/restore-snapshot.ts');
   const revision = await restoreMasterSnapshot(file, { ...restoreSettings(given), dataDir, pki });
+  await chmod(dataDir, 0o700);
   process.stdout.write(`Restored into ${dataDir}: revision ${revision}.
 Start it, and join the other masters with empty directories:
   keelson server --init --data-dir ${dataDir}

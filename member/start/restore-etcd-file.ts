@@ -17,6 +17,8 @@ export interface RestoreOptions extends ImportOptions {
   readonly path: string;
   /** Accepts a file with a missing or wrong SHA-256, such as a database copied from a data directory. */
   readonly skipHashCheck: boolean;
+  /** Called with the restored rows, before they take effect. An error aborts the restore. */
+  readonly inspect?: (backend: Backend) => Promise<void>;
   /** Called after the data is written and before it takes effect. An error aborts the restore. */
   readonly confirm?: () => Promise<void>;
 }
@@ -40,7 +42,11 @@ export async function restoreEtcdFile(config: MemberConfig, io: MemberIo, option
     const token = `${config.initialClusterToken}/${digest.digest.toString('hex')}/${options.bumpRevision}`;
     const sizeBytes = await file.size();
     const reader = await BoltReader.open(file, databaseBytes(sizeBytes).sizeBytes, { audit: false });
-    const loadFile = (backend: Backend): Promise<Imported> => loadEtcdRows(reader, backend, options);
+    const loadFile = async (backend: Backend): Promise<Imported> => {
+      const imported = await loadEtcdRows(reader, backend, options);
+      await options.inspect?.(backend);
+      return imported;
+    };
     return await restoreRows(config, io, { token, neededBytes: sizeBytes, load: loadFile, confirm: options.confirm });
   } finally {
     await file.close();

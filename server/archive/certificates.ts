@@ -1,11 +1,17 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import type { Files } from '../../backup/files.ts';
 import type { CertDirectory } from '../../config/backup-options.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import { errnoOf } from '../../io/node/disk-error.ts';
+import { isKeyPair, isSignedWithin } from '../../pki/verify.ts';
+import { parseChecked } from '../master/checked-files.ts';
+import { pathsOf, readRecord } from '../master/directory.ts';
+import { readKeys, SHARED_FILES } from '../master/keys/authorities.ts';
+import { masterLeaves } from '../master/keys/credentials.ts';
+import { COPY_FILE } from '../master/settings/copy.ts';
 
 /**
  * The archived paths: the layout, then a certificate or key directly in the directory or in one of the server's own
@@ -26,6 +32,28 @@ export async function readCertificates({ layout, path }: CertDirectory): Promise
       if (ARCHIVED.test(archived)) files.set(archived, await readFile(join(path, folder, name)));
     }
   }
+  return layout === 'master' ? withoutDamage(files, path) : files;
+}
+
+/**
+ * Returns a master's files as they should be. While it cannot tell, it returns none, so the archive keeps the last set.
+ * Errors: ExitError that names a damaged file.
+ */
+function withoutDamage(files: Map<string, Uint8Array>, pki: string): Files {
+  const paths = pathsOf(dirname(pki));
+  const text = (name: string): string => Buffer.from(files.get(`master/${name}`) ?? []).toString();
+  const { authorities, hasSpare } = readKeys(paths);
+  const isConfirmed = hasSpare && parseChecked(text(COPY_FILE)) !== undefined;
+  // A founder writes those two files after its member has started, and its keys become the cluster's in any case.
+  if (!isConfirmed && readRecord(paths)?.state !== 'founding') return new Map();
+  for (const name of SHARED_FILES) files.set(`master/${name}`, Buffer.from(authorities[name]));
+  // A restored master issues its own certificates if they are missing.
+  for (const { path, caPath } of masterLeaves(paths, { apiHosts: [], storeHosts: [] })) {
+    const [certificatePem, keyPem] = [text(`${basename(path)}.crt`), text(`${basename(path)}.key`)];
+    if (isKeyPair({ certificatePem, keyPem }) && isSignedWithin(certificatePem, text(`${basename(caPath)}.crt`)))
+      continue;
+    for (const extension of ['crt', 'key']) files.delete(`master/${basename(path)}.${extension}`);
+  }
   return files;
 }
 
@@ -44,10 +72,11 @@ export function checkCertificates(files: Files, directory: string): void {
   }
 }
 
-export async function writeCertificates(files: Files, directory: string): Promise<void> {
+/** Writes archived files durably. Errors: DiskError. */
+export async function writeCertificates(files: Files, directory: string, disk = nodeDisk): Promise<void> {
   for (const [path, content] of placed(files, directory)) {
-    await nodeDisk.makeDirectory(dirname(path));
-    await nodeDisk.writeFileAtomically(path, content);
+    await disk.makeDirectory(dirname(path));
+    await disk.writeFileAtomically(path, content);
   }
 }
 

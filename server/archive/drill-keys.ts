@@ -1,62 +1,51 @@
-import { createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto';
 import type { Files } from '../../backup/files.ts';
-import { utf8Text } from '../../base/bytes.ts';
-import { pemBlocks } from '../../base/pem.ts';
-import { SHARED_FILES } from '../master/keys/authorities.ts';
-import { seal, unseal } from '../master/keys/sealing.ts';
+import { certificatesIn } from '../../pki/root-ca.ts';
+import { isKeyOfBundle } from '../../pki/verify.ts';
+import { parseChecked } from '../master/checked-files.ts';
+import { type Authorities, findCaFaults, findKeyFaults, SHARED_FILES } from '../master/keys/authorities.ts';
+import { findForeignKeys, type KeyEvidence } from '../master/keys/fingerprints.ts';
 import { COPY_FILE, type SettingsCopy } from '../master/settings/copy.ts';
 import { layoutOf } from './certificates.ts';
 
-/** The files that a start reads and does not create again, the CAs, and the key of service accounts. */
+/** The files that a start reads and does not create again, and the CAs. */
 const LAYOUTS = {
-  master: { needed: SHARED_FILES, cas: ['ca', 'store-ca', 'front-proxy-ca'], accounts: 'sa' },
+  master: { needed: SHARED_FILES, cas: ['ca', 'store-ca', 'front-proxy-ca'] },
   server: {
     needed: ['ca.crt', 'ca.key', 'admin.crt', 'admin.key', 'sa.key', 'sa.pub'].map((name) => `pki/${name}`),
     cas: ['pki/ca', 'front-proxy/ca'],
-    accounts: 'pki/sa',
   },
 } as const;
 
-/** Returns the reasons why a server could not start with the archived files at `nowMs`. They never quote a file. */
-export function findKeyProblems(files: Files, nowMs: number): readonly string[] {
+/**
+ * Returns the reasons why a server could not start with the archived files at `nowMs`, or why they are not those of the
+ * store that has the `evidence`. They never quote a file.
+ */
+export function findKeyProblems(files: Files, nowMs: number, evidence?: KeyEvidence): readonly string[] {
   const layout = layoutOf(files);
   if (layout === undefined) return [];
-  const { needed, cas, accounts } = LAYOUTS[layout];
   const has = (name: string): boolean => files.has(`${layout}/${name}`);
   const text = (name: string): string => textOf(files, `${layout}/${name}`);
-  const missing = needed.filter((name) => !has(name));
+  const missing = LAYOUTS[layout].needed.filter((name) => !has(name));
   if (missing.length > 0) return [`the archived keys lack ${missing.join(', ')}`];
-  const checkCa = (name: string): readonly string[] => {
-    const certificate = attempt(() => new X509Certificate(text(`${name}.crt`)));
-    if (!attempt(() => certificate?.checkPrivateKey(createPrivateKey(text(`${name}.key`)))))
-      return [`the archived ${name}.key does not fit ${name}.crt`];
-    return Date.parse(certificate?.validTo ?? '') > nowMs ? [] : [`the archived ${name}.crt has expired`];
-  };
-  const verifiesTokens = attempt(() => {
-    const own = createPublicKey(createPrivateKey(text(`${accounts}.key`)));
-    return pemBlocks(text(`${accounts}.pub`)).some(({ pem }) => createPublicKey(pem).equals(own));
-  });
-  const seals = layout !== 'master' || attempt(() => unseal(seal('text', text('seal.key')), text('seal.key')));
-  return [
-    ...cas.filter((name) => has(`${name}.crt`)).flatMap(checkCa),
-    ...(verifiesTokens ? [] : [`the archived ${accounts}.key does not fit ${accounts}.pub`]),
-    ...(seals ? [] : ['the archived seal.key is not a key']),
-    ...(has(COPY_FILE) && archivedCopy(files) === undefined ? [`the archived ${COPY_FILE} is damaged`] : []),
-  ];
+  const cas = LAYOUTS[layout].cas.filter((name) => has(`${name}.crt`));
+  const faults = layout === 'master' ? [...findKeyFaults(text)] : cas.flatMap((name) => findCaFaults(name, text));
+  if (layout === 'server' && !isKeyOfBundle(text('pki/sa.key'), text('pki/sa.pub')))
+    faults.push('pki/sa.key does not fit pki/sa.pub');
+  if (faults.length === 0) {
+    const endOf = (name: string): number => Date.parse(certificatesIn(text(`${name}.crt`))[0]?.validTo ?? '');
+    faults.push(...cas.filter((name) => endOf(name) <= nowMs).map((name) => `${name}.crt has expired`));
+    const authorities = Object.fromEntries(SHARED_FILES.map((name) => [name, text(name)])) as Authorities;
+    const foreign =
+      layout === 'master' && evidence ? findForeignKeys({ authorities }, evidence, { isFresh: false }) : [];
+    faults.push(...foreign.map((name) => `${name} differs from the cluster's`));
+  }
+  if (has(COPY_FILE) && archivedCopy(files) === undefined) faults.push(`${COPY_FILE} is damaged`);
+  return faults.map((fault) => `the archived ${fault}`);
 }
 
-/** Returns the masters' copy of the cluster's settings, if the files have a readable one. */
+/** Returns the masters' copy of the cluster's settings, if the files have an intact one. */
 export const archivedCopy = (files: Files): SettingsCopy | undefined =>
-  attempt(() => (JSON.parse(textOf(files, `master/${COPY_FILE}`)) as SettingsCopy | null) ?? undefined);
+  parseChecked(textOf(files, `master/${COPY_FILE}`));
 
 /** Returns the text of an archived file, or '' if there is none. */
-export const textOf = (files: Files, path: string): string => utf8Text(files.get(path) ?? new Uint8Array());
-
-/** Parsers throw for a malformed file. */
-function attempt<T>(parse: () => T): T | undefined {
-  try {
-    return parse();
-  } catch {
-    return undefined;
-  }
-}
+export const textOf = (files: Files, path: string): string => Buffer.from(files.get(path) ?? []).toString();

@@ -11,6 +11,7 @@ import { restoreSettings } from '../../config/snapshot-options.ts';
 import type { MemberConfig } from '../../member/config.ts';
 import { restoreRows } from '../../member/start/restore-etcd-file.ts';
 import type { Backend } from '../../storage/backend/backend.ts';
+import { collectEvidence } from '../master/keys/fingerprints.ts';
 import { layoutOf } from './certificates.ts';
 import { indexValues } from './current-values.ts';
 import { findKeyProblems } from './drill-keys.ts';
@@ -80,12 +81,13 @@ export async function drillInto(archive: Archive, options: DrillOptions): Promis
       const how = { archive, backend, raiseTo, dropAuth: true, hashesAll: true, onProgress: options.onProgress };
       const restored = await restoreInto(plan, base, how);
       const values = await indexValues(backend);
-      return { restored, keys: values.keys, read: await readObjects(values, { ...options, files }) };
+      const evidence = await collectEvidence(values.under);
+      return { restored, evidence, keys: values.keys, read: await readObjects(values, { ...options, files }) };
     };
     return restoreRows(member, restoreIo(), { token: 'drill', neededBytes: bytesToRead(plan, base), load });
   };
   const warnings = [...plan.warnings];
-  const { restored, keys, read } = await fromAnyBase(plan, attempt, ({ message }) =>
+  const { restored, evidence, keys, read } = await fromAnyBase(plan, attempt, ({ message }) =>
     warnings.push(`${message}; an earlier base was used`),
   );
   const { index, revision, timeMs } = restored.point;
@@ -99,7 +101,7 @@ export async function drillInto(archive: Archive, options: DrillOptions): Promis
     problems: [
       ...(keys === restored.keys ? [] : [`the restored store has ${keys} keys, but the cluster had ${restored.keys}`]),
       ...(lostKeys ? ["the archive lacks the masters' CAs and keys, which keelson server --restore needs"] : []),
-      ...findKeyProblems(files, Date.now()),
+      ...findKeyProblems(files, Date.now(), evidence),
       ...read.problems,
     ],
     warnings: [...warnings, ...read.warnings],

@@ -11,7 +11,7 @@ import { nodeRandom } from '../../io/node/random.ts';
 import type { MemberConfig } from '../../member/config.ts';
 import type { MemberIo } from '../../member/member-io.ts';
 import { importEtcdDirectory } from '../../member/start/import-etcd-directory.ts';
-import { restoreEtcdFile } from '../../member/start/restore-etcd-file.ts';
+import { type RestoreOptions, restoreEtcdFile } from '../../member/start/restore-etcd-file.ts';
 import { rocksStore } from '../../storage/backend/rocks.ts';
 import { EtcdFileError } from '../../storage/etcd-file/etcd-file-error.ts';
 import type { Imported } from '../../storage/etcd-file/import.ts';
@@ -20,8 +20,12 @@ import type { Imported } from '../../storage/etcd-file/import.ts';
  * Creates a member's data directory from a snapshot file. Errors: EtcdFileError, naming the file; StoreError;
  * DiskError.
  */
-export function restoreSnapshot(path: string, settings: RestoreSettings): Promise<Imported> {
-  return inFile(path, restoreEtcdFile(restoreConfig(settings), restoreIo(), { path, ...settings }));
+export function restoreSnapshot(
+  path: string,
+  settings: RestoreSettings & Pick<RestoreOptions, 'inspect'>,
+  io = restoreIo(),
+): Promise<Imported> {
+  return inFile(path, restoreEtcdFile(restoreConfig(settings), io, { path, ...settings }));
 }
 
 /** Creates a member's data directory from that of a stopped etcd. Errors: as for restoreSnapshot. */

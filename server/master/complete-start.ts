@@ -1,9 +1,9 @@
 import type { KvClient } from '../../client/etcd/kv-client.ts';
 import { isLoopback } from '../../config/member/exposure.ts';
 import { nodeClock } from '../../io/node/clock.ts';
-import { writePrivate } from '../../pki/store.ts';
 import { forgetAdoption } from './adopt/progress.ts';
 import { auditOwn } from './audit/queue.ts';
+import { writeText } from './checked-files.ts';
 import { givenAddress } from './derived-settings.ts';
 import { familyMismatch } from './ip-families.ts';
 import { prepareForNodes } from './join/node-token.ts';
@@ -65,7 +65,7 @@ async function createJoinCommand(master: Master, kv: KvClient): Promise<string> 
   const caPem = readAuthorities(paths)['ca.crt'];
   const token = await createToken(kv, { caPem, nowMs: Date.now(), ttlMs: MASTER_LIMITS.tokenTtlMs });
   await auditToken(master, token.id);
-  await writePrivate(paths.token, `${tokenText(token)}\n`);
+  await writeText(paths.token, `${tokenText(token)}\n`);
   return joinCommand(record.apiUrl, token);
 }
 

@@ -1,11 +1,12 @@
+import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { utf8Bytes } from '../../base/bytes.ts';
 import type { KvClientOptions } from '../../client/etcd/grpc-client.ts';
-import { readBytes, readText } from '../../config/files.ts';
+import { readBytes } from '../../config/files.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import type { Step } from './adopt/progress.ts';
+import { createDamageError, loadText, parseChecked, readTextIfAny, writeChecked } from './checked-files.ts';
 
 /** The state that a master persists in DIR/master.json. */
 export interface MasterRecord {
@@ -69,19 +70,47 @@ export const pathsOf = (root: string): MasterPaths => ({
   token: join(root, 'token'),
 });
 
-/** Returns the record, or undefined if there is none. Errors: UsageError. */
-export function readRecord(paths: MasterPaths): MasterRecord | undefined {
-  if (!existsSync(paths.record)) return undefined;
-  const text = readText(paths.record, '--data-dir');
-  try {
-    const record = JSON.parse(text) as MasterRecord;
-    const urls = [record.apiUrl, record.clientUrl, record.peerUrl, ...record.others];
-    if (record.formatVersion === 1 && urls.every((url) => URL.canParse(url))) return record;
-  } catch {
-    // Reported below.
-  }
-  throw new UsageError(`--data-dir: ${paths.record} is damaged, or of a newer version`);
+/** A record as it is on disk. Releases up to 0.3.0 write no `stamp`, and keep one that they find. */
+interface StoredRecord extends MasterRecord {
+  /** `id` is random for each directory, and `serial` counts the changes. */
+  readonly stamp?: { readonly id: string; readonly serial: number } | undefined;
 }
+
+/** The second copy of the record is among the member's data, so that it is moved and discarded with that. */
+const spareRecordOf = ({ store }: MasterPaths): string => join(store, 'master-spare.json');
+
+/** Returns the record, or undefined if there is none. Errors: UsageError; ExitError if no copy is usable. */
+export function readRecord(paths: MasterPaths): MasterRecord | undefined {
+  const stored = chooseRecord(paths, [readTextIfAny(paths.record), readTextIfAny(spareRecordOf(paths))]);
+  return stored && withoutStamp(stored);
+}
+
+/** Returns the newer of the intact copies. Errors: as for `readRecord`. */
+function chooseRecord(paths: MasterPaths, texts: readonly (string | undefined)[]): StoredRecord | undefined {
+  const [main, spare] = texts.map((text) => parseRecord(paths, text));
+  if (main === undefined && spare === undefined && texts.some((text) => text !== undefined))
+    throw createDamageError(`${paths.record} is ${texts[0] === undefined ? 'missing' : 'damaged'}`, REPLACE_MASTER);
+  if (main?.stamp === undefined || spare?.stamp === undefined) return spare ?? main;
+  if (main.stamp.id === spare.stamp.id) return main.stamp.serial >= spare.stamp.serial ? main : spare;
+  throw createDamageError(
+    `${paths.record} describes the master ${main.name}, but ${spareRecordOf(paths)} describes ${spare.name}`,
+    'delete the file that is of another master',
+  );
+}
+
+/** The remedy for a master without a usable record. */
+export const REPLACE_MASTER =
+  'put it back from a backup of this master, or remove this master and join again with an empty directory';
+
+function parseRecord(paths: MasterPaths, text: string | undefined): StoredRecord | undefined {
+  const record = parseChecked<StoredRecord>(text);
+  if (record === undefined) return undefined;
+  if (record.formatVersion > 1) throw new UsageError(`--data-dir: ${paths.record} is of a newer version`);
+  const urls = [record.apiUrl, record.clientUrl, record.peerUrl, record.others].flat();
+  return record.formatVersion === 1 && urls.every((url) => URL.canParse(url)) ? record : undefined;
+}
+
+const withoutStamp = ({ stamp: _, ...record }: StoredRecord): MasterRecord => record;
 
 /** Returns the record. Errors: UsageError, also if there is none. */
 export function requireRecord(paths: MasterPaths): MasterRecord {
@@ -92,10 +121,24 @@ export function requireRecord(paths: MasterPaths): MasterRecord {
   );
 }
 
-/** Replaces the record durably, and returns it. */
+/** Replaces the record durably, and returns it. Errors: DiskError. */
 export async function writeRecord(paths: MasterPaths, record: MasterRecord, disk = nodeDisk): Promise<MasterRecord> {
-  await disk.writeFileAtomically(paths.record, utf8Bytes(`${JSON.stringify(record, undefined, 2)}\n`));
+  await placeRecord(paths, record, disk);
   return record;
+}
+
+/** Gives both copies the record, and returns those that differed. Errors: DiskError. */
+export async function placeRecord(paths: MasterPaths, record: MasterRecord, disk = nodeDisk): Promise<string[]> {
+  const files = [paths.record, ...((await disk.exists(join(paths.store, 'FORMAT'))) ? [spareRecordOf(paths)] : [])];
+  const texts = await Promise.all(files.map((path) => loadText(path, disk)));
+  const copies = texts.flatMap((text) => parseRecord(paths, text) ?? []);
+  const isCurrent = (copy: StoredRecord): boolean => JSON.stringify(withoutStamp(copy)) === JSON.stringify(record);
+  const id = (copies.find(isCurrent) ?? copies.at(-1))?.stamp?.id ?? randomUUID();
+  const serials = copies.map((copy) => (copy.stamp?.id === id ? copy.stamp.serial + Number(!isCurrent(copy)) : 0));
+  const stored: StoredRecord = { ...record, stamp: { id, serial: Math.max(0, ...serials) } };
+  const written: string[] = [];
+  for (const path of files) if (await writeChecked(path, stored, disk)) written.push(path);
+  return written;
 }
 
 /** Reports whether a member has been started or restored in the directory. */

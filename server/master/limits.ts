@@ -32,6 +32,8 @@ export const MASTER_LIMITS = {
   lockSeconds: 15,
   /** How often a master looks for an abandoned join and for changed members. */
   upkeepMs: 1_000,
+  /** How often a running master checks the files in its directory. */
+  fileCheckMs: 10_000,
   /** How long a command tries to queue an audit event in the store, before it uses the directory. */
   auditCallMs: 2_000,
   /** How long a queued audit event waits for its own master, before another records it. */

@@ -1,9 +1,7 @@
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { join } from 'node:path';
 import { pemBlocks } from '../../base/pem.ts';
 import { apiServerSettings } from '../../config/apiserver/options.ts';
-import { readPem } from '../../config/files.ts';
 import { isLoopback } from '../../config/member/exposure.ts';
 import type { Settings } from '../../config/settings.ts';
 import { UsageError } from '../../config/usage-error.ts';
@@ -22,13 +20,14 @@ import {
   listenFlags,
 } from './derived-settings.ts';
 import { hasStore, type MasterPaths, type MasterRecord, readRecord } from './directory.ts';
+import { assertNotPartial } from './file-check.ts';
 import { familyMismatch, familyOf, fittingRanges, secondaryAddress } from './ip-families.ts';
 import { findCluster, type JoinTarget, requestGrant } from './join/client.ts';
 import { type JoinInput, readJoinInput } from './join/input.ts';
 import type { PresharedToken } from './join/preshared-token.ts';
 import { meetMasters } from './join/rendezvous.ts';
 import { caHashOf, type JoinToken } from './join/token.ts';
-import { type Authorities, createAuthorities } from './keys/authorities.ts';
+import { type Authorities, createAuthorities, hasAuthorities, readAuthorities } from './keys/authorities.ts';
 import { findListedAddress, findOwnAddress, planMove } from './move.ts';
 import { captureOverrides, checkEncryption } from './settings/convert.ts';
 import { readCopy } from './settings/copy.ts';
@@ -67,6 +66,7 @@ export async function planMaster(command: MasterCommand, say: (line: string) => 
     throw new UsageError(`invalid value "${name}" for --name: must consist of letters, digits and . : - _`);
   checkEncryption(applyChanges({}, captureOverrides(settings).values));
   const known = readRecord(command.paths);
+  if (known === undefined) assertNotPartial(command.paths);
   const input = settings.check(() => readJoinInput(settings, { environment, hasStarted: known !== undefined }));
   const plan = known ? { record: await planRestart(command, known, input) } : await planFirstStart(command, input, say);
   return { ...plan, preshared: input.preshared };
@@ -241,9 +241,8 @@ async function checkPorts(command: MasterCommand, record: Omit<MasterRecord, 'st
   await checkApiServer(isAdopting ? { ...settings, port: 0 } : settings);
 }
 
-function assertSameCluster({ pki, root }: MasterPaths, token: JoinToken | undefined): void {
-  const file = join(pki, 'ca.crt');
-  if (token === undefined || !existsSync(file)) return;
-  if (pemBlocks(readPem(file, '--data-dir')).some(({ pem }) => caHashOf(pem) === token.caHash)) return;
-  throw new UsageError(`--data-dir: ${root} belongs to another cluster than the token; choose another directory`);
+function assertSameCluster(paths: MasterPaths, token: JoinToken | undefined): void {
+  if (token === undefined || !hasAuthorities(paths)) return;
+  if (pemBlocks(readAuthorities(paths)['ca.crt']).some(({ pem }) => caHashOf(pem) === token.caHash)) return;
+  throw new UsageError(`--data-dir: ${paths.root} belongs to another cluster than the token; choose another directory`);
 }

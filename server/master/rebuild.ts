@@ -24,6 +24,8 @@ export async function rebuildMaster(paths: MasterPaths, options: RebuildOptions)
   const lock = await lockedDirectory(paths.root, 'stop this master first');
   try {
     const others = await leaveCluster(paths, options);
+    // The record's spare moves with the store, and may be its only intact copy.
+    await writeRecord(paths, requireRecord(paths));
     // A joining master deletes its store, so the record changes last.
     if (await nodeDisk.exists(paths.store)) {
       const aside = `${paths.store}.damaged-${Date.now()}`;

@@ -22,7 +22,8 @@ import { auditOwn } from './audit/queue.ts';
 import { completeStart } from './complete-start.ts';
 import { checkManaged, deriveApiServerSettings, hostOf, URL_SETTINGS } from './derived-settings.ts';
 import { assertNotForeign, type MasterRecord, pathsOf, readRecord, writeRecord } from './directory.ts';
-import { finishReplacing, placeAuthorities, readAuthorities } from './keys/authorities.ts';
+import { repairKeys, watchFiles } from './file-check.ts';
+import { placeAuthorities } from './keys/authorities.ts';
 import { masterLeaves, writeAdminKubeconfig } from './keys/credentials.ts';
 import { ensureLeaves, type Leaf } from './keys/leaves.ts';
 import { keepRenewed } from './keys/renewal.ts';
@@ -30,7 +31,7 @@ import { partMetrics } from './part-metrics.ts';
 import { type MasterCommand, type MasterPlan, namesOf, planMaster } from './plan.ts';
 import { startProofs } from './proof/part.ts';
 import { captureOverrides, initialSettings } from './settings/convert.ts';
-import { readCopy } from './settings/copy.ts';
+import { readStartCopy } from './settings/copy.ts';
 import { LocalSettings } from './settings/local.ts';
 import { startSettings } from './settings/part.ts';
 import { detachFromSource, OTHER_STORES } from './settings/start-check.ts';
@@ -65,8 +66,9 @@ export function masterPlacement({ environment, notices, print }: Invocation): Pl
     const retired = untilRetired(master, parts);
     const member = await startVoter(master, { names: namesOf(settings, master.record), parts });
     const tasksOf = await startSettings(master, { local, member, issueLeaves: () => ensureLeaves(leavesOf(master)) });
-    const server = new MasterApiServer(master, { ...member, log, processes });
-    const tasks = tasksOf(server);
+    const server = new MasterApiServer(master, { ...member, log, processes, repairFiles: () => local.repairFiles() });
+    const files = watchFiles(master, { kv: member.kv, local, server, leaves: () => leavesOf(master) });
+    const tasks = [...tasksOf(server), files.task];
     member.addMetrics(() => partMetrics(server));
     member.addMetrics(() => collectMasterMetrics(member.kv, { paths: master.paths, apiUrl: master.record.apiUrl }));
     parts.add(() => startProofs(master, member));
@@ -85,7 +87,7 @@ export function masterPlacement({ environment, notices, print }: Invocation): Pl
       () => member.ended,
       (error: unknown) => ({ code: EXIT.failure, reason: `cannot complete the start: ${String(error)}` }),
     );
-    const ended = Promise.race([member.ended, failed, retired]);
+    const ended = Promise.race([member.ended, failed, files.ended, retired]);
     await Promise.race([server.start(), ended]);
     processes.discard(); // An adoption may hold the server back.
     return {
@@ -118,9 +120,8 @@ async function openDirectory(
   if (readRecord(paths)?.state !== known?.state)
     throw new UsageError(`--data-dir: another process has just used ${paths.root}`);
   if (plan.authorities !== undefined) await placeAuthorities(paths, plan.authorities);
-  await finishReplacing(paths);
-  readAuthorities(paths);
-  const copy = plan.cluster ?? readCopy(paths)?.settings ?? initialSettings(plan.record.shared);
+  await repairKeys(paths, logger);
+  const copy = plan.cluster ?? readStartCopy(paths, plan.record)?.settings ?? initialSettings(plan.record.shared);
   const local = new LocalSettings(settings, {
     paths,
     copy: plan.record.state === 'founding' ? detachFromSource(copy, captureOverrides(settings)) : copy,

@@ -35,19 +35,22 @@ export interface Master {
   readonly preshared?: PresharedToken | undefined;
 }
 
-/** The last update of each master's record. */
-const updates = new WeakMap<Master, Promise<void>>();
+/** The last write of each master's record. */
+const writes = new WeakMap<Master, Promise<unknown>>();
 
 /** Changes the master's record durably. Concurrent changes are applied in order. */
-export function updateRecord(master: Master, change: Partial<MasterRecord>): Promise<void> {
-  const update = async (): Promise<void> => {
+export const updateRecord = (master: Master, change: Partial<MasterRecord>): Promise<void> =>
+  inRecordOrder(master, async () => {
     const record = { ...master.record, ...change };
     if (JSON.stringify(record) !== JSON.stringify(master.record))
       master.record = await writeRecord(master.paths, record);
-  };
-  const updated = updates.get(master)?.then(update, update) ?? update();
-  updates.set(master, updated);
-  return updated;
+  });
+
+/** Runs `write` after the earlier writes of the master's record. */
+export function inRecordOrder<T>(master: Master, write: () => Promise<T>): Promise<T> {
+  const written = writes.get(master)?.then(write, write) ?? write();
+  writes.set(master, written);
+  return written;
 }
 
 /** Starts the master's member as one of `parts`, and resolves once it is a voter. Errors: ExitError. */

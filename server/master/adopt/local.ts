@@ -6,11 +6,11 @@ import type { SettingName, Settings } from '../../../config/settings.ts';
 import { EXIT, ExitError, UsageError } from '../../../config/usage-error.ts';
 import { nodeClock } from '../../../io/node/clock.ts';
 import { every } from '../../../io/timers.ts';
-import { writePrivate } from '../../../pki/store.ts';
 import type { Parts } from '../../parts.ts';
 import { lockedDirectory } from '../../process/locked-directory.ts';
 import { bindOnce } from '../../process/preflight.ts';
 import type { Ending } from '../../process/shutdown.ts';
+import { writeText } from '../checked-files.ts';
 import type { KubeadmRecord, MasterPaths, MasterRecord } from '../directory.ts';
 import { MASTER_LIMITS } from '../limits.ts';
 import { createFailure } from '../membership/steps.ts';
@@ -96,7 +96,7 @@ export function untilRetired(
 
 /** Stops the master for good, and resolves when it has exited. Errors: UsageError if it keeps running. */
 export async function retire(paths: MasterPaths): Promise<void> {
-  await writePrivate(retiredFile(paths), `${retiredText(paths)}\n`);
+  await writeText(retiredFile(paths), `${retiredText(paths)}\n`);
   for (const untilMs = performance.now() + ADOPT_LIMITS.stepMs; ; await pause(MASTER_LIMITS.retryMs)) {
     try {
       return await (await lockedDirectory(paths.root, 'stop it, and run this command again')).release();

@@ -7,6 +7,7 @@ import type { Settings } from '../../../config/settings.ts';
 import { ExitError } from '../../../config/usage-error.ts';
 import { formatAddress } from '../../../io/node/address.ts';
 import type { RunningMember } from '../../member/run.ts';
+import { causeOf } from '../../process/ending.ts';
 import { HeadStart } from '../../process/head-start.ts';
 import { PROCESS_LIMITS } from '../../process/limits.ts';
 import { MemoryMonitor } from '../../process/memory-monitor.ts';
@@ -28,6 +29,8 @@ const NO_EXITS: Exits = { count: 0, lastMs: 0, reason: '' };
 interface Dependencies extends Pick<RunningMember, 'id' | 'kv' | 'followSilence'> {
   readonly log: LogOptions;
   readonly processes: HeadStart;
+  /** Called before each process reads the files of the settings, which hold the keys of the Secrets. */
+  readonly repairFiles: () => Promise<void>;
 }
 
 /** Creates the API server's process, which waits for its settings. */
@@ -127,7 +130,7 @@ export class MasterApiServer {
     if (error !== undefined) throw error;
   }
 
-  #connect(child: ChildProcess, { id, kv, followSilence, log }: Dependencies): void {
+  #connect(child: ChildProcess, { id, kv, followSilence, log, repairFiles }: Dependencies): void {
     const { paths, record } = this.#master;
     const settings = deriveApiServerSettings(this.#settings, this.#master).with({ 'secure-port': this.#port });
     this.#run = {};
@@ -138,17 +141,22 @@ export class MasterApiServer {
     let silent: readonly string[] = [];
     const sendState = (): void =>
       void child.send({ memberBytes: this.#memory.measure().sizeBytes, silent } satisfies MemberState, () => undefined);
+    const assign = (): void => {
+      if (this.#child.pid !== child.pid) return;
+      const assignment = { version: VERSION, settings: settings.toJSON(), paths, record, log, member: id.toString(16) };
+      child.send(assignment satisfies Assignment, () => undefined);
+      followSilence((peers) => {
+        silent = peers;
+        sendState();
+      });
+    };
+    const handle = (report: Report): unknown => this.#child.pid === child.pid && this.#onReport(report);
+    const assigned = repairFiles().then(assign, (error: unknown) => handle({ type: 'failed', ...causeOf(error) }));
     // In order, so that the kubeconfig exists when the server counts as ready.
-    let handled: Promise<unknown> = Promise.resolve();
+    let handled: Promise<unknown> = assigned;
     child.on('message', (report: Report | typeof HEARTBEAT) => {
-      if (report === HEARTBEAT) sendState();
-      else handled = handled.then(() => this.#child.pid === child.pid && this.#onReport(report));
-    });
-    const member = id.toString(16);
-    child.send({ version: VERSION, settings: settings.toJSON(), paths, record, log, member } satisfies Assignment);
-    followSilence((peers) => {
-      silent = peers;
-      sendState();
+      if (report === HEARTBEAT) void assigned.then(sendState);
+      else handled = handled.then(() => handle(report));
     });
   }
 

@@ -1,13 +1,13 @@
-import { lchown, readdir, readFile, rm, stat } from 'node:fs/promises';
+import { lchown, readdir, rm, stat } from 'node:fs/promises';
 import { hostname, userInfo } from 'node:os';
 import { join } from 'node:path';
 import type { AuditLog } from '../../../apiserver/audit/audit-log.ts';
 import type { UserInfo } from '../../../apiserver/request.ts';
 import { prefixEnd, utf8Text } from '../../../base/bytes.ts';
 import type { KvClient } from '../../../client/etcd/kv-client.ts';
-import { writePrivate } from '../../../pki/store.ts';
 import { decodeKeyValue, EMPTY_DELETE_RANGE_REQUEST, EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
 import type { Logger } from '../../process/log.ts';
+import { loadText, parseChecked, writeChecked } from '../checked-files.ts';
 import { type MasterPaths, type MasterRecord, pathsOf, requireRecord } from '../directory.ts';
 import { MASTER_LIMITS } from '../limits.ts';
 import { put, unchangedSince } from '../requests.ts';
@@ -82,9 +82,11 @@ export async function auditOwn(master: Origin & { readonly logger: Logger }, act
 export async function recordQueued(origin: Origin, kv: KvClient, auditOf: () => AuditLog | undefined): Promise<void> {
   const { paths, record } = origin;
   for (const name of await spooledIn(paths)) {
-    const { operation } = JSON.parse(await readFile(join(paths.root, name), 'utf8')) as Queued;
-    await store(kv, entryOf(origin, operation), 0);
-    await rm(join(paths.root, name));
+    const file = join(paths.root, name);
+    const operation = parseChecked<Partial<Queued>>(await loadText(file))?.operation;
+    if (operation !== undefined) await store(kv, entryOf(origin, operation), 0);
+    await rm(file);
+    if (operation === undefined) throw new Error(`${file} was damaged, so its audit event is lost`);
   }
   const range = { key: PREFIX, rangeEnd: prefixEnd(PREFIX), serializable: true, limit: MASTER_LIMITS.auditEvents };
   const { kvs, count } = await kv.range({ ...EMPTY_RANGE_REQUEST, ...range }, CALL);
@@ -152,9 +154,9 @@ async function store(kv: KvClient, entry: Queued, revision: number): Promise<boo
 async function spool(paths: MasterPaths, entry: Queued): Promise<void> {
   if ((await spooledIn(paths)).length >= MASTER_LIMITS.auditEvents) throw new Error(`too many wait in ${paths.root}`);
   const file = join(paths.root, `audit-${nameOf(entry)}.json`);
-  await writePrivate(file, JSON.stringify(entry));
+  await writeChecked(file, entry);
   // The master must be able to read what a command under sudo wrote.
-  const { uid, gid } = await stat(paths.record);
+  const { uid, gid } = await stat(paths.record).catch(() => stat(paths.root));
   if (process.getuid?.() === 0 && uid !== 0) await lchown(file, uid, gid);
 }
 

@@ -1,11 +1,11 @@
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
-import { utf8Bytes, utf8Text } from '../../../base/bytes.ts';
-import { readBytes } from '../../../config/files.ts';
 import type { Disk } from '../../../io/interfaces.ts';
 import { nodeDisk } from '../../../io/node/disk.ts';
 import { createCa, crossSign, type KeyPair } from '../../../pki/certificate.ts';
-import { createPki, placeDirectory } from '../../../pki/store.ts';
+import { createPki } from '../../../pki/store.ts';
+import { isKeyOfBundle, isKeyPair, isSignedWithin } from '../../../pki/verify.ts';
+import { createDamageError, loadText, parseChecked, readTextIfAny, writeChecked, writeText } from '../checked-files.ts';
 import type { MasterPaths } from '../directory.ts';
 import { createSealKey } from './sealing.ts';
 
@@ -77,41 +77,123 @@ export function rotationStages(
 export const digestOf = (authorities: Authorities): string =>
   hash('sha256', JSON.stringify(SHARED_FILES.map((name) => authorities[name])));
 
-/** Writes all shared files at once, unless the directory has them already. */
-export function placeAuthorities({ pki }: MasterPaths, make: () => Authorities): Promise<void> {
-  return placeDirectory(pki, 'ca.crt', () => {
-    const authorities = make();
-    return SHARED_FILES.map((name) => [name, authorities[name]]);
-  });
+/** A second copy of the shared files. It is written only for keys that are known to be the cluster's. */
+export const SPARE_FILE = 'spare.json';
+/** All shared files, while they are being replaced. */
+const PENDING_FILE = 'pending.json';
+const KEY_FILES = [...SHARED_FILES, SPARE_FILE, PENDING_FILE];
+
+/** Each stage of a rotation changes at least five files. A spare that more than this many contradict is outdated. */
+const MAX_DIFFERING = 2;
+
+/** The remedy for shared files that a master cannot repair. */
+export const REPLACE_PKI = 'replace the whole folder with pki/ of another master, or with your newest copy';
+
+/** The keys in a directory. */
+export interface StoredKeys {
+  readonly authorities: Authorities;
+  /** Identifies the cluster across its rotations. */
+  readonly origin?: string | undefined;
 }
 
-/** Reads the shared files. Errors: UsageError that names the unreadable file. */
-export function readAuthorities({ pki }: MasterPaths): Authorities {
-  const files = SHARED_FILES.map((name) => [name, readBytes(join(pki, name), '--data-dir').toString()]);
-  return Object.fromEntries(files) as Authorities;
+/** Returns the text of a file in `pki/`, or undefined if it is missing. */
+export type ReadKeyFile = (name: string) => string | undefined;
+
+type Pki = Pick<MasterPaths, 'pki'>;
+
+/** Reads the shared files, and takes damaged ones from the spare. Errors: UsageError; ExitError that names a file. */
+export const readAuthorities = (paths: Pki): Authorities => readKeys(paths).authorities;
+
+/** Like `readAuthorities`. `hasSpare` reports whether they are those of the spare. */
+export function readKeys({ pki }: Pki): StoredKeys & { readonly hasSpare: boolean } {
+  const texts = new Map(KEY_FILES.map((name) => [name, readTextIfAny(join(pki, name))]));
+  return chooseKeys(pki, (name) => texts.get(name));
 }
 
-/** Reads only `seal.key`. Errors: UsageError. */
-export const readSealKey = ({ pki }: MasterPaths): string => readBytes(join(pki, 'seal.key'), '--data-dir').toString();
+/** Like `readAuthorities`, on a `Disk`. Errors: DiskError; ExitError. */
+export const loadAuthorities = async (paths: Pki, disk: Disk): Promise<Authorities> =>
+  chooseKeys(paths.pki, await loadKeyFiles(paths, disk)).authorities;
 
-/** Reads the shared files from `disk`. Errors: DiskError. */
-export async function loadAuthorities({ pki }: MasterPaths, disk: Disk): Promise<Authorities> {
-  const files = SHARED_FILES.map(async (name) => [name, utf8Text(await disk.readFile(join(pki, name)))]);
-  return Object.fromEntries(await Promise.all(files)) as Authorities;
+async function loadKeyFiles({ pki }: Pki, disk: Disk): Promise<ReadKeyFile> {
+  const loaded = KEY_FILES.map(async (name) => [name, await loadText(join(pki, name), disk)] as const);
+  const texts = new Map(await Promise.all(loaded));
+  return (name) => texts.get(name);
 }
 
-/** Replaces the shared files. If this is interrupted, `finishReplacing` completes it. */
-export async function replaceAuthorities(paths: MasterPaths, authorities: Authorities, disk = nodeDisk): Promise<void> {
-  await disk.writeFileAtomically(pendingFile(paths), utf8Bytes(JSON.stringify(authorities)));
+function chooseKeys(pki: string, read: ReadKeyFile): ReturnType<typeof readKeys> {
+  const spare = parseChecked<Partial<StoredKeys>>(read(SPARE_FILE));
+  const [origin, kept] = [spare?.origin, spare?.authorities];
+  const pending = parseChecked<Authorities>(read(PENDING_FILE));
+  if (pending !== undefined) return { authorities: pending, origin, hasSpare: false };
+  if (
+    kept !== undefined &&
+    SHARED_FILES.filter((name) => read(name) && read(name) !== kept[name]).length <= MAX_DIFFERING
+  )
+    return { authorities: kept, origin, hasSpare: true };
+  const [fault] = findKeyFaults(read);
+  if (fault !== undefined) throw createDamageError(`${pki}/${fault}`, REPLACE_PKI);
+  const authorities = Object.fromEntries(SHARED_FILES.map((name) => [name, read(name)])) as Authorities;
+  return { authorities, hasSpare: false };
+}
+
+/** Checks the shared files against each other, and returns the faults. Each begins with the name of a file. */
+export function findKeyFaults(read: ReadKeyFile): readonly string[] {
+  const missing = SHARED_FILES.filter((name) => read(name) === undefined);
+  if (missing.length > 0) return missing.map((name) => `${name} is missing`);
+  const text = (name: string): string => read(name) ?? '';
+  const chain = text('ca-chain.crt');
+  return [
+    ...CAS.flatMap((name) => findCaFaults(name, text)),
+    ...(chain === '' || isSignedWithin(chain, text('ca.crt')) ? [] : ['ca-chain.crt does not fit ca.crt']),
+    ...(isKeyOfBundle(text('sa.key'), text('sa.pub')) ? [] : ['sa.key does not fit sa.pub']),
+    ...(/^[0-9a-f]{64}\n$/.test(text('seal.key')) ? [] : ['seal.key is not a key']),
+  ];
+}
+
+/** Checks the files `name.crt` and `name.key` of a CA, and returns the faults. */
+export function findCaFaults(name: string, text: (name: string) => string): readonly string[] {
+  const [certificatePem, keyPem] = [text(`${name}.crt`), text(`${name}.key`)];
+  if (!isKeyPair({ certificatePem, keyPem })) return [`${name}.key does not fit ${name}.crt`];
+  return isSignedWithin(certificatePem, certificatePem) ? [] : [`${name}.crt is damaged`];
+}
+
+/** Reports whether a directory has any of the shared files. Errors: UsageError. */
+export const hasAuthorities = ({ pki }: Pki): boolean =>
+  KEY_FILES.some((name) => readTextIfAny(join(pki, name)) !== undefined);
+
+/** Writes all shared files, unless the directory has some already. Errors: DiskError. */
+export async function placeAuthorities(paths: Pki, make: () => Authorities, disk = nodeDisk): Promise<void> {
+  await disk.makeDirectory(paths.pki);
+  const read = await loadKeyFiles(paths, disk);
+  if (KEY_FILES.every((name) => read(name) === undefined)) await replaceAuthorities(paths, make(), disk);
+}
+
+/** Replaces the shared files. If this is interrupted, `finishReplacing` completes it. Errors: DiskError. */
+export async function replaceAuthorities(paths: Pki, authorities: Authorities, disk = nodeDisk): Promise<void> {
+  await writeChecked(join(paths.pki, PENDING_FILE), authorities, disk);
   await finishReplacing(paths, disk);
 }
 
-/** Completes a replacement of the shared files, if one has begun. */
-export async function finishReplacing(paths: MasterPaths, disk = nodeDisk): Promise<void> {
-  if (!(await disk.exists(pendingFile(paths)))) return;
-  const authorities = JSON.parse(utf8Text(await disk.readFile(pendingFile(paths)))) as Authorities;
-  for (const name of SHARED_FILES) await disk.writeFileAtomically(join(paths.pki, name), utf8Bytes(authorities[name]));
-  await disk.remove(pendingFile(paths));
+/**
+ * Completes a replacement of the shared files, if one has begun, and repairs them from the spare. Returns the files that
+ * it has written. Errors: DiskError; ExitError that names a file.
+ */
+export async function finishReplacing(paths: Pki, disk = nodeDisk): Promise<readonly string[]> {
+  const read = await loadKeyFiles(paths, disk);
+  const keys = chooseKeys(paths.pki, read);
+  const differing = SHARED_FILES.filter((name) => read(name) !== keys.authorities[name]);
+  await Promise.all(differing.map((name) => writeText(join(paths.pki, name), keys.authorities[name], disk)));
+  if (parseChecked(read(PENDING_FILE)) !== undefined) await writeSpare(paths, keys, disk);
+  if (read(PENDING_FILE) !== undefined) {
+    await disk.remove(join(paths.pki, PENDING_FILE));
+    await disk.syncDirectory(paths.pki);
+  }
+  return differing.map((name) => join(paths.pki, name));
 }
 
-const pendingFile = ({ pki }: MasterPaths): string => join(pki, 'pending.json');
+/** Writes the spare, and reports whether it differed. Errors: DiskError. */
+export const writeSpare = ({ pki }: Pki, { origin, authorities }: StoredKeys, disk = nodeDisk): Promise<boolean> =>
+  writeChecked(join(pki, SPARE_FILE), { origin, authorities }, disk);
+
+/** Reads `seal.key`. Errors: as for `readAuthorities`. */
+export const readSealKey = (paths: Pki): string => readAuthorities(paths)['seal.key'];

@@ -1,11 +1,14 @@
 import { createPublicKey } from 'node:crypto';
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { writeKubeconfig } from '../../../client/kube/kubeconfig-writer.ts';
+import { keptKubeconfig } from '../../../client/kube/kubeconfig-kept.ts';
+import { kubeconfig } from '../../../client/kube/kubeconfig-writer.ts';
+import { nodeDisk } from '../../../io/node/disk.ts';
 import { frontProxyOf } from '../../../pki/front-proxy.ts';
 import { ADMIN, SERVING_HOSTS } from '../../../pki/store.ts';
 import type { ClusterKeys } from '../../apiserver/credentials.ts';
+import { loadText, writeText } from '../checked-files.ts';
 import type { MasterPaths } from '../directory.ts';
+import { readAuthorities } from './authorities.ts';
 import { type Leaf, readPair } from './leaves.ts';
 
 /** The common name of the API servers' certificates. No certificate that a node can request has it. */
@@ -37,13 +40,11 @@ export function masterLeaves(
 }
 
 /** Returns the keys of the master's API server. */
-export async function clusterKeys({ pki }: MasterPaths): Promise<ClusterKeys> {
-  const [ca, admin, frontProxy, serviceAccountKeyPem] = await Promise.all([
-    readPair(join(pki, 'ca')),
-    readPair(join(pki, 'admin')),
-    readPair(join(pki, 'front-proxy-ca')),
-    readFile(join(pki, 'sa.key'), 'utf8'),
-  ]);
+export async function clusterKeys(paths: MasterPaths): Promise<ClusterKeys> {
+  const files = readAuthorities(paths);
+  const ca = { certificatePem: files['ca.crt'], keyPem: files['ca.key'] };
+  const frontProxy = { certificatePem: files['front-proxy-ca.crt'], keyPem: files['front-proxy-ca.key'] };
+  const [admin, serviceAccountKeyPem] = [await readPair(join(paths.pki, 'admin')), files['sa.key']];
   const publicPem = createPublicKey(serviceAccountKeyPem).export({ type: 'spki', format: 'pem' }).toString();
   return {
     pki: { ca, admin, serviceAccountKeyPem, serviceAccountPublicPem: publicPem },
@@ -51,11 +52,16 @@ export async function clusterKeys({ pki }: MasterPaths): Promise<ClusterKeys> {
   };
 }
 
-/** Writes the administrator's kubeconfig. */
+/** Writes the administrator's kubeconfig, and keeps what its user has added. Errors: DiskError. */
 export async function writeAdminKubeconfig(
-  { pki, kubeconfig }: Pick<MasterPaths, 'pki' | 'kubeconfig'>,
+  paths: Pick<MasterPaths, 'pki' | 'kubeconfig'>,
   server: string,
+  disk = nodeDisk,
 ): Promise<void> {
-  const [caPem, admin] = await Promise.all([readFile(join(pki, 'ca.crt'), 'utf8'), readPair(join(pki, 'admin'))]);
-  await writeKubeconfig(kubeconfig, server, caPem, admin);
+  const [ca, admin] = [await readPair(join(paths.pki, 'ca'), disk), await readPair(join(paths.pki, 'admin'), disk)];
+  const fresh = kubeconfig(server, ca.certificatePem, admin);
+  const old = (await loadText(paths.kubeconfig, disk)) ?? fresh;
+  // No useful edit changes a single character.
+  const isDamaged = old.length === fresh.length && [...old].filter((char, i) => char !== fresh[i]).length === 1;
+  await writeText(paths.kubeconfig, isDamaged ? fresh : keptKubeconfig(old, fresh), disk);
 }

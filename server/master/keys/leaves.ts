@@ -1,10 +1,15 @@
-import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
-import { utf8Bytes, utf8Text } from '../../../base/bytes.ts';
+import { basename, dirname } from 'node:path';
+import { utf8Text } from '../../../base/bytes.ts';
+import { pemBlocks } from '../../../base/pem.ts';
 import type { Disk } from '../../../io/interfaces.ts';
 import { nodeDisk } from '../../../io/node/disk.ts';
 import { issueClient, issueServing, type KeyPair, LEAF_VALIDITY_MS } from '../../../pki/certificate.ts';
 import type { Subject } from '../../../pki/subject.ts';
+import { isKeyPair, isSignedWithin } from '../../../pki/verify.ts';
+import { createDamageError, writeText } from '../checked-files.ts';
+import { findCaFaults } from './authorities.ts';
 
 /** A certificate that Keelson issues and renews. Paths omit the extensions `.crt` and `.key`. */
 export interface Leaf {
@@ -28,21 +33,23 @@ export interface Ensured {
 
 /**
  * Issues each certificate that is missing, unusable, or in the last tenth of its lifetime; with `isForced`, all of
- * them. Errors: DiskError.
+ * them; with `ignoresDates`, only the missing and unusable ones. Errors: DiskError; ExitError if a CA is damaged.
  */
 export async function ensureLeaves(
   leaves: readonly Leaf[],
-  { nowMs = Date.now(), isForced = false, disk = nodeDisk } = {},
+  { nowMs = Date.now(), isForced = false, ignoresDates = false, disk = nodeDisk } = {},
 ): Promise<Ensured> {
   const results = await Promise.all(
     leaves.map(async (leaf) => {
       const ca = await readPair(leaf.caPath, disk);
-      const found = isForced ? undefined : await readUsable(leaf, ca, disk);
+      const chain = leaf.chainFile === undefined ? '' : utf8Text(await disk.readFile(leaf.chainFile));
+      const found = isForced ? undefined : await readUsable(leaf, { ca, chain }, disk);
       const kept = found !== undefined && periodOf(found, ca);
-      if (kept !== false && kept.fromMs <= nowMs && nowMs < kept.dueMs) return { ...kept, issued: [] };
+      if (kept !== false && (ignoresDates || (kept.fromMs <= nowMs && nowMs < kept.dueMs)))
+        return { ...kept, issued: [] };
+      assertCanSign(leaf.caPath, ca);
       const { subject, hosts } = leaf;
       const pair = hosts === undefined ? issueClient(ca, subject, nowMs) : issueServing(ca, subject, hosts, nowMs);
-      const chain = leaf.chainFile === undefined ? '' : utf8Text(await disk.readFile(leaf.chainFile));
       await writePair(leaf.path, { ...pair, certificatePem: pair.certificatePem + chain }, disk);
       return { ...periodOf(new X509Certificate(pair.certificatePem), ca), issued: [leaf] };
     }),
@@ -52,6 +59,16 @@ export async function ensureLeaves(
     fromMs: Math.max(...results.map(({ fromMs }) => fromMs)),
     dueMs: Math.min(...results.map(({ dueMs }) => dueMs)),
   };
+}
+
+/** Checks the CA that was read from `path`. Errors: ExitError that names the file. */
+export function assertCanSign(path: string, { certificatePem, keyPem }: KeyPair): void {
+  const [fault] = findCaFaults(basename(path), (name) => (name.endsWith('.key') ? keyPem : certificatePem));
+  if (fault !== undefined)
+    throw createDamageError(
+      `${dirname(path)}/${fault}`,
+      'a running master repairs it; otherwise restore it from a copy',
+    );
 }
 
 /** Reads `path.crt` and `path.key`. Errors: DiskError. */
@@ -65,19 +82,24 @@ export async function readPair(path: string, disk = nodeDisk): Promise<KeyPair> 
 
 /** Writes both files. Between the two writes they do not match, and servers keep using the previous pair. */
 export async function writePair(path: string, { certificatePem, keyPem }: KeyPair, disk = nodeDisk): Promise<void> {
-  await disk.writeFileAtomically(`${path}.key`, utf8Bytes(keyPem));
-  await disk.writeFileAtomically(`${path}.crt`, utf8Bytes(certificatePem));
+  await writeText(`${path}.key`, keyPem, disk);
+  await writeText(`${path}.crt`, certificatePem, disk);
 }
 
-/** Returns the certificate on disk if it matches its key, its CA and all hosts. */
-async function readUsable({ path, hosts = [] }: Leaf, ca: KeyPair, disk: Disk): Promise<X509Certificate | undefined> {
+/** Returns the certificate on disk if it matches its key, its CA, the chain and all hosts. */
+async function readUsable(
+  { path, hosts = [] }: Leaf,
+  { ca, chain }: { readonly ca: KeyPair; readonly chain: string },
+  disk: Disk,
+): Promise<X509Certificate | undefined> {
   try {
     const { certificatePem, keyPem } = await readPair(path, disk);
     const certificate = new X509Certificate(certificatePem);
     const covers = (host: string): boolean =>
       (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined;
-    const isSigned = certificate.verify(new X509Certificate(ca.certificatePem).publicKey);
-    const fits = isSigned && certificate.checkPrivateKey(createPrivateKey(keyPem)) && hosts.every(covers);
+    const isSigned = isSignedWithin(certificatePem, pemBlocks(ca.certificatePem)[0]?.pem ?? '');
+    const fits =
+      isSigned && certificatePem.endsWith(chain) && isKeyPair({ certificatePem, keyPem }) && hosts.every(covers);
     return fits ? certificate : undefined;
   } catch {
     return undefined;

@@ -37,7 +37,7 @@ export interface RotationState {
 }
 
 const PREFIX = '/keelson/masters/rotation/';
-const ROTATION = `${PREFIX}stages`;
+export const ROTATION_KEY = `${PREFIX}stages`;
 const IN_USE = `${PREFIX}in-use/`;
 const RECIPIENT = `${PREFIX}recipient/`;
 const ALL = { key: PREFIX, rangeEnd: prefixEnd(PREFIX) };
@@ -46,7 +46,7 @@ const CALL = { timeoutMs: MASTER_LIMITS.callMs };
 /** Reads the rotation state. Errors: StoreError. */
 export async function readRotation(kv: KvClient, { serializable = false } = {}): Promise<RotationState> {
   const rows = (await kv.range({ ...EMPTY_RANGE_REQUEST, ...ALL, serializable }, CALL)).kvs.map(decodeKeyValue);
-  const found = rows.find(({ key }) => key === ROTATION);
+  const found = rows.find(({ key }) => key === ROTATION_KEY);
   const reports = (prefix: string): ReadonlyMap<string, string> =>
     new Map(
       rows
@@ -63,8 +63,8 @@ export async function readRotation(kv: KvClient, { serializable = false } = {}):
 
 /** Stores the rotation unless it has changed since `revision`. Errors: StoreError. */
 export async function writeRotation(kv: KvClient, rotation: Rotation, revision: number): Promise<void> {
-  const success = [put(ROTATION, JSON.stringify(rotation))];
-  await kv.txn({ compare: [unchangedSince(ROTATION, revision)], success, failure: [] }, CALL);
+  const success = [put(ROTATION_KEY, JSON.stringify(rotation))];
+  await kv.txn({ compare: [unchangedSince(ROTATION_KEY, revision)], success, failure: [] }, CALL);
 }
 
 /** Reports which keys a master runs with. Errors: StoreError. */

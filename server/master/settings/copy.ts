@@ -1,7 +1,5 @@
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { readText } from '../../../config/files.ts';
-import { UsageError } from '../../../config/usage-error.ts';
+import { parseChecked, readChecked, readTextIfAny } from '../checked-files.ts';
 import type { MasterPaths, MasterRecord } from '../directory.ts';
 import type { ClusterSettings } from './values.ts';
 
@@ -15,16 +13,18 @@ export interface SettingsCopy {
 
 export const COPY_FILE = 'cluster.json';
 
-/** Returns the copy, or undefined if there is none. Errors: UsageError. */
-export const readCopy = ({ pki }: MasterPaths): SettingsCopy | undefined => readJson(join(pki, COPY_FILE));
+/** The remedy for a copy that the store cannot replace. */
+export const REPLACE_COPY = 'copy it from another master, or from your newest copy of pki/';
 
-/** Reads a file that a master has written, if it exists. Errors: UsageError. */
-export function readJson<T>(path: string): T | undefined {
-  if (!existsSync(path)) return undefined;
-  const text = readText(path, '--data-dir');
-  try {
-    return (JSON.parse(text) as T | null) ?? undefined;
-  } catch {
-    throw new UsageError(`--data-dir: ${path} is damaged; copy it from another master`);
-  }
-}
+type Pki = Pick<MasterPaths, 'pki'>;
+
+/** Returns the copy, or undefined if there is none. Errors: UsageError; ExitError if it is damaged. */
+export const readCopy = ({ pki }: Pki): SettingsCopy | undefined => readChecked(join(pki, COPY_FILE), REPLACE_COPY);
+
+/** Returns the copy, or undefined if it is missing or damaged. Errors: UsageError. */
+export const readIntactCopy = ({ pki }: Pki): SettingsCopy | undefined =>
+  parseChecked(readTextIfAny(join(pki, COPY_FILE)));
+
+/** Returns the copy for a start. A voter's store has the settings too, so it needs none. Errors: as for `readCopy`. */
+export const readStartCopy = (paths: Pki, { state }: Pick<MasterRecord, 'state'>): SettingsCopy | undefined =>
+  state === 'member' ? readIntactCopy(paths) : readCopy(paths);

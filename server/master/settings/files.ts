@@ -4,7 +4,7 @@ import { dirname, join, resolve } from 'node:path';
 import { parseYamlDocuments } from '../../../apiserver/scheme/yaml-text.ts';
 import { userText } from '../../../base/user-text.ts';
 import { readBytes, readPem } from '../../../config/files.ts';
-import { writePrivate } from '../../../pki/store.ts';
+import { writeText } from '../checked-files.ts';
 import { SETTINGS_LIMITS } from './limits.ts';
 import { PROVIDER_CONFIG } from './secret-keys.ts';
 import type { SharedFile } from './values.ts';
@@ -66,7 +66,6 @@ export async function placeFile(file: SharedFile, directory: string, name = dige
     content = content.replace(JSON.stringify(markerOf(index)), () => path);
   }
   const path = join(directory, name);
-  // A master whose disk is full can still start with the files that it has.
-  if (!existsSync(path) || readBytes(path, '--data-dir').toString() !== content) await writePrivate(path, content);
+  await writeText(path, content);
   return path;
 }

@@ -4,10 +4,10 @@ import { isDeepStrictEqual } from 'node:util';
 import { apiServerSettings } from '../../../config/apiserver/options.ts';
 import type { Settings } from '../../../config/settings.ts';
 import { checkDirectory } from '../../process/preflight.ts';
+import { readTextIfAny, writeChecked, writeText } from '../checked-files.ts';
 import type { MasterPaths } from '../directory.ts';
 import { captureOverrides, captureValue, isShareable, resolveSettings, sharedOf } from './convert.ts';
-import { COPY_FILE, readJson, type SettingsCopy } from './copy.ts';
-import { placeFile } from './files.ts';
+import { COPY_FILE, type SettingsCopy } from './copy.ts';
 import type { SettingsState } from './record.ts';
 import { encryptionConfigOf, PROVIDER_CONFIG } from './secret-keys.ts';
 import { describeHarm, findOwnHarm } from './start-check.ts';
@@ -15,7 +15,7 @@ import { CLUSTER_NAMES, effectiveValues, outlastsFlags } from './topics.ts';
 import { type ClusterSettings, type Overrides, pick } from './values.ts';
 
 /** Lists the settings that every master was given. Removing one of them from a command line resets it. */
-const COMMON_FILE = 'common.json';
+export const COMMON_FILE = 'common.json';
 
 /** The settings of one master: its own input, its copy of the cluster's, and their files in its directory. */
 export class LocalSettings {
@@ -24,6 +24,8 @@ export class LocalSettings {
   readonly #directory: string;
   #copy: ClusterSettings;
   #overrides: Overrides;
+  /** The version whose files are in the directory. */
+  #resolved: ClusterSettings | undefined;
 
   /** Errors: UsageError. */
   constructor(given: Settings, { paths, copy }: { readonly paths: MasterPaths; readonly copy: ClusterSettings }) {
@@ -32,7 +34,7 @@ export class LocalSettings {
     this.#directory = join(paths.root, 'settings');
     this.#copy = copy;
     this.#overrides = captureOverrides(given);
-    this.#resetRemoved(readJson<readonly string[]>(join(this.#directory, COMMON_FILE)) ?? []);
+    this.#resetRemoved(readCommon(join(this.#directory, COMMON_FILE)).filter((name) => !copy.pinned.includes(name)));
   }
 
   get copy(): ClusterSettings {
@@ -57,19 +59,27 @@ export class LocalSettings {
     // A joining master must fail before it votes, because the quorum then counts on it.
     const log = settings.get('audit-log-path');
     if (isAbsolute(log) && !existsSync(log)) checkDirectory('audit-log-path', dirname(log));
+    this.#resolved = cluster;
     return settings;
   }
 
-  /** Replaces the copy durably. */
-  async keep(settings: ClusterSettings): Promise<void> {
+  /** Writes the files of the settings again where they have changed on disk. Errors: UsageError; DiskError. */
+  async repairFiles(): Promise<void> {
+    if (this.#resolved === undefined) return;
+    await resolveSettings(this.#given, this.#resolved, { overrides: this.#overrides, directory: this.#directory });
+  }
+
+  /** Replaces the copy durably, and reports whether the file differed. */
+  async keep(settings: ClusterSettings): Promise<boolean> {
     const values = effectiveValues(settings.values, this.#overrides);
     const copy: SettingsCopy = {
       shared: sharedOf(values),
       encrypts: encryptionConfigOf({ ...settings, values }) !== undefined,
       settings: settings.version === 0 ? undefined : settings,
     };
-    await placeFile({ content: `${JSON.stringify(copy, undefined, 2)}\n` }, this.#pki, COPY_FILE);
+    const isWritten = await writeChecked(join(this.#pki, COPY_FILE), copy);
     this.#copy = settings;
+    return isWritten;
   }
 
   /** Finds further removed flags in the reports from before this start, which are newer than the master's own list. */
@@ -81,7 +91,7 @@ export class LocalSettings {
   async noteCommon(state: SettingsState): Promise<void> {
     const { values, version } = this.#copy;
     if (state.record?.version !== version || state.record.changeVersion !== undefined) return;
-    await placeFile({ content: JSON.stringify(this.#commonIn(state)) }, this.#directory, COMMON_FILE);
+    await writeText(join(this.#directory, COMMON_FILE), JSON.stringify(this.#commonIn(state)));
     const own = this.#overrides;
     const isKept = (name: string): boolean => own.sources[name] !== REMOVED || name in values;
     this.#overrides = { values: pick(own.values, isKept), sources: pick(own.sources, isKept) };
@@ -125,3 +135,9 @@ export class LocalSettings {
 }
 
 const REMOVED = 'flag removed';
+
+/** Release 0.3.0 needs a plain array, so this checks the names. `recallCommon` replaces a damaged list. */
+function readCommon(path: string): readonly string[] {
+  const text = readTextIfAny(path) ?? '';
+  return CLUSTER_NAMES.filter((name) => text.includes(JSON.stringify(name)));
+}

@@ -3,6 +3,7 @@ import { nodeClock } from '../../../io/node/clock.ts';
 import type { RunningMember } from '../../member/run.ts';
 import type { MasterApiServer } from '../apiserver-process/spawn.ts';
 import { auditOwn } from '../audit/queue.ts';
+import { confirmFiles } from '../file-check.ts';
 import { readSealKey } from '../keys/authorities.ts';
 import type { Task } from '../upkeep.ts';
 import { type Master, updateRecord } from '../voter.ts';
@@ -37,6 +38,7 @@ export async function startSettings(
   const start = await (master.record.state === 'founding'
     ? foundSettings(starting, paths.pki)
     : fetchSettings(starting));
+  await confirmFiles(master, kv, start);
   const keep = async (settings: ClusterSettings): Promise<void> => {
     await local.keep(settings);
     await updateRecord(master, { shared: sharedOf(settings.values) });

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import type { KvClient } from '../../../client/etcd/kv-client.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import type { Clock } from '../../../io/interfaces.ts';
@@ -36,6 +37,8 @@ export interface StartingMaster {
 export interface StartSettings {
   readonly copy: KeptSettings;
   readonly running: ClusterSettings;
+  /** Whether a quorum has confirmed that the member's data is current. */
+  readonly isFresh: boolean;
 }
 
 /** Reads the cluster's settings, or uses the copy without a quorum. Errors: UsageError if the master's own do harm. */
@@ -59,7 +62,7 @@ export async function fetchSettings({ kv, clock, sealKey, copy, overrides }: Sta
           `--${PROVIDER_CONFIG} lacks the key of ${lost}; rewrite the objects before you remove a key`,
         );
     }
-    return { copy: keptSettingsOf(current, running), running };
+    return { copy: keptSettingsOf(current, running), running, isFresh: state !== undefined };
   }
 }
 
@@ -70,9 +73,13 @@ function chooseVersions(
   { isFresh }: { readonly isFresh: boolean },
 ): { readonly current: ClusterSettings; readonly running: ClusterSettings } {
   const isKnown = isFresh && stored !== undefined;
-  const current =
-    stored !== undefined && (isKnown || stored.current.version > copy.version) ? stored.current : withoutApplied(copy);
-  const { applied = current } = copy;
+  // A copy of release 0.3.0 has no checksum. No version drops or changes a key, so one that does is damaged.
+  const hasKeys = ({ keys }: ClusterSettings): boolean =>
+    (stored?.current.keys.all ?? []).every((key, i) => isDeepStrictEqual(key, keys.all[i]));
+  const isNewer = stored === undefined || (!isKnown && copy.version > stored.current.version && hasKeys(copy));
+  const current = isNewer ? withoutApplied(copy) : stored.current;
+  const candidate = copy.applied !== undefined && hasKeys(copy.applied) ? copy.applied : current;
+  const applied = stored?.change?.version === candidate.version ? stored.change : candidate;
   const isOver = isKnown ? stored.change?.version !== applied.version : applied.version <= current.version;
   return { current, running: isOver ? current : applied };
 }
@@ -131,7 +138,7 @@ export async function foundSettings(
   const current = { ...base, version: Math.max(nextVersion(state), copy.version + 1), values, keys };
   if (!(await writeVersions(kv, { current }, { seen: state, sealKey })))
     throw createFailure('the settings changed during the start');
-  return { copy: current, running: current };
+  return { copy: current, running: current, isFresh: true };
 }
 
 /** Returns the settings that a restored cluster continues with: those among its keys, unless its store has newer ones. */
