@@ -1,0 +1,88 @@
+import { StoreError } from '../../../base/store-error.ts';
+import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import { Settings } from '../../../config/settings.ts';
+import type { Clock } from '../../../io/interfaces.ts';
+import { nodeClock } from '../../../io/node/clock.ts';
+import { type MasterPaths, pathsOf, requireRecord, writeRecord } from '../../../server/master/directory.ts';
+import { checkFiles, confirmFiles, repairKeys } from '../../../server/master/file-check.ts';
+import { readSealKey } from '../../../server/master/keys/authorities.ts';
+import { masterLeaves, writeAdminKubeconfig } from '../../../server/master/keys/credentials.ts';
+import { ensureLeaves } from '../../../server/master/keys/leaves.ts';
+import { initialSettings } from '../../../server/master/settings/convert.ts';
+import { readStartCopy } from '../../../server/master/settings/copy.ts';
+import { LocalSettings } from '../../../server/master/settings/local.ts';
+import { readState } from '../../../server/master/settings/record.ts';
+import { fetchSettings } from '../../../server/master/settings/start-check.ts';
+import { createLogger } from '../../../server/process/log.ts';
+import { type Contents, putFile, readDirectory } from './cluster.ts';
+
+const logger = createLogger({ level: 'error', format: 'json', outputs: ['stderr'] }, {});
+
+/** A copy of a master's directory, on which this process takes the steps of server/master/run.ts that concern files. */
+export class ScratchMaster {
+  readonly paths: MasterPaths;
+  readonly #contents: Contents;
+
+  constructor(root: string, contents: Contents) {
+    this.paths = pathsOf(root);
+    this.#contents = contents;
+    this.put('store/FORMAT', Buffer.alloc(0));
+  }
+
+  /** Undoes all changes. */
+  reset(): void {
+    const found = readDirectory(this.paths.root);
+    for (const [name, content] of this.#contents) if (!found.get(name)?.equals(content)) this.put(name, content);
+  }
+
+  /** Replaces or removes a file. */
+  put(name: string, content: Buffer | undefined): void {
+    putFile(this.paths.root, name, content);
+  }
+
+  /** Starts on the member behind `kv`, and returns the periodic check. Errors: those of a start. */
+  async start(kv: KvClient): Promise<() => Promise<void>> {
+    const { paths } = this;
+    const record = requireRecord(paths);
+    await repairKeys(paths, logger);
+    const copy = readStartCopy(paths, record)?.settings ?? initialSettings(record.shared);
+    const local = new LocalSettings(Settings.of('master'), { paths, copy });
+    const master = { paths, logger, settings: await local.resolve(copy), record: await writeRecord(paths, record) };
+    const leaves = () => masterLeaves(paths, { apiHosts: [], storeHosts: [] });
+    await ensureLeaves(leaves());
+    const start = await fetchSettings({
+      kv,
+      clock: hasty(),
+      sealKey: readSealKey(paths),
+      copy,
+      overrides: local.overrides,
+    });
+    await confirmFiles(master, kv, start);
+    await local.keep(start.copy);
+    await local.resolve(start.running);
+    await writeAdminKubeconfig(paths, record.apiUrl);
+    const follow = async (): Promise<void> => local.noteCommon(await readState(kv, { serializable: true }));
+    await follow();
+    return () => checkFiles(master, { kv, local, leaves }).then(follow);
+  }
+}
+
+/** Returns a clock on which every deadline has passed when it is next read. */
+function hasty(): Clock {
+  let hours = 0;
+  return { ...nodeClock, nowMs: () => 3_600_000 * hours++ };
+}
+
+/** Returns the client as it behaves without a quorum: it reads only the member's memory. */
+export function withoutQuorum(kv: KvClient): KvClient {
+  const reject = (): Promise<never> => Promise.reject(new StoreError('NO_LEADER'));
+  const limited: Partial<KvClient> = {
+    range: (request, call) => (request.serializable ? kv.range(request, call) : reject()),
+    memberList: (request, call) => (request.linearizable ? reject() : kv.memberList(request, call)),
+    txn: (request, call) =>
+      request.success.every(({ request: op }) => op?.case === 'requestRange' && op.requestRange.serializable)
+        ? kv.txn(request, call)
+        : reject(),
+  };
+  return limited as KvClient;
+}

@@ -1,0 +1,256 @@
+/**
+ * Cuts the power at every disk operation of each procedure that writes a master's files. The disk is the simulator's,
+ * which drops what was not synced. The simulator itself covers the member's log, joins and the protocols.
+ */
+import assert from 'node:assert/strict';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { after, test } from 'node:test';
+import { Prng } from '../../base/prng.ts';
+import { SimDisk } from '../../chaos/sim/disk.ts';
+import { saveSnapshot } from '../../cli/run/snapshot-save.ts';
+import { restoreSettings } from '../../config/snapshot-options.ts';
+import type { Disk } from '../../io/interfaces.ts';
+import { checkCertificates, writeCertificates } from '../../server/archive/certificates.ts';
+import { restoreIo } from '../../server/archive/snapshot-restore.ts';
+import { loadText, parseChecked, writeChecked } from '../../server/master/checked-files.ts';
+import {
+  hasStore,
+  type MasterPaths,
+  type MasterRecord,
+  pathsOf,
+  readRecord,
+  writeRecord,
+} from '../../server/master/directory.ts';
+import { repairKeys, restoringFileOf } from '../../server/master/file-check.ts';
+import {
+  type Authorities,
+  createAuthorities,
+  loadAuthorities,
+  placeAuthorities,
+  readAuthorities,
+  replaceAuthorities,
+  rotationStages,
+  SHARED_FILES,
+} from '../../server/master/keys/authorities.ts';
+import { masterLeaves, writeAdminKubeconfig } from '../../server/master/keys/credentials.ts';
+import { ensureLeaves } from '../../server/master/keys/leaves.ts';
+import { createSealKey } from '../../server/master/keys/sealing.ts';
+import { restoreMasterSnapshot } from '../../server/master/restore-snapshot.ts';
+import { MemoryBackends } from '../../storage/backend/memory.ts';
+import { assertDigest, digestOf } from '../../storage/etcd-file/digest.ts';
+import { temporaryFolder } from '../kit/cluster.ts';
+import { startMembers } from '../kit/etcd.ts';
+
+const folder = await temporaryFolder();
+after(() => folder.remove());
+
+const PATHS = pathsOf('/master');
+const LEAVES = masterLeaves(PATHS, { apiHosts: [], storeHosts: [] }).filter(({ path }) => /admin|server/.test(path));
+const KEYS = createAuthorities(Date.now());
+const URLS = { apiUrl: 'https://m:1', clientUrl: 'https://m:2', peerUrl: 'https://m:3' };
+const RECORD: MasterRecord = {
+  formatVersion: 1,
+  state: 'joining',
+  name: 'm',
+  address: 'm',
+  ...URLS,
+  others: [],
+  shared: {},
+};
+const QUIET = { info: () => undefined, warn: () => undefined, error: () => undefined };
+
+interface Procedure {
+  readonly prepare?: (disk: Disk) => Promise<unknown>;
+  readonly run: (disk: Disk) => Promise<unknown>;
+  /** Checks the disk after a cut. `isDone` is set if the procedure had returned. */
+  readonly check: (disk: SimDisk, isDone: boolean) => Promise<void>;
+}
+
+/** After each cut, the procedure must succeed when it is repeated, and its result must survive another cut. */
+async function cutEverywhere({ prepare, run, check }: Procedure): Promise<void> {
+  const prepared = new SimDisk({ prng: new Prng(0) });
+  await prepare?.(prepared);
+  for (let step = 1, isCut = true; isCut; step++) {
+    const disk = new SimDisk({ prng: new Prng(step) });
+    for (const { path } of prepared.files()) {
+      await disk.makeDirectory(dirname(path));
+      await disk.writeFileAtomically(path, await prepared.readFile(path));
+    }
+    isCut = false;
+    disk.tripIn(step, () => {
+      isCut = true;
+      disk.crash();
+    });
+    await run(disk.mount()).catch((error: unknown) => assert.ok(isCut, error as Error));
+    disk.heal();
+    assert.ok(isCut || step > 1, 'the procedure does not use the disk');
+    if (isCut) {
+      await check(disk, false);
+      await run(disk.mount());
+    }
+    disk.crash('none');
+    await check(disk, true);
+  }
+}
+
+/** Copies the disk's files to a real directory, for the readers that commands use. */
+function exported(disk: SimDisk): MasterPaths {
+  const root = join(folder.path, 'exported');
+  rmSync(root, { recursive: true, force: true });
+  for (const { path } of disk.files()) {
+    mkdirSync(dirname(root + path), { recursive: true });
+    writeFileSync(root + path, disk.contentOf(path) ?? '');
+  }
+  return pathsOf(root + PATHS.root);
+}
+
+async function placeKeys(disk: Disk, keys = KEYS): Promise<void> {
+  await placeAuthorities(PATHS, () => keys, disk);
+  await repairKeys(PATHS, QUIET, disk);
+}
+
+/** Starts as a master does, and asserts that the files then hold one of the `allowed` sets. */
+async function assertKeys(disk: Disk, allowed: readonly Authorities[]): Promise<void> {
+  await repairKeys(PATHS, QUIET, disk);
+  const texts = await Promise.all(SHARED_FILES.map((name) => loadText(join(PATHS.pki, name), disk)));
+  assert.ok(allowed.some((keys) => SHARED_FILES.every((name, i) => keys[name] === texts[i])));
+  assert.deepEqual(
+    (await disk.list(PATHS.pki)).filter((name) => /tmp$|pending/.test(name)),
+    [],
+  );
+}
+
+test('the first start or a join', () =>
+  cutEverywhere({
+    run: (disk) => placeKeys(disk).then(() => writeRecord(PATHS, RECORD, disk)),
+    check: async (disk, isDone) => {
+      const record = readRecord(exported(disk));
+      if (!isDone && record === undefined) return;
+      assert.deepEqual(record, RECORD);
+      await assertKeys(disk, [KEYS]);
+    },
+  }));
+
+test('a change of the record, which has two copies', () =>
+  cutEverywhere({
+    prepare: async (disk) => {
+      await disk.makeDirectory(PATHS.store);
+      await disk.writeFileAtomically(join(PATHS.store, 'FORMAT'), new Uint8Array());
+      await writeRecord(PATHS, RECORD, disk);
+    },
+    run: (disk) => writeRecord(PATHS, { ...RECORD, state: 'promoting', name: 'n' }, disk),
+    check: async (disk, isDone) => {
+      const paths = exported(disk);
+      if (isDone) rmSync(paths.record);
+      assert.match(readRecord(paths)?.state ?? '', isDone ? /promoting/ : /joining|promoting/);
+    },
+  }));
+
+test('a change of the settings, or a queued audit event', () =>
+  cutEverywhere({
+    prepare: (disk) => writeChecked('/record', { version: 1 }, disk),
+    run: (disk) => writeChecked('/record', { version: 2 }, disk),
+    check: async (disk, isDone) => {
+      const version = parseChecked<{ version: number }>(await loadText('/record', disk))?.version;
+      assert.ok(version === 2 || (version === 1 && !isDone));
+    },
+  }));
+
+const STAGES = [KEYS, ...rotationStages(KEYS, { nowMs: Date.now(), sealKey: createSealKey() })];
+for (const [i, next] of STAGES.slice(1).entries()) {
+  const old = STAGES[i] ?? KEYS;
+  test(`step ${i + 1} of a rotation of the CAs`, () =>
+    cutEverywhere({
+      prepare: (disk) => placeKeys(disk, old),
+      run: (disk) => replaceAuthorities(PATHS, next, disk),
+      check: (disk, isDone) => assertKeys(disk, isDone ? [next] : [old, next]),
+    }));
+}
+
+test('a repair of the keys', () =>
+  cutEverywhere({
+    prepare: async (disk) => {
+      await placeKeys(disk);
+      await disk.remove(join(PATHS.pki, 'ca.key'));
+      await disk.writeFileAtomically(join(PATHS.pki, 'seal.key'), Buffer.from(createSealKey()));
+    },
+    run: (disk) => repairKeys(PATHS, QUIET, disk),
+    check: async (disk) => assert.deepEqual(await loadAuthorities(PATHS, disk), KEYS),
+  }));
+
+test('a renewal of the certificates and the kubeconfig', () =>
+  cutEverywhere({
+    prepare: (disk) => placeKeys(disk).then(() => ensureLeaves(LEAVES, { disk })),
+    run: (disk) =>
+      ensureLeaves(LEAVES, { disk, isForced: true }).then(() => writeAdminKubeconfig(PATHS, URLS.apiUrl, disk)),
+    check: async (disk, isDone) => {
+      const { issued } = await ensureLeaves(LEAVES, { disk });
+      if (!isDone) return;
+      assert.deepEqual(issued, []);
+      const certificate = Buffer.from(await disk.readFile(join(PATHS.pki, 'admin.crt'))).toString('base64');
+      assert.ok((await loadText(PATHS.kubeconfig, disk))?.includes(certificate));
+    },
+  }));
+
+test('the keys of a restore from the archive', () => {
+  const files = new Map(SHARED_FILES.map((name) => [`master/${name}`, Buffer.from(KEYS[name])]));
+  return cutEverywhere({
+    run: (disk) => writeCertificates(files, PATHS.pki, disk),
+    check: async (disk, isDone) => (isDone ? assertKeys(disk, [KEYS]) : checkCertificates(files, exported(disk).pki)),
+  });
+});
+
+/** The simulated disk cannot sync a file's move to another directory, so this makes it durable at once. */
+function withMoves(disk: Disk): Disk {
+  const rename = async (from: string, to: string): Promise<void> => {
+    const content = await disk.readFile(from).catch(() => undefined);
+    if (content === undefined || dirname(from) === dirname(to)) return disk.rename(from, to);
+    await disk.writeFileAtomically(to, content);
+    await disk.remove(from);
+  };
+  return { ...disk, rename };
+}
+
+test('snapshot save, and snapshot restore --pki', async (t) => {
+  const store = await startMembers(1);
+  t.after(() => store.stop());
+  const source = { endpoints: store.clientUrls };
+  const whole = new SimDisk({ prng: new Prng(0) });
+  await saveSnapshot('/backup.db', source, whole);
+  const snapshot = await whole.readFile('/backup.db');
+  await cutEverywhere({
+    run: async (disk) => (await disk.exists('/backup.db')) || saveSnapshot('/backup.db', source, disk),
+    check: async (disk, isDone) => {
+      if (isDone || (await disk.exists('/backup.db')))
+        assertDigest(await digestOf(await disk.open('/backup.db', 'read')));
+    },
+  });
+
+  const pki = join(folder.path, 'saved');
+  await placeAuthorities({ pki }, () => KEYS);
+  const settings = { ...restoreSettings(new Map([['data-dir', PATHS.root]])), pki };
+  const isComplete = async (disk: Disk): Promise<boolean> =>
+    (await disk.exists(join(PATHS.store, 'FORMAT'))) && !(await disk.exists(restoringFileOf(PATHS)));
+  await cutEverywhere({
+    prepare: (disk) => disk.writeFileAtomically('/backup.db', snapshot),
+    run: async (disk) => {
+      const io = {
+        ...restoreIo(),
+        disk: withMoves(disk),
+        backends: new MemoryBackends(),
+        freeDiskBytes: async () => undefined,
+      };
+      // A cut during the last sync leaves a complete directory, which a second restore must not discard.
+      await ((await isComplete(disk))
+        ? disk.syncDirectory(PATHS.root)
+        : restoreMasterSnapshot('/backup.db', settings, io));
+    },
+    check: async (disk, isDone) => {
+      if (!isDone && !(await isComplete(disk))) return;
+      const paths = exported(disk);
+      assert.ok(hasStore(paths) && (await isComplete(disk)));
+      assert.deepEqual(readAuthorities(paths), KEYS);
+    },
+  });
+});
