@@ -53,6 +53,8 @@ export async function fetchSettings({ kv, clock, sealKey, copy, overrides }: Sta
     });
     const harm = findOwnHarm(running, overrides, { isAlone: state?.masters.length === 1 });
     if ((state === undefined || harm !== undefined) && clock.nowMs() < untilMs) continue;
+    // Without a quorum, the copy may be outdated, so the start is worth repeating.
+    if (harm !== undefined && state === undefined) throw createFailure(describeHarm(harm));
     if (harm !== undefined) throw new UsageError(describeHarm(harm));
     const own = { ...running, values: effectiveValues(running.values, overrides) };
     if (state?.record !== undefined && encryptionConfigOf(own) !== encryptionConfigOf(running)) {
