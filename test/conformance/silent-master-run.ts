@@ -23,6 +23,9 @@ const machines = network.hosts.map(
 try {
   await startMasters(machines);
   await runSteps();
+} catch (error) {
+  for (const { server } of machines) process.stderr.write(server?.errors().slice(-6000) ?? '');
+  throw error;
 } finally {
   await network.close();
   await folder.remove();
