@@ -43,6 +43,7 @@ export class PeerLink {
   #queuedBytes = 0;
   #sentBytes = 0;
   #failedSends = 0;
+  #receivedFrames = 0;
   #lastFailure = '';
   /** Counts checks rather than time, so that a pause of this process is not blamed on the peer. */
   #silentChecks = 0;
@@ -67,9 +68,9 @@ export class PeerLink {
     return this.#revision;
   }
 
-  /** Bytes of frames that were sent or queued, and how many frames were dropped. */
-  get traffic(): { readonly sentBytes: number; readonly failedSends: number } {
-    return { sentBytes: this.#sentBytes, failedSends: this.#failedSends };
+  /** Bytes of frames that were sent or queued, and how many frames were dropped and received. */
+  get traffic(): { readonly sentBytes: number; readonly failedSends: number; readonly receivedFrames: number } {
+    return { sentBytes: this.#sentBytes, failedSends: this.#failedSends, receivedFrames: this.#receivedFrames };
   }
 
   /** Queues one frame with the given payload parts. Returns false if it was dropped. */
@@ -160,6 +161,7 @@ export class PeerLink {
   #onFrame(connection: Connection, frame: PeerFrame['frame'], startMs: number): void {
     if (this.#connection !== connection) return;
     if (this.#open) {
+      this.#receivedFrames++;
       this.#options.onFrame(frame);
       return;
     }

@@ -39,6 +39,8 @@ export interface PeerTraffic {
   readonly sentBytes: number;
   readonly failedSends: number;
   readonly receivedBytes: number;
+  /** Frames that came back on this member's own connection. A running peer sends receipts even while its disk hangs. */
+  readonly answers: number;
 }
 
 export interface PeersOptions {
@@ -234,6 +236,7 @@ export class Peers {
   traffic(): readonly PeerTraffic[] {
     return [...this.#peers].map(([id, { control, bulk }]) => ({
       id,
+      answers: control.traffic.receivedFrames,
       isConnected: control.openSinceMs !== undefined,
       sentBytes: control.traffic.sentBytes + bulk.traffic.sentBytes,
       failedSends: control.traffic.failedSends + bulk.traffic.failedSends,

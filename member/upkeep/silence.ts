@@ -1,6 +1,7 @@
 import type { MemberId } from '../../base/brand.ts';
 import type { MemberTimes } from '../config.ts';
 import { PEER_LIMITS } from '../limits.ts';
+import type { PeerTraffic } from '../peers/peers.ts';
 
 export interface SilenceOptions {
   readonly times: Pick<MemberTimes, 'tickMs' | 'electionMs'>;
@@ -19,8 +20,8 @@ export interface SilenceOptions {
 export class Silence {
   readonly #options: SilenceOptions;
   readonly #limitTicks: number;
-  /** For each other voter, the bytes received from it so far, and the ticks since that number changed. */
-  #peers = new Map<MemberId, { readonly receivedBytes: number; readonly ticks: number }>();
+  /** For each other voter, a sum that grows with all that arrives from it, and the ticks since it last grew. */
+  #peers = new Map<MemberId, { readonly received: number; readonly ticks: number }>();
   #verdict = '';
 
   constructor(options: SilenceOptions) {
@@ -29,13 +30,13 @@ export class Silence {
     this.#limitTicks = Math.max(PEER_LIMITS.leastSilenceMs, PEER_LIMITS.silenceElectionTimeouts * electionMs) / tickMs;
   }
 
-  tick(traffic: readonly { readonly id: MemberId; readonly receivedBytes: number }[]): void {
+  tick(traffic: readonly Pick<PeerTraffic, 'id' | 'receivedBytes' | 'answers'>[]): void {
     const [before, voters] = [this.#peers, this.#options.voters()];
     this.#peers = new Map();
-    for (const { id, receivedBytes } of traffic) {
-      const last = before.get(id);
-      const ticks = last?.receivedBytes === receivedBytes ? last.ticks + 1 : 0;
-      if (voters.includes(id)) this.#peers.set(id, { receivedBytes, ticks });
+    for (const { id, receivedBytes, answers } of traffic) {
+      const [last, received] = [before.get(id), receivedBytes + answers];
+      const ticks = last?.received === received ? last.ticks + 1 : 0;
+      if (voters.includes(id)) this.#peers.set(id, { received, ticks });
     }
     this.judge();
   }

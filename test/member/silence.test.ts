@@ -6,16 +6,20 @@ import { Silence } from '../../member/upkeep/silence.ts';
 /** Member 1 of the voters 1 to 3, with the learner 4. */
 function observe(electionMs = 1000) {
   const state = { isLeader: true, verdicts: [] as string[] };
-  const traffic = [2n, 3n, 4n].map((id) => ({ id: id as MemberId, receivedBytes: 0 }));
+  const traffic = [2n, 3n, 4n].map((id) => ({ id: id as MemberId, receivedBytes: 0, answers: 0 }));
   const silence = new Silence({
     times: { tickMs: 100, electionMs },
     voters: () => [1n, 2n, 3n] as MemberId[],
     isLeader: () => state.isLeader,
     onChange: (silent) => state.verdicts.push(silent.join()),
   });
-  const pass = (ticks: number, heard: readonly bigint[]): readonly string[] => {
+  const pass = (
+    ticks: number,
+    heard: readonly bigint[],
+    by: 'receivedBytes' | 'answers' = 'receivedBytes',
+  ): readonly string[] => {
     for (let i = 0; i < ticks; i++) {
-      for (const peer of traffic) peer.receivedBytes += Number(heard.includes(peer.id));
+      for (const peer of traffic) peer[by] += Number(heard.includes(peer.id));
       silence.tick(traffic);
     }
     return state.verdicts;
@@ -35,6 +39,11 @@ for (const [electionMs, ticks] of [
     assert.deepEqual(pass(1, [2n]), ['3']);
     assert.deepEqual(pass(1, [3n]), ['3', '']);
   });
+
+test('a voter that only confirms what it receives is not silent', () => {
+  const { pass } = observe();
+  assert.deepEqual(pass(30, [2n], 'answers'), ['3']);
+});
 
 test('a leader that hears no majority reports nobody', () => {
   assert.deepEqual(observe().pass(30, [4n]), []);
