@@ -139,7 +139,7 @@ export class Archiver {
       failures: jobs.reduce((sum, { failures }) => sum + failures, 0),
       isFailing: errors.length > 0,
       isBroken: this.#isBroken,
-      isConflict: isTaken || (this.#member.isLeader && this.#locator.isSuperseded),
+      isConflict: isTaken || (this.#member.isLeader && (this.#locator.isSuperseded || this.#locator.hasRival)),
     };
   }
 

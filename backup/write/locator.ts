@@ -3,7 +3,9 @@ import { sleep } from '../../io/timers.ts';
 import type { Member } from '../../member/member.ts';
 import type { Archive, Timeline } from '../archive.ts';
 import { ArchiveError } from '../archive-error.ts';
+import { isLater } from '../chains.ts';
 import { isSameState, type Mark } from '../format/records.ts';
+import { CLOCK_LIMITS } from '../limits.ts';
 import { clusterOf, originOf } from './member-state.ts';
 import { Position } from './position.ts';
 import type { Tail } from './tail.ts';
@@ -30,11 +32,15 @@ interface LocatorParts {
 export class Locator {
   /** Whether another cluster had started a later timeline at the same URL, when the timelines were last listed. */
   isSuperseded = false;
+  /** Whether, at the last audit, another cluster had recently written to an earlier timeline. */
+  hasRival = false;
   readonly #member: Member;
   readonly #archive: Archive;
   readonly #tail: Tail;
   readonly #cluster: string | undefined;
   readonly #parts: LocatorParts;
+  /** The last index seen in each earlier timeline, from which it is listed. */
+  readonly #rivalIndexes = new Map<string, number>();
   #position: Position | undefined;
   /** The id of a timeline that has another history than this member. */
   #forked: string | undefined;
@@ -129,7 +135,22 @@ export class Locator {
       this.#forked = own?.id;
       return { finding: 'forked', fresh };
     }
+    this.hasRival = await this.#findRival(timeline, timelines);
     return { finding: fresh.reach >= index ? 'whole' : 'broken', fresh };
+  }
+
+  /** Reports whether another cluster has continued an earlier timeline, so that no point is the latest. */
+  async #findRival({ heads = {}, cluster }: Timeline, timelines: readonly Timeline[]): Promise<boolean> {
+    const recentMs = this.#member.io.clock.wallMs() - CLOCK_LIMITS.overMs;
+    for (const earlier of timelines.filter((each) => each.cluster !== cluster)) {
+      const ended = heads[earlier.id];
+      const last =
+        ended && (await this.#archive.segments(earlier, this.#rivalIndexes.get(earlier.id) ?? ended.index)).at(-1);
+      if (ended === undefined || last === undefined) continue;
+      this.#rivalIndexes.set(earlier.id, last.index);
+      if (isLater(last, ended) && last.timeMs > recentMs) return true;
+    }
+    return false;
   }
 
   /** Lists the timelines, and finds the newest one of this cluster, which the member writes unless it names another. */
