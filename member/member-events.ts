@@ -8,6 +8,7 @@ import { peerAddressOf } from './config.ts';
 import { failureOf } from './failure.ts';
 import type { MemberFact, StepDownReason } from './observer.ts';
 import type { MemberParts } from './parts.ts';
+import { rolledBackText } from './start/forgotten.ts';
 import { markRemoved } from './start/removed.ts';
 import { alarmFacts } from './upkeep/upkeep.ts';
 
@@ -83,7 +84,15 @@ export class MemberEvents {
    */
   onMessage(message: Message): void {
     const { driver, clientActivity, member } = this.#context;
-    driver.step(message);
+    try {
+      driver.step(message);
+    } catch (error) {
+      // A heartbeat commits only what this member has acknowledged. The connection would take the error for bad input.
+      if (message.type !== 'heartbeat' || message.commit <= member.raftStatus().lastIndex) throw error;
+      const reason = rolledBackText(member.config, { self: member.id, members: member.machine.members() });
+      this.fail({ type: 'forgotten', reason, isRolledBack: true });
+      return;
+    }
     const mayConfirmReads = message.type === 'heartbeat' || message.type === 'read-index';
     if (mayConfirmReads && clientActivity.isQuiet) member.io.expectMessage?.();
   }

@@ -48,8 +48,8 @@ export type MemberFact =
   | { readonly type: 'steppedDown'; readonly reason: StepDownReason; readonly waitedMs: number }
   /** The cluster cannot be founded until the `missing` founders confirm that they have no data. */
   | { readonly type: 'waitingForFounders'; readonly missing: string; readonly reason: string }
-  /** The cluster knows this member, but its data directory is new. It must not rejoin under its old id. */
-  | { readonly type: 'forgotten'; readonly reason: string }
+  /** The cluster knows this member, but its data directory is new or rolled back. It must not rejoin under its id. */
+  | { readonly type: 'forgotten'; readonly reason: string; readonly isRolledBack?: true }
   /** The member's clock differs from those of a majority, or no longer does. */
   | { readonly type: 'wrongClock'; readonly fault: ClockFault }
   | { readonly type: 'wrongClockOver' }

@@ -73,3 +73,21 @@ export function recoverCommand(): Command {
     await recoverMaster(pathsOf(masterDirectory(given)), { isDryRun, say });
   });
 }
+
+/** `keelson cluster resume`. */
+export function resumeCommand(): Command {
+  const command = new Command('resume')
+    .summary('let a master serve again that a restore or recovery has replaced')
+    .description(
+      'Lets the stopped master on this machine serve again, although a later generation of its cluster exists. Use it only if that generation was a trial or a mistake: its writes are not carried over, and its masters no longer start.',
+    );
+  const given = addSettings(command, RECOVER_FLAGS);
+  return command.allowExcessArguments(false).action(async () => {
+    const isDryRun = parseFlags(RECOVER_FLAGS, given).get('dry-run');
+    const [{ resumeMaster }, { pathsOf }] = await Promise.all([
+      import('../../server/master/generation/resume.ts'),
+      import('../../server/master/directory.ts'),
+    ]);
+    await resumeMaster(pathsOf(masterDirectory(given)), { isDryRun, say });
+  });
+}

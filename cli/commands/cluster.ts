@@ -8,7 +8,7 @@ import {
   rebuildSettings,
   replaceSettings,
 } from '../flags/cluster-flags.ts';
-import { recoverCommand, removeCommand } from './cluster-masters.ts';
+import { recoverCommand, removeCommand, resumeCommand } from './cluster-masters.ts';
 import { say } from './output.ts';
 
 /** `keelson cluster`: operations on a cluster as a whole. */
@@ -18,7 +18,8 @@ export function clusterCommand(): Command {
     .addCommand(removeCommand())
     .addCommand(replaceCommand())
     .addCommand(rebuildCommand())
-    .addCommand(recoverCommand());
+    .addCommand(recoverCommand())
+    .addCommand(resumeCommand());
 }
 
 function replaceCommand(): Command {

@@ -111,6 +111,11 @@ groups:
         for: 1d
         labels: { severity: warning }
         annotations: { summary: 'The rotation of the CAs is unfinished' }
+      - alert: KeelsonTwoGenerations
+        expr: keelson_master_generation_conflicts > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: '{{ $labels.instance }} sees another generation of its cluster' }
       - alert: KeelsonSettingsDiffer
         expr: keelson_master_settings_problems > 0
         for: 30m

@@ -47,6 +47,15 @@ export function restoredAloneText(
   return `member ${hex(self)} ("${config.name}") was restored from a backup, but its cluster has run since then: it has lost its votes and acknowledged entries, so it must not rejoin. Stop and restore all members, or let a new member take its place. On this machine: ${rebuildCommand(config, urls)}`;
 }
 
+/** Explains why a member whose log ends before an entry that it had acknowledged cannot continue. */
+export function rolledBackText(
+  config: MemberConfig,
+  { self, members }: { readonly self: bigint; readonly members: readonly Member[] },
+): string {
+  const urls = urlsOf(members.filter(({ ID }) => ID !== self));
+  return `member ${hex(self)} ("${config.name}") has lost entries that it had acknowledged, as after a return to an earlier image of its disk, so it must not vote again. Put its newest data back, or let a new member take its place. On this machine: ${rebuildCommand(config, urls)}`;
+}
+
 /** Reports whether a member has run in this cluster. It publishes its client URLs as soon as there is a leader. */
 export function hasTakenPart(members: readonly Member[], member: bigint): boolean {
   return members.some(({ ID, clientURLs }) => ID === member && clientURLs.length > 0);

@@ -7,6 +7,7 @@ import { UsageError } from '../../config/usage-error.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import type { Step } from './adopt/progress.ts';
 import { createDamageError, loadText, parseChecked, readTextIfAny, writeChecked } from './checked-files.ts';
+import type { Lineage } from './generation/generation.ts';
 
 /** The state that a master persists in DIR/master.json. */
 export interface MasterRecord {
@@ -36,6 +37,7 @@ export interface MasterRecord {
   /** The last step that it has taken in an adopted cluster. */
   readonly adoption?: Step | undefined;
   readonly kubeadm?: KubeadmRecord;
+  readonly lineage?: Lineage | undefined;
 }
 
 /** The kubeadm master that a master has replaced. */

@@ -1,8 +1,6 @@
 import { connectKvClient } from '../../client/etcd/grpc-client.ts';
-import { Settings } from '../../config/settings.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { lockedDirectory } from '../process/locked-directory.ts';
-import { createLogger } from '../process/log.ts';
 import { runAudited } from './audit/queue.ts';
 import { hostOf } from './derived-settings.ts';
 import { hasStore, type MasterPaths, type MasterRecord, requireRecord, storeAccess } from './directory.ts';
@@ -11,7 +9,7 @@ import { masterLeaves } from './keys/credentials.ts';
 import { ensureLeaves } from './keys/leaves.ts';
 import { createFailure } from './membership/steps.ts';
 import { using } from './store-client.ts';
-import { type Master, startMember, updateRecord } from './voter.ts';
+import { startUnreachable, updateRecord } from './voter.ts';
 
 const STATUS = { timeoutMs: 3_000 };
 
@@ -28,6 +26,10 @@ export async function recoverMaster(
     throw new UsageError(
       `--data-dir: ${paths.root} has no data to recover: this master never voted, or its store is missing`,
     );
+  if (record.lineage?.successors !== undefined)
+    throw createFailure(
+      'a restore or recovery has replaced this cluster already. To continue here nevertheless, run keelson cluster resume first. Nothing was done',
+    );
   const lock = await lockedDirectory(paths.root, 'stop this master first');
   try {
     // A master that was down for long may have expired certificates, with which no other master would respond.
@@ -38,13 +40,15 @@ export async function recoverMaster(
     }
     await assertAlone(paths, record);
     if (isDryRun) return say(`would make ${record.name} the only master; the others could not return with their data`);
-    const logger = createLogger({ level: 'error', format: 'json', outputs: ['stderr'] }, { server: record.address });
-    const master: Master = { paths, record, settings: LOOPBACK_ONLY, logger };
+    const master = { paths, record };
+    // The next start begins a generation, once it has seen that the others are gone.
+    const formerUrls = [...(record.lineage?.pending?.formerUrls ?? []), ...record.others];
+    await updateRecord(master, { lineage: { ...record.lineage, pending: { formerUrls } } });
     await runAudited(
       paths.root,
       { verb: 'post', path: 'masters/recover', details: { before: record.peers ?? '' } },
       async () => {
-        const member = await startMember(master, { 'force-new-cluster': true });
+        const member = await startUnreachable(master, { 'force-new-cluster': true });
         await member.close();
       },
     );
@@ -54,12 +58,6 @@ export async function recoverMaster(
     await lock.release();
   }
 }
-
-/** The member runs only to rewrite its log, so no client or peer needs to reach it. */
-const LOOPBACK_ONLY = Settings.of('master').with({
-  'listen-client-urls': ['https://127.0.0.1:0'],
-  'listen-peer-urls': ['https://127.0.0.1:0'],
-});
 
 /** Two masters that both continue would diverge. */
 async function assertAlone(paths: MasterPaths, record: MasterRecord): Promise<void> {

@@ -23,6 +23,7 @@ import { completeStart } from './complete-start.ts';
 import { checkManaged, deriveApiServerSettings, hostOf, URL_SETTINGS } from './derived-settings.ts';
 import { assertNotForeign, type MasterRecord, pathsOf, readRecord, writeRecord } from './directory.ts';
 import { repairKeys, watchFiles } from './file-check.ts';
+import { startGuarded } from './generation/part.ts';
 import { placeAuthorities } from './keys/authorities.ts';
 import { masterLeaves, writeAdminKubeconfig } from './keys/credentials.ts';
 import { ensureLeaves, type Leaf } from './keys/leaves.ts';
@@ -64,7 +65,10 @@ export function masterPlacement({ environment, notices, print }: Invocation): Pl
     const processes = preloadApiServer();
     parts.defer(() => processes.discard());
     const retired = untilRetired(master, parts);
-    const member = await startVoter(master, { names: namesOf(settings, master.record), parts });
+    const member = await startGuarded(master, {
+      start: () => startVoter(master, { names: namesOf(settings, master.record), parts }),
+      parts,
+    });
     const tasksOf = await startSettings(master, { local, member, issueLeaves: () => ensureLeaves(leavesOf(master)) });
     const server = new MasterApiServer(master, { ...member, log, processes, repairFiles: () => local.repairFiles() });
     const files = watchFiles(master, { kv: member.kv, local, server, leaves: () => leavesOf(master) });

@@ -4,13 +4,13 @@ import { connectKvClient } from '../../client/etcd/grpc-client.ts';
 import type { KvClient } from '../../client/etcd/kv-client.ts';
 import { withCertificates } from '../../config/backup-options.ts';
 import { memberOptions } from '../../config/member/options.ts';
-import type { Settings, SettingValues } from '../../config/settings.ts';
+import { Settings, type SettingValues } from '../../config/settings.ts';
 import { EXIT, ExitError } from '../../config/usage-error.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { WalError } from '../../storage/wal/wal-error.ts';
 import { type RunningMember, runMember } from '../member/run.ts';
 import type { Parts } from '../parts.ts';
-import { type Logger, logNotices } from '../process/log.ts';
+import { createLogger, type Logger, logNotices } from '../process/log.ts';
 import { etcdAccess } from './adopt/kubeadm.ts';
 import { assertFinished } from './adopt/local.ts';
 import { isOnEtcd, readProgress } from './adopt/progress.ts';
@@ -35,11 +35,13 @@ export interface Master {
   readonly preshared?: PresharedToken | undefined;
 }
 
+type Recorded = Pick<Master, 'paths' | 'record'>;
+
 /** The last write of each master's record. */
-const writes = new WeakMap<Master, Promise<unknown>>();
+const writes = new WeakMap<Recorded, Promise<unknown>>();
 
 /** Changes the master's record durably. Concurrent changes are applied in order. */
-export const updateRecord = (master: Master, change: Partial<MasterRecord>): Promise<void> =>
+export const updateRecord = (master: Recorded, change: Partial<MasterRecord>): Promise<void> =>
   inRecordOrder(master, async () => {
     const record = { ...master.record, ...change };
     if (JSON.stringify(record) !== JSON.stringify(master.record))
@@ -47,7 +49,7 @@ export const updateRecord = (master: Master, change: Partial<MasterRecord>): Pro
   });
 
 /** Runs `write` after the earlier writes of the master's record. */
-export function inRecordOrder<T>(master: Master, write: () => Promise<T>): Promise<T> {
+export function inRecordOrder<T>(master: Recorded, write: () => Promise<T>): Promise<T> {
   const written = writes.get(master)?.then(write, write) ?? write();
   writes.set(master, written);
   return written;
@@ -111,7 +113,7 @@ async function assertCanJoin({ paths, record }: Master, kv: KvClient): Promise<v
 }
 
 /** Starts the master's member with some additional flags. */
-export function startMember(master: Master, more: Partial<SettingValues> = {}): Promise<RunningMember> {
+async function startMember(master: Master, more: Partial<SettingValues> = {}): Promise<RunningMember> {
   const options = memberOptions(deriveMemberSettings(master.settings, master).with(more));
   logNotices(master.logger, options.notices);
   // No older cluster has a founder's random token, so there is none to listen for.
@@ -119,11 +121,32 @@ export function startMember(master: Master, more: Partial<SettingValues> = {}): 
   const config = { ...options.config, limits, movedPeerHosts: master.record.move?.hosts ?? [] };
   const { kubeadm, adoption } = master.record;
   const takeover = kubeadm && isOnEtcd(adoption) && { takeover: etcdAccess(kubeadm) };
-  return runMember(
+  const member = await runMember(
     withCertificates({ ...options, ...takeover, config }, { layout: 'master', path: master.paths.pki }),
     master.logger,
   );
+  const ended = member.ended.then(({ code, reason }) => ({
+    code,
+    reason: reason.replace(/keelson cluster rebuild .*/, () => rebuildCommand(master.paths)),
+  }));
+  return { ...member, ended };
 }
+
+const LOOPBACK_ONLY = Settings.of('master').with({
+  'listen-client-urls': ['https://127.0.0.1:0'],
+  'listen-peer-urls': ['https://127.0.0.1:0'],
+});
+
+/** Starts the master's member without a backup, and where neither clients nor peers look for it. */
+export function startUnreachable(
+  { paths, record }: Recorded,
+  more: Partial<SettingValues> = {},
+): Promise<RunningMember> {
+  const logger = createLogger({ level: 'error', format: 'json', outputs: ['stderr'] }, { server: record.address });
+  return startMember({ paths, record, settings: LOOPBACK_ONLY, logger }, more);
+}
+
+const rebuildCommand = ({ root }: MasterPaths): string => `keelson cluster rebuild --data-dir ${root}`;
 
 /** Replaces an error's advice for a standalone member with advice for a master. */
 function explain({ paths }: Master, error: unknown): never {
@@ -131,10 +154,7 @@ function explain({ paths }: Master, error: unknown): never {
   if (error instanceof ExitError && error.code === EXIT.removed)
     throw new ExitError(EXIT.removed, `this master was removed from its cluster; to add it again, ${again}`);
   if (error instanceof ExitError && error.cause instanceof WalError) {
-    throw new ExitError(
-      EXIT.corrupt,
-      `${error.cause.message} On this machine: keelson cluster rebuild --data-dir ${paths.root}`,
-    );
+    throw new ExitError(EXIT.corrupt, `${error.cause.message} On this machine: ${rebuildCommand(paths)}`);
   }
   throw error;
 }

@@ -46,6 +46,7 @@ export interface RunningMember {
   readonly kv: KvClient;
   readonly backup: MemberBackup;
   readonly clientUrls: readonly string[];
+  hasLeader(): boolean;
   /** Resolves when the member has joined its cluster and serves clients. */
   readonly ready: Promise<void>;
   /** Settles when the member stopped by itself. */
@@ -135,6 +136,7 @@ export async function runMember(
       kv,
       backup,
       clientUrls: server.urls,
+      hasLeader: () => member.leader !== 0n,
       ready: published,
       ended: Promise.race([member.ended.then(endingOf), takeover.ended]),
       serveAlso: async (url, intercept) => {
@@ -201,7 +203,7 @@ async function closeAll(servers: readonly EtcdServer[], kv: KvClient, member: Me
 
 function endingOf(fact: MemberFact): Ending {
   if (fact.type === 'removed') return { code: EXIT.removed, reason: 'this member was removed from its cluster' };
-  if (fact.type === 'forgotten') return { code: EXIT.failure, reason: fact.reason };
+  if (fact.type === 'forgotten') return { code: fact.isRolledBack ? EXIT.corrupt : EXIT.failure, reason: fact.reason };
   if (fact.type === 'diskFull') return { code: EXIT.diskFull, reason: `the disk is full: ${fact.reason}` };
   return { code: EXIT.failure, reason: 'reason' in fact ? `${fact.type}: ${fact.reason}` : fact.type };
 }

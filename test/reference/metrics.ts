@@ -9,6 +9,7 @@ import { connectKvClient } from '../../client/etcd/grpc-client.ts';
 import type { Cluster } from '../../embed/keelson.d.ts';
 import { startCluster } from '../../embed/start-cluster.ts';
 import { pathsOf } from '../../server/master/directory.ts';
+import { CONFLICTS_METRIC } from '../../server/master/generation/part.ts';
 import { partMetrics } from '../../server/master/part-metrics.ts';
 import { proofMetrics } from '../../server/master/proof/part.ts';
 import { PROBLEMS_METRIC } from '../../server/master/settings/part.ts';
@@ -86,6 +87,7 @@ async function collectOfMaster(cluster: Cluster, directory: string): Promise<str
     ...partMetrics({ isUp: true, exits: { apiserver: none, controllers: none } }),
     ...proofMetrics({ isProven: true, last: { ageMs: 0, tookMs: 0 } }),
     { ...PROBLEMS_METRIC, value: 0 },
+    { ...CONFLICTS_METRIC, value: 0 },
   ]);
 }
 

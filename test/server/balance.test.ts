@@ -11,7 +11,7 @@ import { LearnedServers } from '../../server/master/balance/learned.ts';
 import { BALANCE_LIMITS } from '../../server/master/balance/limits.ts';
 import { Monitor } from '../../server/master/balance/monitor.ts';
 import { type CheckResult, Readiness } from '../../server/master/balance/readiness.ts';
-import { Servers } from '../../server/master/balance/servers.ts';
+import { type Backend, Servers } from '../../server/master/balance/servers.ts';
 import { eventually, run } from '../kit/process.ts';
 
 const MAIN = fileURLToPath(new URL('../../cli/main.js', import.meta.url));
@@ -165,5 +165,46 @@ it('rejects addresses that cannot work', async () => {
     const { code, stderr } = await run(process.execPath, [MAIN, 'balance', ...args]);
     assert.equal(code, 2);
     assert.match(stderr, message);
+  }
+});
+
+it('uses only the latest generation, also while that is down', async () => {
+  const servers = new Servers(['https://a', 'https://b', 'https://c']);
+  const ready = (label?: string): CheckResult => ({ status: 200, text: '', headers: { 'keelson-generation': label } });
+  const [down, denied] = [
+    { failure: 'refused', isSilent: false },
+    { status: 401, text: '' },
+  ];
+  let results: readonly CheckResult[] = [];
+  const request = async (server: Backend): Promise<CheckResult> => results[servers.all.indexOf(server)] ?? down;
+  const readiness = new Readiness(servers, { nowMs: () => 0, request });
+  const rounds: readonly (readonly [readonly CheckResult[], used: string, closed: string])[] = [
+    [[ready(), ready('1-first'), ready('garbled')], 'abc', ''],
+    [[ready(), ready('1-first'), ready('2-ab')], 'c', 'ab'],
+    [[ready(), ready('1-first'), down], 'c', 'ab'],
+    [[ready(), ready('2-ab'), denied], 'bc', 'a'],
+    [[ready('2-cd'), ready('2-ab'), down], 'a', 'bc'],
+    // After `cluster resume`, the masters of one generation can report different numbers.
+    [[ready('2-cd'), ready('3-first'), ready('1-first')], 'bc', 'a'],
+    // A new cluster at the same addresses.
+    [[ready(), ready(), ready()], 'abc', ''],
+  ];
+  const hostsOf = (some: readonly Backend[]): string =>
+    some
+      .map(({ host }) => host)
+      .sort()
+      .join('');
+  const runRound = async (): Promise<void> => {
+    for (const { sockets } of servers.all) if (sockets.size === 0) sockets.add({ destroy: () => sockets.clear() });
+    readiness.checkAll();
+    await new Promise((done) => setImmediate(done));
+  };
+  for (const [round, used, closed] of rounds) {
+    results = round;
+    await runRound();
+    await runRound();
+    const withoutClients = servers.all.filter(({ sockets }) => sockets.size === 0);
+    assert.deepEqual([hostsOf(servers.candidates()), hostsOf(withoutClients)], [used, closed]);
+    assert.ok(withoutClients.every(({ isReady }) => !isReady));
   }
 });

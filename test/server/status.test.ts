@@ -43,6 +43,12 @@ const CASES: readonly (readonly [Partial<Observation>, ProblemKind, string])[] =
   [{ unlistedMaster: 'm4' }, 'member-down', 'm4, the master of this directory, is not a member'],
   [member({ role: 'down', isFrozen: true }), 'member-frozen', 'm2 accepts connections, but does not respond'],
   [{ ...member({ leaderId: null }), leader: null, notChecked: [gap] }, 'no-quorum', 'members have no leader'],
+  [
+    { generation: 2, otherGenerations: [{ number: 1, startedMs: 0, url: 'https://a' }] },
+    'two-generations',
+    '1 accepts writes too',
+  ],
+  [{ generation: 1, otherGenerations: [{ number: 2, startedMs: 1 }] }, 'two-generations', 'claims to replace it'],
   [member({ leaderId: null }), 'member-leaderless', 'm2 knows no leader'],
   [member({ disconnected: ['3'] }), 'peer-disconnected', 'm2 has no connection to m3'],
   [member({ readError: 'no answer' }), 'member-lagging', 'm2 cannot serve current data: no answer'],

@@ -19,6 +19,7 @@ import { reread } from '../../process/reread.ts';
 import { portTakerOf } from '../adopt/local.ts';
 import { withoutNodeTokens } from '../audit/events.ts';
 import { recordQueued } from '../audit/queue.ts';
+import { generationHeader } from '../balance/headers.ts';
 import { joinRoutes } from '../join/routes.ts';
 import { digestOf, readAuthorities } from '../keys/authorities.ts';
 import { clusterKeys } from '../keys/credentials.ts';
@@ -72,7 +73,7 @@ async function serve(assignment: Assignment, parts: Parts): Promise<void> {
     archive: archiveSettings(given, process.env),
     memberBytes,
     silentServers: silentMasters.servers,
-    readinessHeaders: () => silentMasters.headers,
+    readinessHeaders: () => ({ ...silentMasters.headers, ...generationHeader(record.lineage?.generation) }),
     takePort: portTakerOf(record),
     wrapAudit: withoutNodeTokens,
     onControllersExit: (reason: string) => report({ type: 'controllersExited', reason }),

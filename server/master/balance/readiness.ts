@@ -1,4 +1,5 @@
-import { READINESS_HEADERS } from './headers.ts';
+import { FIRST } from '../generation/generation.ts';
+import { parseGeneration, READINESS_HEADERS } from './headers.ts';
 import { BALANCE_LIMITS } from './limits.ts';
 import type { Backend, Servers } from './servers.ts';
 
@@ -65,6 +66,8 @@ export class Readiness {
     const result = await this.#options.request(backend);
     state.checkingSinceMs = undefined;
     if (this.#isClosed) return;
+    if ('status' in result) this.#noteGeneration(backend, result);
+    if (backend.generation.id !== this.#servers.generation.id) return;
     let isCutOff = false;
     if ('status' in result) {
       const lacksStore = result.text.includes('[-]etcd failed');
@@ -89,6 +92,21 @@ export class Readiness {
     // on one that is cut off from the store would wait for their timeout.
     if ((isCutOff || state.silent >= BALANCE_LIMITS.silentChecks) && this.#servers.all.some(({ isReady }) => isReady))
       this.#drop(backend, isCutOff ? 'it cannot read its store' : 'it does not answer');
+  }
+
+  /** Gives up the servers of all generations but the latest. */
+  #noteGeneration(source: Backend, { status, headers }: Extract<CheckResult, { status: number }>): void {
+    // A server that denies the check sends no headers, and an earlier release sends none at all.
+    source.generation = parseGeneration(headers) ?? (status === 200 ? FIRST : source.generation);
+    const { id, number } = this.#servers.generation;
+    for (const backend of this.#servers.all) {
+      const state = this.#states.get(backend);
+      if (state === undefined || backend.generation.id === id) continue;
+      const problem = `it belongs to generation ${backend.generation.number}, and another server to generation ${number}`;
+      state.isConfirmed = false;
+      this.#setProblem(backend, state, problem);
+      this.#drop(backend, problem);
+    }
   }
 
   /**

@@ -11,6 +11,7 @@ import { AlarmAction, AlarmType, type Member } from '../../../proto/gen/etcd.ts'
 import { type RecordedStore, recordedStores } from '../../apiserver/store-record.ts';
 import { readProgress } from '../adopt/progress.ts';
 import type { MasterRecord } from '../directory.ts';
+import { readGeneration, readNotices } from '../generation/records.ts';
 import { readBackupRecord } from '../proof/records.ts';
 import { readSettingsProblems } from '../settings/report.ts';
 import { using } from '../store-client.ts';
@@ -157,12 +158,13 @@ async function observeControlPlane(
   const hasMasters = servers === ofMasters;
   const prefix =
     listed.map(({ peerURLs: [url = ''] }) => registrations.get(url)).find(Boolean)?.storePrefix ?? '/registry';
-  const [apiServers, controllers, routes = [], step, settingsProblems, progress] = await Promise.all([
+  const [apiServers, controllers, routes = [], step, settingsProblems, generations, progress] = await Promise.all([
     Promise.all(servers.map((server) => observeApiServer(server, { access, timeoutMs, notChecked }))),
     read('controllers', (kv, call) => readControllers(kv, prefix, call)),
     read('routes to Pods', readRouteReports),
     hasMasters ? read('the rotation of the CAs', readRotationStep) : undefined,
     hasMasters ? read('settings', (kv) => readSettingsProblems(kv)) : undefined,
+    hasMasters ? read('generations', readGenerations) : undefined,
     master?.adoption && read('the adoption', (kv) => readProgress(kv, { serializable: true })),
   ]);
   return {
@@ -176,7 +178,18 @@ async function observeControlPlane(
     rotationStep: step || undefined,
     adoption: progress?.step?.stage,
     settingsProblems,
+    ...generations,
   };
+}
+
+async function readGenerations(kv: KvClient, call: CallOptions): Promise<Partial<Observation>> {
+  const [{ generation }, notices] = await Promise.all([readGeneration(kv, call), readNotices(kv, call)]);
+  // Of the notices about one generation, the last counts.
+  const sorted = notices.toSorted((a, b) => Number(a.url !== undefined) - Number(b.url !== undefined));
+  const others = new Map(
+    sorted.map(({ generation: { id, number, startedMs }, url }) => [id, { number, startedMs, url }]),
+  );
+  return { generation: generation.number, ...(others.size > 0 && { otherGenerations: [...others.values()] }) };
 }
 
 function nameServers(

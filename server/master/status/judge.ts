@@ -1,5 +1,6 @@
 import { mergeShortages } from '../../../client/kube/usage/merge.ts';
 import { describeShortage } from '../../../client/kube/usage/text.ts';
+import { describeGeneration } from '../generation/generation.ts';
 import { describeProof } from './backup.ts';
 import { STATUS_LIMITS } from './limits.ts';
 import { type MemberStatus, nameOf, type Observation } from './observation.ts';
@@ -46,6 +47,11 @@ function* judgeStore(cluster: Observation): Iterable<Problem> {
       'member-down',
       `${unlistedMaster}, the master of this directory, is not a member of the cluster`,
       'if it was removed, or the cluster was restored or recovered, stop it, move its data away and join again',
+    );
+  for (const { url, ...other } of cluster.otherGenerations ?? [])
+    yield problemOf(
+      'two-generations',
+      `this cluster is generation ${cluster.generation}, and ${describeGeneration(other)} ${url === undefined ? 'claims to replace it' : `accepts writes too, at ${url}`}`,
     );
   if (leader === null)
     yield problemOf(

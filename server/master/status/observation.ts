@@ -28,6 +28,10 @@ export interface Observation {
   readonly missingRoutes?: readonly (MissingRoute & { readonly server: string })[];
   /** The step, from 1, of an unfinished rotation of the CAs. */
   readonly rotationStep?: number | undefined;
+  /** The number of the masters' generation, which each restore and recovery raises. */
+  readonly generation?: number | undefined;
+  /** Other generations that are running, or that claim in the archive to replace this one. Absent if there are none. */
+  readonly otherGenerations?: readonly OtherGeneration[];
   /** The name of this machine's master, if the cluster does not list it. */
   readonly unlistedMaster?: string;
   /** Set on a master of a cluster that comes from kubeadm. */
@@ -36,6 +40,14 @@ export interface Observation {
   /** The stores of --etcd-servers-overrides. Absent if there are none. */
   readonly otherStores?: readonly OtherStoreStatus[];
   readonly notChecked: readonly NotChecked[];
+}
+
+export interface OtherGeneration {
+  readonly number: number;
+  /** When it began, by its own clock; 0 for the first. */
+  readonly startedMs: number;
+  /** The client URL of one of its masters, if it is known to run. */
+  readonly url?: string | undefined;
 }
 
 /** A subject about which nothing is known. */

@@ -11,6 +11,11 @@ export const PROBLEMS = {
     remedy:
       'run keelson status on another machine, in case this one is cut off; then start and connect a majority of the members, unless the cluster has been restored or recovered elsewhere; if most masters are lost for good, run keelson cluster recover',
   },
+  'two-generations': {
+    alert: 'KeelsonTwoGenerations',
+    remedy:
+      'decide which one is the real cluster, stop all masters of the other, and move their data away; remove the timeline of a trial with keelson backup remove (docs/backup/generations.md)',
+  },
   'member-leaderless': { alert: 'EtcdNoLeader', remedy: 'check the peer port in both directions, and read its log' },
   'peer-disconnected': {
     alert: 'KeelsonPeerDisconnected',

@@ -11,11 +11,14 @@ const PREFIX = '/keelson/masters/api-servers/';
 export interface Registration {
   readonly apiUrl: string;
   readonly storePrefix: string;
+  /** Where a restored cluster looks for this master. Release 0.3.0 omits it. */
+  readonly clientUrl?: string;
 }
 
 /** Returns the registration that a master's directory implies. */
-export const registrationOf = ({ apiUrl, shared }: MasterRecord): Registration => ({
+export const registrationOf = ({ apiUrl, clientUrl, shared }: MasterRecord): Registration => ({
   apiUrl,
+  clientUrl,
   storePrefix: (shared['etcd-prefix'] ?? '/registry').replace(/\/+$/, ''),
 });
 

@@ -1,0 +1,183 @@
+import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import type { ExitError } from '../../../config/usage-error.ts';
+import { repeatTasks } from '../upkeep.ts';
+import { describeGeneration, type Generation, merge, supersedes, threatens } from './generation.ts';
+import { GENERATION_LIMITS } from './limits.ts';
+import { postNotice, readNotices } from './records.ts';
+import type { Peer } from './scout.ts';
+import { formerUrlsOf, type GenerationHost, generationOf, keep, type Survey, synchronize, yieldTo } from './start.ts';
+
+/** A master's member, as the guard sees it. */
+export interface GuardedMember {
+  readonly kv: KvClient;
+  hasLeader(): boolean;
+  /** Returns the timeline that the member writes as the leader, or 0. */
+  timeline(): number;
+}
+
+/** The time in which a master has had a quorum without an interruption. Times are monotonic. */
+interface Stretch {
+  readonly sinceMs: number;
+  /** Whether the cluster was running already, so that only its other masters know since when. */
+  readonly isJoined: boolean;
+}
+
+/** A successor about which the master has not decided yet. */
+interface Threat {
+  readonly generation: Generation;
+  /** When it began, by this master's monotonic clock, if that is known. */
+  readonly beganMs: number | undefined;
+}
+
+/** Announces a running master's generation, reports other ones, and ends the master if its cluster was replaced. */
+export class GenerationGuard {
+  /** Resolves when the master must stop. */
+  readonly superseded: Promise<ExitError>;
+  /** The number of other generations of which the store has a notice. */
+  conflicts = 0;
+  readonly #host: GenerationHost;
+  readonly #member: GuardedMember;
+  readonly #threats = new Map<string, Threat>();
+  readonly #stops: readonly (() => void)[];
+  #end: (error: ExitError) => void = () => undefined;
+  #stretch: Stretch | undefined;
+  #hasLeader = false;
+  #ledMs: number;
+  #peers: readonly Peer[];
+  /** The generations that the last look at the archive found; undefined if it failed. */
+  #archivedIds: readonly string[] | undefined;
+  #visitAtMs = 0;
+  #readAtMs = 0;
+  /** The timeline at the last look at the archive. */
+  #timeline = 0;
+
+  constructor(host: GenerationHost, member: GuardedMember, survey: Survey) {
+    this.#host = host;
+    this.#member = member;
+    this.#ledMs = host.clock.nowMs();
+    this.#stretch = survey.isClusterRunning ? { sinceMs: this.#ledMs, isJoined: true } : undefined;
+    this.#peers = survey.peers;
+    this.#archivedIds = survey.isArchiveRead ? survey.known.map(({ id }) => id) : undefined;
+    this.superseded = new Promise((resolve) => {
+      this.#end = resolve;
+    });
+    // Apart, so that a silent peer or archive delays nothing else.
+    this.#stops = [
+      { failure: 'cannot follow the generation of the cluster', run: () => this.#follow() },
+      { failure: 'cannot visit the masters of other generations', run: () => this.#visit() },
+      { failure: 'cannot compare the generations in the archive', run: () => this.#useArchive() },
+    ].map((task) => repeatTasks(host, [task]));
+  }
+
+  stop(): void {
+    for (const stop of this.#stops) stop();
+  }
+
+  /** Reads only the member's memory, unless something has changed. */
+  async #follow(): Promise<void> {
+    const { kv } = this.#member;
+    const { clock } = this.#host;
+    const notices = await readNotices(kv);
+    const nowMs = clock.nowMs();
+    if (nowMs - this.#ledMs > GENERATION_LIMITS.interruptionMs) this.#stretch = undefined;
+    const hadLeader = this.#hasLeader;
+    this.#hasLeader = this.#member.hasLeader();
+    if (this.#hasLeader) {
+      if (!hadLeader) this.#visitAtMs = 0;
+      this.#ledMs = nowMs;
+      this.#stretch ??= { sinceMs: nowMs, isJoined: false };
+    }
+    await synchronize(this.#host, kv, { mayWrite: false });
+    this.conflicts = new Set(notices.map(({ generation }) => generation.id)).size;
+    for (const { generation, ageMs } of notices) this.#note(generation, ageMs);
+    await this.#decide();
+    if (this.#hasLeader) await synchronize(this.#host, kv, { mayWrite: true });
+  }
+
+  #note(generation: Generation, ageMs: number | undefined): void {
+    if (!threatens(generation, generationOf(this.#host))) return;
+    const known = this.#threats.get(generation.id);
+    if (known === undefined && this.#threats.size >= GENERATION_LIMITS.ids) return;
+    const beganMs = known?.beganMs ?? (ageMs === undefined ? undefined : this.#host.clock.nowMs() - ageMs);
+    this.#threats.set(generation.id, { generation, beganMs });
+  }
+
+  async #decide(): Promise<void> {
+    const host = this.#host;
+    const known = this.#peers.map(({ generation }) => generation).reduce(merge, generationOf(host));
+    for (const [id, { generation }] of this.#threats) if (!threatens(generation, known)) this.#threats.delete(id);
+    const judged = (verdict: Verdict): readonly Generation[] =>
+      [...this.#threats.values()]
+        .filter(({ beganMs }) => judge(beganMs, this.#stretch, host.clock.nowMs()) === verdict)
+        .map(({ generation }) => generation);
+    const [successors, rivals] = [judged('yield'), this.#hasLeader ? judged('outlive') : []];
+    if (successors.length > 0) {
+      this.stop();
+      return this.#end(await yieldTo(host, successors, this.#peers));
+    }
+    for (const rival of rivals)
+      host.logger.error(
+        {},
+        `${describeGeneration(rival)} claims to replace this cluster, which was running and continues; see keelson status`,
+      );
+    await keep(host, { generation: merge(known, { ...known, outlived: rivals.map(({ id }) => id) }) });
+  }
+
+  /** With a quorum, announces this generation to the former masters. Without one, also asks where the peers belong. */
+  async #visit(): Promise<void> {
+    const host = this.#host;
+    const { clock, scout } = host;
+    if (clock.nowMs() < this.#visitAtMs) return;
+    this.#visitAtMs = clock.nowMs() + GENERATION_LIMITS.visitMs;
+    const own = generationOf(host);
+    const { others, clientUrl } = host.record();
+    const ageMs = (): number => Math.max(0, clock.wallMs() - own.startedMs);
+    const former = ageMs() < GENERATION_LIMITS.visitsEndMs ? formerUrlsOf(host) : [];
+    const visit = async (url: string): Promise<readonly Peer[]> => {
+      const peer = await scout.ask(url);
+      if (peer === undefined) return [];
+      const { generation, hasQuorum } = peer;
+      this.#note(generation, undefined);
+      if (generation.id !== own.id && hasQuorum && this.#hasLeader)
+        await Promise.allSettled([
+          scout.tell(url, { generation: own, url: clientUrl, ageMs: ageMs() }),
+          postNotice(this.#member.kv, { generation, url }),
+        ]);
+      return [peer];
+    };
+    this.#peers = (await Promise.all([...former, ...(this.#stretch === undefined ? others : [])].map(visit))).flat();
+  }
+
+  async #useArchive(): Promise<void> {
+    const { clock, scout } = this.#host;
+    const timeline = this.#member.timeline();
+    if (clock.nowMs() < this.#readAtMs && timeline === this.#timeline) return;
+    this.#readAtMs = clock.nowMs() + GENERATION_LIMITS.readArchiveMs;
+    this.#timeline = timeline;
+    const archived = await scout.readArchive();
+    const own = generationOf(this.#host);
+    const later = [...(archived?.values() ?? [])].flat().filter((other) => supersedes(other, own));
+    for (const other of later) this.#note(other, this.#estimateAgeMs(other));
+    this.#archivedIds = archived && later.map(({ id }) => id);
+    const isListed = archived?.get(timeline)?.some(({ id, number }) => id === own.id && number >= own.number);
+    if (isListed === false && own.number > 1) await scout.archive(own, timeline);
+    if (this.#hasLeader) for (const generation of later) await postNotice(this.#member.kv, { generation });
+  }
+
+  /** A generation that the previous look at the archive did not find is new. Only a failed look needs two clocks. */
+  #estimateAgeMs({ id, startedMs }: Generation): number | undefined {
+    if (this.#archivedIds !== undefined) return this.#archivedIds.includes(id) ? undefined : 0;
+    return this.#stretch?.isJoined === true ? undefined : this.#host.clock.wallMs() - startedMs;
+  }
+}
+
+type Verdict = 'yield' | 'outlive' | 'wait';
+
+/** A master yields only to a successor that began before its cluster last returned to work, and only soon after that. */
+function judge(beganMs: number | undefined, stretch: Stretch | undefined, nowMs: number): Verdict {
+  if (stretch === undefined) return 'yield';
+  if (nowMs - stretch.sinceMs >= GENERATION_LIMITS.probationMs) return 'outlive';
+  if (beganMs === undefined) return 'wait';
+  if (beganMs >= stretch.sinceMs) return 'outlive';
+  return stretch.isJoined ? 'wait' : 'yield';
+}

@@ -1,0 +1,69 @@
+import { connectKvClient } from '../../../client/etcd/grpc-client.ts';
+import { archiveSettings } from '../../../config/backup-options.ts';
+import { nodeClock } from '../../../io/node/clock.ts';
+import { nodeRandom } from '../../../io/node/random.ts';
+import { openArchive } from '../../archive/open.ts';
+import type { RunningMember } from '../../member/run.ts';
+import type { Parts } from '../../parts.ts';
+import type { Ending } from '../../process/shutdown.ts';
+import { hasStore, storeAccess } from '../directory.ts';
+import { readSealKey } from '../keys/authorities.ts';
+import { type Master, startUnreachable, updateRecord } from '../voter.ts';
+import type { Generation } from './generation.ts';
+import { GenerationGuard } from './guard.ts';
+import { readGeneration } from './records.ts';
+import { Scout } from './scout.ts';
+import { checkStart, completeGeneration, type GenerationHost } from './start.ts';
+
+/**
+ * Calls `start` unless a later generation has replaced the master's cluster. The member that it returns also ends when
+ * the master learns of one. Errors: ExitError; those of `start`.
+ */
+export async function startGuarded(
+  master: Master,
+  { start, parts }: { readonly start: () => Promise<RunningMember>; readonly parts: Parts },
+): Promise<RunningMember> {
+  const host = hostOf(master);
+  const readStored = async (): Promise<Generation> => {
+    const member = await parts.start(
+      () => startUnreachable(master),
+      (started) => started.close(),
+    );
+    return (await readGeneration(member.kv).finally(() => member.close())).generation;
+  };
+  const survey = await checkStart(host, { hasStore: hasStore(master.paths), readStored });
+  const member = await start();
+  await completeGeneration(host, member.kv, survey);
+  const timeline = (): number => (member.backup.isLeader ? (member.backup.status()?.timeline ?? 0) : 0);
+  const guard = await parts.start(
+    async () => new GenerationGuard(host, { ...member, timeline }, survey),
+    (started) => started.stop(),
+  );
+  member.addMetrics(() => [{ ...CONFLICTS_METRIC, value: guard.conflicts }]);
+  const superseded = guard.superseded.then(({ code, message }): Ending => ({ code, reason: message }));
+  return { ...member, ended: Promise.race([member.ended, superseded]) };
+}
+
+function hostOf(master: Master): GenerationHost {
+  const { paths, logger } = master;
+  const scout = new Scout({
+    clock: nodeClock,
+    connect: (url) => connectKvClient({ ...storeAccess(paths, master.record), endpoints: [url] }),
+    openArchive: () => {
+      const settings = archiveSettings(master.settings, process.env);
+      return settings && { sealKey: readSealKey(paths), store: openArchive(settings, { attempts: 1 }).store };
+    },
+  });
+  return {
+    ...{ root: paths.root, clock: nodeClock, random: nodeRandom, logger, scout },
+    record: () => master.record,
+    updateRecord: (change) => updateRecord(master, change),
+  };
+}
+
+/** The metric behind the alert on two generations. */
+export const CONFLICTS_METRIC = {
+  name: 'keelson_master_generation_conflicts',
+  help: 'Other generations of this cluster that are running, or that claim in the archive to replace it.',
+  type: 'gauge',
+} as const;

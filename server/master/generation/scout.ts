@@ -1,0 +1,89 @@
+import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import type { Clock } from '../../../io/interfaces.ts';
+import { using } from '../store-client.ts';
+import { type ArchiveAccess, type Archived, archiveGeneration, readArchived } from './archived.ts';
+import type { Generation } from './generation.ts';
+import { GENERATION_LIMITS } from './limits.ts';
+import { CALL, type Notice, postNotice, readGeneration } from './records.ts';
+
+/** How a master reaches other masters and the archive. */
+export interface ScoutIo {
+  readonly clock: Clock;
+  /** Connects to a member. Both sides must prove that they have the store's CA. */
+  connect(url: string): KvClient;
+  /** Returns undefined if the master has no archive. The caller closes the store. */
+  openArchive(): ArchiveAccess | undefined;
+}
+
+/** A master that has responded. */
+export interface Peer {
+  readonly url: string;
+  readonly generation: Generation;
+  readonly hasQuorum: boolean;
+}
+
+/** Exchanges generations with other masters and the archive. Every call ends within a deadline, and none fails. */
+export class Scout {
+  readonly #io: ScoutIo;
+  #isArchiveBusy = false;
+
+  constructor(io: ScoutIo) {
+    this.#io = io;
+  }
+
+  /** Returns the master at a URL, or undefined if it does not respond. */
+  ask(url: string): Promise<Peer | undefined> {
+    return this.#call(url, async (kv) => {
+      const [{ generation }, { leader, isLearner }] = await Promise.all([readGeneration(kv), kv.status(CALL)]);
+      // A learner may not have received the record yet.
+      return isLearner ? undefined : { url, generation, hasQuorum: leader !== 0n };
+    });
+  }
+
+  /** Tries to leave a notice with the master at a URL. */
+  async tell(url: string, notice: Notice): Promise<void> {
+    await this.#call(url, (kv) => postNotice(kv, notice));
+  }
+
+  /** Returns the archive's generations, or undefined if it is unreachable or there is none. */
+  readArchive(): Promise<Archived | undefined> {
+    return this.#useArchive(readArchived);
+  }
+
+  /** Tries to add a generation to a timeline. */
+  async archive(generation: Generation, timeline: number): Promise<void> {
+    await this.#useArchive((access) => archiveGeneration(access, { generation, timeline }));
+  }
+
+  async #call<T>(url: string, work: (kv: KvClient) => Promise<T>): Promise<T | undefined> {
+    try {
+      return await using(this.#io.connect(url), work);
+    } catch {
+      return undefined;
+    }
+  }
+
+  /** A request to a hung mount cannot be canceled and occupies a thread, so at most one is in progress. */
+  async #useArchive<T>(work: (access: ArchiveAccess) => Promise<T>): Promise<T | undefined> {
+    if (this.#isArchiveBusy) return undefined;
+    let access: ArchiveAccess | undefined;
+    let cancel = (): void => undefined;
+    try {
+      access = this.#io.openArchive();
+      if (access === undefined) return undefined;
+      this.#isArchiveBusy = true;
+      const late = new Promise<undefined>((resolve) => {
+        cancel = this.#io.clock.after(GENERATION_LIMITS.archiveMs, () => resolve(undefined));
+      });
+      const done = work(access).finally(() => {
+        this.#isArchiveBusy = false;
+      });
+      return await Promise.race([done, late]);
+    } catch {
+      return undefined; // The archiver reports the archive's failures.
+    } finally {
+      cancel();
+      access?.store.close();
+    }
+  }
+}
