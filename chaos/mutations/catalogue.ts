@@ -2,6 +2,7 @@ import { ARCHIVE_MUTATIONS } from './archive.ts';
 import { CONSENSUS_MUTATIONS } from './consensus.ts';
 import { CONTROLLER_MUTATIONS } from './controllers.ts';
 import { DURABILITY_MUTATIONS } from './durability.ts';
+import { GENERATION_MUTATIONS } from './generations.ts';
 import { LEASE_MUTATIONS } from './leases.ts';
 import { MASTER_MUTATIONS } from './masters.ts';
 import type { Mutation } from './mutation.ts';
@@ -22,6 +23,7 @@ export const MUTATIONS: readonly Mutation[] = [
   ...CONTROLLER_MUTATIONS,
   ...PROGRESS_MUTATIONS,
   ...TAKEOVER_MUTATIONS,
+  ...GENERATION_MUTATIONS,
 ];
 
 /** Returns the mutations of which the name contains one of `names`; all when there are none. */

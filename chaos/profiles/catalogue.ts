@@ -7,6 +7,7 @@ import { emptiedDisks } from './emptied-disks.ts';
 import { failover } from './failover.ts';
 import { farApart } from './far-apart.ts';
 import { figureEight } from './figure-eight.ts';
+import { generations } from './generations.ts';
 import { leases } from './leases.ts';
 import { masters } from './masters.ts';
 import { members } from './members.ts';
@@ -36,6 +37,7 @@ export const PROFILES = {
   failover,
   'far-apart': farApart,
   'figure-eight': figureEight,
+  generations,
   leases,
   masters,
   members,

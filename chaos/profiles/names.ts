@@ -25,6 +25,7 @@ export const PROFILE_NAMES = [
   'sick-masters',
   'archive-lifecycle',
   'takeover',
+  'generations',
 ] as const;
 
 export type ProfileName = (typeof PROFILE_NAMES)[number];

@@ -98,6 +98,11 @@ export class MemoryBackends implements BackendStore {
     }
   }
 
+  /** Adds copies of another store's backends, like an image of its disk. */
+  copyFrom(source: MemoryBackends): void {
+    for (const [path, state] of source.#states) this.#states.set(path, state.copy());
+  }
+
   async #pause(path: string): Promise<void> {
     const epoch = this.#epoch;
     await this.#options.pause?.();
@@ -143,6 +148,13 @@ class MemoryState {
     this.rows.set(at, { key: row.key, value });
     this.#durable.set(at, { key: row.key, value });
     return `${path} row ${at.charCodeAt(0).toString(16)}+${at.length - 1}`;
+  }
+
+  copy(): MemoryState {
+    const copy = new MemoryState(this.order, this.#isVolatile);
+    copy.#durable = new Map(this.#durable);
+    copy.loseUnsynced(undefined);
+    return copy;
   }
 
   loseUnsynced(chance: Prng | undefined): void {

@@ -16,12 +16,13 @@ test('every known bug can still be planted', () => {
   assert.equal(new Set(MUTATIONS.map(({ name }) => name)).size, MUTATIONS.length);
 });
 
-/** One each of consensus, the store, watches and the takeover, that the first seeds find. */
+/** One each of consensus, the store, watches, the takeover and generations, that the first seeds find. */
 const QUICK = [
   ['votes-twice', 'raft'],
   ['compare-sees-nothing', 'transactions'],
   ['watch-of-the-future-told-old-events', 'watches'],
   ['takeover-forgets-last-leases', 'takeover'],
+  ['generations-trial-stops-original', 'generations'],
 ] as const;
 
 test('planted bugs are found; a tree that does not run finds nothing', { timeout: 300_000 }, async () => {

@@ -1,0 +1,32 @@
+import { type Edit, type Mutation, planted } from './mutation.ts';
+
+const plant = (name: string, bug: { readonly story: string } & Edit): Mutation =>
+  planted(`generations-${name}`, { ...bug, profile: 'generations' });
+
+/** Planted bugs in the protocol between generations. */
+export const GENERATION_MUTATIONS: readonly Mutation[] = [
+  plant('trial-stops-original', {
+    story: 'a cluster yields to a restore that began while it ran',
+    file: 'server/master/generation/guard.js',
+    find: 'beganMs >= stretch.sinceMs',
+    replace: 'false',
+  }),
+  plant('start-ignores-archive', {
+    story: 'an old master serves although the archive names its successor',
+    file: 'server/master/generation/start.js',
+    find: 'host.scout.readArchive()',
+    replace: 'undefined',
+  }),
+  plant('forgets-successor', {
+    story: 'a master that has yielded serves again once it cannot reach its successor',
+    file: 'server/master/generation/start.js',
+    find: '[...marked, ...survey.known]',
+    replace: 'survey.known',
+  }),
+  plant('successor-stays-silent', {
+    story: 'a successor does not announce itself to the old masters',
+    file: 'server/master/generation/guard.js',
+    find: 'generation.id !== own.id && hasQuorum',
+    replace: 'false',
+  }),
+];
