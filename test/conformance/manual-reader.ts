@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { type Machine, WAIT } from '../kit/masters.ts';
 import type { Running } from '../kit/process.ts';
 import { assertAsShown, readManual, type Step, stepsOf } from './doc-steps.ts';
+
+const CONFIG = 'config.yaml';
 
 /** What a reader does differently from the page. */
 export interface Choices {
@@ -9,6 +13,8 @@ export interface Choices {
   readonly only?: RegExp;
   /** Runs the commands on this machine, whichever their prompt names. */
   readonly on?: Machine;
+  /** Runs only the commands with this prompt, such as `m1`. */
+  readonly prompt?: string;
   /** Real values for the page's examples. */
   readonly replace?: Readonly<Record<string, string>>;
 }
@@ -16,6 +22,7 @@ export interface Choices {
 /**
  * Types the manual's commands into the machines that their prompts name: `m1$` is the first. The addresses `10.0.0.N`
  * become those of the test's network, and an abbreviated join token becomes the one that was printed last.
+ * It also stands in for systemd and sudo: the unit's files are in each machine's working directory.
  */
 export class ManualReader {
   readonly #machines: readonly Machine[];
@@ -31,20 +38,37 @@ export class ManualReader {
     this.#path = `${programs}:${process.env['PATH']}`;
   }
 
+  /** Writes the configuration file of a machine's unit. It keeps the default data directory. */
+  async configure({ home }: Machine, settings: object): Promise<void> {
+    await mkdir(home, { recursive: true });
+    await writeFile(join(home, CONFIG), JSON.stringify(settings));
+  }
+
+  /** Starts a machine's unit without waiting for it. */
+  startUnit(machine: Machine): void {
+    const command = `keelson server --config-file ${CONFIG}`;
+    machine.args = command.split(' ').slice(1);
+    machine.server = machine.host.start(...this.#shell(machine, `exec ${command}`));
+  }
+
   /**
    * Runs the commands of `PAGE#Heading`, asserts that they behave as shown, and returns their output. `keelson server`
    * keeps running as its machine's `server`; consecutive ones start together, and are ready before the next command.
    */
-  async follow(place: string, { only = /^/, on, replace = {} }: Choices = {}): Promise<string> {
-    const steps = stepsOf(readManual(place)).filter(({ command }) => only.test(command));
+  async follow(place: string, { only = /^/, prompt, on, replace = {} }: Choices = {}): Promise<string> {
+    const steps = stepsOf(readManual(place)).filter(
+      ({ host, command }) => only.test(command) && (prompt ?? host) === host,
+    );
     assert.ok(steps.length > 0, `${place} has no command that matches ${only}`);
     let printed = '';
     for (const step of steps) {
       const machine = on ?? this.#machineOf(step);
-      const isServer = step.command.startsWith('keelson server');
+      const isServer = /^(?:sudo -u keelson )?keelson server/.test(step.command);
       if (!isServer || step.command.includes('…')) printed += await this.#untilStarted();
       const command = this.#adapt(step, replace);
-      if (isServer) this.#start(machine, { ...step, command });
+      const verb = /^sudo systemctl (start|stop) keelson-server$/.exec(step.command)?.[1];
+      if (verb !== undefined) printed += await this.#control(machine, verb);
+      else if (isServer) this.#start(machine, { ...step, command });
       else printed += await this.#run(machine, { ...step, command });
       this.#followed.add(step.command);
     }
@@ -77,8 +101,16 @@ export class ManualReader {
     return this.#check(step, stdout + stderr, code);
   }
 
+  /** A server that still runs in the terminal is interrupted first, as the manual says. */
+  async #control(machine: Machine, verb: string): Promise<string> {
+    await machine.server?.stop(verb === 'stop' ? 'SIGTERM' : 'SIGINT', WAIT.timeoutMs);
+    if (verb === 'stop') return '';
+    this.startUnit(machine);
+    return machine.untilReady();
+  }
+
   #start(machine: Machine, step: Step): void {
-    machine.args = step.command.split(/[\s\\]+/).slice(1);
+    machine.args = step.command.replace(/^.*?keelson /, '').split(/[\s\\]+/);
     machine.server = machine.host.start(...this.#shell(machine, `exec ${step.command}`));
     this.#starting.push({ machine, step });
   }
@@ -103,7 +135,15 @@ export class ManualReader {
   }
 
   #adapt({ command }: Step, replace: Choices['replace']): string {
-    return Object.entries({ ...replace, '10.0.0.': '192.0.2.' })
+    const unit = {
+      'sudo -u keelson ': `env KEELSON_CONFIG_FILE=${CONFIG} `,
+      'sudo ': '',
+      ' -o keelson -g keelson': '',
+      '/var/lib/keelson': 'keelson-server',
+      '/etc/keelson/': '',
+      '/srv/backup/': '',
+    };
+    return Object.entries({ ...replace, ...(command.startsWith('sudo ') && unit), '10.0.0.': '192.0.2.' })
       .reduce((text, [example, real]) => text.replaceAll(example, real), command)
       .replace(/keelson1\.\w*…/, this.#token);
   }

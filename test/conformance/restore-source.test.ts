@@ -3,11 +3,14 @@ import { randomBytes } from 'node:crypto';
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import type { Observation } from '../../server/master/status/observation.ts';
 import type { Problem } from '../../server/master/status/problems.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { createNetwork } from '../kit/hosts.ts';
 import { joinArgs, Machine, WAIT } from '../kit/masters.ts';
 import { eventually, output } from '../kit/process.ts';
+import { linkPrograms } from './doc-steps.ts';
+import { ManualReader } from './manual-reader.ts';
 
 /** Restores of an archive whose idle cluster still exists. The tests build on each other. */
 
@@ -18,6 +21,11 @@ const machines = network.hosts.map((host) => new Machine(host, { folder: folder.
 const [source, copy] = machines as [Machine, Machine];
 const keyFile = join(folder.path, 'key');
 const ARCHIVE = [`--backup-url=file://${folder.path}/archive`, `--backup-key-file=${keyFile}`];
+const OLD_MASTER = 'backup/recovery.md#An old master returns';
+const reader = new ManualReader(machines, await linkPrograms(folder.path));
+
+const statusOf = async (machine: Machine): Promise<Observation & { readonly problems: readonly Problem[] }> =>
+  JSON.parse((await machine.keelson('status', '-o', 'json')).stdout);
 
 before(async () => {
   for (const { home } of machines) await mkdir(home);
@@ -44,16 +52,56 @@ test('a restore that starts nothing warns of its source', async () => {
   assert.equal(code, 0);
 });
 
-test('the status on a master from before a restore does not advise to start the others', async () => {
+test('a master from before a restore serves nothing, and its status does not advise to start the others', async () => {
   await copy.start(joinArgs(await output(source.keelson('token', 'create'))));
   await Promise.all(machines.map(({ server }) => server?.stop('SIGKILL')));
   await rm(source.dataDir, { recursive: true });
   await source.start(['server', '--restore=latest', ...ARCHIVE]);
-  const old = copy.host.start(process.execPath, [KEELSON, 'server'], { cwd: copy.home });
-  await old.waitFor(/serving the etcd API/, WAIT.timeoutMs);
-  // The status describes the cluster whose member responds first.
-  const { problems } = JSON.parse((await copy.keelson('status', '-o', 'json')).stdout) as { problems: Problem[] };
+  const { code, stderr } = await copy.keelson('server');
+  assert.match(stderr, /replaced this cluster: this master belongs to generation 1, and generation 2 /);
+  assert.deepEqual([code, stderr.includes('serving the etcd API')], [3, false]);
+  assert.match((await copy.keelson('cluster', 'recover')).stderr, /has replaced this cluster already/);
+  const { problems } = await statusOf(copy);
   const ofMembers = problems.filter(({ kind }) => kind === 'no-quorum' || kind === 'member-down');
   assert.notEqual(ofMembers.length, 0);
   for (const { remedy } of ofMembers) assert.match(remedy, /was restored.* move its data away and join again/);
+});
+
+test('a trial restore stops nothing, both sides report it, and a balancer uses one of them', async () => {
+  await output(source.keelson('snapshot', 'save', join(folder.path, 'trial.db')));
+  await reader.follow(OLD_MASTER, { only: /mv/, on: copy });
+  await output(copy.keelson('snapshot', 'restore', join(folder.path, 'trial.db'), `--pki=${source.dataDir}/pki`));
+  await copy.start(['server', '--init']);
+  for (const [machine, expected] of [
+    [source, /is generation 2, and generation 3 .* accepts writes too/],
+    [copy, /is generation 3, and generation 2 .* accepts writes too/],
+  ] as const) {
+    const findConflict = async () => (await statusOf(machine)).problems.find(({ problem }) => expected.test(problem));
+    assert.equal((await eventually('the conflict', findConflict, WAIT)).kind, 'two-generations');
+  }
+  const flags = ['--listen=127.0.0.1:0', `--servers=${source.url},${copy.url}`];
+  const balancer = network.outside.start(process.execPath, [KEELSON, 'balance', ...flags]);
+  await balancer.waitFor(/belongs to generation 2, and another server to generation 3/, WAIT.timeoutMs);
+  await balancer.stop();
+  await source.server?.stop('SIGKILL');
+  await source.start(['server']);
+  await output(source.kubectl('create configmap kept'));
+});
+
+test('a master that hears of its successor only after its start stops, and one command overrides that', async () => {
+  await Promise.all(machines.map(({ server }) => server?.stop()));
+  await output(copy.keelson('cluster', 'recover'));
+  await copy.start();
+  await copy.server?.stop();
+  await source.start();
+  await copy.start();
+  await source.server?.waitFor(/belongs to generation 2 .*, and generation 4 /, WAIT.timeoutMs);
+  assert.equal(await source.server?.exited, 3);
+  await copy.server?.stop();
+  assert.equal((await source.keelson('server')).code, 3);
+  await reader.configure(source, { init: true });
+  await reader.follow(OLD_MASTER, { only: /^(?!.*mv)/, on: source });
+  await output(source.kubectl('get configmap kept'));
+  assert.equal((await statusOf(source)).generation, 5);
+  assert.equal((await copy.keelson('server')).code, 3);
 });

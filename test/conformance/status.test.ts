@@ -9,7 +9,7 @@ import type { Observation } from '../../server/master/status/observation.ts';
 import type { Problem } from '../../server/master/status/problems.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { createNetwork } from '../kit/hosts.ts';
-import { joinArgs, Machine, WAIT } from '../kit/masters.ts';
+import { Machine, WAIT } from '../kit/masters.ts';
 import { eventually, output } from '../kit/process.ts';
 import { assertDocumented } from '../reference/documented.ts';
 import { linkPrograms } from './doc-steps.ts';
@@ -54,17 +54,20 @@ test('masters are inspected, repaired and restored with the commands of the manu
   const metricsUrl = 'http://127.0.0.1:2381';
   const [archive, key] = [join(folder.path, 'archive'), join(folder.path, 'key')];
   await writeFile(key, randomBytes(32).toString('base64'));
-  const flags = [`--listen-metrics-urls=${metricsUrl}`, `--backup-url=file://${archive}`, `--backup-key-file=${key}`];
-  const joining = joinArgs(await m1.start(['server', '--init', '--name=m1', '--secrets-encryption', ...flags]));
-  await m2.start([...joining, '--name=m2']);
-  await m3.start([...joining, '--name=m3', '--secure-port=7443']);
   const urls = [m1.url, m2.url, m3.url.replace('6443', '7443')];
   const reader = new ManualReader(machines, await linkPrograms(folder.path));
+  const token = join(folder.path, 'token');
+  await writeFile(token, await output(m1.keelson('token', 'generate')));
+  const shared = { join: urls, 'token-file': token, 'secrets-encryption': true, 'listen-metrics-urls': metricsUrl };
+  for (const machine of machines)
+    await reader.configure(machine, { ...shared, ...(machine === m3 && { 'secure-port': 7443 }) });
+  await reader.configure(m1, { ...shared, 'backup-url': `file://${archive}`, 'backup-key-file': key });
+  for (const machine of [m1, m2, m3]) reader.startUnit(machine);
+  await Promise.all([m1, m2, m3].map((machine) => machine.untilReady()));
   const topOfLaptop = async (): Promise<readonly string[]> => {
     await cp(join(m1.dataDir, 'kubeconfig'), join(blank.home, 'copy'));
     return serversOfTop(blank, '--kubeconfig=copy');
   };
-  const usual = { 'server --init': m1.args.join(' ') };
 
   await t.test('a healthy cluster', async () => {
     const { apiServers, members, controllers, notChecked } = await waitForProblems(m2, /^$/);
@@ -106,7 +109,7 @@ test('masters are inspected, repaired and restored with the commands of the manu
     await waitForProblems(m1, /^member-down apiserver-down$/, { ETCDCTL_ENDPOINTS: 'https://127.0.0.1:2379' });
     assert.deepEqual(await serversOfTop(m1), ['m2', 'm3', 'm1 unreachable']);
     assert.ok(stderr.includes(`keelson cluster rebuild --data-dir ${m1.dataDir}`), stderr);
-    await reader.follow(`${RECOVERY}#A disk is damaged`, { replace: usual });
+    await reader.follow(`${RECOVERY}#A disk is damaged`);
     assert.equal((await waitForProblems(m1, /^$/)).members.length, 3);
   });
 
@@ -122,10 +125,8 @@ test('masters are inspected, repaired and restored with the commands of the manu
   });
 
   await t.test('the survivor is recovered, and the others join it', async () => {
-    await m1.server?.stop();
     await rm(m3.dataDir, { recursive: true });
-    await reader.follow(`${RECOVERY}#A majority is lost`, { replace: usual });
-    await reader.follow(`${RECOVERY}#Join the other masters`);
+    await reader.follow(`${RECOVERY}#A majority is lost`);
     await output(m3.kubectl('get secret kept'));
   });
 
@@ -139,8 +140,8 @@ test('masters are inspected, repaired and restored with the commands of the manu
 
   await t.test('a snapshot and pki/ restore the cluster on another machine', async () => {
     await Promise.all(machines.map(({ server }) => server?.stop('SIGKILL')));
-    await reader.type(blank, `rm -r keelson-server; cp -a '${m2.home}'/{backup.db,saved} .`);
-    await reader.follow(`${RECOVERY}#From a snapshot`, { on: blank });
+    await reader.type(blank, `cp -a '${m2.home}'/{backup.db,saved} .`);
+    await reader.follow(`${RECOVERY}#From a snapshot`, { prompt: 'm1', on: blank, only: /^(?!.*status)/ });
     const kubeconfig = join(m1.dataDir, 'kubeconfig');
     assert.match(
       await output(blank.kubectl(`--server=${blank.url} get secret kept -o yaml`, { kubeconfig })),
