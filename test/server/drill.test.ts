@@ -11,6 +11,7 @@ import { drillArchive } from '../../server/archive/drill.ts';
 import { findKeyProblems } from '../../server/archive/drill-keys.ts';
 import { readObjects } from '../../server/archive/drill-objects.ts';
 import { type Authorities, createAuthorities, rotationStages } from '../../server/master/keys/authorities.ts';
+import { fingerprintsOf } from '../../server/master/keys/fingerprints.ts';
 import { initialSettings } from '../../server/master/settings/convert.ts';
 import { addKey, encryptionConfigOf } from '../../server/master/settings/secret-keys.ts';
 import { detachFromSource } from '../../server/master/settings/start-check.ts';
@@ -53,6 +54,10 @@ test('the keys must be complete, fit together and be valid', () => {
   ];
   for (const [files, problem] of rows) assert.equal(findKeyProblems(filesOf(files), nowMs).join(), problem);
   assert.match(findKeyProblems(filesOf(own), nowMs * 3).join(), /ca\.crt has expired/);
+  const store = { fingerprints: fingerprintsOf({ authorities: own }), rotation: undefined, settings: undefined };
+  assert.deepEqual(findKeyProblems(filesOf({ ...own, 'seal.key': other['seal.key'] }), nowMs, store), [
+    "the archived seal.key differs from the cluster's",
+  ]);
 });
 
 test('a Secret that the known keys do not open is a problem', async () => {
