@@ -1,5 +1,5 @@
 import type { MemberId } from '../../base/brand.ts';
-import { COMMAND_FORMAT, FIRST_COMMAND_FORMAT } from '../../proto/command.ts';
+import { FIRST_COMMAND_FORMAT } from '../../proto/command.ts';
 import type { PeerHello } from '../../proto/gen/peer.ts';
 import { type FoundingRecord, NO_RECORD, NOT_FOUNDED, UNRECORDED } from '../start/founding-record.ts';
 
@@ -44,10 +44,10 @@ export function helloTo(self: PeerIdentity, to: bigint): PeerHello {
 
 /** Reports whether this member emulates a version that predates founding records. */
 export function isOlderVersion({ commandFormat }: { readonly commandFormat: number }): boolean {
-  return commandFormat < COMMAND_FORMAT;
+  return commandFormat === FIRST_COMMAND_FORMAT;
 }
 
-/** Returns the protocol revision. A member that emulates an older command format also uses the older protocol. */
+/** Returns the protocol revision. A member that emulates the first command format also uses the older protocol. */
 function revisionOf(self: { readonly commandFormat: number }): number {
   return isOlderVersion(self) ? 0 : PEER_PROTOCOL_REVISION;
 }

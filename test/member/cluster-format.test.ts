@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { ClusterFormat } from '../../member/upkeep/cluster-format.ts';
+import { COMMAND_FORMAT } from '../../proto/command.ts';
 import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
 import { destroyClusters, RealCluster, until, untilCalled } from './kit.ts';
 
@@ -28,7 +29,7 @@ test(
     await cluster.kill('m3');
     cluster.formats.delete('m3');
     await cluster.start('m3');
-    await until(() => cluster.names.every((name) => cluster.member(name).machine.clusterFormat === 2));
+    await until(() => cluster.names.every((name) => cluster.member(name).machine.clusterFormat === COMMAND_FORMAT));
     for (const name of cluster.names) await put(name, `${name} again`);
     const decided = (name: string) => cluster.member(name).machine.stateHash.decided;
     await until(() => cluster.names.every((name) => decided(name) !== undefined));
@@ -42,7 +43,7 @@ test('a member that does not support the format of the cluster is rejected by th
   const cluster = await RealCluster.create(3);
   t.after(() => cluster.destroy());
   await cluster.start();
-  await until(() => cluster.names.every((name) => cluster.member(name).machine.clusterFormat === 2));
+  await until(() => cluster.names.every((name) => cluster.member(name).machine.clusterFormat === COMMAND_FORMAT));
   const [host] = cluster.names;
   const client = cluster.client(host ?? '');
   const joining = { name: 'm4', peerUrls: ['http://127.0.0.1:1'] };

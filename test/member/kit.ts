@@ -99,7 +99,7 @@ export class RealCluster {
       serverVersion: '3.6.0',
       // The election timeout stays at one second. With less, a leader steps down when other tests load the disk.
       ...(this.#config.tickMs === undefined && { tickMs: 20, electionTicks: 50 }),
-      ...(format !== undefined && { format: Math.min(format, COMMAND_FORMAT), directoryFormat: format }),
+      ...(format !== undefined && { format: format === 1 ? 1 : COMMAND_FORMAT, directoryFormat: format }),
       ...this.#config,
       // No earlier cluster exists that a founder could have forgotten, unless a test overrides this.
       limits: { foundingListenMs: 0, ...this.#config.limits },

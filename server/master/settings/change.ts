@@ -11,7 +11,7 @@ import { nextVersion, openRecord, openReport, readState, type SettingsState, wri
 import { addKey, areKeysSettled, PROVIDER_CONFIG, SECRETS_ENCRYPTION } from './secret-keys.ts';
 import { findUnreadableSecret } from './stored-secrets.ts';
 import { guardsData } from './topics.ts';
-import { applyChanges, type Changes, type ClusterSettings } from './values.ts';
+import { applyChanges, type Changes, type ClusterSettings, REMOVED } from './values.ts';
 
 /** What a command needs to change the cluster's settings. */
 export interface ChangeIo {
@@ -112,10 +112,13 @@ function checkOverrides(
   { masters }: SettingsState,
   { name, value }: { readonly name: string; readonly value: unknown },
 ): void {
-  const keeping = masters.filter(
+  const differing = masters.filter(
     ({ report }) =>
       report?.sources[name] !== undefined && !isDeepStrictEqual(openReport(report, io.sealKey)?.[name], value),
   );
+  const keeping = differing.filter(({ report }) => report?.sources[name] !== REMOVED);
+  for (const master of differing.filter((each) => !keeping.includes(each)))
+    io.say(`warning: ${master.name} uses the default of ${name} until you restart it`);
   if (keeping.length === 0) return;
   const places = keeping.map((master) => `${master.name} (${master.report?.sources[name]})`).join(', ');
   const problem = `${name} is also set on ${places}, which takes precedence; remove it there and restart`;

@@ -40,6 +40,10 @@ export async function setSettings(
     new Map([...texts].flatMap(([name, text]) => (text === undefined ? [] : [[name, text] as const]))),
   );
   encryptionSettings(given.without(['encryption-provider-config-automatic-reload']));
+  if (given.get('controllers').every((name) => name.startsWith('-')))
+    options.say(
+      `warning: this stops all controllers; to keep the others, begin with ${Settings.of('master').textOf('controllers')}`,
+    );
   const changes = Object.fromEntries([...texts.keys()].map((name) => [name, captureValue(given, name)]));
   const [large] = Object.entries(changes).find(([, value]) => !isShareable(value)) ?? [];
   if (large !== undefined)

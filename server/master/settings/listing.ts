@@ -8,7 +8,7 @@ import { readCopy } from './copy.ts';
 import { digestOfFile } from './files.ts';
 import { SETTINGS_LIMITS } from './limits.ts';
 import { openRecord, openReport, readState } from './record.ts';
-import { CLUSTER_NAMES, mustAgree } from './topics.ts';
+import { CLUSTER_NAMES, mustAgree, sharesTopicOf } from './topics.ts';
 import type { Value } from './values.ts';
 
 /** A value as it is shown. A file appears as a digest, because it may hold secrets. */
@@ -40,12 +40,13 @@ export async function listSettings(root: string): Promise<Listing> {
   const { version, values } =
     openRecord(state?.record, sealKey)?.current ?? readCopy(paths)?.settings ?? initialSettings(shared);
   const masters = (state?.masters ?? []).map((master) => ({ ...master, running: openReport(master.report, sealKey) }));
+  const isShared = (name: string): boolean => masters.every(({ report }) => sharesTopicOf(report, name));
   const settings = CLUSTER_NAMES.toSorted().map((name) => ({
     name,
     value: formatValue(name, values[name]),
     source: name in values ? 'cluster' : 'default',
     masters: masters.flatMap(({ name: master, report, running }) => {
-      const differs = mustAgree(name) && !isDeepStrictEqual(running?.[name], values[name]);
+      const differs = isShared(name) && mustAgree(name) && !isDeepStrictEqual(running?.[name], values[name]);
       const source = report?.sources[name];
       if (running === undefined || (source === undefined && !differs)) return [];
       return [

@@ -12,7 +12,7 @@ import type { SettingsState } from './record.ts';
 import { encryptionConfigOf, PROVIDER_CONFIG } from './secret-keys.ts';
 import { describeHarm, findOwnHarm } from './start-check.ts';
 import { CLUSTER_NAMES, effectiveValues, outlastsFlags } from './topics.ts';
-import { type ClusterSettings, type Overrides, pick } from './values.ts';
+import { type ClusterSettings, type Overrides, pick, REMOVED } from './values.ts';
 
 /** Lists the settings that every master was given. Removing one of them from a command line resets it. */
 export const COMMON_FILE = 'common.json';
@@ -133,8 +133,6 @@ export class LocalSettings {
     };
   }
 }
-
-const REMOVED = 'flag removed';
 
 /** Release 0.3.0 needs a plain array, so this checks the names. `recallCommon` replaces a damaged list. */
 function readCommon(path: string): readonly string[] {

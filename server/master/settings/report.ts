@@ -1,6 +1,5 @@
 import type { KvClient } from '../../../client/etcd/kv-client.ts';
 import { readState, type SettingsState } from './record.ts';
-import { topicOf } from './topics.ts';
 
 export interface SettingsProblem {
   readonly master?: string;
@@ -29,7 +28,7 @@ export function problemsOf({ record, masters }: SettingsState): readonly Setting
     return report.differences.map((name) => ({
       master,
       problem: `--${name} on ${master} (${report.sources[name] ?? 'replaced'}) differs from the cluster's value`,
-      remedy: `see keelson config diff; give all masters the same settings for ${topicOf(name)}, or run keelson config set`,
+      remedy: `see keelson config diff; give all masters the same flags, or run keelson config set`,
     }));
   });
 }

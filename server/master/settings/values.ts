@@ -48,6 +48,9 @@ export interface Overrides {
   readonly sources: Readonly<Record<string, string>>;
 }
 
+/** The source of a default that a master uses because it has lost a flag that all masters had. */
+export const REMOVED = 'flag removed';
+
 export const NO_KEYS: SecretKeys = { all: [], writing: '', isRewritten: true };
 
 /** Returns what a master stores while it runs with `running`. */
