@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { cp, rm } from 'node:fs/promises';
 import { after, type TestContext, test } from 'node:test';
+import { ORIGIN_ROW } from '../../backup/archive.ts';
 import { ArchiveError } from '../../backup/archive-error.ts';
 import { chainsOf } from '../../backup/chains.ts';
 import { type ArchiverLimits, CLOCK_LIMITS } from '../../backup/limits.ts';
@@ -129,6 +130,20 @@ test('a second cluster at the same URL writes nothing, and an emptied archive is
 
   store.objects.clear();
   assert.equal(await until(() => latest(store).catch(() => undefined)), 'owner=first');
+});
+
+test('a restored cluster and its source both report a conflict once the source writes again', async (t) => {
+  const store = new MemoryStore();
+  const source = follow(t, await runningCluster(1), store);
+  await source.archived();
+  const cluster = await runningCluster(1);
+  const value = Buffer.from(await until(() => source.archiver.status().timelineId));
+  await cluster.member('m1').replica.writer.backend.write([{ op: 'put', space: 'meta', key: ORIGIN_ROW, value }]);
+  const restored = follow(t, cluster, store);
+  await restored.archived();
+  await until(() => source.archiver.status().isConflict);
+  await source.put('a', '1');
+  await until(() => restored.archiver.status().isConflict);
 });
 
 test('two clusters that claim one URL at once do not mix, even if the store ignores conditional writes', async (t) => {
