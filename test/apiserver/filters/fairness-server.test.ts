@@ -3,6 +3,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { Agent, request } from 'node:https';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { eventually } from '../../kit/process.ts';
 import { MemoryKv } from '../kit/memory-kv.ts';
 import { startWholeServer, type WholeServer } from '../kit/server.ts';
 
@@ -44,6 +45,16 @@ describe('a server with priority and fairness', { timeout: 60_000 }, () => {
   before(async () => {
     const csv = 'greedy-token,greedy,1\nmodest-token,modest,2\nadmin-token,admin,3,"system:masters"\n';
     server = await startWholeServer({ kv, tokenFile: { path: 'tokens', csv }, maxReads: 20, maxWrites: 20 });
+    // The leader creates the default rules after the server has become ready.
+    const classified = async (): Promise<true | undefined> => {
+      const { body } = await server.send('GET', '/apis/flowcontrol.apiserver.k8s.io/v1/flowschemas/global-default');
+      const { headers } = await client('modest-token')('GET', '/version');
+      return (
+        (body.metadata.uid !== undefined && headers['x-kubernetes-pf-flowschema-uid'] === body.metadata.uid) ||
+        undefined
+      );
+    };
+    await eventually('the default FlowSchemas', classified, { timeoutMs: 20_000 });
     const subjects = ['greedy', 'modest'].map((name) => ({
       kind: 'User',
       name,

@@ -63,8 +63,12 @@ describe('a Pod that waits for its volume', () => {
   });
 
   it('takes all its existing volumes in one step', async (t) => {
-    const s = await prepare(t, ['a', 'b'], { p: ['p1', 'p2'], q: ['q1', 'q2'] });
+    const s = await prepare(t, ['a', 'b'], {});
     for (const name of ['v', 'w']) await s.create('pv', name, volume({ ...CSI, ...LATE }));
+    // The scheduler considers only volumes that are Available already.
+    await s.lead().then(s.stop);
+    for (const name of ['p1', 'p2', 'q1', 'q2']) await s.create('pvc', name, claim(LATE));
+    for (const name of ['p', 'q']) await s.create('pod', name, pod([`${name}1`, `${name}2`]));
     await s.lead();
     assert.deepEqual(
       s.list('pv').map(({ spec }) => spec.claimRef.name),

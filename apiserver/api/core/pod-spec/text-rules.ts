@@ -41,7 +41,7 @@ export function envName(name: string, field: string): Errors {
 }
 
 /** Validates a user or group ID. */
-export const unixId = (id: number | undefined, field: string, max = 2147483647): Errors =>
-  id === undefined || (id >= 0 && id <= max)
+export const unixId = (id: number | undefined, field: string): Errors =>
+  id === undefined || (id >= 0 && id <= 2147483647)
     ? []
-    : [fieldInvalid(field, id, `must be between 0 and ${max}, inclusive`)];
+    : [fieldInvalid(field, id, 'must be between 0 and 2147483647, inclusive')];
