@@ -157,7 +157,7 @@ const validateUsers = (statuses: readonly ContainerStatus[], field: string, isWi
     if (isWindows) return [fieldForbidden(place, 'cannot be set for a windows pod')];
     return [
       // An image may run as any user of Linux, and the kubelet must be able to report it.
-      ...unixId(linux.uid, `${place}.uid`, 2 ** 32 - 1),
+      ...(linux.uid >= 0 && linux.uid < 2 ** 32 ? [] : unixId(linux.uid, `${place}.uid`)),
       ...unixId(linux.gid, `${place}.gid`),
       ...(linux.supplementalGroups ?? []).flatMap((id, j) => unixId(id, `${place}.supplementalGroups[${j}]`)),
     ];
