@@ -254,6 +254,9 @@ export class Turns {
   /** The pause after a long stretch keeps a small request from meeting another one in each turn of the event loop. */
   #mustPause(share: Share, nowMs: number): boolean {
     if (nowMs >= this.#quietUntilMs || share.longTime.at(nowMs) < TURN_LIMITS.longStretchMs / 2) return false;
+    // A light share has long stretches too, when the garbage of a heavy one is collected in its turn.
+    const isLight = share.time.at(nowMs) < TURN_LIMITS.heavyMs && share.longTime.at(nowMs) < TURN_LIMITS.heavyMs;
+    if (isLight && this.#waiting.some((other) => other.time.at(nowMs) >= TURN_LIMITS.heavyMs)) return false;
     if (nowMs - this.#arrivedMs < TURN_LIMITS.arrivalMs) return true;
     for (const other of this.#active) if (other.longTime.rank < share.longTime.rank) return true;
     return false;

@@ -13,12 +13,12 @@ export const HTTP_LIMITS = {
    * refused, and an HTTP/1.1 connection with pipelined requests is closed.
    */
   meanHeaderBytes: 32 * 1024,
-  /** An HTTP/1.1 connection on which more requests wait for earlier responses is closed. */
-  maxPipelinedRequests: 128,
+  /** An HTTP/1.1 connection on which more input waits behind pipelined requests is closed. */
+  maxPipelinedBytes: 256 * 1024,
   /** Up to this many waiting handshakes of one address begin in the order of their arrival. */
   orderedHandshakes: 32,
-  /** HTTP/1.1 input up to this size is parsed as it arrives. More waits for a turn of its connection. */
-  immediateInputBytes: 2 * 1024,
+  /** HTTP/1.1 input is parsed in pieces of this size. More than one waits for a turn of its connection. */
+  parsedInputBytes: 2 * 1024,
   /** Request headers must be complete within this. Source: apiserver ReadHeaderTimeout. */
   headersTimeoutMs: 32_000,
   /** The interval at which HTTP/1.1 connection timeouts are checked. */

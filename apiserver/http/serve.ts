@@ -23,9 +23,8 @@ import { H2Server } from './h2-server.ts';
 import { HandshakeQueue } from './handshake-queue.ts';
 import { headBytes } from './header-budget.ts';
 import { Http1Response } from './http1-response.ts';
-import { readInTurns } from './input-turns.ts';
 import { HTTP_LIMITS } from './limits.ts';
-import { serveInOrder } from './pipelining.ts';
+import { Pipeline } from './pipelining.ts';
 import { bodyReader } from './read-body.ts';
 import { applyTls, contextFor, type ServingTls } from './serving-tls.ts';
 import { acceptUpgrades, type UpgradeOptions, wantsUpgrade } from './websocket/upgrade.ts';
@@ -145,9 +144,9 @@ function http1Server(given: ServeOptions, connections: Connections): HttpServer 
       return textReply(429, 'Too many requests, please try again later.\n', { 'retry-after': '1' });
     return given.handler(request);
   };
-  const inlets = new WeakMap<Socket, Inlet>();
+  const pipelines = new WeakMap<Socket, Pipeline>();
   const toApiRequest = (request: IncomingMessage, signal: CancelSignal): ApiRequest =>
-    apiRequest(request, { signal, inlet: inlets.get(request.socket) });
+    apiRequest(request, { signal, inlet: pipelines.get(request.socket)?.inlet });
   const options = { ...given, handler, toApiRequest };
   const headersTimeout = options.headersTimeoutMs ?? HTTP_LIMITS.headersTimeoutMs;
   const limits = {
@@ -160,16 +159,13 @@ function http1Server(given: ServeOptions, connections: Connections): HttpServer 
   };
   const server = createHttpServer(limits, (request, response) => {
     connections.count(request.socket, response);
-    serveInOrder(request, response, () => void exchange(options, request, response));
+    pipelines.get(request.socket)?.serveInOrder(response, () => void exchange(options, request, response));
   });
   const { accounts } = given;
-  if (accounts !== undefined)
-    server.on('connection', (socket) => {
-      if (inlets.has(socket)) return; // It is announced again after a declined upgrade.
-      const inlet = new Inlet(accounts);
-      inlets.set(socket, inlet);
-      readInTurns(socket, inlet);
-    });
+  server.on('connection', (socket) => {
+    // A connection is announced again after a declined upgrade.
+    if (!pipelines.has(socket)) pipelines.set(socket, new Pipeline(socket, accounts && new Inlet(accounts)));
+  });
   server.maxHeadersCount = HTTP_LIMITS.maxHeaders;
   server.on('clientError', (error, socket) => connections.reject(socket as Socket, error));
   const exempt = limitRequestWait(server, HTTP_LIMITS.keepAliveTimeoutMs + headersTimeout);

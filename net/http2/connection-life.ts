@@ -2,6 +2,9 @@ import type { Duplex } from 'node:stream';
 import { HTTP2_LIMITS } from './limits.ts';
 import { ConnectionError, ErrorCode, FrameType, MAX_STREAM_ID, putUint32 } from './protocol.ts';
 
+/** Processes input, and returns the rest of it if that has more than `maxFrames` frames. */
+type Push = (chunk: Buffer, maxFrames?: number) => Buffer | undefined;
+
 /** The connection, as `ConnectionLife` uses it. */
 export interface Living {
   /** Open streams. */
@@ -65,15 +68,11 @@ export class ConnectionLife {
    * Starts reading from the socket. `push` receives the data once `admit` allows it, and throws to end the connection.
    * Call it once, after `living` is initialized.
    */
-  begin(push: (chunk: Buffer) => void, admit?: (sizeBytes: number) => Promise<void>): void {
+  begin(push: Push, admit?: (sizeBytes: number) => Promise<void>): void {
     const socket = this.#socket;
     socket.on('data', (chunk: Buffer) => {
-      if (admit === undefined) return this.#onData(chunk, push);
-      socket.pause();
-      void admit(chunk.length).then(() => {
-        this.#onData(chunk, push);
-        socket.resume();
-      });
+      if (admit === undefined) this.#onData(chunk, push);
+      else void this.#readInTurns(chunk, push, admit);
     });
     socket.on('error', () => undefined); // 'close' follows.
     socket.on('end', () => socket.end());
@@ -151,14 +150,25 @@ export class ConnectionLife {
     if (this.#state === 'draining' && this.#living.streamCount === 0) this.#close();
   }
 
-  #onData(chunk: Buffer, push: (chunk: Buffer) => void): void {
-    if (this.isClosed) return;
+  /** One read can hold a thousand requests, so it takes several turns. */
+  async #readInTurns(chunk: Buffer, push: Push, admit: (sizeBytes: number) => Promise<void>): Promise<void> {
+    this.#socket.pause();
+    for (let rest: Buffer | undefined = chunk; rest !== undefined; ) {
+      await admit(rest.length);
+      rest = this.#onData(rest, push, HTTP2_LIMITS.framesPerTurn);
+    }
+    this.#socket.resume();
+  }
+
+  #onData(chunk: Buffer, push: Push, maxFrames?: number): Buffer | undefined {
+    if (this.isClosed) return undefined;
     this.#readAtMs = Date.now();
     this.#pingedAtMs = undefined;
     try {
-      push(chunk);
+      return push(chunk, maxFrames);
     } catch (error) {
       this.#onError(error);
+      return undefined;
     }
   }
 

@@ -36,16 +36,19 @@ export class FrameReader {
     return this.#have > 3 && this.#split[3] === FrameType.HEADERS;
   }
 
-  push(chunk: Buffer): void {
+  /** Processes up to `maxFrames` whole frames, and returns the rest of the chunk if it has more. */
+  push(chunk: Buffer, maxFrames = chunk.length): Buffer | undefined {
     let at = this.isOpen ? 0 : this.#readPreface(chunk);
     if (this.#have > 0) at = this.#complete(chunk, at);
-    while (chunk.length - at >= FRAME_HEADER_BYTES && !this.#sink.isClosed) {
+    for (let left = maxFrames; chunk.length - at >= FRAME_HEADER_BYTES && !this.#sink.isClosed; left--) {
+      if (left === 0) return chunk.subarray(at);
       const end = at + FRAME_HEADER_BYTES + payloadLength(chunk, at);
       if (end > chunk.length) break;
       this.#sink.onFrame(chunk, at, end);
       at = end;
     }
     if (at < chunk.length && !this.#sink.isClosed) this.#keep(chunk, at);
+    return undefined;
   }
 
   #readPreface(chunk: Buffer): number {

@@ -96,9 +96,9 @@ export class Incoming implements FrameSink {
     return !this.#hasSettings || this.#blocks.streamId !== 0 || (this.#isServer && this.#frames.isInHeaders);
   }
 
-  /** Processes data from the socket. Errors: ConnectionError, after which it must not be called again. */
-  push(chunk: Buffer): void {
-    this.#frames.push(chunk);
+  /** See `FrameReader.push`. Errors: ConnectionError, after which it must not be called again. */
+  push(chunk: Buffer, maxFrames?: number): Buffer | undefined {
+    return this.#frames.push(chunk, maxFrames);
   }
 
   /** Called every `sweepMs`. */

@@ -7,6 +7,8 @@ const MIB = 1024 * KIB;
 export const HTTP2_LIMITS = {
   /** The largest frame that we accept, which is the size that every peer may send (RFC 9113 §4.2). */
   maxFrameBytes: 16_384,
+  /** A server whose connections take turns processes this many frames in each. */
+  framesPerTurn: 64,
   /** The size of our HPACK table, and the most that we use of the peer's. */
   headerTableBytes: 4_096,
   /**

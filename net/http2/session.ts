@@ -83,7 +83,7 @@ export class Session implements IncomingOwner, OutgoingEvents, Living {
     this.outgoing.control(FrameType.SETTINGS << 8, 0, ourSettings(options, maxHeaderBytes));
     this.streams = new StreamTable(this.outgoing, options.streamWindowBytes);
     this.#incoming = new Incoming(this, maxHeaderBytes);
-    this.#life.begin((chunk) => this.#incoming.push(chunk), options.admitInput);
+    this.#life.begin((chunk, maxFrames) => this.#incoming.push(chunk, maxFrames), options.admitInput);
   }
 
   get isClosed(): boolean {

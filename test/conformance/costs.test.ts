@@ -29,5 +29,5 @@ test("one user's costly requests delay no kubelet and no administrator of three 
   check(
     (options) => runWaiting(options, 2 * BOUND_MS),
     1 / 3,
-    /^(tiny items (protobuf|apply)|many objects watch|selectors)$/,
+    /^(tiny items (protobuf|apply)|many objects watch|selectors|flood)$/,
   ));

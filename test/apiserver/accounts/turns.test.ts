@@ -127,6 +127,20 @@ it('a heavy user gets only short slices while a small request is under way', asy
   assert.ok(waitMs > 0 && waitMs <= 9 * TURN_LIMITS.sliceMs * TURN_LIMITS.shortSliceShare, `${waitMs} ms`);
 });
 
+it('a light user that met one long stretch does not pause beside a heavy one and new connections', async () => {
+  const [thread, light, heavy] = [new Thread(), new Share(), new Share()];
+  const load = Promise.all(times(20, () => thread.serve(heavy, [40])));
+  const probe = async (): Promise<number> => {
+    while (thread.busyMs < 2 * TURN_LIMITS.heavyMs) await loopTurn();
+    thread.turns.expectRequest();
+    const beforeMs = thread.nowMs;
+    await thread.serve(light, [50, 0, 0]);
+    return thread.nowMs - beforeMs;
+  };
+  const [waitMs] = await thread.run(Promise.all([probe(), load]));
+  assert.ok(waitMs < 100, `${waitMs} ms for a request that takes 50`);
+});
+
 it('a job does not pay for the time in which the machine ran other programs', async () => {
   const thread = new Thread();
   const job = new SharedJob(thread.turns, new Share());
