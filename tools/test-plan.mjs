@@ -4,6 +4,7 @@
 export const SLOW = [
   'apiserver/cases/extension-cases',
   'apiserver/http/unread',
+  'apiserver/past/past',
   'apiserver/webhooks/misbehaving',
   'chaos/sim-archive',
   'chaos/sim-masters',
@@ -11,7 +12,9 @@ export const SLOW = [
   'chaos/sim-sick',
   'cli/bundle',
   'cli/busy-poll',
+  'cli/check-store',
   'cli/emptied-disks',
+  'cli/main',
   'cli/snapshot',
   'cli/up',
   'embed/examples',
