@@ -60,6 +60,19 @@ export function followEncryption({ read, isReloaded }: EncryptionSettings, logge
   };
 }
 
+/** Returns settings that reload the file only when it has the expected digest, so that damaged keys never encrypt. */
+export function checkReloads(settings: EncryptionSettings, expected: () => string | undefined): EncryptionSettings {
+  let first: string | undefined;
+  const read = (): Encryption => {
+    const found = settings.read();
+    first ??= found.digest;
+    if (found.digest !== first && found.digest !== expected())
+      throw new Error("they are not those of the cluster's settings");
+    return found;
+  };
+  return { ...settings, read };
+}
+
 async function checkPlugins({ plugins }: Encryption): Promise<string | undefined> {
   return (await Promise.all(plugins.map((plugin) => plugin.check()))).find((problem) => problem !== undefined);
 }

@@ -70,7 +70,7 @@ export function masterPlacement({ environment, notices, print }: Invocation): Pl
       parts,
     });
     const tasksOf = await startSettings(master, { local, member, issueLeaves: () => ensureLeaves(leavesOf(master)) });
-    const server = new MasterApiServer(master, { ...member, log, processes, repairFiles: () => local.repairFiles() });
+    const server = new MasterApiServer(master, { ...member, log, processes, local });
     const files = watchFiles(master, { kv: member.kv, local, server, leaves: () => leavesOf(master) });
     const tasks = [...tasksOf(server), files.task];
     member.addMetrics(() => partMetrics(server));

@@ -2,9 +2,11 @@ import assert from 'node:assert/strict';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { encryptionSettings } from '../../config/apiserver/encryption-options.ts';
 import { TOPICS } from '../../config/setting.ts';
 import { Settings } from '../../config/settings.ts';
 import { createPki } from '../../pki/store.ts';
+import { checkReloads } from '../../server/apiserver/encryption.ts';
 import { defaultShared } from '../../server/master/derived-settings.ts';
 import { pathsOf } from '../../server/master/directory.ts';
 import { captureOverrides, initialSettings } from '../../server/master/settings/convert.ts';
@@ -147,4 +149,19 @@ test('reloaded keys reach the API server only if the other masters can read what
   await writeFile(path, configOf('ab'));
   await local.reloadFiles(copy, { isAlone: false });
   assert.equal(await readFile(used, 'utf8'), configOf('ab'));
+});
+
+test("an API server reloads its keys only as the master's settings have them", async (t) => {
+  const folder = await temporaryFolder();
+  t.after(folder.remove);
+  const local = new LocalSettings(Settings.of('master'), { paths: pathsOf(folder.path), copy: clusterWith(keys('a')) });
+  const settings = await local.resolve(local.copy);
+  const { read } = checkReloads(encryptionSettings(settings).encryption ?? assert.fail(), () =>
+    local.digestEncryption(),
+  );
+  assert.equal(read().digest, local.digestEncryption());
+  await writeFile(settings.get(FILE), configOf('b'));
+  assert.throws(read, /not those of the cluster's settings/);
+  await local.resolve(clusterWith(keys('ab')));
+  assert.equal(read().digest, local.digestEncryption());
 });

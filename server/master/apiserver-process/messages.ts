@@ -20,6 +20,8 @@ export interface MemberState {
   readonly memberBytes: number;
   /** The members that the master's own reports as silent, in hexadecimal. */
   readonly silent: readonly string[];
+  /** The SHA-256 that the file with the keys of the stored objects must have. */
+  readonly encryptionDigest: string;
 }
 
 /** A message from the API server's process to its master. */

@@ -10,6 +10,7 @@ import { Settings } from '../../../config/settings.ts';
 import { EXIT, ExitError } from '../../../config/usage-error.ts';
 import { nodeClock } from '../../../io/node/clock.ts';
 import { checkKeyPair } from '../../../pki/pem.ts';
+import { checkReloads } from '../../apiserver/encryption.ts';
 import { runApiServer } from '../../apiserver/run.ts';
 import { Parts } from '../../parts.ts';
 import { causeOf } from '../../process/ending.ts';
@@ -59,19 +60,22 @@ async function serve(assignment: Assignment, parts: Parts): Promise<void> {
   // Only a new process gets a new link.
   const kv = connectStore(new Socket({ fd: FIRST_PIPE }).once('close', () => process.exit(EXIT.failure)));
   const silentMasters = new SilentMasters(kv, member);
-  const memberBytes = followMember(silentMasters);
+  const memberState = followMember(silentMasters);
   const authorities = readAuthorities(paths);
   const { peerUrl, shared } = record;
   const readSettings = () => readCopy(paths) ?? { shared, encrypts: settings.encryption !== undefined };
   const trusted = pemBlocks(authorities['sa.pub']).map(({ pem }) => pem);
   const serviceAccountKeys = [...trusted, ...(settings.serviceAccountKeys ?? [])];
   const kubelets = followKubeletCertificate(settings.kubelets, { pki: paths.pki, logger });
+  const encryption = settings.encryption && {
+    encryption: checkReloads(settings.encryption, () => memberState()?.encryptionDigest),
+  };
   const options = {
     keys: await clusterKeys(paths),
     ownRoutes: joinRoutes({ kv, authorities, peerUrl, readSettings, wallMs: Date.now, logger }),
     listMasters: () => listMasters(kv, record, { timeoutMs: STATUS_LIMITS.listMastersMs }).catch(() => undefined),
     archive: archiveSettings(given, process.env),
-    memberBytes,
+    memberBytes: () => memberState()?.memberBytes ?? 0,
     silentServers: silentMasters.servers,
     readinessHeaders: () => ({ ...silentMasters.headers, ...generationHeader(record.lineage?.generation) }),
     takePort: portTakerOf(record),
@@ -79,7 +83,7 @@ async function serve(assignment: Assignment, parts: Parts): Promise<void> {
     onControllersExit: (reason: string) => report({ type: 'controllersExited', reason }),
   };
   const server = await parts.start(
-    () => runApiServer({ ...settings, serviceAccountKeys, kubelets }, kv, logger, options),
+    () => runApiServer({ ...settings, ...encryption, serviceAccountKeys, kubelets }, kv, logger, options),
     (running) => running.close(),
   );
   report({ type: 'listening', port: Number(new URL(server.url).port || 443), digest: digestOf(authorities) });
@@ -98,14 +102,14 @@ async function serve(assignment: Assignment, parts: Parts): Promise<void> {
   report({ type: 'ready' });
 }
 
-/** Follows the member's state, and returns a function that returns its memory. */
-function followMember(silentMasters: SilentMasters): () => number {
-  let sizeBytes = 0;
-  process.on('message', ({ memberBytes, silent }: MemberState) => {
-    sizeBytes = memberBytes;
-    silentMasters.update(silent);
+/** Follows the member's state, and returns a function that returns the latest. */
+function followMember(silentMasters: SilentMasters): () => MemberState | undefined {
+  let latest: MemberState | undefined;
+  process.on('message', (state: MemberState) => {
+    latest = state;
+    silentMasters.update(state.silent);
   });
-  return () => sizeBytes;
+  return () => latest;
 }
 
 /** The API server reads the returned object for each connection, so it uses a renewed certificate. */

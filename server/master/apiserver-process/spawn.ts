@@ -17,6 +17,7 @@ import { deriveApiServerSettings } from '../derived-settings.ts';
 import { digestOf, readAuthorities } from '../keys/authorities.ts';
 import { writeAdminKubeconfig } from '../keys/credentials.ts';
 import type { Exits, PartName } from '../part-metrics.ts';
+import type { LocalSettings } from '../settings/local.ts';
 import { serveStore } from '../store-link/server.ts';
 import { type Master, updateRecord } from '../voter.ts';
 import type { Assignment, MemberState, Report } from './messages.ts';
@@ -29,8 +30,8 @@ const NO_EXITS: Exits = { count: 0, lastMs: 0, reason: '' };
 interface Dependencies extends Pick<RunningMember, 'id' | 'kv' | 'followSilence'> {
   readonly log: LogOptions;
   readonly processes: HeadStart;
-  /** Called before each process reads the files of the settings, which hold the keys of the Secrets. */
-  readonly repairFiles: () => Promise<void>;
+  /** The files of the settings hold the keys of the Secrets, so they are repaired before each process reads them. */
+  readonly local: Pick<LocalSettings, 'repairFiles' | 'digestEncryption'>;
 }
 
 /** Creates the API server's process, which waits for its settings. */
@@ -130,7 +131,7 @@ export class MasterApiServer {
     if (error !== undefined) throw error;
   }
 
-  #connect(child: ChildProcess, { id, kv, followSilence, log, repairFiles }: Dependencies): void {
+  #connect(child: ChildProcess, { id, kv, followSilence, local, log }: Dependencies): void {
     const { paths, record } = this.#master;
     const settings = deriveApiServerSettings(this.#settings, this.#master).with({ 'secure-port': this.#port });
     this.#run = {};
@@ -140,7 +141,14 @@ export class MasterApiServer {
     });
     let silent: readonly string[] = [];
     const sendState = (): void =>
-      void child.send({ memberBytes: this.#memory.measure().sizeBytes, silent } satisfies MemberState, () => undefined);
+      void child.send(
+        {
+          memberBytes: this.#memory.measure().sizeBytes,
+          silent,
+          encryptionDigest: local.digestEncryption(),
+        } satisfies MemberState,
+        () => undefined,
+      );
     const assign = (): void => {
       if (this.#child.pid !== child.pid) return;
       const assignment = { version: VERSION, settings: settings.toJSON(), paths, record, log, member: id.toString(16) };
@@ -151,7 +159,9 @@ export class MasterApiServer {
       });
     };
     const handle = (report: Report): unknown => this.#child.pid === child.pid && this.#onReport(report);
-    const assigned = repairFiles().then(assign, (error: unknown) => handle({ type: 'failed', ...causeOf(error) }));
+    const assigned = local
+      .repairFiles()
+      .then(assign, (error: unknown) => handle({ type: 'failed', ...causeOf(error) }));
     // In order, so that the kubeconfig exists when the server counts as ready.
     let handled: Promise<unknown> = assigned;
     child.on('message', (report: Report | typeof HEARTBEAT) => {

@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
@@ -61,6 +62,12 @@ export class LocalSettings {
     if (isAbsolute(log) && !existsSync(log)) checkDirectory('audit-log-path', dirname(log));
     this.#resolved = cluster;
     return settings;
+  }
+
+  /** Returns the SHA-256 of the file with the keys of the stored objects, as it should be. */
+  digestEncryption(): string {
+    const { values, keys } = this.#resolved ?? this.#copy;
+    return hash('sha256', encryptionConfigOf({ values: effectiveValues(values, this.#overrides), keys }) ?? '');
   }
 
   /** Writes the files of the settings again where they have changed on disk. Errors: UsageError; DiskError. */
