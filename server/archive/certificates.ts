@@ -36,7 +36,7 @@ export async function readCertificates({ layout, path }: CertDirectory): Promise
 }
 
 /**
- * Returns a master's files as they should be. While it cannot tell, it returns none, so the archive keeps the last set.
+ * Returns a master's files as they should be. While that is unknown, it returns none, so the archive keeps the last set.
  * Errors: ExitError that names a damaged file.
  */
 function withoutDamage(files: Map<string, Uint8Array>, pki: string): Files {

@@ -140,7 +140,7 @@ export class GenerationGuard {
       this.#note(generation, undefined);
       if (generation.id !== own.id && hasQuorum && this.#hasLeader)
         await Promise.allSettled([
-          scout.tell(url, { generation: own, url: clientUrl, ageMs: ageMs() }),
+          scout.notify(url, { generation: own, url: clientUrl, ageMs: ageMs() }),
           postNotice(this.#member.kv, { generation, url }),
         ]);
       return [peer];

@@ -41,7 +41,7 @@ export class Scout {
   }
 
   /** Tries to leave a notice with the master at a URL. */
-  async tell(url: string, notice: Notice): Promise<void> {
+  async notify(url: string, notice: Notice): Promise<void> {
     await this.#call(url, (kv) => postNotice(kv, notice));
   }
 

@@ -114,7 +114,7 @@ export async function yieldTo(
   // A cluster that has run on answers by outliving the successor, which lifts the mark at the next start.
   const running = peers.find(({ generation, hasQuorum }) => hasQuorum && generation.id === own.id);
   if (running !== undefined)
-    await Promise.all(successors.map((generation) => host.scout.tell(running.url, { generation })));
+    await Promise.all(successors.map((generation) => host.scout.notify(running.url, { generation })));
   const { others } = host.record();
   const left = others.filter((url) => !peers.some((peer) => peer.url === url && peer.generation.id !== own.id));
   // While that can happen, the service manager must try again.
