@@ -79,7 +79,7 @@ export function resumeCommand(): Command {
   const command = new Command('resume')
     .summary('let a master serve again that a restore or recovery has replaced')
     .description(
-      'Lets the stopped master on this machine serve again, although a later generation of its cluster exists. Use it only if that generation was a trial or a mistake: its writes are not carried over, and its masters no longer start.',
+      'Lets the stopped master on this machine serve again, although a later generation of its cluster exists. Use it only if that generation was a trial or a mistake: its writes are not carried over. Stop its masters first; any that keep running remain a second cluster.',
     );
   const given = addSettings(command, RECOVER_FLAGS);
   return command.allowExcessArguments(false).action(async () => {

@@ -3,7 +3,7 @@ import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
 import { sealCommand } from '../../proto/command.ts';
 import type { CommandBody } from '../../proto/command-rules.ts';
-import { encodeConfChange } from '../../raft/conf-change.ts';
+import { decodeConfChange, encodeConfChange } from '../../raft/conf-change.ts';
 import type { ConfChange, Entry, RaftState } from '../../raft/types.ts';
 import type { Backend } from '../../storage/backend/backend.ts';
 import type { Machine } from '../../storage/machine/machine.ts';
@@ -21,15 +21,20 @@ interface Stored {
 }
 
 /**
- * Turns a member of a lost cluster into a single-member cluster. It keeps the entries that it knows are committed,
- * drops the rest, and appends entries, marked as committed, that remove all other members. This is unsafe while a
- * majority of the others is running, because they would continue without it.
+ * Turns a member of a lost cluster into a single-member cluster. It commits its whole log, as a new leader would, and
+ * appends committed entries that remove all other members. etcd drops the entries that it does not know to be committed,
+ * although those can be acknowledged: the commit index reaches the disk later. This is unsafe while a majority of the
+ * others is running, because they would continue without it.
  * Errors: DiskError; INTERNAL if the others cannot be removed.
  * Source: etcd server/etcdserver/raft.go, restartAsStandaloneNode.
  */
 export async function forceNewCluster({ self, wal, backend, machine, raftState }: Stored): Promise<RaftState> {
   const { hardState, snapshot, entries } = raftState;
-  const committed = entries.filter(({ index }) => index <= hardState.commit);
+  const leaving = entries.find((entry) => entry.index > hardState.commit && removes(entry, self));
+  const committed = entries.filter(({ index }) => leaving === undefined || index < leaving.index);
+  const commit = Math.max(hardState.commit, committed.at(-1)?.index ?? 0) as Index;
+  // Write the log first, because the backend must never be ahead of it.
+  await wal.append({ hardState: { ...hardState, commit } }, { sync: true });
   for (const entry of committed.filter(({ index }) => index > machine.applied)) {
     machine.apply(entry, await valuesFor(entry, machine, backend));
     await backend.write(machine.takeWrites());
@@ -44,7 +49,6 @@ export async function forceNewCluster({ self, wal, backend, machine, raftState }
     if (forced.push(entry) > MAX_STEPS) throw new StoreError('INTERNAL', 'the other members cannot be removed');
   }
   const state = { ...hardState, commit: machine.applied };
-  // Write the log first, because the backend must never be ahead of it.
   await wal.append({ hardState: state, entries: forced }, { sync: true });
   await backend.write(machine.takeWrites(), { sync: true });
   return {
@@ -55,6 +59,10 @@ export async function forceNewCluster({ self, wal, backend, machine, raftState }
     conf: machine.conf(),
   };
 }
+
+const removes = ({ type, data }: Entry, self: MemberId): boolean =>
+  type === 'conf' &&
+  decodeConfChange(data)?.changes.some((step) => step.type === 'remove' && step.member === self) === true;
 
 /** An upper bound on the number of members and unfinished changes. */
 const MAX_STEPS = 1000;

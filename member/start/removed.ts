@@ -20,6 +20,13 @@ export async function markRemoved(disk: Disk, dataDir: string): Promise<void> {
   await disk.writeFileAtomically(pathOf(dataDir), utf8Bytes('removed\n'));
 }
 
+/** Forgets a removal that only a peer has reported. Its log and its peers still decide. Errors: DiskError. */
+export async function unmarkRemoved(disk: Disk, dataDir: string): Promise<void> {
+  if (!(await disk.exists(pathOf(dataDir)))) return;
+  await disk.remove(pathOf(dataDir));
+  await disk.syncDirectory(dataDir);
+}
+
 /** Errors: MemberRemovedError. */
 export async function assertNotRemoved(disk: Disk, dataDir: string): Promise<void> {
   if (await disk.exists(pathOf(dataDir))) throw new MemberRemovedError(dataDir);

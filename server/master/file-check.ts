@@ -1,5 +1,5 @@
 /** Checks and repairs a master's directory: before its member starts, before its API server starts, and while it runs. */
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { KvClient } from '../../client/etcd/kv-client.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
@@ -106,11 +106,18 @@ export function watchFiles(
     end = resolve;
   });
   let last = { digest: '', atMs: 0 };
+  let isLost = false;
   const run = async (): Promise<void> => {
     const { digest } = owners.server;
     const isDue = digest !== last.digest || performance.now() >= last.atMs + MASTER_LIMITS.fileCheckMs;
     // A founder's store may still have the rotation of the cluster that it was restored from.
     if (!isDue || master.record.state === 'founding') return;
+    // The member keeps writing to deleted files. A second look rules out a log that is being replaced.
+    const wasLost = isLost;
+    isLost = !hasLog(master.paths);
+    if (isLost && wasLost)
+      end({ code: EXIT.failure, reason: `the data of this master, ${master.paths.store}, is missing` });
+    if (isLost) return;
     last = { digest, atMs: performance.now() };
     await checkFiles(master, owners).catch((error: unknown) => {
       if (!(error instanceof ExitError && error.code === EXIT.corrupt)) throw error;
@@ -136,6 +143,11 @@ export async function checkFiles(master: Master, { kv, local, leaves }: FileOwne
   const evidence = await readEvidence(kv);
   if (await confirmKeys(paths, evidence, { isFresh: false })) logRepairs(logger, [join(paths.pki, SPARE_FILE)]);
   await proposeFingerprints(kv, { ...readKeys(paths), peerUrl: master.record.peerUrl }, evidence);
+}
+
+function hasLog(paths: MasterPaths): boolean {
+  const log = join(paths.store, 'wal');
+  return hasStore(paths) && existsSync(log) && readdirSync(log).length > 0;
 }
 
 function logRepairs(logger: Logger, files: readonly string[]): void {

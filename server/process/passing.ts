@@ -14,7 +14,7 @@ import { SUPERVISED } from './shutdown.ts';
 const PASSING: Readonly<Record<string, RegExp>> = {
   address: /: cannot listen on /,
   port: /: port \d+ is in use: /,
-  file: /\bcannot (?:read|write) \S|\bcannot be read: |\bE(?:ACCES|PERM|NOENT): /,
+  file: /\bcannot (?:read|write) (?!.*\bEISDIR\b)\S|\bcannot be read: |\bE(?:ACCES|PERM|NOENT): /,
   directory: /: cannot use .+ as a directory: |the data of this master, .+, is missing/,
   lock: / uses this directory|processes compete for this directory|another process has just /,
   archive: /there is no archive at this URL/,

@@ -1,10 +1,34 @@
 import assert from 'node:assert/strict';
+import { cpSync } from 'node:fs';
 import { after, test } from 'node:test';
 import { startMember } from '../../member/member.ts';
 import { putOf, rangeOf } from '../kit/writers.ts';
 import { destroyClusters, RealCluster, realIo, until } from './kit.ts';
 
 after(destroyClusters);
+
+test('a leader that is killed right after a write keeps that write when it continues alone', {
+  timeout: 60_000,
+}, async () => {
+  const cluster = await RealCluster.create(3);
+  await cluster.start();
+  const leader = await cluster.leader();
+  await cluster.client(leader).put(putOf('last', '1'));
+  // The disk as a power cut would leave it: the log has the entry, but no commit index that covers it.
+  const dataDir = `${cluster.config(leader).dataDir}-copy`;
+  cpSync(cluster.config(leader).dataDir, dataDir, { recursive: true, filter: (path) => !path.endsWith('.socket') });
+  await Promise.all(cluster.names.map((name) => cluster.kill(name)));
+  cluster.members.set(
+    leader,
+    await startMember({ ...cluster.config(leader), dataDir, forceNewCluster: true }, realIo()),
+  );
+  const read = () =>
+    cluster
+      .client(leader)
+      .range(rangeOf('last', 'lasu'))
+      .catch(() => undefined);
+  assert.equal((await until(read)).count, 1);
+});
 
 test('a member of a lost cluster continues alone with all acknowledged writes', { timeout: 60_000 }, async () => {
   const cluster = await RealCluster.create(3);

@@ -7,10 +7,12 @@ import { connectKvClient } from '../../../client/etcd/grpc-client.ts';
 import type { CallOptions, KvClient } from '../../../client/etcd/kv-client.ts';
 import { statusOf } from '../../../client/etcd/status.ts';
 import type { Access } from '../../../client/kube/access.ts';
+import { EXIT, ExitError } from '../../../config/usage-error.ts';
 import { AlarmAction, AlarmType, type Member } from '../../../proto/gen/etcd.ts';
 import { type RecordedStore, recordedStores } from '../../apiserver/store-record.ts';
 import { readProgress } from '../adopt/progress.ts';
 import type { MasterRecord } from '../directory.ts';
+import { describeGeneration } from '../generation/generation.ts';
 import { readGeneration, readNotices } from '../generation/records.ts';
 import { readBackupRecord } from '../proof/records.ts';
 import { readSettingsProblems } from '../settings/report.ts';
@@ -63,6 +65,13 @@ export const observeCluster = (target: StatusTarget): Promise<Observation> =>
       ...(otherStores.length > 0 && { otherStores }),
       ...(master !== undefined && !isListed(master, survey.listed) && { unlistedMaster: master.name }),
     };
+  }).catch((error: unknown) => {
+    const successor = target.master?.lineage?.successors?.at(-1);
+    if (successor === undefined) throw error;
+    throw new ExitError(
+      EXIT.failure,
+      `a restore or recovery has replaced this cluster with ${describeGeneration(successor)}; run this on one of its masters`,
+    );
   });
 
 /** A master that is joining has no name in the list yet, and one that is moving has its old URL there. */
