@@ -21,7 +21,8 @@ function read(file: string): string | undefined {
 
 async function runPod(file: string): Promise<void> {
   const text = read(file);
-  if (text === undefined) return;
+  // kubeadm creates a manifest before it writes it.
+  if (text === undefined || text === '') return;
   const [{ name, command }] = parse(text).spec.containers;
   const pod = start('setpriv', ['--pdeathsig=KILL', ...command], { logPath: `/var/log/${name}.log` });
   while (read(file) === text && pod.child.exitCode === null && pod.child.signalCode === null) await pause(POLL_MS);
