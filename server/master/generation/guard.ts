@@ -152,9 +152,12 @@ export class GenerationGuard {
     const { clock, scout } = this.#host;
     const timeline = this.#member.timeline();
     if (clock.nowMs() < this.#readAtMs && timeline === this.#timeline) return;
+    const dueMs = this.#readAtMs === 0 ? clock.nowMs() : this.#readAtMs;
     this.#readAtMs = clock.nowMs() + GENERATION_LIMITS.readArchiveMs;
     this.#timeline = timeline;
     const archived = await scout.readArchive();
+    // After a pause of this machine, the previous look is too old to date a generation.
+    if (clock.nowMs() - dueMs > GENERATION_LIMITS.readArchiveMs) this.#archivedIds = undefined;
     const own = generationOf(this.#host);
     const later = [...(archived?.values() ?? [])].flat().filter((other) => supersedes(other, own));
     for (const other of later) this.#note(other, this.#estimateAgeMs(other));
