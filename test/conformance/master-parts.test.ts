@@ -169,6 +169,15 @@ describe('the parts of a master', { timeout: 600_000 }, () => {
     assert.match(running.errors(), /\nkeelson: --audit-log-path: cannot write \S+: EISDIR\n$/);
   });
 
+  it('a master whose store is deleted stops, instead of acknowledging writes to deleted files', async () => {
+    await rm(at('audit'), { recursive: true });
+    const running = await master.start();
+    const closed = once(running.child, 'close');
+    await rm(join(master.dataDir, 'store/wal'), { recursive: true });
+    assert.deepEqual(await closed, [1, null]);
+    assert.match(running.errors(), /the data of this master, \S+, is missing/);
+  });
+
   it('a signal ends a start that is waiting for its cluster', async () => {
     const nobody = `https://127.0.0.1:${await freePorts(1)}`;
     master = await Machine.onLoopback(at('joiner'));
