@@ -171,7 +171,8 @@ describe('the parts of a master', { timeout: 600_000 }, () => {
 
   it('a master whose store is deleted stops, instead of acknowledging writes to deleted files', async () => {
     await rm(at('audit'), { recursive: true });
-    const running = await master.start();
+    const running = master.launch();
+    await master.untilReady();
     const closed = once(running.child, 'close');
     await rm(join(master.dataDir, 'store/wal'), { recursive: true });
     assert.deepEqual(await closed, [1, null]);
