@@ -17,9 +17,10 @@ const withholdProvisional: Filter = async (exchange, next) => {
   const isUnrouted = (route.type === 'none' || route.type === 'document') && info.path.startsWith('/apis/');
   if (info.group === 'authorization.k8s.io') throw stillStarting();
   const reply = await next(exchange).catch((error: unknown) => {
-    throw error instanceof ApiError && (error.code === 403 || (error.code === 404 && isUnrouted))
-      ? stillStarting()
-      : error;
+    if (!(error instanceof ApiError)) throw error;
+    // A rejection by admission is final. Only the authorizer's denials name the user.
+    const isDenial = error.code === 403 && error.message.includes('forbidden: User "');
+    throw isDenial || (error.code === 404 && isUnrouted) ? stillStarting() : error;
   });
   if (reply.status === 404 && isUnrouted) throw stillStarting();
   return reply;
