@@ -30,10 +30,12 @@ export class ManualReader {
   readonly #exports = new Map<Machine, string>();
   readonly #followed = new Set<string>();
   readonly #starting: { readonly machine: Machine; readonly step: Step }[] = [];
+  readonly #standsIn: boolean;
   #token = '';
 
-  /** `programs` comes first in PATH; see `linkPrograms`. */
-  constructor(machines: readonly Machine[], programs: string) {
+  /** `programs` comes first in PATH; see `linkPrograms`. With `hasSystem`, the machines have sudo and systemctl. */
+  constructor(machines: readonly Machine[], programs: string, { hasSystem = false } = {}) {
+    this.#standsIn = !hasSystem;
     this.#machines = machines;
     this.#path = `${programs}:${process.env['PATH']}`;
   }
@@ -67,7 +69,7 @@ export class ManualReader {
       if (!isServer || step.command.includes('…')) printed += await this.#untilStarted();
       const command = this.#adapt(step, replace);
       const verb = /^sudo systemctl (start|stop) keelson-server$/.exec(step.command)?.[1];
-      if (verb !== undefined) printed += await this.#control(machine, verb);
+      if (this.#standsIn && verb !== undefined) printed += await this.#control(machine, verb);
       else if (isServer) this.#start(machine, { ...step, command });
       else printed += await this.#run(machine, { ...step, command });
       this.#followed.add(step.command);
@@ -143,7 +145,11 @@ export class ManualReader {
       '/etc/keelson/': '',
       '/srv/backup/': '',
     };
-    return Object.entries({ ...replace, ...(command.startsWith('sudo ') && unit), '10.0.0.': '192.0.2.' })
+    return Object.entries({
+      ...replace,
+      ...(this.#standsIn && command.startsWith('sudo ') && unit),
+      '10.0.0.': '192.0.2.',
+    })
       .reduce((text, [example, real]) => text.replaceAll(example, real), command)
       .replace(/keelson1\.\w*…/, this.#token);
   }

@@ -27,7 +27,7 @@ after(() => network.close().then(folder.remove));
 const hosts = await Promise.all(network.hosts.map(bootSystem));
 const masters = hosts.map((host) => new Machine(host, { folder: folder.path, clients: network.outside }));
 const [first, second, third] = masters as [Machine, Machine, Machine];
-const reader = new ManualReader(masters, SYSTEM_PATH);
+const reader = new ManualReader(masters, SYSTEM_PATH, { hasSystem: true });
 const BACKUP = `--backup-url=file://${at('archive')} --backup-key-file=${at('backup.key')}`;
 let written: readonly string[] = [];
 
