@@ -61,7 +61,7 @@ test('the unit, the container file and the manual name the settings that `keelso
   assert.deepEqual(given(readFileSync('docs/replacing/running.md', 'utf8'), /^ *export (UV_.*)$/m), wanted);
 });
 
-test('every unit keeps restarting its program, which can tell that systemd started it', () => {
+test('every unit keeps restarting its program, which detects that systemd started it', () => {
   for (const unit of ['etcd.service', 'keelson-server.service', 'keelson-balance.service'])
     for (const line of ['Type=notify', 'Restart=on-failure', 'StartLimitIntervalSec=0'])
       assert.ok(read(unit).split('\n').includes(line), `${unit} lacks ${line}`);
