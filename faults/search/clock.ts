@@ -54,6 +54,12 @@ export class Clock {
     return this.now() + this.#jitterMs;
   }
 
+  /** The time in which the run could not make progress. */
+  get lostMs(): number {
+    const ms = this.now();
+    return this.#readAtMs - this.#startMs - ms;
+  }
+
   /** Describes the time that was lost, once that has been too much for a finding to mean anything. */
   get starvation(): string | undefined {
     this.now();

@@ -103,6 +103,10 @@ export class Judge {
     for (let chance = 1; ; chance++) {
       const result = await this.#runOnce({ ...options, disturbances }, signal);
       if (disturbances.length > 0 && result.findings.some(lacksPort)) this.#limitJobs(1, 'a port was in use');
+      if (disturbances.length === 0 && result.findings.length > 0 && result.lostMs >= RUNNER_LIMITS.harmfulLossMs)
+        this.#report(
+          `an undisturbed run failed, possibly because a busy machine held it up for ${seconds(result.lostMs)}`,
+        );
       if (result.starvation === undefined) return result;
       options.onRelief?.(undefined);
       if (chance === RUNNER_LIMITS.chances)

@@ -13,6 +13,8 @@ export const RUNNER_LIMITS = {
   /** It is also starved once it has lost this much time, and kept less than this share. */
   maxLostMs: 30_000,
   minTimeShare: 0.2,
+  /** Lost time that can make a program miss a deadline of its own, such as the renewal of a Lease. */
+  harmfulLossMs: 5000,
   /** Idle time after which a step that has reached the expected state is complete. */
   matchedQuietMs: 200,
   /** Interval between two attempts of a failing `--check`, at first and in a long wait. */

@@ -41,6 +41,8 @@ export interface TrialResult extends Recording {
   readonly repairs: readonly Repair[];
   /** Describes how the machine held the run up, if it has findings or is a control run. */
   readonly starvation: string | undefined;
+  /** The time that the run lost to a busy machine. */
+  readonly lostMs: number;
   /** The last step that ran. */
   readonly step: number;
   /** Why the run proves nothing, if it does not. */
@@ -152,6 +154,7 @@ class Trial {
       findings: findings.map(redactor.finding),
       repairs: this.#repairs.map((repair) => ({ ...repair, findings: repair.findings.map(redactor.finding) })),
       starvation: findings.length > 0 || isControl ? timeline.clock.starvation : undefined,
+      lostMs: timeline.clock.lostMs,
       step: activity.step,
       inconclusive: this.#inconclusive,
       fired: [...this.#disturber.fired],

@@ -26,6 +26,7 @@ describe('the clock of a run', () => {
       clock.follow({ pid: 1, exited: new Promise(() => {}) });
       for (; wallMs < 60_000; wallMs += tickMs) clock.now();
       assert.ok(Math.abs(clock.now() / 1000 - expectedSeconds) < 1, String(clock.now()));
+      assert.equal(clock.lostMs, wallMs - clock.now());
       assert.match(clock.starvation ?? 'none', starvation ?? /^none$/);
     });
 
