@@ -29,8 +29,8 @@ once. Servers and clients share the cores. Read [the method and its limits](meth
 }
 
 function formatExtremes(sections: Headline['sections']): string {
-  const titled = Object.entries(sections).flatMap(([key, { samples, measuredAs }]) =>
-    samples.map((sample) => ({ ...sample, name: `${measuredAs?.title ?? SECTIONS[key]?.title}: ${sample.name}` })),
+  const titled = Object.entries(sections).flatMap(([key, { samples }]) =>
+    samples.map((sample) => ({ ...sample, name: `${SECTIONS[key]?.title}: ${sample.name}` })),
   );
   const ranked = rankSamples(titled).map((sample) => [sample.name, formatRatio(ratioOf(sample))]);
   const weakest = ranked.slice(0, Math.min(EXTREMES, ranked.length / 2));
@@ -40,8 +40,7 @@ function formatExtremes(sections: Headline['sections']): string {
   );
 }
 
-function formatSection(section: Section, result: SectionResult | undefined): readonly string[] {
-  const { title, text, sides } = { ...section, ...result?.measuredAs };
+function formatSection({ title, text, sides }: Section, result: SectionResult | undefined): readonly string[] {
   if (result === undefined) return [`## ${title}`, '**Not measured.**'];
   const head = ['measure', ...sides, ...(sides.length > 1 ? ['ratio'] : [])];
   const rows = result.samples.map((sample) => formatRow(sample).slice(0, head.length));

@@ -50,6 +50,6 @@ export function compareNodes({ sections, secondNode }: Headline): readonly strin
   if (slowdowns.length === 0) return [];
   const countWeak = (run: 'first' | 'second'): number => pairs.filter((pair) => ratioOf(pair[run]) < 1).length;
   return [
-    `On Node ${secondNode?.version}, a master needs ${rangeText(slowdowns)} times the CPU time per write. Of ${pairs.length} ratios of an ordinary cluster, the number below 1 is then ${countWeak('second')} instead of ${countWeak('first')}.`,
+    `On Node ${secondNode?.version}, a master needs ${rangeText(slowdowns)} times the CPU time per write. Apart from its idle rows, an ordinary cluster then has ${countWeak('second')} of ${pairs.length} ratios below 1, instead of ${countWeak('first')}.`,
   ];
 }

@@ -19,8 +19,6 @@ export interface SectionResult {
   readonly samples: readonly Sample[];
   readonly failures: readonly string[];
   readonly seconds: number;
-  /** Replaces the section's description if it was measured in another setup. A new measurement drops it. */
-  readonly measuredAs?: { readonly title?: string; readonly text: string };
 }
 
 /** The contents of results.json. */

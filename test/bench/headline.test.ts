@@ -46,7 +46,10 @@ test('the page and the README derive the cores and the cost of a second Node fro
   assert.match(readme, /Kubernetes needs\s+\[3 to 8 cores\]/);
   assert.match(readme, /per write \| 4\.00 \(create Pods\) \| 1\.50 \(create Secrets\) \|$/m);
   for (const text of [page, readme])
-    assert.match(text.replaceAll('\n', ' '), /Node 20\.1\.0, a master needs 1\.5 to 2 times .* is then 1 instead of 0/);
+    assert.match(
+      text.replaceAll('\n', ' '),
+      /Node 20\.1\.0, a master needs 1\.5 to 2 times .* has 1 of \d+ ratios below 1, instead of 0/,
+    );
   assert.equal(updateReadme(readme, PUBLISHED), read('README.md'));
 });
 
