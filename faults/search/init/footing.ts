@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { INIT_LIMITS } from './limits.ts';
 import { sortBy } from './project.ts';
 import { type Habits, type Reaction, rehearse } from './rehearsal.ts';
@@ -53,10 +54,19 @@ export async function findFooting(
 }
 
 /** Describes the first sign that the program did not get through its work. */
-export function flawOf({ creation, change, deletion, hasStuckPods }: Footing): string | undefined {
+export function flawOf({
+  environment: { project, sample },
+  creation,
+  change,
+  deletion,
+  hasStuckPods,
+}: Footing): string | undefined {
   const { problem } = [creation, deletion].find((one) => one?.problem) ?? {};
   if (problem !== undefined) return `${PROBLEMS[problem.type]}: ${problem.text.slice(0, INIT_LIMITS.shownLength)}`;
-  if (creation.writes.length === 0) return 'the program creates nothing for the sample';
+  if (creation.writes.length === 0)
+    return project.objects.some((object) => isDeepStrictEqual(object, sample.written))
+      ? 'the first step does nothing, because --deploy already creates the sample; name only the files of the operator'
+      : 'the program creates nothing for the sample';
   if (hasStuckPods) return 'Pods do not start';
   return change?.writes.length === 0 && change.problem?.type !== 'rejected'
     ? 'the program does not react to a change of the sample'

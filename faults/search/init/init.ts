@@ -48,20 +48,29 @@ export async function chaosInit(
     `Wrote ${TEST_FILE} from ${project.deploy.join(', ')} and ${draft.environment.sample.file.path}:`,
     ...draft.scenarios.map(({ title }) => `  ${title}`),
     ...draft.remarks,
-    'Next: keelson chaos run',
+    draft.next,
   ].join('\n');
 }
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 /** Tries the program until the time is up or a signal arrives. If it does not start, the schema alone decides. */
-async function draftOf(environments: readonly [Environment, ...Environment[]], test: Test): Promise<Draft> {
+async function draftOf(
+  environments: readonly [Environment, ...Environment[]],
+  test: Test,
+): Promise<Draft & { readonly next: string }> {
   const cancel = new AbortController();
   const interrupt = (): void => cancel.abort(new CannotTest('init was interrupted'));
   for (const signal of SIGNALS) process.on(signal, interrupt);
   try {
     const tryout = await tryOut(environments, sessionOf(environments[0], test, cancel.signal));
-    return { ...test, ...tryout.footing, scenarios: tryout.scenarios, remarks: remarksOf(tryout) };
+    return {
+      ...test,
+      ...tryout.footing,
+      scenarios: tryout.scenarios,
+      remarks: remarksOf(tryout),
+      next: 'Next: keelson chaos run',
+    };
   } catch (error) {
     if (!(error instanceof CannotTest || error instanceof UsageError)) throw error;
     const [environment] = environments;
@@ -69,10 +78,10 @@ async function draftOf(environments: readonly [Environment, ...Environment[]], t
     const remarks = [
       `The steps are untried, and reach few of the operator's switches: ${error.message}`,
       ...output.map((line) => `  ${line.slice(0, INIT_LIMITS.shownLength)}`),
-      'Once that is corrected, repeat: keelson chaos init --force -- PROGRAM [ARGUMENT...]',
     ];
+    const next = 'Once that is corrected, repeat: keelson chaos init --force -- PROGRAM [ARGUMENT...]';
     const scenarios = scenariosOf(environment, { uses: likelyUses(environment.sample), canDelete: true });
-    return { ...test, environment, scenarios, gapMs: 0, remarks };
+    return { ...test, environment, scenarios, gapMs: 0, remarks, next };
   } finally {
     for (const signal of SIGNALS) process.off(signal, interrupt);
   }

@@ -5,6 +5,7 @@ import { parseAllDocuments } from 'yaml';
 import { UsageError } from '../../../config/usage-error.ts';
 import { groupOf, nameOf, objectsAt, ofKind, renderManifests } from '../pod/manifests.ts';
 import { type Json, type JsonObject, textAt, valueAt } from '../state/entry.ts';
+import { withValue } from './values.ts';
 import { RANKS, type Variation, variationsOf } from './variations.ts';
 
 /** A file of manifests. Its path is relative to the project. */
@@ -16,6 +17,8 @@ export interface ManifestFile {
 /** A custom resource that a project provides as an example. */
 export interface Sample {
   readonly file: ManifestFile;
+  /** The object in the file, and the one to create. They differ if it names a node. */
+  readonly written: JsonObject;
   readonly object: JsonObject;
   readonly definition: JsonObject;
   readonly schema: Json | undefined;
@@ -33,21 +36,28 @@ export interface Project {
 }
 
 const CRD = 'CustomResourceDefinition';
-/** The top-level folders that are searched, and how deep. */
+/** The top-level folders that are searched first, and the depth of a search. */
 const FOLDERS =
-  /^(?:config|deploy|deployments?|manifests?|artifacts|install|dist|k8s|kubernetes|crds?|examples?|samples?|docs|charts?|helm)$/;
+  /^(?:config|deploy|deployments?|manifests?|artifacts|install|dist|k8s|kubernetes|crds?|examples?|samples?|docs|charts?|helm|ya?mls?)$/;
 const MAX_DEPTH = 4;
 
+interface GivenPaths {
+  readonly deploy: readonly string[];
+  readonly sample: string | undefined;
+}
+
 /** Finds the manifests and samples of a project, unless they are given. Errors: UsageError. */
-export async function readProject(
-  directory: string,
-  given: { readonly deploy: readonly string[]; readonly sample: string | undefined },
-): Promise<Project> {
+export function readProject(directory: string, given: GivenPaths): Promise<Project> {
+  // The other folders come last, because those of tests have many samples that are meant to fail.
+  return readFolders(directory, FOLDERS, given).catch(() => readFolders(directory, /./, given));
+}
+
+async function readFolders(directory: string, top: RegExp, given: GivenPaths): Promise<Project> {
   const read = (paths: readonly string[]): Promise<readonly JsonObject[]> =>
     renderManifests(paths.map((path) => resolve(directory, path)));
   const files: ManifestFile[] = [];
   // Templates, patches and other YAML files are not manifests.
-  for (const path of await findFiles(directory, { name: /\.ya?ml$/i, top: FOLDERS }))
+  for (const path of await findFiles(directory, { name: /\.ya?ml$/i, top }))
     files.push({ path, objects: await read([path]).catch(() => []) });
   const found = existsSync(join(directory, 'config/default')) ? ['config/default'] : chooseInstallation(files);
   const deploy = [...(given.deploy.length > 0 ? given.deploy : found)];
@@ -171,7 +181,8 @@ function samplesIn(
   definitions: readonly JsonObject[],
   examples: readonly Json[],
 ): readonly Sample[] {
-  return file.objects.flatMap((object) => {
+  return file.objects.flatMap((written) => {
+    const object = withSimulatedNode(written);
     const definition = definitions.find(
       (one) =>
         textAt(one, 'spec', 'group') === groupOf(object) && textAt(one, 'spec', 'names', 'kind') === object['kind'],
@@ -182,8 +193,14 @@ function samplesIn(
     if (definition === undefined || version === undefined) return [];
     const schema = valueAt(version, 'schema', 'openAPIV3Schema');
     const alike = examples.filter((one) => ['apiVersion', 'kind'].every((key) => valueAt(one, key) === object[key]));
-    return { file, object, definition, schema, variations: variationsOf(object, schema, alike) };
+    return { file, written, object, definition, schema, variations: variationsOf(object, schema, alike) };
   });
+}
+
+/** Replaces a node that the test's cluster does not have. The program's own Pod is on the first node. */
+function withSimulatedNode(object: JsonObject): JsonObject {
+  const name = textAt(object, 'spec', 'nodeName');
+  return /^(?:node-[1-3])?$/.test(name) ? object : (withValue(object, ['spec', 'nodeName'], 'node-2') as JsonObject);
 }
 
 /** Such objects act on the data of another one. */

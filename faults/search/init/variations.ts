@@ -44,6 +44,8 @@ interface Field extends Edit, Pick<Variation, 'needs' | 'isFixed' | 'rank'> {
 /** The ranks up to which a variation is worth a run of its own, and from which it is within a type of Kubernetes. */
 export const RANKS = { likely: 1, passedOn: 20 } as const;
 
+/** A kind may have its settings beside these, as a Secret does. */
+const STANDARD_FIELDS = ['apiVersion', 'kind', 'metadata', 'spec', 'status'];
 const COUNT =
   /^(?:size|count|nodes|members|instances|shards|servers|workers)$|replicas$|(?:replica|node|member|instance)count$|clustersize$/i;
 const SWITCH = /^enable|enabled$/i;
@@ -61,7 +63,10 @@ export function variationsOf(
 ): readonly Variation[] {
   const root = { path: [], value: sample, schema, examples, parent: undefined, needs: [], isFixed: false, rank: 0 };
   const spec = fieldAt(root, 'spec');
-  return [...within({ ...spec, value: spec.value ?? {} }), ...finalizersOf(root)].sort(byRank);
+  const beside = [...new Set([...keysOf(sample), ...keysOf(valueAt(schema, 'properties'))])]
+    .filter((key) => !STANDARD_FIELDS.includes(key))
+    .flatMap((key) => variationsAt(fieldAt(root, key), root));
+  return [...within({ ...spec, value: spec.value ?? {} }), ...beside, ...finalizersOf(root)].sort(byRank);
 }
 
 /** Orders variations, the most promising first. */

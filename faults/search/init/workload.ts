@@ -50,7 +50,7 @@ export interface Commands {
 
 /** Returns the commands for an environment's sample. */
 export function commandsOf({ project, sample, companions }: Environment): Commands {
-  const { file, object: given, definition } = sample;
+  const { file, written: given, definition } = sample;
   const scopeOf = (one: Sample): string => {
     const namespace = namespaceFor(one, project);
     return namespace === 'default' ? '' : ` -n ${shellWord(namespace)}`;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { COMMAND_SEPARATOR, TEST_FILE } from '../../../faults/search/flags.ts';
 import { Exploration } from '../../../faults/search/init/exploration.ts';
@@ -60,6 +60,15 @@ describe('variations of a sample', () => {
         expected,
       );
     });
+
+  it('include the fields beside `spec`, but not the status', () => {
+    const sample = { kind: 'Copy', metadata: { labels: { a: 'b' } }, to: ['a'], status: { isDone: true } };
+    const found = variationsOf(sample, { properties: { prunes: { ...boolean, default: false } } });
+    assert.deepEqual(
+      found.map((one) => patchBetween(sample, varied(sample, [one]))),
+      [{ prunes: true }, { to: null }],
+    );
+  });
 });
 
 describe('the exploration of many switches', () => {
@@ -183,6 +192,25 @@ describe('the test file', async () => {
     assert.deepEqual(await guessProgram(project), ['kopf', 'run', 'db.py']);
     const text = await chaosInit(project, { program: ['./absent'], flags: new Map() });
     assert.match(text, /from charts\/db\/crds\/crd.yaml and examples\/orders.yaml/);
+  });
+
+  it('is written from unusual folders, for a package of handlers and a sample that names a node', async () => {
+    const project = join(folder, 'unusual');
+    await cp('examples/operator/crd.yaml', join(project, 'setup/crd.yaml'));
+    for (const [file, text] of Object.entries({
+      'test/a.yaml': '{ apiVersion: example.com/v1, kind: Database, metadata: { name: a }, spec: { nodeName: n7 } }',
+      'main.py': 'import db',
+      'db/__init__.py': 'from . import operator',
+      'db/operator.py': "@kopf.on.create('databases')",
+    })) {
+      await mkdir(dirname(join(project, file)), { recursive: true });
+      await writeFile(join(project, file), text);
+    }
+    assert.deepEqual(await guessProgram(project), ['kopf', 'run', 'main.py']);
+    const text = await chaosInit(project, { program: ['./absent'], flags: new Map() });
+    assert.match(text, /from setup\/crd.yaml and test\/a.yaml.*\nOnce that is corrected[^\n]*$/s);
+    const { test } = readTestFile(join(project, TEST_FILE), new Map());
+    assert.match(test.flags.get('workload') ?? '', /^kubectl patch --local .* '{"spec":{"nodeName":"node-2"}}' \|/);
   });
 
   it('yields to the command line, and may be saved as UTF-16', async () => {
