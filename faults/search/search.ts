@@ -28,8 +28,8 @@ interface Suspect {
   isWaiting: boolean;
   confirmation: 'due' | 'running' | 'over';
   confirmed?: TrialResult;
-  /** Its place among the failures. */
-  index?: number;
+  /** The failure that it has become. */
+  failure?: Failure;
 }
 
 type Runner = Pick<Judge, 'jobs' | 'hasRoom' | 'waits' | 'trace' | 'record' | 'run' | 'control' | 'learnFrom'>;
@@ -65,7 +65,7 @@ export class Search {
   /** The findings whose wait or confirmation is not complete. */
   get undecided(): readonly Failure[] {
     return [...this.#suspects]
-      .filter(({ index, trial }) => index === undefined && !this.#isKnown(trial))
+      .filter(({ failure, trial }) => failure === undefined && !this.#isKnown(trial))
       .map(({ run, trial }) => failureOf(trial, { run, isReproduced: false }));
   }
 
@@ -104,7 +104,7 @@ export class Search {
     const some = (test: (suspect: Suspect) => boolean): boolean => [...this.#suspects].some(test);
     await runInParallel({
       limit: () => {
-        if (!keepsGoing && this.failures.length > 0 && !some(({ index }) => index !== undefined)) return 0;
+        if (!keepsGoing && this.failures.length > 0 && !some(({ failure }) => failure !== undefined)) return 0;
         return this.#judge.hasRoom ? Infinity : 1;
       },
       start: (signal) => {
@@ -274,15 +274,21 @@ export class Search {
     const { run, trial, confirmed } = suspect;
     if (suspect.isWaiting || !this.#suspects.has(suspect)) return;
     const isConfirmed = confirmed !== undefined && overlap(trial.findings, confirmed.findings);
-    if (isConfirmed && (suspect.index !== undefined || !this.#isKnown(confirmed))) {
-      suspect.index ??= this.failures.length;
-      this.failures[suspect.index] = failureOf(confirmed, { run, isReproduced: true });
-    }
-    const isFailed = isConfirmed || suspect.index !== undefined || this.#isKnown(trial);
+    if (isConfirmed) this.#list(suspect, confirmed);
+    const isFailed = isConfirmed || suspect.failure !== undefined || this.#isKnown(trial);
     if (isFailed) this.#markFailed(run);
     if (suspect.confirmation !== 'over') return;
     if (!isFailed) this.unconfirmed.push(failureOf(trial, { run, isReproduced: false }));
     this.#suspects.delete(suspect);
+  }
+
+  /** Adds or replaces a suspect's failure, unless it is known. That may show only once its faults are reduced. */
+  #list(suspect: Suspect, confirmed: TrialResult): void {
+    const index = suspect.failure === undefined ? -1 : this.failures.indexOf(suspect.failure);
+    if (index >= 0) this.failures.splice(index, 1);
+    if (this.#isKnown(confirmed)) return;
+    suspect.failure = failureOf(confirmed, { run: suspect.run, isReproduced: true });
+    this.failures.splice(index >= 0 ? index : this.failures.length, 0, suspect.failure);
   }
 
   #markFailed(run: number): void {

@@ -48,6 +48,14 @@ describe('a finding that awaits its repair', { concurrency: true }, () => {
   const missing: Finding = { kind: 'missing', subject: 'a', text: 'a is missing' };
   const leaked: Finding = { kind: 'leaked', subject: 'b', text: 'b is leaked' };
   const repair = { findings: [missing], step: 1, afterMs: 61_000 };
+  const judge = {
+    ...{ jobs: 2, hasRoom: true, waits: { fullMs: 8, repeatMs: 0, briefMs: 0 } },
+    trace: { writes: [at], watched: new Map(), hasElection: false },
+    record: async () => undefined,
+    control: async () => true,
+    learnFrom: async () => {},
+  };
+  const options = { groups: ['kill'], seed: 1, shard: { index: 1, count: 1 }, accept: [] } as const;
 
   for (const [name, end, result, waits] of [
     ['fails only when its own wait ends', { findings: [missing] }, 'failed', [0]],
@@ -67,17 +75,8 @@ describe('a finding that awaits its repair', { concurrency: true }, () => {
         if ('repairs' in end) onRelief?.(repair);
         return resultOf(fired, end);
       };
-      const judge = {
-        ...{ jobs: 2, hasRoom: true, waits: { fullMs: 8, repeatMs: 0, briefMs: 0 } },
-        trace: { writes: [at], watched: new Map(), hasElection: false },
-        run,
-        record: async () => undefined,
-        control: async () => true,
-        learnFrom: async () => {},
-      };
-      const search = new Search(judge, (line) => lines.push(line));
-      const shard = { index: 1, count: 1 };
-      const ended = search.explore({ runs: 1, groups: ['kill'], seed: 1, shard, keepsGoing: false, accept: [] });
+      const search = new Search({ ...judge, run }, (line) => lines.push(line));
+      const ended = search.explore({ ...options, runs: 1, keepsGoing: false });
       await eventually('the repetition ends', async () => lines.find((line) => line.includes('ends the same way')), {
         timeoutMs: 60_000,
       });
@@ -89,4 +88,21 @@ describe('a finding that awaits its repair', { concurrency: true }, () => {
         [[result], Number(result === 'failed'), Number(result === 'repaired'), waits],
       );
     });
+
+  it('is reported once, even if it also follows an irrelevant fault with further findings', async () => {
+    const writes = [at, { ...at, step: 2 }];
+    const run = async (planned: readonly Disturbance[], { last }: RunOptions = {}) => {
+      const [cause, later] = writes.map((write): Disturbance => ({ ...planned[0], at: write }) as Disturbance);
+      assert.ok(cause && later);
+      const fired = last !== undefined ? planned : search.runs.length === 0 ? [cause] : [cause, later];
+      const steps = fired.map((fault) => fault.at.step);
+      return resultOf(fired, { findings: steps.includes(1) ? [missing, leaked].slice(0, steps.length) : [] });
+    };
+    const search: Search = new Search({ ...judge, trace: { ...judge.trace, writes }, run }, () => {});
+    await search.explore({ ...options, runs: 2, keepsGoing: true });
+    assert.deepEqual(
+      [search.runs.map(({ result }) => result), search.failures.map(({ faults }) => faults.length)],
+      [['failed', 'failed'], [1]],
+    );
+  });
 });
