@@ -8,6 +8,7 @@ import type { Given } from '../../config/flag.ts';
 import { RELEASE_ROW } from '../../config/table/release.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
+import type { WorkloadController } from '../../workloads/names.ts';
 import { MAX_NODES } from '../../workloads/nodes/limits.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { flagsFileIn } from '../flags-file.ts';
@@ -25,6 +26,9 @@ const ENVTEST_FLAGS = {
     max: MAX_NODES,
   },
 } as const;
+
+/** These remove the finalizers that admission adds, which would keep a namespace from being deleted. */
+const FINALIZING: readonly WorkloadController[] = ['pv-protection', 'pvc-protection', 'vac-protection'];
 
 /** `keelson envtest`: prints a folder in which `etcd` and `kube-apiserver` are links to this program. */
 export function envtestCommand(): Command {
@@ -61,7 +65,7 @@ async function executable(): Promise<string> {
 function serverFlags(given: Given): string {
   const flags = parseFlags(ENVTEST_FLAGS, given);
   const [release, nodes] = [flags.get('emulated-version'), flags.get('simulated-nodes')];
-  const controllers = flags.get('controllers') ? ['--controllers=*'] : [];
+  const controllers = flags.get('controllers') ? [`--controllers=*,${FINALIZING.join()}`] : [];
   return [
     ...(release === DEFAULT_RELEASE ? [] : [`--emulated-version=${release}`]),
     ...(nodes === undefined ? controllers : ['--controllers=*,workloads', `--simulated-nodes=${nodes}`]),

@@ -15,7 +15,7 @@ test('envtest prints a folder of links, and replaces no other program', { timeou
   await envtest('--emulated-version', '1.34.x');
   assert.equal((await node(join(folder, 'kube-apiserver'), '--version')).stdout, 'Kubernetes v1.34.0+keelson\n');
   await envtest('--controllers');
-  assert.deepEqual(readFlagsIn(folder), ['--controllers=*']);
+  assert.deepEqual(readFlagsIn(folder), ['--controllers=*,pv-protection,pvc-protection,vac-protection']);
   await envtest('--simulated-nodes=2', '--emulated-version=1.37');
   assert.deepEqual(readFlagsIn(folder), [
     '--emulated-version=1.37',
