@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { isError } from '../exercise.ts';
 import { INIT_LIMITS } from './limits.ts';
 import { sortBy } from './project.ts';
 import { type Habits, type Reaction, rehearse } from './rehearsal.ts';
@@ -18,6 +19,8 @@ export interface Footing {
   /** The program's longest pause. */
   readonly gapMs: number;
   readonly hasStuckPods: boolean;
+  /** The last error that the program logged or received. */
+  readonly lastError: string | undefined;
   readonly remedies: readonly Remedy[];
 }
 
@@ -54,23 +57,22 @@ export async function findFooting(
 }
 
 /** Describes the first sign that the program did not get through its work. */
-export function flawOf({
-  environment: { project, sample },
-  creation,
-  change,
-  deletion,
-  hasStuckPods,
-}: Footing): string | undefined {
+export function flawOf(footing: Footing): string | undefined {
+  const { creation, change, deletion, hasStuckPods } = footing;
   const { problem } = [creation, deletion].find((one) => one?.problem) ?? {};
   if (problem !== undefined) return `${PROBLEMS[problem.type]}: ${problem.text.slice(0, INIT_LIMITS.shownLength)}`;
-  if (creation.writes.length === 0)
-    return project.objects.some((object) => isDeepStrictEqual(object, sample.written))
-      ? 'the first step does nothing, because --deploy already creates the sample; name only the files of the operator'
-      : 'the program creates nothing for the sample';
+  if (creation.writes.length === 0) return explainIdleness(footing);
   if (hasStuckPods) return 'Pods do not start';
   return change?.writes.length === 0 && change.problem?.type !== 'rejected'
     ? 'the program does not react to a change of the sample'
     : undefined;
+}
+
+function explainIdleness({ environment: { project, sample }, lastError }: Footing): string {
+  if (project.objects.some((object) => isDeepStrictEqual(object, sample.written)))
+    return 'the first step does nothing, because --deploy already creates the sample; name only the files of the operator';
+  const cause = lastError === undefined ? '' : `; its last error: ${lastError.slice(0, INIT_LIMITS.shownLength)}`;
+  return `the program creates nothing for the sample${cause}`;
 }
 
 const PROBLEMS = { rejected: 'a step fails', exited: 'the program exits', failing: 'the program keeps failing' };
@@ -94,7 +96,7 @@ function tryEnvironment(environment: Environment, session: Session, signal: Abor
   const commands = commandsOf(environment);
   const { quietMs } = INIT_LIMITS;
   return rehearse(session.settingsOf(environment), { signal }, async (rehearsal) => {
-    const { observer } = rehearsal.stage;
+    const { observer, redactor, timeline } = rehearsal.stage;
     const longMs = Math.max(2 * quietMs, session.podWaitMs);
     const creation = await rehearsal.step(commands.first(object), () =>
       operandsIn(observer.snapshot(), environment).length > 0 && !rehearsal.isFailing ? longMs : 2 * quietMs,
@@ -115,6 +117,7 @@ function tryEnvironment(environment: Environment, session: Session, signal: Abor
       deletion,
       gapMs: Math.max(...reactions.map(({ gapMs }) => gapMs)),
       hasStuckPods: objects.some(isStuck),
+      lastError: timeline.masked(redactor.text).lines.findLast(isError)?.text,
       remedies,
     };
   });
