@@ -57,6 +57,9 @@ export async function runCommand(
   };
 }
 
+/** Reports whether a finding's text is that of a command that was stopped. */
+export const isHang = (text: string): boolean => /did not finish in \d+ s$/.test(text);
+
 /** Runs the checks. A failing one is repeated, because it may test state outside the cluster. */
 export async function runChecks(run: Run, wait: LongWait | undefined): Promise<readonly Finding[]> {
   const { stage } = run;

@@ -1,4 +1,5 @@
 import { assert } from '../../base/assert.ts';
+import { isHang } from './commands.ts';
 import type { Disturbance } from './disturbance.ts';
 import { checkExercised, describeLastError, describeStep, summarize } from './exercise.ts';
 import type { Trace } from './explore.ts';
@@ -218,7 +219,7 @@ const lacksPort = ({ output = [] }: Finding): boolean => output.some((line) => /
 
 function adviceFor(finding: Finding): string {
   const { kind, text, output = [] } = finding;
-  if (/did not finish in \d+ s$/.test(text)) return ' (--step-timeout)';
+  if (isHang(text)) return ' (--step-timeout)';
   if (kind === 'never-settles') return '; if that is intended, pass --ignore KIND:FIELD';
   if (lacksPort(finding)) return '; write {port} in its arguments to give each replica a free port';
   if (output.some((line) => /unable to find leader election namespace/.test(line)))

@@ -26,19 +26,24 @@ export class Leadership {
   leaseWrites = 0;
   /** By `namespace/name`. */
   readonly #leases = new Map<string, { readonly users: Set<string>; readonly failovers: Failover[] }>();
+  /** The Leases that a replica used while the program started. */
+  readonly #elections = new Set<string>();
   readonly #acts: Act[] = [];
   readonly #etcdWrites = new Map<number, RecordedRequest[]>();
   readonly #keyChanges: Change[] = [];
   readonly #etcdLeaseUsers = new Set<string>();
 
   /** Records a replica's request. `needsLead` is false for writes that any replica may send. */
-  noteRequest(request: RecordedRequest, { needsLead }: { readonly needsLead: boolean }): void {
+  noteRequest(
+    request: RecordedRequest,
+    { needsLead, isStarting = false }: { readonly needsLead: boolean; readonly isStarting?: boolean },
+  ): void {
     const { user, api, atMs, revision } = request;
     if (api === 'etcd') {
       if (isForLease(request)) this.#etcdLeaseUsers.add(user);
       else if (request.isWrite && revision !== undefined)
         this.#etcdWrites.set(revision, [...(this.#etcdWrites.get(revision) ?? []), request]);
-    } else if (isForLease(request)) this.#noteLease(request);
+    } else if (isForLease(request)) this.#noteLease(request, isStarting);
     else if (needsLead) this.#acts.push(actOf(request, atMs));
   }
 
@@ -60,9 +65,9 @@ export class Leadership {
     return this.#etcdLeaseUsers.has(user) || [...this.#leases.values()].some(({ users }) => users.has(user));
   }
 
-  /** Returns the Leases that a replica wrote last, as `namespace/name`. */
-  leasesOf(user: string): readonly string[] {
-    return [...this.#leases].filter(([, { failovers }]) => failovers.at(-1)?.holder === user).map(([id]) => id);
+  /** Returns the Leases of elections that a replica wrote last, as `namespace/name`. Other Leases are the program's data. */
+  electionsOf(user: string): readonly string[] {
+    return [...this.#elections].filter((id) => this.#leases.get(id)?.failovers.at(-1)?.holder === user);
   }
 
   /** Returns the replica that created an etcd key. */
@@ -86,11 +91,12 @@ export class Leadership {
     return firstViolation(this.#keyLocks(), acts, 0);
   }
 
-  #noteLease(request: RecordedRequest): void {
+  #noteLease(request: RecordedRequest, isStarting: boolean): void {
     if (request.name === '') return;
     const id = `${request.namespace}/${request.name}`;
     const lease = this.#leases.get(id) ?? { users: new Set<string>(), failovers: [] };
     this.#leases.set(id, lease);
+    if (isStarting) this.#elections.add(id);
     lease.users.add(request.user);
     if (!request.isWrite || !isSuccess(request)) return;
     this.leaseWrites++;

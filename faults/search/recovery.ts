@@ -10,6 +10,7 @@ import {
   type JsonObject,
   LOCK_ANNOTATION,
   textAt,
+  titleOf,
   valueAt,
 } from './state/entry.ts';
 
@@ -22,7 +23,7 @@ export async function restart(
   const { activity, leadership, settings, timeline } = stage;
   const sinceMs = timeline.now();
   const wasLeading = replicas.some(({ name }) => [undefined, name].includes(leadership.leader()));
-  const leases = replicas.flatMap(({ name }) => leadership.leasesOf(name));
+  const leases = replicas.flatMap(({ name }) => leadership.electionsOf(name));
   await Promise.all(replicas.map((replica) => releaseLeases(stage, replica)));
   const writesBefore = leadership.leaseWrites;
   await stage.pause(delayMs);
@@ -34,9 +35,9 @@ export async function restart(
 }
 
 /** Ends the leases of a dead process, which saves waiting for them to expire. If that fails, they do expire. */
-async function releaseLeases({ observer, leadership }: Stage, { name }: Replica): Promise<void> {
+async function releaseLeases({ observer, leadership, timeline }: Stage, { name }: Replica): Promise<void> {
   await observer.catchUp();
-  const held = leadership.leasesOf(name);
+  const held = leadership.electionsOf(name);
   const mayLead = [undefined, name].includes(leadership.leader());
   const options = { timeoutMs: RUNNER_LIMITS.storeCallMs };
   const calls = observer.snapshot().flatMap((entry): Promise<unknown>[] => {
@@ -47,6 +48,7 @@ async function releaseLeases({ observer, leadership }: Stage, { name }: Replica)
         : [];
     const isHeld = kind === 'Lease' ? held.includes(`${entry.namespace}/${entry.name}`) : mayLead && isLock(entry);
     if (!isHeld) return [];
+    timeline.add({ kind: 'process', source: 'fault', text: `${titleOf(entry)} is released` });
     const requestPut = { ...EMPTY_PUT_REQUEST, key, value: Buffer.from(JSON.stringify(released(entry))) };
     const compare = {
       ...EMPTY_COMPARE,

@@ -278,7 +278,12 @@ export class Search {
     const isFailed = isConfirmed || suspect.failure !== undefined || this.#isKnown(trial);
     if (isFailed) this.#markFailed(run);
     if (suspect.confirmation !== 'over') return;
-    if (!isFailed) this.unconfirmed.push(failureOf(trial, { run, isReproduced: false }));
+    // A repetition that shows only a known failure confirms none of the run's other findings.
+    const findings = trial.findings.filter(
+      (one) => !isFailed || !this.failures.some((known) => overlap([one], known.findings)),
+    );
+    if (findings.length > 0 && !this.failures.some((one) => one === suspect.failure))
+      this.unconfirmed.push(failureOf({ ...trial, findings }, { run, isReproduced: false }));
     this.#suspects.delete(suspect);
   }
 

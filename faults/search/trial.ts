@@ -204,6 +204,7 @@ class Trial {
     );
     leadership.noteRequest(request, {
       needsLead: isWork(request) && !isExempt && !isIgnored && !activity.isForLock(request),
+      isStarting: activity.step === 0,
     });
     if (request.isWrite && isForLease(request))
       for (const one of replicas) one.setLeading(one.name === leadership.leader());

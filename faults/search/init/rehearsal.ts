@@ -1,7 +1,7 @@
-import { runCommand } from '../commands.ts';
+import { isHang, runCommand } from '../commands.ts';
 import { Disturber, type Run } from '../disturber.ts';
 import { isError } from '../exercise.ts';
-import { CannotTest } from '../finding.ts';
+import { CannotTest, type Finding } from '../finding.ts';
 import { RUNNER_LIMITS } from '../limits.ts';
 import { WORKLOAD_USER } from '../requests.ts';
 import type { Settings } from '../settings.ts';
@@ -137,10 +137,7 @@ export class Rehearsal {
       stage.exited !== undefined
         ? (['exited', stage.exited.output?.find((line) => /panic|Error/.test(line)) ?? stage.exited.text] as const)
         : failed !== undefined
-          ? ([
-              'rejected',
-              failed.output?.join(' ').replace(/^.*?(?= is invalid:|admission webhook)/, '') || failed.text,
-            ] as const)
+          ? (['rejected', describeFailure(failed, lasting)] as const)
           : (['failing', failing] as const);
     const problem = text === undefined ? undefined : { type, text: stage.redactor.text(text.trim()) };
     return { writes: this.#writes(), gapMs, errors, problem };
@@ -180,6 +177,12 @@ export class Rehearsal {
       lasting: lasting && (ERROR_FIELD.exec(lasting.text)?.[1] ?? lasting.text),
     };
   }
+}
+
+/** The output of a command that hangs does not say why, but the program's lasting error may. */
+function describeFailure({ text, output = [] }: Finding, error: string | undefined): string {
+  if (isHang(text)) return error === undefined ? text : `${text}; the program keeps failing: ${error}`;
+  return output.join(' ').replace(/^.*?(?= is invalid:|admission webhook)/, '') || text;
 }
 
 /** A part of a name that is an ordinal, a hash or random. Kubernetes' random suffixes have no vowels. */

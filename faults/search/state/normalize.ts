@@ -89,6 +89,7 @@ const UNORDERED: ReadonlySet<string> = new Set([
   'addresses',
   'notReadyAddresses',
   'subsets',
+  'taints',
 ]);
 
 const DATE_TIME = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z| ?[+-]\d\d:?\d\d(?: \w+ m=\+[\d.]+)?)?/g;

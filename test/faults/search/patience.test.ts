@@ -104,5 +104,9 @@ describe('a finding that awaits its repair', { concurrency: true }, () => {
       [search.runs.map(({ result }) => result), search.failures.map(({ faults }) => faults.length)],
       [['failed', 'failed'], [1]],
     );
+    assert.deepEqual(
+      search.unconfirmed.map(({ findings }) => findings),
+      [[leaked]],
+    );
   });
 });

@@ -272,6 +272,13 @@ describe('leadership', () => {
       assert.equal(leadership.checkLeases()?.text, expected);
     });
 
+  it('a Lease that the program takes only for its work is no election, so a kill does not release it', () => {
+    const leadership = new Leadership();
+    leadership.noteRequest(request('b', { verb: 'get', isWrite: false }), { needsLead: false, isStarting: true });
+    for (const name of ['lock', 'node-1']) leadership.noteRequest(request('a', { name }), { needsLead: false });
+    assert.deepEqual([leadership.electionsOf('a'), leadership.electionsOf('b')], [['default/lock'], []]);
+  });
+
   for (const [writer, expected] of [
     ['b', undefined],
     ['a', 'a sent "put /data" while b was the leader'],
