@@ -54,8 +54,8 @@ export const runsScript = ({ command = [], args = [] }: Pick<Container, 'command
   /^\S*\b(?:ba|a|da)?sh -\w*c /.test([...command, ...args].join(' '));
 
 /**
- * Returns the arguments that a container adds to the local program, which replaces its executable. Leading words that
- * the program has too, such as a script's name, are left out, and so are the flags that the program sets itself.
+ * Returns the arguments that a container adds to the local program, which replaces its executable. Leading words and
+ * scripts that the program has too are left out, and so are the flags that the program sets itself.
  */
 export function argumentsOf(container: Pick<Container, 'command' | 'args'>, program: readonly string[]): string[] {
   if (runsScript(container)) return [];
@@ -64,10 +64,13 @@ export function argumentsOf(container: Pick<Container, 'command' | 'args'>, prog
   const isSet = (word = ''): boolean => flagOf(word) !== undefined && program.map(flagOf).includes(flagOf(word));
   const isLeading = (i: number): boolean => words.slice(0, i + 1).every((word) => flagOf(word) === undefined);
   return words.filter((word, i) => {
-    if (isLeading(i)) return !program.some((own) => basename(own) === basename(word));
+    if (isLeading(i) || (flagOf(word) === undefined && SCRIPT.test(word)))
+      return !program.some((own) => basename(own) === basename(word));
     return flagOf(word) === undefined ? !isSet(words[i - 1]) || words[i - 1]?.includes('=') : !isSet(word);
   });
 }
+
+const SCRIPT = /\.(?:py|rb|sh|[cm]?[jt]s)$/;
 
 /** Returns the files in a container's volumes. Errors: CannotTest if a source is missing. */
 export function filesOf(context: ContainerContext): Files {

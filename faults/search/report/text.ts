@@ -29,11 +29,19 @@ export function reportText(
     `Unconfirmed: run ${run}: ${findings[0]?.text}`,
     `  ${[NOT_REPRODUCED, files.replays[failures.length + i] ?? []].flat().join(' Its faults: ')}`,
   ]);
+  const repeats = verdict.runs.filter(
+    ({ number, result }) => result === 'failed' && !failures.some(({ run }) => run === number),
+  );
   const failing = baseline.filter(({ error }) => error !== undefined).map(({ step }) => step);
   return [
     '',
     ...(isLong ? [...indexText(causes), ''] : []),
     ...sections,
+    ...(repeats.length > 0
+      ? [
+          `Also failed: ${counted(repeats.length, 'run')} with the findings above, possibly for other reasons; the report has their faults`,
+        ]
+      : []),
     ...repairedText(verdict.repaired),
     ...doubts,
     ...accepted.map((name) => `Accepted: ${name}`),

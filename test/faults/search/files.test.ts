@@ -184,6 +184,13 @@ describe('the reports', () => {
     assert.deepEqual(anchors(/<article id="(\w+)"/g), ['f0', 'f2', 'f1', 'f3']);
   });
 
+  it('count the failed runs that have no failure of their own', () => {
+    const textOf = (numbers: readonly number[]): string =>
+      reportText({ ...verdict, runs: numbers.map((number) => ({ ...runs[0], number })) }, { replays: [], html: '' });
+    assert.doesNotMatch(textOf([failure.run]), /Also failed/);
+    assert.match(textOf([failure.run, 98, 99]), /^Also failed: 2 runs with the findings above/m);
+  });
+
   it('show the message of a Go panic instead of the end of its stack', () => {
     const output = ['starting', 'panic: nil map', ...Array.from({ length: 100 }, (_, i) => `frame ${i}`)];
     assert.match(reportHtml({ ...verdict, output }, []), /<pre>panic: nil map\nframe 0\n/);

@@ -133,6 +133,7 @@ describe("a container's arguments", () => {
     ['/manager run --a=1 --b', 'bin/manager', 'run --a=1 --b'],
     ['/manager --a 1 --b=2 c --leader-elect', 'bin/manager --a=3 -b 4 --leader-elect=false', 'c'],
     ['node /app/main.js --a', 'node main.js', '--a'],
+    ['kopf run -A /src/main.py /src/more.py', 'kopf run src/main.py', '-A /src/more.py'],
     ['/bin/bash -ec start', 'bin/manager', ''],
   ] as const)
     it(`of "${command}" for "${program}"`, () =>
