@@ -6,6 +6,8 @@ import { counted, type StepSummary, seconds } from './verdict.ts';
 
 /** An error as klog, zap, slog and logrus print it. */
 const LOGGED_ERROR = /^E\d{4} |\bERROR\b|level"?[=:] ?"?error|Reconciler error|^\w*Error: /;
+/** kopf logs this once, and waits longer than a step before it tries again. */
+const POSTPONED = /failed with an exception.* will (?:try again|retry)/i;
 /** Conflicts and absent objects are routine. */
 const REJECTED = /→ (?:400|401|403|422|5\d\d)$/;
 
@@ -14,14 +16,19 @@ export function summarize({ trace, pace, timeline }: TrialResult, { settleMs }: 
   const starts = timeline.lines.filter(({ kind }) => kind === 'step');
   const errors = timeline.lines.filter(isError);
   return pace.map(({ workMs }, step) => {
-    const [fromMs, toMs] = [(starts[step]?.atMs ?? 0) + workMs + settleMs, starts[step + 1]?.atMs ?? Infinity];
+    const startMs = starts[step]?.atMs ?? 0;
+    const [fromMs, toMs] = [startMs + workMs + settleMs, starts[step + 1]?.atMs ?? Infinity];
     const lasting = errors.filter(({ atMs }) => atMs > fromMs && atMs < toMs);
+    // A retry that had come would have been followed by further changes.
+    const postponed = errors.findLast(
+      ({ atMs, text }) => atMs > Math.max(startMs, fromMs - 2 * settleMs) && atMs < toMs && POSTPONED.test(text),
+    );
     const own = trace.writes.filter((write) => write.step === step && write.by === 'program');
     return {
       step,
       durationMs: Math.round(workMs),
       writes: own.map(({ verb, resource }) => `${verb} ${resource}`),
-      error: lasting.length > 1 ? lasting.at(-1)?.text : undefined,
+      error: (postponed ?? (lasting.length > 1 ? lasting.at(-1) : undefined))?.text,
     };
   });
 }

@@ -104,9 +104,9 @@ export class Judge {
     for (let chance = 1; ; chance++) {
       const result = await this.#runOnce({ ...options, disturbances }, signal);
       if (disturbances.length > 0 && result.findings.some(lacksPort)) this.#limitJobs(1, 'a port was in use');
-      if (disturbances.length === 0 && result.findings.length > 0 && result.lostMs >= RUNNER_LIMITS.harmfulLossMs)
+      if (disturbances.length === 0 && mayHaveLostLease(result))
         this.#report(
-          `an undisturbed run failed, possibly because a busy machine held it up for ${seconds(result.lostMs)}`,
+          `a busy machine held a run up for ${seconds(result.lostMs)}, so the program may have lost its Lease`,
         );
       if (result.starvation === undefined) return result;
       options.onRelief?.(undefined);
@@ -214,6 +214,11 @@ function checkUndisturbed({ findings: [finding], timeline }: TrialResult): void 
   const cause = kind === 'exited' ? [] : describeLastError(timeline);
   throw new CannotTest(`without any fault, ${text}${adviceFor(finding)}`, [...output, ...cause]);
 }
+
+const mayHaveLostLease = ({ findings: [finding], lostMs, timeline }: TrialResult): boolean =>
+  finding?.kind === 'exited' &&
+  lostMs >= RUNNER_LIMITS.harmfulLossMs &&
+  timeline.lines.some(({ kind }) => kind === 'lease');
 
 const lacksPort = ({ output = [] }: Finding): boolean => output.some((line) => /address already in use/i.test(line));
 

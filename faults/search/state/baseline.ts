@@ -6,6 +6,7 @@ import {
   type Entry,
   isList,
   isObject,
+  type Json,
   type JsonObject,
   type Path,
   type Snapshot,
@@ -85,7 +86,10 @@ export class Baseline {
       const [usual = [], actual = []] = [groups.get(id), found.get(id)];
       // A history may get its second entry only under faults.
       const skipped = actual.some(({ entry }) => hasHistory(entry)) ? 'status.conditions' : undefined;
-      return describeDifference(this.#stable(usual, skipped), this.#stable(actual, skipped)) ?? [];
+      const differenceOf = (group: readonly Normal[]): Finding | undefined =>
+        describeDifference(this.#stable(usual, skipped), this.#stable(group, skipped));
+      // Reordering costs time, and most objects are equal without it.
+      return (differenceOf(actual) && differenceOf(reordered(actual, usual))) ?? [];
     });
     if (since === undefined) return [...differences, ...random.compare(found)];
     const from = new Map([...this.#grouped(since.snapshot)].filter(([id]) => !this.#renewed.has(id)));
@@ -160,7 +164,8 @@ export class Baseline {
     const uncertain = new Set<string>();
     for (const other of others) {
       for (const id of new Set([...groups.keys(), ...other.keys()])) {
-        const [a, b] = [inOrder(groups.get(id) ?? []), inOrder(other.get(id) ?? [])];
+        const a = inOrder(groups.get(id) ?? []);
+        const b = reordered(other.get(id) ?? [], a);
         if (a.length !== b.length) uncertain.add(id);
         else for (const [i, { body }] of a.entries()) this.#learnPaths(id, body, b[i]?.body ?? {});
       }
@@ -194,6 +199,22 @@ function hasHistory({ body }: Entry): boolean {
 
 const inOrder = (group: readonly Normal[]): readonly Normal[] =>
   group.length < 2 ? group : sorted(group, ({ body }) => JSON.stringify(body));
+
+/** Returns a group in which each list that has the same items as in `models` also has the same order. */
+function reordered(group: readonly Normal[], models: readonly Normal[]): readonly Normal[] {
+  const bodies = inOrder(models).map(({ body }) => body);
+  return inOrder(group).map((one, i) => ({ ...one, body: withOrderOf(bodies[i], one.body) as JsonObject }));
+}
+
+function withOrderOf(model: Json | undefined, value: Json): Json {
+  if (isObject(value))
+    return Object.fromEntries(
+      Object.entries(value).map(([key, inner]) => [key, withOrderOf(valueAt(model, key), inner ?? null)]),
+    );
+  if (!isList(value) || !isList(model) || value.length !== model.length) return value;
+  const [usual, actual] = [model, value].map((list) => String(list.map((item) => JSON.stringify(item)).sort()));
+  return usual === actual ? model : value.map((item, i) => withOrderOf(model[i], item));
+}
 
 /** Returns the longest prefix that ends with a separator and that `name` shares with one of `others`. */
 function sharedPrefix(name: string, others: readonly string[]): string | undefined {

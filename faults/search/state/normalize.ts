@@ -80,7 +80,7 @@ function mapSecretData(body: JsonObject, change: (text: string) => string): Json
   return data.length === 0 ? body : { ...body, data: Object.fromEntries(data) };
 }
 
-/** Lists whose order has no meaning. */
+/** Lists whose order varies often. Sorting them gives a field that differs the same path in every run. */
 const UNORDERED: ReadonlySet<string> = new Set([
   'conditions',
   'finalizers',
@@ -89,7 +89,6 @@ const UNORDERED: ReadonlySet<string> = new Set([
   'addresses',
   'notReadyAddresses',
   'subsets',
-  'taints',
 ]);
 
 const DATE_TIME = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z| ?[+-]\d\d:?\d\d(?: \w+ m=\+[\d.]+)?)?/g;

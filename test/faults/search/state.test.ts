@@ -18,7 +18,7 @@ const pod = (name: string, podIP: string): Entry => ({
 });
 const ready = (generation: number, observedGeneration: number): Entry =>
   object('Thing', { name: 't', generation }, { status: { observedGeneration } });
-const tainted = (...keys: readonly string[]): Entry =>
+const tainted = ([...keys]: string): Entry =>
   object('Node', { name: 'n' }, { spec: { taints: keys.map((key) => ({ key })) } });
 const conditions = (...types: readonly string[]): Entry =>
   object('Thing', { name: 't' }, { status: { conditions: types.map((type) => ({ type })) } });
@@ -52,7 +52,14 @@ describe('comparing a state with two undisturbed runs', () => {
       same([map('a', { x: '1' })], [map('a', { x: '2' })]),
       ['different: ConfigMap default/a differs in data.x'],
     ],
-    ['taints in another order', same([tainted('a', 'b')], [tainted('b', 'a')]), []],
+    ...['abc', 'acb', 'bac', 'bca', 'cab', 'cba'].map(
+      (order) => [`a list in the order ${order}`, [[tainted('abc')], [tainted('bac')], [tainted(order)]], []] as const,
+    ),
+    [
+      'another item in a list whose order varies',
+      [[tainted('ab')], [tainted('ba')], [tainted('aa')]],
+      ['different: Node default/n differs in spec.taints.1.key'],
+    ],
     [
       'a field named __proto__',
       same([map('a')], [map('a', JSON.parse('{"__proto__":"1"}'))]),
