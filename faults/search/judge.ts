@@ -104,15 +104,15 @@ export class Judge {
     for (let chance = 1; ; chance++) {
       const result = await this.#runOnce({ ...options, disturbances }, signal);
       if (disturbances.length > 0 && result.findings.some(lacksPort)) this.#limitJobs(1, 'a port was in use');
-      if (disturbances.length === 0 && mayHaveLostLease(result))
-        this.#report(
-          `a busy machine held a run up for ${seconds(result.lostMs)}, so the program may have lost its Lease`,
-        );
-      if (result.starvation === undefined) return result;
+      const starvation = result.starvation ?? (disturbances.length === 0 ? describeLostLease(result) : undefined);
+      if (starvation === undefined) return result;
       options.onRelief?.(undefined);
       if (chance === RUNNER_LIMITS.chances)
-        throw new CannotTest(`inconclusive: the machine is too busy to judge a finding: ${result.starvation}`);
-      this.#report(`repeating a run, because ${result.starvation}`);
+        throw new CannotTest(
+          `inconclusive: the machine is too busy to judge a finding: ${starvation}`,
+          result.findings[0]?.output,
+        );
+      this.#report(`repeating a run, because ${starvation}`);
     }
   }
 
@@ -215,10 +215,12 @@ function checkUndisturbed({ findings: [finding], timeline }: TrialResult): void 
   throw new CannotTest(`without any fault, ${text}${adviceFor(finding)}`, [...output, ...cause]);
 }
 
-const mayHaveLostLease = ({ findings: [finding], lostMs, timeline }: TrialResult): boolean =>
-  finding?.kind === 'exited' &&
-  lostMs >= RUNNER_LIMITS.harmfulLossMs &&
-  timeline.lines.some(({ kind }) => kind === 'lease');
+/** A program's own deadlines count all time, so a delay that does not starve a run can still end its leadership. */
+export function describeLostLease({ findings: [finding], lostMs, timeline }: TrialResult): string | undefined {
+  const hasLease = timeline.lines.some(({ kind }) => kind === 'lease');
+  if (finding?.kind !== 'exited' || !hasLease || lostMs < RUNNER_LIMITS.harmfulLossMs) return undefined;
+  return `${finding.text} after delays of ${seconds(lostMs)}, which may have cost it its Lease`;
+}
 
 const lacksPort = ({ output = [] }: Finding): boolean => output.some((line) => /address already in use/i.test(line));
 

@@ -4,8 +4,9 @@ import { describe, it } from 'node:test';
 import { Clock } from '../../../faults/search/clock.ts';
 import type { Disturbance } from '../../../faults/search/disturbance.ts';
 import type { Finding } from '../../../faults/search/finding.ts';
-import type { RunOptions } from '../../../faults/search/judge.ts';
+import { describeLostLease, type RunOptions } from '../../../faults/search/judge.ts';
 import { Search } from '../../../faults/search/search.ts';
+import { Timeline } from '../../../faults/search/timeline.ts';
 import type { TrialResult } from '../../../faults/search/trial.ts';
 import { eventually } from '../../kit/process.ts';
 
@@ -39,6 +40,17 @@ describe('the clock of a run', () => {
     });
     assert.deepEqual(readings, [20, 320, 820]);
   });
+});
+
+it('blames a busy machine only for the exit of a program with a Lease, after a long delay', () => {
+  for (const kind of ['exited', 'workload-failed'])
+    for (const line of ['lease', 'write'] as const)
+      for (const lostMs of [1000, 9000]) {
+        const timeline = new Timeline();
+        timeline.add({ kind: line, source: 'replica-1', text: '' });
+        const result = { findings: [{ kind, text: '' }], lostMs, timeline } as unknown as TrialResult;
+        assert.equal(describeLostLease(result) !== undefined, kind === 'exited' && line === 'lease' && lostMs > 5000);
+      }
 });
 
 describe('a finding that awaits its repair', { concurrency: true }, () => {
