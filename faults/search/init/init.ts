@@ -29,6 +29,9 @@ export async function chaosInit(
   const each = (name: string): readonly string[] => given.flags.get(name)?.split(COMMAND_SEPARATOR) ?? [];
   const pathsOf = (name: string): readonly string[] =>
     each(name).map((one) => relative(directory, resolve(directory, one)) || '.');
+  for (const name of ['deploy', 'sample'])
+    for (const one of each(name))
+      if (!existsSync(resolve(directory, one))) throw new UsageError(`--${name}: ${one} does not exist`);
   const project = await readProject(directory, { deploy: pathsOf('deploy'), sample: pathsOf('sample')[0] });
   const environmentOf = (sample: Sample): Environment => {
     const companions = companionsOf(sample, project).slice(0, INIT_LIMITS.companions);

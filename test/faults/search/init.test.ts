@@ -175,6 +175,10 @@ describe('the test file', async () => {
       '{ apiVersion: apps/v1, kind: Deployment, metadata: { name: a } }',
     );
     await writeFile(join(project, 'Chart.yaml'), 'name: a');
+    await assert.rejects(
+      chaosInit(project, { program: [], flags: new Map([['sample', 'b']]) }),
+      /--sample: b does not/,
+    );
     await assert.rejects(chaosInit(project, { program: [], flags: new Map([['deploy', '.']]) }), /helm template/);
     assert.match(
       await chaosInit(project, { program: [], flags: new Map() }),
