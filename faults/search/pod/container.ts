@@ -64,8 +64,9 @@ export function argumentsOf(container: Pick<Container, 'command' | 'args'>, prog
   const isSet = (word = ''): boolean => flagOf(word) !== undefined && program.map(flagOf).includes(flagOf(word));
   const isLeading = (i: number): boolean => words.slice(0, i + 1).every((word) => flagOf(word) === undefined);
   return words.filter((word, i) => {
-    if (isLeading(i) || (flagOf(word) === undefined && SCRIPT.test(word)))
-      return !program.some((own) => basename(own) === basename(word));
+    const isOwn = program.some((own) => basename(own) === basename(word));
+    if (isLeading(i)) return !isOwn;
+    if (isOwn && SCRIPT.test(word)) return false;
     return flagOf(word) === undefined ? !isSet(words[i - 1]) || words[i - 1]?.includes('=') : !isSet(word);
   });
 }

@@ -80,7 +80,7 @@ function mapSecretData(body: JsonObject, change: (text: string) => string): Json
   return data.length === 0 ? body : { ...body, data: Object.fromEntries(data) };
 }
 
-/** Lists whose order varies often. Sorting them gives a field that differs the same path in every run. */
+/** Lists whose order varies often. They are sorted, so that a finding names the same path in every run. */
 const UNORDERED: ReadonlySet<string> = new Set([
   'conditions',
   'finalizers',

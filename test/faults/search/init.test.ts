@@ -134,6 +134,7 @@ describe("a container's arguments", () => {
     ['/manager --a 1 --b=2 c --leader-elect', 'bin/manager --a=3 -b 4 --leader-elect=false', 'c'],
     ['node /app/main.js --a', 'node main.js', '--a'],
     ['kopf run -A /src/main.py /src/more.py', 'kopf run src/main.py', '-A /src/more.py'],
+    ['/manager --hook /a.sh --b', 'bin/manager --hook b.sh', '--b'],
     ['/bin/bash -ec start', 'bin/manager', ''],
   ] as const)
     it(`of "${command}" for "${program}"`, () =>
