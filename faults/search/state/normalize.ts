@@ -92,14 +92,21 @@ const UNORDERED: ReadonlySet<string> = new Set([
 ]);
 
 const DATE_TIME = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z| ?[+-]\d\d:?\d\d(?: \w+ m=\+[\d.]+)?)?/g;
+const DATE = /(?<!\d)2\d{3}-[01]\d-[0-3]\d(?!\d)/g;
 const UNIX_TIME = /\b\d{10}(?:\.\d+|(?:\d{3}){0,3})\b/g;
 const DAY_SECONDS = 86_400;
 
 const isRecent = (digits: string): boolean => Math.abs(Number(digits.slice(0, 10)) - Date.now() / 1000) < DAY_SECONDS;
 
-/** Replaces dates with a time, and Unix times within a day of now, with a constant. */
+/** The earliest date that is today in any time zone. It is fixed, so that a text has one form during a whole search. */
+const FIRST_DATE = new Date(Date.now() - DAY_SECONDS * 1000).toISOString().slice(0, 10);
+
+/** Replaces what may come from a clock with a constant. An earlier date remains: it is mostly part of a version. */
 export const withoutTimes = (text: string): string =>
-  text.replace(DATE_TIME, '<time>').replace(UNIX_TIME, (digits) => (isRecent(digits) ? '<time>' : digits));
+  text
+    .replace(DATE_TIME, '<time>')
+    .replace(DATE, (date) => (date < FIRST_DATE ? date : '<date>'))
+    .replace(UNIX_TIME, (digits) => (isRecent(digits) ? '<time>' : digits));
 
 const PATTERNS: readonly (readonly [RegExp, string])[] = [
   [/[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g, '<uid>'],

@@ -66,6 +66,10 @@ const isSettled = (snapshot: Snapshot): boolean =>
 const cordoned = (nodes: readonly number[], unschedulable: boolean): readonly JsonObject[] =>
   nodes.map((node) => named('Node', `node-${node}`, { unschedulable }));
 
+/** The CA differs between clusters. */
+const withoutCa = (snapshot: Snapshot): Snapshot =>
+  snapshot.filter(({ name }) => !/^kube-root-ca|^extension-apiserver-auth/.test(name));
+
 /** Puts all Pods on the node with the seed's number. */
 async function run(seed: number): Promise<Snapshot> {
   const cluster = await startCluster({ seed, nodes: 3 });
@@ -101,8 +105,7 @@ async function run(seed: number): Promise<Snapshot> {
       // In every other run, the program also applies an address that it has read.
       ...(seed % 2 === 0 ? [named('Service', 'db', { ...balanced('db'), clusterIP: data['address'] })] : []),
     ]);
-    // The CA differs between clusters.
-    return (await advance()).filter(({ name }) => !/^kube-root-ca|^extension-apiserver-auth/.test(name));
+    return withoutCa(await advance());
   } finally {
     stopped.abort();
     await observer.close();
@@ -148,4 +151,27 @@ test('a copy must name the value that it names without faults, and what the clus
     [['Pod', 'db-0', '"Running"', '"Failed"'], /^different: Pod default\/db-0 differs in status.phase$/],
   ] as const)
     assert.match(findingsOf([first, second], edited(third, edit))[0] ?? '', expected);
+});
+
+test('clusters that start on different days have the same state', async (t) => {
+  const readNewCluster = async (): Promise<Snapshot> => {
+    const cluster = await startCluster({ nodes: 1 });
+    const observer = new Observer(cluster.etcdEndpoints, () => undefined, AbortSignal.abort());
+    try {
+      await cluster.advance(10_000);
+      await observer.start();
+      return withoutCa(observer.snapshot());
+    } finally {
+      await observer.close();
+      await cluster.stop();
+    }
+  };
+  const today = await readNewCluster();
+  const { timeOrigin } = performance;
+  t.mock.getter(performance, 'timeOrigin', () => timeOrigin + 2 * 86_400_000);
+  const later = await readNewCluster();
+  const dayOf = (snapshot: Snapshot) =>
+    textAt(find(snapshot, 'Namespace', 'default')?.body, 'metadata', 'creationTimestamp').slice(0, 10);
+  assert.notEqual(dayOf(later), dayOf(today));
+  assert.deepEqual(findingsOf([today], later), []);
 });

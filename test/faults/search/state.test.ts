@@ -23,6 +23,8 @@ const tainted = ([...keys]: string): Entry =>
 const conditions = (...types: readonly string[]): Entry =>
   object('Thing', { name: 't' }, { status: { conditions: types.map((type) => ({ type })) } });
 
+const day = (days: number): string => new Date(Date.now() + days * 86_400_000).toISOString().slice(0, 10);
+
 function compare([first, second, actual]: readonly Snapshot[], ignore: readonly string[] = []) {
   const rules = ignore.flatMap((text) => parseIgnoreRule(text) ?? assert.fail(text));
   return new Baseline([[first ?? []], [second ?? []]], rules).compare(0, actual ?? []);
@@ -78,6 +80,12 @@ describe('comparing a state with two undisturbed runs', () => {
       'times in texts',
       same([map('a', { x: 'at 2026-01-01T00:00:00Z' })], [map('a', { x: 'at 2026-01-01T00:00:07.5+01:00' })]),
       [],
+    ],
+    ['a date after midnight', same([map(`a-${day(0)}`, { x: day(90) })], [map(`a-${day(1)}`, { x: day(91) })]), []],
+    [
+      'a date in a version',
+      same([map('a', { x: 'db:2024-01-01' })], [map('a', { x: 'db:2024-02-01' })]),
+      ['different: ConfigMap default/a differs in data.x'],
     ],
     [
       'mentions of generated names and addresses',
