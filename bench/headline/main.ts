@@ -10,13 +10,13 @@ import { readSaved, writeSaved } from '../report/save.ts';
 import { runPart } from './isolate.ts';
 import { formatPage, formatRow } from './page.ts';
 import { updateReadme } from './readme.ts';
-import type { Headline, Sample, SectionResult } from './results.ts';
+import { type Headline, joinSamples, type Sample, type SectionResult } from './results.ts';
 import { type Measurement, SECOND_NODE, SECTIONS } from './sections.ts';
 
 const PUBLISHED = 'docs/benchmarks';
 
 /** The text of `--help`. */
-export const HEADLINE_HELP = `keelson bench headline: the published results, in about 25 minutes. Needs root on Linux.
+export const HEADLINE_HELP = `keelson bench headline: the published results, in about 40 minutes. Needs root on Linux.
 
   npm run bench -- headline [SECTION...] [FLAGS]
 
@@ -110,11 +110,12 @@ async function measureSection(
   const samples = new Map<string, Sample>();
   const failures: string[] = [];
   const onSample = (sample: Sample): void => {
-    const joined = { ...samples.get(sample.name), ...sample };
+    const joined = joinSamples(samples.get(sample.name), sample);
     samples.set(sample.name, joined);
     print(`  ${formatRow(joined).join(' | ')}`);
   };
-  for (const part of Object.keys(section.parts)) {
+  const rounds = Array.from({ length: Math.ceil((section.rounds ?? 1) * scale) }, () => Object.keys(section.parts));
+  for (const part of rounds.flat()) {
     print(`${Math.round(process.uptime())} s: ${name}, ${part}`);
     for (const reason of await runPart([name, part, String(scale)], { ...section, ...options, onSample })) {
       print(`  FAILED: ${reason}`);

@@ -14,6 +14,14 @@ export interface Sample {
   readonly busiestThread?: Figures;
 }
 
+/** Returns a row with the figures of both samples. */
+export function joinSamples(earlier: Sample | undefined, later: Sample): Sample {
+  const joined = { ...earlier, ...later };
+  for (const column of ['ours', 'theirs', 'busiestThread'] as const)
+    if (earlier?.[column] && later[column]) joined[column] = [...earlier[column], ...later[column]];
+  return joined;
+}
+
 /** What one section has measured, and the reason for each failure. */
 export interface SectionResult {
   readonly samples: readonly Sample[];

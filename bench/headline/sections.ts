@@ -11,6 +11,8 @@ export interface Measurement {
   readonly parts: Readonly<Record<string, (run: Run) => Promise<void>>>;
   /** The deadline of each part. */
   readonly limitSeconds: number;
+  /** How often all parts run in turn, so that a slow spell of the machine does not hit one side alone. The default is 1. */
+  readonly rounds?: number;
   /** Whether the parts create their own namespaces, in processes that must outlive them to undo a fault. */
   readonly isolatesItself?: true;
 }
@@ -32,6 +34,7 @@ const onBothSides = (measure: (run: Run, side: SideName) => Promise<void>): Pick
 export const SECOND_NODE: Measurement = {
   parts: { Keelson: (run) => measureOrdinary(run, 'keelson', { skipsIdle: true }) },
   limitSeconds: 180,
+  rounds: 3,
 };
 
 /** The sections, in the order in which they are measured and shown. */
@@ -41,6 +44,7 @@ export const SECTIONS: Readonly<Record<string, Section>> = {
     text: '`keelson server --init` beside etcd, kube-apiserver, kube-controller-manager and kube-scheduler.',
     ...onBothSides(measureOrdinary),
     limitSeconds: 360,
+    rounds: 3,
   },
   rollout: {
     title: "Kubernetes' own controllers",

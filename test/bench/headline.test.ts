@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { formatPage, formatRow } from '../../bench/headline/page.ts';
 import { updateReadme } from '../../bench/headline/readme.ts';
-import type { Headline, Sample } from '../../bench/headline/results.ts';
+import { type Headline, joinSamples, type Sample } from '../../bench/headline/results.ts';
 
 const RATE: Sample = { name: 'rate', unit: '/s', ours: [3000, 1000, 2000], theirs: [500] };
 const COST: Sample = { name: 'cost', unit: 'ms', ours: [20], theirs: [5] };
@@ -17,6 +17,12 @@ test('a ratio above 1 favours Keelson, for rates and for costs', () => {
   assert.deepEqual(formatRow({ ...COST, ours: [null] }), ['cost', 'no recovery', '5 ms', '**0.00**']);
   assert.deepEqual(formatRow({ ...COST, theirs: [null] }), ['cost', '20 ms', 'no recovery', '–']);
   assert.deepEqual(formatRow({ name: 'alone', unit: 'MB', ours: [1] }), ['alone', '1 MB', '–', '–']);
+});
+
+test('a row has the figures of all rounds of both sides', () => {
+  const rounds = [{ ours: [90] }, { theirs: [40] }, { ours: [10] }, { theirs: [30] }, { ours: [20] }, { theirs: [50] }];
+  const samples = rounds.map((figures): Sample => ({ name: 'cost', unit: 'ms', ...figures }));
+  assert.deepEqual(formatRow(samples.reduce(joinSamples)), ['cost', '20 ms (10–90)', '40 ms (30–50)', '2.00']);
 });
 
 test('the page shows the weakest row, failures, missing sections and a reduced scale', () => {
