@@ -18,7 +18,8 @@ export async function patch(kubeconfig: string, path: string, change: object): P
   assert.equal(status, 200, String(body['message']));
 }
 
-async function send(kubeconfig: string, request: ApiRequest, at?: string): Promise<Answer> {
+/** Sends any request as the user of the kubeconfig. */
+export async function send(kubeconfig: string, request: ApiRequest, at?: string): Promise<Answer> {
   const { apiServers, identity } = loadKubeconfig({ kubeconfig });
   const api = new KubeClient({ ...apiServers, ...(at !== undefined && { urls: [at] }) }, identity, {
     timeoutMs: 30_000,
