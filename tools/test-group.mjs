@@ -13,6 +13,8 @@ const EXIT_TIMEOUT_MS = 60_000;
 /** This many acceptance files run whatever the load is. */
 const ALWAYS_RUNNING = 2;
 const IDLE_WINDOW_MS = 5000;
+/** Most files use about this share of a core. */
+const IDLE_CORES = 0.5;
 const POLL_MS = 100;
 
 /** `entry` is the program of this process. @typedef {{ entry: string, timesPath: string, isByName: boolean }} Settings */
@@ -47,7 +49,7 @@ export async function runFile(file, { entry, timesPath }) {
 }
 
 /**
- * Resolves when few earlier files are still running, or when they have left a core idle for a while. Each process
+ * Resolves when few earlier files are still running, or when they have left half a core idle for a while. Each process
  * removes its program when it exits.
  * @param {string} entry
  */
@@ -60,7 +62,7 @@ async function waitForTurn(entry) {
       if (readdirSync(dirname(entry)).filter(isEarlier).length < ALWAYS_RUNNING) return;
       await delay(POLL_MS);
     }
-    if (idleMs() - idleBeforeMs >= performance.now() - startMs) return;
+    if (idleMs() - idleBeforeMs >= IDLE_CORES * (performance.now() - startMs)) return;
   }
 }
 

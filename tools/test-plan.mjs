@@ -49,7 +49,7 @@ export function planTests(all, { prefixes, conformance, isolate }) {
   const slow = files.filter((file) => SLOW.includes(file));
   if (conformance) {
     const shared = [...external.filter((file) => !RUN_ALONE.test(file)), ...slow];
-    // The third process waits for an idle core: see `runFile` in test-group.mjs.
+    // The third process waits for idle time: see `runFile` in test-group.mjs.
     return [
       { groups: shared.map((file) => [file]), concurrency: 3 },
       { groups: external.filter((file) => RUN_ALONE.test(file)).map((file) => [file]), concurrency: 1 },
