@@ -65,7 +65,7 @@ describe('keelson chaos init', { skip, concurrency: true }, async () => {
     assert.deepEqual(stdout.split('\n').slice(1, 6), [
       '  Create the Shop with spec.reclaim=Delete, delete it, and create it again',
       '  Scale spec.replicas up and down',
-      '  Switch spec.web.cache off and on',
+      '  Toggle spec.web.cache',
       'Tried 6 variations with the program.',
       'Dropped 2, with the fields within them:',
     ]);

@@ -10,6 +10,8 @@ export interface Group {
   readonly members: readonly Variation[];
   /** The effects of the group that it was split from, unless that had a problem. */
   readonly seeks?: readonly string[] | undefined;
+  /** Whether its only member has been tried alone before. */
+  readonly isRepeated?: boolean;
 }
 
 /** A variation that the API server rejected, or with which the program failed. */
@@ -58,7 +60,7 @@ export class Exploration {
   }
 
   /** Records the result of a group. */
-  note({ members }: Group, outcome: Outcome): void {
+  note({ members, isRepeated }: Group, outcome: Outcome): void {
     const [first, ...others] = members;
     if (first === undefined) return;
     const { problem, lacking, isImmutable } = outcome;
@@ -73,6 +75,9 @@ export class Exploration {
     } else if (problem === undefined) {
       this.#found.set(first, outcome);
       this.#pass(first, lacking);
+    } else if (problem.type === 'stuck' && !isRepeated) {
+      // A program can be slow by chance: kopf postpones a deletion by a minute if it meets a running timer.
+      this.#parts.push({ members, isRepeated: true });
     } else {
       const next = withPartner(first, this.#sample, problem.text) ?? first.otherwise;
       if (next === undefined) {

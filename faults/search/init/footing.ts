@@ -75,7 +75,12 @@ function explainIdleness({ environment: { project, sample }, lastError }: Footin
   return `the program creates nothing for the sample${cause}`;
 }
 
-const PROBLEMS = { rejected: 'a step fails', exited: 'the program exits', failing: 'the program keeps failing' };
+const PROBLEMS = {
+  rejected: 'a step fails',
+  stuck: 'a step fails',
+  exited: 'the program exits',
+  failing: 'the program keeps failing',
+};
 
 /** Reports whether a step has failed, so that a test with it would have no verdict. */
 export const isFatal = (reaction: Reaction | undefined): boolean =>

@@ -17,8 +17,8 @@ export interface Reaction {
   readonly gapMs: number;
   /** Its errors, without the parts that vary. */
   readonly errors: readonly string[];
-  /** Set if the command failed, the program exited, or it keeps failing or changing objects. */
-  readonly problem: { readonly type: 'rejected' | 'exited' | 'failing'; readonly text: string } | undefined;
+  /** Set if the command failed or did not finish, the program exited, or it keeps failing or changing objects. */
+  readonly problem: { readonly type: 'rejected' | 'stuck' | 'exited' | 'failing'; readonly text: string } | undefined;
 }
 
 /** What earlier runs of the program have shown. */
@@ -137,7 +137,7 @@ export class Rehearsal {
       stage.exited !== undefined
         ? (['exited', stage.exited.output?.find((line) => /panic|Error/.test(line)) ?? stage.exited.text] as const)
         : failed !== undefined
-          ? (['rejected', describeFailure(failed, lasting)] as const)
+          ? ([isHang(failed.text) ? 'stuck' : 'rejected', describeFailure(failed, lasting)] as const)
           : (['failing', failing] as const);
     const problem = text === undefined ? undefined : { type, text: stage.redactor.text(text.trim()) };
     return { writes: this.#writes(), gapMs, errors, problem };

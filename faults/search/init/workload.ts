@@ -115,7 +115,7 @@ export function scenariosOf(
 
 const TITLES: Readonly<Record<Variation['type'], (field: string) => string>> = {
   count: (field) => `Scale ${field} up and down`,
-  switch: (field) => `Switch ${field} off and on`,
+  switch: (field) => `Toggle ${field}`,
   block: (field) => `Add and remove ${field}`,
   value: (field) => `Set and reset ${field}`,
   finalizer: (field) => `Add ${field}`,

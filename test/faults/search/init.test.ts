@@ -107,6 +107,17 @@ describe('the exploration of many switches', () => {
     assert.ok(runs < 50, `${runs} runs`);
   });
 
+  for (const [hangs, dropped] of [
+    [1, 0],
+    [2, 1],
+  ] as const)
+    it(`drops ${dropped} switches with which a step is stuck in ${hangs} tries`, () => {
+      const exploration = explorationOf({ cache: false });
+      for (let group = exploration.next(), run = 1; group !== undefined; group = exploration.next(), run++)
+        exploration.note(group, { ...outcomeOf([]), problem: run <= hangs ? { type: 'stuck', text: '' } : undefined });
+      assert.deepEqual([exploration.tried, exploration.dropped.length], [1, dropped]);
+    });
+
   for (const [text, expected] of [
     ['cannot enable both HAProxy and ProxySQL', { proxysql: { enabled: true }, haproxy: { enabled: false } }],
     ['not with SmartUpdate', { proxysql: { enabled: true }, strategy: null }],
