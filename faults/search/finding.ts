@@ -1,14 +1,16 @@
 const DIFFERENCES = ['missing', 'duplicated', 'leaked', 'different', 'deleted', 'diverged', 'regenerated'] as const;
+export const FINDING_KINDS = [
+  ...DIFFERENCES,
+  'exited',
+  'never-settles',
+  'two-leaders',
+  'check-failed',
+  'workload-failed',
+] as const;
 
 /** One problem that a run showed. */
 export interface Finding {
-  readonly kind:
-    | (typeof DIFFERENCES)[number]
-    | 'exited'
-    | 'never-settles'
-    | 'two-leaders'
-    | 'check-failed'
-    | 'workload-failed';
+  readonly kind: (typeof FINDING_KINDS)[number];
   /** What the finding is about, in a form that is equal in every run that shows the same problem. */
   readonly subject: string;
   /** One line for the user. */

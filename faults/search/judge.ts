@@ -9,6 +9,7 @@ import { RUNNER_LIMITS } from './limits.ts';
 import { type Reference, referenceOf } from './reference.ts';
 import type { Settings } from './settings.ts';
 import { titleOf } from './state/entry.ts';
+import { findUnusedRules } from './state/ignore.ts';
 import { runTrial, type TrialPlan, type TrialResult } from './trial.ts';
 import { counted, type StepSummary, seconds } from './verdict.ts';
 
@@ -91,6 +92,8 @@ export class Judge {
     }
     if (problem !== undefined) this.#limitJobs(1, problem);
     const [first] = this.#undisturbed;
+    for (const text of findUnusedRules(this.#settings.ignore, first?.snapshots.flat() ?? []))
+      this.#report(`note: --ignore ${text} matches nothing in the undisturbed runs`);
     if (first === undefined || this.#settings.replicas === 0) return undefined;
     this.steps = summarize(first, this.#settings);
     for (const step of this.steps) this.#report(`  ${describeStep(step)}`);

@@ -6,7 +6,7 @@ import { type Given, givenOf } from '../../config/flag.ts';
 import { invalidValue, UsageError } from '../../config/usage-error.ts';
 import { type Flags, parseFlags } from '../../config/values.ts';
 import { FAULT_GROUPS } from './explore.ts';
-import { CannotTest } from './finding.ts';
+import { CannotTest, FINDING_KINDS } from './finding.ts';
 import { CHAOS_SEARCH_FLAGS, CHAOS_SESSION_FLAGS } from './flags.ts';
 import { Judge } from './judge.ts';
 import { RUNNER_LIMITS } from './limits.ts';
@@ -57,6 +57,9 @@ function parseShard(text: string): SearchOptions['shard'] {
 function parseAccepted(text: string): RegExp {
   if (!/^[a-z*-]+: \S/.test(text))
     throw invalidValue('accept', text, "must be KIND: SUBJECT, such as 'leaked: Secret default/db-*'");
+  const pattern = glob(text.replace(/:.*/s, ''));
+  if (!FINDING_KINDS.some((kind) => pattern.test(kind)))
+    progress(`note: --accept '${text}' has no effect; the kinds of findings are ${FINDING_KINDS.join(', ')}`);
   return glob(text, 's');
 }
 

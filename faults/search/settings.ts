@@ -81,7 +81,7 @@ export function settingsOf({ directory, program, flags }: TestDefinition): Setti
     setup: each('setup'),
     workload: each('workload'),
     check: each('check'),
-    ignore: each('ignore').map(ignoreRule),
+    ignore: each('ignore').map((text) => ({ ...ignoreRule(text), text })),
     nodes: reader.get('nodes'),
     fork: source.length === 0 ? undefined : forkReader(parseForkFlags(source, directory), note),
     apiServerFlags: {

@@ -74,8 +74,19 @@ describe('keelson chaos run', { skip, concurrency: 6 }, async () => {
   const ETCD_TEST = ['--workload', 'etcdctl put /jobs/a x', '--faults', 'kill'];
 
   it('compares the keys of a program that uses only the etcd API', async () => {
-    const { code, stdout, stderr } = await chaos(...ETCD_TEST, '--', process.execPath, WORKER);
+    const mistakes = [
+      '--accept=differs: Key /total',
+      '--ignore=Key//total:valeu',
+      '--ignore=Kye',
+      '--ignore=namespaces',
+    ];
+    const { code, stdout, stderr } = await chaos(...ETCD_TEST, ...mistakes, '--', process.execPath, WORKER);
     assert.equal(code, 1, stderr);
+    assert.deepEqual(stderr.match(/(?<=^note: )--.*?(?= has no effect| matches nothing)/gm), [
+      "--accept 'differs: Key /total'",
+      '--ignore Key//total:valeu',
+      '--ignore Kye',
+    ]);
     assert.match(stdout, /^Finding: different: Key \/total differs in value$/m);
   });
 

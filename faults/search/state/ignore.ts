@@ -1,10 +1,12 @@
-import { type Entry, isLock, type JsonObject, textAt, valueAt, without } from './entry.ts';
+import { differingPaths, type Entry, isLock, type JsonObject, textAt, valueAt, without } from './entry.ts';
 
 /** Objects, or one field of them, that are left out of comparisons. */
 export interface IgnoreRule {
   readonly kind: RegExp;
   readonly name: RegExp;
   readonly field: RegExp | undefined;
+  /** The value of --ignore, for a rule of the user's. */
+  readonly text?: string;
 }
 
 /** Parses `KIND[/NAME][:FIELD]`, in which `*` matches any text. Returns undefined if the text has another form. */
@@ -38,6 +40,15 @@ export function comparedPart(entry: Entry, rules: readonly IgnoreRule[]): JsonOb
   if (matching.some(({ field }) => field === undefined)) return undefined;
   if (matching.length === 0) return entry.body;
   return without(entry.body, (path) => matching.some(({ field }) => field?.test(path)));
+}
+
+/** Returns the values of --ignore that name no part of any of the entries. */
+export function findUnusedRules(rules: readonly IgnoreRule[], entries: readonly Entry[]): readonly string[] {
+  const applies = (rule: IgnoreRule, entry: Entry): boolean =>
+    matches(rule, entry) && differingPaths(entry.body, comparedPart(entry, [rule])).length > 0;
+  return rules.flatMap((rule) =>
+    rule.text === undefined || entries.some((one) => applies(rule, one)) ? [] : rule.text,
+  );
 }
 
 function matches(rule: IgnoreRule, { kind, name, namespace, key }: Entry): boolean {
