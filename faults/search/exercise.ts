@@ -63,11 +63,12 @@ const ADVICE: readonly (readonly [RegExp, string])[] = [
   ],
 ];
 
+/** Returns the advice that fits an error of the program. */
+export const adviceOn = (error: string): readonly string[] =>
+  ADVICE.flatMap(([pattern, advice]) => (pattern.test(error) ? advice : []));
+
 /** Returns the start of an error, and any advice that fits it. */
-const explain = (error: string): readonly string[] => [
-  error.slice(0, SHOWN_ERROR_LENGTH),
-  ...ADVICE.flatMap(([pattern, advice]) => (pattern.test(error) ? advice : [])),
-];
+const explain = (error: string): readonly string[] => [error.slice(0, SHOWN_ERROR_LENGTH), ...adviceOn(error)];
 
 /** Checks that an undisturbed run made the program work. A `--check` may test work elsewhere. Errors: CannotTest. */
 export function checkExercised(run: TrialResult, settings: Settings): void {

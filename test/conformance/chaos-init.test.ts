@@ -39,17 +39,36 @@ metadata: { name: corner }
 spec: { loginSecret: login, replicas: 1 }
 `;
 
+interface Project {
+  readonly fields?: string;
+  readonly args?: readonly string[];
+  readonly flags?: readonly string[];
+  readonly files?: Readonly<Record<string, string>>;
+}
+
 describe('keelson chaos init', { skip, concurrency: true }, async () => {
   const folder = await mkdtemp(join(tmpdir(), 'keelson-init-'));
   after(() => rm(folder, { recursive: true, force: true }));
   const env = { PATH: `${await linkPrograms(folder)}:${process.env['PATH']}` };
 
-  async function init(name: string, { fields = '', args = [] as readonly string[] }) {
+  async function init(name: string, { fields = '', args = [], flags = [], files = { 'shop.yaml': SAMPLE } }: Project) {
     const cwd = join(folder, name);
     await cp('examples/operator/client.mjs', join(cwd, 'client.mjs'));
     await writeFile(join(cwd, 'crd.yaml'), manifests(fields));
-    await writeFile(join(cwd, 'shop.yaml'), SAMPLE);
-    const command = [MAIN, 'chaos', 'init', '--pod-wait', '3s', '--timeout', '15m', '--', ...PROGRAM, ...args];
+    for (const [path, text] of Object.entries(files)) await writeFile(join(cwd, path), text);
+    const command = [
+      MAIN,
+      'chaos',
+      'init',
+      '--pod-wait',
+      '3s',
+      '--timeout',
+      '15m',
+      ...flags,
+      '--',
+      ...PROGRAM,
+      ...args,
+    ];
     const { code, stdout, stderr } = await run(process.execPath, command, { cwd, env, timeoutMs: 960_000 });
     assert.equal(code, 0, stdout + stderr);
     return { stdout, file: parse(await readFile(join(cwd, 'keelson-chaos.yaml'), 'utf8')) };
@@ -72,6 +91,20 @@ describe('keelson chaos init', { skip, concurrency: true }, async () => {
     assert.match(stdout, /spec.crashes \(exited\).*\n.*spec.beta \(rejected\).*not yet/);
     assert.match(file.setup[0], /^kubectl create secret generic login -n default /);
     assert.deepEqual([file.unready, file.workload.length], [[], 9]);
+  });
+
+  it('does not credit a sample with the work for a sample of another kind', async () => {
+    const files = {
+      'rule-crd.yaml': manifests('')
+        .replaceAll('shops', 'rules')
+        .replace('Shop', 'Rule')
+        .replace(/.*replicas.*/, ''),
+      'rule.yaml': SAMPLE.replace('Shop', 'Rule').replace(/spec: .*/, ''),
+      // A sample for another platform is the last choice.
+      'openshift-shop.yaml': SAMPLE,
+    };
+    const { stdout } = await init('ignores', { files, flags: ['--setup', 'kubectl create secret generic login'] });
+    assert.match(stdout, /and openshift-shop.yaml:\n {2}Create the Shop.*\n {2}Scale spec.replicas/);
   });
 
   it('keeps the Pods unready if the operator fails once they are ready', async () => {

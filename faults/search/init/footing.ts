@@ -12,7 +12,10 @@ import { commandsOf, type Environment, likelyUses } from './workload.ts';
 export interface Footing {
   readonly environment: Environment;
   readonly habits: Habits;
+  /** The reaction to the companions and the sample. */
   readonly creation: Reaction;
+  /** Whether the sample added no write to those for its companions. */
+  readonly isIdle: boolean;
   /** The reaction to the likeliest variation, if there is one. */
   readonly change: Reaction | undefined;
   readonly deletion: Reaction | undefined;
@@ -58,10 +61,10 @@ export async function findFooting(
 
 /** Describes the first sign that the program did not get through its work. */
 export function flawOf(footing: Footing): string | undefined {
-  const { creation, change, deletion, hasStuckPods } = footing;
+  const { creation, change, deletion, isIdle, hasStuckPods } = footing;
   const { problem } = [creation, deletion].find((one) => one?.problem) ?? {};
   if (problem !== undefined) return `${PROBLEMS[problem.type]}: ${problem.text.slice(0, INIT_LIMITS.shownLength)}`;
-  if (creation.writes.length === 0) return explainIdleness(footing);
+  if (isIdle) return explainIdleness(footing);
   if (hasStuckPods) return 'Pods do not start';
   return change?.writes.length === 0 && change.problem?.type !== 'rejected'
     ? 'the program does not react to a change of the sample'
@@ -86,9 +89,9 @@ const PROBLEMS = {
 export const isFatal = (reaction: Reaction | undefined): boolean =>
   reaction === undefined || (reaction.problem !== undefined && reaction.problem.type !== 'failing');
 
-const drawbacksOf = ({ creation, change, deletion, hasStuckPods }: Footing): readonly (number | boolean)[] => [
+const drawbacksOf = ({ creation, change, deletion, isIdle, hasStuckPods }: Footing): readonly (number | boolean)[] => [
   isFatal(creation),
-  creation.writes.length === 0,
+  isIdle,
   !change?.writes.length,
   isFatal(deletion),
   creation.problem !== undefined,
@@ -103,9 +106,14 @@ function tryEnvironment(environment: Environment, session: Session, signal: Abor
   return rehearse(session.settingsOf(environment), { signal }, async (rehearsal) => {
     const { observer, redactor, timeline } = rehearsal.stage;
     const longMs = Math.max(2 * quietMs, session.podWaitMs);
-    const creation = await rehearsal.step(commands.first(object), () =>
-      operandsIn(observer.snapshot(), environment).length > 0 && !rehearsal.isFailing ? longMs : 2 * quietMs,
-    );
+    const prior = commands.prepare === '' ? undefined : await rehearsal.step(commands.prepare, () => 2 * quietMs);
+    const own =
+      prior && isFatal(prior)
+        ? prior
+        : await rehearsal.step(commands.create(object), () =>
+            operandsIn(observer.snapshot(), environment).length > 0 && !rehearsal.isFailing ? longMs : 2 * quietMs,
+          );
+    const creation = prior === undefined ? own : combine(prior, own);
     const objects = observer.snapshot();
     const remedies = remediesFor(environment, rehearsal.stage);
     const step = (command: string): Promise<Reaction> | undefined =>
@@ -118,6 +126,7 @@ function tryEnvironment(environment: Environment, session: Session, signal: Abor
       environment,
       habits: { watches: rehearsal.watches, errors: [...creation.errors, ...(deletion?.errors ?? [])] },
       creation,
+      isIdle: creation.writes.length === (prior?.writes.length ?? 0),
       change,
       deletion,
       gapMs: Math.max(...reactions.map(({ gapMs }) => gapMs)),
@@ -127,3 +136,11 @@ function tryEnvironment(environment: Environment, session: Session, signal: Abor
     };
   });
 }
+
+/** Only the later problem counts, because a companion may fail until the sample exists. */
+const combine = (earlier: Reaction, later: Reaction): Reaction => ({
+  writes: [...new Set([...earlier.writes, ...later.writes])],
+  gapMs: Math.max(earlier.gapMs, later.gapMs),
+  errors: [...new Set([...earlier.errors, ...later.errors])],
+  problem: later.problem,
+});

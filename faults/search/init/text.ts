@@ -1,4 +1,5 @@
 import { stringify } from 'yaml';
+import { adviceOn } from '../exercise.ts';
 import { CHAOS_TEST_FLAGS } from '../flags.ts';
 import { namespaceOf, targetsOf } from '../pod/manifests.ts';
 import { valueAt } from '../state/entry.ts';
@@ -44,10 +45,10 @@ export function remarksOf({ footing, tried, dropped, unreached, isVerified }: Tr
     );
   return [
     `Tried ${counted(tried, 'variation')} with the program.`,
-    ...(flaw === undefined ? [] : [`Even with the unchanged sample, ${flaw}`]),
+    ...(flaw === undefined ? [] : [`Even with the unchanged sample, ${flaw}`, ...listed(adviceOn(flaw))]),
     ...section(`Dropped ${dropped.length}, with the fields within them:`, reasons),
     ...section(`Did not reach ${countOf(unreached)} (--timeout):`, [...new Set(unreached.map(describeVariation))]),
-    ...(isVerified ? [] : ['The finished workload did not run to its end.']),
+    ...(isVerified ? [] : ['The steps have not yet passed in this order.']),
   ];
 }
 

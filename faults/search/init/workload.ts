@@ -41,6 +41,8 @@ export interface Scenario {
 
 /** The commands that act on a sample. They refer to its file as `$SAMPLE`. */
 export interface Commands {
+  /** Creates the companions, and is empty without any. */
+  readonly prepare: string;
   /** Creates the companions and the sample. */
   first(object: JsonObject): string;
   create(object: JsonObject): string;
@@ -69,8 +71,10 @@ export function commandsOf({ project, sample, companions }: Environment): Comman
       : `printf %s ${shellWord(JSON.stringify(list))}`;
     return `${source} | ${apply(sample, '-')}`;
   };
+  const others = companions.map((one) => apply(one, shellWord(one.file.path)));
   return {
-    first: (object) => [...companions.map((one) => apply(one, shellWord(one.file.path))), create(object)].join(' && '),
+    prepare: others.join(' && '),
+    first: (object) => [...others, create(object)].join(' && '),
     create,
     change: (from, to) => `kubectl patch ${subject} ${patch(from, to)}`,
     remove: `kubectl delete ${subject}`,
