@@ -11,7 +11,7 @@ import {
   valueAt,
   without,
 } from './entry.ts';
-import { comparedPart, type IgnoreRule, literally } from './ignore.ts';
+import { comparedPart, glob, type IgnoreRule, literally } from './ignore.ts';
 
 /** An entry without the parts that differ in every run. Entries with generated names can share an `id`. */
 export interface Normal {
@@ -48,7 +48,7 @@ export function normalize(snapshot: Snapshot, { ignore, prefixOf, cache }: Norma
     const name = prefix === undefined ? constant(entry.name) : `${constant(prefix)}*`;
     const [{ kind, group }, namespace] = [entry, constant(entry.namespace)];
     const isDropped = (path: string): boolean =>
-      DROPPED.test(path) || (kind === 'PodDisruptionBudget' && path === 'status');
+      DROPPED_PATH.test(path) || (kind === 'PodDisruptionBudget' && path === 'status');
     const kept = without(withoutChoices(entry, part), isDropped);
     const generation = valueAt(entry.body, 'metadata', 'generation');
     const body = normalObject(mapSecretData(kept, constant), { constant, volumes, generation });
@@ -61,9 +61,21 @@ export function normalize(snapshot: Snapshot, { ignore, prefixOf, cache }: Norma
   });
 }
 
-/** Identities, and records of the way to a state. */
-const DROPPED =
-  /^metadata\.(?:uid|generation|creationTimestamp|annotations\.(?:simulation\.keelson\/(?:from-file|max-delay-seconds)|deployment\.kubernetes\.io\/revision.*|endpoints\.kubernetes\.io\/last-change-trigger-time))$|(?:^|\.)resourceVersion$/;
+/** Identities, and records of the way to a state. `test/faults/search/detours.test.ts` finds those of the controllers. */
+const DROPPED = [
+  'metadata.uid',
+  'metadata.generation',
+  'metadata.creationTimestamp',
+  'metadata.annotations.deployment.kubernetes.io/revision*',
+  'metadata.annotations.deprecated.daemonset.template.generation',
+  'metadata.annotations.endpoints.kubernetes.io/last-change-trigger-time',
+  'metadata.annotations.simulation.keelson/from-file',
+  'metadata.annotations.simulation.keelson/max-delay-seconds',
+  'metadata.labels.pod-template-generation',
+  'resourceVersion',
+  '*.resourceVersion',
+];
+const DROPPED_PATH = new RegExp(DROPPED.map((path) => glob(path).source).join('|'));
 
 /** Returns the values of a Secret as text, and none for other objects. */
 function decodedData(body: JsonObject): readonly (readonly [field: string, text: string])[] {
