@@ -39,11 +39,13 @@ export async function findFooting(
   const signal = session.until(INIT_LIMITS.environmentShare);
   const untried = [...others];
   for (let last: Footing | undefined; flawOf(best) !== undefined && !signal.aborted; ) {
-    // Another sample is larger, or needs more from its environment, so remedies come first.
-    const isNew: boolean = best !== last && best.remedies.length > 0;
+    // Another sample is larger, or needs more from its environment, so remedies come first, unless a companion has
+    // shown that the program works.
+    const hasBetter = best.isIdle && best.creation.writes.length > 0 && untried.length > 0;
+    const isNew: boolean = best !== last && best.remedies.length > 0 && !hasBetter;
     const candidates = isNew ? best.remedies.map((remedy) => ({ ...best.environment, ...remedy })) : untried.splice(0);
     if (candidates.length === 0) break;
-    last = best;
+    if (isNew) last = best;
     session.report(`trying other ${isNew ? 'setups' : 'samples'}, because ${flawOf(best)}`);
     const results = new Map<Environment, Footing>();
     const queue = [...candidates];
