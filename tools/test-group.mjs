@@ -13,7 +13,7 @@ const EXIT_TIMEOUT_MS = 60_000;
 /** This many acceptance files run whatever the load is. */
 const ALWAYS_RUNNING = 2;
 const IDLE_WINDOW_MS = 5000;
-/** Most files use about this share of a core. */
+/** The idle share of a core from which a further file starts. */
 const IDLE_CORES = 0.5;
 const POLL_MS = 100;
 
