@@ -4,12 +4,6 @@ import type { PutRequest, RequestOp, TxnRequest } from './gen/etcd.ts';
 export type CommandBody = NonNullable<Command['body']>;
 type Name = CommandBody['case'];
 
-/**
- * The format of a takeover's commands. It makes an older member stop instead of skipping them. Only clusters that a
- * takeover founded have them, so they do not raise the cluster's format, and other clusters can still be downgraded.
- */
-export const TAKEOVER_FORMAT = 3;
-
 /** The quota overhead per key and the quota cost of a lease. Source: etcd server/storage/quota.go. */
 const KEY_OVERHEAD_BYTES = 256;
 export const LEASE_BYTES = 64;
@@ -17,6 +11,11 @@ export const LEASE_BYTES = 64;
 interface Rules<Body> {
   /** The format that introduced the command. A new command takes a format that no release has. */
   readonly format: number;
+  /**
+   * Set if it may be proposed whatever the cluster's format. Its own format then only makes an older member stop instead
+   * of skipping it. It does not raise the cluster's format, so clusters without it can still be downgraded.
+   */
+  readonly isUngated?: true;
   /** The bytes that it may add. A command that costs 0 is never rejected for lack of space. */
   readonly cost: 0 | ((body: Body) => number);
   /** What happens to it under a cluster-wide CORRUPT alarm. Source: etcd's applierV3Corrupt. */
@@ -49,7 +48,10 @@ export const COMMAND_RULES = {
   clusterFormat: { format: 2, cost: 0, ifCorrupt: 'applied', inTakeover: 'members' },
   stateHashMark: { format: 2, cost: 0, ifCorrupt: 'applied', inTakeover: 'members' },
   stateHashVote: { format: 2, cost: 0, ifCorrupt: 'applied', inTakeover: 'members' },
-  takeover: { format: TAKEOVER_FORMAT, cost: 0, ifCorrupt: 'applied', inTakeover: 'members' },
+  // Only clusters that a takeover founded have it.
+  takeover: { format: 3, isUngated: true, cost: 0, ifCorrupt: 'applied', inTakeover: 'members' },
+  // Only recovered clusters have it, and older versions understand the rows that it writes.
+  revisionRaise: { format: 4, isUngated: true, cost: 0, ifCorrupt: 'applied', inTakeover: 'neither' },
 } as const satisfies { readonly [K in Name]: Rules<Extract<CommandBody, { readonly case: K }>> };
 
 /** The commands that a member forwards to etcd during a takeover. */

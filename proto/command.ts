@@ -1,11 +1,11 @@
 import { StoreError } from '../base/store-error.ts';
-import { COMMAND_RULES, type CommandBody, TAKEOVER_FORMAT } from './command-rules.ts';
+import { COMMAND_RULES, type CommandBody } from './command-rules.ts';
 import { type Command, decodeCommand, encodeCommand } from './gen/command.ts';
 import { WireError } from './reader.ts';
 
 /** The newest command format that this code understands. The cluster's format is the members' minimum. */
 export const COMMAND_FORMAT = Math.max(
-  ...Object.entries(COMMAND_RULES).map(([name, { format }]) => (name === 'takeover' ? 0 : format)),
+  ...Object.values(COMMAND_RULES).map((rules) => ('isUngated' in rules ? 0 : rules.format)),
 );
 
 /** The format that every version understands, and the cluster's format until it is raised. */
@@ -30,7 +30,7 @@ export function sealCommand(id: bigint, body: CommandBody, options: CommandOptio
   const { format } = COMMAND_RULES[body.case];
   // The command that raises the format states what all members understand.
   const understood = body.case === 'clusterFormat' ? Math.max(clusterFormat, body.clusterFormat.format) : clusterFormat;
-  if (format > understood && body.case !== 'takeover')
+  if (format > understood && !isUngated(body, format))
     throw new StoreError(
       'UNIMPLEMENTED',
       `the cluster has format ${clusterFormat}, this needs ${format}: upgrade all members`,
@@ -61,12 +61,17 @@ export function openCommand(data: Uint8Array, newest = COMMAND_FORMAT): OpenedCo
   if (data.length === 0) return { type: 'empty' };
   try {
     const { format, id, identity, body, quotaBytes } = decodeCommand(data);
-    const isTakeover = format === TAKEOVER_FORMAT && body?.case === 'takeover';
-    if (format > newest && !isTakeover) return { type: 'newer', id, format };
+    if (format > newest && !isUngated(body, format)) return { type: 'newer', id, format };
     if (format === 0 || body === undefined) return { type: 'unknown', id, reason: 'no command' };
     return { type: 'command', id, body, identity, quotaBytes };
   } catch (error) {
     if (error instanceof WireError) return { type: 'unknown', id: 0n, reason: error.message };
     throw error;
   }
+}
+
+/** Reports whether a command of this format is independent of the cluster's format. */
+function isUngated(body: CommandBody | undefined, format: number): boolean {
+  const rules = body && COMMAND_RULES[body.case];
+  return rules?.format === format && 'isUngated' in rules;
 }

@@ -247,6 +247,13 @@ export class WatchHub {
     this.#compactRevision = Math.max(this.#compactRevision, revision);
   }
 
+  /** Called when the store has skipped to `revision` and is compacted there. Only watchers that start later remain. */
+  raised(revision: number): void {
+    this.reset(revision, revision);
+    for (const stream of this.#streams)
+      for (const watcher of stream.watchers.values()) if (!watcher.synced) this.#cancelCompacted(watcher);
+  }
+
   /** Called after a snapshot has replaced the store. Watchers then catch up from the backend. */
   reset(revision: number, compactRevision: number): void {
     assert(revision >= this.#revision, 'a snapshot must not lower the revision');

@@ -164,7 +164,7 @@ export class Replica {
     if (change !== undefined) onConfChange(change);
     onApplied(applied, entry);
     this.writer.applied(entry.data.length);
-    if (applied.outcome.type === 'compact') this.compact();
+    if (applied.outcome.type === 'compact' || applied.outcome.type === 'raised') this.compact();
   }
 
   #report(): void {

@@ -87,6 +87,7 @@ export class WatchService {
   /** Publishes an entry's events. */
   applied(applied: Applied, compactRevision: Revision): void {
     if (applied.outcome.type === 'compact') this.#hub.compacted(compactRevision);
+    else if (applied.outcome.type === 'raised') this.#hub.raised(applied.revision);
     if (applied.revision > this.#hub.revision) this.#hub.publish(applied.revision, applied.events);
   }
 

@@ -74,6 +74,7 @@ export interface Command {
     | { readonly case: 'stateHashMark'; readonly stateHashMark: StateHashMark }
     | { readonly case: 'stateHashVote'; readonly stateHashVote: StateHashVote }
     | { readonly case: 'takeover'; readonly takeover: TakeoverStep }
+    | { readonly case: 'revisionRaise'; readonly revisionRaise: RevisionRaise }
     | undefined;
   readonly quotaBytes: number;
 }
@@ -201,11 +202,17 @@ export function writeCommand(w: Writer, m: Command): void {
       w.close(start);
       break;
     }
+    case 'revisionRaise': {
+      const start = w.open(298);
+      writeRevisionRaise(w, m.body.revisionRaise);
+      w.close(start);
+      break;
+    }
     case undefined:
   }
   if (m.quotaBytes !== 0) w.uint64(232, m.quotaBytes);
 }
-const KNOWN_COMMAND: ReadonlySet<number> = new Set([1, 2, 31, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 28, 30, 35, 32, 33, 34, 36, 29]);
+const KNOWN_COMMAND: ReadonlySet<number> = new Set([1, 2, 31, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 28, 30, 35, 32, 33, 34, 36, 37, 29]);
 export function readCommand(r: Reader): Command {
   let format = 0;
   let id = 0n;
@@ -331,6 +338,12 @@ export function readCommand(r: Reader): Command {
       case 290: {
         const outer = r.enter();
         body = { case: 'takeover', takeover: readTakeoverStep(r) };
+        r.leave(outer);
+        break;
+      }
+      case 298: {
+        const outer = r.enter();
+        body = { case: 'revisionRaise', revisionRaise: readRevisionRaise(r) };
         r.leave(outer);
         break;
       }
@@ -535,6 +548,40 @@ export function readLeaseTimes(r: Reader): LeaseTimes {
     }
   }
   return { asOf, checkpoints };
+}
+
+export interface RevisionRaise {
+  readonly revision: number;
+  readonly ifBelow: number;
+}
+export const EMPTY_REVISION_RAISE: RevisionRaise = { revision: 0, ifBelow: 0 };
+export function encodeRevisionRaise(message: RevisionRaise): Uint8Array {
+  return encode(message, writeRevisionRaise);
+}
+export function decodeRevisionRaise(bytes: Uint8Array): RevisionRaise {
+  return decode(bytes, readRevisionRaise);
+}
+export function writeRevisionRaise(w: Writer, m: RevisionRaise): void {
+  if (m.revision !== 0) w.int64(8, m.revision);
+  if (m.ifBelow !== 0) w.int64(16, m.ifBelow);
+}
+const KNOWN_REVISION_RAISE: ReadonlySet<number> = new Set([1, 2]);
+export function readRevisionRaise(r: Reader): RevisionRaise {
+  let revision = 0;
+  let ifBelow = 0;
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 8:
+        revision = r.int64();
+        break;
+      case 16:
+        ifBelow = r.int64();
+        break;
+      default:
+        r.skip(tag, 'RevisionRaise', KNOWN_REVISION_RAISE);
+    }
+  }
+  return { revision, ifBelow };
 }
 
 export interface ClusterFormat {

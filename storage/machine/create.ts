@@ -25,6 +25,7 @@ import { applyLeaseGrant } from './commands/lease-grant.ts';
 import { applyLeaseRevoke } from './commands/lease-revoke.ts';
 import { applyConfChange, applyMemberRecord } from './commands/member.ts';
 import { applyPut } from './commands/put.ts';
+import { applyRevisionRaise } from './commands/revision-raise.ts';
 import { applyStateHashMark, applyStateHashVote } from './commands/state-hash.ts';
 import { applyTakeover } from './commands/takeover.ts';
 import { applyTxn, txnNeeds } from './commands/txn.ts';
@@ -300,6 +301,8 @@ function dispatch(state: State, body: CommandBody, values: readonly Uint8Array[]
       return applyTxn(state, body.txn, values);
     case 'compaction':
       return applyCompact(state, body.compaction);
+    case 'revisionRaise':
+      return applyRevisionRaise(state, body.revisionRaise);
     case 'leaseGrant':
       return applyLeaseGrant(state, body.leaseGrant);
     case 'leaseRevoke':

@@ -46,6 +46,8 @@ export type Outcome =
   | { readonly type: 'deleteRange'; readonly response: DeleteRangeResponse }
   | { readonly type: 'txn'; readonly response: TxnResponse }
   | { readonly type: 'compact'; readonly response: CompactionResponse }
+  /** The store has skipped to `Applied.revision`, and is compacted there. */
+  | { readonly type: 'raised' }
   | { readonly type: 'leaseGrant'; readonly response: LeaseGrantResponse }
   | { readonly type: 'leaseRevoke'; readonly response: LeaseRevokeResponse }
   | { readonly type: 'member'; readonly members: readonly Member[]; readonly conf: ConfState }

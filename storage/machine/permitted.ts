@@ -33,6 +33,7 @@ export function checkCommand(state: State, identity: Identity | undefined, body:
     case 'auth':
       return body.auth.change?.case === 'authenticate' ? undefined : checkRoot(rights);
     case 'compaction':
+    case 'revisionRaise':
     case 'alarm':
     case 'leaseTimes':
     case 'takeover':

@@ -25,7 +25,7 @@ export class StoreRestore {
     const fields = parseKeyValue(value);
     if (at === undefined || fields === undefined || !this.#follows(at.main, at.sub)) return false;
     this.#store.revision = Math.max(this.#store.revision, at.main);
-    // A snapshot restored with a bumped revision has one placeholder row without a key.
+    // A raise of the revision leaves a placeholder row without a key.
     if (fields.keyEnd === 0) return true;
     const name = byteStringAt(value, fields.keyStart, fields.keyEnd);
     if (at.tombstone) this.#tombstone(name, at.main, at.sub);
