@@ -35,6 +35,8 @@ export interface Timeline {
   readonly id: string;
   /** The cluster id and the incarnation of its founding, in hexadecimal. */
   readonly cluster: string;
+  /** The `TimelineWriter` of masters. Copies of a cluster's disks differ only in this. */
+  readonly generation?: string | undefined;
   readonly createdMs: number;
   /** The number of the timeline that the cluster was restored from or diverged from; 0 for none. */
   readonly parent: number;
@@ -44,6 +46,13 @@ export interface Timeline {
   readonly isReplaceable?: boolean;
   /** Set if the timeline's own record is unusable. The other fields are then from a base, if one is usable. */
   readonly fault?: string;
+}
+
+/** A generation of masters, which writes only to timelines of its own. */
+export interface TimelineWriter {
+  readonly id: string;
+  /** The id of the timeline that had its data when it began. */
+  readonly parent: string | undefined;
 }
 
 const TIMELINE_FIELDS = {
@@ -62,8 +71,8 @@ export interface Listing extends Objects {
 }
 
 /** Returns the fields of a timeline that its record and its bases hold. */
-export function recordOf({ number, id, cluster, createdMs, parent, heads }: Timeline): Timeline {
-  return { number, id, cluster, createdMs, parent, heads };
+export function recordOf({ number, id, cluster, generation, createdMs, parent, heads }: Timeline): Timeline {
+  return { number, id, cluster, generation, createdMs, parent, heads };
 }
 
 export interface ArchiveOptions {

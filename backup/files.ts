@@ -53,10 +53,7 @@ export async function newestFiles(
   const sets = (await archive.fileSets(timeline)).slice(-ARCHIVE_LIMITS.fileSets).reverse();
   for (const [i, { name }] of sets.entries()) {
     try {
-      const chunks = await archive.readAll(timeline, name);
-      return new Map(
-        chunks.flatMap((content, at) => (at % 2 === 0 ? [] : [[String(chunks[at - 1]), content] as const])),
-      );
+      return await readFiles(archive, timeline, name);
     } catch (error) {
       if (onDamage === undefined || !isDamage(error) || i === sets.length - 1) throw error;
       onDamage(error);
@@ -64,4 +61,10 @@ export async function newestFiles(
   }
   const parent = (await archive.timelines()).find(({ number }) => number === timeline.parent);
   return parent === undefined ? new Map() : newestFiles(archive, parent, onDamage);
+}
+
+/** Reads one set of files. Errors: ArchiveError. */
+export async function readFiles(archive: Archive, timeline: Timeline, name: string): Promise<Files> {
+  const chunks = await archive.readAll(timeline, name);
+  return new Map(chunks.flatMap((content, at) => (at % 2 === 0 ? [] : [[String(chunks[at - 1]), content] as const])));
 }

@@ -42,7 +42,13 @@ export async function planPruning(
       ...newestOfEach([...older, anchor], 'YYYY-MM-DD'.length, retention.daily),
       ...newestOfEach([...older, anchor], 'YYYY-MM'.length, retention.monthly),
     ]);
-    const files = (await archive.fileSets(timeline)).slice(0, -ARCHIVE_LIMITS.fileSets);
+    const sets = await archive.fileSets(timeline);
+    // The files that were uploaded around a base have the key that opens the masters' settings in it.
+    const needed = [...kept, anchor].flatMap(({ timeMs }) => [
+      sets.findLast((set) => set.timeMs < timeMs),
+      sets.find((set) => set.timeMs >= timeMs),
+    ]);
+    const files = sets.slice(0, -ARCHIVE_LIMITS.fileSets).filter((set) => !needed.includes(set));
     const objects = [
       ...older.filter((base) => !kept.has(base)),
       ...(await listLogBefore(archive, timeline, anchor)),

@@ -2,28 +2,42 @@
 export type Mode = 'member' | 'apiserver' | 'server' | 'master' | 'up' | 'embedded';
 
 /**
+ * What a restore, a recovery or a resume does with a setting of the cluster.
+ * - `point`: it describes the data, and goes back with it.
+ * - `newest`: it keeps the newest value that is known.
+ * - `detached`: it names a service that the source may still use, so a restore drops it. A recovery or resume keeps it.
+ */
+export type RestorePolicy = 'point' | 'newest' | 'detached';
+
+interface TopicRules {
+  readonly guardsData: boolean;
+  readonly outlastsFlags: boolean;
+  readonly onRestore: RestorePolicy;
+}
+
+/**
  * The subjects on which the masters of a cluster must agree. The settings of a topic depend on each other.
  * - `guardsData`: stored objects or issued tokens depend on it (server/master/settings/harm.ts).
  * - `outlastsFlags`: it stays when its flags are removed from every master, because losing it could lose data.
  */
 export const TOPICS = {
-  storage: { guardsData: true, outlastsFlags: true },
-  ranges: { guardsData: true, outlastsFlags: true },
-  network: { guardsData: true, outlastsFlags: true },
-  issuer: { guardsData: true, outlastsFlags: true },
-  encryption: { guardsData: true, outlastsFlags: true },
-  backup: { guardsData: false, outlastsFlags: true },
-  nodes: { guardsData: false, outlastsFlags: false },
-  authentication: { guardsData: false, outlastsFlags: false },
-  authorization: { guardsData: false, outlastsFlags: false },
-  admission: { guardsData: false, outlastsFlags: false },
-  audit: { guardsData: false, outlastsFlags: false },
+  storage: { guardsData: true, outlastsFlags: true, onRestore: 'point' },
+  ranges: { guardsData: true, outlastsFlags: true, onRestore: 'point' },
+  network: { guardsData: true, outlastsFlags: true, onRestore: 'point' },
+  issuer: { guardsData: true, outlastsFlags: true, onRestore: 'newest' },
+  encryption: { guardsData: true, outlastsFlags: true, onRestore: 'point' },
+  backup: { guardsData: false, outlastsFlags: true, onRestore: 'newest' },
+  nodes: { guardsData: false, outlastsFlags: false, onRestore: 'newest' },
+  authentication: { guardsData: false, outlastsFlags: false, onRestore: 'newest' },
+  authorization: { guardsData: false, outlastsFlags: false, onRestore: 'newest' },
+  admission: { guardsData: false, outlastsFlags: false, onRestore: 'newest' },
+  audit: { guardsData: false, outlastsFlags: false, onRestore: 'newest' },
   /** A flag counts only when a cluster is founded (server/master/settings/release.ts). */
-  release: { guardsData: false, outlastsFlags: true },
-  api: { guardsData: false, outlastsFlags: false },
-  controllers: { guardsData: false, outlastsFlags: false },
-  kubelets: { guardsData: false, outlastsFlags: false },
-} as const;
+  release: { guardsData: false, outlastsFlags: true, onRestore: 'point' },
+  api: { guardsData: false, outlastsFlags: false, onRestore: 'point' },
+  controllers: { guardsData: false, outlastsFlags: false, onRestore: 'newest' },
+  kubelets: { guardsData: false, outlastsFlags: false, onRestore: 'newest' },
+} as const satisfies Record<string, TopicRules>;
 
 export type Topic = keyof typeof TOPICS;
 
@@ -101,6 +115,8 @@ export interface Setting {
 export interface ScopedSetting extends Setting {
   /** `machine` if each master has its own value, or else the topic under which it belongs to the cluster. */
   readonly scope: 'machine' | Topic;
+  /** Replaces the policy of its topic. */
+  readonly onRestore?: RestorePolicy;
   /** Whether a master may override the cluster's value without a warning, because it depends on its disks. */
   readonly mayDiffer?: boolean;
   /** Whether two lists or maps with the same items are the same value. */

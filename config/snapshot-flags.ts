@@ -51,6 +51,7 @@ export const NEW_MEMBER_FLAGS = {
 export const RESTORE_FLAGS = {
   ...NEW_MEMBER_FLAGS,
   pki: { type: 'directory', help: "a copy of a master's pki/; creates the directory of a master, not of a member" },
+  'dry-run': { type: 'switch', help: 'with --pki: print the plan, and change nothing' },
   'skip-hash-check': {
     type: 'switch',
     help: 'accept a file without a SHA-256, such as a database copied from a data directory',
@@ -58,7 +59,7 @@ export const RESTORE_FLAGS = {
   'bump-revision': {
     type: 'integer',
     min: 0,
-    help: 'amount to add to the latest revision; 0 preserves the revisions and their history',
+    help: 'amount to add to the latest revision; 0 preserves the revisions and their history, except on a master',
     default: DEFAULT_BUMP,
   },
   'mark-compacted': {

@@ -1,7 +1,7 @@
 import type { Clock, Logger } from '../../io/interfaces.ts';
 import { sleep } from '../../io/timers.ts';
 import type { Member } from '../../member/member.ts';
-import type { Archive } from '../archive.ts';
+import type { Archive, TimelineWriter } from '../archive.ts';
 import { ArchiveError, messageOf } from '../archive-error.ts';
 import { steadyTime } from '../clock.ts';
 import type { Files } from '../files.ts';
@@ -26,6 +26,8 @@ export interface ArchiverOptions {
   readonly files?: (() => Promise<Files>) | undefined;
   /** Identifies the cluster in the archive, if the member is only a copy of it. */
   readonly cluster?: string | undefined;
+  /** Returns the generation in a master's state. */
+  readonly writer?: (() => TimelineWriter | undefined) | undefined;
   /** Reports whether uploads must wait, because the member is a copy that may not equal its source. */
   readonly isPaused?: () => boolean;
   /** If set, the leader prunes the archive. */
@@ -70,7 +72,10 @@ export class Archiver {
   /** When this member first had an entry that is not archived; undefined if it has none. */
   #behindSinceMs: number | undefined;
 
-  constructor(member: Member, { archive, logger, files, cluster, isPaused, retention, limits }: ArchiverOptions) {
+  constructor(
+    member: Member,
+    { archive, logger, files, cluster, writer, isPaused, retention, limits }: ArchiverOptions,
+  ) {
     const { clock } = member.io;
     this.#member = member;
     this.#clock = clock;
@@ -80,7 +85,7 @@ export class Archiver {
     this.#isPaused = isPaused ?? (() => false);
     this.#tail = new Tail(this.#mark(0), this.#limits);
     const waiting = { claimMs: this.#limits.claimMs, signal: this.#closing.signal };
-    this.#locator = new Locator(member, { archive, tail: this.#tail, cluster, logger, ...waiting });
+    this.#locator = new Locator(member, { archive, tail: this.#tail, cluster, writer, logger, ...waiting });
     const createJob = (name: string, pauseMs: number, retryMs: number): Job =>
       new Job(name, {
         clock,
@@ -204,7 +209,7 @@ export class Archiver {
 
   async #lead(): Promise<void> {
     const term = this.#member.header().raftTerm;
-    if (term !== this.#term || this.#position === undefined) {
+    if (term !== this.#term || this.#position === undefined || !this.#locator.isOfGeneration(this.#position.timeline)) {
       const before = this.#position;
       this.#position = await this.#locator.asLeader();
       const { id, parent } = this.#position.timeline;

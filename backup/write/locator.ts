@@ -1,7 +1,7 @@
 import type { Logger } from '../../io/interfaces.ts';
 import { sleep } from '../../io/timers.ts';
 import type { Member } from '../../member/member.ts';
-import type { Archive, Timeline } from '../archive.ts';
+import type { Archive, Timeline, TimelineWriter } from '../archive.ts';
 import { ArchiveError } from '../archive-error.ts';
 import { isLater } from '../chains.ts';
 import { isSameState, type Mark } from '../format/records.ts';
@@ -22,6 +22,7 @@ interface LocatorParts {
   readonly archive: Archive;
   readonly tail: Tail;
   readonly cluster: string | undefined;
+  readonly writer: (() => TimelineWriter | undefined) | undefined;
   readonly logger: Logger;
   readonly claimMs: number;
   /** Aborts when the archiver closes. */
@@ -53,6 +54,11 @@ export class Locator {
     this.#tail = parts.tail;
   }
 
+  /** Reports whether a timeline is of the generation that the member has now. */
+  isOfGeneration({ generation }: Timeline): boolean {
+    return generation === this.#parts.writer?.()?.id;
+  }
+
   /** Returns the position that a leader continues from, in a new timeline if necessary. */
   async asLeader(): Promise<Position> {
     const position = await this.#continueOrClaim();
@@ -77,13 +83,20 @@ export class Locator {
 
   async #continueOrClaim(): Promise<Position> {
     const { raftTerm } = this.#member.header();
+    // The generation may begin in entries that a new leader has not applied yet.
+    if (this.#parts.writer !== undefined) await this.#member.readBarrier(this.#member.deadline());
+    const writer = this.#parts.writer?.();
     const { cluster, timelines, own } = await this.#list();
     if (own !== undefined && own.id !== this.#forked) {
       const position = this.#positionIn(own);
       if (!(await this.#contradicts(await position.refresh(this.#archive)))) return position;
     }
     const origin = await originOf(this.#member);
-    const parent = own ?? timelines.find(({ id }) => id === origin);
+    const parent =
+      own ??
+      timelines.find(({ id }) => id === writer?.parent) ??
+      timelines.findLast((timeline) => timeline.cluster === cluster) ??
+      timelines.find(({ id }) => id === origin);
     const readable = timelines.filter(({ id }) => id !== '');
     const newest = readable.at(-1);
     // Accepting a stranger would make its data the latest backup, for example after a start on empty disks.
@@ -95,11 +108,14 @@ export class Locator {
     const claimed = await this.#archive.claim({
       number: (timelines.at(-1)?.number ?? 0) + 1,
       cluster,
+      generation: writer?.id,
       createdMs: Math.floor(this.#member.io.clock.wallMs()),
       parent: parent?.number ?? 0,
       heads: await this.#readHeads(readable),
     });
     if (claimed.cluster !== cluster) throw taken(claimed);
+    if (claimed.generation !== writer?.id)
+      throw new ArchiveError('UNAVAILABLE', `another generation has just begun timeline ${claimed.number}`);
     this.isSuperseded = false;
     const position = this.#positionIn(claimed);
     await position.refresh(this.#archive);
@@ -142,7 +158,7 @@ export class Locator {
   /** Reports whether another cluster has continued an earlier timeline, so that no point is the latest. */
   async #findRival({ heads = {}, cluster }: Timeline, timelines: readonly Timeline[]): Promise<boolean> {
     const recentMs = this.#member.io.clock.wallMs() - CLOCK_LIMITS.overMs;
-    for (const earlier of timelines.filter((each) => each.cluster !== cluster)) {
+    for (const earlier of timelines.filter((each) => each.cluster !== cluster || !this.isOfGeneration(each))) {
       const ended = heads[earlier.id];
       const last =
         ended && (await this.#archive.segments(earlier, this.#rivalIndexes.get(earlier.id) ?? ended.index)).at(-1);
@@ -161,7 +177,7 @@ export class Locator {
       this.#cluster ?? clusterOf(this.#member),
       this.#archive.timelines(),
     ]);
-    const own = timelines.findLast((timeline) => timeline.cluster === cluster);
+    const own = timelines.findLast((timeline) => timeline.cluster === cluster && this.isOfGeneration(timeline));
     const later = timelines.find(({ number }) => number > ((written ?? own)?.number ?? number));
     if (later !== undefined && !this.isSuperseded)
       this.#parts.logger.error(

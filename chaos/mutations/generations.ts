@@ -23,6 +23,12 @@ export const GENERATION_MUTATIONS: readonly Mutation[] = [
     find: '[...marked, ...survey.known]',
     replace: 'survey.known',
   }),
+  plant('reuses-revisions', {
+    story: 'a generation continues with the revisions of its data',
+    file: 'server/master/recovery/commit.js',
+    find: 'Math.ceil((point.storeRevision + revision) / 2)',
+    replace: '0',
+  }),
   plant('successor-stays-silent', {
     story: 'a successor does not announce itself to the old masters',
     file: 'server/master/generation/guard.js',

@@ -1,21 +1,21 @@
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Archive } from '../../backup/archive.ts';
 import { ArchiveError } from '../../backup/archive-error.ts';
 import { pointText } from '../../backup/format/names.ts';
 import { printable } from '../../base/printable.ts';
-import { EXIT, ExitError } from '../../config/usage-error.ts';
+import type { Settings } from '../../config/settings.ts';
+import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
 import { DiskError } from '../../io/interfaces.ts';
 import { type Drill, type DrillCopy, drillInto } from '../../server/archive/drill.ts';
 import { withArchive } from '../../server/archive/open.ts';
 import { progressOf } from '../../server/archive/progress.ts';
 import { counted, pointData, type Report } from '../../server/archive/reports.ts';
+import { describePlan } from '../../server/master/recovery/describe.ts';
 import { Parts } from '../../server/parts.ts';
 import { createLogger } from '../../server/process/log.ts';
 import { checkDirectory } from '../../server/process/preflight.ts';
+import { openScratch, withScratch } from '../../server/process/scratch.ts';
 import type { DrillSettings } from '../flags/drill-options.ts';
-
-const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
 
 /** Runs `keelson backup drill`, and returns the exit code. Errors: UsageError, ExitError, DiskError. */
 export async function runDrill(settings: DrillSettings, output: 'text' | 'json'): Promise<number> {
@@ -43,6 +43,16 @@ export async function runDrill(settings: DrillSettings, output: 'text' | 'json')
     await parts.stop();
     scratch.remove();
   }
+}
+
+/** Runs `keelson server --restore --dry-run`, and returns the exit code. Errors: UsageError, ArchiveError, DiskError. */
+export async function runDryRestore(settings: Settings): Promise<number> {
+  if (!settings.has('restore')) throw new UsageError('--dry-run needs --restore');
+  const { tryRestore } = await import('../../server/master/recovery/restore.ts');
+  const drill = await withScratch((scratch) => tryRestore({ settings, environment: process.env }, scratch));
+  const lines = [...reportOf(drill).lines, `This was a dry run: ${settings.get('data-dir')} is unchanged.`];
+  process.stdout.write(`${lines.map(printable).join('\n')}\n`);
+  return drill.problems.length === 0 ? EXIT.ok : EXIT.failure;
 }
 
 /** Returns the copy, or why the archive cannot be restored. A wrong key and a point that it lacks are usage errors. */
@@ -87,6 +97,7 @@ function reportOf({ point, ...drill }: Drill): Report {
       `Restored ${pointText(point)} of timeline ${timeline} in ${(tookMs / 1000).toFixed(1)} s: ${counted(keys, 'key')}.`,
       `The state hash matches. Read ${counted(objects, 'Kubernetes object')}.`,
       CERTIFICATES[certificates],
+      ...(drill.plan === undefined ? [] : describePlan(drill.plan)),
       ...warnings.map((warning) => `Warning: ${warning}`),
       ...verdictLines(problems),
     ],
@@ -97,38 +108,3 @@ const verdictLines = (problems: readonly string[]): readonly string[] => [
   ...problems.map((problem) => `Problem: ${problem}`),
   problems.length === 0 ? 'The restore works.' : 'The restore would NOT work.',
 ];
-
-interface Scratch {
-  readonly path: string;
-  /** Resolves at the next signal, which then does not end the process. */
-  awaitSignal(): Promise<void>;
-  remove(): void;
-}
-
-/** Creates a private directory that is removed however the process ends, except by SIGKILL. */
-function openScratch(parent: string): Scratch {
-  let awaited: (() => void) | undefined;
-  const remove = (): void => {
-    // RocksDB's threads may still create files.
-    rmSync(path, { recursive: true, force: true, maxRetries: 5 });
-    for (const signal of SIGNALS) process.off(signal, onSignal);
-    process.off('exit', remove);
-  };
-  const onSignal = (signal: NodeJS.Signals): void => {
-    if (awaited === undefined) {
-      remove();
-      process.kill(process.pid, signal);
-    }
-    awaited?.();
-    awaited = undefined;
-  };
-  mkdirSync(parent, { recursive: true });
-  for (const signal of SIGNALS) process.on(signal, onSignal);
-  const path = mkdtempSync(join(parent, 'keelson-drill-'));
-  process.on('exit', remove);
-  const awaitSignal = (): Promise<void> =>
-    new Promise((resolve) => {
-      awaited = resolve;
-    });
-  return { path, awaitSignal, remove };
-}

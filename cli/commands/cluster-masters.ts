@@ -7,6 +7,7 @@ import { parseFlags } from '../../config/values.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { say } from './output.ts';
+import { addPlanOutput } from './plan-output.ts';
 
 const DRY_RUN = { 'dry-run': { type: 'switch', help: 'check and report, but change nothing' } } as const;
 const RECOVER_FLAGS = { ...MASTER_DIRECTORY_FLAG, ...DRY_RUN };
@@ -64,13 +65,14 @@ export function recoverCommand(): Command {
       'Makes the stopped master on this machine the only member of its cluster, with its data and credentials. Use it only when a majority of the masters is lost for good: writes that had not reached this master are lost.',
     );
   const given = addSettings(command, RECOVER_FLAGS);
+  const print = addPlanOutput(command);
   return command.allowExcessArguments(false).action(async () => {
     const isDryRun = parseFlags(RECOVER_FLAGS, given).get('dry-run');
     const [{ recoverMaster }, { pathsOf }] = await Promise.all([
-      import('../../server/master/recover.ts'),
+      import('../../server/master/recovery/recover.ts'),
       import('../../server/master/directory.ts'),
     ]);
-    await recoverMaster(pathsOf(masterDirectory(given)), { isDryRun, say });
+    await print(await recoverMaster(pathsOf(masterDirectory(given)), { isDryRun }));
   });
 }
 
@@ -82,12 +84,13 @@ export function resumeCommand(): Command {
       'Lets the stopped master on this machine serve again, although a later generation of its cluster exists. Use it only if that generation was a trial or a mistake: its writes are not carried over. Stop its masters first; any that keep running remain a second cluster.',
     );
   const given = addSettings(command, RECOVER_FLAGS);
+  const print = addPlanOutput(command);
   return command.allowExcessArguments(false).action(async () => {
     const isDryRun = parseFlags(RECOVER_FLAGS, given).get('dry-run');
     const [{ resumeMaster }, { pathsOf }] = await Promise.all([
-      import('../../server/master/generation/resume.ts'),
+      import('../../server/master/recovery/resume.ts'),
       import('../../server/master/directory.ts'),
     ]);
-    await resumeMaster(pathsOf(masterDirectory(given)), { isDryRun, say });
+    await print(await resumeMaster(pathsOf(masterDirectory(given)), { isDryRun }));
   });
 }

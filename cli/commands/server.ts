@@ -14,6 +14,7 @@ export function serverCommand(exit: (code: number) => void): Command {
       'Runs one store member and one API server on it. Takes the flags of `keelson member` and of `keelson apiserver`.\nWith --init, --join or --adopt it is a master of a highly available cluster: it manages its own certificates and membership in --data-dir, and runs the workload controllers and the scheduler.\nEach flag is also a key of --config-file and a variable, such as KEELSON_DATA_DIR.',
     );
   const given = addSettings(command, serverTable(), 'server');
+  command.option('--dry-run', 'with --restore: try it in a temporary directory, print the plan, and exit');
   command.addHelpText(
     'after',
     `
@@ -30,6 +31,7 @@ Examples:
     if (given.has('data-dir')) useDirectory(given.get('data-dir') ?? '');
     const { settings, notices } = loadServerSettings(given, environment);
     useDirectory(settings.get('data-dir') || `${settings.get('name')}.etcd`);
+    if (command.opts()['dryRun'] === true) return (await import('../backup/drill.ts')).runDryRestore(settings);
     const print = (text: string): void => void process.stdout.write(text);
     const placement =
       settings.mode === 'master'

@@ -7,7 +7,9 @@ import { IMPORT_FLAGS, RESTORE_FLAGS, SAVE_FLAGS } from '../../config/snapshot-f
 import { importSettings, restoreSettings } from '../../config/snapshot-options.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
+import type { Outcome } from '../../server/master/recovery/describe.ts';
 import { addSettings } from '../flags/add-flags.ts';
+import { addPlanOutput } from './plan-output.ts';
 import { inspectCommand } from './snapshot-inspect.ts';
 
 /** `keelson snapshot`: backups of Keelson or etcd, in etcd's file format. */
@@ -71,6 +73,7 @@ function restoreCommand(): Command {
     )
     .argument('[file]', 'file to read');
   const given = addSettings(command, RESTORE_FLAGS);
+  const print = addPlanOutput(command);
   command.addHelpText(
     'after',
     `
@@ -82,7 +85,9 @@ Examples:
   );
   return command.allowExcessArguments(false).action(async (argument?: string) => {
     const file = requireFile(argument);
-    if (given.has('pki')) return restoreAsMaster(resolve(file), given);
+    if (given.has('pki')) return print(await restoreAsMaster(resolve(file), given));
+    if (parseFlags(RESTORE_FLAGS, given).get('dry-run') || command.opts()['output'] === 'json')
+      throw new UsageError('--dry-run and -o json need --pki; to check a snapshot, run keelson snapshot status');
     const settings = restoreSettings(given);
     const { restoreSnapshot, restoredText } = await import('../../server/archive/snapshot-restore.ts');
     process.stdout.write(restoredText(settings, await restoreSnapshot(resolve(file), settings)));
@@ -91,15 +96,24 @@ Examples:
   });
 }
 
-async function restoreAsMaster(file: string, given: Given): Promise<void> {
-  const [dataDir, pki] = [masterDirectory(given), parseFlags(RESTORE_FLAGS, given).get('pki')];
-  const { restoreMasterSnapshot } = await import('../../server/master/restore-snapshot.ts');
-  const revision = await restoreMasterSnapshot(file, { ...restoreSettings(given), dataDir, pki });
+async function restoreAsMaster(file: string, given: Given): Promise<Outcome> {
+  const [dataDir, flags] = [masterDirectory(given), parseFlags(RESTORE_FLAGS, given)];
+  const { planSnapshotRestore, restoreMasterSnapshot } = await import(
+    '../../server/master/recovery/restore-snapshot.ts'
+  );
+  // The master's first start raises the revision in any case.
+  const bumpRevision = flags.given('bump-revision') ?? 0;
+  const settings = { ...restoreSettings(given), dataDir, pki: flags.get('pki'), bumpRevision };
+  if (flags.get('dry-run'))
+    return { summary: await planSnapshotRestore(file, settings), lines: [`would restore into ${dataDir}`] };
+  const summary = await restoreMasterSnapshot(file, settings);
   await chmod(dataDir, 0o700);
-  process.stdout.write(`Restored into ${dataDir}: revision ${revision}.
-Start it, and join the other masters with empty directories:
-  keelson server --init --data-dir ${dataDir}
-`);
+  const lines = [
+    `Restored into ${dataDir}: revision ${summary.revision}.`,
+    'Start it, and join the other masters with empty directories:',
+    `  keelson server --init --data-dir ${dataDir}`,
+  ];
+  return { summary, lines };
 }
 
 function importCommand(): Command {

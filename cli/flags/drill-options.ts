@@ -1,7 +1,5 @@
 import { tmpdir } from 'node:os';
 import { resolve } from 'node:path';
-import { parseKeyFile } from '../../backup/format/keys.ts';
-import { utf8Bytes } from '../../base/bytes.ts';
 import { readTransformers } from '../../config/apiserver/encryption-options.ts';
 import { storePrefix } from '../../config/apiserver/options.ts';
 import { requiredArchive, restorePoint } from '../../config/backup-command-options.ts';
@@ -11,6 +9,7 @@ import { UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
 import type { DrillOptions } from '../../server/archive/drill.ts';
 import { pathsOf, requireRecord } from '../../server/master/directory.ts';
+import { archiveIn } from '../../server/master/settings/archive.ts';
 import { readCopy } from '../../server/master/settings/copy.ts';
 import { type ClusterSettings, textIn } from '../../server/master/settings/values.ts';
 import { DRILL_FLAGS } from './drill-flags.ts';
@@ -57,10 +56,7 @@ function archiveOf(given: Given, cluster: ClusterSettings | undefined): ArchiveS
   const url = textIn(values, 'backup-url');
   if (url === '' && !given.has('backup-url'))
     throw new UsageError("--data-dir: the cluster's settings name no archive; give --backup-url");
-  const archive = requiredArchive(parseFlags(DRILL_FLAGS, new Map([['backup-url', url], ...given])));
-  const files = values['backup-key-file'];
-  if (given.has('backup-key-file') || typeof files !== 'object') return archive;
-  const parsed = parseKeyFile(utf8Bytes(files[0]?.content ?? ''));
-  if ('fault' in parsed) throw new UsageError(`--data-dir: the cluster's backup-key-file: ${parsed.fault}`);
-  return { ...archive, keys: parsed.keys };
+  if (given.has('backup-key-file'))
+    return requiredArchive(parseFlags(DRILL_FLAGS, new Map([['backup-url', url], ...given])));
+  return archiveIn({ ...values, 'backup-url': given.get('backup-url') ?? url });
 }

@@ -45,6 +45,7 @@ const STORE = settingsSection(
     }),
     'etcd-servers-overrides': cluster('storage', {
       type: 'list',
+      onRestore: 'detached',
       value: 'LIST',
       help: 'other stores for built-in resources, as GROUP/RESOURCE#URL;URL: /events#https://10.0.0.4:2379',
     }),

@@ -7,12 +7,14 @@ export const ARCHIVE_SETTINGS = settingsSection(
   {
     'backup-url': cluster('backup', {
       type: 'text',
+      onRestore: 'detached',
       value: 'URL',
       help: 'the archive of continuous backup: file:///DIR or s3://BUCKET/PREFIX',
       normalize: (url: string) => url.trim().replace(/^file:\/\/(?=\.\.?\/)/i, () => pathToFileURL('./').href),
     }),
     'backup-key-file': cluster('backup', {
       type: 'file',
+      onRestore: 'detached',
       secret: true,
       help: 'keys that encrypt the archive (openssl rand -base64 32)',
     }),

@@ -57,6 +57,7 @@ export const MASTER_SETTINGS = settingsSection(
     }),
     'secrets-encryption': cluster('encryption', {
       type: 'switch',
+      onRestore: 'newest',
       help: 'encrypt Secrets in the store, with a key that the masters manage',
       modes: ['master'],
     }),

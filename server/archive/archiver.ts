@@ -1,12 +1,15 @@
 import { isDeepStrictEqual } from 'node:util';
+import { ArchiveError } from '../../backup/archive-error.ts';
 import { CLOCK_LIMITS } from '../../backup/limits.ts';
-import { Archiver } from '../../backup/write/archiver.ts';
+import { Archiver, type ArchiverOptions } from '../../backup/write/archiver.ts';
 import type { TakenBase } from '../../backup/write/base-requests.ts';
 import { type ArchiverStatus, archiverMetrics } from '../../backup/write/status.ts';
 import type { ArchiveSettings } from '../../config/backup-options.ts';
 import { sleep } from '../../io/timers.ts';
 import type { Member } from '../../member/member.ts';
 import type { MetricSample } from '../../member/observer.ts';
+import { writerOf } from '../master/generation/generation.ts';
+import { GENERATION_RANGE, parseGeneration } from '../master/generation/records.ts';
 import { MASTER_LIMITS } from '../master/limits.ts';
 import { SETTINGS_LIMITS } from '../master/settings/limits.ts';
 import type { Logger } from '../process/log.ts';
@@ -93,6 +96,21 @@ function startArchiver(member: Member, settings: ArchiveSettings, logger: Logger
     logger.warn({}, 'without --backup-key-file the archive is not encrypted and omits the certificates and keys');
   const files = certificates && (() => readCertificates(certificates));
   // Masters without nodes write nothing, and a restore must still see that they run.
-  const limits = certificates?.layout === 'master' ? { heartbeatMs: CLOCK_LIMITS.masterHeartbeatMs } : {};
-  return new Archiver(member, { archive, logger, files, retention, limits });
+  const limits = { heartbeatMs: CLOCK_LIMITS.masterHeartbeatMs };
+  const ofMaster = certificates?.layout === 'master' && { limits, ...followGeneration(member) };
+  return new Archiver(member, { archive, logger, files, retention, ...ofMaster });
+}
+
+/** Returns the options with which a master's archiver writes only to timelines of the generation in its state. */
+export function followGeneration(member: Member): Pick<ArchiverOptions, 'writer' | 'isPaused'> {
+  const read = () => member.machine.range(GENERATION_RANGE);
+  return {
+    // A member that starts from a checkpoint loads its values in the background.
+    isPaused: () => read().type !== 'ready',
+    writer: () => {
+      const found = read();
+      if (found.type !== 'ready') throw new ArchiveError('UNAVAILABLE', 'the member cannot read its generation');
+      return writerOf(parseGeneration(found.kvs).generation);
+    },
+  };
 }

@@ -11,7 +11,7 @@ import { parseChecked } from '../master/checked-files.ts';
 import { pathsOf, readRecord } from '../master/directory.ts';
 import { readKeys, SHARED_FILES } from '../master/keys/authorities.ts';
 import { masterLeaves } from '../master/keys/credentials.ts';
-import { REVOKED_FILE } from '../master/revocation/guard.ts';
+import { REVOKED_FILE } from '../master/revocation/revocations.ts';
 import { COPY_FILE } from '../master/settings/copy.ts';
 
 /**

@@ -9,6 +9,9 @@ const BATCH_VALUES = 32;
 /** The keys of a backend as of its newest revision. */
 export interface BackendValues {
   readonly keys: number;
+  /** The revision of the last write, and the store's, which may have been raised since. */
+  readonly revision: number;
+  readonly storeRevision: number;
   /** Yields the keys with a prefix in the order of their last writes. Errors: DiskError. */
   under(prefix: string): AsyncIterable<KeyValue>;
 }
@@ -16,17 +19,23 @@ export interface BackendValues {
 /** Finds the current row of each key. Keys are kept in memory, values are not. Errors: DiskError. */
 export async function indexValues(backend: Backend): Promise<BackendValues> {
   const rows = new Map<string, string>();
+  let [revision, storeRevision] = [0, 0];
   await forEachRow(backend, 'revision', (row, value) => {
+    const { main = 0, tombstone } = decodeRevisionKey(row) ?? {};
+    storeRevision = main;
     // A row without a value records a raise of the revision.
     if (value.length === 0) return;
+    revision = main;
     const { key } = decodeKeyValue(value);
     rows.delete(key);
-    if (decodeRevisionKey(row)?.tombstone === false) rows.set(key, Buffer.from(row).toString('latin1'));
+    if (tombstone === false) rows.set(key, Buffer.from(row).toString('latin1'));
   });
   const read = async (batch: readonly Uint8Array[]): Promise<readonly KeyValue[]> =>
     (await backend.getMany('revision', batch)).flatMap((value) => (value === undefined ? [] : [decodeKeyValue(value)]));
   return {
     keys: rows.size,
+    revision,
+    storeRevision,
     async *under(prefix) {
       const batch: Uint8Array[] = [];
       for (const [key, row] of rows) {

@@ -6,10 +6,12 @@ import type { CheckOptions } from '../../apiserver/store-check/stored-resources.
 import type { Files } from '../../backup/files.ts';
 import { utf8Text } from '../../base/bytes.ts';
 import { storePrefix } from '../../config/apiserver/options.ts';
+import { MASTERS_PREFIX } from '../master/records.ts';
+import { combine } from '../master/recovery/evidence.ts';
+import { findSettings } from '../master/recovery/settings.ts';
 import { initialSettings } from '../master/settings/convert.ts';
-import { openRecord, RECORD_KEY, type SettingsRecord } from '../master/settings/record.ts';
+import { RECORD_KEY, type SettingsRecord } from '../master/settings/record.ts';
 import { releaseOfData, releaseStateOf } from '../master/settings/release.ts';
-import { chooseRestored } from '../master/settings/start-check.ts';
 import { transformersOf } from '../master/settings/stored-secrets.ts';
 import { type ClusterSettings, textIn } from '../master/settings/values.ts';
 import type { BackendValues } from './current-values.ts';
@@ -27,6 +29,12 @@ export interface OutsideKnowledge {
   readonly cluster?: ClusterSettings | undefined;
 }
 
+interface Knowledge extends OutsideKnowledge {
+  readonly files: Files;
+  /** The settings in the plan of a restored master. */
+  readonly planned?: ClusterSettings | undefined;
+}
+
 export interface ReadObjects {
   /** How the objects are stored. */
   readonly stored: CheckOptions;
@@ -41,11 +49,8 @@ export interface ReadObjects {
 }
 
 /** Decrypts and decodes every Kubernetes object with the settings that a restored master would use. Errors: DiskError. */
-export async function readObjects(
-  values: BackendValues,
-  { files, given, cluster }: OutsideKnowledge & { readonly files: Files },
-): Promise<ReadObjects> {
-  const { stored, release, isOfMasters, record, settings } = await findStorage(values, { files, given, cluster });
+export async function readObjects(values: Pick<BackendValues, 'under'>, known: Knowledge): Promise<ReadObjects> {
+  const { stored, release, isOfMasters, record, settings } = await findStorage(values, known);
   const { objects, findings } = await checkStore(values.under, stored, ([storage], value) => {
     readStoredObject(storage, value);
     return undefined;
@@ -53,7 +58,7 @@ export async function readObjects(
   const unreadable = findings.filter(({ problem }) => problem === 'unreadable');
   const unserved = findings.filter(({ problem }) => problem !== 'unreadable');
   const elsewhere = textIn(settings.values, 'etcd-servers-overrides').replace(/#[^,]*/g, '');
-  const lacksKeys = files.size === 0 && record?.encrypts === true;
+  const lacksKeys = known.files.size === 0 && record?.encrypts === true;
   return {
     stored,
     release,
@@ -76,7 +81,7 @@ export async function readObjects(
 /** Returns how a restored master would read the objects of a store, and its settings. Errors: DiskError. */
 export async function findStorage(
   values: Pick<BackendValues, 'under'>,
-  { files, given, cluster }: OutsideKnowledge & { readonly files: Files },
+  { files, given, cluster, planned }: Knowledge,
 ): Promise<
   Pick<ReadObjects, 'stored' | 'release' | 'isOfMasters'> & {
     readonly record: SettingsRecord | undefined;
@@ -85,16 +90,17 @@ export async function findStorage(
 > {
   let record: SettingsRecord | undefined;
   let isOfMasters = false;
-  for await (const { key, value } of values.under('/keelson/masters/')) {
+  for await (const { key, value } of values.under(MASTERS_PREFIX)) {
     isOfMasters = true;
     if (key === RECORD_KEY) record = JSON.parse(utf8Text(value)) as SettingsRecord;
   }
   const copy = archivedCopy(files);
   const kept = copy?.settings ?? (files.size === 0 ? cluster : undefined) ?? initialSettings(copy?.shared ?? {});
-  const settings = chooseRestored(kept, openRecord(record, textOf(files, 'master/seal.key'))?.current);
+  const evidence = combine([{ sealKeys: [textOf(files, 'master/seal.key')] }]);
+  const settings = findSettings(record, { local: kept, evidence }).point;
   const stored = {
-    prefix: given?.prefix ?? storePrefix(textIn(settings.values, 'etcd-prefix') || '/registry'),
-    transformerOf: given?.transformerOf ?? transformersOf(settings),
+    prefix: given?.prefix ?? storePrefix(textIn((planned ?? settings).values, 'etcd-prefix') || '/registry'),
+    transformerOf: given?.transformerOf ?? transformersOf(planned ?? settings),
   };
   return { stored, release: releaseOfData(releaseStateOf(record)), isOfMasters, record, settings };
 }

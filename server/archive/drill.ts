@@ -8,11 +8,16 @@ import type { Base, Point } from '../../backup/format/names.ts';
 import { planRestore, type Target } from '../../backup/read/plan.ts';
 import { bytesToRead, fromAnyBase, type OnProgress, raisedRevision, restoreInto } from '../../backup/read/restore.ts';
 import type { CertDirectory } from '../../config/backup-options.ts';
+import type { Settings } from '../../config/settings.ts';
 import { restoreSettings } from '../../config/snapshot-options.ts';
 import type { MemberConfig } from '../../member/config.ts';
 import { restoreRows } from '../../member/start/restore-etcd-file.ts';
 import type { Backend } from '../../storage/backend/backend.ts';
+import { pathsOf } from '../master/directory.ts';
 import { collectEvidence } from '../master/keys/fingerprints.ts';
+import { type PlanSummary, summarizePlan } from '../master/recovery/describe.ts';
+import type { StoreView } from '../master/recovery/point.ts';
+import { findObstacle, findSettingsFault, planForArchive } from '../master/recovery/prepare.ts';
 import { layoutOf } from './certificates.ts';
 import { indexValues } from './current-values.ts';
 import { findKeyProblems } from './drill-keys.ts';
@@ -24,6 +29,8 @@ export interface DrillOptions extends OutsideKnowledge {
   readonly timeline?: number | undefined;
   /** Where the temporary copy goes. */
   readonly directory: string;
+  /** The command line of the master that would be restored. */
+  readonly master?: Settings;
   readonly onProgress?: OnProgress | undefined;
 }
 
@@ -37,6 +44,8 @@ export interface Drill {
   readonly objects: number;
   /** The kind of server whose certificates and keys the archive has. */
   readonly certificates: CertDirectory['layout'] | 'none';
+  /** How a master would begin its generation. Absent without the keys of masters. */
+  readonly plan?: PlanSummary | undefined;
   /** Why the restored cluster would not work. The texts name keys of the store, and never quote a value. */
   readonly problems: readonly string[];
   /** What does not prevent a restore, but should be known. */
@@ -84,30 +93,50 @@ export async function drillInto(archive: Archive, options: DrillOptions): Promis
       const restored = await restoreInto(plan, base, how);
       const values = await indexValues(backend);
       const evidence = await collectEvidence(values.under);
-      return { restored, evidence, keys: values.keys, read: await readObjects(values, { ...options, files }) };
+      const { revision } = restored.point;
+      const planner = { archive, timeline, files, scratch: options.directory, given: options.master };
+      const start = await tryStart({ ...values, revision, storeRevision: revision }, planner);
+      const read = await readObjects(values, { ...options, files, planned: start?.plan.settings });
+      return { restored, evidence, keys: values.keys, read, start };
     };
     return restoreRows(member, restoreIo(), { token: 'drill', neededBytes: bytesToRead(plan, base), load });
   };
   const warnings = [...plan.warnings];
-  const { restored, evidence, keys, read } = await fromAnyBase(plan, attempt, ({ message }) =>
+  const { restored, evidence, keys, read, start } = await fromAnyBase(plan, attempt, ({ message }) =>
     warnings.push(`${message}; an earlier base was used`),
   );
   const { index, revision, timeMs } = restored.point;
   const lostKeys = archive.isEncrypted && read.isOfMasters && layoutOf(files) !== 'master';
+  const planned = Object.entries(start?.plan.keys.authorities ?? {}).map(
+    ([name, text]) => [`master/${name}`, Buffer.from(text)] as const,
+  );
   const drill: Drill = {
     timeline: timeline.number,
     point: { index, revision, timeMs },
     keys,
     objects: read.objects,
     certificates: layoutOf(files) ?? 'none',
+    plan: start && summarizePlan(start.plan),
     problems: [
       ...(keys === restored.keys ? [] : [`the restored store has ${keys} keys, but the cluster had ${restored.keys}`]),
       ...(lostKeys ? ["the archive lacks the masters' CAs and keys, which keelson server --restore needs"] : []),
-      ...findKeyProblems(files, Date.now(), evidence),
+      ...findKeyProblems(new Map([...files, ...planned]), Date.now(), evidence),
+      ...(start?.obstacle === undefined ? [] : [`a master would not start: ${start.obstacle}`]),
       ...read.problems,
     ],
     warnings: [...warnings, ...read.warnings],
     tookMs: Math.round(performance.now() - startMs),
   };
   return { drill, member, stored: read.stored, release: read.release };
+}
+
+/** Plans the generation of a restored master. Without its command line, what a flag must supply is no obstacle. */
+async function tryStart(store: StoreView, planner: Parameters<typeof planForArchive>[1]) {
+  const plan = await planForArchive(store, planner);
+  if (plan === undefined) return undefined;
+  const { given } = planner;
+  const obstacle = await (given === undefined
+    ? findSettingsFault(plan, planner)
+    : findObstacle(plan, store, { ...planner, pki: pathsOf(given.get('data-dir')).pki }));
+  return { plan, obstacle };
 }

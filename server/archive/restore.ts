@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -21,10 +22,14 @@ import { rocksStore } from '../../storage/backend/rocks.ts';
 import { etcdSnapshot } from '../../storage/etcd-file/snapshot-stream.ts';
 import { formedStore } from '../../storage/snapshots/backend-forms.ts';
 import { assertNotForeign, pathsOf } from '../master/directory.ts';
+import { firstRevision } from '../master/recovery/revision.ts';
 import { checkCertificates, layoutOf, writeCertificates } from './certificates.ts';
 import { progressOf, whileWaiting } from './progress.ts';
 import { counted, pointData, type Report } from './reports.ts';
 import { restoreConfig, restoreIo } from './snapshot-restore.ts';
+
+export const LACKS_KEYS =
+  '--restore: the archive lacks the keys of masters, which only an encrypted one has; use keelson backup restore';
 
 /** Fills a backend with the restored state. */
 type Fill = (backend: Backend) => Promise<Restored>;
@@ -38,13 +43,15 @@ export async function restoreReport(archive: Archive, settings: BackupRestoreSet
     warn(`${message}; using earlier certificates and keys`),
   );
   const layout = layoutOf(files);
-  const { member, certDir, command } = destinationOf(settings, layout);
+  const { member, certDir, command, isMaster = false } = destinationOf(settings, layout);
   if (certDir !== undefined) checkCertificates(files, certDir);
   // The check takes seconds. Where it only warns, the restore proceeds meanwhile.
   const checked = snapshotFile === undefined ? started(checkSource(archive, settings, layout)) : undefined;
   if (settings.startsMaster === true) await checked;
   for (const warning of plan.warnings) warn(warning);
-  const raiseTo = raisedRevision(plan, member.bumpRevision);
+  // A fixed increase would put a master's revisions ahead of the clock. Its first start raises them again.
+  const ofMaster = settings.startsMaster === true ? undefined : firstRevision(plan.highestRevision, Date.now());
+  const raiseTo = isMaster ? ofMaster : raisedRevision(plan, member.bumpRevision);
   const attempt = (base: Base): Promise<Restored> => {
     const fill: Fill = async (backend) => {
       const options = { archive, backend, raiseTo, dropAuth: member.dropAuth, onProgress: progressOf('Restoring') };
@@ -66,7 +73,9 @@ export async function restoreReport(archive: Archive, settings: BackupRestoreSet
     lines: [
       ...(target.type === 'time' ? [`The requested time is ${new Date(target.timeMs).toISOString()}.`] : []),
       `Restored ${pointText(point)} of timeline ${timeline.number} into ${snapshotFile ?? member.dataDir}: ${counted(keys, 'key')}, ${counted(leases, 'lease')}.`,
-      `The store continues at revision ${revision}.`,
+      ...(settings.startsMaster === true
+        ? []
+        : [`The store continues at revision ${revision}${isMaster ? ' or later' : ''}.`]),
       ...(certDir === undefined ? [] : [`Restored the certificates and keys into ${certDir}.`]),
       ...(snapshotFile === undefined && settings.startsMaster !== true
         ? [nextStep(member), `  keelson ${command} ...`]
@@ -96,16 +105,14 @@ interface Destination {
   readonly certDir: string | undefined;
   /** The command that starts the result. */
   readonly command: string;
+  readonly isMaster?: boolean;
 }
 
 /** Places the store and the certificates where the kind of server that archived them expects them. */
 function destinationOf(settings: BackupRestoreSettings, layout: CertDirectory['layout'] | undefined): Destination {
   const { member, certDir, snapshotFile } = settings;
   const flags = `--name ${member.name} --data-dir ${member.dataDir}`;
-  if (settings.startsMaster === true && layout !== 'master')
-    throw new UsageError(
-      '--restore: the archive lacks the keys of masters, which only an encrypted one has; use keelson backup restore',
-    );
+  if (settings.startsMaster === true && layout !== 'master') throw new UsageError(LACKS_KEYS);
   if (layout === undefined && certDir !== undefined)
     throw new UsageError('--cert-dir: the archive has no certificates; `keelson server` archives them if it encrypts');
   if (layout === undefined || snapshotFile !== undefined) return { member, certDir, command: `member ${flags}` };
@@ -124,7 +131,14 @@ function destinationOf(settings: BackupRestoreSettings, layout: CertDirectory['l
   if (existsSync(paths.record))
     throw new UsageError(`--data-dir: ${paths.root} belongs to a master; a restore needs an empty or new directory`);
   const command = `server --init --data-dir ${paths.root}`;
-  return { member: { ...member, dataDir: paths.store }, certDir: paths.pki, command };
+  // A new cluster ID keeps out the masters of an earlier restore, which have the same keys.
+  const initialClusterToken = randomBytes(16).toString('hex');
+  return {
+    member: { ...member, dataDir: paths.store, initialClusterToken },
+    certDir: paths.pki,
+    command,
+    isMaster: true,
+  };
 }
 
 async function toDirectory(

@@ -1,7 +1,6 @@
 import type { KvClient } from '../../client/etcd/kv-client.ts';
 import { isLoopback } from '../../config/member/exposure.ts';
 import { nodeClock } from '../../io/node/clock.ts';
-import { forgetAdoption } from './adopt/progress.ts';
 import { auditOwn } from './audit/queue.ts';
 import { writeText } from './checked-files.ts';
 import { givenAddress } from './derived-settings.ts';
@@ -10,7 +9,6 @@ import { prepareForNodes } from './join/node-token.ts';
 import { type PresharedToken, registerToken } from './join/preshared-token.ts';
 import { createToken, joinCommand, tokenText } from './join/token.ts';
 import { readAuthorities } from './keys/authorities.ts';
-import { forgetRotation } from './keys/rotation.ts';
 import { MASTER_LIMITS } from './limits.ts';
 import { retry } from './membership/changes.ts';
 import { adoptPeerUrl, publishMove } from './move.ts';
@@ -36,8 +34,6 @@ export async function completeStart(master: Master, kv: KvClient): Promise<strin
       `  keelson adopt --finish --data-dir ${paths.root}`,
     );
   if (record.state === 'founding' && record.kubeadm === undefined) {
-    await forgetRotation(kv);
-    await forgetAdoption(kv);
     // A restored cluster's webhooks may reject these objects; `keelson token create --node` tries again.
     await prepareForNodes(paths).catch(warn("cannot create kubeadm's objects"));
     if (preshared === undefined)

@@ -162,7 +162,10 @@ export function assertNotForeign({ root }: MasterPaths): void {
 }
 
 /** Returns how to reach the store: through this master, or else through the others. Errors: UsageError. */
-export function storeAccess({ pki }: MasterPaths, { clientUrl, others }: MasterRecord): KvClientOptions {
+export function storeAccess(
+  { pki }: Pick<MasterPaths, 'pki'>,
+  { clientUrl, others }: Pick<MasterRecord, 'clientUrl' | 'others'>,
+): KvClientOptions {
   const read = (name: string): Buffer => readBytes(join(pki, name), '--data-dir');
   return {
     endpoints: [clientUrl, ...others],

@@ -110,7 +110,6 @@ export function watchFiles(
   const run = async (): Promise<void> => {
     const { digest } = owners.server;
     const isDue = digest !== last.digest || performance.now() >= last.atMs + MASTER_LIMITS.fileCheckMs;
-    // A founder's store may still have the rotation of the cluster that it was restored from.
     if (!isDue || master.record.state === 'founding') return;
     // The member keeps writing to deleted files. A second look rules out a log that is being replaced.
     const wasLost = isLost;

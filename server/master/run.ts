@@ -29,14 +29,16 @@ import { keepRenewed } from './keys/renewal.ts';
 import { partMetrics } from './part-metrics.ts';
 import { type MasterCommand, type MasterPlan, namesOf, planMaster } from './plan.ts';
 import { startProofs } from './proof/part.ts';
-import { captureOverrides, initialSettings } from './settings/convert.ts';
+import { beginAtStart } from './recovery/begin.ts';
+import { publishRestoredCas, startCatchUp } from './recovery/catch-up.ts';
+import { initialSettings } from './settings/convert.ts';
 import { readStartCopy } from './settings/copy.ts';
 import { LocalSettings } from './settings/local.ts';
 import { startSettings } from './settings/part.ts';
-import { detachFromSource, OTHER_STORES } from './settings/start-check.ts';
+import { withoutDetached } from './settings/topics.ts';
 import { collectMasterMetrics } from './status/metrics.ts';
 import { registerApiServer } from './status/registration.ts';
-import { startUpkeep, type Upkeep } from './upkeep.ts';
+import { repeatTasks, startUpkeep, type Upkeep } from './upkeep.ts';
 import { type Master, startVoter, updateRecord } from './voter.ts';
 
 /** What a master takes from the command that runs it. */
@@ -58,7 +60,7 @@ export function masterPlacement({ environment, notices, print }: Invocation): Pl
     // The flags for URLs need certificates, which do not exist yet; `checkManaged` has checked them.
     const { log } = memberOptions(settings.without(URL_SETTINGS));
     const command = { settings, paths: pathsOf(settings.get('data-dir')), environment };
-    const { master, leaves, local } = await openDirectory(command, { log, parts });
+    const { master, leaves, local } = await openDirectory(command, { log, parts, print });
     logNotices(master.logger, notices);
     const processes = preloadApiServer();
     parts.defer(() => processes.discard());
@@ -68,6 +70,7 @@ export function masterPlacement({ environment, notices, print }: Invocation): Pl
       parts,
     });
     const tasksOf = await startSettings(master, { local, member, issueLeaves: () => ensureLeaves(leavesOf(master)) });
+    await startCatchUp(master, { member, local, parts });
     const server = new MasterApiServer(master, { ...member, log, processes, local });
     const files = watchFiles(master, { kv: member.kv, local, server, leaves: () => leavesOf(master) });
     const tasks = [...tasksOf(server), files.task];
@@ -81,11 +84,15 @@ export function masterPlacement({ environment, notices, print }: Invocation): Pl
       if (master.record.state === 'founding') for (const task of tasks) await task.run();
       print(await completeStart(master, member.kv));
     });
-    // The upkeep needs no API server. A founder waits, because a restored store may hold an outdated rotation.
+    // The upkeep needs no API server. A founder waits, because it runs the tasks itself until it is ready.
     const upkeep = (master.record.state === 'founding' ? ready : member.ready).then(() =>
       parts.add(() => startTasks(master, { kv: member.kv, server, leaves, tasks })),
     );
-    const failed = Promise.all([ready, upkeep]).then(
+    const publish = { failure: 'cannot publish the CAs', run: () => publishRestoredCas(master, member.kv) };
+    const publishing = server.ready.then(() =>
+      parts.add(() => repeatTasks({ ...master, clock: nodeClock }, [publish])),
+    );
+    const failed = Promise.all([ready, upkeep, publishing]).then(
       () => member.ended,
       (error: unknown) => ({ code: EXIT.failure, reason: `cannot complete the start: ${String(error)}` }),
     );
@@ -104,7 +111,7 @@ export function masterPlacement({ environment, notices, print }: Invocation): Pl
 /** Plans the start, locks the directory, and writes the record, the keys and the certificates. */
 async function openDirectory(
   command: MasterCommand,
-  { log, parts }: { readonly log: LogOptions; readonly parts: Parts },
+  { log, parts, print }: Pick<Invocation, 'print'> & { readonly log: LogOptions; readonly parts: Parts },
 ): Promise<{ readonly master: Master; readonly leaves: readonly Leaf[]; readonly local: LocalSettings }> {
   const { paths } = command;
   assertNotForeign(paths);
@@ -123,26 +130,18 @@ async function openDirectory(
     throw new UsageError(`--data-dir: another process has just used ${paths.root}`);
   if (plan.authorities !== undefined) await placeAuthorities(paths, plan.authorities);
   await repairKeys(paths, logger);
+  const lineage = await parts.start(
+    () => beginAtStart({ paths, record: plan.record }, { given: settings, say: (line) => print(`${line}\n`) }),
+    () => undefined,
+  );
   const copy = plan.cluster ?? readStartCopy(paths, plan.record)?.settings ?? initialSettings(plan.record.shared);
-  const local = new LocalSettings(settings, {
-    paths,
-    copy: plan.record.state === 'founding' ? detachFromSource(copy, captureOverrides(settings)) : copy,
-  });
-  if ('backup-url' in copy.values && plan.record.state === 'founding' && !settings.has('backup-url'))
-    logger.warn(
-      {},
-      'the restored cluster makes no backup until you run keelson config set backup-url=... backup-key-file=...',
-    );
-  if (OTHER_STORES in copy.values && plan.record.state === 'founding' && !settings.has(OTHER_STORES))
-    logger.warn(
-      {},
-      `the restored cluster keeps Events in its own store until you run keelson config set ${OTHER_STORES}=...`,
-    );
+  const values = plan.record.state === 'founding' ? withoutDetached(copy.values) : copy.values;
+  const local = new LocalSettings(settings, { paths, copy: { ...copy, values } });
   if (plan.cluster !== undefined) await local.keep(plan.cluster);
   const master: Master = {
     paths,
     settings: await local.resolve(local.copy),
-    record: await writeRecord(paths, plan.record),
+    record: await writeRecord(paths, { ...plan.record, lineage }),
     logger,
     preshared: plan.preshared,
   };
@@ -161,7 +160,7 @@ async function planStart(
   assertNotRetired(paths);
   if (known === undefined && settings.has('adopt')) return (await import('./adopt/plan.ts')).planAdoption(command, say);
   if (settings.has('restore') || settings.has('restore-timeline'))
-    await (await import('./restore.ts')).restoreMaster(command, say);
+    await (await import('./recovery/restore.ts')).restoreMaster(command, say);
   return planMaster({ ...command, settings: withKubeadmSettings(settings, known?.kubeadm) }, say);
 }
 

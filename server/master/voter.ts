@@ -4,13 +4,13 @@ import { connectKvClient } from '../../client/etcd/grpc-client.ts';
 import type { KvClient } from '../../client/etcd/kv-client.ts';
 import { withCertificates } from '../../config/backup-options.ts';
 import { memberOptions } from '../../config/member/options.ts';
-import { Settings, type SettingValues } from '../../config/settings.ts';
+import type { Settings, SettingValues } from '../../config/settings.ts';
 import { EXIT, ExitError } from '../../config/usage-error.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { WalError } from '../../storage/wal/wal-error.ts';
 import { type RunningMember, runMember } from '../member/run.ts';
 import type { Parts } from '../parts.ts';
-import { createLogger, type Logger, logNotices } from '../process/log.ts';
+import { type Logger, logNotices } from '../process/log.ts';
 import { etcdAccess } from './adopt/kubeadm.ts';
 import { assertFinished } from './adopt/local.ts';
 import { isOnEtcd, readProgress } from './adopt/progress.ts';
@@ -119,10 +119,12 @@ async function startMember(master: Master, more: Partial<SettingValues> = {}): P
   // No older cluster has a founder's random token, so there is none to listen for.
   const limits = { ...options.config.limits, ...(more['initial-cluster-token'] && { foundingListenMs: 0 }) };
   const config = { ...options.config, limits, movedPeerHosts: master.record.move?.hosts ?? [] };
-  const { kubeadm, adoption } = master.record;
+  const { kubeadm, adoption, lineage } = master.record;
   const takeover = kubeadm && isOnEtcd(adoption) && { takeover: etcdAccess(kubeadm) };
+  // A resumed cluster must not continue its old timeline. `startSettings` turns the backup on.
+  const backup = lineage?.resumed === undefined ? options.backup : undefined;
   const member = await runMember(
-    withCertificates({ ...options, ...takeover, config }, { layout: 'master', path: master.paths.pki }),
+    withCertificates({ ...options, ...takeover, config, backup }, { layout: 'master', path: master.paths.pki }),
     master.logger,
   );
   const ended = member.ended.then(({ code, reason }) => ({
@@ -130,20 +132,6 @@ async function startMember(master: Master, more: Partial<SettingValues> = {}): P
     reason: reason.replace(/keelson cluster rebuild .*/, () => rebuildCommand(master.paths)),
   }));
   return { ...member, ended };
-}
-
-const LOOPBACK_ONLY = Settings.of('master').with({
-  'listen-client-urls': ['https://127.0.0.1:0'],
-  'listen-peer-urls': ['https://127.0.0.1:0'],
-});
-
-/** Starts the master's member without a backup, and where neither clients nor peers look for it. */
-export function startUnreachable(
-  { paths, record }: Recorded,
-  more: Partial<SettingValues> = {},
-): Promise<RunningMember> {
-  const logger = createLogger({ level: 'error', format: 'json', outputs: ['stderr'] }, { server: record.address });
-  return startMember({ paths, record, settings: LOOPBACK_ONLY, logger }, more);
 }
 
 const rebuildCommand = ({ root }: MasterPaths): string => `keelson cluster rebuild --data-dir ${root}`;

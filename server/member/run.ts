@@ -15,6 +15,7 @@ import type { TlsSource } from '../../io/node/tls/source.ts';
 import { withoutSync } from '../../io/node/unsynced-disk.ts';
 import { localAuth } from '../../member/auth/local-auth.ts';
 import { healthClient, localClient, publicClient } from '../../member/clients/local-client.ts';
+import { raiseRevision } from '../../member/clients/raise-revision.ts';
 import { diskFull } from '../../member/failure.ts';
 import { type Member, startMember } from '../../member/member.ts';
 import type { MemberIo } from '../../member/member-io.ts';
@@ -47,6 +48,7 @@ export interface RunningMember {
   readonly backup: MemberBackup;
   readonly clientUrls: readonly string[];
   hasLeader(): boolean;
+  raiseRevision(request: Parameters<typeof raiseRevision>[1]): Promise<void>;
   /** Resolves when the member has joined its cluster and serves clients. */
   readonly ready: Promise<void>;
   /** Settles when the member stopped by itself. */
@@ -137,6 +139,7 @@ export async function runMember(
       backup,
       clientUrls: server.urls,
       hasLeader: () => member.leader !== 0n,
+      raiseRevision: (request) => raiseRevision(member, request),
       ready: published,
       ended: Promise.race([member.ended.then(endingOf), takeover.ended]),
       serveAlso: async (url, intercept) => {

@@ -14,7 +14,7 @@ import { UsageError } from '../../config/usage-error.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { removeReport } from '../../server/archive/deletions.ts';
 import { pathsOf } from '../../server/master/directory.ts';
-import { restoreMaster } from '../../server/master/restore.ts';
+import { restoreMaster } from '../../server/master/recovery/restore.ts';
 import { archiveOn, FIXTURE_KEY, fixtureStore } from '../backup/kit.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { run } from '../kit/process.ts';

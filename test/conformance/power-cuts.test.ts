@@ -36,7 +36,7 @@ import {
 import { masterLeaves, writeAdminKubeconfig } from '../../server/master/keys/credentials.ts';
 import { ensureLeaves } from '../../server/master/keys/leaves.ts';
 import { createSealKey } from '../../server/master/keys/sealing.ts';
-import { restoreMasterSnapshot } from '../../server/master/restore-snapshot.ts';
+import { restoreMasterSnapshot } from '../../server/master/recovery/restore-snapshot.ts';
 import { MemoryBackends } from '../../storage/backend/memory.ts';
 import { assertDigest, digestOf } from '../../storage/etcd-file/digest.ts';
 import { temporaryFolder } from '../kit/cluster.ts';

@@ -15,8 +15,6 @@ import { fingerprintsOf } from '../../server/master/keys/fingerprints.ts';
 import { initialSettings } from '../../server/master/settings/convert.ts';
 import { RECORD_KEY } from '../../server/master/settings/record.ts';
 import { addKey, encryptionConfigOf } from '../../server/master/settings/secret-keys.ts';
-import { detachFromSource } from '../../server/master/settings/start-check.ts';
-import type { Changes, Values } from '../../server/master/settings/values.ts';
 import { archiveOn, fixtureKeys, fixtureStore } from '../backup/kit.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { run, start } from '../kit/process.ts';
@@ -80,7 +78,7 @@ test('a Secret that the known keys do not open is a problem', async () => {
     [{ files: new Map(), given: { transformerOf } }, 1],
   ];
   for (const [known, readable] of rows) {
-    const { objects, problems } = await readObjects({ keys: 1, under }, known);
+    const { objects, problems } = await readObjects({ under }, known);
     assert.equal(objects, readable);
     assert.match(problems.join(), readable === 1 ? /^$/ : /^1 object cannot be read, such as \S+\/a: .* decrypted/);
   }
@@ -97,20 +95,9 @@ test('a drill finds the release of the data without a key, and one that this Kee
       if (RECORD_KEY.startsWith(prefix))
         yield { key: RECORD_KEY, value, createRevision: 2, modRevision: 2, version: 1, lease: 0n };
     }
-    const read = await readObjects({ keys: 1, under }, { files: new Map() });
+    const read = await readObjects({ under }, { files: new Map() });
     assert.deepEqual([read.release, read.problems.join()], [expected, problems]);
   }
-});
-
-test("restored settings name neither the source's archive nor its other stores", () => {
-  const detach = (values: Values, own: Changes = {}): Values =>
-    detachFromSource({ ...initialSettings({}), values }, { values: own, sources: {} }).values;
-  const stores = 'etcd-servers-overrides';
-  const kept = { 'etcd-prefix': '/acme' };
-  assert.deepEqual(detach({ ...kept, 'backup-url': 'file:///a', [stores]: '/events#https://a:1' }), kept);
-  assert.throws(() => detach({ [stores]: '/events#https://a:1,/pods#https://a:1' }), /kept \/pods in other stores/);
-  for (const own of [null, '/pods#https://b:1'])
-    assert.deepEqual(detach({ [stores]: '/pods#https://a:1' }, { [stores]: own }), {});
 });
 
 test('the command exits with 1 if a restore would fail and with 2 for bad input, and leaves no files', async () => {

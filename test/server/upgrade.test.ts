@@ -14,6 +14,8 @@ import { nodeClock } from '../../io/node/clock.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { decodeKeyValue, EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';
 import { defaultShared } from '../../server/master/derived-settings.ts';
+import { combine } from '../../server/master/recovery/evidence.ts';
+import { findSettings } from '../../server/master/recovery/settings.ts';
 import { initialSettings, trySettings } from '../../server/master/settings/convert.ts';
 import { SettingsFollower } from '../../server/master/settings/follower.ts';
 import { readState, writeVersions } from '../../server/master/settings/record.ts';
@@ -202,7 +204,9 @@ test('restored data gets the release that wrote it, whatever the keys and the fl
     const versions = { current: settingsOf(stored), change: next && { ...settingsOf(next), version: 2 } };
     await writeVersions(kv, versions, { seen: await readState(kv), sealKey: randomBytes(32).toString('hex') });
     const copy = { ...settingsOf(kept), version: 9 };
-    const { running } = await foundSettings({ kv, clock: nodeClock, sealKey, copy, overrides, isAdopting }, root);
+    const running = isAdopting
+      ? (await foundSettings({ kv, clock: nodeClock, sealKey, copy, overrides }, root)).running
+      : findSettings((await readState(kv)).record, { local: copy, evidence: combine([]) }).point;
     const given = Settings.of('master', { 'emulated-version': '1.34' });
     assert.equal(await trySettings(running, { root, given, read: (all) => all.get('emulated-version') }), expected);
   }

@@ -1,4 +1,5 @@
 /** The state of an adoption in the store. It begins in etcd, and moves with the other data. */
+
 import { prefixEnd, utf8Text } from '../../../base/bytes.ts';
 import type { KvClient } from '../../../client/etcd/kv-client.ts';
 import {
@@ -8,6 +9,7 @@ import {
   type RequestOp,
 } from '../../../proto/gen/etcd.ts';
 import { CALL } from '../membership/steps.ts';
+import { MASTERS_PREFIX, RECORDS } from '../records.ts';
 import { put, unchangedSince } from '../requests.ts';
 
 /** The step that all masters are to take. */
@@ -46,7 +48,7 @@ export interface Progress {
   readonly reports: readonly Confirmation[];
 }
 
-const PREFIX = '/keelson/adoption/';
+const PREFIX = RECORDS.adoption.key;
 const STEP = `${PREFIX}step`;
 const REPORTS = `${PREFIX}masters/`;
 
@@ -76,7 +78,7 @@ export async function readProgress(kv: KvClient, { serializable = false } = {}):
  * and its deletion, also delete the keys of earlier masters. Errors: StoreError.
  */
 export async function writeStep(kv: KvClient, step: Step | undefined, revision: number): Promise<number | undefined> {
-  const outdated = step === undefined || step.stage === 'following' ? [REPORTS, '/keelson/masters/'] : [];
+  const outdated = step === undefined || step.stage === 'following' ? [REPORTS, MASTERS_PREFIX] : [];
   const success = [...outdated.map(deleteUnder), step ? put(STEP, JSON.stringify(step)) : deleteUnder(STEP)];
   const { succeeded, header } = await kv.txn({ compare: [unchangedSince(STEP, revision)], success, failure: [] }, CALL);
   return succeeded ? header?.revision : undefined;
@@ -91,9 +93,4 @@ export async function writeReport(kv: KvClient, report: Confirmation): Promise<v
 /** Deletes the report of a master that has gone back. Errors: StoreError. */
 export async function deleteReport(kv: KvClient, peerUrl: string): Promise<void> {
   await kv.deleteRange({ ...EMPTY_DELETE_RANGE_REQUEST, key: REPORTS + peerUrl }, CALL);
-}
-
-/** Deletes the adoption in a restored store, whose masters have replaced no kubeadm master. Errors: StoreError. */
-export async function forgetAdoption(kv: KvClient): Promise<void> {
-  await kv.deleteRange({ ...EMPTY_DELETE_RANGE_REQUEST, ...under(PREFIX) }, CALL);
 }

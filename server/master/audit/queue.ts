@@ -10,6 +10,7 @@ import type { Logger } from '../../process/log.ts';
 import { loadText, parseChecked, writeChecked } from '../checked-files.ts';
 import { type MasterPaths, type MasterRecord, pathsOf, requireRecord } from '../directory.ts';
 import { MASTER_LIMITS } from '../limits.ts';
+import { RECORDS } from '../records.ts';
 import { put, unchangedSince } from '../requests.ts';
 import { onStore } from '../store-client.ts';
 import { type Details, type Operation, recordOperation, redact, stamp } from './events.ts';
@@ -36,7 +37,7 @@ interface Queued {
   readonly sinceMs: number;
 }
 
-const PREFIX = '/keelson/masters/audit/';
+const PREFIX = RECORDS.audit.key;
 const FILE = /^audit-\d{20}-[\w-]+\.json$/;
 const CALL = { timeoutMs: MASTER_LIMITS.auditCallMs };
 

@@ -14,6 +14,9 @@ export interface ArchiveAccess {
   readonly sealKey: string;
 }
 
+/** Where `cluster recover` announces a generation before it has a timeline, so that a second recovery replaces it. */
+export const NO_TIMELINE = 0;
+
 /** The generations in an archive, by the number of the timeline. */
 export type Archived = ReadonlyMap<number, readonly Generation[]>;
 
@@ -31,9 +34,10 @@ export async function readArchived({ store, sealKey }: ArchiveAccess): Promise<A
     const small = listed.filter(({ sizeBytes }) => sizeBytes <= objectBytes);
     return [timeline, (await Promise.all(small.map(({ name }) => readOne(name)))).filter(isGeneration)];
   };
-  return new Map(
-    await Promise.all((await store.list(TIMELINES)).flatMap(parseTimeline).slice(-timelines).map(readAll)),
-  );
+  const numbers = (await store.list(TIMELINES)).flatMap(parseTimeline).slice(-timelines);
+  // A command writes that folder, perhaps as another user.
+  const announced = readAll(NO_TIMELINE).catch(() => [NO_TIMELINE, []] as const);
+  return new Map(await Promise.all([announced, ...numbers.map(readAll)]));
 }
 
 /** Adds a generation to a timeline, after its other ones. Objects are immutable, so this also repairs. Errors: ArchiveError. */

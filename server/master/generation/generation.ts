@@ -1,3 +1,4 @@
+import type { TimelineWriter } from '../../../backup/archive.ts';
 import type { Random } from '../../../base/random.ts';
 import { GENERATION_LIMITS } from './limits.ts';
 
@@ -15,6 +16,10 @@ export interface Generation {
   readonly startedMs: number;
   /** The client URLs at which masters of its predecessors may return. */
   readonly formerUrls: readonly string[];
+  /** The revision at which it continued with its number. Absent until it has, and in the records of release 0.4.0. */
+  readonly firstRevision?: number | undefined;
+  /** The ID of the timeline that had its data then. */
+  readonly parentTimeline?: string | undefined;
 }
 
 /** What a master's record says about generations. */
@@ -23,8 +28,10 @@ export interface Lineage {
   readonly generation?: Generation | undefined;
   /** The generations to which the master has yielded. */
   readonly successors?: readonly Generation[] | undefined;
-  /** Set from a restore or recovery until its generation has begun. */
+  /** Set from a recovery until its generation has begun. */
   readonly pending?: { readonly formerUrls: readonly string[] } | undefined;
+  /** Set from a resume until its generation has begun, above `revision`. */
+  readonly resumed?: { readonly revision: number } | undefined;
 }
 
 /** The generation of a cluster that records none. */
@@ -69,6 +76,20 @@ export function overtake(own: Generation, others: readonly Generation[], nowMs: 
     startedMs: Math.floor(nowMs),
   };
 }
+
+/** Returns `own` as the successor of all that are `known`. Masters that resume one after another get the same number. */
+export function resumeGeneration(own: Generation, known: readonly Generation[], nowMs: number): Generation {
+  const [merged, others] = [known.reduce(merge, own), known.filter(({ id }) => id !== own.id)];
+  return others.some((other) => supersedes(other, merged)) ? overtake(merged, others, nowMs) : merged;
+}
+
+/** Reports whether a store has begun the generation that one of its masters has resumed. */
+export const hasBegun = (stored: Generation, resumed: Generation): boolean =>
+  stored.firstRevision !== undefined && stored.number >= resumed.number;
+
+/** Returns the name under which a generation writes to the archive. Earlier ones write under their cluster's alone. */
+export const writerOf = ({ id, firstRevision, parentTimeline }: Generation): TimelineWriter | undefined =>
+  firstRevision === undefined ? undefined : { id: `${id}-${firstRevision}`, parent: parentTimeline };
 
 /** Adds to `own` what another record of the same generation knows. Records of other generations change nothing. */
 export function merge(own: Generation, other: Generation): Generation {

@@ -1,6 +1,7 @@
 import type { KvClient } from '../../../client/etcd/kv-client.ts';
 import type { ExitError } from '../../../config/usage-error.ts';
 import { repeatTasks } from '../upkeep.ts';
+import { NO_TIMELINE } from './archived.ts';
 import { describeGeneration, type Generation, merge, supersedes, threatens } from './generation.ts';
 import { GENERATION_LIMITS } from './limits.ts';
 import { postNotice, readNotices } from './records.ts';
@@ -163,8 +164,10 @@ export class GenerationGuard {
     for (const other of later) this.#note(other, this.#estimateAgeMs(other));
     this.#archivedIds = archived && later.map(({ id }) => id);
     const isListed = archived?.get(timeline)?.some(({ id, number }) => id === own.id && number >= own.number);
-    if (isListed === false && own.number > 1) await scout.archive(own, timeline);
-    if (this.#hasLeader) for (const generation of later) await postNotice(this.#member.kv, { generation });
+    if (isListed === false && timeline !== NO_TIMELINE && own.number > 1) await scout.archive(own, timeline);
+    // A conflict ends when its timeline is removed, so one without a timeline is not reported.
+    const writing = later.filter((other) => !archived?.get(NO_TIMELINE)?.includes(other));
+    if (this.#hasLeader) for (const generation of writing) await postNotice(this.#member.kv, { generation });
   }
 
   /** A generation that the previous look at the archive did not find is new. Only a failed look needs two clocks. */

@@ -1,19 +1,20 @@
 import { connectKvClient } from '../../../client/etcd/grpc-client.ts';
 import { archiveSettings } from '../../../config/backup-options.ts';
 import { nodeClock } from '../../../io/node/clock.ts';
-import { nodeRandom } from '../../../io/node/random.ts';
 import { openArchive } from '../../archive/open.ts';
 import type { RunningMember } from '../../member/run.ts';
 import type { Parts } from '../../parts.ts';
 import type { Ending } from '../../process/shutdown.ts';
-import { hasStore, storeAccess } from '../directory.ts';
+import { storeAccess } from '../directory.ts';
 import { readSealKey } from '../keys/authorities.ts';
-import { type Master, startUnreachable, updateRecord } from '../voter.ts';
+import { withIsolatedMember } from '../recovery/isolated-member.ts';
+import { completeResume } from '../recovery/resume.ts';
+import { type Master, updateRecord } from '../voter.ts';
 import type { Generation } from './generation.ts';
 import { GenerationGuard } from './guard.ts';
 import { readGeneration } from './records.ts';
 import { Scout } from './scout.ts';
-import { checkStart, completeGeneration, type GenerationHost } from './start.ts';
+import { checkStart, type GenerationHost, synchronize } from './start.ts';
 
 /**
  * Calls `start` unless a later generation has replaced the master's cluster. The member that it returns also ends when
@@ -24,16 +25,16 @@ export async function startGuarded(
   { start, parts }: { readonly start: () => Promise<RunningMember>; readonly parts: Parts },
 ): Promise<RunningMember> {
   const host = hostOf(master);
-  const readStored = async (): Promise<Generation> => {
-    const member = await parts.start(
-      () => startUnreachable(master),
-      (started) => started.close(),
+  const readStored = (): Promise<Generation> =>
+    parts.start(
+      () => withIsolatedMember(master, async ({ kv }) => (await readGeneration(kv)).generation),
+      () => undefined,
     );
-    return (await readGeneration(member.kv).finally(() => member.close())).generation;
-  };
-  const survey = await checkStart(host, { hasStore: hasStore(master.paths), readStored });
+  const survey = await checkStart(host, readStored);
   const member = await start();
-  await completeGeneration(host, member.kv, survey);
+  await completeResume(master, member);
+  // A fenced member serves no reads.
+  await synchronize(host, member.kv, { mayWrite: false }).catch(() => undefined);
   const timeline = (): number => (member.backup.isLeader ? (member.backup.status()?.timeline ?? 0) : 0);
   const guard = await parts.start(
     async () => new GenerationGuard(host, { ...member, timeline }, survey),
@@ -55,7 +56,7 @@ function hostOf(master: Master): GenerationHost {
     },
   });
   return {
-    ...{ root: paths.root, clock: nodeClock, random: nodeRandom, logger, scout },
+    ...{ root: paths.root, clock: nodeClock, logger, scout },
     record: () => master.record,
     updateRecord: (change) => updateRecord(master, change),
   };

@@ -7,14 +7,16 @@ import {
   EMPTY_RANGE_REQUEST,
   type RequestOp,
 } from '../../../proto/gen/etcd.ts';
+import { RECORDS } from '../records.ts';
 import { put, unchangedSince } from '../requests.ts';
 import { FIRST, type Generation, isGeneration } from './generation.ts';
 import { GENERATION_LIMITS } from './limits.ts';
 
-const GENERATION_KEY = '/keelson/masters/generation';
+const GENERATION_KEY = RECORDS.generation.key;
 /** Followed by the other generation's ID and the source of the notice. The keys have leases. */
-const NOTICES = '/keelson/masters/other-generations/';
+const NOTICES = RECORDS.notices.key;
 
+export const GENERATION_RANGE = { ...EMPTY_RANGE_REQUEST, key: GENERATION_KEY, serializable: true };
 export const CALL: CallOptions = { timeoutMs: GENERATION_LIMITS.peerMs };
 
 /** A store's record of its generation. */
@@ -34,7 +36,11 @@ export interface Notice {
 
 /** Reads a member's generation. Needs no quorum. Errors: StoreError. */
 export async function readGeneration(kv: KvClient, call = CALL): Promise<StoredGeneration> {
-  const { kvs } = await kv.range({ ...EMPTY_RANGE_REQUEST, key: GENERATION_KEY, serializable: true }, call);
+  return parseGeneration((await kv.range(GENERATION_RANGE, call)).kvs);
+}
+
+/** Returns the generation in the result of `GENERATION_RANGE`. */
+export function parseGeneration(kvs: readonly Uint8Array[]): StoredGeneration {
   const [stored] = kvs.map(decodeKeyValue);
   const value = stored && parseJson(utf8Text(stored.value));
   // The masters replace a damaged value with their copy.

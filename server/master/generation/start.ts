@@ -1,26 +1,14 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Random } from '../../../base/random.ts';
 import type { KvClient } from '../../../client/etcd/kv-client.ts';
 import { EXIT, ExitError } from '../../../config/usage-error.ts';
-import { readRegistrations } from '../status/registration.ts';
 import type { Upkeep } from '../upkeep.ts';
-import {
-  beginGeneration,
-  describeGeneration,
-  FIRST,
-  type Generation,
-  type Lineage,
-  merge,
-  reconcile,
-  threatens,
-} from './generation.ts';
-import { CALL, readGeneration, writeGeneration } from './records.ts';
+import { describeGeneration, FIRST, type Generation, type Lineage, merge, reconcile, threatens } from './generation.ts';
+import { readGeneration, writeGeneration } from './records.ts';
 import type { Peer, Scout } from './scout.ts';
 
 /** A master whose directory is locked. */
 export interface GenerationHost extends Pick<Upkeep, 'clock' | 'logger' | 'record' | 'updateRecord'> {
   readonly root: string;
-  readonly random: Random;
   readonly scout: Scout;
 }
 
@@ -33,29 +21,24 @@ export interface Survey {
   readonly known: readonly Generation[];
 }
 
-interface Directory {
-  readonly hasStore: boolean;
-  /** Reads the store's generation without serving the store. */
-  readStored(): Promise<Generation>;
-}
-
 const NOTHING: Survey = { isClusterRunning: false, isArchiveRead: false, peers: [], known: [] };
 
-/** Decides whether a master may start its member. Errors: ExitError if a later generation has replaced its cluster. */
-export async function checkStart(host: GenerationHost, { hasStore, readStored }: Directory): Promise<Survey> {
-  const { state, lineage, kubeadm } = host.record();
+/**
+ * Decides whether a master may start its member. `readStored` reads the store's generation without serving the store.
+ * Errors: ExitError if a later generation has replaced its cluster.
+ */
+export async function checkStart(host: GenerationHost, readStored: () => Promise<Generation>): Promise<Survey> {
+  const { state, lineage } = host.record();
   if (state === 'joining' || state === 'promoting') {
     await host.updateRecord({ lineage: undefined });
     return { ...NOTHING, isClusterRunning: true };
   }
   if (state === 'founding' && lineage === undefined) {
-    const isRestored = hasStore && kubeadm === undefined;
-    await keep(host, isRestored ? { pending: { formerUrls: [] } } : { generation: FIRST });
-    if (!isRestored) return NOTHING;
+    await keep(host, { generation: FIRST });
+    return NOTHING;
   }
   const survey = await surveyOthers(host);
-  const { pending, successors: marked = [] } = lineageOf(host);
-  if (pending !== undefined) return survey;
+  const { successors: marked = [] } = lineageOf(host);
   const findSuccessors = (): readonly Generation[] => {
     const own = survey.known.reduce(merge, generationOf(host));
     return [...marked, ...survey.known].filter((other) => threatens(other, own));
@@ -76,24 +59,23 @@ export async function checkStart(host: GenerationHost, { hasStore, readStored }:
 
 /** Asks the master's peers, the former masters and the archive. The first sign that its cluster runs ends the wait. */
 async function surveyOthers(host: GenerationHost): Promise<Survey> {
-  const { successors, pending } = lineageOf(host);
+  const { successors } = lineageOf(host);
   const own = generationOf(host);
   const isOwnCluster = ({ generation, hasQuorum }: Peer): boolean => hasQuorum && generation.id === own.id;
-  const urls = new Set([...host.record().others, ...formerUrlsOf(host), ...(pending?.formerUrls ?? [])]);
+  const urls = new Set([...host.record().others, ...formerUrlsOf(host)]);
   const peers: Peer[] = [];
   const archived = await new Promise<readonly Generation[] | undefined>((resolve) => {
     const asked = [...urls].map(async (url) => {
       const peer = await host.scout.ask(url);
       if (peer !== undefined) peers.push(peer);
-      if (peer !== undefined && isOwnCluster(peer) && successors === undefined && pending === undefined)
-        resolve(undefined);
+      if (peer !== undefined && isOwnCluster(peer) && successors === undefined) resolve(undefined);
     });
     void Promise.all([host.scout.readArchive(), ...asked]).then(([found]) =>
       resolve(found && [...found.values()].flat()),
     );
   });
   return {
-    isClusterRunning: pending === undefined && peers.some(isOwnCluster),
+    isClusterRunning: peers.some(isOwnCluster),
     isArchiveRead: archived !== undefined,
     peers: [...peers],
     known: [...peers.map(({ generation }) => generation), ...(archived ?? [])],
@@ -124,34 +106,6 @@ export async function yieldTo(
     `a restore or recovery has replaced this cluster: this master belongs to ${describeGeneration(own)}, and ${describeGeneration(latest)} succeeds it. It serves nothing, and its data is intact. To use this machine again, move the contents of ${host.root} away and join. If that was only a trial, stop it and run: keelson cluster resume --data-dir ${host.root}`,
   );
 }
-
-/** Begins the generation of a restore or recovery, and makes the record and the store agree. Errors: StoreError; DiskError. */
-export async function completeGeneration(host: GenerationHost, kv: KvClient, { known }: Survey): Promise<void> {
-  const { pending } = lineageOf(host);
-  if (pending !== undefined) {
-    const [{ members }, stored, registrations] = await Promise.all([
-      kv.memberList({ linearizable: false }, CALL),
-      readGeneration(kv),
-      readRegistrations(kv, CALL),
-    ]);
-    const before = reconcile(stored.generation, lineageOf(host).generation);
-    const registered = [...registrations].flatMap(([peerUrl, { clientUrl }]) => clientUrl ?? usualClientUrl(peerUrl));
-    const formerUrls = [...pending.formerUrls, ...registered, ...before.formerUrls];
-    // A recovery that was interrupted before it removed the others has not happened.
-    const generation =
-      members.length > 1
-        ? before
-        : beginGeneration([before, ...known], { nowMs: host.clock.wallMs(), random: host.random, formerUrls });
-    await keep(host, { generation, pending: undefined });
-    host.logger.info({ generation: generation.number }, 'starting after a restore or recovery');
-  }
-  // A full store, or one without a quorum, is written later.
-  await synchronize(host, kv, { mayWrite: pending !== undefined }).catch(() => undefined);
-}
-
-/** Earlier releases record no client URL. */
-const usualClientUrl = (peerUrl: string): readonly string[] =>
-  peerUrl.endsWith(':2380') ? [peerUrl.replace(/2380$/, '2379')] : [];
 
 /** Brings the master's copy up to date, and then the store. Errors: StoreError; DiskError. */
 export async function synchronize(

@@ -3,6 +3,7 @@ import type { KvClient } from '../../../client/etcd/kv-client.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import { seal, unseal } from '../keys/sealing.ts';
 import { MASTER_LIMITS } from '../limits.ts';
+import { RECORDS } from '../records.ts';
 import { put, unchangedSince } from '../requests.ts';
 import { NEVER_MS, readToken, resemblesIssuedToken, type StoredToken, tokenKey } from './token.ts';
 
@@ -17,7 +18,7 @@ export interface PresharedToken {
 
 const PREFIX = 'keelson2.';
 /** Marks each id that was ever registered, so that a restart does not bring a deleted token back. */
-const REGISTERED = '/keelson/masters/registered-tokens/';
+const REGISTERED = RECORDS.registeredTokens.key;
 /** The minimum length: 128 bits in hexadecimal. */
 export const MIN_CHARS = 32;
 const MIN_DISTINCT_CHARS = 8;

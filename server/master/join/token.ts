@@ -9,6 +9,7 @@ import {
   EMPTY_RANGE_REQUEST,
 } from '../../../proto/gen/etcd.ts';
 import { MASTER_LIMITS } from '../limits.ts';
+import { RECORDS } from '../records.ts';
 
 /** A token with which a master joins. */
 export interface JoinToken {
@@ -33,7 +34,7 @@ export interface StoredToken {
 export const NEVER_MS = Date.UTC(9999, 0);
 
 /** Outside the API servers' prefix, so that no permission in Kubernetes can read or create a master's token. */
-const PREFIX = '/keelson/masters/tokens/';
+const PREFIX = RECORDS.tokens.key;
 const FORMAT = /^keelson1\.([0-9a-f]{64})\.([0-9a-f]{8})\.([0-9a-f]{32})$/;
 const NODE_TOKEN = /^[a-z0-9]{6}\.[a-z0-9]{16}$/;
 const CALL = { timeoutMs: MASTER_LIMITS.callMs };

@@ -26,6 +26,12 @@ export const SHARED_FILES = [
   'seal.key',
 ] as const;
 
+/** The shared files that list what is trusted, beginning with what signs. */
+export const BUNDLES = [...CAS.map((name) => `${name}.crt` as const), 'sa.pub' as const];
+
+/** The subject that `rotationStages` gives to a CA. */
+export const ROTATED_SUBJECT = /^CN=keelson-ca-\d+$/;
+
 /** The text of each shared file. */
 export type Authorities = Readonly<Record<(typeof SHARED_FILES)[number], string>>;
 
@@ -54,26 +60,31 @@ export function createAuthorities(
   };
 }
 
+/** The keys to which a rotation leads. */
+export interface RotationTarget {
+  /** The type of new keys. Default: each key keeps its type. */
+  readonly keyType?: KeyType | undefined;
+  /** Existing keys, instead of new ones. */
+  readonly next?: Authorities | undefined;
+}
+
 /**
  * Returns the three stages that lead from `old` to new authorities: both are trusted and the old ones sign; both are
  * trusted and the new ones sign; only the new ones exist. Masters at adjacent stages accept each other. The first two
- * stages have the rotation's `sealKey`. Without `keyType`, each key keeps its type.
+ * stages have the rotation's `sealKey`.
  */
 export function rotationStages(
   old: Authorities,
-  {
-    nowMs,
-    sealKey,
-    keyType,
-  }: { readonly nowMs: number; readonly sealKey: string; readonly keyType?: KeyType | undefined },
+  { nowMs, sealKey, ...target }: RotationTarget & { readonly nowMs: number; readonly sealKey: string },
 ): readonly Authorities[] {
-  const next = createAuthorities(nowMs, {
-    suffix: `-${Math.floor(nowMs / 1000)}`,
-    typeOf: (file) => keyType ?? keyTypeOf(old[file]),
-  });
+  const next =
+    target.next ??
+    createAuthorities(nowMs, {
+      suffix: `-${Math.floor(nowMs / 1000)}`,
+      typeOf: (file) => target.keyType ?? keyTypeOf(old[file]),
+    });
   const trusting = (signer: Authorities, other: Authorities): Authorities => {
-    const bundles = [...CAS.map((name) => `${name}.crt` as const), 'sa.pub' as const];
-    const joined = Object.fromEntries(bundles.map((name) => [name, signer[name] + other[name]]));
+    const joined = Object.fromEntries(BUNDLES.map((name) => [name, signer[name] + other[name]]));
     return { ...signer, ...joined, 'seal.key': sealKey };
   };
   const caOf = (files: Authorities): KeyPair => ({ certificatePem: files['ca.crt'], keyPem: files['ca.key'] });

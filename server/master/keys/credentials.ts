@@ -8,6 +8,7 @@ import { ADMIN, SERVING_HOSTS } from '../../../pki/store.ts';
 import type { ClusterKeys } from '../../apiserver/credentials.ts';
 import { loadText, writeText } from '../checked-files.ts';
 import type { MasterPaths } from '../directory.ts';
+import { REVOKED_FILE } from '../revocation/revocations.ts';
 import { readAuthorities } from './authorities.ts';
 import { type Leaf, readPair } from './leaves.ts';
 
@@ -24,7 +25,7 @@ export function masterLeaves(
   const of = (name: string, ca: string): Omit<Leaf, 'subject'> => ({
     path: join(pki, name),
     caPath: join(pki, ca),
-    ...(ca === 'ca' ? { chainFile: join(pki, 'ca-chain.crt') } : {}),
+    ...(ca === 'ca' ? { chainFile: join(pki, 'ca-chain.crt'), revokedFile: join(pki, REVOKED_FILE) } : {}),
   });
   const apiHosts = [...new Set([...SERVING_HOSTS, ...hosts.apiHosts])];
   const storeHosts = [...new Set(['127.0.0.1', '::1', 'localhost', ...hosts.storeHosts])];

@@ -1,12 +1,14 @@
 /** Decides from what a store has recorded whether shared files are those of its cluster. */
+
 import { hash, type X509Certificate } from 'node:crypto';
 import { utf8Bytes, utf8Text } from '../../../base/bytes.ts';
 import type { KvClient } from '../../../client/etcd/kv-client.ts';
 import { certificatesIn } from '../../../pki/root-ca.ts';
 import { decodeKeyValue, EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST, type KeyValue } from '../../../proto/gen/etcd.ts';
 import { MASTER_LIMITS } from '../limits.ts';
+import { RECORDS } from '../records.ts';
 import { RECORD_KEY, type SettingsRecord } from '../settings/record.ts';
-import { type Authorities, digestOf, SHARED_FILES, type StoredKeys } from './authorities.ts';
+import { type Authorities, digestOf, ROTATED_SUBJECT, SHARED_FILES, type StoredKeys } from './authorities.ts';
 import { ROTATION_KEY, type Rotation, readRotation, reportInUse } from './rotation.ts';
 import { unseal } from './sealing.ts';
 
@@ -27,10 +29,8 @@ export interface KeyEvidence {
   readonly settings: SettingsRecord | undefined;
 }
 
-const FINGERPRINTS_KEY = '/keelson/masters/fingerprints';
+const FINGERPRINTS_KEY = RECORDS.fingerprints.key;
 const CALL = { timeoutMs: MASTER_LIMITS.callMs };
-/** The subject that `rotationStages` gives to a CA. */
-const ROTATED_SUBJECT = /^CN=keelson-ca-\d+$/;
 
 /** Reads the evidence from the member's memory, at one revision. Errors: StoreError. */
 export async function readEvidence(kv: KvClient): Promise<KeyEvidence> {

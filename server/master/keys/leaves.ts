@@ -9,7 +9,8 @@ import { issueClient, issueServing, type KeyPair, LEAF_VALIDITY_MS } from '../..
 import { createKeysInBackground, keyTypeOf } from '../../../pki/keys.ts';
 import type { Subject } from '../../../pki/subject.ts';
 import { isKeyPair, isSignedWithin } from '../../../pki/verify.ts';
-import { createDamageError, writeText } from '../checked-files.ts';
+import { createDamageError, loadText, writeText } from '../checked-files.ts';
+import { describeCertificate, indexRevocations, parseRevokedFile } from '../revocation/revocations.ts';
 import { findCaFaults } from './authorities.ts';
 
 /** A certificate that Keelson issues and renews. Paths omit the extensions `.crt` and `.key`. */
@@ -19,6 +20,8 @@ export interface Leaf {
   readonly caPath: string;
   /** A file with intermediate certificates to append. */
   readonly chainFile?: string;
+  /** The file of the revocations that apply to it. */
+  readonly revokedFile?: string;
   readonly subject: Subject;
   /** The names and addresses of a server. Absent for a client certificate. */
   readonly hosts?: readonly string[];
@@ -95,19 +98,24 @@ export async function writePair(path: string, { certificatePem, keyPem }: KeyPai
 
 interface Issued {
   readonly certificate: X509Certificate;
-  /** Reports whether it matches its key, the chain and all hosts. */
+  /** Reports whether it matches its key, the chain and all hosts, and is not revoked. */
   isUsable(chain: string): boolean;
 }
 
 /** Returns the certificate on disk if the CA has signed it. */
-async function readIssued({ path, hosts = [] }: Leaf, ca: KeyPair, disk: Disk): Promise<Issued | undefined> {
+async function readIssued(
+  { path, revokedFile, hosts = [] }: Leaf,
+  ca: KeyPair,
+  disk: Disk,
+): Promise<Issued | undefined> {
   try {
     const pair = await readPair(path, disk);
     if (!isSignedWithin(pair.certificatePem, pemBlocks(ca.certificatePem)[0]?.pem ?? '')) return undefined;
     const certificate = new X509Certificate(pair.certificatePem);
     const covers = (host: string): boolean =>
       (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined;
-    const fits = isKeyPair(pair) && hosts.every(covers);
+    const isRevoked = indexRevocations(parseRevokedFile(revokedFile && (await loadText(revokedFile, disk))));
+    const fits = isKeyPair(pair) && hosts.every(covers) && !isRevoked(describeCertificate(certificate));
     return { certificate, isUsable: (chain) => fits && pair.certificatePem.endsWith(chain) };
   } catch {
     return undefined;

@@ -2,14 +2,23 @@ import type { KvClient } from '../../../client/etcd/kv-client.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { IO_LIMITS } from '../../../io/limits.ts';
 import { sleep } from '../../../io/timers.ts';
-import type { KeyType } from '../../../pki/keys.ts';
 import type { Member } from '../../../proto/gen/etcd.ts';
 import type { Action } from '../audit/queue.ts';
 import { deleteToken, listTokens } from '../join/token.ts';
 import { MASTER_LIMITS } from '../limits.ts';
 import { CALL, createFailure, formatMember } from '../membership/steps.ts';
-import { type Authorities, digestOf } from './authorities.ts';
-import { newRotation, type Rotation, type RotationState, readdress, readRotation, writeRotation } from './rotation.ts';
+import { type Authorities, digestOf, type RotationTarget } from './authorities.ts';
+import {
+  FINISHED,
+  newRotation,
+  type Rotation,
+  type RotationState,
+  readdress,
+  readRotation,
+  SIGNING,
+  TRUSTED,
+  writeRotation,
+} from './rotation.ts';
 
 /** The master through which a rotation is run. */
 export interface RotationHost {
@@ -24,11 +33,9 @@ export interface RotationHost {
   deleteNodeTokens(): Promise<void>;
 }
 
-export interface RotateOptions {
+export interface RotateOptions extends RotationTarget {
   /** Whether to drop the old keys, which a previous run has replaced. */
   readonly isFinal: boolean;
-  /** The type of the new keys. Default: each key keeps its type. */
-  readonly keyType?: KeyType | undefined;
   /** How long each stage may take. */
   readonly timeoutMs: number;
   readonly say: (line: string) => void;
@@ -40,8 +47,6 @@ interface Progress extends RotationState {
   readonly behind: readonly Member[];
 }
 
-/** The indexes of `rotationStages`. */
-const [TRUSTED, SIGNING, FINISHED] = [0, 1, 2];
 const WHAT = 'cannot rotate the CAs';
 
 /** Replaces the CAs and the service-account key on all masters. Continues an interrupted run. Errors: ExitError. */
@@ -72,7 +77,7 @@ async function begin(host: RotationHost, options: RotateOptions): Promise<void> 
     throw createFailure(`${WHAT}: ${host.root} does not have the cluster's current keys; run this on another master`);
   // Otherwise an earlier join token, such as the one in the first master's directory, would obtain the new keys.
   await deleteMasterTokens(host);
-  await startStage(host, newRotation(own, recipientsOf(state), host.clock.wallMs(), options.keyType), revision);
+  await startStage(host, newRotation(own, recipientsOf(state), host.clock.wallMs(), options), revision);
 }
 
 /** Audited by itself, because the masters follow it even if the command is interrupted. */
@@ -135,7 +140,7 @@ async function deleteMasterTokens(host: RotationHost): Promise<void> {
 /** Waits until all members use the current stage. Each attempt connects again, because its own certificate changes. */
 async function waitUntilInUse(
   host: RotationHost,
-  { timeoutMs, say, keyType }: RotateOptions,
+  { timeoutMs, say, ...target }: RotateOptions,
   { needsRecipients = false } = {},
 ): Promise<Progress> {
   let problem = '';
@@ -157,7 +162,7 @@ async function waitUntilInUse(
           : `waiting for ${unknown.map(formatMember).join(', ')} to start with this version of keelson`;
       if (problem !== awaited) say(`step ${needsRecipients ? 1 : (state.rotation?.stage ?? 0) + 1} of 3: ${problem}`);
       awaited = problem;
-      await resendKey(host, state, keyType);
+      await resendKey(host, state, target);
     } catch (error) {
       problem = error instanceof Error ? error.message : String(error);
     }
@@ -168,7 +173,7 @@ async function waitUntilInUse(
 }
 
 /** Sends the rotation's key to masters that restarted or joined before they had stored it. */
-async function resendKey(host: RotationHost, state: Progress, keyType: KeyType | undefined): Promise<void> {
+async function resendKey(host: RotationHost, state: Progress, target: RotationTarget): Promise<void> {
   const { rotation, revision, behind } = state;
   if (rotation?.envelopes === undefined) return;
   const { envelopes, stage } = rotation;
@@ -177,7 +182,7 @@ async function resendKey(host: RotationHost, state: Progress, keyType: KeyType |
   // The key is lost if all masters restarted. Nothing is signed in the first stage, so other keys can replace it.
   const next =
     readdress(rotation, recipients, own) ??
-    (stage === TRUSTED ? newRotation(own, recipients, host.clock.wallMs(), keyType) : undefined);
+    (stage === TRUSTED ? newRotation(own, recipients, host.clock.wallMs(), target) : undefined);
   if (next !== undefined) await host.onStore(WHAT, (kv) => writeRotation(kv, next, revision));
 }
 

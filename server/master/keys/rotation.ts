@@ -1,6 +1,5 @@
 import { prefixEnd, utf8Bytes, utf8Text } from '../../../base/bytes.ts';
 import type { KvClient } from '../../../client/etcd/kv-client.ts';
-import type { KeyType } from '../../../pki/keys.ts';
 import {
   decodeKeyValue,
   EMPTY_DELETE_RANGE_REQUEST,
@@ -8,9 +7,13 @@ import {
   EMPTY_RANGE_REQUEST,
 } from '../../../proto/gen/etcd.ts';
 import { MASTER_LIMITS } from '../limits.ts';
+import { parentOf, RECORDS } from '../records.ts';
 import { put, unchangedSince } from '../requests.ts';
-import { type Authorities, digestOf, rotationStages } from './authorities.ts';
+import { type Authorities, digestOf, type RotationTarget, rotationStages } from './authorities.ts';
 import { createSealKey, type Envelope, openEnvelope, type Recipient, seal, sealFor, unseal } from './sealing.ts';
+
+/** The indexes of `rotationStages`. */
+export const [TRUSTED, SIGNING, FINISHED] = [0, 1, 2];
 
 /** The latest rotation of the shared keys. It advances only when all masters use its current stage. */
 export interface Rotation {
@@ -37,10 +40,10 @@ export interface RotationState {
   readonly recipients: ReadonlyMap<string, string>;
 }
 
-const PREFIX = '/keelson/masters/rotation/';
-export const ROTATION_KEY = `${PREFIX}stages`;
-const IN_USE = `${PREFIX}in-use/`;
-const RECIPIENT = `${PREFIX}recipient/`;
+const PREFIX = parentOf(RECORDS.rotation.key);
+export const ROTATION_KEY = RECORDS.rotation.key;
+const IN_USE = RECORDS.keysInUse.key;
+const RECIPIENT = RECORDS.recipients.key;
 const ALL = { key: PREFIX, rangeEnd: prefixEnd(PREFIX) };
 const CALL = { timeoutMs: MASTER_LIMITS.callMs };
 
@@ -83,22 +86,28 @@ export async function reportRecipient(kv: KvClient, peerUrl: string, publicKey: 
   await kv.put({ ...EMPTY_PUT_REQUEST, key: RECIPIENT + peerUrl, value: utf8Bytes(publicKey) }, CALL);
 }
 
-/** Deletes the rotation of a restored store, which may be older than the restored keys. Errors: StoreError. */
-export async function forgetRotation(kv: KvClient): Promise<void> {
-  await kv.deleteRange({ ...EMPTY_DELETE_RANGE_REQUEST, ...ALL }, CALL);
-}
-
 /** Returns a rotation from `old` to new authorities, at its first stage, which only `recipients` can open. */
 export function newRotation(
   old: Authorities,
   recipients: readonly string[],
   nowMs: number,
-  keyType?: KeyType,
+  target: RotationTarget = {},
 ): Rotation {
   const sealKey = createSealKey();
-  const stages = rotationStages(old, { nowMs, sealKey, keyType });
-  const sealed = seal(JSON.stringify(stages), sealKey);
-  return { stage: 0, digests: stages.map(digestOf), sealed, envelopes: envelopesOf(sealKey, recipients) };
+  const stages = rotationStages(old, { ...target, nowMs, sealKey });
+  return { stage: TRUSTED, ...sealStages(stages, sealKey), envelopes: envelopesOf(sealKey, recipients) };
+}
+
+/** Returns the fields in which a rotation has its stages. */
+export const sealStages = (stages: readonly Authorities[], sealKey: string): Pick<Rotation, 'digests' | 'sealed'> => ({
+  digests: stages.map(digestOf),
+  sealed: seal(JSON.stringify(stages), sealKey),
+});
+
+/** Returns the stages of a rotation, or undefined if another key sealed them. */
+export function openStages({ sealed }: Pick<Rotation, 'sealed'>, sealKey: string): readonly Authorities[] | undefined {
+  const text = unseal(sealed, sealKey);
+  return text === undefined ? undefined : JSON.parse(text);
 }
 
 /** Returns the rotation for other recipients, or undefined if `own` does not have its key. */
@@ -115,10 +124,10 @@ export function currentStage(
   recipient: Recipient,
 ): Authorities {
   const envelope = envelopes?.[recipient.publicKey];
-  const text = unseal(sealed, (envelope && openEnvelope(envelope, recipient)) ?? own['seal.key']);
-  if (text === undefined)
+  const stages = openStages({ sealed }, (envelope && openEnvelope(envelope, recipient)) ?? own['seal.key']);
+  if (stages === undefined)
     throw new Error('this master has not been sent the new keys; run keelson certs rotate --ca again');
-  const found = (JSON.parse(text) as readonly Authorities[])[stage];
+  const found = stages[stage];
   if (found === undefined) throw new Error(`the rotation has no stage ${stage}`);
   return found;
 }

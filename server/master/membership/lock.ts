@@ -11,6 +11,7 @@ import {
   type RequestOp,
 } from '../../../proto/gen/etcd.ts';
 import { MASTER_LIMITS } from '../limits.ts';
+import { RECORDS } from '../records.ts';
 import { put, unchangedSince } from '../requests.ts';
 import { createFailure } from './steps.ts';
 
@@ -18,17 +19,17 @@ import { createFailure } from './steps.ts';
  * The key that holds the peer URL of the master that is joining or changing its keys. It expires with that master's
  * lease.
  */
-const LOCK = '/keelson/masters/join/lock';
+const LOCK = RECORDS.joinLock.key;
 /**
  * The key that holds the peer URL of the learner that a join adds. It outlives the lock, so that an abandoned join can
  * be undone.
  */
-const LEARNER = '/keelson/masters/join/learner';
+const LEARNER = RECORDS.learner.key;
 /**
  * The prefix of the announcements whose learner has not appeared. The lock does not fence a change of the members, so a
  * delayed request may still add it. These keys expire, because other tools may use the address later.
  */
-const OVERDUE = '/keelson/masters/overdue-learners/';
+const OVERDUE = RECORDS.overdueLearners.key;
 const CALL = { timeoutMs: MASTER_LIMITS.callMs };
 
 /** The right to add one master. Methods fail with StoreError, or with ExitError once the lock has expired. */

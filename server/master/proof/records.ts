@@ -1,12 +1,13 @@
 /** The two keys through which masters share the proof of their backup and the demand for a base. */
+
 import type { TakenBase } from '../../../backup/write/base-requests.ts';
 import { utf8Text } from '../../../base/bytes.ts';
 import type { CallOptions, KvClient } from '../../../client/etcd/kv-client.ts';
 import { decodeKeyValue, EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
 import { MASTER_LIMITS } from '../limits.ts';
+import { RECORDS } from '../records.ts';
 import { put, unchangedSince } from '../requests.ts';
 
-const PREFIX = '/keelson/masters/backup/';
 const CALL: CallOptions = { timeoutMs: MASTER_LIMITS.callMs };
 
 /** The result of a restore that was tried. */
@@ -61,7 +62,7 @@ export async function readBackupRecord<Name extends keyof Records>(
   name: Name,
   call = CALL,
 ): Promise<Stored<Records[Name]>> {
-  const { kvs } = await kv.range({ ...EMPTY_RANGE_REQUEST, key: PREFIX + name, serializable: true }, call);
+  const { kvs } = await kv.range({ ...EMPTY_RANGE_REQUEST, key: RECORDS[name].key, serializable: true }, call);
   const [found] = kvs.map(decodeKeyValue);
   if (found === undefined) return { value: {}, modRevision: 0 };
   try {
@@ -77,8 +78,8 @@ export async function writeBackupRecord<Name extends keyof Records>(
   name: Name,
   { value, modRevision }: { readonly value: Records[Name]; readonly modRevision?: number },
 ): Promise<number> {
-  const compare = modRevision === undefined ? [] : [unchangedSince(PREFIX + name, modRevision)];
-  const success = [put(PREFIX + name, JSON.stringify(value))];
+  const compare = modRevision === undefined ? [] : [unchangedSince(RECORDS[name].key, modRevision)];
+  const success = [put(RECORDS[name].key, JSON.stringify(value))];
   const { succeeded, header } = await kv.txn({ compare, success, failure: [] }, CALL);
   return succeeded ? (header?.revision ?? 0) : 0;
 }

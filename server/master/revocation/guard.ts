@@ -5,7 +5,7 @@ import { BoundedMap } from '../../../base/bounded-map.ts';
 import type { KvClient } from '../../../client/etcd/kv-client.ts';
 import type { Logger } from '../../../io/interfaces.ts';
 import { isSignedWithin } from '../../../pki/verify.ts';
-import { parseChecked, readTextIfAny, writeChecked } from '../checked-files.ts';
+import { readTextIfAny, writeChecked } from '../checked-files.ts';
 import type { Task } from '../upkeep.ts';
 import { REVOCATION_LIMITS as LIMITS } from './limits.ts';
 import {
@@ -22,11 +22,11 @@ import {
   idOf,
   indexRevocations,
   missingFrom,
+  parseRevokedFile,
+  REVOKED_FILE,
   type Revocation,
 } from './revocations.ts';
 
-/** A master's copy of the revocations, in `pki/`. It exists once there has been one. */
-export const REVOKED_FILE = 'revoked.json';
 const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2';
 
 interface GuardedMaster {
@@ -50,9 +50,7 @@ export class MasterGuard implements CertificateGuard {
 
   constructor(master: GuardedMaster) {
     this.#master = master;
-    // A damaged copy is written again from the store.
-    const copy = parseChecked<{ revocations: Revocation[] }>(readTextIfAny(join(master.pki, REVOKED_FILE)));
-    this.#revocations = copy?.revocations ?? [];
+    this.#revocations = parseRevokedFile(readTextIfAny(join(master.pki, REVOKED_FILE)));
     this.#covers = indexRevocations(this.#revocations);
   }
 

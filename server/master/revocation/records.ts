@@ -7,14 +7,15 @@ import {
   EMPTY_RANGE_REQUEST,
 } from '../../../proto/gen/etcd.ts';
 import { MASTER_LIMITS } from '../limits.ts';
+import { RECORDS } from '../records.ts';
 import { put, unchangedSince } from '../requests.ts';
 import { REVOCATION_LIMITS } from './limits.ts';
 import { type ClientCertificate, idOf, type Revocation } from './revocations.ts';
 
-const REVOCATIONS = '/keelson/masters/revocation/list';
+const REVOCATIONS = RECORDS.revocations.key;
 /** Followed by a peer URL. */
-const REPORTS = '/keelson/masters/revocation/reports/';
-const CERTIFICATES = '/keelson/masters/revocation/certificates/';
+const REPORTS = RECORDS.revocationReports.key;
+const CERTIFICATES = RECORDS.certificates.key;
 const CALL = { timeoutMs: MASTER_LIMITS.callMs };
 const PAGE = 1_000;
 

@@ -1,5 +1,6 @@
 import type { X509Certificate } from 'node:crypto';
 import { BACKDATE_MS } from '../../../pki/certificate.ts';
+import { parseChecked } from '../checked-files.ts';
 import { REVOCATION_LIMITS } from './limits.ts';
 
 /** A client certificate. */
@@ -18,6 +19,13 @@ export type Revocation = { readonly user: string; readonly expiresMs: number } &
   | { readonly serial: string }
   | { readonly untilMs: number }
 );
+
+/** A master's copy of the revocations, in `pki/`. It exists once there has been one. */
+export const REVOKED_FILE = 'revoked.json';
+
+/** Returns the revocations in that file. A damaged one has none, and is written again from the store. */
+export const parseRevokedFile = (text: string | undefined): readonly Revocation[] =>
+  parseChecked<{ revocations: Revocation[] }>(text)?.revocations ?? [];
 
 /** Returns the canonical form of a serial number, also as OpenSSL prints it. */
 export const serialOf = (text: string): string =>

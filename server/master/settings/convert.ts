@@ -1,4 +1,5 @@
 /** Converts between one machine's typed settings and the cluster's values. */
+
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -6,6 +7,7 @@ import { pathToFileURL } from 'node:url';
 import { apiServerSettings } from '../../../config/apiserver/options.ts';
 import { archiveSettings, backupSettings } from '../../../config/backup-options.ts';
 import { SETTINGS, type SettingName, Settings } from '../../../config/settings.ts';
+import { RETENTION_SETTINGS } from '../../../config/table/backup.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import { defaultShared } from '../derived-settings.ts';
 import { type MasterRecord, pathsOf } from '../directory.ts';
@@ -82,6 +84,8 @@ export async function resolveSettings(
   const texts = new Map<string, string>([[RELEASE_FLAG, release]]);
   for (const [name, value] of Object.entries(inherited)) {
     if (given.has(name as SettingName) || name === PROVIDER_CONFIG) continue;
+    // A restored cluster keeps its retention until it has an archive again.
+    if (name in RETENTION_SETTINGS && !('backup-url' in values)) continue;
     const paths = typeof value === 'string' ? [value] : [];
     if (typeof value !== 'string') for (const file of value) paths.push(await placeFile(file, directory));
     const isOwnCa = name === OWN_CA.name && value === OWN_CA.value;

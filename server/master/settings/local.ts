@@ -85,13 +85,7 @@ export class LocalSettings {
 
   /** Replaces the copy durably, and reports whether the file differed. */
   async keep(settings: ClusterSettings): Promise<boolean> {
-    const values = effectiveValues(settings.values, this.#overrides);
-    const copy: SettingsCopy = {
-      shared: sharedOf(values),
-      encrypts: encryptionConfigOf({ ...settings, values }) !== undefined,
-      settings: settings.version === 0 ? undefined : settings,
-    };
-    const isWritten = await writeChecked(join(this.#pki, COPY_FILE), copy);
+    const isWritten = await writeCopy({ pki: this.#pki }, settings, effectiveValues(settings.values, this.#overrides));
     this.#copy = settings;
     return isWritten;
   }
@@ -146,6 +140,20 @@ export class LocalSettings {
       sources: { ...Object.fromEntries(common.map((name) => [name, REMOVED])), ...sources },
     };
   }
+}
+
+/** Replaces a master's copy durably, and reports whether the file differed. It runs with `values`. Errors: DiskError. */
+export function writeCopy(
+  { pki }: Pick<MasterPaths, 'pki'>,
+  settings: ClusterSettings,
+  values = settings.values,
+): Promise<boolean> {
+  const copy: SettingsCopy = {
+    shared: sharedOf(values),
+    encrypts: encryptionConfigOf({ ...settings, values }) !== undefined,
+    settings: settings.version === 0 ? undefined : settings,
+  };
+  return writeChecked(join(pki, COPY_FILE), copy);
 }
 
 /** Release 0.3.0 needs a plain array, so this checks the names. `recallCommon` replaces a damaged list. */

@@ -37,7 +37,7 @@ export async function startSettings(
   const sealKey = (): string => readSealKey(paths);
   const starting = { kv, clock: nodeClock, sealKey: sealKey(), copy: local.copy, overrides: local.overrides };
   const start = await (master.record.state === 'founding'
-    ? foundSettings({ ...starting, isAdopting: master.record.kubeadm !== undefined }, paths.pki)
+    ? foundSettings(starting, paths.pki)
     : fetchSettings(starting));
   await confirmFiles(master, kv, start);
   const keep = async (settings: ClusterSettings): Promise<void> => {

@@ -3,6 +3,7 @@ import type { KvClient } from '../../../client/etcd/kv-client.ts';
 import { decodeKeyValue, EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
 import { seal, unseal } from '../keys/sealing.ts';
 import { MASTER_LIMITS } from '../limits.ts';
+import { parentOf, RECORDS } from '../records.ts';
 import { put, unchangedSince } from '../requests.ts';
 import { type ReleaseState, releaseIn } from './release.ts';
 import type { ClusterSettings, Overrides, Values } from './values.ts';
@@ -59,9 +60,9 @@ export interface SettingsState {
   readonly masters: readonly ReportingMaster[];
 }
 
-const PREFIX = '/keelson/masters/settings/';
-export const RECORD_KEY = `${PREFIX}record`;
-const reportKey = (memberId: bigint): string => `${PREFIX}reports/${memberId.toString(16)}`;
+const PREFIX = parentOf(RECORDS.settings.key);
+export const RECORD_KEY = RECORDS.settings.key;
+const reportKey = (memberId: bigint): string => RECORDS.settingsReports.key + memberId.toString(16);
 const CALL = { timeoutMs: MASTER_LIMITS.callMs };
 
 /** Reads the record and the reports. Errors: StoreError. */
@@ -107,7 +108,7 @@ export const isFinal = ({ version }: ClusterSettings, { record }: SettingsState)
   version === record?.version || (version < (record?.version ?? 0) && version > (record?.reverted?.version ?? 0));
 
 /** Returns a version number that no master has run, so that no old report can confirm it. */
-export const nextVersion = ({ record }: SettingsState): number =>
+export const nextVersion = ({ record }: Pick<SettingsState, 'record'>): number =>
   Math.max(record?.version ?? 0, record?.changeVersion ?? 0, record?.reverted?.version ?? 0) + 1;
 
 export interface RecordUpdate extends Versions {
@@ -118,12 +119,21 @@ export interface RecordUpdate extends Versions {
 /** Replaces the record unless it has changed since `seen` was read, and reports whether it did. Errors: StoreError. */
 export async function writeVersions(
   kv: KvClient,
-  { current, change, revertReason }: RecordUpdate,
+  update: RecordUpdate,
   { seen, sealKey }: { readonly seen: SettingsState; readonly sealKey: string },
 ): Promise<boolean> {
-  const { changeVersion, reverted } = seen.record ?? {};
+  const success = [put(RECORD_KEY, JSON.stringify(sealRecord(update, { seen: seen.record, sealKey })))];
+  return (await kv.txn({ compare: [unchangedSince(RECORD_KEY, seen.revision)], success, failure: [] }, CALL)).succeeded;
+}
+
+/** Returns the record that follows the one that was `seen`. */
+export function sealRecord(
+  { current, change, revertReason }: RecordUpdate,
+  { seen, sealKey }: { readonly seen: SettingsRecord | undefined; readonly sealKey: string },
+): SettingsRecord {
+  const { changeVersion, reverted } = seen ?? {};
   const [release, next] = [releaseIn(current.values), releaseIn((change ?? current).values)];
-  const record: SettingsRecord = {
+  return {
     version: current.version,
     changeVersion: change?.version,
     reverted: revertReason && changeVersion ? { version: changeVersion, reason: revertReason } : reverted,
@@ -131,8 +141,6 @@ export async function writeVersions(
     release: { current: release, next: next === release ? undefined : next, former: current.formerRelease },
     sealed: seal(JSON.stringify({ current, change }), sealKey),
   };
-  const success = [put(RECORD_KEY, JSON.stringify(record))];
-  return (await kv.txn({ compare: [unchangedSince(RECORD_KEY, seen.revision)], success, failure: [] }, CALL)).succeeded;
 }
 
 /** Stores the report of the member that `kv` is connected to. Errors: StoreError. */

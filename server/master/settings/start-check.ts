@@ -7,21 +7,12 @@ import { sleep } from '../../../io/timers.ts';
 import { MASTER_LIMITS } from '../limits.ts';
 import { createFailure } from '../membership/steps.ts';
 import { COPY_FILE } from './copy.ts';
-import { findHarm, type Harm, resourcesElsewhere } from './harm.ts';
+import { findHarm, type Harm } from './harm.ts';
 import { SETTINGS_LIMITS } from './limits.ts';
-import {
-  nextVersion,
-  openRecord,
-  openReport,
-  readState,
-  type SettingsRecord,
-  type Versions,
-  writeVersions,
-} from './record.ts';
-import { releaseOfData, releaseStateOf, withRelease } from './release.ts';
+import { nextVersion, openRecord, openReport, readState, type Versions, writeVersions } from './record.ts';
 import { addKey, encryptionConfigOf, nextKeys, PROVIDER_CONFIG, SECRETS_ENCRYPTION } from './secret-keys.ts';
 import { findUnreadableSecret } from './stored-secrets.ts';
-import { effectiveValues, guardsData, topicOf } from './topics.ts';
+import { effectiveValues, guardsData, withoutDetached } from './topics.ts';
 import {
   applyChanges,
   type ClusterSettings,
@@ -29,7 +20,6 @@ import {
   keptSettingsOf,
   type Overrides,
   pick,
-  textIn,
   withoutApplied,
 } from './values.ts';
 
@@ -126,24 +116,23 @@ export const describeHarm = ({ name, effect }: Harm): string =>
   `--${name} differs from the cluster's: ${effect}. Omit it to use the cluster's value, which keelson config set changes`;
 
 /**
- * Writes the first record of a new or restored cluster. It takes from the founder only what data depends on; the other
- * flags are adopted when they have worked. Errors: UsageError if restored Secrets are unreadable, and as for
- * `detachFromSource`; StoreError.
+ * Writes the record with which a founder starts. It takes from the founder only what data depends on; the other flags
+ * are adopted when they have worked. Errors: UsageError if those make Secrets unreadable; StoreError.
  */
 export async function foundSettings(
-  { kv, sealKey, copy, overrides, isAdopting }: StartingMaster & { readonly isAdopting?: boolean },
+  { kv, sealKey, copy, overrides }: StartingMaster,
   pki: string,
 ): Promise<StartSettings> {
   const state = await readState(kv);
-  const chosen = chooseRestored(copy, openRecord(state.record, sealKey)?.current);
-  // A record in etcd is left from an earlier adoption, and Kubernetes may have been upgraded since.
-  const base = state.record === undefined || isAdopting ? chosen : withRecordedRelease(chosen, state.record);
-  const values = applyChanges(detachFromSource(base, overrides).values, pick(overrides.values, guardsData));
-  const lost = state.record?.encrypts === true ? await findUnreadableSecret(kv, { ...base, values }) : undefined;
+  const stored = openRecord(state.record, sealKey)?.current;
+  const base = stored !== undefined && stored.version >= copy.version ? stored : withoutApplied(copy);
+  const values = applyChanges(withoutDetached(base.values), pick(overrides.values, guardsData));
+  const changesKeys =
+    state.record?.encrypts === true &&
+    encryptionConfigOf({ ...base, values }) !== (stored && encryptionConfigOf(stored));
+  const lost = changesKeys ? await findUnreadableSecret(kv, { ...base, values }) : undefined;
   if (lost !== undefined && overrides.values[SECRETS_ENCRYPTION] !== null)
-    throw new UsageError(
-      `the restored Secrets are encrypted, and no key opens ${lost}. Copy pki/${COPY_FILE} of the old cluster to ${join(pki, COPY_FILE)}, or add its --${PROVIDER_CONFIG}. A KMS plugin must be running. If the keys are lost, add --${SECRETS_ENCRYPTION}=false`,
-    );
+    throw new UsageError(describeLostKeys(lost, pki));
   // No other master has to learn the first key, so it encrypts at once.
   const known = values[SECRETS_ENCRYPTION] === 'true' && base.keys.all.length === 0 ? addKey(base.keys) : base.keys;
   // The data may be older than the keys.
@@ -154,30 +143,6 @@ export async function foundSettings(
   return { copy: current, running: current, isFresh: true };
 }
 
-/** Returns the settings that a restored cluster continues with: those among its keys, unless its store has newer ones. */
-export const chooseRestored = (copy: KeptSettings, stored: ClusterSettings | undefined): ClusterSettings =>
-  stored !== undefined && stored.version > copy.version && stored.keys.all.length >= copy.keys.all.length
-    ? stored
-    : withoutApplied(copy);
-
-/** Restored objects get the release that wrote them, even if the keys and their settings are newer. */
-function withRecordedRelease(settings: ClusterSettings, record: SettingsRecord): ClusterSettings {
-  const state = releaseStateOf(record);
-  return { ...settings, values: withRelease(settings.values, releaseOfData(state)), formerRelease: state.former };
-}
-
-export const OTHER_STORES = 'etcd-servers-overrides';
-
-/**
- * Returns restored settings without those that name the source's archive and other stores. The source may still run, so
- * a copy writes there only if its own flags say so.
- * Errors: UsageError if the flags do not say where those resources are now; without them, controllers would replace them.
- */
-export function detachFromSource(settings: ClusterSettings, own: Overrides): ClusterSettings {
-  const elsewhere = resourcesElsewhere(settings.values);
-  if (elsewhere !== '' && !(OTHER_STORES in own.values))
-    throw new UsageError(
-      `the restored cluster kept ${elsewhere} in other stores, which its source may still use. Add --${OTHER_STORES} with the stores that you restored (it was ${textIn(settings.values, OTHER_STORES)}), or --${OTHER_STORES}= to start without those objects`,
-    );
-  return { ...settings, values: pick(settings.values, (name) => topicOf(name) !== 'backup' && name !== OTHER_STORES) };
-}
+/** Returns the message for a restored Secret that no key opens. */
+export const describeLostKeys = (secret: string, pki: string): string =>
+  `the restored Secrets are encrypted, and no key opens ${secret}. Copy pki/${COPY_FILE} of the old cluster to ${join(pki, COPY_FILE)}, or add its --${PROVIDER_CONFIG}. A KMS plugin must be running. If the keys are lost, add --${SECRETS_ENCRYPTION}=false`;

@@ -51,15 +51,29 @@ export async function findUnreadableSecret(
   settings: Encrypting,
   before?: Encrypting,
 ): Promise<string | undefined> {
+  async function* all(): AsyncIterable<KeyValue> {
+    for await (const page of readSecrets(kv, settings)) yield* page;
+  }
+  return findUnreadable(all(), settings, before);
+}
+
+/** Like `findUnreadableSecret`, among some Secrets. */
+export async function findUnreadable(
+  secrets: AsyncIterable<KeyValue>,
+  settings: Encrypting,
+  before?: Encrypting,
+): Promise<string | undefined> {
   const [now, old] = [transformersOf(settings)(SECRETS), before && transformersOf(before)(SECRETS)];
-  for await (const page of readSecrets(kv, settings)) {
-    for (const secret of page) {
-      const readability = await readabilityOf(now, secret);
-      if (readability !== READABLE.yes && (!old || readability < (await readabilityOf(old, secret)))) return secret.key;
-    }
+  for await (const secret of secrets) {
+    const readability = await readabilityOf(now, secret);
+    if (readability !== READABLE.yes && (!old || readability < (await readabilityOf(old, secret)))) return secret.key;
   }
   return undefined;
 }
+
+/** Returns the prefix of the Secrets in the store. */
+export const secretsPrefixOf = ({ values }: Encrypting): string =>
+  `${(textIn(values, 'etcd-prefix') || '/registry').replace(/\/+$/, '')}/secrets/`;
 
 /** A value whose plugin fails may be intact, so its provider must not be removed during an outage. */
 const READABLE = { no: 0, unknown: 1, yes: 2 } as const;
@@ -90,8 +104,8 @@ export function reveal(transformer: ValueTransformer, stored: Uint8Array, key: s
 }
 
 /** Each page is read at the newest revision, so that a compaction does not interrupt a long run. */
-async function* readSecrets(kv: KvClient, { values }: Encrypting): AsyncGenerator<readonly KeyValue[]> {
-  const prefix = `${(textIn(values, 'etcd-prefix') || '/registry').replace(/\/+$/, '')}/secrets/`;
+async function* readSecrets(kv: KvClient, settings: Encrypting): AsyncGenerator<readonly KeyValue[]> {
+  const prefix = secretsPrefixOf(settings);
   const range = { ...EMPTY_RANGE_REQUEST, rangeEnd: prefixEnd(prefix), limit: SETTINGS_LIMITS.rewriteBatch };
   for (let key: string | undefined = prefix; key !== undefined; ) {
     const { kvs, more } = await kv.range({ ...range, key }, CALL);

@@ -1,4 +1,4 @@
-import { rowOf, TOPICS, type Topic } from '../../../config/setting.ts';
+import { type RestorePolicy, rowOf, TOPICS, type Topic } from '../../../config/setting.ts';
 import { SETTINGS, settingNames } from '../../../config/settings.ts';
 import { applyChanges, type Overrides, pick, type Values } from './values.ts';
 
@@ -18,6 +18,13 @@ export const guardsData = (name: string): boolean => rulesOf(name)?.guardsData =
 
 /** Reports whether a setting stays when its flag is removed from every master. */
 export const outlastsFlags = (name: string): boolean => rulesOf(name)?.outlastsFlags === true;
+
+/** Returns what a restore does with one of the cluster's values. The release has no row under its stored name. */
+export const policyOf = (name: string): RestorePolicy =>
+  rowOf(SETTINGS, name)?.onRestore ?? rulesOf(name)?.onRestore ?? TOPICS.release.onRestore;
+
+/** Returns the values without those that name the archive and the other stores of a restore's source. */
+export const withoutDetached = (values: Values): Values => pick(values, (name) => policyOf(name) !== 'detached');
 
 /** Returns the topic of a setting that belongs to the cluster. */
 export function clusterTopicOf(name: string): Topic | undefined {

@@ -36,6 +36,16 @@ export interface ClusterSettings {
   readonly keys: SecretKeys;
   /** The release that `keelson upgrade` has left, until it has also brought the objects up to date. */
   readonly formerRelease?: Release | undefined;
+  /** The archives that could not be read when this generation began. They are here because their keys are secret. */
+  readonly unchecked?: readonly UncheckedArchive[] | undefined;
+}
+
+/** An archive that may have revocations or keys from after `revision`. */
+export interface UncheckedArchive {
+  /** Its URL and its keys. */
+  readonly values: Values;
+  readonly revision: number;
+  readonly sinceMs: number;
 }
 
 /** A master's copy of the newest final version that it knows. */

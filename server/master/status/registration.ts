@@ -1,11 +1,12 @@
 import { prefixEnd, utf8Bytes, utf8Text } from '../../../base/bytes.ts';
 import type { CallOptions, KvClient } from '../../../client/etcd/kv-client.ts';
-import { decodeKeyValue, EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
+import { decodeKeyValue, EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST, type KeyValue } from '../../../proto/gen/etcd.ts';
 import type { MasterRecord } from '../directory.ts';
 import { MASTER_LIMITS } from '../limits.ts';
+import { RECORDS } from '../records.ts';
 
 /** Followed by a peer URL. The keys have no lease, so that the API server of a dead master stays known. */
-const PREFIX = '/keelson/masters/api-servers/';
+const PREFIX = RECORDS.apiServers.key;
 
 /** The URL and the key prefix of a master's API server. */
 export interface Registration {
@@ -36,8 +37,13 @@ export async function readRegistrations(kv: KvClient, call: CallOptions): Promis
     { ...EMPTY_RANGE_REQUEST, key: PREFIX, rangeEnd: prefixEnd(PREFIX), serializable: true },
     call,
   );
+  return parseRegistrations(kvs.map(decodeKeyValue));
+}
+
+/** Returns the registrations among some keys, by peer URL. */
+export function parseRegistrations(rows: readonly KeyValue[]): ReadonlyMap<string, Registration> {
   const found = new Map<string, Registration>();
-  for (const { key, value } of kvs.map(decodeKeyValue)) {
+  for (const { key, value } of rows.filter((row) => row.key.startsWith(PREFIX))) {
     try {
       const registration = JSON.parse(utf8Text(value)) as Registration;
       if (URL.canParse(registration.apiUrl)) found.set(key.slice(PREFIX.length), registration);

@@ -17,7 +17,7 @@ import { readCertificates } from '../../../server/archive/certificates.ts';
 import { parseChecked } from '../../../server/master/checked-files.ts';
 import { pathsOf, readRecord, requireRecord, storeAccess } from '../../../server/master/directory.ts';
 import { createAuthorities, placeAuthorities, SHARED_FILES } from '../../../server/master/keys/authorities.ts';
-import { restoreMasterSnapshot } from '../../../server/master/restore-snapshot.ts';
+import { restoreMasterSnapshot } from '../../../server/master/recovery/restore-snapshot.ts';
 import { temporaryFolder } from '../../kit/cluster.ts';
 import { HARM_NAMES, HARMS, type Harm } from '../../kit/harms.ts';
 import { Machine, WAIT } from '../../kit/masters.ts';

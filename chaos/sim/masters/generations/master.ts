@@ -1,19 +1,31 @@
 import { planRestore } from '../../../../backup/read/plan.ts';
-import { fromAnyBase, raisedRevision, restoreInto } from '../../../../backup/read/restore.ts';
+import { fromAnyBase, restoreInto } from '../../../../backup/read/restore.ts';
 import { Archiver } from '../../../../backup/write/archiver.ts';
 import { utf8Bytes, utf8Text } from '../../../../base/bytes.ts';
+import { StoreError } from '../../../../base/store-error.ts';
 import { EXIT, ExitError } from '../../../../config/usage-error.ts';
 import { sleep } from '../../../../io/timers.ts';
+import { raiseRevision } from '../../../../member/clients/raise-revision.ts';
 import type { MemberConfig } from '../../../../member/config.ts';
 import type { MemberFact } from '../../../../member/observer.ts';
 import { MemberRemovedError } from '../../../../member/start/removed.ts';
 import { foundWithRows } from '../../../../member/start/restore-etcd-file.ts';
+import { followGeneration } from '../../../../server/archive/archiver.ts';
 import type { MasterRecord } from '../../../../server/master/directory.ts';
-import { FIRST, type Generation, overtake } from '../../../../server/master/generation/generation.ts';
+import { FIRST, type Generation, hasBegun, resumeGeneration } from '../../../../server/master/generation/generation.ts';
 import { GenerationGuard } from '../../../../server/master/generation/guard.ts';
 import { readGeneration } from '../../../../server/master/generation/records.ts';
 import { Scout } from '../../../../server/master/generation/scout.ts';
-import { checkStart, completeGeneration, type GenerationHost } from '../../../../server/master/generation/start.ts';
+import { checkStart, type GenerationHost, synchronize } from '../../../../server/master/generation/start.ts';
+import { createAuthorities } from '../../../../server/master/keys/authorities.ts';
+import { retry } from '../../../../server/master/membership/changes.ts';
+import { readArchiveEvidence } from '../../../../server/master/recovery/archive-evidence.ts';
+import { commitPlan } from '../../../../server/master/recovery/commit.ts';
+import { combine } from '../../../../server/master/recovery/evidence.ts';
+import { RECOVERY_LIMITS } from '../../../../server/master/recovery/limits.ts';
+import { planGeneration, type Source, storedGeneration } from '../../../../server/master/recovery/plan.ts';
+import { readRecords, viewOf } from '../../../../server/master/recovery/point.ts';
+import { initialSettings } from '../../../../server/master/settings/convert.ts';
 import { registerApiServer } from '../../../../server/master/status/registration.ts';
 import type { Side } from '../../../checkers/generations.ts';
 import { SimMember, type SimProcess } from '../../sim-member.ts';
@@ -21,6 +33,8 @@ import { PATHS } from '../site.ts';
 import type { Region } from './region.ts';
 
 export const SEAL_KEY = '1'.repeat(64);
+/** Nothing of them reaches the store, so they do not make a run differ. */
+const KEYS = { place: 'pki', authorities: createAuthorities(Date.UTC(2026, 0)) };
 const RESTART_MS = 2000;
 const UNREACHABLE = { listenPeerAddresses: [] };
 
@@ -103,7 +117,10 @@ export class SimMaster {
   async resume(): Promise<void> {
     const { generation = FIRST, successors = [] } = this.record.lineage ?? {};
     const nowMs = this.#region.world.clock.wallMs() + this.machine.wallOffsetMs;
-    const record = { ...this.record, lineage: { generation: overtake(generation, successors, nowMs) } };
+    const record = {
+      ...this.record,
+      lineage: { generation: resumeGeneration(generation, successors, nowMs), resumed: { revision: 0 } },
+    };
     await this.machine.disk.writeFileAtomically(PATHS.record, utf8Bytes(JSON.stringify(record)));
     this.#region.record({ type: 'released', master: this.name });
   }
@@ -128,20 +145,31 @@ export class SimMaster {
     if (this.task !== undefined)
       await (this.task === 'restore' ? this.#restore(process) : this.#recover(process, host));
     this.task = undefined;
+    const { lineage } = host.record();
+    if (lineage?.pending !== undefined || (lineage === undefined && (await disk.exists(PATHS.store)))) {
+      const started = await process.startMember(UNREACHABLE);
+      await this.#begin(process, { ...started, host, kind: lineage === undefined ? 'restore' : 'recovery' });
+      await started.member.stop();
+    }
     const couldKnow = this.canKnow();
     const readStored = async (): Promise<Generation> => {
       const { member, client } = await process.startMember(UNREACHABLE);
       return (await readGeneration(client).finally(() => member.stop())).generation;
     };
-    const survey = await checkStart(host, { hasStore: await disk.exists(PATHS.store), readStored });
+    const survey = await checkStart(host, readStored);
     if (this.isOverruled()) region.record({ type: 'released', master: name });
     region.record({ type: 'served', master: name, couldKnow: couldKnow && this.canKnow() });
     const { member, client: kv } = await process.startMember({});
+    if (lineage?.resumed !== undefined) await this.#begin(process, { member, client: kv, host, kind: 'resume' });
     region.serving.set(name, kv);
     const archiver = this.hasArchive
-      ? new Archiver(member, { archive: region.archiveOn(region.openStore(process)), logger: host.logger })
+      ? new Archiver(member, {
+          archive: region.archiveOn(region.openStore(process)),
+          logger: host.logger,
+          ...followGeneration(member),
+        })
       : undefined;
-    await completeGeneration(host, kv, survey);
+    await synchronize(host, kv, { mayWrite: false }).catch(() => undefined);
     const timeline = (): number => (member.isLeader ? (archiver?.status().timeline ?? 0) : 0);
     this.guard = new GenerationGuard(host, { kv, timeline, hasLeader: () => member.leader !== 0n }, survey);
     await host.updateRecord({ state: 'member' });
@@ -162,7 +190,7 @@ export class SimMaster {
     await io.disk.makeDirectory(PATHS.store);
     await fromAnyBase(plan, (base) =>
       foundWithRows(this.machine.config, io, (backend) =>
-        restoreInto(plan, base, { archive, backend, raiseTo: raisedRevision(plan, 1e6), dropAuth: false }),
+        restoreInto(plan, base, { archive, backend, raiseTo: undefined, dropAuth: false }),
       ),
     );
   }
@@ -175,8 +203,40 @@ export class SimMaster {
     await host.updateRecord({ others: [] });
   }
 
+  /** Plans and commits a generation, as server/master/recovery does with a directory's keys and settings. */
+  async #begin(
+    process: SimProcess,
+    {
+      member,
+      client: kv,
+      host,
+      kind,
+    }: Pick<Awaited<ReturnType<SimProcess['startMember']>>, 'member' | 'client'> &
+      Pick<Source, 'kind'> & { readonly host: GenerationHost },
+  ): Promise<void> {
+    const { clock, io } = process;
+    const { lineage } = host.record();
+    const attempt = async (): Promise<void> => {
+      await kv.memberList({ linearizable: true });
+      const view = await viewOf(kv);
+      const point = { ...view, records: await readRecords(view.under) };
+      if (kind === 'resume' && hasBegun(storedGeneration(point.records), lineage?.generation ?? FIRST)) return;
+      const archive = this.#region.archiveOn(this.#region.openStore(process));
+      const read = async () =>
+        readArchiveEvidence(archive, await archive.timelines(), { ...point, sealKey: SEAL_KEY, belongsTo: () => true });
+      const evidence = (this.hasArchive && (await read().catch(() => undefined))) || combine([]);
+      const source = { kind, lineage, keys: KEYS, settings: initialSettings({}) };
+      const how = { nowMs: clock.wallMs(), random: io.random, findFault: async () => undefined };
+      const plan = await planGeneration({ source, point, evidence }, how);
+      if (!(await commitPlan({ kv, raiseRevision: (request) => raiseRevision(member, request) }, plan)))
+        throw new StoreError('UNKNOWN');
+    };
+    await retry(clock, attempt, { timeoutMs: RECOVERY_LIMITS.quorumMs });
+    await host.updateRecord({ lineage: { generation: (await readGeneration(kv)).generation } });
+  }
+
   #hostOf(process: SimProcess): GenerationHost {
-    const { clock, disk, io } = process;
+    const { clock, disk } = process;
     const region = this.#region;
     const log = (fields: object, message: string): void =>
       region.world.note(() => `${this.name}: ${message} ${'err' in fields ? fields.err : JSON.stringify(fields)}`);
@@ -193,7 +253,7 @@ export class SimMaster {
       record = JSON.parse(text);
     };
     return {
-      ...{ root: PATHS.root, clock, random: io.random, scout },
+      ...{ root: PATHS.root, clock, scout },
       logger: { debug: () => undefined, info: log, warn: log, error: log },
       record: () => record,
       updateRecord: (change) => (written = written.then(() => update(change))),

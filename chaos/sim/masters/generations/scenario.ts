@@ -1,5 +1,6 @@
 import { planRestore } from '../../../../backup/read/plan.ts';
 import { utf8Bytes } from '../../../../base/bytes.ts';
+import type { StoreError } from '../../../../base/store-error.ts';
 import { EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../../../proto/gen/etcd.ts';
 import { archiveGeneration, readArchived } from '../../../../server/master/generation/archived.ts';
 import { beginGeneration } from '../../../../server/master/generation/generation.ts';
@@ -93,12 +94,14 @@ async function replaceCluster(stage: Stage): Promise<void> {
   const { world, prng } = region;
   const images = originals.map(({ machine }) => machine.takeImage());
   await waitFor(region, () => write(region, 'm1'));
+  const seen = await readRevision(region, 'm1');
   for (const master of originals) master.switchOff();
   await region.sleepUpTo(SETTLE_MS);
   const survivor = originals.length > 1 && prng.chance(0.4) ? originals[0] : undefined;
   const successor = survivor ?? createRestored(stage);
   if (survivor !== undefined) Object.assign(survivor, { side: 'successor', task: 'recover', wasInterrupted: false });
   await startSuccessor(region, successor);
+  await checkExpired(region, successor.name, seen);
   const isClone = originals.length === 1 && successor.hasArchive && prng.chance(0.4);
   const returning = isClone ? [new SimMaster(region, { name: 'clone', founders: ['clone'] })] : originals;
   const old = returning.filter((master) => master !== survivor);
@@ -151,6 +154,7 @@ async function startSuccessor(region: Region, successor: SimMaster): Promise<voi
 /** Declares the restore a mistake. The old cluster then has its data, and the restored one yields. */
 async function overrule(region: Region, old: readonly SimMaster[], successor: SimMaster): Promise<void> {
   region.world.noteFault('resume the old masters');
+  const seen = await readRevision(region, successor.name);
   for (const master of [...old, successor]) master.switchOff();
   for (const master of old) {
     await master.resume();
@@ -162,6 +166,7 @@ async function overrule(region: Region, old: readonly SimMaster[], successor: Si
   successor.canKnow = () => true;
   successor.enable();
   await check(region, [...old, successor], { phase: 'after resuming', running: ['original'], stopped: ['successor'] });
+  for (const { name } of old) await checkExpired(region, name, seen);
 }
 
 /** A follower returns with an earlier image of its disk. It must catch up, or stop with advice. */
@@ -202,6 +207,21 @@ async function check(
     }),
   );
   world.verdicts.push(['generations', checkCoexistence({ ...expected, masters })]);
+}
+
+const PROBE = { ...EMPTY_RANGE_REQUEST, key: DATA, serializable: true };
+
+const readRevision = async ({ serving }: Region, name: string): Promise<number> =>
+  (await serving.get(name)?.range(PROBE))?.header?.revision ?? 0;
+
+/** A client that has seen a revision of the previous generation must list again. */
+async function checkExpired({ serving, world }: Region, name: string, revision: number): Promise<void> {
+  const result = await serving
+    .get(name)
+    ?.range({ ...PROBE, revision })
+    .catch(({ code }: StoreError) => code);
+  if (result !== 'COMPACTED')
+    world.violations.push(`${name} has not compacted revision ${revision} of its predecessor`);
 }
 
 /** Reports whether a master acknowledges a write. */

@@ -1,31 +1,40 @@
 import { randomBytes } from 'node:crypto';
 import { readdir, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { readBytes } from '../../config/files.ts';
-import type { RestoreSettings } from '../../config/snapshot-options.ts';
-import { UsageError } from '../../config/usage-error.ts';
-import type { Disk } from '../../io/interfaces.ts';
-import type { MemberIo } from '../../member/member-io.ts';
-import { isIgnoredName } from '../../member/start/data-directory.ts';
-import { certificatesIn } from '../../pki/root-ca.ts';
-import type { Backend } from '../../storage/backend/backend.ts';
-import { type BackendValues, indexValues } from '../archive/current-values.ts';
-import { restoreIo, restoreSnapshot } from '../archive/snapshot-restore.ts';
-import { writeText } from './checked-files.ts';
-import { type MasterPaths, pathsOf } from './directory.ts';
-import { restoringFileOf } from './file-check.ts';
-import { finishReplacing, hasAuthorities, readKeys, type StoredKeys } from './keys/authorities.ts';
-import { collectEvidence, findForeignKeys, newestMs } from './keys/fingerprints.ts';
-import { readCopy } from './settings/copy.ts';
+import { assert } from '../../../base/assert.ts';
+import { readBytes } from '../../../config/files.ts';
+import type { RestoreSettings } from '../../../config/snapshot-options.ts';
+import { UsageError } from '../../../config/usage-error.ts';
+import type { Disk } from '../../../io/interfaces.ts';
+import type { MemberIo } from '../../../member/member-io.ts';
+import { isIgnoredName } from '../../../member/start/data-directory.ts';
+import { certificatesIn } from '../../../pki/root-ca.ts';
+import type { Backend } from '../../../storage/backend/backend.ts';
+import { type BackendValues, indexValues } from '../../archive/current-values.ts';
+import { restoreIo, restoreSnapshot } from '../../archive/snapshot-restore.ts';
+import { withScratch } from '../../process/scratch.ts';
+import { writeText } from '../checked-files.ts';
+import { type MasterPaths, pathsOf } from '../directory.ts';
+import { restoringFileOf } from '../file-check.ts';
+import { finishReplacing, hasAuthorities, readKeys, type StoredKeys } from '../keys/authorities.ts';
+import { collectEvidence, findForeignKeys, newestMs } from '../keys/fingerprints.ts';
+import { readCopy } from '../settings/copy.ts';
+import { type PlanSummary, summarizePlan } from './describe.ts';
+import { findObstacle, planForDirectory } from './prepare.ts';
 
 type MasterRestore = RestoreSettings & { readonly pki: string };
 
 /**
- * Creates the directory of a first master from a snapshot and a copy of any master's pki/, and returns the revision.
+ * Creates the directory of a first master from a snapshot and a copy of any master's pki/, and returns the plan
+ * that its first start will follow.
  * It can be repeated after an interruption, and a failure leaves nothing behind.
  * Errors: UsageError; ExitError that names a damaged file of the copy; those of `restoreSnapshot`.
  */
-export async function restoreMasterSnapshot(file: string, settings: MasterRestore, io = restoreIo()): Promise<number> {
+export async function restoreMasterSnapshot(
+  file: string,
+  settings: MasterRestore,
+  io = restoreIo(),
+): Promise<PlanSummary> {
   const paths = pathsOf(settings.dataDir);
   if (settings.initialCluster.length > 1) throw new UsageError('--pki restores one master; the others join it');
   const saved = await readSaved(settings);
@@ -41,6 +50,10 @@ export async function restoreMasterSnapshot(file: string, settings: MasterRestor
     if (isNew && (await io.disk.list(paths.root)).length === 0) await io.disk.removeTree(paths.root);
   }
 }
+
+/** Returns the plan of that restore, which it tries in a temporary directory. Errors: as above. */
+export const planSnapshotRestore = (file: string, settings: MasterRestore): Promise<PlanSummary> =>
+  withScratch((dataDir) => restoreMasterSnapshot(file, { ...settings, dataDir }));
 
 /** The operator's copy of pki/. */
 interface Saved {
@@ -69,7 +82,7 @@ async function fill(
   paths: MasterPaths,
   { file, settings, saved }: { readonly file: string; readonly settings: MasterRestore; readonly saved: Saved },
   io: MemberIo,
-): Promise<number> {
+): Promise<PlanSummary> {
   const { disk } = io;
   const discard = async (): Promise<void> => {
     for (const path of [paths.store, paths.pki]) await disk.removeTree(path);
@@ -78,10 +91,12 @@ async function fill(
   await discard();
   // A new cluster ID keeps out the masters of an earlier restore, which have the same keys.
   const initialClusterToken = randomBytes(16).toString('hex');
-  const inspect = (backend: Backend): Promise<void> => assertKeysFit(backend, saved, settings);
-  let outcome: { readonly revision: number } | { readonly error: unknown };
+  let outcome: PlanSummary | { readonly error: unknown } | undefined;
+  const inspect = async (backend: Backend): Promise<void> => {
+    outcome = await planFor(await indexValues(backend), saved, settings);
+  };
   try {
-    outcome = await restoreSnapshot(file, { ...settings, dataDir: paths.store, initialClusterToken, inspect }, io);
+    await restoreSnapshot(file, { ...settings, dataDir: paths.store, initialClusterToken, inspect }, io);
     for (const [name, content] of saved.files) {
       await disk.makeDirectory(dirname(join(paths.pki, name)));
       await disk.writeFileAtomically(join(paths.pki, name), content);
@@ -94,12 +109,23 @@ async function fill(
   await disk.syncDirectory(paths.root);
   await disk.remove(restoringFileOf(paths));
   await disk.syncDirectory(paths.root);
+  assert(outcome !== undefined, 'a restore inspects its rows');
   if ('error' in outcome) throw outcome.error;
-  return outcome.revision;
+  return outcome;
 }
 
-async function assertKeysFit(backend: Backend, { keys, prefix }: Saved, { pki }: MasterRestore): Promise<void> {
-  const values = await indexValues(backend);
+/** The flags of the first start can still remove an obstacle, so it is only reported. */
+function planFor(values: BackendValues, saved: Saved, settings: MasterRestore): Promise<PlanSummary> {
+  return withScratch(async (scratch) => {
+    const plan = await planForDirectory(values, { kind: 'restore', pki: settings.pki, scratch });
+    await assertKeysFit(values, { ...saved, keys: { ...saved.keys, ...plan.keys } }, settings);
+    const obstacle = await findObstacle(plan, values, { scratch, pki: pathsOf(settings.dataDir).pki });
+    const warnings = [...plan.warnings, ...(obstacle === undefined ? [] : [`before the first start: ${obstacle}`])];
+    return summarizePlan({ ...plan, warnings });
+  });
+}
+
+async function assertKeysFit(values: BackendValues, { keys, prefix }: Saved, { pki }: MasterRestore): Promise<void> {
   const evidence = await collectEvidence(values.under);
   const createdMs = await readPublishedMs(values, prefix);
   const [foreign] = findForeignKeys(keys, evidence, { isFresh: false, createdMs });

@@ -1,0 +1,79 @@
+/** Applies a plan to a master's locked directory and its store. */
+import { join } from 'node:path';
+import type { Settings } from '../../../config/settings.ts';
+import { UsageError } from '../../../config/usage-error.ts';
+import { nodeClock } from '../../../io/node/clock.ts';
+import { isOnEtcd } from '../adopt/progress.ts';
+import { createDamageError, writeChecked } from '../checked-files.ts';
+import { hasStore, type MasterPaths, type MasterRecord } from '../directory.ts';
+import type { Lineage } from '../generation/generation.ts';
+import { digestOf, REPLACE_PKI, replaceAuthorities } from '../keys/authorities.ts';
+import { retry } from '../membership/changes.ts';
+import { CALL, createFailure } from '../membership/steps.ts';
+import { REVOKED_FILE } from '../revocation/revocations.ts';
+import { writeCopy } from '../settings/local.ts';
+import { commitPlan, nextSettings } from './commit.ts';
+import { describePlan, summarizePlan } from './describe.ts';
+import { recordIn } from './evidence.ts';
+import { type IsolatedMember, withIsolatedMember } from './isolated-member.ts';
+import type { GenerationPlan } from './plan.ts';
+import { findObstacle, planForDirectory } from './prepare.ts';
+
+/** A master that serves nothing yet. */
+export interface StoppedMaster {
+  readonly paths: MasterPaths;
+  readonly record: MasterRecord;
+}
+
+/**
+ * Begins the generation of a restored directory, or of a recovery that was interrupted, and returns the master's lineage.
+ * Errors: UsageError if the master would not start, before anything is changed; ExitError; StoreError; DiskError.
+ */
+export async function beginAtStart(
+  master: StoppedMaster,
+  { given, say }: { readonly given: Settings; readonly say: (line: string) => void },
+): Promise<Lineage | undefined> {
+  const { paths, record } = master;
+  const { state, kubeadm, lineage } = record;
+  const isRestored = state === 'founding' && kubeadm === undefined && lineage?.generation === undefined;
+  if (state === 'joining' || !hasStore(paths) || (!isRestored && lineage?.pending === undefined)) return lineage;
+  return withIsolatedMember(master, async (member) => {
+    const { members } = await member.kv.memberList({ linearizable: false }, CALL);
+    // A recovery that was interrupted before it removed the others has not happened.
+    if (members.length > 1) return { ...lineage, pending: undefined };
+    const store = await member.view();
+    const options = { pki: paths.pki, scratch: paths.root, record, given: isRestored ? given : undefined };
+    const plan = await planForDirectory(store, { ...options, kind: isRestored ? 'restore' : 'recovery' });
+    const obstacle = isRestored ? await findObstacle(plan, store, options) : undefined;
+    if (obstacle !== undefined) throw new UsageError(obstacle);
+    for (const line of describePlan(summarizePlan(plan))) say(line);
+    return applyPlan(plan, { ...master, member });
+  });
+}
+
+/** Applies a plan to the only member of a cluster, and returns the lineage that the caller must record. */
+export async function applyPlan(
+  plan: GenerationPlan,
+  { paths, record, member }: StoppedMaster & { readonly member: IsolatedMember },
+): Promise<Lineage> {
+  // Until an adoption is finished, the data and its revisions are etcd's.
+  if (isOnEtcd(record.adoption)) return { generation: { ...plan.generation, firstRevision: undefined } };
+  await placeTrust(plan, paths);
+  await retry(nodeClock, () => member.kv.memberList({ linearizable: true }, CALL));
+  if (!(await commitPlan(member, plan))) throw createFailure('the store has changed meanwhile; try again');
+  const settings = nextSettings(plan);
+  if (settings !== undefined) await writeCopy(paths, settings);
+  return { generation: plan.generation };
+}
+
+/** Writes the plan's keys and revocations, which are then evidence for a repeated attempt. Errors: ExitError; DiskError. */
+export async function placeTrust(plan: GenerationPlan, paths: MasterPaths): Promise<void> {
+  const { source, keys, point, foreignKeys } = plan;
+  // A store may be restored without its keys.
+  if (source.kind !== 'restore' && foreignKeys[0] !== undefined)
+    throw createDamageError(`${join(paths.pki, foreignKeys[0])} differs from the cluster's`, REPLACE_PKI);
+  const revocations = [...(recordIn(point.records, 'revocations') ?? []), ...plan.revocations];
+  if (revocations.length > 0) await writeChecked(join(paths.pki, REVOKED_FILE), { revocations });
+  if (digestOf(keys.authorities) !== digestOf(source.keys.authorities))
+    await replaceAuthorities(paths, keys.authorities);
+}

@@ -1,0 +1,134 @@
+/** Finishes on running masters what the beginning of their generation had to leave. */
+
+import { join } from 'node:path';
+import type { Timeline } from '../../../backup/archive.ts';
+import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import { nodeClock } from '../../../io/node/clock.ts';
+import { sleep } from '../../../io/timers.ts';
+import { EMPTY_DELETE_RANGE_REQUEST, EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
+import type { RunningMember } from '../../member/run.ts';
+import type { Parts } from '../../parts.ts';
+import { writeChecked } from '../checked-files.ts';
+import { writerOf } from '../generation/generation.ts';
+import { type Authorities, readAuthorities, readSealKey } from '../keys/authorities.ts';
+import { publishCas } from '../keys/published-cas.ts';
+import { rotateAuthorities } from '../keys/rotate-command.ts';
+import { signersOf, successionOf } from '../keys/succession.ts';
+import { MASTER_LIMITS } from '../limits.ts';
+import { CALL } from '../membership/steps.ts';
+import { RECORDS } from '../records.ts';
+import { writeRevocations } from '../revocation/records.ts';
+import { REVOKED_FILE } from '../revocation/revocations.ts';
+import type { LocalSettings } from '../settings/local.ts';
+import { nextVersion, openRecord, readState, writeVersions } from '../settings/record.ts';
+import { type ClusterSettings, textIn } from '../settings/values.ts';
+import { repeatTasks } from '../upkeep.ts';
+import type { Master } from '../voter.ts';
+import { retireTokens } from './commit.ts';
+import { combine, type Evidence, type Records, recordIn } from './evidence.ts';
+import { askArchive } from './gather.ts';
+import { RECOVERY_LIMITS } from './limits.ts';
+import { findMissingKeys, storedGeneration } from './plan.ts';
+import { readerOf, readRecords } from './point.ts';
+import { findDeletedTokens, findRevocations, newestKeys } from './trust.ts';
+
+/** Replaces the CAs that the restored objects publish, once. It needs the API server. Errors: ExitError; StoreError. */
+export async function publishRestoredCas({ paths }: Master, kv: KvClient): Promise<void> {
+  const { key } = RECORDS.unpublishedCas;
+  if ((await kv.range({ ...EMPTY_RANGE_REQUEST, key, serializable: true }, CALL)).kvs.length === 0) return;
+  await publishCas(paths);
+  await kv.deleteRange({ ...EMPTY_DELETE_RANGE_REQUEST, key }, CALL);
+}
+
+/**
+ * Repeats `catchUp` with the `local` settings until `parts` stop. It waits briefly for the first attempt, because a
+ * master often has credentials for the archive that the command lacked.
+ */
+export async function startCatchUp(
+  master: Master,
+  { member, local, parts }: { readonly member: RunningMember; readonly local: LocalSettings; readonly parts: Parts },
+): Promise<void> {
+  const tried = new AbortController();
+  const run = async (): Promise<void> => {
+    await catchUp(master, member, local.copy).finally(() => tried.abort());
+    await sleep(nodeClock, RECOVERY_LIMITS.catchUpMs);
+  };
+  const task = { failure: 'cannot apply what the recovery has missed in the archive', run };
+  parts.add(() => repeatTasks({ clock: nodeClock, logger: master.logger }, [task]));
+  await sleep(nodeClock, RECOVERY_LIMITS.contactMs, tried.signal);
+}
+
+/**
+ * Applies the trust in the archives that the plan could not check, and forgets each that is done. Only the leader
+ * rotates the CAs. Errors: StoreError; ExitError.
+ */
+async function catchUp(master: Master, member: RunningMember, settings: ClusterSettings): Promise<void> {
+  const { paths, logger } = master;
+  const { kv } = member;
+  for (const named of settings.unchecked ?? []) {
+    const url = textIn(named.values, 'backup-url');
+    const records = await readRecords(readerOf(kv));
+    const writer = writerOf(storedGeneration(records));
+    // The operator may have corrected the key since.
+    const values = url === textIn(settings.values, 'backup-url') ? settings.values : named.values;
+    const belongsTo = ({ id }: Timeline): boolean => id === writer?.parent;
+    const query = { records, sealKey: readSealKey(paths), writer: writer?.id, belongsTo };
+    const timeoutMs = RECOVERY_LIMITS.catchUpEvidenceMs;
+    const evidence = combine([await askArchive({ ...named, values }, query, { timeoutMs })]);
+    if (evidence.unchecked.length === 0) {
+      if (!(await applyTrust(master, member, { records, evidence }))) continue;
+    } else if (Date.now() < named.sinceMs + RECOVERY_LIMITS.catchUpEndMs) continue;
+    if (!(await forget(master, kv, url))) continue;
+    if (evidence.unchecked.length > 0) logger.warn({}, 'gave up on an archive that the recovery could not check');
+    else logger.info({}, 'checked the archive that the recovery could not reach');
+  }
+}
+
+/** Reports whether nothing is left to do. */
+async function applyTrust(
+  master: Master,
+  { kv, backup }: RunningMember,
+  { records, evidence }: { readonly records: Records; readonly evidence: Evidence },
+): Promise<boolean> {
+  const { paths, logger } = master;
+  const added = findRevocations(records, evidence, Date.now());
+  if (added.length > 0) {
+    const revocations = [...(recordIn(records, 'revocations') ?? []), ...added];
+    const revision = records.get(RECORDS.revocations.key)?.modRevision ?? 0;
+    if ((await writeRevocations(kv, { revocations, revision })) === undefined) return false;
+    await writeChecked(join(paths.pki, REVOKED_FILE), { revocations });
+    logger.warn({ revocations: added.length }, 'added revocations from the archive');
+  }
+  await retireTokens(kv, findDeletedTokens(records, evidence));
+  const own = { place: paths.pki, authorities: readAuthorities(paths) };
+  const step = nextRotationStep(own.authorities, newestKeys(own, new Map(), evidence).authorities);
+  if (step === undefined) {
+    for (const warning of [...evidence.warnings, ...findMissingKeys(own, evidence)]) logger.warn({}, warning);
+    return true;
+  }
+  if (!backup.isLeader) return false;
+  logger.warn({}, "the archive has replaced this cluster's CAs; rotating to the new ones");
+  const say = (line: string): void => logger.info({}, line);
+  await rotateAuthorities(paths.root, { ...step, timeoutMs: MASTER_LIMITS.joinMs, say });
+  return false;
+}
+
+/** Returns the run of `certs rotate --ca` that brings masters closer to the `newest` keys, if they are behind. */
+export function nextRotationStep(
+  own: Authorities,
+  newest: Authorities,
+): { readonly isFinal: boolean; readonly next?: Authorities } | undefined {
+  const [here, there] = [successionOf(own), successionOf(newest)];
+  if (here.oldestMs < here.signerMs) return here.oldestMs < there.oldestMs ? { isFinal: true } : undefined;
+  return here.signerMs < there.signerMs ? { isFinal: false, next: signersOf(newest) } : undefined;
+}
+
+/** Reports whether it could write the settings. */
+async function forget({ paths }: Master, kv: KvClient, url: string): Promise<boolean> {
+  const [seen, sealKey] = [await readState(kv), readSealKey(paths)];
+  const { current, change } = openRecord(seen.record, sealKey) ?? {};
+  if (current?.unchecked === undefined || change !== undefined) return false;
+  const left = current.unchecked.filter(({ values }) => textIn(values, 'backup-url') !== url);
+  const next = { ...current, version: nextVersion(seen), unchecked: left.length > 0 ? left : undefined };
+  return writeVersions(kv, { current: next }, { seen, sealKey });
+}

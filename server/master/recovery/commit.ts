@@ -1,0 +1,92 @@
+/** Writes a plan to the store. */
+
+import { isDeepStrictEqual } from 'node:util';
+import { prefixEnd } from '../../../base/bytes.ts';
+import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import { EMPTY_DELETE_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
+import { fingerprintsOf } from '../keys/fingerprints.ts';
+import { successionOf } from '../keys/succession.ts';
+import { MASTER_LIMITS } from '../limits.ts';
+import { keysWith, RECORDS, type RecordName } from '../records.ts';
+import { put, unchangedSince } from '../requests.ts';
+import { nextVersion, openRecord, sealRecord } from '../settings/record.ts';
+import { secretsPrefixOf } from '../settings/stored-secrets.ts';
+import type { ClusterSettings } from '../settings/values.ts';
+import { recordIn } from './evidence.ts';
+import type { GenerationPlan } from './plan.ts';
+
+const CALL = { timeoutMs: MASTER_LIMITS.callMs };
+
+/** A member with a quorum. */
+export interface WritableStore {
+  readonly kv: KvClient;
+  /** Raises the revision and compacts there, unless the store has reached `ifBelow`. */
+  raiseRevision(request: { readonly revision: number; readonly ifBelow: number }): Promise<void>;
+}
+
+/**
+ * Begins the generation, and reports whether it did: another master may have changed a record since the plan. The last
+ * transaction decides, and all that precedes it can be repeated. Errors: StoreError.
+ */
+export async function commitPlan({ kv, raiseRevision }: WritableStore, plan: GenerationPlan): Promise<boolean> {
+  const { point, generation, source } = plan;
+  const revision = generation.firstRevision;
+  // Masters that resume together plan slightly different revisions, and only the first of them raises it.
+  await raiseRevision({ revision, ifBelow: Math.ceil((point.storeRevision + revision) / 2) });
+  for (const key of [
+    ...keysWith('dropped'),
+    ...(source.kind === 'restore' ? keysWith('detached') : []),
+    ...(plan.replacesCas ? [`${secretsPrefixOf(plan.settings)}kube-system/bootstrap-token-`] : []),
+  ])
+    await kv.deleteRange({ ...EMPTY_DELETE_RANGE_REQUEST, key, rangeEnd: prefixEnd(key) }, CALL);
+  await retireTokens(kv, plan.deletedTokens);
+  const writes = Object.entries(mergedRecords(plan)).flatMap(([name, value]) =>
+    value === undefined ? [] : [{ key: RECORDS[name as keyof typeof RECORDS].key, value }],
+  );
+  const compare = writes.map(({ key }) => unchangedSince(key, point.records.get(key)?.modRevision ?? 0));
+  const success = writes.map(({ key, value }) => (value === null ? remove(key) : put(key, JSON.stringify(value))));
+  return (await kv.txn({ compare, success, failure: [] }, CALL)).succeeded;
+}
+
+/** Deletes join tokens, so that no master's configuration registers them again. Errors: StoreError. */
+export async function retireTokens(kv: KvClient, ids: readonly string[]): Promise<void> {
+  for (const id of ids) {
+    const success = [remove(RECORDS.tokens.key + id), put(RECORDS.registeredTokens.key + id, '')];
+    await kv.txn({ compare: [], success, failure: [] }, CALL);
+  }
+}
+
+const remove = (key: string) =>
+  ({ request: { case: 'requestDeleteRange', requestDeleteRange: { ...EMPTY_DELETE_RANGE_REQUEST, key } } }) as const;
+
+/** Returns the new value of each merged record: undefined keeps it, and null deletes it. */
+function mergedRecords(
+  plan: GenerationPlan,
+): Record<Exclude<RecordName<'merged'>, 'tokens' | 'registeredTokens'>, object | null | undefined> {
+  const { generation, rotation, revocations, foreignKeys } = plan;
+  const { records } = plan.point;
+  const { authorities } = plan.keys;
+  const [seen, current] = [recordIn(records, 'settings'), nextSettings(plan)];
+  const origin = recordIn(records, 'fingerprints')?.origin ?? plan.source.keys.origin;
+  const isRotated = successionOf(authorities).newestMs > 0;
+  const update = current && { current, revertReason: 'the cluster was restored, recovered or resumed' };
+  return {
+    generation,
+    settings: update && sealRecord(update, { seen, sealKey: authorities['seal.key'] }),
+    revocations: revocations.length === 0 ? undefined : [...(recordIn(records, 'revocations') ?? []), ...revocations],
+    rotation: rotation ?? null,
+    fingerprints: plan.replacesCas && foreignKeys.length === 0 ? fingerprintsOf({ authorities, origin }) : undefined,
+    unpublishedCas: isRotated ? {} : undefined,
+  };
+}
+
+/** Returns the planned settings as a new version, or undefined if the store needs none. */
+export function nextSettings({ settings, known, point, keys }: GenerationPlan): ClusterSettings | undefined {
+  const record = recordIn(point.records, 'settings');
+  if (record === undefined && known.newest.version === 0) return undefined;
+  const stored = openRecord(record, keys.authorities['seal.key'])?.current;
+  // A change that was in progress then continues.
+  if (known.newest.version === stored?.version && isDeepStrictEqual(JSON.parse(JSON.stringify(settings)), stored))
+    return undefined;
+  return { ...settings, version: Math.max(nextVersion({ record }), known.newest.version + 1) };
+}

@@ -1,0 +1,127 @@
+/** Presents a plan. It shows no key and no value of a setting. */
+import { counted } from '../../archive/reports.ts';
+import { caHashOf } from '../join/token.ts';
+import { TRUSTED } from '../keys/rotation.ts';
+import { RELEASE_KEY, releaseIn } from '../settings/release.ts';
+import { policyOf } from '../settings/topics.ts';
+import { differingNames } from '../settings/values.ts';
+import { recordIn } from './evidence.ts';
+import { type GenerationPlan, storedGeneration } from './plan.ts';
+import { OTHER_STORES } from './settings.ts';
+
+/** The writes of one history that the point lacks. */
+export interface Loss {
+  readonly place: string;
+  readonly writes: number;
+  readonly revision: number;
+  readonly time: string | undefined;
+}
+
+/** A plan as `-o json` prints it. */
+export interface PlanSummary {
+  readonly generation: number;
+  /** The revision of the point, and the one at which the store would continue now. */
+  readonly revision: number;
+  readonly firstRevision: number;
+  /** The timelines and masters that were compared with the point. */
+  readonly checked: readonly string[];
+  readonly losses: readonly Loss[];
+  readonly keys: { readonly from: string; readonly caHash: string; readonly replaced: boolean };
+  readonly revocations: { readonly total: number; readonly added: number };
+  readonly deletedTokens: readonly string[];
+  readonly release: string;
+  /** The settings that have changed since the point, by the value that they get. */
+  readonly settings: { readonly ofPoint: readonly string[]; readonly newest: readonly string[] };
+  readonly warnings: readonly string[];
+}
+
+/** The result of a command: its plan, and what it has done or would do. */
+export interface Outcome {
+  readonly summary: PlanSummary;
+  readonly lines: readonly string[];
+}
+
+export function summarizePlan(plan: GenerationPlan): PlanSummary {
+  const { generation, point, keys, settings, known, revocations, deletedTokens, source } = plan;
+  const differing = (from: typeof settings): readonly string[] =>
+    differingNames(settings.values, from.values).filter(
+      (name) => name !== RELEASE_KEY && policyOf(name) !== 'detached' && !(name in (source.flags ?? {})),
+    );
+  const added = revocations.length;
+  return {
+    generation: generation.number,
+    revision: point.revision,
+    firstRevision: generation.firstRevision,
+    checked: plan.evidence.histories.map(({ place }) => place),
+    losses: lossesOf(plan),
+    keys: { from: keys.place, caHash: caHashOf(keys.authorities['ca.crt']), replaced: plan.replacesCas },
+    revocations: { total: (recordIn(point.records, 'revocations')?.length ?? 0) + added, added },
+    deletedTokens,
+    release: releaseIn(settings.values),
+    settings: { ofPoint: differing(known.newest), newest: differing(known.point) },
+    warnings: [...plan.warnings, ...adviceOf(plan)],
+  };
+}
+
+/** A resumed master gets the writes of its own generation from its peers. */
+function lossesOf({ point, evidence, source, generation }: GenerationPlan): readonly Loss[] {
+  const histories = evidence.histories.filter(({ head, values, fromRevision }) => {
+    const isOwn = fromRevision <= point.revision || storedGeneration(values).id === generation.id;
+    return head.revision > point.revision && !(source.kind === 'resume' && isOwn);
+  });
+  return histories.map(({ place, head: { revision, timeMs }, fromRevision }) => ({
+    ...{ place, revision, time: timeMs === undefined ? undefined : new Date(timeMs).toISOString() },
+    writes: revision - Math.max(point.revision, fromRevision),
+  }));
+}
+
+function* adviceOf({ source, point, evidence, rotation, known }: GenerationPlan): Iterable<string> {
+  const ahead = evidence.histories.findLast(({ head, timeline }) => timeline && head.revision > point.revision);
+  if (source.kind === 'recovery' && ahead !== undefined)
+    yield `the archive is ahead of this master. To keep those writes, restore into an empty directory instead: keelson server --restore latest --restore-timeline ${ahead.timeline?.number} --backup-url ... --backup-key-file ...`;
+  if (rotation !== undefined && rotation.isComplete !== true)
+    yield `a rotation of the CAs is unfinished; continue it with keelson certs rotate --ca${rotation.stage === TRUSTED ? '' : ' --finish'}`;
+  const isDetached = (name: string): boolean =>
+    source.kind === 'restore' && source.flags !== undefined && name in known.newest.values && !(name in source.flags);
+  if (isDetached('backup-url'))
+    yield 'the restored cluster makes no backup until you run keelson config set backup-url=... backup-key-file=...';
+  if (isDetached(OTHER_STORES))
+    yield `the restored cluster keeps Events in its own store until you run keelson config set ${OTHER_STORES}=...`;
+}
+
+/** Returns the lines of a plan. */
+export function describePlan(summary: PlanSummary): readonly string[] {
+  const { losses, checked, keys, revocations, deletedTokens, settings } = summary;
+  const listed = (names: readonly string[], what: string): readonly string[] =>
+    names.length === 0 ? [] : [`${what}: ${names.join(', ')}`];
+  const lost = losses.map(
+    ({ place, writes, revision, time }) =>
+      `at least ${counted(writes, 'write')} in ${place}, up to revision ${revision}${time === undefined ? '' : ` (${time})`}`,
+  );
+  const unseen =
+    checked.length === 0 ? 'unknown: there is nothing to compare with' : `none seen in ${checked.join(', ')}`;
+  const rows: Readonly<Record<string, readonly string[]>> = {
+    Point: [`revision ${summary.revision}; clients list again, from revision ${summary.firstRevision} or later`],
+    'Lost writes': lost.length === 0 ? [unseen] : lost,
+    Keys: [
+      `from ${keys.from}, with the CA sha256:${keys.caHash.slice(0, 16)}`,
+      ...(keys.replaced ? ["they replace the point's, whose credentials and join tokens are invalid"] : []),
+    ],
+    Revocations: [
+      `${revocations.total}, including ${revocations.added} from after the point`,
+      ...listed(deletedTokens, 'deleted join tokens'),
+    ],
+    Settings: [
+      `Kubernetes ${summary.release}`,
+      ...listed(settings.ofPoint, 'go back to the point'),
+      ...listed(settings.newest, 'keep their newest value'),
+    ],
+  };
+  return [
+    `Plan for generation ${summary.generation}:`,
+    ...Object.entries(rows).flatMap(([label, lines]) =>
+      lines.map((line, i) => `  ${(i === 0 ? `${label}:` : '').padEnd(14)}${line}`),
+    ),
+    ...summary.warnings.map((warning) => `Warning: ${warning}.`),
+  ];
+}

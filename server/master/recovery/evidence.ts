@@ -1,0 +1,100 @@
+/** The inputs of a plan, as plain data. */
+import type { Point } from '../../../backup/format/names.ts';
+import type { NewestValues } from '../../../backup/read/newest-values.ts';
+import { utf8Text } from '../../../base/bytes.ts';
+import type { KeyValue } from '../../../proto/gen/etcd.ts';
+import { parseChecked } from '../checked-files.ts';
+import type { Generation } from '../generation/generation.ts';
+import { parseJson } from '../generation/records.ts';
+import { type Authorities, findKeyFaults, type ReadKeyFile, SHARED_FILES } from '../keys/authorities.ts';
+import type { Fingerprints } from '../keys/fingerprints.ts';
+import type { Rotation } from '../keys/rotation.ts';
+import type { ProofRecord } from '../proof/records.ts';
+import { RECORDS } from '../records.ts';
+import { parseRevokedFile, REVOKED_FILE, type Revocation } from '../revocation/revocations.ts';
+import { COPY_FILE, type SettingsCopy } from '../settings/copy.ts';
+import type { SettingsRecord } from '../settings/record.ts';
+import type { KeptSettings, UncheckedArchive } from '../settings/values.ts';
+
+/** The masters' records by key. */
+export type Records = ReadonlyMap<string, KeyValue>;
+
+/** The data that a generation begins with. */
+export interface RestoredPoint {
+  /** The revision of its last write. */
+  readonly revision: number;
+  /** The store's revision, which a restore may have raised already. */
+  readonly storeRevision: number;
+  readonly records: Records;
+}
+
+/** The intact files in one copy of `pki/`. */
+export interface KeyFiles {
+  /** Names the copy in a message. */
+  readonly place: string;
+  readonly authorities: Authorities | undefined;
+  readonly revocations: readonly Revocation[];
+  readonly settings: KeptSettings | undefined;
+}
+
+/** A timeline or a running master, with its newest records. */
+export interface History extends Omit<NewestValues, 'damage'> {
+  readonly place: string;
+  readonly head: Pick<Point, 'revision'> & Partial<Point>;
+  /** The oldest revision that it is known to have. */
+  readonly fromRevision: number;
+  readonly timeline?: { readonly number: number; readonly id: string };
+}
+
+/** What is known about a cluster besides the restored point. */
+export interface Evidence {
+  /** The local copy first, and then the newest of each timeline. */
+  readonly files: readonly KeyFiles[];
+  readonly histories: readonly History[];
+  readonly generations: readonly Generation[];
+  /** Replaced keys that open the point's records. */
+  readonly sealKeys: readonly string[];
+  readonly unchecked: readonly UncheckedArchive[];
+  readonly warnings: readonly string[];
+}
+
+/** Returns all evidence of several sources. */
+export const combine = (parts: readonly Partial<Evidence>[]): Evidence => ({
+  files: parts.flatMap(({ files = [] }) => files),
+  histories: parts.flatMap(({ histories = [] }) => histories).sort((a, b) => a.head.revision - b.head.revision),
+  generations: parts.flatMap(({ generations = [] }) => generations),
+  sealKeys: parts.flatMap(({ sealKeys = [] }) => sealKeys),
+  unchecked: parts.flatMap(({ unchecked = [] }) => unchecked),
+  warnings: parts.flatMap(({ warnings = [] }) => warnings),
+});
+
+/** Parses a copy of `pki/`. */
+export function parseKeyFiles(place: string, read: ReadKeyFile): KeyFiles {
+  const authorities = Object.fromEntries(SHARED_FILES.map((name) => [name, read(name)])) as Authorities;
+  return {
+    place,
+    authorities: findKeyFaults(read).length === 0 ? authorities : undefined,
+    revocations: parseRevokedFile(read(REVOKED_FILE)),
+    settings: parseChecked<SettingsCopy>(read(COPY_FILE))?.settings,
+  };
+}
+
+/** Returns every known key that may open a sealed record. */
+export const sealKeysOf = ({ files, sealKeys }: Pick<Evidence, 'files' | 'sealKeys'>): readonly string[] => [
+  ...new Set([...files.flatMap(({ authorities }) => authorities?.['seal.key'] ?? []), ...sealKeys]),
+];
+
+interface RecordTypes {
+  readonly generation: unknown;
+  readonly settings: SettingsRecord;
+  readonly revocations: readonly Revocation[];
+  readonly fingerprints: Fingerprints;
+  readonly rotation: Rotation;
+  readonly proof: ProofRecord;
+}
+
+/** Returns a record, or undefined if it is absent or malformed. */
+export function recordIn<Name extends keyof RecordTypes>(records: Records, name: Name): RecordTypes[Name] | undefined {
+  const found = records.get(RECORDS[name].key);
+  return (found && (parseJson(utf8Text(found.value)) ?? undefined)) as RecordTypes[Name] | undefined;
+}

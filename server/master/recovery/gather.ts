@@ -1,0 +1,108 @@
+/** Collects evidence from the local files, the archives and the former masters. No source can fail a recovery. */
+import { join } from 'node:path';
+import type { Archive } from '../../../backup/archive.ts';
+import { messageOf } from '../../../backup/archive-error.ts';
+import { S3_LIMITS } from '../../../backup/limits.ts';
+import { connectKvClient } from '../../../client/etcd/grpc-client.ts';
+import { openArchive } from '../../archive/open.ts';
+import { readTextIfAny } from '../checked-files.ts';
+import { storeAccess } from '../directory.ts';
+import { GENERATION_LIMITS } from '../generation/limits.ts';
+import { readKeys } from '../keys/authorities.ts';
+import { archiveIn, archiveValuesOf } from '../settings/archive.ts';
+import { textIn, type UncheckedArchive, type Values } from '../settings/values.ts';
+import { using } from '../store-client.ts';
+import { type ArchiveQuery, readArchiveEvidence } from './archive-evidence.ts';
+import { type Evidence, type KeyFiles, parseKeyFiles } from './evidence.ts';
+import { RECOVERY_LIMITS } from './limits.ts';
+import { storedGeneration } from './plan.ts';
+import { readerOf, readRecords } from './point.ts';
+
+/** Reads a `pki/`. Errors: UsageError; ExitError that names a damaged key. */
+export const readKeyFiles = (pki: string): KeyFiles & ReturnType<typeof readKeys> => ({
+  ...parseKeyFiles(pki, (name) => readTextIfAny(join(pki, name))),
+  ...readKeys({ pki }),
+});
+
+/** Returns the records of the master at a URL, if it responds and has the store's CA in `pki`. */
+export async function askMaster(url: string, pki: string): Promise<Partial<Evidence>> {
+  const timeoutMs = GENERATION_LIMITS.peerMs;
+  try {
+    return await using(connectKvClient(storeAccess({ pki }, { clientUrl: url, others: [] })), async (kv) => {
+      const { header, isLearner } = await kv.status({ timeoutMs });
+      if (isLearner) return {};
+      const values = await readRecords(readerOf(kv, timeoutMs));
+      const [head, fromRevision] = [{ revision: header?.revision ?? 0 }, storedGeneration(values).firstRevision ?? 0];
+      const place = `the running master at ${url}`;
+      return { histories: [{ place, head, fromRevision, values, deleted: new Set(), isComplete: true }] };
+    });
+  } catch {
+    return {};
+  }
+}
+
+/** Returns the distinct archives that some settings name. The first settings with a URL provide its key. */
+export function findArchives(named: readonly UncheckedArchive[]): readonly UncheckedArchive[] {
+  const found = new Map<string, UncheckedArchive>();
+  for (const { values, revision, sinceMs } of named) {
+    const url = textIn(values, 'backup-url');
+    const first = found.get(url) ?? { values: archiveValuesOf(values), revision, sinceMs };
+    if (url !== '') found.set(url, { ...first, revision: Math.min(first.revision, revision) });
+  }
+  return [...found.values()];
+}
+
+interface ReadOptions {
+  /** Whether the cluster has never used the archive, so that it may be empty. */
+  readonly isNew?: boolean;
+  readonly timeoutMs?: number | undefined;
+}
+
+/** Returns the evidence in an archive, or reports the archive as unchecked. */
+export async function askArchive(
+  named: UncheckedArchive,
+  query: Omit<ArchiveQuery, 'revision'>,
+  { isNew = false, timeoutMs }: ReadOptions = {},
+): Promise<Partial<Evidence>> {
+  // The query of a URL may have a credential.
+  const what = `the archive ${textIn(named.values, 'backup-url').replace(/\?.*/, '')}`;
+  try {
+    const timelines = await useArchive(named.values, (archive) => archive.timelines(), { timeoutMs });
+    if (timelines.length === 0 && !isNew) throw new Error('it is empty, or not mounted');
+    if (timelines.length === 0) return {};
+    const evidence = await useArchive(
+      named.values,
+      (archive) => readArchiveEvidence(archive, timelines, { ...query, revision: named.revision }),
+      { timeoutMs: timeoutMs ?? RECOVERY_LIMITS.evidenceMs },
+    );
+    return evidence ?? { warnings: [`${what} has no timeline that is known to be this cluster's, and was ignored`] };
+  } catch (error) {
+    const warning = `${what} could not be checked for later writes, revocations, deleted tokens, replaced CAs and settings: ${messageOf(error)}. The masters apply its revocations, deleted tokens and CAs when they reach it`;
+    return { unchecked: [named], warnings: [warning] };
+  }
+}
+
+/** The URLs of the archives that are in use. A call to a hung mount cannot be canceled, and occupies a thread. */
+const busy = new Set<string>();
+
+/** Runs `work` on the archive that some settings name. Errors: UsageError; Error after the timeout; those of `work`. */
+export async function useArchive<T>(
+  values: Values,
+  work: (archive: Archive) => Promise<T>,
+  { timeoutMs = RECOVERY_LIMITS.contactMs }: Pick<ReadOptions, 'timeoutMs'> = {},
+): Promise<T> {
+  const url = textIn(values, 'backup-url');
+  if (busy.has(url)) throw new Error('it does not respond');
+  const archive = openArchive(archiveIn(values), { attempts: S3_LIMITS.commandAttempts });
+  busy.add(url);
+  let timer: NodeJS.Timeout | undefined;
+  const late = new Promise<never>((_, reject) => {
+    timer = setTimeout(() => reject(new Error(`it did not respond within ${timeoutMs / 1000} s`)), timeoutMs);
+  });
+  try {
+    return await Promise.race([work(archive).finally(() => busy.delete(url)), late]);
+  } finally {
+    clearTimeout(timer);
+    archive.store.close();
+  }
+}

@@ -1,0 +1,73 @@
+/** Opens a stopped master's store without a socket, an archiver or a certificate. */
+import { constants } from 'node:fs';
+import { cp } from 'node:fs/promises';
+import { join } from 'node:path';
+import { clusterOf, originOf } from '../../../backup/write/member-state.ts';
+import { ETCD_SERVER_VERSION } from '../../../client/etcd/etcd-version.ts';
+import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import { EXIT, ExitError } from '../../../config/usage-error.ts';
+import type { Network } from '../../../io/interfaces.ts';
+import { localClient } from '../../../member/clients/local-client.ts';
+import { raiseRevision } from '../../../member/clients/raise-revision.ts';
+import type { MemberConfig } from '../../../member/config.ts';
+import { type Member, startMember } from '../../../member/member.ts';
+import { MemberRemovedError } from '../../../member/start/removed.ts';
+import { WalError } from '../../../storage/wal/wal-error.ts';
+import { restoreIo } from '../../archive/snapshot-restore.ts';
+import type { MasterPaths, MasterRecord } from '../directory.ts';
+import type { WritableStore } from './commit.ts';
+import { type StoreView, viewOf } from './point.ts';
+
+export interface IsolatedMember extends WritableStore {
+  view(): Promise<StoreView>;
+}
+
+interface Directory {
+  readonly paths: Pick<MasterPaths, 'store'>;
+  readonly record: MasterRecord;
+  /** Removes all other members. */
+  readonly forceNewCluster?: boolean;
+}
+
+const refuse = (): Promise<never> => Promise.reject(new Error('this member is isolated'));
+const NO_NETWORK: Network = { listen: refuse, connect: refuse };
+
+/** Runs `work` on the member, and stops it. Errors: ExitError; StoreError; DiskError; those of `work`. */
+export async function withIsolatedMember<T>(
+  { paths, record, forceNewCluster = false }: Directory,
+  work: (member: IsolatedMember) => Promise<T>,
+): Promise<T> {
+  const config: MemberConfig = {
+    ...{ name: record.name, dataDir: paths.store, serverVersion: ETCD_SERVER_VERSION },
+    ...{ listenPeerAddresses: [], advertisePeerUrls: [record.peerUrl], advertiseClientUrls: [record.clientUrl] },
+    ...{ initialCluster: [], initialClusterState: 'existing', initialClusterToken: '' },
+    ...{ forceNewCluster, quotaBytes: 0, keepsExpiredLeases: true },
+  };
+  const io = { ...restoreIo(), network: NO_NETWORK, soon: (run: () => void) => void setImmediate(run) };
+  const member = await startMember(config, io).catch((error: unknown) => {
+    if (error instanceof MemberRemovedError) throw new ExitError(EXIT.removed, error.message);
+    if (error instanceof WalError && error.code === 'CORRUPT') throw new ExitError(EXIT.corrupt, error.message);
+    throw error;
+  });
+  const kv = localClient(member);
+  try {
+    return await work({ kv, raiseRevision: (request) => raiseRevision(member, request), view: () => view(member, kv) });
+  } finally {
+    await kv.close();
+    await member.stop();
+  }
+}
+
+async function view(member: Member, kv: KvClient): Promise<StoreView> {
+  // The only member commits the rest of its log by itself.
+  if (member.machine.members().length === 1) await member.readBarrier(member.deadline());
+  const [cluster, origin] = [await clusterOf(member), await originOf(member)];
+  return { ...(await viewOf(kv)), belongsTo: (timeline) => timeline.cluster === cluster || timeline.id === origin };
+}
+
+/** Copies a stopped store into `scratch`, for a dry run. */
+export async function copyStore(paths: Directory['paths'], scratch: string): Promise<Directory['paths']> {
+  const store = join(scratch, 'store');
+  await cp(paths.store, store, { recursive: true, dereference: true, mode: constants.COPYFILE_FICLONE });
+  return { store };
+}

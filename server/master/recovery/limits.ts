@@ -1,0 +1,16 @@
+/** The limits of the step that begins a generation. */
+export const RECOVERY_LIMITS = {
+  /** How long it waits for an archive's first response, and for all evidence. The masters check the archive later. */
+  contactMs: 5_000,
+  evidenceMs: 60_000,
+  /** How often the masters try such an archive, how long each attempt may take, and when they give up. */
+  catchUpMs: 5_000,
+  catchUpEvidenceMs: 3_600_000,
+  catchUpEndMs: 30 * 24 * 3_600_000,
+  /** Maximum number of older sets of files that are searched for the key that opens a point's settings. */
+  olderFileSets: 1_024,
+  /** How long a resumed master waits for a quorum. Its unit then starts it again. */
+  quorumMs: 10 * 60_000,
+  /** The number of values that are read from a member at once. */
+  pageKeys: 64,
+} as const;

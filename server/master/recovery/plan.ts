@@ -1,0 +1,171 @@
+import type { Random } from '../../../base/random.ts';
+import {
+  beginGeneration,
+  FIRST,
+  type Generation,
+  isGeneration,
+  type Lineage,
+  reconcile,
+  resumeGeneration,
+  supersedes,
+} from '../generation/generation.ts';
+import { digestOf, type StoredKeys } from '../keys/authorities.ts';
+import { findForeignKeys } from '../keys/fingerprints.ts';
+import type { Rotation } from '../keys/rotation.ts';
+import { successionOf } from '../keys/succession.ts';
+import type { Revocation } from '../revocation/revocations.ts';
+import { guardsData, withoutDetached } from '../settings/topics.ts';
+import { applyChanges, type Changes, type ClusterSettings, pick } from '../settings/values.ts';
+import { parseRegistrations } from '../status/registration.ts';
+import { type Evidence, type Records, type RestoredPoint, recordIn } from './evidence.ts';
+import { firstRevision } from './revision.ts';
+import { type FindFault, findSettings, type KnownSettings, mergeSettings } from './settings.ts';
+import {
+  areReplacedSince,
+  type FoundKeys,
+  findDeletedTokens,
+  findRevocations,
+  newestKeys,
+  rotationFor,
+  tokenIdsIn,
+} from './trust.ts';
+
+/** The master that begins a generation. */
+export interface Source {
+  /** A restore creates a copy from an archive or a snapshot. A recovery and a resume continue a master's directory. */
+  readonly kind: 'restore' | 'recovery' | 'resume';
+  /** The keys and the settings in its `pki/`. */
+  readonly keys: FoundKeys & StoredKeys;
+  readonly settings: ClusterSettings;
+  /** The cluster's settings on the command line of a restored master. */
+  readonly flags?: Changes | undefined;
+  readonly lineage?: Lineage | undefined;
+  /** Set if its member is connected to its peers with those keys, so that only a rotation can replace them. */
+  readonly isConnected?: boolean;
+}
+
+/** All that a plan depends on. */
+export interface PlanInputs {
+  readonly source: Source;
+  readonly point: RestoredPoint;
+  readonly evidence: Evidence;
+}
+
+/** How a generation begins. It contains secrets. */
+export interface GenerationPlan extends PlanInputs {
+  readonly generation: Generation & { readonly firstRevision: number };
+  /** The generations that had replaced the point's. */
+  readonly successors: readonly Generation[];
+  readonly keys: FoundKeys;
+  /** The shared files that do not belong to the point. */
+  readonly foreignKeys: readonly string[];
+  readonly rotation: Rotation | undefined;
+  /** Whether the point's CAs were replaced, which ends all join tokens. */
+  readonly replacesCas: boolean;
+  /** The revocations that the point lacks. */
+  readonly revocations: readonly Revocation[];
+  readonly deletedTokens: readonly string[];
+  readonly settings: ClusterSettings;
+  readonly known: KnownSettings;
+  readonly warnings: readonly string[];
+}
+
+interface PlanIo {
+  readonly nowMs: number;
+  readonly random: Random;
+  readonly findFault: FindFault;
+}
+
+/** Decides how a generation begins. It reads and writes nothing. */
+export async function planGeneration(inputs: PlanInputs, io: PlanIo): Promise<GenerationPlan> {
+  const { source, point, evidence } = inputs;
+  const { records } = point;
+  const { nowMs } = io;
+  const keys = source.isConnected ? source.keys : newestKeys(source.keys, records, evidence);
+  const recorded = {
+    fingerprints: recordIn(records, 'fingerprints'),
+    rotation: recordIn(records, 'rotation'),
+    settings: recordIn(records, 'settings'),
+  };
+  const known = findSettings(recorded.settings, { local: source.settings, evidence });
+  const { settings, warnings } = await mergeSettings(known, io.findFault);
+  const replacesCas = areReplacedSince(records, keys.authorities);
+  return {
+    ...{ ...inputs, keys, known, replacesCas },
+    ...nextGeneration(inputs, io),
+    foreignKeys: findForeignKeys({ ...keys, origin: source.keys.origin }, recorded, { isFresh: false }),
+    rotation: rotationFor(keys.authorities, { records, evidence, nowMs }),
+    revocations: findRevocations(records, evidence, nowMs),
+    deletedTokens: [...new Set([...(replacesCas ? tokenIdsIn(records) : []), ...findDeletedTokens(records, evidence)])],
+    settings: {
+      ...(source.kind === 'restore' ? detach(settings, source.flags) : settings),
+      unchecked: evidence.unchecked.length > 0 ? evidence.unchecked : undefined,
+    },
+    warnings: [...evidence.warnings, ...findMissingKeys(keys, evidence), ...warnings],
+  };
+}
+
+function nextGeneration(
+  { source, point, evidence }: PlanInputs,
+  io: PlanIo,
+): Pick<GenerationPlan, 'generation' | 'successors'> {
+  const { generation: copy, successors = [] } = source.lineage ?? {};
+  const own = reconcile(storedGeneration(point.records), copy);
+  const stored = evidence.histories.map(({ values }) => storedGeneration(values));
+  const known = [...successors, ...evidence.generations, ...stored];
+  const highest = Math.max(
+    point.storeRevision,
+    source.lineage?.resumed?.revision ?? 0,
+    ...known.map((each) => each.firstRevision ?? 0),
+    ...evidence.histories.map(({ head }) => head.revision),
+  );
+  const timelines = evidence.histories.filter(({ timeline }) => timeline !== undefined);
+  const parent = timelines.findLast(({ fromRevision }) => fromRevision <= point.revision) ?? timelines[0];
+  const generation = {
+    ...(source.kind === 'resume'
+      ? resumeGeneration(own, known, io.nowMs)
+      : beginGeneration([own, ...known], { ...io, formerUrls: formerUrlsIn(point.records, source.lineage) })),
+    firstRevision: firstRevision(highest, io.nowMs),
+    parentTimeline: parent?.timeline?.id ?? provenTimeline(point.records),
+  };
+  return { generation, successors: known.filter((other) => supersedes(other, own)) };
+}
+
+/** Returns the generation of a store. */
+export function storedGeneration(records: Records): Generation {
+  const stored = recordIn(records, 'generation');
+  return isGeneration(stored) ? stored : FIRST;
+}
+
+/** Returns the ID of the timeline that a store's masters were proving. It is all that a snapshot knows of its archive. */
+export const provenTimeline = (records: Records): string | undefined =>
+  recordIn(records, 'proof')?.subject?.split(' ')[0];
+
+/** Returns the client URLs at which masters of the point or of its predecessors may run. */
+export function formerUrlsIn(records: Records, lineage: Lineage | undefined): readonly string[] {
+  // Release 0.3.0 records no client URL.
+  const registered = [...parseRegistrations([...records.values()])].flatMap(
+    ([peerUrl, { clientUrl }]) => clientUrl ?? (peerUrl.endsWith(':2380') ? peerUrl.replace(/2380$/, '2379') : []),
+  );
+  const { formerUrls } = reconcile(storedGeneration(records), lineage?.generation);
+  return [...new Set([...(lineage?.pending?.formerUrls ?? []), ...registered, ...formerUrls])];
+}
+
+/** The flags that data depends on count at once. The masters adopt the others when they have worked. */
+const detach = (settings: ClusterSettings, flags: Changes = {}): ClusterSettings => ({
+  ...settings,
+  values: applyChanges(withoutDetached(settings.values), pick(flags, guardsData)),
+});
+
+/** Returns a warning if a history has later CAs, whose keys an unencrypted archive lacks. */
+export function findMissingKeys({ authorities }: FoundKeys, { histories }: Evidence): readonly string[] {
+  const later = histories.find(({ values }) => {
+    const rotation = recordIn(values, 'rotation');
+    const createdMs = recordIn(values, 'fingerprints')?.createdMs ?? Number.POSITIVE_INFINITY;
+    const isOwn = rotation === undefined || rotation.digests.includes(digestOf(authorities));
+    return !isOwn && createdMs >= successionOf(authorities).newestMs;
+  });
+  return later === undefined
+    ? []
+    : [`${later.place} has rotated the CAs, but its keys are not available; run keelson certs rotate --ca`];
+}

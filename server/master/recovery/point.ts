@@ -1,0 +1,56 @@
+/** Reads the restored point from a member, or from rows that no member has opened. */
+import type { Timeline } from '../../../backup/archive.ts';
+import { prefixEnd } from '../../../base/bytes.ts';
+import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import { decodeKeyValue, EMPTY_RANGE_REQUEST, type KeyValue, SortOrder, SortTarget } from '../../../proto/gen/etcd.ts';
+import { MASTER_LIMITS } from '../limits.ts';
+import { keysWith, RECORDS } from '../records.ts';
+import type { Records, RestoredPoint } from './evidence.ts';
+import { RECOVERY_LIMITS } from './limits.ts';
+
+/** A store that is only read. */
+export interface StoreView extends Omit<RestoredPoint, 'records'> {
+  under(prefix: string): AsyncIterable<KeyValue>;
+  /** Reports whether the store has written a timeline, or was restored from it. */
+  belongsTo?(timeline: Timeline): boolean;
+}
+
+/** The records that a plan reads. */
+export const PLANNED_KEYS = [...keysWith('merged'), RECORDS.apiServers.key, RECORDS.proof.key];
+
+/** Errors: those of `under`. */
+export async function readRecords(under: StoreView['under']): Promise<Records> {
+  const records = new Map<string, KeyValue>();
+  for (const prefix of PLANNED_KEYS) for await (const row of under(prefix)) records.set(row.key, row);
+  return records;
+}
+
+/** Returns a reader of a member's own memory, which needs no quorum. Errors of the reader: StoreError. */
+export function readerOf(kv: KvClient, timeoutMs: number = MASTER_LIMITS.callMs): StoreView['under'] {
+  return async function* (prefix) {
+    const range = { ...EMPTY_RANGE_REQUEST, rangeEnd: prefixEnd(prefix), serializable: true };
+    for (let key: string | undefined = prefix; key !== undefined; ) {
+      const { kvs, more } = await kv.range({ ...range, key, limit: RECOVERY_LIMITS.pageKeys }, { timeoutMs });
+      const page: readonly KeyValue[] = kvs.map(decodeKeyValue);
+      yield* page;
+      key = more ? `${page.at(-1)?.key}\0` : undefined;
+    }
+  };
+}
+
+/** Returns the view of a member. Errors: StoreError. */
+export async function viewOf(kv: KvClient): Promise<StoreView> {
+  const { header, kvs } = await kv.range(
+    {
+      ...{ ...EMPTY_RANGE_REQUEST, key: '\0', rangeEnd: '\0', keysOnly: true, serializable: true, limit: 1 },
+      ...{ sortTarget: SortTarget.MOD, sortOrder: SortOrder.DESCEND },
+    },
+    { timeoutMs: RECOVERY_LIMITS.evidenceMs },
+  );
+  const [storeRevision, written] = [header?.revision ?? 0, kvs.map(decodeKeyValue)[0]?.modRevision ?? 0];
+  // Only deletions follow the last put, unless `backup restore` or an interrupted attempt has raised the revision.
+  const isRaised = storeRevision - written > RAISED_REVISIONS;
+  return { revision: isRaised ? written : storeRevision, storeRevision, under: readerOf(kv) };
+}
+
+const RAISED_REVISIONS = 100_000;

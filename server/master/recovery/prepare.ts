@@ -1,0 +1,140 @@
+/** Gathers the evidence for a source, plans its generation, and checks that a master would start. It changes nothing. */
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Archive, Timeline } from '../../../backup/archive.ts';
+import type { Files } from '../../../backup/files.ts';
+import { Settings } from '../../../config/settings.ts';
+import { UsageError } from '../../../config/usage-error.ts';
+import { nodeRandom } from '../../../io/node/random.ts';
+import { archivedCopy } from '../../archive/drill-keys.ts';
+import type { MasterRecord } from '../directory.ts';
+import { GENERATION_LIMITS } from '../generation/limits.ts';
+import { archiveValuesOf } from '../settings/archive.ts';
+import { captureOverrides, initialSettings, resolveSettings } from '../settings/convert.ts';
+import { readIntactCopy } from '../settings/copy.ts';
+import { SECRETS_ENCRYPTION } from '../settings/secret-keys.ts';
+import { describeLostKeys } from '../settings/start-check.ts';
+import { findUnreadable, secretsPrefixOf } from '../settings/stored-secrets.ts';
+import { applyChanges, type ClusterSettings, pick, textIn, withoutApplied } from '../settings/values.ts';
+import { parseArchivedFiles, readArchiveEvidence } from './archive-evidence.ts';
+import { combine, type Evidence, type Records, recordIn } from './evidence.ts';
+import { askArchive, askMaster, findArchives, readKeyFiles } from './gather.ts';
+import { formerUrlsIn, type GenerationPlan, type PlanInputs, planGeneration, type Source } from './plan.ts';
+import { readRecords, type StoreView } from './point.ts';
+import { findMissingStores, openWithAny } from './settings.ts';
+import { newestKeys } from './trust.ts';
+
+/** The machine on which a plan is made. */
+export interface Planner {
+  /** An existing directory for temporary files. */
+  readonly scratch: string;
+  /** The command line of a restored master, if it is known. */
+  readonly given?: Settings | undefined;
+}
+
+interface DirectoryOptions extends Planner, Pick<Source, 'kind' | 'isConnected'> {
+  readonly pki: string;
+  readonly record?: MasterRecord | undefined;
+}
+
+/** Plans for a store and a `pki/`. Errors: UsageError; ExitError that names a damaged key; those of the store. */
+export async function planForDirectory(store: StoreView, options: DirectoryOptions): Promise<GenerationPlan> {
+  const { kind, pki, record, given, isConnected = false } = options;
+  const files = readKeyFiles(pki);
+  const shared = record?.shared ?? readIntactCopy({ pki })?.shared ?? {};
+  const source: Source = {
+    ...{ kind, isConnected, keys: files, lineage: record?.lineage },
+    settings: withoutApplied(files.settings ?? initialSettings(shared)),
+    flags: given && captureOverrides(given).values,
+  };
+  const records = await readRecords(store.under);
+  const urls = formerUrlsIn(records, source.lineage).filter((url) => url !== record?.clientUrl);
+  const found = await Promise.all([
+    ...askArchives(source, { ...store, records }, { isOnlyGiven: given?.has('restore') === true }),
+    ...urls.slice(0, GENERATION_LIMITS.formerUrls).map((url) => askMaster(url, pki)),
+  ]);
+  return plan({ source, point: { ...store, records }, evidence: combine([{ files: [files] }, ...found]) }, options);
+}
+
+/** `isOnlyGiven`: the flags name the cluster's archive, or a copy of it. */
+function askArchives(
+  { settings, flags = {}, keys, isConnected }: Source,
+  store: StoreView & { readonly records: Records },
+  { isOnlyGiven }: { readonly isOnlyGiven: boolean },
+): readonly Promise<Partial<Evidence>>[] {
+  const sealKey = keys.authorities['seal.key'];
+  const stored = openWithAny(recordIn(store.records, 'settings'), [sealKey])?.current ?? settings;
+  const used = isOnlyGiven ? [] : [settings, stored].sort((a, b) => b.version - a.version).map(({ values }) => values);
+  const named = (values: ClusterSettings['values']) => ({ values, revision: store.revision, sinceMs: Date.now() });
+  const earlier = [...used.map(named), ...(stored.unchecked ?? [])];
+  return findArchives([named(applyChanges({}, flags)), ...earlier]).map(async (archive) => {
+    const isNew = !earlier.some(({ values }) => textIn(values, 'backup-url') === textIn(archive.values, 'backup-url'));
+    const found = await askArchive(archive, { ...store, sealKey }, { isNew });
+    const needsRotation = isConnected === true && newestKeys(keys, new Map(), combine([found])) !== keys;
+    return needsRotation ? { ...found, unchecked: [archive] } : found;
+  });
+}
+
+/**
+ * Plans for a point of an archive, as `keelson server --restore` would, and contacts nothing else. Returns undefined if
+ * the `files` lack the keys of masters. Errors: ArchiveError; those of the store.
+ */
+export async function planForArchive(
+  store: StoreView,
+  options: Planner & { readonly archive: Archive; readonly timeline: Timeline; readonly files: Files },
+): Promise<GenerationPlan | undefined> {
+  const { archive, timeline, given } = options;
+  const files = parseArchivedFiles(options.files, timeline);
+  const { place, authorities } = files;
+  if (authorities === undefined) return undefined;
+  const source: Source = {
+    ...{ kind: 'restore', keys: { place, authorities }, flags: given && captureOverrides(given).values },
+    settings: withoutApplied(files.settings ?? initialSettings(archivedCopy(options.files)?.shared ?? {})),
+  };
+  const point = { ...store, records: await readRecords(store.under) };
+  const query = { ...point, sealKey: authorities['seal.key'], belongsTo: () => true };
+  const found = await readArchiveEvidence(archive, await archive.timelines(), query);
+  return plan({ source, point, evidence: combine([{ files: [files] }, found ?? {}]) }, options);
+}
+
+function plan(inputs: PlanInputs, { scratch }: Planner): Promise<GenerationPlan> {
+  const findFault = (settings: ClusterSettings) => findSettingsFault({ ...inputs.source, settings }, { scratch });
+  return planGeneration(inputs, { nowMs: Date.now(), random: nodeRandom, findFault });
+}
+
+/** Returns why a master would reject the settings at its start, if it would. */
+export async function findSettingsFault(
+  { settings, keys }: Pick<GenerationPlan, 'settings' | 'keys'>,
+  { scratch, given = Settings.of('master') }: Planner,
+): Promise<string | undefined> {
+  const root = await mkdtemp(join(scratch, 'settings-'));
+  try {
+    // A setting may name the master's own CA. The archive needs credentials that only the master may have.
+    await mkdir(join(root, 'pki'));
+    await writeFile(join(root, 'pki', 'ca.crt'), keys.authorities['ca.crt']);
+    const values = pick(settings.values, (name) => !(name in archiveValuesOf(settings.values)));
+    const how = { overrides: captureOverrides(given), directory: join(root, 'settings') };
+    await resolveSettings(given, { ...settings, values }, how);
+    return undefined;
+  } catch (error) {
+    if (error instanceof UsageError) return error.message;
+    throw error;
+  } finally {
+    await rm(root, { recursive: true });
+  }
+}
+
+/** Returns why a restored master in the directory with `pki` would not start, if it would not. Errors: of the store. */
+export async function findObstacle(
+  planned: GenerationPlan,
+  store: StoreView,
+  planner: Planner & { readonly pki: string },
+): Promise<string | undefined> {
+  const { settings, known, point } = planned;
+  const { flags = {} } = planned.source;
+  const fault = findMissingStores(known.point, flags) ?? (await findSettingsFault(planned, planner));
+  const needsKeys = recordIn(point.records, 'settings')?.encrypts === true && flags[SECRETS_ENCRYPTION] !== null;
+  if (fault !== undefined || !needsKeys) return fault;
+  const lost = await findUnreadable(store.under(secretsPrefixOf(settings)), settings);
+  return lost && describeLostKeys(lost, planner.pki);
+}

@@ -1,0 +1,92 @@
+import { StoreError } from '../../../base/store-error.ts';
+import { UsageError } from '../../../config/usage-error.ts';
+import { nodeClock } from '../../../io/node/clock.ts';
+import { nodeDisk } from '../../../io/node/disk.ts';
+import { unmarkRemoved } from '../../../member/start/removed.ts';
+import { lockedDirectory } from '../../process/locked-directory.ts';
+import { withScratch } from '../../process/scratch.ts';
+import { isOnEtcd } from '../adopt/progress.ts';
+import { runAudited } from '../audit/queue.ts';
+import { type MasterPaths, type MasterRecord, requireRecord, writeRecord } from '../directory.ts';
+import { describeGeneration, FIRST, hasBegun } from '../generation/generation.ts';
+import { readGeneration } from '../generation/records.ts';
+import { retry } from '../membership/changes.ts';
+import { CALL, explainErrors } from '../membership/steps.ts';
+import { type Master, updateRecord } from '../voter.ts';
+import { placeTrust } from './begin.ts';
+import { commitPlan, type WritableStore } from './commit.ts';
+import { type Outcome, summarizePlan } from './describe.ts';
+import { copyStore, withIsolatedMember } from './isolated-member.ts';
+import { RECOVERY_LIMITS } from './limits.ts';
+import { type GenerationPlan, storedGeneration } from './plan.ts';
+import { viewOf } from './point.ts';
+import { planForDirectory } from './prepare.ts';
+
+/**
+ * Makes a stopped master succeed the generations that have replaced it. The store needs a quorum, so `completeResume`
+ * does the rest. Errors: UsageError; ExitError.
+ */
+export async function resumeMaster(paths: MasterPaths, { isDryRun }: { readonly isDryRun: boolean }): Promise<Outcome> {
+  requireRecord(paths);
+  const lock = await lockedDirectory(paths.root, 'stop this master first');
+  try {
+    const record = requireRecord(paths);
+    const plan = await withScratch(async (scratch) =>
+      planResume(isDryRun ? { ...paths, ...(await copyStore(paths, scratch)) } : paths, { record, scratch }),
+    );
+    const replaced = [...new Set(plan.successors.map(describeGeneration))].join(' and ');
+    // A repeated command may reach an archive that the first did not.
+    if (replaced === '' && record.lineage?.resumed === undefined)
+      throw new UsageError(`--data-dir: no later generation has stopped ${record.name}, so there is nothing to resume`);
+    const [summary, what] = [summarizePlan(plan), replaced || 'its successors'];
+    if (isDryRun) return { summary, lines: [`would let ${record.name} serve again, in the place of ${what}`] };
+    await runAudited(paths.root, { verb: 'post', path: 'masters/resume', details: { before: replaced } }, async () => {
+      const { firstRevision: revision, ...generation } = plan.generation;
+      await placeTrust(plan, paths);
+      const resumed = isOnEtcd(record.adoption) ? undefined : { revision };
+      await writeRecord(paths, { ...record, lineage: { generation, resumed } });
+    });
+    const lines = [
+      `${record.name} serves again when you start it. It now replaces ${what}.`,
+      'Stop the masters of that generation first: balancers will leave them, and their writes are not carried over.',
+    ];
+    return { summary, lines };
+  } finally {
+    await lock.release();
+  }
+}
+
+async function planResume(
+  paths: MasterPaths,
+  { record, scratch }: { readonly record: MasterRecord; readonly scratch: string },
+): Promise<GenerationPlan> {
+  // The survivor of a recovery reports the old members as removed. Their own logs still decide.
+  await unmarkRemoved(nodeDisk, paths.store);
+  return withIsolatedMember({ paths, record }, async (member) =>
+    planForDirectory(await member.view(), { kind: 'resume', pki: paths.pki, record, scratch }),
+  );
+}
+
+/** Waits for a quorum, and begins the generation of a resumed master unless a peer has. Errors: ExitError. */
+export async function completeResume(master: Master, store: WritableStore): Promise<void> {
+  const { paths, record, logger } = master;
+  const { resumed, generation: own = FIRST } = record.lineage ?? {};
+  if (resumed === undefined) return;
+  const attempt = async (): Promise<void> => {
+    await store.kv.memberList({ linearizable: true }, CALL);
+    if (hasBegun((await readGeneration(store.kv)).generation, own)) return;
+    const view = { ...(await viewOf(store.kv)), belongsTo: ({ id }: { id: string }) => id === own.parentTimeline };
+    const options = { pki: paths.pki, scratch: paths.root, record, isConnected: true };
+    const plan = await planForDirectory(view, { ...options, kind: 'resume' });
+    if (hasBegun(storedGeneration(plan.point.records), own)) return;
+    await placeTrust(plan, paths);
+    if (!(await commitPlan(store, plan))) throw new StoreError('UNKNOWN', 'the store keeps changing');
+    for (const warning of plan.warnings) logger.warn({}, warning);
+  };
+  logger.info({}, 'resuming; waiting for a majority of the masters');
+  await explainErrors(
+    retry(nodeClock, attempt, { timeoutMs: RECOVERY_LIMITS.quorumMs, isTransient: ({ code }) => code !== 'STOPPED' }),
+    'cannot resume; run keelson cluster resume on the other masters and start them, or keelson cluster recover here',
+  );
+  await updateRecord(master, { lineage: { generation: (await readGeneration(store.kv)).generation } });
+}

@@ -1,0 +1,139 @@
+/** Combines the settings of a restored point with the newest ones, as the `onRestore` of each setting says. */
+
+import { isDeepStrictEqual } from 'node:util';
+import { parseJson } from '../generation/records.ts';
+import { resourcesElsewhere } from '../settings/harm.ts';
+import { openRecord, type SettingsRecord, type Versions } from '../settings/record.ts';
+import { releaseIn, releaseOfData, releaseStateOf, withRelease } from '../settings/release.ts';
+import { PROVIDER_CONFIG, SECRETS_ENCRYPTION } from '../settings/secret-keys.ts';
+import { clusterTopicOf, policyOf } from '../settings/topics.ts';
+import {
+  type Changes,
+  type ClusterSettings,
+  differingNames,
+  pick,
+  textIn,
+  type Values,
+  withoutApplied,
+} from '../settings/values.ts';
+import { type Evidence, recordIn, sealKeysOf } from './evidence.ts';
+
+/** Returns why no master could start with some settings, if there is a reason. */
+export type FindFault = (settings: ClusterSettings) => Promise<string | undefined>;
+
+/** The versions of the settings that a plan chooses from. */
+export interface KnownSettings {
+  /** Those of the point, with every known key that decrypts. */
+  readonly point: ClusterSettings;
+  readonly newest: ClusterSettings;
+  /** Set if no key opens the point's record, so that `point` is the local copy in the point's release. */
+  readonly isGuessed: boolean;
+}
+
+/** Returns the versions in a record, or undefined if none of the keys opens it. */
+export const openWithAny = (record: SettingsRecord | undefined, sealKeys: readonly string[]): Versions | undefined =>
+  sealKeys.map((key) => openRecord(record, key)).find(Boolean);
+
+/** Finds the settings of the point that has the `record`, and the newest. `local` is the copy in `pki/`. */
+export function findSettings(
+  record: SettingsRecord | undefined,
+  { local, evidence }: { readonly local: ClusterSettings; readonly evidence: Evidence },
+): KnownSettings {
+  const sealKeys = sealKeysOf(evidence);
+  const opened = openWithAny(record, sealKeys);
+  const point = record === undefined ? local : inRecordedRelease(opened ?? { current: local }, record);
+  const stored = evidence.histories.map(({ values }) => openWithAny(recordIn(values, 'settings'), sealKeys)?.current);
+  const copies = evidence.files.map(({ settings }) => settings && withoutApplied(settings));
+  // Release 0.4.0 used the same numbers in several timelines, so only the last one competes.
+  const newest = [local, copies.at(-1), stored.at(-1)].reduce<ClusterSettings>(
+    (best, next) => (next !== undefined && next.version > best.version ? next : best),
+    opened === undefined ? local : point,
+  );
+  const others = [opened?.change, local, ...copies, ...stored].filter((each) => each !== undefined);
+  const isGuessed = record !== undefined && opened === undefined && record.version !== local.version;
+  return { point: others.reduce(withKeysOf, point), newest, isGuessed };
+}
+
+/** Objects get the release that wrote them, even in the middle of an upgrade. The record has it in clear. */
+function inRecordedRelease({ current, change = current }: Versions, record: SettingsRecord): ClusterSettings {
+  const state = releaseStateOf(record);
+  const release = releaseOfData(state);
+  const fitting = [current, change].find(({ values }) => releaseIn(values) === release);
+  return fitting ?? { ...current, values: withRelease(current.values, release), formerRelease: state.former };
+}
+
+/** Adds the keys of `other` for decryption, so that every point of the archive stays readable. */
+function withKeysOf(own: ClusterSettings, other: ClusterSettings): ClusterSettings {
+  const added = other.keys.all.filter(({ secret }) => !own.keys.all.some((key) => key.secret === secret));
+  // Without a checksum, a copy of release 0.3.0 may have a damaged key.
+  const all = [...own.keys.all, ...added.filter(({ secret }) => /^[A-Za-z0-9+/]{43}=$/.test(secret))];
+  const values = other.version > own.version ? withProvidersOf(own.values, other.values) : own.values;
+  return { ...own, keys: { ...own.keys, all }, values };
+}
+
+type Provider = Readonly<Record<string, { readonly keys?: readonly object[] } | null>>;
+
+interface ProviderConfig {
+  readonly resources: readonly { readonly resources: readonly string[]; readonly providers: readonly Provider[] }[];
+}
+
+/** A KMS provider is left out, because the API server would not be ready without its plugin. */
+function withProvidersOf(own: Values, other: Values): Values {
+  const [config, later] = [own, other].map(({ [PROVIDER_CONFIG]: files }) =>
+    typeof files === 'object' ? (parseJson(files[0]?.content ?? '') as ProviderConfig | undefined) : undefined,
+  );
+  if (config === undefined || later === undefined) return own;
+  const split = (providers: readonly Provider[]): readonly Provider[] =>
+    providers
+      .flatMap((provider) => Object.entries(provider))
+      .flatMap(([type, provider]) => (provider?.keys ?? []).map((key) => ({ [type]: { keys: [key] } })));
+  const resources = config.resources.map((entry) => {
+    const added = later.resources
+      .filter((each) => each.resources.some((name) => entry.resources.includes(name)))
+      .flatMap(({ providers }) => split(providers))
+      .filter((provider) => !split(entry.providers).some((known) => isDeepStrictEqual(known, provider)));
+    return { ...entry, providers: [...entry.providers, ...added] };
+  });
+  return { ...own, [PROVIDER_CONFIG]: [{ content: JSON.stringify({ ...config, resources }) }] };
+}
+
+/** Returns the settings to continue with. A topic whose newest values do not fit the point keeps those of the point. */
+export async function mergeSettings(
+  { point, newest, isGuessed }: KnownSettings,
+  findFault: FindFault,
+): Promise<{ readonly settings: ClusterSettings; readonly warnings: readonly string[] }> {
+  // A cluster that has changed to a file of keys has not asked for Secrets in clear.
+  const isTaken = (name: string): boolean =>
+    policyOf(name) === 'newest' && !(name === SECRETS_ENCRYPTION && PROVIDER_CONFIG in newest.values);
+  const warnings = isGuessed ? ["no known key opens the point's settings, so those in pki/ are used"] : [];
+  const merged = take(point, newest, isTaken);
+  if ((await findFault(merged)) === undefined) return { settings: merged, warnings };
+  // Gates and API versions are the settings that another release may not know.
+  const base = isGuessed ? { ...point, values: pick(point.values, (name) => clusterTopicOf(name) !== 'api') } : point;
+  if ((await findFault(base)) !== undefined) return { settings: merged, warnings };
+  let settings = base;
+  for (const topic of new Set(differingNames(point.values, merged.values).map(clusterTopicOf))) {
+    const next = take(settings, merged, (name) => clusterTopicOf(name) === topic);
+    const fault = await findFault(next);
+    if (fault === undefined) settings = next;
+    else warnings.push(`the ${topic} settings go back to the point, because the newest do not fit it: ${fault}`);
+  }
+  return { settings, warnings };
+}
+
+const take = (own: ClusterSettings, from: ClusterSettings, isTaken: (name: string) => boolean): ClusterSettings => ({
+  ...own,
+  values: { ...pick(own.values, (name) => !isTaken(name)), ...pick(from.values, isTaken) },
+  pinned: [...new Set([...own.pinned, ...from.pinned])].filter((name) =>
+    (isTaken(name) ? from : own).pinned.includes(name),
+  ),
+});
+
+export const OTHER_STORES = 'etcd-servers-overrides';
+
+/** Returns a fault if the flags do not say where other stores' resources are now. Controllers would replace them. */
+export function findMissingStores({ values }: ClusterSettings, flags: Changes): string | undefined {
+  const elsewhere = resourcesElsewhere(values);
+  if (elsewhere === '' || OTHER_STORES in flags) return undefined;
+  return `the restored cluster kept ${elsewhere} in other stores, which its source may still use. Add --${OTHER_STORES} with the stores that you restored (it was ${textIn(values, OTHER_STORES)}), or --${OTHER_STORES}= to start without those objects`;
+}
