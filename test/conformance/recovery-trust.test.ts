@@ -1,0 +1,97 @@
+import assert from 'node:assert/strict';
+import { hash, randomBytes } from 'node:crypto';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { cp, rename, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import type { PlanSummary } from '../../server/master/recovery/describe.ts';
+import { temporaryFolder } from '../kit/cluster.ts';
+import { Machine, WAIT } from '../kit/masters.ts';
+import { eventually, output } from '../kit/process.ts';
+
+/** Returns to a time before a revocation and a rotation of the CAs. The tests build on each other. */
+
+const folder = await temporaryFolder();
+const at = (...names: readonly string[]): string => join(folder.path, ...names);
+const master = await Machine.onLoopback(at('master'));
+after(async () => {
+  await master.server?.stop('SIGKILL');
+  await folder.remove();
+});
+const ARCHIVE = [`--backup-url=file://${at('archive')}`, `--backup-key-file=${at('key')}`];
+const keelson = (...args: readonly string[]): Promise<string> => output(master.keelson(...args, '--data-dir=master'));
+const accepts = async (user: string): Promise<boolean> =>
+  (await master.kubectl('get --raw /api', { kubeconfig: at(user) })).code === 0;
+const readPublished = async (): Promise<string> =>
+  (await master.send('GET', '/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication')).body.data[
+    'client-ca-file'
+  ];
+const untilPublished = (ca: string) =>
+  eventually('the CA is published', async () => (await readPublished()) === ca || undefined, WAIT);
+const issue = async (user: string) => writeFile(at(user), await keelson('kubeconfig', `--user=${user}`));
+let newCa = '';
+
+before(async () => {
+  await writeFile(at('key'), randomBytes(32).toString('hex'), { mode: 0o600 });
+  await master.start(['server', '--init', ...ARCHIVE]);
+  await issue('early');
+  await keelson('backup', 'now');
+  await keelson('snapshot', 'save', 'early.db');
+  await master.server?.stop();
+  await cp(at('master'), at('image'), { recursive: true });
+  await master.start();
+  await keelson('certs', 'rotate', '--ca');
+  await keelson('certs', 'rotate', '--ca', '--finish');
+  await Promise.all(['good', 'leaked'].map(issue));
+  await keelson('certs', 'revoke', 'leaked');
+  await master.server?.stop();
+  newCa = master.credentials().ca;
+  await rm(at('master'), { recursive: true });
+  await cp(at('image'), at('master'), { recursive: true });
+});
+
+const digestFiles = (): readonly string[] =>
+  readdirSync(folder.path, { recursive: true, encoding: 'utf8' })
+    .filter((name) => statSync(at(name)).isFile())
+    .map((name) => `${name} ${hash('sha256', readFileSync(at(name)))}`);
+
+test('dry runs and a drill show the same trust, and change no file', async () => {
+  const files = digestFiles();
+  const planOf = async (...args: readonly string[]) => JSON.parse(await keelson(...args, '-o', 'json'));
+  const ofSnapshot: PlanSummary = await planOf('snapshot', 'restore', 'early.db', '--pki=image/pki', '--dry-run');
+  const plans: readonly PlanSummary[] = [
+    ofSnapshot,
+    await planOf('cluster', 'recover', '--dry-run'),
+    (await planOf('backup', 'drill', `--at=${ofSnapshot.revision}`)).plan,
+  ];
+  for (const { keys, revocations, losses, deletedTokens } of plans)
+    assert.deepEqual(
+      [keys.from, keys.replaced, revocations.added, losses.length, deletedTokens.length],
+      ['timeline 1', true, 1, 1, 1],
+    );
+  const text = await keelson('server', `--restore=${ofSnapshot.revision}`, '--dry-run', ...ARCHIVE);
+  assert.match(text, /Lost writes: +at least \d+ writes in timeline 1.*1 from after the point.*The restore works/s);
+  assert.deepEqual(digestFiles(), files);
+});
+
+test('a recovery without the archive says so, and catches up when it returns', async () => {
+  await rename(at('archive'), at('unmounted'));
+  assert.match(await keelson('cluster', 'recover'), /Warning: the archive \S+ could not be checked/);
+  await master.start();
+  assert.equal(await accepts('early'), true);
+  await rename(at('unmounted'), at('archive'));
+  await master.server?.waitFor(/checked the archive that the recovery could not reach/, WAIT.timeoutMs);
+  assert.deepEqual(await Promise.all(['early', 'good', 'leaked'].map(accepts)), [false, true, false]);
+  await untilPublished(newCa);
+});
+
+test('a resumed master takes the CAs and the revocations of the generation that it replaces', async () => {
+  await master.server?.stop();
+  await rm(at('master'), { recursive: true });
+  await rename(at('image'), at('master'));
+  await keelson('cluster', 'resume');
+  await master.start();
+  assert.deepEqual(await Promise.all(['early', 'good', 'leaked'].map(accepts)), [false, true, false]);
+  await untilPublished(newCa);
+  await eventually('a healthy status', () => keelson('status', '--check'), WAIT);
+});
