@@ -98,7 +98,7 @@ export async function restoreInto(plan: Plan, base: Base, options: RestoreOption
   const leases = last.filter(({ space }) => space === 'lease').length;
   last.push({ op: 'put', space: 'meta', key: ORIGIN_ROW, value: utf8Bytes(plan.listing.timeline.id) });
   if (raiseTo !== undefined) {
-    // A row without a value records a raise of the revision. A store has at most one.
+    // A row without a value records a raise of the revision. The new one replaces all earlier ones.
     for (const key of replay.state.raises) last.push({ op: 'delete', space: 'revision', key });
     last.push({ op: 'put', space: 'revision', key: encodeRevisionKey(raiseTo, 0, false), value: EMPTY_BYTES });
     last.push(compactRow(raiseTo));

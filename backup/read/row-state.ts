@@ -10,7 +10,7 @@ import { ARCHIVE_LIMITS } from '../limits.ts';
  * few rows of the other keyspaces are replaced and deleted, and stay in memory.
  */
 export class RowState {
-  /** The keys of revisions without a value, each of which records that a restore raised the revision. */
+  /** The keys of revisions without a value, each of which records a raise of the revision. */
   readonly raises: Uint8Array[] = [];
   readonly #backend: Backend;
   readonly #others = new Map<string, Row>();

@@ -13,6 +13,7 @@ import { verifyArchive } from '../../backup/read/verify.ts';
 import { MemoryStore } from '../../backup/stores/memory-store.ts';
 import { Archiver } from '../../backup/write/archiver.ts';
 import { nodeClock } from '../../io/node/clock.ts';
+import { raiseRevision } from '../../member/clients/raise-revision.ts';
 import { MemberBackup } from '../../server/archive/archiver.ts';
 import { STATE_HASH_FORMAT } from '../../storage/machine/commands/cluster-format.ts';
 import { putOf } from '../kit/writers.ts';
@@ -102,6 +103,21 @@ test('an outage leaves no gap while the tail suffices; then memory stays bounded
   assert.equal(archiver.status().gaps, 1);
   assert.equal(await latest(store), 'a=2');
   await assert.rejects(stateAt(archiveOn(store), { type: 'revision', revision: 4 }), { code: 'OUT_OF_RANGE' });
+  assert.deepEqual((await verifyArchive(archiveOn(store))).problems, []);
+});
+
+test('raises of the revision are replayed and verified', async (t) => {
+  const [store, cluster] = [new MemoryStore(), await runningCluster(1)];
+  const { put, archived } = follow(t, cluster, store);
+  await archived();
+  for (const revision of [1e13, 5e15]) {
+    await raiseRevision(cluster.member('m1'), { revision, ifBelow: revision });
+    await put('a', revision.toExponential());
+  }
+  await archived();
+  assert.equal(await latest(store), 'a=5e+15');
+  const { machine } = await stateAt(archiveOn(store), { type: 'revision', revision: 5e15 });
+  assert.deepEqual([keysOf(machine), machine.compactRevision], ['a=1e+13', 5e15]);
   assert.deepEqual((await verifyArchive(archiveOn(store))).problems, []);
 });
 

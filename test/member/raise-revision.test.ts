@@ -4,7 +4,7 @@ import { utf8Bytes } from '../../base/bytes.ts';
 import type { KvClient } from '../../client/etcd/kv-client.ts';
 import { raiseRevision } from '../../member/clients/raise-revision.ts';
 import { EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST, EMPTY_WATCH_CREATE_REQUEST } from '../../proto/gen/etcd.ts';
-import { destroyClusters, RealCluster, runningCluster } from './kit.ts';
+import { destroyClusters, RealCluster, runningCluster, until } from './kit.ts';
 
 after(destroyClusters);
 
@@ -72,4 +72,34 @@ test('every member cancels the watchers that do not start above the new revision
     assert.deepEqual(seen, startRevision > HIGH ? [false, 0, 1] : [true, HIGH, 0]);
     stream.close();
   }
+});
+
+test('a member that missed the raises gets them by snapshot, and the state hashes agree', TIMEOUT, async () => {
+  const limits = { stateHashMs: 50, compactEveryEntries: 20, catchUpEntries: 5, followerLogBytes: 0 };
+  const cluster = await runningCluster(3, { limits });
+  await until(() => cluster.member('m3').machine.stateHash.mark > 0);
+  await cluster.kill('m3');
+  for (const revision of [HIGH, HIGHER]) {
+    await raise(cluster, revision);
+    for (let i = 0; i < 60; i++) await put(cluster.client('m1'));
+  }
+  await cluster.start('m3');
+  await put(cluster.client('m1'));
+  assert.deepEqual(await stateOf(cluster, 'm3'), await stateOf(cluster, 'm1'));
+  await put(cluster.client('m3'));
+  const { stateHash } = cluster.member('m1').machine;
+  await until(() => !stateHash.isChanged && stateHash.votes.size === 3);
+  assert.equal(new Set(stateHash.votes.values()).size, 1);
+  assert.ok(cluster.facts.get('m3')?.some(({ type }) => type === 'snapshotInstalled'));
+});
+
+test('a raise needs neither space nor credentials', TIMEOUT, async () => {
+  const cluster = await runningCluster(1, { quotaBytes: 1 });
+  await assert.rejects(put(cluster.client('m1')), { code: 'NO_SPACE' });
+  const auth = cluster.auth('m1');
+  await auth.userAdd({ name: 'root', password: 'secret', options: undefined, hashedPassword: '' });
+  await auth.userGrantRole({ user: 'root', role: 'root' });
+  await auth.authEnable();
+  await raise(cluster, HIGH);
+  assert.equal(cluster.member('m1').machine.revision, HIGH);
 });

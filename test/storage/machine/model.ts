@@ -232,6 +232,7 @@ export function plainOutcome({ outcome, revision }: Pick<Applied, 'outcome' | 'r
     case 'alarm':
     case 'auth':
     case 'leaseTimes':
+    case 'raised':
     case 'switched':
     case 'none':
       return { type: outcome.type };

@@ -251,6 +251,7 @@ function describeOutcome({ outcome, revision }: Applied): string {
     case 'alarm':
     case 'auth':
     case 'leaseTimes':
+    case 'raised':
     case 'switched':
     case 'none':
       return outcome.type;
