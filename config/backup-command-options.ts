@@ -1,6 +1,7 @@
 import { parseTime } from '../backup/parse-time.ts';
 import type { Retention } from '../backup/prune.ts';
 import type { Target } from '../backup/read/plan.ts';
+import { isRevisionText } from '../base/revision-text.ts';
 import { type BACKUP_PRUNE_FLAGS, BACKUP_RESTORE_FLAGS } from './backup-flags.ts';
 import { type ArchiveSettings, archiveSettings } from './backup-options.ts';
 import type { Given } from './flag.ts';
@@ -70,7 +71,7 @@ const A_TIME = 'a time such as 2026-03-01T14:30:00Z, "2026-03-01 14:30" or "10m 
 /** Parses the --restore of `keelson server`, or a flag like it. Errors: UsageError. */
 export function restorePoint(text: string, nowMs: number, flag = '--restore'): Target {
   if (text.trim().toLowerCase() === 'latest') return { type: 'latest' };
-  if (/^[1-9]\d{0,14}$/.test(text.trim())) return { type: 'revision', revision: Number(text) };
+  if (isRevisionText(text.trim())) return { type: 'revision', revision: Number(text) };
   const timeMs = parseTime(text, nowMs);
   if (timeMs !== undefined) return { type: 'time', timeMs };
   throw new UsageError(`invalid value "${text}" for ${flag}: must be latest, a revision, or ${A_TIME}`);

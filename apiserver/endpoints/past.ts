@@ -1,4 +1,5 @@
 import { setMaxListeners } from 'node:events';
+import { isRevisionText } from '../../base/revision-text.ts';
 import { StoreError } from '../../base/store-error.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { sleep } from '../../io/timers.ts';
@@ -157,7 +158,7 @@ const selectionOf = (parameters: URLSearchParams): Selection => ({
 function momentOf(parameters: URLSearchParams, name: string): Moment | undefined {
   const text = parameters.get(name);
   if (text === null) return undefined;
-  if (/^[1-9]\d{0,14}$/.test(text)) return { revision: Number(text) };
+  if (isRevisionText(text)) return { revision: Number(text) };
   const timeMs = /^\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d)$/.test(text) ? Date.parse(text) : Number.NaN;
   if (Number.isNaN(timeMs)) throw badRequest(`the parameter ${name} must be a revision or a time in RFC 3339`);
   return { timeMs };

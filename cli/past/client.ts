@@ -1,6 +1,7 @@
 import type { DeletedReport, HistoryReport } from '../../apiserver/past/reports.ts';
 import { parseDuration, parseTime } from '../../backup/parse-time.ts';
 import { printable } from '../../base/printable.ts';
+import { isRevisionText } from '../../base/revision-text.ts';
 import { KubeClient } from '../../client/kube/client.ts';
 import { readKinds } from '../../client/kube/kinds.ts';
 import { isRecord } from '../../client/kube/objects/writers.ts';
@@ -82,7 +83,7 @@ async function deletedKinds(api: KubeClient): Promise<readonly (KindNames & { re
 
 /** Converts a revision, a time or a duration before now to a parameter. Errors: UsageError. */
 export function momentParameter(flag: string, text: string | undefined, nowMs = Date.now()): string | undefined {
-  if (text === undefined || /^[1-9]\d{0,14}$/.test(text)) return text;
+  if (text === undefined || isRevisionText(text)) return text;
   const time = new Date(parsedTime(flag, text, nowMs) ?? nowMs - (parseDuration(text) ?? Number.NaN));
   if (!Number.isNaN(time.getTime())) return time.toISOString();
   const forms = '2026-03-01T14:30:00Z, "2026-03-01 14:30" (local time), "10m ago", 10m or a revision';

@@ -10,6 +10,7 @@ import { pause } from '../clients/deadline.ts';
 import type { MemberLimits } from '../config.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
 import { moveToLiveCopy } from './live-copy.ts';
+import { divideRevisions } from './revision-pieces.ts';
 
 export interface SpaceReclaimerOptions {
   readonly clock: Clock;
@@ -164,10 +165,11 @@ export class SpaceReclaimer {
    */
   async #reclaimOnce(backend: Backend, revision: Revision): Promise<void> {
     const { sortedBytes } = await backend.size();
-    const pieces = Math.max(1, Math.ceil(sortedBytes / MEMBER_LIMITS.reclaimPieceBytes));
-    for (let i = 0; i < pieces && !this.#stopped; i++) {
-      const [first, end] = [i, i + 1].map((n) => Math.floor((n * (revision + 1)) / pieces));
-      const range = { from: encodeRevisionKey(first ?? 0, 0, false), to: encodeRevisionKey(end ?? 0, 0, false) };
+    const count = Math.ceil(sortedBytes / MEMBER_LIMITS.reclaimPieceBytes);
+    const ends = await divideRevisions(backend, { end: revision + 1, count, pause: () => this.#rest(1) });
+    for (const [i, end] of ends.entries()) {
+      if (this.#stopped) return;
+      const range = { from: encodeRevisionKey(ends[i - 1] ?? 0, 0, false), to: encodeRevisionKey(end, 0, false) };
       await backend.reclaim('revision', range);
     }
   }
