@@ -15,6 +15,10 @@ export const HANDLER_LIMITS = {
   formCacheLifetimeMs: 120_000,
   /** How long a read with a resourceVersion waits for the cache. Source: cacher blockTimeout. */
   blockTimeoutMs: 3_000,
+  /** Every generation of a cluster but the first has revisions from this one on. */
+  laterGenerationRevision: 1e9,
+  /** How far such a revision may be above the store's, and still be waited for. */
+  futureRevisions: 1_000,
   /** A page at an older revision is served from the watch cache if at most this many events must be undone. */
   maxUndoneEvents: 10_000,
   /** A watch without timeoutSeconds lasts between this and twice as long. Source: MinRequestTimeout. */

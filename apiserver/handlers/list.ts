@@ -11,6 +11,7 @@ import { formFor, type ListMeta } from './forms.ts';
 import { HANDLER_LIMITS } from './limits.ts';
 import { type ListOptions, listSource, parseListOptions, validateListOptions } from './list-options.ts';
 import { listReply } from './list-reply.ts';
+import { rejectOtherGeneration } from './other-generation.ts';
 import { readInTurn } from './read-in-turn.ts';
 import type { Reply } from './reply.ts';
 import { layoutOf, outputOf, placeOf, type ResourceCall } from './resource-call.ts';
@@ -61,12 +62,15 @@ export async function readPage(call: ResourceCall, options: ListOptions, selecti
   }
 }
 
-/** Waits for the cache to reach a revision. Errors: ApiError 504 on a timeout. */
+/** Waits for the cache to reach a revision. Errors: ApiError 504 on a timeout; those of `rejectOtherGeneration`. */
 export async function freshen(cache: ResourceCache, atLeast: 'now' | number, clock: Clock): Promise<void> {
   const job = clock.job?.();
   await cache.ready();
   if (atLeast === 'now') await cache.waitFresh();
-  else if (atLeast > 0) await cache.waitFor(atLeast, HANDLER_LIMITS.blockTimeoutMs);
+  else if (atLeast > 0) {
+    await rejectOtherGeneration(cache, atLeast);
+    await cache.waitFor(atLeast, HANDLER_LIMITS.blockTimeoutMs);
+  }
   if (job?.isRunning === false) await job.turn();
 }
 
@@ -175,5 +179,6 @@ async function explainFuture(call: ResourceCall, error: unknown, wanted: number)
   if (!isFuture) throw error;
   const cache = call.deps.registry.cache(call.definition);
   await cache.waitFresh();
+  await rejectOtherGeneration(cache, wanted);
   throw tooLargeResourceVersion(wanted, cache.revision);
 }

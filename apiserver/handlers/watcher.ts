@@ -11,6 +11,7 @@ import { coalesce } from './encode.ts';
 import { HANDLER_LIMITS } from './limits.ts';
 import { freshen } from './list.ts';
 import type { WatchStart } from './list-options.ts';
+import { rejectOtherGeneration } from './other-generation.ts';
 import type { Sink } from './reply.ts';
 import { narrowestTerm, type Selection } from './selection.ts';
 import { bookmarkLine, burstOf, type EventForm, errorLine, eventLine, stateLine } from './watch-events.ts';
@@ -96,6 +97,7 @@ export class Watcher {
     const { cache, clock, start, selection, form } = this.#options;
     await freshen(cache, start.atLeast, clock);
     if (start.after !== undefined) {
+      await rejectOtherGeneration(cache, start.after);
       this.#position = start.after;
       return;
     }
