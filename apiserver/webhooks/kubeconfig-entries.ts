@@ -120,7 +120,8 @@ export function pathAt({ value, file }: Entry, ...field: readonly string[]): str
   return path && resolve(dirname(file.path), path);
 }
 
-function readPem(entry: Entry, field: string): string {
+/** Returns the text that a field embeds or names, or '' if there is none. */
+export function readPem(entry: Entry, field: string): string {
   const [data, path] = [textAt(entry.value, `${field}-data`), pathAt(entry, field)];
   return data === '' ? path && entry.file.readFile(path, field) : pemText(Buffer.from(data, 'base64'));
 }

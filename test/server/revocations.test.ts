@@ -1,17 +1,21 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
-import { writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { StoreError } from '../../base/store-error.ts';
 import { kubeconfig } from '../../client/kube/kubeconfig-writer.ts';
 import { createCa, issueClient } from '../../pki/certificate.ts';
 import { readCertificateFile } from '../../server/master/revocation/certificate-file.ts';
+import { MasterGuard, REVOKED_FILE } from '../../server/master/revocation/guard.ts';
+import { writeRevocations } from '../../server/master/revocation/records.ts';
 import {
   describeCertificate,
   indexRevocations,
   missingFrom,
   serialOf,
 } from '../../server/master/revocation/revocations.ts';
+import { MemoryKv } from '../apiserver/kit/memory-kv.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 
 const NOW_MS = Date.parse('2026-12-30T12:00:00Z');
@@ -54,15 +58,40 @@ test('a certificate is found in every form of file, and an ambiguous one is reje
     await writeFile(join(folder.path, name), content);
     return readCertificateFile(join(folder.path, name), ca.certificatePem).user;
   };
+  const data = Buffer.from(pair.certificatePem).toString('base64');
+  const users = (...fields: readonly string[]): string =>
+    `users:\n${fields.map((field) => `- user:\n    ${field}\n`).join('')}`;
   const forms = {
     'a b.crt': pair.certificatePem + ca.certificatePem,
     der: new X509Certificate(pair.certificatePem).raw,
     config,
     windows: Buffer.from(`\ufeff${config.replaceAll('\n', '\r\n')}`, 'utf16le'),
     path: 'users:\n- user:\n    client-certificate: a b.crt\n',
+    folded: users(`client-certificate-data: >-${data.replace(/.{1,76}/g, '\n      $&')}`),
+    nextLine: users(`client-certificate-data:\n      ${data}`),
+    flow: users('{client-certificate: a b.crt, client-key: gone.key}'),
+    alias: `shared: &pem ${data}\n${users('client-certificate-data: *pem')}`,
+    comments: `# client-certificate: old.crt\n${users('client-certificate: a b.crt # laptop')}`,
+    stale: users('client-certificate: gone.crt', 'client-certificate: a b.crt'),
     json: JSON.stringify({ users: [{ user: { 'client-certificate': 'a b.crt' } }] }),
   };
   for (const [name, content] of Object.entries(forms)) assert.equal(await read(name, content), 'alice', name);
-  await assert.rejects(read('two', config + other.certificatePem), /several certificates.*"bob".*"alice"/);
+  await assert.rejects(read('two', other.certificatePem + pair.certificatePem), /several certificates.*"bob".*"alice"/);
+  await assert.rejects(read('invalid', config + other.certificatePem), /line \d+.*Nothing was revoked/);
+  await assert.rejects(read('gone', users('client-certificate: gone.crt')), /cannot read .*gone\.crt/);
   await assert.rejects(read('none', ca.certificatePem), /found no client certificate/);
+});
+
+test('a revocation reaches the file although the report cannot be written', async (t) => {
+  const { path: pki, remove } = await temporaryFolder();
+  t.after(remove);
+  await writeFile(join(pki, 'admin.crt'), issueClient(ca, { commonName: 'admin' }, NOW_MS).certificatePem);
+  const kv = new MemoryKv();
+  await writeRevocations(kv, { revocations: [{ serial: '1', user: 'alice', expiresMs: 1e15 }], revision: 0 });
+  const put = t.mock.method(kv, 'put', () => Promise.reject(new StoreError('NO_SPACE')));
+  const quiet = (): void => undefined;
+  const guard = new MasterGuard({ kv, pki, peerUrl: 'peer', logger: { info: quiet, warn: quiet, error: quiet } });
+  for (const task of guard.tasks(quiet)) await task.run().catch(quiet);
+  assert.equal(put.mock.callCount(), 1);
+  assert.match(await readFile(join(pki, REVOKED_FILE), 'utf8'), /alice/);
 });

@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
-import { dirname, resolve } from 'node:path';
+import { type KubeconfigFile, parseKubeconfig, readPem } from '../../../apiserver/webhooks/kubeconfig-entries.ts';
 import { pemBlocks } from '../../../base/pem.ts';
+import { pemText } from '../../../base/user-text.ts';
 import { readBytes, readText } from '../../../config/files.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import { isSignedWithin } from '../../../pki/verify.ts';
@@ -12,11 +13,14 @@ const DER_START = Buffer.of(0x30, 0x82);
 
 /** Returns the one client certificate of the CAs `cas` in a kubeconfig, PEM or DER file. Errors: UsageError. */
 export function readCertificateFile(path: string, cas: string): ClientCertificate {
-  const [own, ...more] = [...new Set(pemBlocks(textsOf(path).join('\n')).map(({ pem }) => pem))]
+  const unreadable: unknown[] = [];
+  const texts = textsOf(path, (error) => unreadable.push(error));
+  const [own, ...more] = [...new Set(pemBlocks(texts.join('\n')).map(({ pem }) => pem))]
     .filter((pem) => isSignedWithin(pem, cas))
     .map((pem) => new X509Certificate(pem))
     .filter(({ ca }) => !ca)
     .map(describeCertificate);
+  if (own === undefined && unreadable.length > 0) throw unreadable[0];
   if (own === undefined)
     throw new UsageError(
       `found no client certificate of this cluster's CA in ${path}; it may have a token, or be redacted. Nothing was revoked`,
@@ -26,17 +30,30 @@ export function readCertificateFile(path: string, cas: string): ClientCertificat
   throw new UsageError(`${path} contains several certificates; name one serial number: ${listed.join(', ')}`);
 }
 
-/** Returns the file's text, and the certificates that it embeds or names. No plugin of a kubeconfig runs. */
-function textsOf(path: string): readonly string[] {
+/**
+ * Returns the file's text, or the certificates of all users of a kubeconfig. No plugin runs, and no key is read. A file
+ * that it names may be that of a long-gone cluster, so a failure to read one is only reported to `onUnreadable`.
+ */
+function textsOf(path: string, onUnreadable: (error: unknown) => void): readonly string[] {
   const bytes = readBytes(path, WHAT);
   if (bytes.subarray(0, 2).equals(DER_START))
     return [
       `-----BEGIN CERTIFICATE-----\n${bytes.toString('base64').replace(/.{64}(?=.)/g, '$&\n')}\n-----END CERTIFICATE-----\n`,
     ];
-  const text = readText(path, WHAT);
-  const fields = text.matchAll(/client-certificate(-data)?"?:[ \t]*["']?([^"'\r\n]+)/g);
-  const values = Array.from(fields, ([, isEmbedded, value = '']) =>
-    isEmbedded ? Buffer.from(value, 'base64').toString() : readText(resolve(dirname(path), value.trim()), WHAT),
-  );
-  return [text, ...values];
+  const text = pemText(bytes);
+  if (!/client-certificate(?:-data)?["']?\s*:/.test(text)) return [text];
+  const file: KubeconfigFile = {
+    path,
+    text: readText(path, WHAT),
+    readFile: (named) => pemText(readBytes(named, WHAT)),
+    createError: (problem) => new UsageError(`${path}: ${problem}. Nothing was revoked`),
+  };
+  return parseKubeconfig([file]).user.flatMap((user) => {
+    try {
+      return [readPem(user, 'client-certificate')];
+    } catch (error) {
+      onUnreadable(error);
+      return [];
+    }
+  });
 }

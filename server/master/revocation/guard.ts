@@ -43,6 +43,7 @@ export class MasterGuard implements CertificateGuard {
   #covers: (certificate: ClientCertificate) => boolean;
   /** The revision in the store that `#revocations` include. */
   #revision: number | undefined;
+  #saved: readonly Revocation[] | undefined;
   #reported = '';
   #rounds = 0;
   readonly #recorded = new BoundedMap<boolean>(LIMITS.recordedBytes);
@@ -71,6 +72,7 @@ export class MasterGuard implements CertificateGuard {
   tasks(dropRevoked: () => void): readonly Task[] {
     return [
       { failure: 'cannot follow the revoked certificates', run: () => this.#follow(dropRevoked) },
+      { failure: 'cannot save the revoked certificates', run: () => this.#save() },
       { failure: 'cannot record client certificates', run: () => this.#record() },
     ];
   }
@@ -87,14 +89,18 @@ export class MasterGuard implements CertificateGuard {
     const { kv, pki, peerUrl } = this.#master;
     const isChanged = this.#revision === undefined || this.#revision !== (await peekRevision(kv));
     if (isChanged) await this.#merge(dropRevoked);
-    // The report comes first, so that a full disk does not hide that the revocations are enforced.
     const admin = describeCertificate(new X509Certificate(readTextIfAny(join(pki, 'admin.crt')) ?? ''));
     const report = { revision: this.#revision ?? 0, admin };
     if (JSON.stringify(report) !== this.#reported) await writeReport(kv, peerUrl, report);
     this.#reported = JSON.stringify(report);
-    const isDue = ++this.#rounds % LIMITS.fileRounds === 0 || isChanged;
-    if (isDue && this.#revocations.length > 0)
-      await writeChecked(join(pki, REVOKED_FILE), { revocations: this.#revocations });
+  }
+
+  /** Writes the file. As a task of its own, it does not depend on the report, nor the report on the disk. */
+  async #save(): Promise<void> {
+    const revocations = this.#revocations;
+    const isDue = ++this.#rounds % LIMITS.fileRounds === 0 || revocations !== this.#saved;
+    if (isDue && revocations.length > 0) await writeChecked(join(this.#master.pki, REVOKED_FILE), { revocations });
+    this.#saved = revocations;
   }
 
   /** Enforces the store's revocations and its own, and gives the store those that a restore has lost. */
