@@ -41,6 +41,8 @@ export interface MemberConfig {
   readonly heartbeatTicks?: number;
   /** Bytes of live data at which writes are rejected; 0 means unlimited. Reported in the status. */
   readonly quotaBytes?: number;
+  /** If unset, a full store rejects every write that adds data, as etcd does. */
+  readonly reserve?: ReserveConfig;
   /** The newest supported command format. Defaults to COMMAND_FORMAT; tests lower it to emulate an older version. */
   readonly format?: number;
   /** The newest supported data directory format. Defaults to DIRECTORY_FORMAT; tests lower it likewise. */
@@ -169,4 +171,14 @@ export function peerAddressOf(url: string): string {
   }
   const port = parsed.port === '' ? (parsed.protocol === 'https:' ? '443' : '80') : parsed.port;
   return `${parsed.hostname}:${port}`;
+}
+
+/** The writes that succeed although the quota is reached or NOSPACE is raised. */
+export interface ReserveConfig {
+  /** A put or transaction qualifies if this holds for every key that it may put. */
+  readonly coversKey: (key: string) => boolean;
+  /** A grant does not name the keys that its lease is for, so every lease up to this TTL qualifies. */
+  readonly maxLeaseSeconds: number;
+  /** How much they may add to a store that has reached its quota. */
+  readonly sizeBytes: number;
 }

@@ -23,6 +23,8 @@ export const MEMBER_LIMITS = {
   proposeRetryMs: 50,
   /** Maximum size of the proposals forwarded in one message. A single proposal may be larger. */
   forwardBytes: 1024 * 1024,
+  /** How often a write from the reserve is proposed while it is rejected for lack of space. */
+  reserveAttempts: 4,
   /** Maximum Readys being written. At the limit, new entries accumulate. */
   maxUnpersistedReadys: 8,
   /** How long new entries may accumulate during a log write, so that they share the next message and write. */

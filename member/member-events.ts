@@ -22,6 +22,7 @@ export class MemberEvents {
   readonly #context: MemberParts;
   #end: (fact: MemberFact) => void = () => undefined;
   #alarms: readonly ActiveAlarm[] = [];
+  #hasAlarmChanges = false;
   #isLearner = false;
   #isRemoved = false;
   #fenced: string | undefined;
@@ -111,7 +112,7 @@ export class MemberEvents {
     context.watches.applied(applied, member.machine.compactRevision);
     context.proposals.applied(applied, entry.term);
     if (applied.outcome.type === 'member') this.#onMembers(applied.outcome.members);
-    if (applied.outcome.type === 'alarm') this.onAlarms();
+    if (applied.outcome.type === 'alarm') this.#hasAlarmChanges = true;
     if (applied.diverged !== undefined) this.fence(divergenceText(applied.diverged));
   }
 
@@ -164,6 +165,9 @@ export class MemberEvents {
   }
 
   onBatch(index: Index): void {
+    // An alarm that a write from the reserve clears and raises within one batch is not reported.
+    if (this.#hasAlarmChanges) this.onAlarms();
+    this.#hasAlarmChanges = false;
     this.#context.watches.flush();
     this.#context.driver.applied(index);
   }

@@ -16,6 +16,7 @@ import { atLeader, type LeaderWork } from './clients/at-leader.ts';
 import { type Deadline, deadlineOf, withDeadline } from './clients/deadline.ts';
 import { hashKv } from './clients/hash-kv.ts';
 import { publishAttributes } from './clients/publish.ts';
+import { Reserve } from './clients/reserve.ts';
 import { Upstream } from './clients/upstream.ts';
 import type { WatchService } from './clients/watch-service.ts';
 import { yieldingView } from './clients/yielding-view.ts';
@@ -82,6 +83,7 @@ export class Member implements LocalMember {
   readonly upstream: Upstream = new Upstream(this);
   readonly #context: MemberContext;
   readonly #lock: { release(): Promise<void> };
+  readonly #reserve: Reserve | undefined;
   #stopping: Promise<void> | undefined;
   #state: 'running' | 'stopping' | 'stopped' = 'running';
   readonly #peerAddresses: string[] = [];
@@ -102,6 +104,7 @@ export class Member implements LocalMember {
     this.name = config.name;
     this.#lock = from.lock;
     this.#context = new MemberAssembly(this, from);
+    this.#reserve = config.reserve && new Reserve(config.reserve, this.#context);
     this.ended = this.#context.events.ended;
   }
 
@@ -282,6 +285,7 @@ export class Member implements LocalMember {
     } catch (error) {
       return Promise.reject(error);
     }
+    if (this.#reserve?.covers(body)) return this.#reserve.propose(body, deadline, options);
     const isRefused = this.machine.refusal(body, this.config.quotaBytes ?? 0) !== undefined;
     if (isRefused) return this.#proposeWhenAccepted(body, deadline, options);
     return this.#context.proposals

@@ -5,10 +5,18 @@ import { sleep } from '../../io/timers.ts';
 import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
 import { STORE_LIMITS } from './limits.ts';
 
+/** The prefixes of all reports. */
+export const REPORT_PREFIXES = [
+  '/keelson-controllers/',
+  '/keelson-controller-pauses/',
+  '/keelson-routes/',
+  '/keelson-unreadable/',
+] as const;
+
 /** A problem that an API server publishes in the store for `keelson status`. */
 export interface Report {
   /** The key is this prefix and the server's identity. */
-  readonly prefix: string;
+  readonly prefix: (typeof REPORT_PREFIXES)[number];
   readonly subject: string;
   /** Returns '' while there is nothing to report. */
   readonly text: () => string;

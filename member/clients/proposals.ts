@@ -174,8 +174,9 @@ export class Proposals {
   };
 
   /** Errors: UNIMPLEMENTED, REQUEST_TOO_LARGE, TOO_MANY_REQUESTS. */
-  #seal(id: bigint, body: CommandBody, { identity, wrap }: ProposeOptions): ProposalData {
-    const { maxPending, applyGap, maxApplyGap, maxRequestBytes, quotaBytes, clusterFormat } = this.#options;
+  #seal(id: bigint, body: CommandBody, options: ProposeOptions): ProposalData {
+    const { identity, wrap, quotaBytes = this.#options.quotaBytes } = options;
+    const { maxPending, applyGap, maxApplyGap, maxRequestBytes, clusterFormat } = this.#options;
     const command = sealCommand(id, body, {
       identity,
       clusterFormat: clusterFormat(),

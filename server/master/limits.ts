@@ -30,6 +30,8 @@ export const MASTER_LIMITS = {
   oldAddressMs: 3_000,
   /** How long the join lock outlives a master that died while it joined. */
   lockSeconds: 15,
+  /** How much the masters' own records may add to a store that has reached its quota. */
+  reserveBytes: 16 * 1024 * 1024,
   /** How often a master looks for an abandoned join and for changed members. */
   upkeepMs: 1_000,
   /** How often a running master checks the files in its directory. */
