@@ -3,6 +3,7 @@ import { storePrefix } from '../../config/apiserver/options.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { ReserveConfig } from '../../member/config.ts';
 import { MASTER_LIMITS } from './limits.ts';
+import { MASTERS_PREFIX } from './records.ts';
 
 /** The ConfigMaps that publish the CAs and the nodes' tokens. Withdrawing either must update them. */
 const PUBLISHED = ['kube-public/cluster-info', 'kube-system/extension-apiserver-authentication'];
@@ -11,7 +12,7 @@ const PUBLISHED = ['kube-public/cluster-info', 'kube-system/extension-apiserver-
 export function masterReserve(settings: Settings): ReserveConfig {
   const prefix = storePrefix(settings.get('etcd-prefix'));
   // The masters' records, and those of their API servers: the leadership of the controllers, and reports.
-  const folders = ['/keelson/masters/', `/keelson${prefix}/`, ...REPORT_PREFIXES];
+  const folders = [MASTERS_PREFIX, `/keelson${prefix}/`, ...REPORT_PREFIXES];
   const keys = PUBLISHED.map((name) => `${prefix}/configmaps/${name}`);
   return {
     coversKey: (key) => folders.some((folder) => key.startsWith(folder)) || keys.includes(key),

@@ -20,6 +20,7 @@ import { removePredecessor } from './join/predecessor.ts';
 import type { PresharedToken } from './join/preshared-token.ts';
 import { readAuthorities } from './keys/authorities.ts';
 import { joinStore } from './membership/join-store.ts';
+import { masterReserve } from './reserve.ts';
 import { initialSettings } from './settings/convert.ts';
 import { readCopy } from './settings/copy.ts';
 import { assertCanFollow } from './settings/start-check.ts';
@@ -118,7 +119,12 @@ async function startMember(master: Master, more: Partial<SettingValues> = {}): P
   logNotices(master.logger, options.notices);
   // No older cluster has a founder's random token, so there is none to listen for.
   const limits = { ...options.config.limits, ...(more['initial-cluster-token'] && { foundingListenMs: 0 }) };
-  const config = { ...options.config, limits, movedPeerHosts: master.record.move?.hosts ?? [] };
+  const config = {
+    ...options.config,
+    limits,
+    reserve: masterReserve(master.settings),
+    movedPeerHosts: master.record.move?.hosts ?? [],
+  };
   const { kubeadm, adoption, lineage } = master.record;
   const takeover = kubeadm && isOnEtcd(adoption) && { takeover: etcdAccess(kubeadm) };
   // A resumed cluster must not continue its old timeline. `startSettings` turns the backup on.

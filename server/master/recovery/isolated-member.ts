@@ -1,10 +1,12 @@
 /** Opens a stopped master's store without a socket, an archiver or a certificate. */
+
 import { constants } from 'node:fs';
 import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { clusterOf, originOf } from '../../../backup/write/member-state.ts';
 import { ETCD_SERVER_VERSION } from '../../../client/etcd/etcd-version.ts';
 import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import { Settings } from '../../../config/settings.ts';
 import { EXIT, ExitError } from '../../../config/usage-error.ts';
 import type { Network } from '../../../io/interfaces.ts';
 import { localClient } from '../../../member/clients/local-client.ts';
@@ -15,6 +17,7 @@ import { MemberRemovedError } from '../../../member/start/removed.ts';
 import { WalError } from '../../../storage/wal/wal-error.ts';
 import { restoreIo } from '../../archive/snapshot-restore.ts';
 import type { MasterPaths, MasterRecord } from '../directory.ts';
+import { masterReserve } from '../reserve.ts';
 import type { WritableStore } from './commit.ts';
 import { type StoreView, viewOf } from './point.ts';
 
@@ -41,7 +44,7 @@ export async function withIsolatedMember<T>(
     ...{ name: record.name, dataDir: paths.store, serverVersion: ETCD_SERVER_VERSION },
     ...{ listenPeerAddresses: [], advertisePeerUrls: [record.peerUrl], advertiseClientUrls: [record.clientUrl] },
     ...{ initialCluster: [], initialClusterState: 'existing', initialClusterToken: '' },
-    ...{ forceNewCluster, quotaBytes: 0, keepsExpiredLeases: true },
+    ...{ forceNewCluster, quotaBytes: 0, reserve: masterReserve(Settings.of('master')), keepsExpiredLeases: true },
   };
   const io = { ...restoreIo(), network: NO_NETWORK, soon: (run: () => void) => void setImmediate(run) };
   const member = await startMember(config, io).catch((error: unknown) => {

@@ -3,8 +3,9 @@ import type { KvClient } from '../../../client/etcd/kv-client.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { sleep } from '../../../io/timers.ts';
+import { AlarmAction, AlarmType } from '../../../proto/gen/etcd.ts';
 import { MASTER_LIMITS } from '../limits.ts';
-import { createFailure } from '../membership/steps.ts';
+import { CALL, createFailure } from '../membership/steps.ts';
 import { findHarm } from './harm.ts';
 import { SETTINGS_LIMITS } from './limits.ts';
 import {
@@ -70,6 +71,7 @@ export async function changeSettings(io: ChangeIo, changes: Changes, options: Ch
   if (lost !== undefined)
     throw new UsageError(`${PROVIDER_CONFIG}: ${lost} would be unreadable; rewrite the objects first`);
   for (const name of names) checkOverrides(io, state, { name, value: next.values[name] });
+  if (SECRETS_ENCRYPTION in changes) await assertCanRewrite(io);
   if (options.isDryRun)
     return io.say(`would apply ${names.join(', ')} on ${state.masters.map(({ name }) => name).join(', ')}`);
   io.say(UNATTENDED);
@@ -85,8 +87,16 @@ export async function rotateSecretKey(io: ChangeIo): Promise<string> {
     );
   if (current.values[SECRETS_ENCRYPTION] !== 'true')
     throw new UsageError(`Secrets are not encrypted; run keelson config set ${SECRETS_ENCRYPTION}=true`);
+  await assertCanRewrite(io);
   io.say(UNATTENDED);
   return (await propose(io, { state, current }, { ...current, keys: addKey(current.keys) })).keys.writing;
+}
+
+/** A rewrite that cannot finish would hold up every later change. */
+async function assertCanRewrite({ kv }: ChangeIo): Promise<void> {
+  const request = { action: AlarmAction.GET, memberID: 0n, alarm: AlarmType.NOSPACE };
+  if ((await kv.alarm(request, CALL)).alarms.length > 0)
+    throw createFailure('the store is full, so the Secrets cannot be rewritten; free space first. Nothing was changed');
 }
 
 /** Returns `next` with the encryption of `current`, so that only that can differ. */
