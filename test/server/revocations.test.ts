@@ -7,12 +7,13 @@ import { StoreError } from '../../base/store-error.ts';
 import { kubeconfig } from '../../client/kube/kubeconfig-writer.ts';
 import { createCa, issueClient } from '../../pki/certificate.ts';
 import { readCertificateFile } from '../../server/master/revocation/certificate-file.ts';
-import { MasterGuard, REVOKED_FILE } from '../../server/master/revocation/guard.ts';
+import { MasterGuard } from '../../server/master/revocation/guard.ts';
 import { writeRevocations } from '../../server/master/revocation/records.ts';
 import {
   describeCertificate,
   indexRevocations,
   missingFrom,
+  REVOKED_FILE,
   serialOf,
 } from '../../server/master/revocation/revocations.ts';
 import { MemoryKv } from '../apiserver/kit/memory-kv.ts';
