@@ -26,6 +26,12 @@ export const BACKUP_REMOVE_FLAGS = {
   ...DRY_RUN,
 } as const;
 
+export const BACKUP_REPAIR_FLAGS = {
+  ...ARCHIVE_SETTINGS,
+  timeline: { type: 'integer', min: 1, help: 'repair only this timeline' },
+  'dry-run': { ...DRY_RUN['dry-run'], help: 'only show the histories' },
+} as const;
+
 export const BACKUP_FOLLOW_FLAGS = {
   ...ARCHIVE_SETTINGS,
   endpoints: { type: 'list', value: 'URLS', help: 'members of the etcd cluster to back up' },

@@ -2,6 +2,7 @@ import { ArchiveError } from '../archive-error.ts';
 import { steadyTime } from '../clock.ts';
 import { type Point, pointText } from '../format/names.ts';
 import { CLOCK_LIMITS } from '../limits.ts';
+import { REPAIR_ADVICE } from '../split.ts';
 
 /** Two recorded points with a time between them. */
 export interface Bracket {
@@ -30,7 +31,7 @@ export function locateTime(recorded: readonly Point[], timeMs: number): Bracket 
   const text = places.map(({ before, after }) => `between ${pointText(before)} and ${pointText(after)}`).join(', or ');
   throw new ArchiveError(
     'OUT_OF_RANGE',
-    `the cluster's clock jumped, so ${new Date(timeMs).toISOString()} is not a certain point; it may be ${text}: give a revision or another time`,
+    `the cluster's clock jumped, so ${new Date(timeMs).toISOString()} is not a certain point; it may be ${text}: give a revision or another time; ${REPAIR_ADVICE}`,
   );
 }
 

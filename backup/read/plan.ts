@@ -3,6 +3,7 @@ import { ArchiveError } from '../archive-error.ts';
 import { type Chain, chainsOf, headOf, holesOf, isLater } from '../chains.ts';
 import { type Base, folderOf, type Point, pointText } from '../format/names.ts';
 import { ARCHIVE_LIMITS, CLOCK_LIMITS } from '../limits.ts';
+import { isSplit, REPAIR_ADVICE } from '../split.ts';
 import { type Bracket, locateTime } from './locate-time.ts';
 
 /**
@@ -71,11 +72,13 @@ interface Place {
 }
 
 function planIn(all: readonly Listing[], target: Target, timeline: number | undefined): Plan {
-  const listings = all.filter((listing) => timeline === undefined || listing.timeline.number === timeline);
+  const listings = all.filter((listing) =>
+    timeline === undefined ? !isSplit(listing.timeline) : listing.timeline.number === timeline,
+  );
   const found = listings.flatMap((listing) => chainsOf(listing).flatMap((chain) => findPlace(listing, chain, target)));
   const chosen = found.at(-1);
   if (chosen === undefined) throw outside(target, { listings, all });
-  const rival = found.find((other) => other !== chosen && isRival(other, chosen, target));
+  const rival = found.findLast((other) => other !== chosen && isRival(other, chosen, target));
   if (rival !== undefined) throw ambiguous(target, [rival, chosen]);
   const { listing, chain, bracket } = chosen;
   const before = chain.bases.filter((base) => (bracket ? base.index <= bracket.before.index : precedes(base, target)));
@@ -103,6 +106,7 @@ function isRival(earlier: Place, later: Place, target: Target): boolean {
 /** Reports whether the earlier timeline was written to after the later one began. */
 function outlivesStart(earlier: Listing, { timeline }: Listing): boolean {
   const [head, recorded] = [headOf(earlier), timeline.heads?.[earlier.timeline.id]];
+  if (isSplit(earlier.timeline) || isSplit(timeline)) return false;
   if (head === undefined || earlier.timeline.number >= timeline.number || timeline.id === '') return false;
   return recorded === undefined ? head.timeMs > timeline.createdMs : isLater(head, recorded);
 }
@@ -111,7 +115,7 @@ function ambiguous(target: Target, [earlier, later]: readonly [Place, Place]): A
   const ranges = [earlier, later].map(({ listing, chain }) => rangeText(listing, chain)).join(', and ');
   const what =
     target.type === 'latest' ? rivalsText(earlier.listing, later.listing) : `${targetText(target)} occurs twice`;
-  const advice = earlier.listing === later.listing ? 'give a revision' : 'choose one with --timeline';
+  const advice = earlier.listing === later.listing ? `give a revision; ${REPAIR_ADVICE}` : 'choose one with --timeline';
   return new ArchiveError('OUT_OF_RANGE', `${what}: ${advice}; the archive has ${ranges}`);
 }
 
@@ -140,10 +144,23 @@ export function listedProblems(listing: Listing, all: readonly Listing[]): reado
     ...(fault === undefined ? [] : [`${fault}; the copy in a base is used`]),
     ...missingTexts(listing),
     ...all
-      .filter((other) => outlivesStart(other, listing) && isRecent(other))
+      .filter((other) => outlivesStart(other, listing) && isRecent(other) && !isSameCluster(other, listing))
       .map((other) => rivalsText(other, listing)),
   ];
 }
+
+/** Describes the timelines that two copies of one cluster wrote side by side. Each can be sound. */
+export function listedNotes(all: readonly Listing[]): readonly string[] {
+  return all.flatMap((listing) =>
+    all
+      .filter((other) => outlivesStart(other, listing) && isSameCluster(other, listing))
+      .map(
+        (other) => `${rivalsText(other, listing)}, as after cluster recover on two masters: a restore needs --timeline`,
+      ),
+  );
+}
+
+const isSameCluster = (a: Listing, b: Listing): boolean => a.timeline.cluster === b.timeline.cluster;
 
 /** Describes each run of entries that should be in the archive and is not. */
 function missingTexts(listing: Listing, after = 0): readonly string[] {
@@ -196,9 +213,22 @@ function outside(
   const shown = ranges.length > 4 ? [ranges[0], '...', ...ranges.slice(-3)] : ranges;
   const missing = listings.flatMap((listing) => missingTexts(listing)).slice(0, 3);
   const isFuture = target.type === 'time' && all.every((listing) => (headOf(listing)?.timeMs ?? 0) < target.timeMs);
-  const advice = isFuture ? ['name an earlier time, or the latest point'] : [];
+  const hasSplit = all.some((listing) => isSplit(listing.timeline) && !listings.includes(listing));
+  const advice = [
+    ...(isFuture ? ['name an earlier time, or the latest point'] : []),
+    ...(hasSplit ? ['a timeline that a repair has split off is used only with --timeline'] : []),
+    ...(listings.some(isDisordered) ? [REPAIR_ADVICE] : []),
+  ];
   const text = [`${what} is not in the archive, which has ${shown.join(', ')}`, ...missing, ...advice].join('; ');
   return new ArchiveError('OUT_OF_RANGE', text);
+}
+
+/** Reports whether the revision or the time falls while the index rises. Two histories, or a jump of the clock, cause that. */
+export function isDisordered({ segments }: Listing): boolean {
+  return segments.some(({ revision, timeMs }, i) => {
+    const next = segments[i + 1];
+    return next !== undefined && (next.revision < revision || next.timeMs < timeMs - CLOCK_LIMITS.stepMs);
+  });
 }
 
 function targetText(target: Target): string {

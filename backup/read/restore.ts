@@ -7,6 +7,7 @@ import { encodeRevisionKey } from '../../storage/mvcc/revision-key.ts';
 import { type Archive, ORIGIN_ROW } from '../archive.ts';
 import { ArchiveError, isDamage } from '../archive-error.ts';
 import type { Base, Point, Segment } from '../format/names.ts';
+import { REPAIR_ADVICE } from '../split.ts';
 import { latestText, type Plan, planRestore, type Target } from './plan.ts';
 import { Replay, type ReplayOptions, type Stop } from './replay.ts';
 
@@ -132,12 +133,19 @@ async function replayTo(
       throw isDamage(error) ? new BadBase(error.code, error.message) : error;
     },
   );
-  const isStopped = await replay.run(segmentsAfter(plan, base), stopAt(plan));
+  const isStopped = await replay.run(segmentsAfter(plan, base), stopAt(plan)).catch((error: unknown) => {
+    throw error instanceof ArchiveError ? withAdvice(error) : error;
+  });
   const { mark, damage } = replay;
   if (isStopped || mark.index >= end.index) return replay;
   if (target.type === 'revision' && mark.revision === target.revision) return replay;
   const cause = damage.map(({ message }) => message).join('; ') || `entry ${mark.index + 1} is missing`;
-  throw new ArchiveError(damage[0]?.code ?? 'MISSING', `${cause}; before that, ${latestText(mark)}`);
+  throw withAdvice(new ArchiveError(damage[0]?.code ?? 'MISSING', `${cause}; before that, ${latestText(mark)}`));
+}
+
+function withAdvice(error: ArchiveError): ArchiveError {
+  const { code, message } = error;
+  return code === 'DIVERGED' || code === 'FOREIGN' ? new ArchiveError(code, `${message}; ${REPAIR_ADVICE}`) : error;
 }
 
 function segmentsAfter({ listing, end }: Plan, base: Base): readonly Segment[] {

@@ -5,6 +5,7 @@ import type { Archive, Listing, Timeline } from '../archive.ts';
 import { ArchiveError } from '../archive-error.ts';
 import { type Chain, chainsOf, headOf } from '../chains.ts';
 import { type Base, folderOf, type Point, pointText } from '../format/names.ts';
+import { isSplit } from '../split.ts';
 import { listArchive, listedProblems } from './plan.ts';
 import { Replay } from './replay.ts';
 import { memoryBackend, type OnProgress } from './restore.ts';
@@ -42,7 +43,8 @@ export async function verifyArchive(
     doneBytes += sizeBytes;
     options.onProgress?.(doneBytes, totalBytes);
   });
-  for (const listing of listings) {
+  // The last timeline sets the latest point, which a restore does not look for in a split one.
+  for (const listing of listings.toSorted((a, b) => Number(isSplit(b.timeline)) - Number(isSplit(a.timeline)))) {
     for (const problem of listedProblems(listing, listings)) verifier.problems.add(problem);
     await verifier.timeline(listing);
   }

@@ -4,6 +4,7 @@ import {
   BACKUP_FOLLOW_FLAGS,
   BACKUP_PRUNE_FLAGS,
   BACKUP_REMOVE_FLAGS,
+  BACKUP_REPAIR_FLAGS,
   BACKUP_RESTORE_FLAGS,
   BACKUP_VERIFY_FLAGS,
 } from '../../config/backup-flags.ts';
@@ -69,6 +70,19 @@ const SUBCOMMANDS: readonly Subcommand[] = [
     takesMaster: true,
     run: async (archive, given) =>
       (await reports()).verifyReport(archive, parseFlags(DRILL_FLAGS, given).get('timeline')),
+  },
+  {
+    name: 'repair',
+    summary: 'separate the histories of a timeline that two clusters wrote',
+    description:
+      'Follows the state hashes, and gives each history its own timeline. The one that was written last stays in place with the common past. No restorable point is lost, and the command can be repeated after an interruption. It rejects a timeline to which a cluster is seen to write.',
+    examples: ['repair --backup-url s3://backups/prod --backup-key-file backup.key --dry-run'],
+    flags: BACKUP_REPAIR_FLAGS,
+    async run(archive, given) {
+      const flags = parseFlags(BACKUP_REPAIR_FLAGS, given);
+      const scope = { timeline: flags.get('timeline'), isDryRun: flags.get('dry-run') };
+      return (await import('../../server/archive/repair.ts')).repairReport(archive, scope);
+    },
   },
   {
     name: 'prune',

@@ -11,7 +11,8 @@ import { nodeClock } from '../../io/node/clock.ts';
 import { progressOf, whileWaiting } from './progress.ts';
 import { bytesOf, counted, pointData, type Report } from './reports.ts';
 
-interface Scope {
+/** The flags of a command that changes an archive. */
+export interface Scope {
   readonly timeline: number | undefined;
   readonly isDryRun: boolean;
 }

@@ -1,9 +1,12 @@
 import type { Archive, Listing } from '../../backup/archive.ts';
-import { chainsOf } from '../../backup/chains.ts';
+import { ArchiveError } from '../../backup/archive-error.ts';
+import { chainsOf, type Objects } from '../../backup/chains.ts';
 import { type Point, pointText } from '../../backup/format/names.ts';
 import type { StoredObject } from '../../backup/object-store.ts';
-import { listArchive, listedProblems } from '../../backup/read/plan.ts';
+import { isDisordered, listArchive, listedNotes, listedProblems } from '../../backup/read/plan.ts';
 import { verifyArchive } from '../../backup/read/verify.ts';
+import { planRepairs } from '../../backup/repair/plan.ts';
+import { isSplit } from '../../backup/split.ts';
 import { sizeText } from '../../base/size-text.ts';
 import { progressOf, whileWaiting } from './progress.ts';
 
@@ -21,10 +24,15 @@ export function pointData({ revision, timeMs }: Point): { readonly revision: num
 export async function listReport(archive: Archive): Promise<Report> {
   const listings = await whileWaiting('Listing the archive', listArchive(archive));
   const problems = listings.flatMap((listing) => listedProblems(listing, listings));
+  const notes = listedNotes(listings);
   return {
-    data: { encrypted: archive.isEncrypted, timelines: listings.map(timelineData), problems },
-    lines: [...listings.flatMap(timelineLines), ...problems.map((problem) => `Problem: ${problem}`)],
+    data: { encrypted: archive.isEncrypted, timelines: listings.map(timelineData), problems, notes },
+    lines: [...listings.flatMap(timelineLines), ...findingLines(problems, notes)],
   };
+}
+
+function findingLines(problems: readonly string[], notes: readonly string[]): readonly string[] {
+  return [...problems.map((problem) => `Problem: ${problem}`), ...notes.map((note) => `Note: ${note}`)];
 }
 
 function timelineData(listing: Listing): object {
@@ -33,7 +41,7 @@ function timelineData(listing: Listing): object {
     timeline: timeline.number,
     cluster: timeline.cluster,
     parent: timeline.parent === 0 ? null : timeline.parent,
-    ranges: chainsOf(listing).map(({ start, end }) => ({ from: pointData(start), to: pointData(end) })),
+    ranges: rangesData(listing),
     bases: bases.length,
     segments: segments.length,
     sizeBytes: bytesOf([...bases, ...segments]),
@@ -44,23 +52,45 @@ function timelineLines(listing: Listing): readonly string[] {
   const { timeline, bases, segments } = listing;
   const parent = timeline.parent === 0 ? '' : `, from timeline ${timeline.parent}`;
   const contents = `${counted(bases.length, 'base')}, ${counted(segments.length, 'segment')}`;
-  const ranges = chainsOf(listing).map(({ start, end }) =>
-    start === end ? `  ${pointText(start)}` : `  ${pointText(start)} to ${pointText(end)}`,
-  );
+  const ranges = rangeLines(listing);
+  const origin = isSplit(timeline) ? 'split off by a repair' : `cluster ${timeline.cluster}`;
   return [
-    `Timeline ${timeline.number} (cluster ${timeline.cluster}${parent}): ${contents}, ${sizeText(bytesOf([...bases, ...segments]))}`,
+    `Timeline ${timeline.number} (${origin}${parent}): ${contents}, ${sizeText(bytesOf([...bases, ...segments]))}`,
     ...(ranges.length > 0 ? ranges : ['  no base yet']),
   ];
+}
+
+/** Returns the restorable ranges, for `-o json`. */
+export function rangesData(objects: Omit<Objects, 'gaps'>): readonly object[] {
+  return chainsOf(objects).map(({ start, end }) => ({ from: pointData(start), to: pointData(end) }));
+}
+
+/** Returns an indented line for each restorable range. */
+export function rangeLines(objects: Omit<Objects, 'gaps'>): readonly string[] {
+  return chainsOf(objects).map(({ start, end }) =>
+    start === end ? `  ${pointText(start)}` : `  ${pointText(start)} to ${pointText(end)}`,
+  );
 }
 
 export async function verifyReport(archive: Archive, timeline: number | undefined): Promise<Report> {
   const listings = await whileWaiting('Listing the archive', listArchive(archive));
   const verified = await verifyArchive(archive, { timeline, listings, onProgress: progressOf('Verifying') });
-  const { problems, latest, bases, entries, agreedHashes } = verified;
+  const { latest, bases, entries, agreedHashes } = verified;
+  const chosen = listings.filter((listing) => timeline === undefined || listing.timeline.number === timeline);
+  // A replay can succeed by following one history throughout.
+  const isSound = verified.problems.length === 0;
+  const mixed = await findMixed(archive, isSound ? chosen.filter(isDisordered) : chosen);
+  const problems = isSound ? [] : [...verified.problems, ...mixed];
+  const notes = [...(isSound ? mixed : []), ...listedNotes(chosen)];
   return {
-    data: { ...verified, latest: latest === undefined ? null : { timeline: latest.timeline, ...pointData(latest) } },
+    data: {
+      ...verified,
+      problems,
+      notes,
+      latest: latest === undefined ? null : { timeline: latest.timeline, ...pointData(latest) },
+    },
     lines: [
-      ...problems.map((problem) => `Problem: ${problem}`),
+      ...findingLines(problems, notes),
       `Loaded ${counted(bases, 'base')} and replayed ${counted(entries, 'entry', 'entries')}, reproducing the state hash after each and ${counted(agreedHashes, 'hash', 'hashes')} that a majority agreed on.`,
       latest === undefined
         ? 'Nothing can be restored.'
@@ -69,6 +99,17 @@ export async function verifyReport(archive: Archive, timeline: number | undefine
     ],
     isFailure: problems.length > 0,
   };
+}
+
+/** Describes the timelines that have several histories, as far as they can be read. */
+async function findMixed(archive: Archive, listings: readonly Listing[]): Promise<readonly string[]> {
+  const repairs = await whileWaiting('Looking for other histories', planRepairs(archive, listings)).catch(
+    (error: unknown) => (error instanceof ArchiveError ? [] : Promise.reject(error)),
+  );
+  return repairs.map(
+    ({ listing, histories }) =>
+      `timeline ${listing.timeline.number} has ${histories.length + 1} histories, as after cluster recover on two masters; keelson backup repair separates them`,
+  );
 }
 
 export function counted(count: number, one: string, many = `${one}s`): string {
