@@ -13,6 +13,8 @@ export interface Mark extends Point {
   readonly hash: number;
   /** The number of keys. Format 1 does not record it, nor does an entry that is stored as a command. */
   readonly keys?: number | undefined;
+  /** Set in the record of a segment that the leader did not upload. */
+  readonly byFollower?: boolean;
 }
 
 export const MARK_FIELDS = {

@@ -18,6 +18,7 @@ import type { Position } from './position.ts';
 import type { Flaw } from './scrubber.ts';
 import type { ArchiverStatus } from './status.ts';
 import { Tail } from './tail.ts';
+import { Witness } from './witness.ts';
 
 export interface ArchiverOptions {
   readonly archive: Archive;
@@ -55,6 +56,7 @@ export class Archiver {
   readonly #tail: Tail;
   readonly #locator: Locator;
   readonly #keeper: Keeper;
+  readonly #witness: Witness;
   readonly #requests = new BaseRequests();
   readonly #jobs: Readonly<Record<'log' | 'base', Job>>;
   readonly #closing = new AbortController();
@@ -84,6 +86,7 @@ export class Archiver {
     this.#limits = { ...ARCHIVER_LIMITS, ...limits };
     this.#isPaused = isPaused ?? (() => false);
     this.#tail = new Tail(this.#mark(0), this.#limits);
+    this.#witness = new Witness(member, this.#limits);
     const waiting = { claimMs: this.#limits.claimMs, signal: this.#closing.signal };
     this.#locator = new Locator(member, { archive, tail: this.#tail, cluster, writer, logger, ...waiting });
     const createJob = (name: string, pauseMs: number, retryMs: number): Job =>
@@ -144,6 +147,7 @@ export class Archiver {
       failures: jobs.reduce((sum, { failures }) => sum + failures, 0),
       isFailing: errors.length > 0,
       isBroken: this.#isBroken,
+      isShared: this.#member.isLeader || this.#witness.seesLeader,
       isConflict: isTaken || (this.#member.isLeader && (this.#locator.isSuperseded || this.#locator.hasRival)),
     };
   }
@@ -256,10 +260,12 @@ export class Archiver {
     this.#requests.reject(notLeader());
     const { followerMs } = this.#limits;
     const isCurrent = this.#position?.isWhole === true && this.#position.index >= this.#tail.last.index;
-    if (this.#jobs.log.error === undefined && (isCurrent || this.#clock.nowMs() < this.#followAtMs)) return;
+    const isDue = this.#witness.needsLook() || (!isCurrent && this.#clock.nowMs() >= this.#followAtMs);
+    if (this.#jobs.log.error === undefined && !isDue) return;
     this.#followAtMs = this.#clock.nowMs() + followerMs;
     const position = await this.#locator.asFollower();
     this.#position = position;
+    this.#witness.observe(position);
     if (position === undefined) return;
     // The leader may be unable to reach the archive, or there may be no leader for lack of a quorum.
     const isLeft = (): boolean => this.#ageMs(position.index + 1) >= followerMs;
@@ -302,7 +308,8 @@ export class Archiver {
     const name = segmentName(position.timeline.number, first, mark);
     const sizeBytes = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
     this.#segmentAtMs = this.#clock.nowMs();
-    await this.#archive.write(position.timeline, name, [encodeRecord(mark), ...chunks]);
+    const record: Mark = this.#member.isLeader ? mark : { ...mark, byFollower: true };
+    await this.#archive.write(position.timeline, name, [encodeRecord(record), ...chunks]);
     position.addSegment({ ...mark, name, first, sizeBytes });
     this.#tail.release(position.index);
     this.#counts.segments++;

@@ -16,6 +16,8 @@ export class Position {
   isWhole = false;
   /** The total size of the segments since `base`. The sizes of this member's own uploads are before compression. */
   logBytes = 0;
+  /** The result of the last `refresh`. */
+  head: Mark | undefined;
   #segments: Segment[] = [];
 
   constructor(timeline: Timeline) {
@@ -46,6 +48,7 @@ export class Position {
     this.setBase(base?.name === this.base?.name ? this.base : base);
     const mark = head && (await firstMark(archive, this.timeline, head.name));
     if (mark === undefined) this.isWhole = false;
+    this.head = mark;
     return mark;
   }
 

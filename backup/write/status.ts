@@ -18,6 +18,8 @@ export interface ArchiverStatus {
   readonly isBroken: boolean;
   /** Whether another cluster uses the same URL. */
   readonly isConflict: boolean;
+  /** Whether the member leads, or finds the leader's uploads in its own archive. */
+  readonly isShared: boolean;
   readonly segments: number;
   readonly bases: number;
   readonly bytes: number;
@@ -47,6 +49,7 @@ export function archiverMetrics(status: ArchiverStatus): readonly MetricSample[]
       'Times that a missing or damaged object made this member start a new chain.',
     ),
     sample('conflict', status.isConflict, 'Whether another cluster uses the same backup URL.'),
+    sample('shared', status.isShared, "Whether this member leads, or finds the leader's uploads in its archive."),
     sample('buffer_bytes', status.tailBytes, 'Memory that holds entries until they are archived.'),
     sample('segments_total', status.segments, 'Log segments that this member uploaded.'),
     sample('bases_total', status.bases, 'Bases that this member uploaded.'),

@@ -33,6 +33,7 @@ export const NO_ARCHIVER: ArchiverStatus = {
   isFailing: false,
   isBroken: false,
   isConflict: false,
+  isShared: true,
   segments: 0,
   bases: 0,
   bytes: 0,

@@ -49,6 +49,11 @@ groups:
         for: 15m
         labels: { severity: critical }
         annotations: { summary: 'The last restore of the backup has failed, is old, or was never tried' }
+      - alert: KeelsonBackupUnshared
+        expr: keelson_backup_shared{job="etcd"} == 0
+        for: 5m
+        labels: { severity: critical }
+        annotations: { summary: '{{ $labels.instance }} does not see what the leader has archived' }
       - alert: KeelsonBackupMissing
         expr: (keelson_fenced{job="etcd"} unless keelson_backup_timeline) and on (job) keelson_backup_timeline
         for: 10m

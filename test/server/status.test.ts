@@ -63,6 +63,8 @@ const CASES: readonly (readonly [Partial<Observation>, ProblemKind, string])[] =
   [member({ keelsonVersion: '1.1.0' }), 'mixed-versions', '1.0.0 and 1.1.0'],
   [member({ backup: { ...backup, failing: true } }), 'backup-failing', 'm2 cannot use the archive'],
   [member({ backup: { ...backup, conflict: true } }), 'backup-failing', 'm2 shares its archive'],
+  [member({ backup: { ...backup, shared: false } }), 'backup-unshared', 'm2 does not see what the leader'],
+  [member({ backup: { ...backup, shared: false, failing: true } }), 'backup-failing', 'm2 cannot use the archive'],
   [member({ backup: undefined }), 'backup-missing', 'm2 has no backup'],
   [{ backup: { ...backup, lagSeconds: 61 } }, 'backup-stale', 'the last 61 s'],
   [{ backup: { ...backup, revision: 0, broken: true } }, 'backup-broken', 'missing or damaged'],

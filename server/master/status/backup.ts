@@ -1,4 +1,5 @@
-import type { BackupStatus, ProofObservation } from './observation.ts';
+import { STATUS_LIMITS } from './limits.ts';
+import type { BackupStatus, MemberStatus, ProofObservation } from './observation.ts';
 
 /** Describes the backup and its last proof, in one sentence each. */
 export function describeBackup(backup: BackupStatus): readonly string[] {
@@ -26,6 +27,16 @@ export function describeProof({ ageSeconds, last, prover, obstacle }: ProofObser
     ? `${last.master} restored revision ${last.revision} with ${last.objects} objects ${when}, in ${(last.tookMs / 1000).toFixed(1)} s`
     : `a restore FAILED on ${last.master} ${when}: ${last.problem}`;
   return [result, ...since].join('; ');
+}
+
+/** Returns the members that do not see the leader's uploads, unless another problem explains that. */
+export function findUnshared(
+  members: readonly MemberStatus[],
+  ofLeader: BackupStatus | undefined,
+): readonly MemberStatus[] {
+  if (ofLeader === undefined || ofLeader.failing || ofLeader.revision === 0) return [];
+  if (ofLeader.lagSeconds > STATUS_LIMITS.backupLagSeconds) return [];
+  return members.filter(({ backup, leaderId }) => backup?.shared === false && !backup.failing && leaderId !== null);
 }
 
 function formatAge(seconds: number): string {

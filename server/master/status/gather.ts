@@ -8,6 +8,8 @@ import type { CallOptions, KvClient } from '../../../client/etcd/kv-client.ts';
 import { statusOf } from '../../../client/etcd/status.ts';
 import type { Access } from '../../../client/kube/access.ts';
 import { EXIT, ExitError } from '../../../config/usage-error.ts';
+import { nodeClock } from '../../../io/node/clock.ts';
+import { sleep } from '../../../io/timers.ts';
 import { AlarmAction, AlarmType, type Member } from '../../../proto/gen/etcd.ts';
 import { type RecordedStore, recordedStores } from '../../apiserver/store-record.ts';
 import { readProgress } from '../adopt/progress.ts';
@@ -18,6 +20,8 @@ import { readBackupRecord } from '../proof/records.ts';
 import { readSettingsStatus } from '../settings/report.ts';
 import { using } from '../store-client.ts';
 import { locateApiServers, observeApiServer } from './api-servers.ts';
+import { findUnshared } from './backup.ts';
+import { STATUS_LIMITS } from './limits.ts';
 import { listMembers, probeMember, type StoreTarget } from './members.ts';
 import { readRotationStep } from './metrics.ts';
 import {
@@ -85,10 +89,9 @@ export async function observeStore(
 ): Promise<Observation> {
   const { header, members: unsorted } = await listMembers(target);
   const listed = unsorted.toSorted((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
-  const members = await Promise.all(listed.map((member) => probeMember(target, member)));
-  const [newest] = members.filter(({ leaderId }) => leaderId).sort((a, b) => (b.raftTerm ?? 0) - (a.raftTerm ?? 0));
-  const leader = members.find(({ id }) => id === newest?.leaderId);
-  const notChecked = members.flatMap(gapsOf);
+  const members = await probeMembers(target, listed);
+  const leader = leaderOf(members);
+  const notChecked = [...members.flatMap(gapsOf), ...members.flatMap(backupGapsOf)];
   const endpoints = bestEndpoints(members) ?? target.connection.endpoints;
   return using(connectKvClient({ ...target.connection, endpoints }), async (kv) => {
     const read: Survey['read'] = (subject, work) =>
@@ -115,6 +118,20 @@ export async function observeStore(
   });
 }
 
+/** Probes the members, and again for a short time while one has not found the leader's uploads. */
+async function probeMembers(target: StoreTarget, listed: readonly Member[]): Promise<readonly MemberStatus[]> {
+  const { sharedWaitMs, sharedRetryMs } = STATUS_LIMITS;
+  for (const untilMs = nodeClock.nowMs() + sharedWaitMs; ; await sleep(nodeClock, sharedRetryMs)) {
+    const members = await Promise.all(listed.map((member) => probeMember(target, member)));
+    if (findUnshared(members, leaderOf(members)?.backup).length === 0 || nodeClock.nowMs() >= untilMs) return members;
+  }
+}
+
+function leaderOf(members: readonly MemberStatus[]): MemberStatus | undefined {
+  const [newest] = members.filter(({ leaderId }) => leaderId).sort((a, b) => (b.raftTerm ?? 0) - (a.raftTerm ?? 0));
+  return members.find(({ id }) => id === newest?.leaderId);
+}
+
 /** Adds the details of the proof. They name objects, so the metrics lack them. */
 async function addProof(backup: BackupStatus | undefined, read: Survey['read']): Promise<BackupStatus | undefined> {
   if (backup?.proof === undefined) return backup;
@@ -127,6 +144,11 @@ function gapsOf({ name, metricsError, keelsonVersion, certificate }: MemberStatu
   if (metricsError !== undefined) return [{ subject: `the metrics of ${name}`, reason: metricsError, failed: true }];
   if (keelsonVersion !== UNREPORTED_VERSION || certificate === undefined) return [];
   return [{ subject: `most certificates of ${name}`, reason: 'this version does not report them', failed: false }];
+}
+
+function backupGapsOf({ name, role, backup }: MemberStatus): readonly NotChecked[] {
+  if (role === 'leader' || backup === undefined || backup.shared !== undefined) return [];
+  return [{ subject: `whether ${name} shares the archive`, reason: 'this version does not report it', failed: false }];
 }
 
 /** Returns the members that served a read, or else all that respond, so that a frozen member fails no check. */

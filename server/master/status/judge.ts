@@ -2,7 +2,7 @@ import { describeEndedNode } from '../../../base/node-life.ts';
 import { mergeShortages } from '../../../client/kube/usage/merge.ts';
 import { describeShortage } from '../../../client/kube/usage/text.ts';
 import { describeGeneration } from '../generation/generation.ts';
-import { describeProof } from './backup.ts';
+import { describeProof, findUnshared } from './backup.ts';
 import { STATUS_LIMITS } from './limits.ts';
 import { type MemberStatus, nameOf, type Observation } from './observation.ts';
 import { PROBLEMS, type Problem, type ProblemKind } from './problems.ts';
@@ -144,6 +144,11 @@ export function* judgeBackup({
     else if (backup === undefined && keelsonVersion !== undefined)
       yield problemOf('backup-missing', `${name} has no backup, so nothing is archived whenever it leads`);
   }
+  for (const { name } of findUnshared(members, ofLeader))
+    yield problemOf(
+      'backup-unshared',
+      `${name} does not see what the leader has archived, so they may not share the archive`,
+    );
   if (ofLeader?.broken) yield problemOf('backup-broken', 'an object that a restore needs is missing or damaged');
   else if (ofLeader?.revision === 0) yield problemOf('backup-stale', 'nothing is archived yet');
   else if (ofLeader !== undefined && ofLeader.lagSeconds > STATUS_LIMITS.backupLagSeconds)

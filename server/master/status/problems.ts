@@ -49,6 +49,11 @@ export const PROBLEMS = {
     alert: 'KeelsonBackupUnproven',
     remedy: 'wait for the first proof; after a failure, fix its cause and run keelson backup now',
   },
+  'backup-unshared': {
+    alert: 'KeelsonBackupUnshared',
+    remedy:
+      'give all members the same --backup-url; for a directory, mount the same file system there on each, including the leader (docs/backup/continuous.md)',
+  },
   'backup-missing': { alert: 'KeelsonBackupMissing', remedy: 'give every member a --backup-url' },
   'apiserver-down': {
     alert: 'ApiServerDown',

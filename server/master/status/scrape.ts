@@ -78,7 +78,7 @@ function parseMetrics(text: string, clockMs: number): MemberMetrics {
 
 function parseBackup(text: string): BackupStatus | undefined {
   const read = (name: string): number | undefined => numberOf(text, METRIC_PREFIX + name);
-  const [timeline, proven] = [read('timeline'), read('proven')];
+  const [timeline, proven, shared] = ['timeline', 'proven', 'shared'].map(read);
   if (timeline === undefined) return undefined;
   return {
     timeline,
@@ -87,6 +87,7 @@ function parseBackup(text: string): BackupStatus | undefined {
     failing: read('failing') === 1,
     conflict: read('conflict') === 1,
     broken: read('broken') === 1,
+    shared: shared === undefined ? undefined : shared === 1,
     proof: proven === undefined ? undefined : { proven: proven === 1, ageSeconds: read('proof_age_seconds') },
   };
 }
