@@ -13,8 +13,8 @@ export const ARCHIVE_MUTATIONS: readonly Mutation[] = [
     story: 'a segment counts as archived although its upload failed',
     profile: 'archive-leaders',
     file: 'backup/write/archiver.js',
-    find: '[encodeRecord(mark), ...chunks]);',
-    replace: '[encodeRecord(mark), ...chunks]).catch(() => undefined);',
+    find: '[encodeRecord(record), ...chunks]);',
+    replace: '[encodeRecord(record), ...chunks]).catch(() => undefined);',
   }),
   planted('archive-base-without-leases', {
     story: 'a base omits the leases, as a backup by a watch does',
