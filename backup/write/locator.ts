@@ -6,6 +6,7 @@ import { ArchiveError } from '../archive-error.ts';
 import { isLater } from '../chains.ts';
 import { isSameState, type Mark } from '../format/records.ts';
 import { CLOCK_LIMITS } from '../limits.ts';
+import { isSplit } from '../split.ts';
 import { clusterOf, originOf } from './member-state.ts';
 import { Position } from './position.ts';
 import type { Tail } from './tail.ts';
@@ -178,7 +179,7 @@ export class Locator {
       this.#archive.timelines(),
     ]);
     const own = timelines.findLast((timeline) => timeline.cluster === cluster && this.isOfGeneration(timeline));
-    const later = timelines.find(({ number }) => number > ((written ?? own)?.number ?? number));
+    const later = timelines.find((each) => !isSplit(each) && each.number > (written ?? own ?? each).number);
     if (later !== undefined && !this.isSuperseded)
       this.#parts.logger.error(
         { timeline: later.number },

@@ -114,7 +114,7 @@ test('the cluster is healthy, and each generation has written a sound timeline',
 });
 
 function startScheduler(): Running {
-  const args = [`--kubeconfig=${at('scheduler')}`, '--leader-elect=false', '--secure-port=0'];
+  const args = [`--kubeconfig=${at('scheduler')}`, '--leader-elect=false', '--secure-port=0', '--v=4'];
   return network.outside.start(SCHEDULER ?? assert.fail('there is no kube-scheduler'), args);
 }
 
@@ -143,7 +143,10 @@ async function schedulePods(prefix: string, scheduler: Running): Promise<void> {
   const spec = { containers: [{ name: 'app', image: 'app' }], tolerations: [{ operator: 'Exists' }] };
   await create(Array.from({ length: 10 }, (_, i) => ({ kind: 'Pod', metadata: { name: `${prefix}-${i}` }, spec })));
   const areBound = async () => (await listPending()).items.length === 0 || undefined;
-  await eventually('every Pod has a node', areBound, { ...WAIT, everyMs: 500, about: scheduler.errors });
+  const { child, errors } = scheduler;
+  const about = (): string =>
+    `kube-scheduler (${child.exitCode ?? child.signalCode ?? 'running'}): ${errors().slice(-30_000)}`;
+  await eventually('every Pod has a node', areBound, { ...WAIT, everyMs: 500, about });
 }
 
 async function listPending(): Promise<{ items: readonly object[]; metadata: { resourceVersion: string } }> {

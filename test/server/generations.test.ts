@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { MemoryStore } from '../../backup/stores/memory-store.ts';
 import { Prng } from '../../base/prng.ts';
 import { nodeClock } from '../../io/node/clock.ts';
-import { archiveGeneration, readArchived } from '../../server/master/generation/archived.ts';
+import { archiveGeneration, NO_TIMELINE, readArchived } from '../../server/master/generation/archived.ts';
 import {
   beginGeneration,
   FIRST,
@@ -68,7 +68,13 @@ test("only an intact object with the masters' key announces a generation in the 
   for (const generation of [damaged, intact]) await archiveGeneration({ store, sealKey }, { generation, timeline: 2 });
   store.objects.get('00000002/succession/00000002')?.fill('A', 40, 50);
   await store.put('00000002/succession/plain', [Buffer.from(JSON.stringify(after()))]);
-  assert.deepEqual(await readArchived({ store, sealKey }), new Map([[2, [intact]]]));
+  assert.deepEqual(
+    await readArchived({ store, sealKey }),
+    new Map([
+      [NO_TIMELINE, []],
+      [2, [intact]],
+    ]),
+  );
 });
 
 test('a hung archive is given up, and gets no second request', async () => {

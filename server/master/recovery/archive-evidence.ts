@@ -1,4 +1,5 @@
 /** Reads the evidence in every timeline of an archive. It writes nothing. */
+
 import type { Archive, Timeline } from '../../../backup/archive.ts';
 import { type ArchiveError, isUnreadable } from '../../../backup/archive-error.ts';
 import { headOf } from '../../../backup/chains.ts';
@@ -6,6 +7,7 @@ import { type Files, readFiles } from '../../../backup/files.ts';
 import type { Base, FileSet } from '../../../backup/format/names.ts';
 import { ARCHIVE_LIMITS } from '../../../backup/limits.ts';
 import { readNewestValues } from '../../../backup/read/newest-values.ts';
+import { isSplit } from '../../../backup/split.ts';
 import { utf8Text } from '../../../base/bytes.ts';
 import { readArchived } from '../generation/archived.ts';
 import {
@@ -37,7 +39,8 @@ export async function readArchiveEvidence(
   timelines: readonly Timeline[],
   query: ArchiveQuery,
 ): Promise<Evidence | undefined> {
-  const readable = timelines.filter(({ id }) => id !== '');
+  // A timeline that a repair has split off is older than its number suggests.
+  const readable = timelines.filter(({ id }) => id !== '').sort((a, b) => Number(isSplit(b)) - Number(isSplit(a)));
   const isCurrent = ({ generation }: Timeline): boolean => generation !== undefined && generation === query.writer;
   const listed = await Promise.all(
     readable.filter((timeline) => !isCurrent(timeline)).map((timeline) => listTimeline(archive, timeline)),

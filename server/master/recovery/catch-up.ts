@@ -78,7 +78,7 @@ async function catchUp(master: Master, member: RunningMember, settings: ClusterS
     if (evidence.unchecked.length === 0) {
       if (!(await applyTrust(master, member, { records, evidence }))) continue;
     } else if (Date.now() < named.sinceMs + RECOVERY_LIMITS.catchUpEndMs) continue;
-    if (!(await forget(master, kv, url))) continue;
+    if (!(await forget(master, kv, { url, evidence }))) continue;
     if (evidence.unchecked.length > 0) logger.warn({}, 'gave up on an archive that the recovery could not check');
     else logger.info({}, 'checked the archive that the recovery could not reach');
   }
@@ -124,11 +124,17 @@ export function nextRotationStep(
 }
 
 /** Reports whether it could write the settings. */
-async function forget({ paths }: Master, kv: KvClient, url: string): Promise<boolean> {
+async function forget(
+  { paths }: Master,
+  kv: KvClient,
+  { url, evidence }: { readonly url: string; readonly evidence: Evidence },
+): Promise<boolean> {
   const [seen, sealKey] = [await readState(kv), readSealKey(paths)];
   const { current, change } = openRecord(seen.record, sealKey) ?? {};
   if (current?.unchecked === undefined || change !== undefined) return false;
   const left = current.unchecked.filter(({ values }) => textIn(values, 'backup-url') !== url);
-  const next = { ...current, version: nextVersion(seen), unchecked: left.length > 0 ? left : undefined };
+  // A later restore takes the highest version for the newest.
+  const version = Math.max(nextVersion(seen), ...evidence.files.map(({ settings }) => (settings?.version ?? 0) + 1));
+  const next = { ...current, version, unchecked: left.length > 0 ? left : undefined };
   return writeVersions(kv, { current: next }, { seen, sealKey });
 }

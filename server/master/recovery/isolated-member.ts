@@ -14,6 +14,8 @@ import { raiseRevision } from '../../../member/clients/raise-revision.ts';
 import type { MemberConfig } from '../../../member/config.ts';
 import { type Member, startMember } from '../../../member/member.ts';
 import { MemberRemovedError } from '../../../member/start/removed.ts';
+import { AlarmAction, AlarmType } from '../../../proto/gen/etcd.ts';
+import { isFenced } from '../../../storage/machine/alarms.ts';
 import { WalError } from '../../../storage/wal/wal-error.ts';
 import { restoreIo } from '../../archive/snapshot-restore.ts';
 import type { MasterPaths, MasterRecord } from '../directory.ts';
@@ -54,11 +56,18 @@ export async function withIsolatedMember<T>(
   });
   const kv = localClient(member);
   try {
+    if (forceNewCluster) await endDisagreement(member, kv);
     return await work({ kv, raiseRevision: (request) => raiseRevision(member, request), view: () => view(member, kv) });
   } finally {
     await kv.close();
     await member.stop();
   }
+}
+
+/** The alarm of members that disagree rejects all writes. The operator has now chosen one of them. */
+async function endDisagreement({ machine }: Member, kv: KvClient): Promise<void> {
+  for (const { memberID, alarm } of machine.alarms(AlarmType.CORRUPT).filter((each) => !isFenced(each)))
+    await kv.alarm({ action: AlarmAction.DEACTIVATE, memberID, alarm });
 }
 
 async function view(member: Member, kv: KvClient): Promise<StoreView> {

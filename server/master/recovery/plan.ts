@@ -7,7 +7,7 @@ import {
   type Lineage,
   reconcile,
   resumeGeneration,
-  supersedes,
+  threatens,
 } from '../generation/generation.ts';
 import { digestOf, type StoredKeys } from '../keys/authorities.ts';
 import { findForeignKeys } from '../keys/fingerprints.ts';
@@ -17,7 +17,7 @@ import type { Revocation } from '../revocation/revocations.ts';
 import { guardsData, withoutDetached } from '../settings/topics.ts';
 import { applyChanges, type Changes, type ClusterSettings, pick } from '../settings/values.ts';
 import { parseRegistrations } from '../status/registration.ts';
-import { type Evidence, type Records, type RestoredPoint, recordIn } from './evidence.ts';
+import { type Evidence, type History, type Records, type RestoredPoint, recordIn } from './evidence.ts';
 import { firstRevision } from './revision.ts';
 import { type FindFault, findSettings, type KnownSettings, mergeSettings } from './settings.ts';
 import {
@@ -81,7 +81,7 @@ export async function planGeneration(inputs: PlanInputs, io: PlanIo): Promise<Ge
   const { source, point, evidence } = inputs;
   const { records } = point;
   const { nowMs } = io;
-  const keys = source.isConnected ? source.keys : newestKeys(source.keys, records, evidence);
+  const keys = isConnected(inputs) ? source.keys : newestKeys(source.keys, records, evidence);
   const recorded = {
     fingerprints: recordIn(records, 'fingerprints'),
     rotation: recordIn(records, 'rotation'),
@@ -103,6 +103,14 @@ export async function planGeneration(inputs: PlanInputs, io: PlanIo): Promise<Ge
     },
     warnings: [...evidence.warnings, ...findMissingKeys(keys, evidence), ...warnings],
   };
+}
+
+/** A master that resumes beside its running peers would lose them if it changed its keys alone. */
+function isConnected({ source, point, evidence }: PlanInputs): boolean {
+  const { id } = storedGeneration(point.records);
+  const isPeer = ({ timeline, values }: History): boolean =>
+    timeline === undefined && storedGeneration(values).id === id;
+  return source.isConnected === true || (source.kind === 'resume' && evidence.histories.some(isPeer));
 }
 
 function nextGeneration(
@@ -128,7 +136,7 @@ function nextGeneration(
     firstRevision: firstRevision(highest, io.nowMs),
     parentTimeline: parent?.timeline?.id ?? provenTimeline(point.records),
   };
-  return { generation, successors: known.filter((other) => supersedes(other, own)) };
+  return { generation, successors: known.filter((other) => threatens(other, own)) };
 }
 
 /** Returns the generation of a store. */

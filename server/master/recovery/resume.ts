@@ -7,7 +7,7 @@ import { lockedDirectory } from '../../process/locked-directory.ts';
 import { withScratch } from '../../process/scratch.ts';
 import { isOnEtcd } from '../adopt/progress.ts';
 import { runAudited } from '../audit/queue.ts';
-import { type MasterPaths, type MasterRecord, requireRecord, writeRecord } from '../directory.ts';
+import { hasStore, type MasterPaths, type MasterRecord, requireRecord, writeRecord } from '../directory.ts';
 import { describeGeneration, FIRST, hasBegun } from '../generation/generation.ts';
 import { readGeneration } from '../generation/records.ts';
 import { retry } from '../membership/changes.ts';
@@ -31,6 +31,7 @@ export async function resumeMaster(paths: MasterPaths, { isDryRun }: { readonly 
   const lock = await lockedDirectory(paths.root, 'stop this master first');
   try {
     const record = requireRecord(paths);
+    if (!hasStore(paths)) throw new UsageError(`--data-dir: ${paths.store} is missing, so there is nothing to resume`);
     const plan = await withScratch(async (scratch) =>
       planResume(isDryRun ? { ...paths, ...(await copyStore(paths, scratch)) } : paths, { record, scratch }),
     );
@@ -61,7 +62,7 @@ async function planResume(
   { record, scratch }: { readonly record: MasterRecord; readonly scratch: string },
 ): Promise<GenerationPlan> {
   // The survivor of a recovery reports the old members as removed. Their own logs still decide.
-  await unmarkRemoved(nodeDisk, paths.store);
+  if (record.lineage?.successors !== undefined) await unmarkRemoved(nodeDisk, paths.store);
   return withIsolatedMember({ paths, record }, async (member) =>
     planForDirectory(await member.view(), { kind: 'resume', pki: paths.pki, record, scratch }),
   );
