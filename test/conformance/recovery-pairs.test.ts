@@ -3,6 +3,9 @@ import { randomBytes } from 'node:crypto';
 import { cp, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { planRestore } from '../../backup/read/plan.ts';
+import { findArchive } from '../../cli/flags/drill-options.ts';
+import { withArchive } from '../../server/archive/open.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 import { createNetwork } from '../kit/hosts.ts';
 import { Machine, WAIT } from '../kit/masters.ts';
@@ -20,6 +23,7 @@ const flags = [
   ...ARCHIVE,
   `--token-file=${at('token')}`,
   '--controllers=',
+  '--backup-proof-interval=0',
   '--disable-admission-plugins=ServiceAccount',
 ];
 const machines = network.hosts.map(
@@ -109,6 +113,7 @@ for (const [step, name] of SEQUENCE.entries())
 
 test('the cluster is healthy, and each generation has written a sound timeline', async () => {
   await eventually('a healthy status', () => output(first.keelson('status', '--check')), WAIT);
+  await output(first.keelson('backup', 'drill', ...ARCHIVE));
   const { latest } = JSON.parse(await output(first.keelson('backup', 'verify', ...ARCHIVE, '-o', 'json')));
   assert.equal(latest.timeline, SEQUENCE.length + 1);
 });
@@ -160,9 +165,8 @@ async function readRevision(): Promise<number> {
 /** Waits until the current revision can be restored, and returns it. */
 async function untilArchived(): Promise<number> {
   const revision = await readRevision();
-  const hasIt = async () => {
-    const { timelines } = JSON.parse(await output(second.keelson('backup', 'list', ...ARCHIVE, '-o', 'json')));
-    return timelines.at(-1).ranges.at(-1).to.revision >= revision ? revision : undefined;
-  };
-  return eventually('the archive has all writes', hasIt, WAIT);
+  const settings = findArchive(new Map([['data-dir', second.dataDir]]));
+  const plan = () => withArchive(settings, (archive) => planRestore(archive, { type: 'revision', revision }));
+  await eventually('the archive has all writes', plan, WAIT);
+  return revision;
 }

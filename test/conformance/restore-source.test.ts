@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import type { Observation } from '../../server/master/status/observation.ts';
@@ -55,12 +55,16 @@ test('a restore that starts nothing warns of its source', async () => {
 test('a master from before a restore serves nothing, and its status does not advise to start the others', async () => {
   await copy.start(joinArgs(await output(source.keelson('token', 'create'))));
   await Promise.all(machines.map(({ server }) => server?.stop('SIGKILL')));
-  await rm(source.dataDir, { recursive: true });
+  await rename(source.dataDir, join(folder.path, 'killed'));
   await source.start(['server', '--restore=latest', ...ARCHIVE]);
   const { code, stderr } = await copy.keelson('server');
   assert.match(stderr, /replaced this cluster: this master belongs to generation 1, and generation 2 /);
   assert.deepEqual([code, stderr.includes('serving the etcd API')], [3, false]);
   assert.match((await copy.keelson('cluster', 'recover')).stderr, /has replaced this cluster already/);
+  await output(source.keelson('backup', 'now'));
+  // The founder was killed so soon that only its log has the second member.
+  const plan = source.keelson('cluster', 'resume', '--dry-run', `--data-dir=${folder.path}/killed`);
+  assert.match(await output(plan), /would let .* in the place of generation 2/);
   const { problems } = await statusOf(copy);
   const ofMembers = problems.filter(({ kind }) => kind === 'no-quorum' || kind === 'member-down');
   assert.notEqual(ofMembers.length, 0);
@@ -102,8 +106,6 @@ test('a master that hears of its successor only after its start stops, and one c
   await reader.configure(source, { init: true });
   await reader.follow(OLD_MASTER, { only: /^(?!.*mv)/, on: source });
   await output(source.kubectl('get configmap kept'));
-  // A resumed master writes its generation to the store only once it has a leader, beside the start of its API server.
-  const isResumed = async () => (await statusOf(source)).generation === 5 || undefined;
-  await eventually('generation 5 in the store', isResumed, WAIT);
+  assert.equal((await statusOf(source)).generation, 5);
   assert.equal((await copy.keelson('server')).code, 3);
 });

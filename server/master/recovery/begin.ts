@@ -2,13 +2,11 @@
 import { join } from 'node:path';
 import type { Settings } from '../../../config/settings.ts';
 import { UsageError } from '../../../config/usage-error.ts';
-import { nodeClock } from '../../../io/node/clock.ts';
 import { isOnEtcd } from '../adopt/progress.ts';
 import { createDamageError, writeChecked } from '../checked-files.ts';
 import { hasStore, type MasterPaths, type MasterRecord } from '../directory.ts';
 import type { Lineage } from '../generation/generation.ts';
 import { digestOf, REPLACE_PKI, replaceAuthorities } from '../keys/authorities.ts';
-import { retry } from '../membership/changes.ts';
 import { CALL, createFailure } from '../membership/steps.ts';
 import { REVOKED_FILE } from '../revocation/revocations.ts';
 import { writeCopy } from '../settings/local.ts';
@@ -59,7 +57,6 @@ export async function applyPlan(
   // Until an adoption is finished, the data and its revisions are etcd's.
   if (isOnEtcd(record.adoption)) return { generation: { ...plan.generation, firstRevision: undefined } };
   await placeTrust(plan, paths);
-  await retry(nodeClock, () => member.kv.memberList({ linearizable: true }, CALL));
   if (!(await commitPlan(member, plan))) throw createFailure('the store has changed meanwhile; try again');
   const settings = nextSettings(plan);
   if (settings !== undefined) await writeCopy(paths, settings);

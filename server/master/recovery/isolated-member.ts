@@ -1,14 +1,17 @@
 /** Opens a stopped master's store without a socket, an archiver or a certificate. */
 
 import { constants } from 'node:fs';
-import { cp } from 'node:fs/promises';
+import { cp, lstat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { clusterOf, originOf } from '../../../backup/write/member-state.ts';
+import { StoreError } from '../../../base/store-error.ts';
 import { ETCD_SERVER_VERSION } from '../../../client/etcd/etcd-version.ts';
 import type { KvClient } from '../../../client/etcd/kv-client.ts';
 import { Settings } from '../../../config/settings.ts';
 import { EXIT, ExitError } from '../../../config/usage-error.ts';
 import type { Network } from '../../../io/interfaces.ts';
+import { nodeClock } from '../../../io/node/clock.ts';
+import { sleep } from '../../../io/timers.ts';
 import { localClient } from '../../../member/clients/local-client.ts';
 import { raiseRevision } from '../../../member/clients/raise-revision.ts';
 import type { MemberConfig } from '../../../member/config.ts';
@@ -19,8 +22,10 @@ import { isFenced } from '../../../storage/machine/alarms.ts';
 import { WalError } from '../../../storage/wal/wal-error.ts';
 import { restoreIo } from '../../archive/snapshot-restore.ts';
 import type { MasterPaths, MasterRecord } from '../directory.ts';
+import { GENERATION_RANGE } from '../generation/records.ts';
 import { masterReserve } from '../reserve.ts';
 import type { WritableStore } from './commit.ts';
+import { RECOVERY_LIMITS } from './limits.ts';
 import { type StoreView, viewOf } from './point.ts';
 
 export interface IsolatedMember extends WritableStore {
@@ -56,12 +61,30 @@ export async function withIsolatedMember<T>(
   });
   const kv = localClient(member);
   try {
+    await replayLog(member);
     if (forceNewCluster) await endDisagreement(member, kv);
     return await work({ kv, raiseRevision: (request) => raiseRevision(member, request), view: () => view(member, kv) });
   } finally {
     await kv.close();
     await member.stop();
   }
+}
+
+/** After a crash, the database is behind the log, even in its list of members. Errors: StoreError. */
+async function replayLog(member: Member): Promise<void> {
+  const { commit } = member.raftStatus();
+  const isLoaded = (): boolean =>
+    member.machine.applied >= commit && member.machine.range(GENERATION_RANGE).type === 'ready';
+  for (
+    const untilMs = nodeClock.nowMs() + RECOVERY_LIMITS.replayMs;
+    !isLoaded();
+    await sleep(nodeClock, member.times.tickMs)
+  ) {
+    member.assertServing();
+    if (nodeClock.nowMs() > untilMs) throw new StoreError('TIMEOUT', 'the member has not replayed its log in time');
+  }
+  // The only member commits the rest of its log by itself.
+  if (member.machine.members().length === 1) await member.readBarrier(member.deadline());
 }
 
 /** The alarm of members that disagree rejects all writes. The operator has now chosen one of them. */
@@ -71,8 +94,6 @@ async function endDisagreement({ machine }: Member, kv: KvClient): Promise<void>
 }
 
 async function view(member: Member, kv: KvClient): Promise<StoreView> {
-  // The only member commits the rest of its log by itself.
-  if (member.machine.members().length === 1) await member.readBarrier(member.deadline());
   const [cluster, origin] = [await clusterOf(member), await originOf(member)];
   return { ...(await viewOf(kv)), belongsTo: (timeline) => timeline.cluster === cluster || timeline.id === origin };
 }
@@ -80,6 +101,8 @@ async function view(member: Member, kv: KvClient): Promise<StoreView> {
 /** Copies a stopped store into `scratch`, for a dry run. */
 export async function copyStore(paths: Directory['paths'], scratch: string): Promise<Directory['paths']> {
   const store = join(scratch, 'store');
-  await cp(paths.store, store, { recursive: true, dereference: true, mode: constants.COPYFILE_FICLONE });
+  // A master that was killed leaves the socket of its lock behind.
+  const filter = async (path: string): Promise<boolean> => !(await lstat(path)).isSocket();
+  await cp(paths.store, store, { filter, recursive: true, dereference: true, mode: constants.COPYFILE_FICLONE });
   return { store };
 }

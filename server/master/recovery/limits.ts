@@ -9,6 +9,8 @@ export const RECOVERY_LIMITS = {
   catchUpEndMs: 30 * 24 * 3_600_000,
   /** Maximum number of older sets of files that are searched for the key that opens a point's settings. */
   olderFileSets: 1_024,
+  /** How long a stopped master's store may take to load its values and replay its log. */
+  replayMs: 10 * 60_000,
   /** How long a resumed master waits for a quorum. Its unit then starts it again. */
   quorumMs: 10 * 60_000,
   /** The number of values that are read from a member at once. */
