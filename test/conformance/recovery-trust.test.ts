@@ -79,6 +79,7 @@ test('a recovery without the archive says so, and catches up when it returns', a
   assert.match(await keelson('cluster', 'recover'), /Warning: the archive \S+ could not be checked/);
   await master.start();
   assert.equal(await accepts('early'), true);
+  assert.match(await keelson('status'), /revocations and replaced CAs from before the last recovery/);
   await rename(at('unmounted'), at('archive'));
   await master.server?.waitFor(/checked the archive that the recovery could not reach/, WAIT.timeoutMs);
   assert.deepEqual(await Promise.all(['early', 'good', 'leaked'].map(accepts)), [false, true, false]);
@@ -94,4 +95,14 @@ test('a resumed master takes the CAs and the revocations of the generation that 
   assert.deepEqual(await Promise.all(['early', 'good', 'leaked'].map(accepts)), [false, true, false]);
   await untilPublished(newCa);
   await eventually('a healthy status', () => keelson('status', '--check'), WAIT);
+});
+
+test('of two recoveries of the same data, the second replaces the first', async () => {
+  await master.server?.stop();
+  await cp(at('master'), at('other'), { recursive: true });
+  await keelson('cluster', 'recover');
+  await output(master.keelson('cluster', 'recover', '--data-dir=other'));
+  const first = master.launch();
+  await first.waitFor(/a restore or recovery has replaced this cluster/, WAIT.timeoutMs);
+  assert.equal(await first.exited, 3);
 });

@@ -166,12 +166,13 @@ const detach = (settings: ClusterSettings, flags: Changes = {}): ClusterSettings
 });
 
 /** Returns a warning if a history has later CAs, whose keys an unencrypted archive lacks. */
-export function findMissingKeys({ authorities }: FoundKeys, { histories }: Evidence): readonly string[] {
+export function findMissingKeys({ authorities }: FoundKeys, { histories, files }: Evidence): readonly string[] {
+  const known = [authorities, ...files.flatMap((each) => each.authorities ?? [])].map(digestOf);
   const later = histories.find(({ values }) => {
     const rotation = recordIn(values, 'rotation');
     const createdMs = recordIn(values, 'fingerprints')?.createdMs ?? Number.POSITIVE_INFINITY;
-    const isOwn = rotation === undefined || rotation.digests.includes(digestOf(authorities));
-    return !isOwn && createdMs >= successionOf(authorities).newestMs;
+    const isKnown = rotation === undefined || rotation.digests.some((digest) => known.includes(digest));
+    return !isKnown && createdMs >= successionOf(authorities).newestMs;
   });
   return later === undefined
     ? []

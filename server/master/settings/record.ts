@@ -24,6 +24,8 @@ export interface SettingsRecord {
   readonly encrypts: boolean;
   /** For `keelson status`, and for a restore that lacks the key. */
   readonly release?: ReleaseState;
+  /** For `keelson status`: set while the settings list an unchecked archive. */
+  readonly hasUnchecked?: true | undefined;
   /** `Versions`. */
   readonly sealed: string;
 }
@@ -139,6 +141,7 @@ export function sealRecord(
     reverted: revertReason && changeVersion ? { version: changeVersion, reason: revertReason } : reverted,
     encrypts: current.keys.all.length > 0 || 'encryption-provider-config' in current.values,
     release: { current: release, next: next === release ? undefined : next, former: current.formerRelease },
+    hasUnchecked: current.unchecked && true,
     sealed: seal(JSON.stringify({ current, change }), sealKey),
   };
 }

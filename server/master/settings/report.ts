@@ -11,9 +11,17 @@ export interface SettingsProblem {
 /** Returns the release and the problems of the settings, as one member knows them. It needs no key. Errors: StoreError. */
 export async function readSettingsStatus(
   kv: KvClient,
-): Promise<{ readonly kubernetes: ReleaseState; readonly settingsProblems: readonly SettingsProblem[] }> {
+): Promise<{
+  readonly kubernetes: ReleaseState;
+  readonly settingsProblems: readonly SettingsProblem[];
+  readonly hasUncheckedArchive?: true | undefined;
+}> {
   const state = await readState(kv, { serializable: true });
-  return { kubernetes: releaseStateOf(state.record), settingsProblems: problemsOf(state) };
+  return {
+    kubernetes: releaseStateOf(state.record),
+    settingsProblems: problemsOf(state),
+    hasUncheckedArchive: state.record?.hasUnchecked,
+  };
 }
 
 export function problemsOf({ record, masters }: SettingsState): readonly SettingsProblem[] {

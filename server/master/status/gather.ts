@@ -198,6 +198,8 @@ async function observeControlPlane(
     hasMasters ? read('generations', readGenerations) : undefined,
     master?.adoption && read('the adoption', (kv) => readProgress(kv, { serializable: true })),
   ]);
+  const { hasUncheckedArchive, ...ofSettings } = settings ?? {};
+  if (hasUncheckedArchive) notChecked.push(UNCHECKED_ARCHIVE);
   return {
     apiServers,
     controllers: controllers && nameServers(controllers, apiServers),
@@ -208,10 +210,17 @@ async function observeControlPlane(
     }),
     rotationStep: step || undefined,
     adoption: progress?.step?.stage,
-    ...settings,
+    ...ofSettings,
     ...generations,
   };
 }
+
+/** It is no problem that an operator could always solve: the archive may be gone for good. */
+const UNCHECKED_ARCHIVE: NotChecked = {
+  subject: 'revocations and replaced CAs from before the last recovery',
+  reason: 'its archive was unreachable, so such credentials may work until the masters read it',
+  failed: false,
+};
 
 async function readGenerations(kv: KvClient, call: CallOptions): Promise<Partial<Observation>> {
   const [{ generation }, notices] = await Promise.all([readGeneration(kv, call), readNotices(kv, call)]);

@@ -25,6 +25,7 @@ import { combine } from '../../../../server/master/recovery/evidence.ts';
 import { RECOVERY_LIMITS } from '../../../../server/master/recovery/limits.ts';
 import { planGeneration, type Source, storedGeneration } from '../../../../server/master/recovery/plan.ts';
 import { readRecords, viewOf } from '../../../../server/master/recovery/point.ts';
+import { firstRevision } from '../../../../server/master/recovery/revision.ts';
 import { initialSettings } from '../../../../server/master/settings/convert.ts';
 import { registerApiServer } from '../../../../server/master/status/registration.ts';
 import type { Side } from '../../../checkers/generations.ts';
@@ -117,9 +118,10 @@ export class SimMaster {
   async resume(): Promise<void> {
     const { generation = FIRST, successors = [] } = this.record.lineage ?? {};
     const nowMs = this.#region.world.clock.wallMs() + this.machine.wallOffsetMs;
+    const revision = firstRevision(Math.max(0, ...successors.map((each) => each.firstRevision ?? 0)), nowMs);
     const record = {
       ...this.record,
-      lineage: { generation: resumeGeneration(generation, successors, nowMs), resumed: { revision: 0 } },
+      lineage: { generation: resumeGeneration(generation, successors, nowMs), resumed: { revision } },
     };
     await this.machine.disk.writeFileAtomically(PATHS.record, utf8Bytes(JSON.stringify(record)));
     this.#region.record({ type: 'released', master: this.name });
