@@ -23,6 +23,7 @@ const QUICK = [
   ['watch-of-the-future-told-old-events', 'watches'],
   ['takeover-forgets-last-leases', 'takeover'],
   ['generations-trial-stops-original', 'generations'],
+  ['generations-reuses-revisions', 'members'],
 ] as const;
 
 test('planted bugs are found; a tree that does not run finds nothing', { timeout: 300_000 }, async () => {

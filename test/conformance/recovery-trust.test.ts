@@ -106,3 +106,21 @@ test('of two recoveries of the same data, the second replaces the first', async 
   await first.waitFor(/a restore or recovery has replaced this cluster/, WAIT.timeoutMs);
   assert.equal(await first.exited, 3);
 });
+
+test('a revocation that was archived under a later key is applied when the cluster gets that key', async () => {
+  await rm(at('master'), { recursive: true });
+  await cp(at('other'), at('master'), { recursive: true });
+  await master.start();
+  await keelson('backup', 'now');
+  await master.server?.stop();
+  await writeFile(at('key'), `${randomBytes(32).toString('hex')}\n${readFileSync(at('key'))}`);
+  await master.start();
+  await keelson('certs', 'revoke', 'good');
+  await master.server?.stop();
+  await rm(at('master'), { recursive: true });
+  await rename(at('other'), at('master'));
+  assert.match(await keelson('cluster', 'recover'), /continues under another key/);
+  await master.start();
+  await master.server?.waitFor(/checked the archive that the recovery could not reach/, WAIT.timeoutMs);
+  await eventually('the revocation', async () => !(await accepts('good')) || undefined, WAIT);
+});

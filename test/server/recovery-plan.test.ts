@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { MemoryStore } from '../../backup/stores/memory-store.ts';
 import { utf8Bytes } from '../../base/bytes.ts';
 import { Prng } from '../../base/prng.ts';
 import {
@@ -21,7 +22,7 @@ import { RECORDS } from '../../server/master/records.ts';
 import { nextRotationStep } from '../../server/master/recovery/catch-up.ts';
 import { combine, type Evidence, type KeyFiles, type Records } from '../../server/master/recovery/evidence.ts';
 import { planGeneration, type Source } from '../../server/master/recovery/plan.ts';
-import { findSettingsFault } from '../../server/master/recovery/prepare.ts';
+import { findSettingsFault, planForArchive } from '../../server/master/recovery/prepare.ts';
 import { firstRevision } from '../../server/master/recovery/revision.ts';
 import { type FindFault, findMissingStores } from '../../server/master/recovery/settings.ts';
 import { findDeletedTokens } from '../../server/master/recovery/trust.ts';
@@ -30,6 +31,7 @@ import { sealRecord } from '../../server/master/settings/record.ts';
 import { addKey } from '../../server/master/settings/secret-keys.ts';
 import { reveal, transformersOf } from '../../server/master/settings/stored-secrets.ts';
 import { type ClusterSettings, NO_KEYS, type Values } from '../../server/master/settings/values.ts';
+import { archiveOn } from '../backup/kit.ts';
 
 const NOW_MS = Date.UTC(2027, 0);
 const YEAR_MS = 365 * 86_400_000;
@@ -127,6 +129,23 @@ test('a finished rotation succeeds a later one that still trusts the replaced CA
     rotated(FOUNDING, 9).map((rival) => compareSuccession(keysAt(3), rival) > 0),
     [true, true, false],
   );
+});
+
+test('of two sets with the same CAs, the one that fits the point is used', async () => {
+  const keys = { place: '', authorities: { ...keysAt(3), 'seal.key': createSealKey() } };
+  const files = [{ place: 'archive', authorities: keysAt(3), revocations: [], settings: undefined }];
+  const records = recordsOf({ [RECORDS.fingerprints.key]: fingerprintsOf({ authorities: keysAt(3) }) });
+  const plan = await planOf({ keys }, records, { files });
+  assert.deepEqual([plan.keys.place, plan.foreignKeys], ['archive', []]);
+});
+
+test('an archive of release 0.2.0, which has keys but no settings, gets the defaults', async () => {
+  const archive = archiveOn(new MemoryStore());
+  const timeline = await archive.claim({ number: 1, cluster: 'c', createdMs: 0, parent: 0 });
+  const files = new Map(Object.entries(FOUNDING).map(([name, text]) => [`master/${name}`, utf8Bytes(text)]));
+  const planner = { archive, timeline, files, scratch: tmpdir() };
+  const plan = await planForArchive({ revision: 1, storeRevision: 1, under: async function* () {} }, planner);
+  assert.equal(await findSettingsFault(plan ?? assert.fail(), planner), undefined);
 });
 
 test('masters that learn late of newer CAs rotate to them', () => {

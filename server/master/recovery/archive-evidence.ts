@@ -61,8 +61,12 @@ export async function readArchiveEvidence(
   for (const each of listed) parts.push(await readHistory(archive, each, query.revision));
   for (const sealKey of new Set([query.sealKey, ...sealKeysOf(newest)]))
     parts.push({ generations: [...(await readArchived({ store: archive.store, sealKey })).values()].flat() });
-  const unreadable = timelines.filter(({ id }) => id === '');
-  return combine([...parts, { warnings: unreadable.map((timeline) => skipped(timeline, timeline.fault ?? '')) }]);
+  for (const timeline of timelines.filter(({ id }) => id === '')) {
+    // The key of a timeline that ended before the point may have been discarded on purpose.
+    const lacksKey = ((await archive.head(timeline))?.revision ?? 0) > query.revision;
+    parts.push({ lacksKey, warnings: [skipped(timeline, timeline.fault ?? '')] });
+  }
+  return combine(parts);
 }
 
 /** Parses a set of archived files. */
@@ -124,6 +128,7 @@ async function readHistory(archive: Archive, { timeline, bases }: Listed, after:
   const fromRevision = bases[0]?.revision ?? head.revision;
   return {
     histories: [{ ...records, place: `timeline ${timeline.number}`, timeline, head, fromRevision }],
+    lacksKey: damage.some(({ code }) => code === 'KEY'),
     warnings: damage.slice(0, 1).map(({ message }) => skipped(timeline, message)),
   };
 }

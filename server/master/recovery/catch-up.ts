@@ -21,7 +21,7 @@ import { writeRevocations } from '../revocation/records.ts';
 import { REVOKED_FILE } from '../revocation/revocations.ts';
 import type { LocalSettings } from '../settings/local.ts';
 import { nextVersion, openRecord, readState, writeVersions } from '../settings/record.ts';
-import { type ClusterSettings, textIn } from '../settings/values.ts';
+import { type ClusterSettings, textIn, type UncheckedArchive } from '../settings/values.ts';
 import { repeatTasks } from '../upkeep.ts';
 import type { Master } from '../voter.ts';
 import { retireTokens } from './commit.ts';
@@ -49,8 +49,18 @@ export async function startCatchUp(
   { member, local, parts }: { readonly member: RunningMember; readonly local: LocalSettings; readonly parts: Parts },
 ): Promise<void> {
   const tried = new AbortController();
+  let settledVersion: number | undefined;
   const run = async (): Promise<void> => {
-    await catchUp(master, member, local.copy).finally(() => tried.abort());
+    const settings = local.copy;
+    if (settings.version === settledVersion) return;
+    const outcomes: CatchUp[] = [];
+    try {
+      for (const named of settings.unchecked ?? []) outcomes.push(await catchUp(master, member, { named, settings }));
+    } finally {
+      tried.abort();
+    }
+    // Only new settings bring another archive or key.
+    if (!outcomes.includes('retry')) settledVersion = settings.version;
     await sleep(nodeClock, RECOVERY_LIMITS.catchUpMs);
   };
   const task = { failure: 'cannot apply what the recovery has missed in the archive', run };
@@ -58,33 +68,35 @@ export async function startCatchUp(
   await sleep(nodeClock, RECOVERY_LIMITS.contactMs, tried.signal);
 }
 
-/**
- * Applies the trust in the archives that the plan could not check, and forgets each that is done. Only the leader
- * rotates the CAs. Errors: StoreError; ExitError.
- */
-async function catchUp(master: Master, member: RunningMember, settings: ClusterSettings): Promise<void> {
+type CatchUp = 'done' | 'lacks-key' | 'retry';
+
+/** Applies the trust in an archive that the plan could not check, and then forgets it. Errors: StoreError; ExitError. */
+async function catchUp(
+  master: Master,
+  member: RunningMember,
+  { named, settings }: { readonly named: UncheckedArchive; readonly settings: ClusterSettings },
+): Promise<CatchUp> {
   const { paths, logger } = master;
-  const { kv } = member;
-  for (const named of settings.unchecked ?? []) {
-    const url = textIn(named.values, 'backup-url');
-    const records = await readRecords(readerOf(kv));
-    const writer = writerOf(storedGeneration(records));
-    // The operator may have corrected the key since.
-    const values = url === textIn(settings.values, 'backup-url') ? settings.values : named.values;
-    const belongsTo = ({ id }: Timeline): boolean => id === writer?.parent;
-    const query = { records, sealKey: readSealKey(paths), writer: writer?.id, belongsTo };
-    const timeoutMs = RECOVERY_LIMITS.catchUpEvidenceMs;
-    const evidence = combine([await askArchive({ ...named, values }, query, { timeoutMs })]);
-    if (evidence.unchecked.length === 0) {
-      if (!(await applyTrust(master, member, { records, evidence }))) continue;
-    } else if (Date.now() < named.sinceMs + RECOVERY_LIMITS.catchUpEndMs) continue;
-    if (!(await forget(master, kv, { url, evidence }))) continue;
-    if (evidence.unchecked.length > 0) logger.warn({}, 'gave up on an archive that the recovery could not check');
-    else logger.info({}, 'checked the archive that the recovery could not reach');
-  }
+  const url = textIn(named.values, 'backup-url');
+  const records = await readRecords(readerOf(member.kv));
+  const writer = writerOf(storedGeneration(records));
+  // The operator may have corrected the key since.
+  const values = url === textIn(settings.values, 'backup-url') ? settings.values : named.values;
+  const belongsTo = ({ id }: Timeline): boolean => id === writer?.parent;
+  const query = { records, sealKey: readSealKey(paths), writer: writer?.id, belongsTo };
+  const timeoutMs = RECOVERY_LIMITS.catchUpEvidenceMs;
+  const evidence = combine([await askArchive({ ...named, values }, query, { timeoutMs })]);
+  const isRead = evidence.unchecked.length === 0;
+  if ((isRead || evidence.lacksKey) && !(await applyTrust(master, member, { records, evidence }))) return 'retry';
+  if (!isRead && Date.now() < named.sinceMs + RECOVERY_LIMITS.catchUpEndMs)
+    return evidence.lacksKey ? 'lacks-key' : 'retry';
+  if (!(await forget(master, member.kv, { url, evidence }))) return 'retry';
+  if (isRead) logger.info({}, 'checked the archive that the recovery could not reach');
+  else logger.warn({}, 'gave up on an archive that the recovery could not check');
+  return 'done';
 }
 
-/** Reports whether nothing is left to do. */
+/** Reports whether nothing is left to do. Only the leader rotates the CAs. */
 async function applyTrust(
   master: Master,
   { kv, backup }: RunningMember,
@@ -120,7 +132,8 @@ export function nextRotationStep(
 ): { readonly isFinal: boolean; readonly next?: Authorities } | undefined {
   const [here, there] = [successionOf(own), successionOf(newest)];
   if (here.oldestMs < here.signerMs) return here.oldestMs < there.oldestMs ? { isFinal: true } : undefined;
-  return here.signerMs < there.signerMs ? { isFinal: false, next: signersOf(newest) } : undefined;
+  if (here.signerMs >= there.signerMs) return undefined;
+  return { isFinal: false, next: there.oldestMs === there.newestMs ? newest : signersOf(newest) };
 }
 
 /** Reports whether it could write the settings. */

@@ -1,7 +1,9 @@
 /** Presents a plan. It shows no key and no value of a setting. */
+
 import { counted } from '../../archive/reports.ts';
 import { caHashOf } from '../join/token.ts';
 import { TRUSTED } from '../keys/rotation.ts';
+import { RECORDS } from '../records.ts';
 import { RELEASE_KEY, releaseIn } from '../settings/release.ts';
 import { policyOf } from '../settings/topics.ts';
 import { differingNames } from '../settings/values.ts';
@@ -66,7 +68,9 @@ export function summarizePlan(plan: GenerationPlan): PlanSummary {
 /** A resumed master gets the writes of its own generation from its peers. */
 function lossesOf({ point, evidence, source, generation }: GenerationPlan): readonly Loss[] {
   const histories = evidence.histories.filter(({ head, values, fromRevision }) => {
-    const isOwn = fromRevision <= point.revision || storedGeneration(values).id === generation.id;
+    const isOwn = values.has(RECORDS.generation.key)
+      ? storedGeneration(values).id === generation.id
+      : fromRevision <= point.revision;
     return head.revision > point.revision && !(source.kind === 'resume' && isOwn);
   });
   return histories.map(({ place, head: { revision, timeMs }, fromRevision }) => ({

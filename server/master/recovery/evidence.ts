@@ -55,6 +55,8 @@ export interface Evidence {
   /** Replaced keys that open the point's records. */
   readonly sealKeys: readonly string[];
   readonly unchecked: readonly UncheckedArchive[];
+  /** Set if an archive continues after the point under a key that is not known. */
+  readonly lacksKey: boolean;
   readonly warnings: readonly string[];
 }
 
@@ -65,6 +67,7 @@ export const combine = (parts: readonly Partial<Evidence>[]): Evidence => ({
   generations: parts.flatMap(({ generations = [] }) => generations),
   sealKeys: parts.flatMap(({ sealKeys = [] }) => sealKeys),
   unchecked: parts.flatMap(({ unchecked = [] }) => unchecked),
+  lacksKey: parts.some(({ lacksKey }) => lacksKey),
   warnings: parts.flatMap(({ warnings = [] }) => warnings),
 });
 

@@ -13,7 +13,7 @@ import { archiveIn, archiveValuesOf } from '../settings/archive.ts';
 import { textIn, type UncheckedArchive, type Values } from '../settings/values.ts';
 import { using } from '../store-client.ts';
 import { type ArchiveQuery, readArchiveEvidence } from './archive-evidence.ts';
-import { type Evidence, type KeyFiles, parseKeyFiles } from './evidence.ts';
+import { combine, type Evidence, type KeyFiles, parseKeyFiles } from './evidence.ts';
 import { RECOVERY_LIMITS } from './limits.ts';
 import { storedGeneration } from './plan.ts';
 import { readerOf, readRecords } from './point.ts';
@@ -75,6 +75,10 @@ export async function askArchive(
       (archive) => readArchiveEvidence(archive, timelines, { ...query, revision: named.revision }),
       { timeoutMs: timeoutMs ?? RECOVERY_LIMITS.evidenceMs },
     );
+    if (evidence?.lacksKey === true) {
+      const warning = `${what} continues under another key, so revoked credentials may work. The masters check it when you have run keelson config set backup-url=... backup-key-file=FILE, with the newest key first and the earlier ones after it`;
+      return combine([evidence, { unchecked: [named], warnings: [warning] }]);
+    }
     return evidence ?? { warnings: [`${what} has no timeline that is known to be this cluster's, and was ignored`] };
   } catch (error) {
     const warning = `${what} could not be checked for later writes, revocations, deleted tokens, replaced CAs and settings: ${messageOf(error)}. The masters apply its revocations, deleted tokens and CAs when they reach it`;

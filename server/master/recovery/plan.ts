@@ -10,7 +10,6 @@ import {
   threatens,
 } from '../generation/generation.ts';
 import { digestOf, type StoredKeys } from '../keys/authorities.ts';
-import { findForeignKeys } from '../keys/fingerprints.ts';
 import type { Rotation } from '../keys/rotation.ts';
 import { successionOf } from '../keys/succession.ts';
 import type { Revocation } from '../revocation/revocations.ts';
@@ -25,6 +24,7 @@ import {
   type FoundKeys,
   findDeletedTokens,
   findRevocations,
+  foreignKeysIn,
   newestKeys,
   rotationFor,
   tokenIdsIn,
@@ -82,18 +82,13 @@ export async function planGeneration(inputs: PlanInputs, io: PlanIo): Promise<Ge
   const { records } = point;
   const { nowMs } = io;
   const keys = isConnected(inputs) ? source.keys : newestKeys(source.keys, records, evidence);
-  const recorded = {
-    fingerprints: recordIn(records, 'fingerprints'),
-    rotation: recordIn(records, 'rotation'),
-    settings: recordIn(records, 'settings'),
-  };
-  const known = findSettings(recorded.settings, { local: source.settings, evidence });
+  const known = findSettings(recordIn(records, 'settings'), { local: source.settings, evidence });
   const { settings, warnings } = await mergeSettings(known, io.findFault);
   const replacesCas = areReplacedSince(records, keys.authorities);
   return {
     ...{ ...inputs, keys, known, replacesCas },
     ...nextGeneration(inputs, io),
-    foreignKeys: findForeignKeys({ ...keys, origin: source.keys.origin }, recorded, { isFresh: false }),
+    foreignKeys: foreignKeysIn(records, { ...keys, origin: source.keys.origin }),
     rotation: rotationFor(keys.authorities, { records, evidence, nowMs }),
     revocations: findRevocations(records, evidence, nowMs),
     deletedTokens: [...new Set([...(replacesCas ? tokenIdsIn(records) : []), ...findDeletedTokens(records, evidence)])],
@@ -105,11 +100,11 @@ export async function planGeneration(inputs: PlanInputs, io: PlanIo): Promise<Ge
   };
 }
 
-/** A master that resumes beside its running peers would lose them if it changed its keys alone. */
+/** A master that resumes beside peers that run with its keys would lose them if it changed those alone. */
 function isConnected({ source, point, evidence }: PlanInputs): boolean {
   const { id } = storedGeneration(point.records);
   const isPeer = ({ timeline, values }: History): boolean =>
-    timeline === undefined && storedGeneration(values).id === id;
+    timeline === undefined && storedGeneration(values).id === id && foreignKeysIn(values, source.keys).length === 0;
   return source.isConnected === true || (source.kind === 'resume' && evidence.histories.some(isPeer));
 }
 

@@ -1,4 +1,5 @@
 /** Gathers the evidence for a source, plans its generation, and checks that a master would start. It changes nothing. */
+
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Archive, Timeline } from '../../../backup/archive.ts';
@@ -7,6 +8,7 @@ import { Settings } from '../../../config/settings.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import { nodeRandom } from '../../../io/node/random.ts';
 import { archivedCopy } from '../../archive/drill-keys.ts';
+import { defaultShared } from '../derived-settings.ts';
 import type { MasterRecord } from '../directory.ts';
 import { GENERATION_LIMITS } from '../generation/limits.ts';
 import { archiveValuesOf } from '../settings/archive.ts';
@@ -17,7 +19,7 @@ import { describeLostKeys } from '../settings/start-check.ts';
 import { findUnreadable, secretsPrefixOf } from '../settings/stored-secrets.ts';
 import { applyChanges, type ClusterSettings, pick, textIn, withoutApplied } from '../settings/values.ts';
 import { parseArchivedFiles, readArchiveEvidence } from './archive-evidence.ts';
-import { combine, type Evidence, type Records, recordIn } from './evidence.ts';
+import { combine, type Evidence, type KeyFiles, type Records, recordIn } from './evidence.ts';
 import { askArchive, askMaster, findArchives, readKeyFiles } from './gather.ts';
 import { formerUrlsIn, type GenerationPlan, type PlanInputs, planGeneration, type Source } from './plan.ts';
 import { readRecords, type StoreView } from './point.ts';
@@ -41,10 +43,10 @@ interface DirectoryOptions extends Planner, Pick<Source, 'kind' | 'isConnected'>
 export async function planForDirectory(store: StoreView, options: DirectoryOptions): Promise<GenerationPlan> {
   const { kind, pki, record, given, isConnected = false } = options;
   const files = readKeyFiles(pki);
-  const shared = record?.shared ?? readIntactCopy({ pki })?.shared ?? {};
+  const shared = record?.shared ?? readIntactCopy({ pki })?.shared;
   const source: Source = {
     ...{ kind, isConnected, keys: files, lineage: record?.lineage },
-    settings: withoutApplied(files.settings ?? initialSettings(shared)),
+    settings: settingsIn(files, shared),
     flags: given && captureOverrides(given).values,
   };
   const records = await readRecords(store.under);
@@ -89,13 +91,17 @@ export async function planForArchive(
   if (authorities === undefined) return undefined;
   const source: Source = {
     ...{ kind: 'restore', keys: { place, authorities }, flags: given && captureOverrides(given).values },
-    settings: withoutApplied(files.settings ?? initialSettings(archivedCopy(options.files)?.shared ?? {})),
+    settings: settingsIn(files, archivedCopy(options.files)?.shared),
   };
   const point = { ...store, records: await readRecords(store.under) };
   const query = { ...point, sealKey: authorities['seal.key'], belongsTo: () => true };
   const found = await readArchiveEvidence(archive, await archive.timelines(), query);
   return plan({ source, point, evidence: combine([{ files: [files] }, found ?? {}]) }, options);
 }
+
+/** Release 0.2.0 records only a few settings, or none. */
+const settingsIn = ({ settings }: KeyFiles, shared: MasterRecord['shared'] | undefined): ClusterSettings =>
+  withoutApplied(settings ?? initialSettings({ ...defaultShared(), ...shared }));
 
 function plan(inputs: PlanInputs, { scratch }: Planner): Promise<GenerationPlan> {
   const findFault = (settings: ClusterSettings) => findSettingsFault({ ...inputs.source, settings }, { scratch });

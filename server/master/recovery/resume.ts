@@ -36,8 +36,9 @@ export async function resumeMaster(paths: MasterPaths, { isDryRun }: { readonly 
       planResume(isDryRun ? { ...paths, ...(await copyStore(paths, scratch)) } : paths, { record, scratch }),
     );
     const replaced = [...new Set(plan.successors.map(describeGeneration))].join(' and ');
-    // A repeated command may reach an archive that the first did not.
-    if (replaced === '' && record.lineage?.resumed === undefined)
+    // A master that has followed its resumed peers may still lack their keys.
+    const isLate = plan.keys !== plan.source.keys && record.lineage?.generation?.firstRevision !== undefined;
+    if (replaced === '' && record.lineage?.resumed === undefined && !isLate)
       throw new UsageError(`--data-dir: no later generation has stopped ${record.name}, so there is nothing to resume`);
     const [summary, what] = [summarizePlan(plan), replaced || 'its successors'];
     if (isDryRun) return { summary, lines: [`would let ${record.name} serve again, in the place of ${what}`] };

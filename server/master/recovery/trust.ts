@@ -1,8 +1,10 @@
 /** Merges what a cluster trusts from all evidence. */
+
 import { utf8Text } from '../../../base/bytes.ts';
 import { parseJson } from '../generation/records.ts';
 import type { StoredToken } from '../join/token.ts';
-import { type Authorities, digestOf } from '../keys/authorities.ts';
+import { type Authorities, digestOf, type StoredKeys } from '../keys/authorities.ts';
+import { findForeignKeys } from '../keys/fingerprints.ts';
 import { openStages, type Rotation, TRUSTED } from '../keys/rotation.ts';
 import { compareSuccession, continueRotation, successionOf } from '../keys/succession.ts';
 import { RECORDS } from '../records.ts';
@@ -15,7 +17,7 @@ export interface FoundKeys {
   readonly authorities: Authorities;
 }
 
-/** Returns the last keys in the succession of CAs. Among equals, `own` wins. */
+/** Returns the last keys in the succession of CAs. Among equals, those that fit the records win, and then `own`. */
 export function newestKeys(own: FoundKeys, records: Records, evidence: Evidence): FoundKeys {
   // A rotation's record is ahead of the files until every master has switched and the leader has uploaded them.
   const staged = [{ place: 'the store', values: records }, ...evidence.histories].flatMap(({ place, values }) => {
@@ -25,11 +27,25 @@ export function newestKeys(own: FoundKeys, records: Records, evidence: Evidence)
       authorities: rotation && openStages(rotation, key)?.[rotation.stage],
     }));
   });
+  // Two copies that finish one rotation can end with the same CAs and different sealing keys.
+  const fits = (authorities: Authorities): number => Number(foreignKeysIn(records, { authorities }).length === 0);
+  const isBetter = (a: Authorities, b: Authorities): boolean =>
+    (compareSuccession(a, b) || (a['ca.crt'] === b['ca.crt'] ? fits(a) - fits(b) : 0)) > 0;
   return [...evidence.files.toReversed(), ...staged].reduce<FoundKeys>(
     (best, { place, authorities }) =>
-      authorities !== undefined && compareSuccession(authorities, best.authorities) > 0 ? { place, authorities } : best,
+      authorities !== undefined && isBetter(authorities, best.authorities) ? { place, authorities } : best,
     own,
   );
+}
+
+/** Returns the shared files that are neither those of a store nor of a later rotation. */
+export function foreignKeysIn(records: Records, keys: StoredKeys): readonly string[] {
+  const recorded = {
+    fingerprints: recordIn(records, 'fingerprints'),
+    rotation: recordIn(records, 'rotation'),
+    settings: recordIn(records, 'settings'),
+  };
+  return findForeignKeys(keys, recorded, { isFresh: false });
 }
 
 /** Returns the record of the rotation that belongs to the keys, if there is one. */

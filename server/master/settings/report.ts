@@ -9,9 +9,7 @@ export interface SettingsProblem {
 }
 
 /** Returns the release and the problems of the settings, as one member knows them. It needs no key. Errors: StoreError. */
-export async function readSettingsStatus(
-  kv: KvClient,
-): Promise<{
+export async function readSettingsStatus(kv: KvClient): Promise<{
   readonly kubernetes: ReleaseState;
   readonly settingsProblems: readonly SettingsProblem[];
   readonly hasUncheckedArchive?: true | undefined;

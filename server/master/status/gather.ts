@@ -218,7 +218,7 @@ async function observeControlPlane(
 /** It is no problem that an operator could always solve: the archive may be gone for good. */
 const UNCHECKED_ARCHIVE: NotChecked = {
   subject: 'revocations and replaced CAs from before the last recovery',
-  reason: 'its archive was unreachable, so such credentials may work until the masters read it',
+  reason: 'its archive was unreachable or needs another key, so such credentials may work until the masters read it',
   failed: false,
 };
 
