@@ -148,6 +148,14 @@ test('an archive of release 0.2.0, which has keys but no settings, gets the defa
   assert.equal(await findSettingsFault(plan ?? assert.fail(), planner), undefined);
 });
 
+test('CAs that an archive without keys has replaced are reported as an unfinished rotation', async () => {
+  const values = recordsOf({ [RECORDS.rotation.key]: { stage: 2, digests: ONCE.map(digestOf), sealed: '' } });
+  const history = { place: 'timeline 1', head: { revision: 20 }, fromRevision: 1, values, isComplete: false };
+  const plan = await planOf({}, new Map(), { histories: [{ ...history, deleted: new Set() }] });
+  assert.match(plan.warnings.join(), /timeline 1 has rotated the CAs/);
+  assert.equal(plan.rotation?.stage, 0);
+});
+
 test('masters that learn late of newer CAs rotate to them', () => {
   for (const [own, newest, expected] of [
     [0, 0, undefined],

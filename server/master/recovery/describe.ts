@@ -82,7 +82,9 @@ function lossesOf({ point, evidence, source, generation }: GenerationPlan): read
 function* adviceOf({ source, point, evidence, rotation, known }: GenerationPlan): Iterable<string> {
   const ahead = evidence.histories.findLast(({ head, timeline }) => timeline && head.revision > point.revision);
   if (source.kind === 'recovery' && ahead !== undefined)
-    yield `the archive is ahead of this master. To keep those writes, restore into an empty directory instead: keelson server --restore latest --restore-timeline ${ahead.timeline?.number} --backup-url ... --backup-key-file ...`;
+    yield `the archive is ahead of this master. Its writes stay in timeline ${ahead.timeline?.number}; to continue with them instead, run keelson server --restore latest --restore-timeline ${ahead.timeline?.number} in an empty directory`;
+  if (source.kind === 'resume' && evidence.unchecked.length > 0)
+    yield 'if the plan of another master shows another CA, the two cannot connect; repeat this command when the archive is reachable';
   if (rotation !== undefined && rotation.isComplete !== true)
     yield `a rotation of the CAs is unfinished; continue it with keelson certs rotate --ca${rotation.stage === TRUSTED ? '' : ' --finish'}`;
   const isDetached = (name: string): boolean =>

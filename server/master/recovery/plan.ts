@@ -10,9 +10,10 @@ import {
   threatens,
 } from '../generation/generation.ts';
 import { digestOf, type StoredKeys } from '../keys/authorities.ts';
-import type { Rotation } from '../keys/rotation.ts';
+import { newRotation, type Rotation } from '../keys/rotation.ts';
 import { successionOf } from '../keys/succession.ts';
 import type { Revocation } from '../revocation/revocations.ts';
+import { nextKeys } from '../settings/secret-keys.ts';
 import { guardsData, withoutDetached } from '../settings/topics.ts';
 import { applyChanges, type Changes, type ClusterSettings, pick } from '../settings/values.ts';
 import { parseRegistrations } from '../status/registration.ts';
@@ -84,19 +85,25 @@ export async function planGeneration(inputs: PlanInputs, io: PlanIo): Promise<Ge
   const keys = isConnected(inputs) ? source.keys : newestKeys(source.keys, records, evidence);
   const known = findSettings(recordIn(records, 'settings'), { local: source.settings, evidence });
   const { settings, warnings } = await mergeSettings(known, io.findFault);
+  const missingKeys = findMissingKeys(keys, evidence);
+  const rotation = rotationFor(keys.authorities, { records, evidence, nowMs });
+  const mustRotate = missingKeys.length > 0 && (rotation === undefined || rotation.isComplete === true);
   const replacesCas = areReplacedSince(records, keys.authorities);
   return {
     ...{ ...inputs, keys, known, replacesCas },
     ...nextGeneration(inputs, io),
     foreignKeys: foreignKeysIn(records, { ...keys, origin: source.keys.origin }),
-    rotation: rotationFor(keys.authorities, { records, evidence, nowMs }),
+    // No master can open this one, so `status` reports it until the operator runs the command.
+    rotation: mustRotate ? newRotation(keys.authorities, [], nowMs) : rotation,
     revocations: findRevocations(records, evidence, nowMs),
     deletedTokens: [...new Set([...(replacesCas ? tokenIdsIn(records) : []), ...findDeletedTokens(records, evidence)])],
     settings: {
       ...(source.kind === 'restore' ? detach(settings, source.flags) : settings),
+      // No other master has to learn the newest key, so it encrypts without another restart.
+      keys: (source.kind === 'recovery' && nextKeys(settings)) || settings.keys,
       unchecked: evidence.unchecked.length > 0 ? evidence.unchecked : undefined,
     },
-    warnings: [...evidence.warnings, ...findMissingKeys(keys, evidence), ...warnings],
+    warnings: [...evidence.warnings, ...missingKeys, ...warnings],
   };
 }
 

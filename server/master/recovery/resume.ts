@@ -40,7 +40,7 @@ export async function resumeMaster(paths: MasterPaths, { isDryRun }: { readonly 
     const isLate = plan.keys !== plan.source.keys && record.lineage?.generation?.firstRevision !== undefined;
     if (replaced === '' && record.lineage?.resumed === undefined && !isLate)
       throw new UsageError(`--data-dir: no later generation has stopped ${record.name}, so there is nothing to resume`);
-    const [summary, what] = [summarizePlan(plan), replaced || 'its successors'];
+    const [summary, what] = [summarizePlan(plan), replaced || 'the later generation'];
     if (isDryRun) return { summary, lines: [`would let ${record.name} serve again, in the place of ${what}`] };
     await runAudited(paths.root, { verb: 'post', path: 'masters/resume', details: { before: replaced } }, async () => {
       const { firstRevision: revision, ...generation } = plan.generation;
@@ -85,7 +85,10 @@ export async function completeResume(master: Master, store: WritableStore): Prom
     if (!(await commitPlan(store, plan))) throw new StoreError('UNKNOWN', 'the store keeps changing');
     for (const warning of plan.warnings) logger.warn({}, warning);
   };
-  logger.info({}, 'resuming; waiting for a majority of the masters');
+  logger.info(
+    {},
+    'resuming; waiting for a majority of the masters. If they reject each other, stop them and repeat keelson cluster resume',
+  );
   await explainErrors(
     retry(nodeClock, attempt, { timeoutMs: RECOVERY_LIMITS.quorumMs, isTransient: ({ code }) => code !== 'STOPPED' }),
     'cannot resume; run keelson cluster resume on the other masters and start them, or keelson cluster recover here',
