@@ -223,7 +223,10 @@ function outside(
   return new ArchiveError('OUT_OF_RANGE', text);
 }
 
-/** Reports whether the revision or the time falls while the index rises. Two histories, or a jump of the clock, cause that. */
+/**
+ * Reports whether the revision or the time falls while the index rises. Two histories, or a jump of the clock, cause
+ * that.
+ */
 export function isDisordered({ segments }: Listing): boolean {
   return segments.some(({ revision, timeMs }, i) => {
     const next = segments[i + 1];

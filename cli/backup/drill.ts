@@ -45,7 +45,10 @@ export async function runDrill(settings: DrillSettings, output: 'text' | 'json')
   }
 }
 
-/** Runs `keelson server --restore --dry-run`, and returns the exit code. Errors: UsageError, ArchiveError, DiskError. */
+/**
+ * Runs `keelson server --restore --dry-run`, and returns the exit code.
+ * Errors: UsageError, ArchiveError, DiskError.
+ */
 export async function runDryRestore(settings: Settings): Promise<number> {
   if (!settings.has('restore')) throw new UsageError('--dry-run needs --restore');
   const { tryRestore } = await import('../../server/master/recovery/restore.ts');

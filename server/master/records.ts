@@ -14,7 +14,9 @@ const record = <Policy extends RecordPolicy>(name: string, onRestore: Policy) =>
   onRestore,
 });
 
-/** The masters' records in the store. A key that ends with a slash is a prefix. A test rejects keys defined elsewhere. */
+/**
+ * The masters' records in the store. A key that ends with a slash is a prefix. A test rejects keys defined elsewhere.
+ */
 export const RECORDS = {
   generation: record('generation', 'merged'),
   notices: record('other-generations/', 'dropped'),

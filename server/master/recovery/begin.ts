@@ -24,7 +24,7 @@ export interface StoppedMaster {
 }
 
 /**
- * Begins the generation of a restored directory, or of a recovery that was interrupted, and returns the master's lineage.
+ * Begins the generation of a restored directory, or of an interrupted recovery, and returns the master's lineage.
  * Errors: UsageError if the master would not start, before anything is changed; ExitError; StoreError; DiskError.
  */
 export async function beginAtStart(
@@ -63,7 +63,10 @@ export async function applyPlan(
   return { generation: plan.generation };
 }
 
-/** Writes the plan's keys and revocations, which are then evidence for a repeated attempt. Errors: ExitError; DiskError. */
+/**
+ * Writes the plan's keys and revocations, which are then evidence for a repeated attempt.
+ * Errors: ExitError; DiskError.
+ */
 export async function placeTrust(plan: GenerationPlan, paths: MasterPaths): Promise<void> {
   const { source, keys, point, foreignKeys } = plan;
   // A store may be restored without its keys.

@@ -70,7 +70,10 @@ export async function startCatchUp(
 
 type CatchUp = 'done' | 'lacks-key' | 'retry';
 
-/** Applies the trust in an archive that the plan could not check, and then forgets it. Errors: StoreError; ExitError. */
+/**
+ * Applies the trust in an archive that the plan could not check, and then forgets it.
+ * Errors: StoreError; ExitError.
+ */
 async function catchUp(
   master: Master,
   member: RunningMember,

@@ -147,7 +147,9 @@ export function storedGeneration(records: Records): Generation {
   return isGeneration(stored) ? stored : FIRST;
 }
 
-/** Returns the ID of the timeline that a store's masters were proving. It is all that a snapshot knows of its archive. */
+/**
+ * Returns the ID of the timeline that a store's masters were proving. It is all that a snapshot knows of its archive.
+ */
 export const provenTimeline = (records: Records): string | undefined =>
   recordIn(records, 'proof')?.subject?.split(' ')[0];
 

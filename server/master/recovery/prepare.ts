@@ -1,4 +1,6 @@
-/** Gathers the evidence for a source, plans its generation, and checks that a master would start. It changes nothing. */
+/**
+ * Gathers the evidence for a source, plans its generation, and checks that a master would start. It changes nothing.
+ */
 
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -14,7 +16,7 @@ import { GENERATION_LIMITS } from '../generation/limits.ts';
 import { archiveValuesOf } from '../settings/archive.ts';
 import { captureOverrides, initialSettings, resolveSettings } from '../settings/convert.ts';
 import { readIntactCopy } from '../settings/copy.ts';
-import { SECRETS_ENCRYPTION } from '../settings/secret-keys.ts';
+import { PROVIDER_CONFIG, SECRETS_ENCRYPTION } from '../settings/secret-keys.ts';
 import { describeLostKeys } from '../settings/start-check.ts';
 import { findUnreadable, secretsPrefixOf } from '../settings/stored-secrets.ts';
 import { applyChanges, type ClusterSettings, pick, textIn, withoutApplied } from '../settings/values.ts';
@@ -142,5 +144,8 @@ export async function findObstacle(
   const needsKeys = recordIn(point.records, 'settings')?.encrypts === true && flags[SECRETS_ENCRYPTION] !== null;
   if (fault !== undefined || !needsKeys) return fault;
   const lost = await findUnreadable(store.under(secretsPrefixOf(settings)), settings);
-  return lost && describeLostKeys(lost, planner.pki);
+  if (lost === undefined) return undefined;
+  const isOverridden = PROVIDER_CONFIG in flags && PROVIDER_CONFIG in known.point.values;
+  const advice = isOverridden ? `. To use the keys that the cluster had at this point, omit --${PROVIDER_CONFIG}` : '';
+  return describeLostKeys(lost, planner.pki) + advice;
 }

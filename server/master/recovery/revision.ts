@@ -1,7 +1,9 @@
 /** More than a cluster can write, so its revisions never catch up with the clock's. */
 const REVISIONS_PER_MS = 250;
 const EPOCH_MS = Date.UTC(2026, 0);
-/** The clock reaches this after 570 years. A later date is wrong, and the other half of the safe integers stays free. */
+/**
+ * The clock reaches this after 570 years. A later date is wrong, and the other half of the safe integers stays free.
+ */
 const MAX_CLOCK_REVISION = 2 ** 52;
 /** Exceeds the writes that the evidence may have missed. */
 const UNSEEN_REVISIONS = 1_000_000_000;

@@ -88,7 +88,9 @@ export function findRevocations(records: Records, { files, histories }: Evidence
 /** Returns the IDs of the masters' join tokens in the records. */
 export const tokenIdsIn = (records: Records): readonly string[] => idsUnder(records, RECORDS.tokens.key);
 
-/** Returns the IDs of the join tokens that a later history has deleted, and that the records would accept or register. */
+/**
+ * Returns the IDs of the join tokens that a later history has deleted, and that the records would accept or register.
+ */
 export function findDeletedTokens(records: Records, { histories }: Evidence): readonly string[] {
   const unregistered = histories
     .flatMap(({ values }) => idsUnder(values, RECORDS.registeredTokens.key))

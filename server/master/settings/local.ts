@@ -142,7 +142,10 @@ export class LocalSettings {
   }
 }
 
-/** Replaces a master's copy durably, and reports whether the file differed. It runs with `values`. Errors: DiskError. */
+/**
+ * Replaces a master's copy durably, and reports whether the file differed. It runs with `values`.
+ * Errors: DiskError.
+ */
 export function writeCopy(
   { pki }: Pick<MasterPaths, 'pki'>,
   settings: ClusterSettings,

@@ -4,7 +4,9 @@ export const STATUS_LIMITS = {
   lagEntries: 5_000,
   quotaShare: 0.8,
   backupLagSeconds: 60,
-  /** How long a follower may take to find the first upload after a start or an election, and the pause between probes. */
+  /**
+   * How long a follower may take to find the first upload after a start or an election, and the pause between probes.
+   */
   sharedWaitMs: 3_000,
   sharedRetryMs: 300,
   /** Masters renew their certificates 36 days before they expire. */
