@@ -12,13 +12,13 @@ export interface SettingsProblem {
 export async function readSettingsStatus(kv: KvClient): Promise<{
   readonly kubernetes: ReleaseState;
   readonly settingsProblems: readonly SettingsProblem[];
-  readonly hasUncheckedArchive?: true | undefined;
+  readonly hasUncheckedArchive?: true;
 }> {
   const state = await readState(kv, { serializable: true });
   return {
     kubernetes: releaseStateOf(state.record),
     settingsProblems: problemsOf(state),
-    hasUncheckedArchive: state.record?.hasUnchecked,
+    ...(state.record?.hasUnchecked && { hasUncheckedArchive: true }),
   };
 }
 
