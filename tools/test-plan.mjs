@@ -7,6 +7,7 @@ export const SLOW = [
   'apiserver/http/unread',
   'apiserver/past/past',
   'apiserver/webhooks/misbehaving',
+  'backup/histories',
   'chaos/sim-archive',
   'chaos/sim-masters',
   'chaos/sim-runs',
