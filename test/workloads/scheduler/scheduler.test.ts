@@ -15,6 +15,9 @@ const asking = (cpu: string): object => ({
   containers: [{ name: 'main', image: 'x', resources: { requests: { cpu } } }],
 });
 
+const none = (reason: string, preemption = 'Preemption is not helpful for scheduling'): string =>
+  `0/3 nodes are available: ${reason}. preemption: 0/3 nodes are available: 3 ${preemption}.`;
+
 describe('the scheduler', () => {
   let cluster: Workloads;
   before(async () => {
@@ -32,18 +35,17 @@ describe('the scheduler', () => {
     );
     return placed.spec.nodeName;
   };
-  const whyNot = async (name: string, spec: object, labels?: Record<string, string>): Promise<string> => {
-    await cluster.create(PODS, pod(name, spec, labels));
+  /** The first reason may be another one, if the scheduler has not yet seen an object that the Pod needs. */
+  const untilPending = async (name: string, message: string): Promise<void> => {
     const condition = ({ status }: Body): Body => status.conditions?.find(({ type }: Body) => type === 'PodScheduled');
-    const waiting = await cluster.until(
-      `${PODS}/${name}`,
-      (body) => condition(body) !== undefined,
-      `${name} is told why`,
-    );
+    const waiting = await cluster.until(`${PODS}/${name}`, (body) => condition(body)?.message === message, message);
     assert.equal(condition(waiting).reason, 'Unschedulable');
     assert.equal(waiting.spec.nodeName, undefined);
-    await cluster.remove(`${PODS}/${name}`);
-    return condition(waiting).message;
+  };
+  const assertPending = async (created: Body, message: string): Promise<void> => {
+    await cluster.create(PODS, created);
+    await untilPending(created.metadata.name, message);
+    await cluster.remove(`${PODS}/${created.metadata.name}`);
   };
   const apart = (app: string): object => ({
     podAntiAffinity: {
@@ -76,15 +78,8 @@ describe('the scheduler', () => {
   });
 
   it('reports why a Pod is pending', async () => {
-    const none = '0/3 nodes are available:';
-    assert.equal(
-      await whyNot('huge', asking('1000')),
-      `${none} 3 Insufficient cpu. preemption: ${none} 3 Preemption is not helpful for scheduling.`,
-    );
-    assert.equal(
-      await whyNot('nowhere', { nodeSelector: { disk: 'none' } }),
-      `${none} 3 node(s) didn't match Pod's node affinity/selector. preemption: ${none} 3 Preemption is not helpful for scheduling.`,
-    );
+    await assertPending(pod('huge', asking('1000')), none('3 Insufficient cpu'));
+    await assertPending(pod('nowhere', { nodeSelector: { disk: 'none' } }), none("3 node(s) didn't match Pod's node affinity/selector"));
   });
 
   it('leaves the Pods of another scheduler alone', async () => {
@@ -109,10 +104,7 @@ describe('the scheduler', () => {
     const homes = [];
     for (const i of [1, 2, 3]) homes.push(await place(`apart-${i}`, { affinity: apart('apart') }, { app: 'apart' }));
     assert.equal(new Set(homes).size, 3);
-    assert.match(
-      await whyNot('apart-4', { affinity: apart('apart') }, { app: 'apart' }),
-      /3 node\(s\) didn't match pod anti-affinity rules/,
-    );
+    await assertPending(pod('apart-4', { affinity: apart('apart') }, { app: 'apart' }), none("3 node(s) didn't match pod anti-affinity rules", 'No preemption victims found for incoming pod'));
     const terms = [{ topologyKey: 'kubernetes.io/hostname', labelSelector: { matchLabels: { app: 'chosen' } } }];
     const podAffinity = { requiredDuringSchedulingIgnoredDuringExecution: terms };
     assert.equal(await place('near', { affinity: { podAffinity } }), 'node-2');
@@ -198,14 +190,11 @@ describe('the scheduler', () => {
       containers: [{ name: 'main', image: 'x' }],
       volumes: [{ name: 'data', persistentVolumeClaim: { claimName } }],
     });
-    const none = (reason: string): string =>
-      `0/3 nodes are available: ${reason}. preemption: 0/3 nodes are available: 3 Preemption is not helpful for scheduling.`;
-    assert.equal(await whyNot('lost', using('nowhere')), none('persistentvolumeclaim "nowhere" not found'));
-    await cluster.create(claims, claim('manual', 'manual'));
-    const unbound = none('pod has unbound immediate PersistentVolumeClaims');
-    assert.equal(await whyNot('early', using('manual')), unbound);
-
     await cluster.create(PODS, pod('awaits-data', using('manual')));
+    await untilPending('awaits-data', none('persistentvolumeclaim "manual" not found'));
+    await cluster.create(claims, claim('manual', 'manual'));
+    await untilPending('awaits-data', none('pod has unbound immediate PersistentVolumeClaims'));
+
     const volume = (name: string, storageClassName: string, nodeName: string): object => ({
       metadata: { name },
       spec: {
@@ -268,12 +257,7 @@ describe('the scheduler', () => {
     };
     await place('with-its-own', ephemeral);
     assert.equal((await cluster.get(`${claims}/with-its-own-own`)).metadata.ownerReferences[0].name, 'with-its-own');
-    assert.equal(
-      await whyNot('homeless', {
-        ...ephemeral,
-        volumes: [{ name: 'own', ephemeral: { volumeClaimTemplate: template('local') } }],
-      }),
-      "0/3 nodes are available: 3 node(s) didn't find available persistent volumes to bind. preemption: 0/3 nodes are available: 3 Preemption is not helpful for scheduling.",
-    );
+    const volumes = [{ name: 'own', ephemeral: { volumeClaimTemplate: template('local') } }];
+    await assertPending(pod('homeless', { volumes }), none("3 node(s) didn't find available persistent volumes to bind"));
   });
 });
