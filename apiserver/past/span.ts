@@ -49,7 +49,7 @@ export interface ArchivedSpan extends Pick<Span, 'from' | 'to'> {
 /** The archive of continuous backup. */
 export interface PastArchive {
   /**
-   * Returns the spans of a timeline, by default of the cluster's newest, oldest first. They may have gaps between them.
+   * Returns the spans of a timeline, by default of the cluster's own, oldest first. They may have gaps between them.
    * Errors: as for `open`.
    */
   spans(clusterId: bigint, timeline?: number): Promise<readonly ArchivedSpan[]>;

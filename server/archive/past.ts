@@ -1,7 +1,7 @@
 import type { ArchivedSpan, Change, KeyRange, PastArchive, Span } from '../../apiserver/past/span.ts';
 import { valueBuffer } from '../../apiserver/store/object-store.ts';
 import { RevisionTimes } from '../../apiserver/store/revision-times.ts';
-import type { Archive, Listing } from '../../backup/archive.ts';
+import type { Archive, Listing, Timeline } from '../../backup/archive.ts';
 import { ArchiveError } from '../../backup/archive-error.ts';
 import { byFirst, chainsOf } from '../../backup/chains.ts';
 import type { Base, Point, Segment } from '../../backup/format/names.ts';
@@ -28,7 +28,10 @@ export function openPastArchive(settings: ArchiveSettings): PastArchive & { clos
   return { ...pastArchive(archive), close: () => archive.store.close() };
 }
 
-/** Presents a timeline, by default a cluster's newest, to the API server as one span from each base to the next. */
+/**
+ * Presents a timeline to the API server. The default is a cluster's newest, together with those that the cluster wrote
+ * before a recovery or a resume.
+ */
 export function pastArchive(archive: Archive): PastArchive {
   return {
     async spans(clusterId, timeline) {
@@ -38,20 +41,35 @@ export function pastArchive(archive: Archive): PastArchive {
       if ((timeline ?? own) === undefined && timelines.length > 0)
         throw new ArchiveError('FOREIGN', 'it belongs to another cluster');
       if (chosen === undefined) return [];
-      const listing = await archive.list(chosen);
-      return chainsOf(listing).flatMap(({ bases, end }) =>
-        bases.map((base, i): ArchivedSpan => {
-          const last = bases[i + 1] ?? end;
-          const bounds = { from: base.revision, to: last.revision, fromMs: base.timeMs, toMs: last.timeMs };
-          return {
-            ...bounds,
-            isOfOtherTimeline: chosen !== own,
-            open: (signal) => load(archive, { listing, base, last }, signal),
-          };
-        }),
-      );
+      let spans: readonly ArchivedSpan[] = [];
+      for (const each of timeline === undefined ? lineageOf(chosen, timelines) : [chosen]) {
+        // A revision must name one state.
+        const end = spans[0]?.from ?? Number.POSITIVE_INFINITY;
+        spans = spansOf(archive, await archive.list(each))
+          .filter(({ to }) => to < end)
+          .concat(spans);
+      }
+      return spans.map((span) => ({ ...span, isOfOtherTimeline: chosen !== own }));
     },
   };
+}
+
+/** Returns a timeline, and then those of its cluster's earlier generations from which its data came. */
+function lineageOf(timeline: Timeline, all: readonly Timeline[]): readonly Timeline[] {
+  const parent = all.find(({ number }) => number === timeline.parent && number < timeline.number);
+  const isContinued = parent?.cluster === timeline.cluster && parent.generation !== timeline.generation;
+  return [timeline, ...(isContinued ? lineageOf(parent, all) : [])];
+}
+
+/** Returns one span from each base to the next. */
+function spansOf(archive: Archive, listing: Listing): readonly ArchivedSpan[] {
+  return chainsOf(listing).flatMap(({ bases, end }) =>
+    bases.map((base, i): ArchivedSpan => {
+      const last = bases[i + 1] ?? end;
+      const bounds = { from: base.revision, to: last.revision, fromMs: base.timeMs, toMs: last.timeMs };
+      return { ...bounds, open: (signal) => load(archive, { listing, base, last }, signal) };
+    }),
+  );
 }
 
 async function load(

@@ -36,6 +36,8 @@ before(async () => {
   await master.start(['server', '--init', ...ARCHIVE]);
   await issue('early');
   await keelson('backup', 'now');
+  await output(master.kubectl('create configmap deleted --from-literal=key=value'));
+  await output(master.kubectl('delete configmap deleted'));
   await keelson('snapshot', 'save', 'early.db');
   await master.server?.stop();
   await cp(at('master'), at('image'), { recursive: true });
@@ -49,6 +51,11 @@ before(async () => {
   await rm(at('master'), { recursive: true });
   await cp(at('image'), at('master'), { recursive: true });
 });
+
+async function undelete(): Promise<void> {
+  await keelson('undelete', 'configmap/deleted');
+  assert.equal(await output(master.kubectl('get configmap deleted -o jsonpath={.data.key}')), 'value');
+}
 
 const digestFiles = (): readonly string[] =>
   readdirSync(folder.path, { recursive: true, encoding: 'utf8' })
@@ -86,6 +93,8 @@ test('a recovery without the archive says so, and catches up when it returns', a
   await untilPublished(newCa);
 });
 
+test('undelete reaches back before a recovery', undelete);
+
 test('a resumed master takes the CAs and the revocations of the generation that it replaces', async () => {
   await master.server?.stop();
   await rm(at('master'), { recursive: true });
@@ -96,6 +105,8 @@ test('a resumed master takes the CAs and the revocations of the generation that 
   await untilPublished(newCa);
   await eventually('a healthy status', () => keelson('status', '--check'), WAIT);
 });
+
+test('undelete reaches back before a resume', undelete);
 
 test('of two recoveries of the same data, the second replaces the first', async () => {
   await master.server?.stop();
