@@ -24,6 +24,10 @@ export const SLOW = [
   'rpc/watch-scale',
   'workloads/controllers/device-taints',
 ].map((name) => `${name}.test.js`);
+/** The files that `--short` omits: a second adoption, and samples of tools that are meant to run much longer. */
+export const LONG = ['extremes', 'kube-components/node-histories', 'kubeadm/hardened', 'mutations', 'soak'].map(
+  (name) => `conformance/${name}.test.js`,
+);
 /** The conformance files that need both cores of a small machine, or judge clients' progress during faults. */
 const RUN_ALONE =
   /\/(?:chaos|chaos-run|costs|etcdctl-differential|faults|kube-chaos|masters-upgrade|node-histories|release-upgrade|rolling-restart|sick-masters|silent-master|status)\.test\.js$/;
@@ -41,11 +45,13 @@ const MAX_GROUP_FILES = 30;
 
 /**
  * Returns the phases that run the files with one of the prefixes, or all files of the command if there is no prefix.
- * @param {string[]} all @param {{ prefixes: string[], conformance: boolean, isolate: boolean }} options
+ * @param {string[]} all @param {{ prefixes: string[], conformance: boolean, isolate: boolean, short: boolean }} options
  * @returns {Phase[]}
  */
-export function planTests(all, { prefixes, conformance, isolate }) {
-  const files = all.filter((file) => prefixes.length === 0 || prefixes.some((prefix) => file.startsWith(prefix)));
+export function planTests(all, { prefixes, conformance, isolate, short }) {
+  const files = all.filter((file) =>
+    prefixes.length === 0 ? !(short && LONG.includes(file)) : prefixes.some((prefix) => file.startsWith(prefix)),
+  );
   const external = files.filter((file) => file.startsWith('conformance/'));
   const slow = files.filter((file) => SLOW.includes(file));
   if (conformance) {

@@ -16,7 +16,15 @@ const root = join(import.meta.dirname, '..');
 const flag = /** @type {const} */ ({ type: 'boolean', default: false });
 const { values: options, positionals: prefixes } = parseArgs({
   allowPositionals: true,
-  options: { conformance: flag, isolate: flag, name: { type: 'string' }, 'no-skips': flag, times: flag, watch: flag },
+  options: {
+    conformance: flag,
+    isolate: flag,
+    name: { type: 'string' },
+    'no-skips': flag,
+    short: flag,
+    times: flag,
+    watch: flag,
+  },
 });
 
 while (options.watch) {
@@ -48,6 +56,7 @@ process.on('exit', () => {
 });
 if (options.conformance) fetchClients();
 cleanEnvironment();
+process.env['KEELSON_TEST_SHORT'] = String(options.short);
 for (const { groups, concurrency } of phases) run(groups.map(writeEntry), concurrency);
 
 /**

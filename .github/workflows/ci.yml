@@ -4,6 +4,8 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: '17 3 * * *'
 
 permissions:
   contents: read
@@ -14,7 +16,11 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [test, check, acceptance, newest-node]
+        stage:
+          - test
+          - check
+          - newest-node
+          - ${{ github.event_name == 'schedule' && 'long' || 'acceptance' }}
     runs-on: ubuntu-latest
     timeout-minutes: 90
     container:
@@ -24,7 +30,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: mamba-org/setup-micromamba@v2
-        if: matrix.stage == 'acceptance'
+        if: matrix.stage == 'acceptance' || matrix.stage == 'long'
         with:
           init-shell: none
       - run: |

@@ -8,6 +8,7 @@ import type { Finding } from '../../faults/search/finding.ts';
 import { RUNNER_LIMITS } from '../../faults/search/limits.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { eventually, run, start } from '../kit/process.ts';
+import { variants } from '../kit/variants.ts';
 import { comparable, linkPrograms, MAIN, skip, stepsOf } from './doc-steps.ts';
 
 const WORKER = join(import.meta.dirname, 'chaos-run-worker.js');
@@ -48,13 +49,13 @@ describe('keelson chaos run', { skip, concurrency: 6 }, async () => {
         assert.ok(answers[2 * i]?.split('\n').map(comparable).includes(comparable(line)), `${line}\n${stdout}`);
   });
 
-  for (const [bug, options, expected] of [
+  for (const [bug, options, expected] of variants([
     ['stale-delete', 'stale', 'deleted: ConfigMap default/orders-data'],
     ['no-fencing', 'leader', 'two-leaders: the program'],
     ['missed-delete', 'watch', 'missing: Secret default/orders-password'],
     ['double-create', 'kill', 'duplicated: Secret default/orders-password-*'],
     ['crash-on-410', 'watch --patience 0s', 'exited: the program'],
-  ] as const)
+  ] as const))
     it(`finds the example's bug ${bug}, and reduces it to one fault`, async () => {
       const flags = { ...env, CHAOS_FLAGS: `${BRIEF.join(' ')} --faults ${options} --report-dir ${bug} -o json` };
       const { code, stdout, stderr } = await run('examples/operator/chaos.sh', ['--bug', bug], {

@@ -5,6 +5,7 @@ import { BUGS } from '../../chaos/controllers/bugs.ts';
 import { generate } from '../../chaos/controllers/generate.ts';
 import { search } from '../../chaos/controllers/search.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
+import { variants } from '../kit/variants.ts';
 
 /** A sample of `npm run compare -- verdicts`, with short waits. Each class gets the faults that show its bugs. */
 
@@ -16,7 +17,7 @@ describe('keelson chaos run on generated controllers', { concurrency: 6 }, async
   const folder = await temporaryFolder();
   after(() => folder.remove());
 
-  for (const { traits: drawn, bug } of generate(SEED, 3)) {
+  for (const { traits: drawn, bug } of variants(generate(SEED, 3))) {
     const traits = { ...drawn, backoffMs: 5, reconnectMs: 50 };
     const flagsOf = (name: string) => ({
       ...BRIEF,

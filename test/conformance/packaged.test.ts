@@ -9,6 +9,7 @@ import { after, before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { freePorts } from '../../io/node/free-ports.ts';
+import { IS_SHORT, variants } from '../kit/variants.ts';
 
 /**
  * The package as users install it, outside of a checkout, on every Node that it supports. npm fetches packages for it.
@@ -65,7 +66,7 @@ test('Node of this machine: acknowledged writes survive a kill', { timeout: 120_
   survivesKill(process.execPath),
 );
 
-for (const version of NODES) {
+for (const version of variants(NODES)) {
   test(`Node ${version}: acknowledged writes survive a kill`, { timeout: 300_000 }, async () => {
     const folder = join(scratch, `node${version}`);
     await mkdir(folder);
@@ -94,11 +95,12 @@ await cluster.stop();
   assert.equal(execFileSync(process.execPath, ['common.cjs'], { cwd: folder, encoding: 'utf8' }), 'function\n');
 });
 
-test('a git URL installs a program that runs', { timeout: 300_000 }, async () => {
-  const installedProgram = await installed('from-git', `git+file://${ROOT}`);
-  assert.match(execFileSync(installedProgram, ['member', '--help'], { encoding: 'utf8' }), /etcd v3 API/);
-  assert.ok(existsSync(join(scratch, 'from-git', 'node_modules', 'keelson', 'dist', 'native')));
-});
+if (!IS_SHORT)
+  test('a git URL installs a program that runs', { timeout: 300_000 }, async () => {
+    const installedProgram = await installed('from-git', `git+file://${ROOT}`);
+    assert.match(execFileSync(installedProgram, ['member', '--help'], { encoding: 'utf8' }), /etcd v3 API/);
+    assert.ok(existsSync(join(scratch, 'from-git', 'node_modules', 'keelson', 'dist', 'native')));
+  });
 
 test('a member that npx started ends with npx', { timeout: 120_000 }, async (t) => {
   const client = await freeUrl();

@@ -10,6 +10,7 @@ import { temporaryFolder } from '../kit/cluster.ts';
 import { createNetwork } from '../kit/hosts.ts';
 import { Machine, WAIT } from '../kit/masters.ts';
 import { eventually, output, type Running } from '../kit/process.ts';
+import { IS_SHORT } from '../kit/variants.ts';
 import { releaseFlag, SCHEDULER } from './kube-components/kit.ts';
 
 /** Takes three masters and a real kube-scheduler through every ordered pair of the commands that begin a generation. */
@@ -56,12 +57,16 @@ const COMMANDS = {
 };
 
 /** A de Bruijn sequence, in which each of the 16 pairs occurs once. */
-const SEQUENCE = [...'00102031121322330'].map(
+const ALL_PAIRS = '00102031121322330';
+const SEQUENCE = [...(IS_SHORT ? '0123' : ALL_PAIRS)].map(
   (digit) => (['recover', 'restore', 'snapshot', 'resume'] as const)[Number(digit)] ?? 'recover',
 );
 
 before(async () => {
-  assert.equal(new Set(SEQUENCE.slice(1).map((name, i) => SEQUENCE[i] + name)).size, Object.keys(COMMANDS).length ** 2);
+  assert.equal(
+    new Set([...ALL_PAIRS.slice(1)].map((to, i) => ALL_PAIRS[i] + to)).size,
+    Object.keys(COMMANDS).length ** 2,
+  );
   await mkdir(at('archive'));
   for (const name of ['key', 'token']) await writeFile(at(name), randomBytes(32).toString('hex'), { mode: 0o600 });
   await first.start(['server', '--init', releaseFlag()]);

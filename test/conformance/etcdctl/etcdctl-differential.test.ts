@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { clientAt, temporaryFolder } from '../../kit/cluster.ts';
 import { type Store, startKeelson, startRealEtcd } from '../../kit/etcd.ts';
+import { variants } from '../../kit/variants.ts';
 import { adminScenarios } from './admin-scenarios.ts';
 import { kvScenarios } from './kv-scenarios.ts';
 import type { Ctl, Scenario } from './scenario.ts';
@@ -47,7 +48,7 @@ const GENERATIONS = [
 ];
 const SCENARIOS: Readonly<Record<string, Scenario>> = { ...kvScenarios, ...sessionScenarios, ...adminScenarios };
 
-for (const generation of GENERATIONS) {
+for (const generation of variants(GENERATIONS.toReversed())) {
   describe(`etcdctl ${generation.version}`, { concurrency: false }, () => {
     let folder: { readonly path: string; remove(): Promise<void> };
     const seen = new Set<Explained>();

@@ -5,6 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { client, temporaryFolder } from '../../kit/cluster.ts';
 import { leaderOf, type Store, startKeelson, startRealEtcd } from '../../kit/etcd.ts';
 import { eventually, run } from '../../kit/process.ts';
+import { variants } from '../../kit/variants.ts';
 import { KUBE_APISERVER, type KubeApiserver, startKubeApiserver } from './kit.ts';
 import { Load } from './load.ts';
 
@@ -21,7 +22,7 @@ const STORES: Readonly<Record<string, (folder: string) => Promise<Store>>> = {
   etcd: (folder) => startRealEtcd(folder, 3),
 };
 
-for (const [name, startStore] of Object.entries(STORES)) {
+for (const [name, startStore] of variants(Object.entries(STORES))) {
   describe(`kube-apiserver on ${name}`, { skip: SKIP, concurrency: false }, () => {
     let folder: { readonly path: string; remove(): Promise<void> };
     let store: Store;

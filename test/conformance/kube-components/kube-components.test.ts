@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { Cluster, client, Kubectl, temporaryFolder } from '../../kit/cluster.ts';
 import { eventually, type Running } from '../../kit/process.ts';
+import { variants } from '../../kit/variants.ts';
 import { type ContentType, leaderOf, SKIP, startControllerManager, startScheduler } from './kit.ts';
 import { BUDGET, BUSY, WORKLOADS } from './objects.ts';
 
@@ -210,9 +211,7 @@ function componentsSuite(contentType: ContentType): void {
   });
 }
 
-describe('kube-controller-manager and kube-scheduler over protobuf', { skip: SKIP, concurrency: false }, () =>
-  componentsSuite('application/vnd.kubernetes.protobuf'),
-);
-describe('kube-controller-manager and kube-scheduler over JSON', { skip: SKIP, concurrency: false }, () =>
-  componentsSuite('application/json'),
-);
+for (const type of variants(['application/vnd.kubernetes.protobuf', 'application/json'] as const))
+  describe(`kube-controller-manager and kube-scheduler with ${type}`, { skip: SKIP, concurrency: false }, () =>
+    componentsSuite(type),
+  );

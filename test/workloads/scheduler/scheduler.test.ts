@@ -79,7 +79,10 @@ describe('the scheduler', () => {
 
   it('reports why a Pod is pending', async () => {
     await assertPending(pod('huge', asking('1000')), none('3 Insufficient cpu'));
-    await assertPending(pod('nowhere', { nodeSelector: { disk: 'none' } }), none("3 node(s) didn't match Pod's node affinity/selector"));
+    await assertPending(
+      pod('nowhere', { nodeSelector: { disk: 'none' } }),
+      none("3 node(s) didn't match Pod's node affinity/selector"),
+    );
   });
 
   it('leaves the Pods of another scheduler alone', async () => {
@@ -104,7 +107,10 @@ describe('the scheduler', () => {
     const homes = [];
     for (const i of [1, 2, 3]) homes.push(await place(`apart-${i}`, { affinity: apart('apart') }, { app: 'apart' }));
     assert.equal(new Set(homes).size, 3);
-    await assertPending(pod('apart-4', { affinity: apart('apart') }, { app: 'apart' }), none("3 node(s) didn't match pod anti-affinity rules", 'No preemption victims found for incoming pod'));
+    await assertPending(
+      pod('apart-4', { affinity: apart('apart') }, { app: 'apart' }),
+      none("3 node(s) didn't match pod anti-affinity rules", 'No preemption victims found for incoming pod'),
+    );
     const terms = [{ topologyKey: 'kubernetes.io/hostname', labelSelector: { matchLabels: { app: 'chosen' } } }];
     const podAffinity = { requiredDuringSchedulingIgnoredDuringExecution: terms };
     assert.equal(await place('near', { affinity: { podAffinity } }), 'node-2');
@@ -258,6 +264,9 @@ describe('the scheduler', () => {
     await place('with-its-own', ephemeral);
     assert.equal((await cluster.get(`${claims}/with-its-own-own`)).metadata.ownerReferences[0].name, 'with-its-own');
     const volumes = [{ name: 'own', ephemeral: { volumeClaimTemplate: template('local') } }];
-    await assertPending(pod('homeless', { volumes }), none("3 node(s) didn't find available persistent volumes to bind"));
+    await assertPending(
+      pod('homeless', { volumes }),
+      none("3 node(s) didn't find available persistent volumes to bind"),
+    );
   });
 });
