@@ -6,7 +6,8 @@ import { TRUSTED } from '../keys/rotation.ts';
 import { RECORDS } from '../records.ts';
 import { RELEASE_KEY, releaseIn } from '../settings/release.ts';
 import { policyOf } from '../settings/topics.ts';
-import { differingNames } from '../settings/values.ts';
+import { applyChanges, differingNames } from '../settings/values.ts';
+import { nextSettings } from './commit.ts';
 import { recordIn } from './evidence.ts';
 import { type GenerationPlan, storedGeneration } from './plan.ts';
 import { OTHER_STORES } from './settings.ts';
@@ -61,7 +62,7 @@ export function summarizePlan(plan: GenerationPlan): PlanSummary {
     deletedTokens,
     release: releaseIn(settings.values),
     settings: { ofPoint: differing(known.newest), newest: differing(known.point) },
-    warnings: [...plan.warnings, ...adviceOf(plan)],
+    warnings: [...plan.warnings, ...findDroppedChange(plan), ...adviceOf(plan)],
   };
 }
 
@@ -77,6 +78,17 @@ function lossesOf({ point, evidence, source, generation }: GenerationPlan): read
     ...{ place, revision, time: timeMs === undefined ? undefined : new Date(timeMs).toISOString() },
     writes: revision - Math.max(point.revision, fromRevision),
   }));
+}
+
+/** A new version of the settings ends the change that the masters were trying. */
+function findDroppedChange(plan: GenerationPlan): readonly string[] {
+  const { stored, newest } = plan.known;
+  if (stored?.change === undefined || nextSettings(plan) === undefined) return [];
+  const { current, change } = stored;
+  if (newest.version >= change.version) return [];
+  const missing = differingNames(change.values, applyChanges(plan.settings.values, plan.source.flags ?? {}));
+  const names = differingNames(change.values, current.values).filter((name) => missing.includes(name));
+  return names.length === 0 ? [] : [`an unfinished change of ${names.join(', ')} is dropped; repeat its command`];
 }
 
 function* adviceOf({ source, point, evidence, rotation, known }: GenerationPlan): Iterable<string> {

@@ -26,6 +26,8 @@ export interface KnownSettings {
   /** Those of the point, with every known key that decrypts. */
   readonly point: ClusterSettings;
   readonly newest: ClusterSettings;
+  /** The versions in the point's record. */
+  readonly stored: Versions | undefined;
   /** Set if no key opens the point's record, so that `point` is the local copy in the point's release. */
   readonly isGuessed: boolean;
 }
@@ -51,7 +53,7 @@ export function findSettings(
   );
   const others = [opened?.change, local, ...copies, ...stored].filter((each) => each !== undefined);
   const isGuessed = record !== undefined && opened === undefined && record.version !== local.version;
-  return { point: others.reduce(withKeysOf, point), newest, isGuessed };
+  return { point: others.reduce(withKeysOf, point), newest, stored: opened, isGuessed };
 }
 
 /** Objects get the release that wrote them, even in the middle of an upgrade. The record has it in clear. */
