@@ -99,6 +99,9 @@ test('a resumed master takes the CAs and the revocations of the generation that 
   await master.server?.stop();
   await rm(at('master'), { recursive: true });
   await rename(at('image'), at('master'));
+  await rename(at('archive'), at('unmounted'));
+  await assert.rejects(keelson('cluster', 'resume'), /the archive, which may know of one, cannot be read/);
+  await rename(at('unmounted'), at('archive'));
   await keelson('cluster', 'resume');
   await master.start();
   assert.deepEqual(await Promise.all(['early', 'good', 'leaked'].map(accepts)), [false, true, false]);

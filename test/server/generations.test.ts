@@ -85,3 +85,11 @@ test('a hung archive is given up, and gets no second request', async () => {
   const scout = new Scout({ clock, connect: () => assert.fail(), openArchive: () => ({ store, sealKey }) });
   assert.deepEqual([await scout.readArchive(), await scout.readArchive(), requests], [undefined, undefined, 1]);
 });
+
+test('an archive without a timeline counts as unreachable', async () => {
+  const store = new MemoryStore();
+  const scout = new Scout({ clock: nodeClock, connect: () => assert.fail(), openArchive: () => ({ store, sealKey }) });
+  assert.equal(await scout.readArchive(), undefined);
+  await store.put('timelines/00000001', []);
+  assert.deepEqual((await scout.readArchive())?.get(1), []);
+});

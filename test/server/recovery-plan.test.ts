@@ -7,6 +7,7 @@ import fc from 'fast-check';
 import { MemoryStore } from '../../backup/stores/memory-store.ts';
 import { utf8Bytes } from '../../base/bytes.ts';
 import { Prng } from '../../base/prng.ts';
+import { beginGeneration, FIRST, supersedes } from '../../server/master/generation/generation.ts';
 import {
   type Authorities,
   createAuthorities,
@@ -20,6 +21,7 @@ import { createSealKey } from '../../server/master/keys/sealing.ts';
 import { compareSuccession } from '../../server/master/keys/succession.ts';
 import { RECORDS } from '../../server/master/records.ts';
 import { nextRotationStep } from '../../server/master/recovery/catch-up.ts';
+import { summarizePlan } from '../../server/master/recovery/describe.ts';
 import { combine, type Evidence, type KeyFiles, type Records } from '../../server/master/recovery/evidence.ts';
 import { planGeneration, type Source } from '../../server/master/recovery/plan.ts';
 import { findSettingsFault, planForArchive } from '../../server/master/recovery/prepare.ts';
@@ -270,4 +272,24 @@ test('every record of the masters is defined in the table that says what a resto
     .filter((name) => name.endsWith('.ts'))
     .filter((name) => /['`]\/keelson\/(?!v1\/)|MASTERS_PREFIX(?: \+|\})/.test(readFileSync(join(root, name), 'utf8')));
   assert.deepEqual(defining, ['master/records.ts']);
+});
+
+test('a cluster that has continued beside its successor can still be resumed', async () => {
+  const successor = beginGeneration([], { nowMs: NOW_MS, random: new Prng(2), formerUrls: [] });
+  const records = recordsOf({ [RECORDS.generation.key]: { ...FIRST, outlived: [successor.id] } });
+  const plan = await planOf({ kind: 'resume' }, records, { generations: [successor] });
+  assert.deepEqual([plan.successors, supersedes(plan.generation, successor)], [[successor], true]);
+});
+
+test('a plan names the unfinished change that it drops', async () => {
+  const current = { ...initialSettings({}), version: 1, values: { 'backup-url': 'file:///archive' } };
+  const change = { ...current, version: 2, values: { ...current.values, 'anonymous-auth': 'false' } };
+  const record = sealRecord({ current, change }, { seen: undefined, sealKey: FOUNDING['seal.key'] });
+  const files = [{ place: '', authorities: FOUNDING, revocations: [], settings: undefined }];
+  for (const kind of KINDS) {
+    const plan = await planOf({ kind, settings: current }, recordsOf({ [RECORDS.settings.key]: record }), { files });
+    const expected =
+      kind === 'restore' ? ['an unfinished change of anonymous-auth is dropped; repeat its command'] : [];
+    assert.deepEqual(summarizePlan(plan).warnings, expected, kind);
+  }
 });

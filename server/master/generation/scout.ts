@@ -1,7 +1,7 @@
 import type { KvClient } from '../../../client/etcd/kv-client.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { using } from '../store-client.ts';
-import { type ArchiveAccess, type Archived, archiveGeneration, readArchived } from './archived.ts';
+import { type ArchiveAccess, type Archived, archiveGeneration, NO_TIMELINE, readArchived } from './archived.ts';
 import type { Generation } from './generation.ts';
 import { GENERATION_LIMITS } from './limits.ts';
 import { CALL, type Notice, postNotice, readGeneration } from './records.ts';
@@ -45,9 +45,11 @@ export class Scout {
     await this.#call(url, (kv) => postNotice(kv, notice));
   }
 
-  /** Returns the archive's generations, or undefined if it is unreachable or there is none. */
-  readArchive(): Promise<Archived | undefined> {
-    return this.#useArchive(readArchived);
+  /** Returns the archive's generations, or undefined if it is unreachable, is empty or there is none. */
+  async readArchive(): Promise<Archived | undefined> {
+    const archived = await this.#useArchive(readArchived);
+    // An unmounted directory is empty too, and the generations in it would seem new when it returns.
+    return [...(archived?.keys() ?? [])].some((timeline) => timeline !== NO_TIMELINE) ? archived : undefined;
   }
 
   /** Tries to add a generation to a timeline. */

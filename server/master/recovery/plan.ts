@@ -7,7 +7,7 @@ import {
   type Lineage,
   reconcile,
   resumeGeneration,
-  threatens,
+  supersedes,
 } from '../generation/generation.ts';
 import { digestOf, type StoredKeys } from '../keys/authorities.ts';
 import { newRotation, type Rotation } from '../keys/rotation.ts';
@@ -55,7 +55,7 @@ export interface PlanInputs {
 /** How a generation begins. It contains secrets. */
 export interface GenerationPlan extends PlanInputs {
   readonly generation: Generation & { readonly firstRevision: number };
-  /** The generations that had replaced the point's. */
+  /** The generations that had replaced the point's, even if it has continued beside them. */
   readonly successors: readonly Generation[];
   readonly keys: FoundKeys;
   /** The shared files that do not belong to the point. */
@@ -138,7 +138,7 @@ function nextGeneration(
     firstRevision: firstRevision(highest, io.nowMs),
     parentTimeline: parent?.timeline?.id ?? provenTimeline(point.records),
   };
-  return { generation, successors: known.filter((other) => threatens(other, own)) };
+  return { generation, successors: known.filter((other) => supersedes(other, own)) };
 }
 
 /** Returns the generation of a store. */

@@ -39,7 +39,7 @@ export async function resumeMaster(paths: MasterPaths, { isDryRun }: { readonly 
     // A master that has followed its resumed peers may still lack their keys.
     const isLate = plan.keys !== plan.source.keys && record.lineage?.generation?.firstRevision !== undefined;
     if (replaced === '' && record.lineage?.resumed === undefined && !isLate)
-      throw new UsageError(`--data-dir: no later generation has stopped ${record.name}, so there is nothing to resume`);
+      throw new UsageError(`--data-dir: ${describeRefusal(record.name, plan)}`);
     const [summary, what] = [summarizePlan(plan), replaced || 'the later generation'];
     if (isDryRun) return { summary, lines: [`would let ${record.name} serve again, in the place of ${what}`] };
     await runAudited(paths.root, { verb: 'post', path: 'masters/resume', details: { before: replaced } }, async () => {
@@ -56,6 +56,13 @@ export async function resumeMaster(paths: MasterPaths, { isDryRun }: { readonly 
   } finally {
     await lock.release();
   }
+}
+
+function describeRefusal(name: string, { evidence }: GenerationPlan): string {
+  const cause = `no later generation has stopped ${name}`;
+  return evidence.unchecked.length === 0
+    ? `${cause}, so there is nothing to resume`
+    : `${cause}, and the archive, which may know of one, cannot be read. Repeat this command when it can. If you start ${name} before that, it accepts the credentials that a later generation has revoked`;
 }
 
 async function planResume(
