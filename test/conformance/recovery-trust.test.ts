@@ -81,6 +81,20 @@ test('dry runs and a drill show the same trust, and change no file', async () =>
   assert.deepEqual(digestFiles(), files);
 });
 
+test('a resume brings the CAs to a generation that began without the archive', async () => {
+  await rename(at('archive'), at('unmounted'));
+  await keelson('cluster', 'recover');
+  await cp(at('unmounted'), at('archive'), { recursive: true });
+  await keelson('cluster', 'resume');
+  await master.start();
+  assert.deepEqual(await Promise.all(['early', 'good', 'leaked'].map(accepts)), [false, true, false]);
+  await untilPublished(newCa);
+  await master.server?.stop();
+  for (const name of ['archive', 'master']) await rm(at(name), { recursive: true });
+  await rename(at('unmounted'), at('archive'));
+  await cp(at('image'), at('master'), { recursive: true });
+});
+
 test('a recovery without the archive says so, and catches up when it returns', async () => {
   await rename(at('archive'), at('unmounted'));
   assert.match(await keelson('cluster', 'recover'), /Warning: the archive \S+ could not be checked/);

@@ -27,7 +27,7 @@ import { planGeneration, type Source } from '../../server/master/recovery/plan.t
 import { findSettingsFault, planForArchive } from '../../server/master/recovery/prepare.ts';
 import { firstRevision } from '../../server/master/recovery/revision.ts';
 import { type FindFault, findMissingStores } from '../../server/master/recovery/settings.ts';
-import { findDeletedTokens } from '../../server/master/recovery/trust.ts';
+import { areAheadOf, findDeletedTokens } from '../../server/master/recovery/trust.ts';
 import { initialSettings } from '../../server/master/settings/convert.ts';
 import { sealRecord } from '../../server/master/settings/record.ts';
 import { addKey } from '../../server/master/settings/secret-keys.ts';
@@ -291,5 +291,18 @@ test('a plan names the unfinished change that it drops', async () => {
     const expected =
       kind === 'restore' ? ['an unfinished change of anonymous-auth is dropped; repeat its command'] : [];
     assert.deepEqual(summarizePlan(plan).warnings, expected, kind);
+  }
+});
+
+test('keys are ahead of a store exactly if they come later in the succession', () => {
+  for (const stored of SUCCESSION.keys()) {
+    const begun = stored - ((stored + 2) % 3);
+    const rotation = { stage: stored - begun, digests: SUCCESSION.slice(begun, begun + 3).map(digestOf) };
+    const records = recordsOf({
+      [RECORDS.fingerprints.key]: fingerprintsOf({ authorities: keysAt(stored - (stored % 3)) }),
+      ...(stored > 0 && { [RECORDS.rotation.key]: rotation }),
+    });
+    for (const [own, keys] of SUCCESSION.entries())
+      assert.equal(areAheadOf(records, keys), own > stored, `${own} and ${stored}`);
   }
 });

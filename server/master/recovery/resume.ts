@@ -10,17 +10,20 @@ import { runAudited } from '../audit/queue.ts';
 import { hasStore, type MasterPaths, type MasterRecord, requireRecord, writeRecord } from '../directory.ts';
 import { describeGeneration, FIRST, hasBegun } from '../generation/generation.ts';
 import { readGeneration } from '../generation/records.ts';
+import { readAuthorities } from '../keys/authorities.ts';
 import { retry } from '../membership/changes.ts';
 import { CALL, explainErrors } from '../membership/steps.ts';
 import { type Master, updateRecord } from '../voter.ts';
 import { placeTrust } from './begin.ts';
 import { commitPlan, type WritableStore } from './commit.ts';
 import { type Outcome, summarizePlan } from './describe.ts';
+import type { Records } from './evidence.ts';
 import { copyStore, withIsolatedMember } from './isolated-member.ts';
 import { RECOVERY_LIMITS } from './limits.ts';
 import { type GenerationPlan, storedGeneration } from './plan.ts';
-import { viewOf } from './point.ts';
+import { readerOf, readRecords, viewOf } from './point.ts';
 import { planForDirectory } from './prepare.ts';
+import { areAheadOf } from './trust.ts';
 
 /**
  * Makes a stopped master succeed the generations that have replaced it. The store needs a quorum, so `completeResume`
@@ -81,13 +84,16 @@ export async function completeResume(master: Master, store: WritableStore): Prom
   const { paths, record, logger } = master;
   const { resumed, generation: own = FIRST } = record.lineage ?? {};
   if (resumed === undefined) return;
+  // A repeated command may have found keys that the first one missed.
+  const isDone = (records: Records): boolean =>
+    hasBegun(storedGeneration(records), own) && !areAheadOf(records, readAuthorities(paths));
   const attempt = async (): Promise<void> => {
     await store.kv.memberList({ linearizable: true }, CALL);
-    if (hasBegun((await readGeneration(store.kv)).generation, own)) return;
+    if (isDone(await readRecords(readerOf(store.kv)))) return;
     const view = { ...(await viewOf(store.kv)), belongsTo: ({ id }: { id: string }) => id === own.parentTimeline };
     const options = { pki: paths.pki, scratch: paths.root, record, isConnected: true };
     const plan = await planForDirectory(view, { ...options, kind: 'resume' });
-    if (hasBegun(storedGeneration(plan.point.records), own)) return;
+    if (isDone(plan.point.records)) return;
     await placeTrust(plan, paths);
     if (!(await commitPlan(store, plan))) throw new StoreError('UNKNOWN', 'the store keeps changing');
     for (const warning of plan.warnings) logger.warn({}, warning);

@@ -73,6 +73,16 @@ export function areReplacedSince(records: Records, authorities: Authorities): bo
   );
 }
 
+/** Reports whether keys are of a rotation, or of a stage of it, that the store has not reached. */
+export function areAheadOf(records: Records, authorities: Authorities): boolean {
+  const rotation = recordIn(records, 'rotation');
+  const stage = rotation?.digests.indexOf(digestOf(authorities)) ?? -1;
+  if (rotation !== undefined && stage >= 0) return stage > rotation.stage;
+  return (
+    successionOf(authorities).newestMs > (recordIn(records, 'fingerprints')?.createdMs ?? Number.POSITIVE_INFINITY)
+  );
+}
+
 /** Returns the revocations in the evidence that the records lack. */
 export function findRevocations(records: Records, { files, histories }: Evidence, nowMs: number): Revocation[] {
   const stored = recordIn(records, 'revocations') ?? [];

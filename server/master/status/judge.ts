@@ -50,7 +50,7 @@ const remedyIfReplaced = ({ members }: Observation): string | undefined =>
 
 function remedyForDown({ error = '' }: MemberStatus, cluster: Observation): string | undefined {
   if (!/self.signed|unable to verify/i.test(error)) return remedyIfReplaced(cluster);
-  return 'it has another CA; if it lost its data and founded a new cluster, run keelson cluster remove here, move its data away and join again; if only some masters were resumed, stop all and run keelson cluster resume on each';
+  return 'it has another CA; if it lost its data and founded a new cluster, run keelson cluster remove here, move its data away and join again; after keelson cluster resume, instead stop all masters and repeat that command on each';
 }
 
 function* judgeStore(cluster: Observation): Iterable<Problem> {
