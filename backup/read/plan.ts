@@ -140,11 +140,16 @@ export function listedProblems(listing: Listing, all: readonly Listing[]): reado
   // A cluster that ran on for a while after its successor began is no lasting problem.
   const isRecent = (other: Listing): boolean =>
     (headOf(other)?.timeMs ?? 0) > (headOf(listing)?.timeMs ?? 0) - CLOCK_LIMITS.overMs;
+  // Nor are two that had both ended when a third began.
+  const later = all.filter(({ timeline, bases }) => timeline.number > number && !isSplit(timeline) && bases.length > 0);
+  const isSettled = (other: Listing): boolean =>
+    later.some((third) => !outlivesStart(other, third) && !outlivesStart(listing, third));
   return [
     ...(fault === undefined ? [] : [`${fault}; the copy in a base is used`]),
     ...missingTexts(listing),
     ...all
       .filter((other) => outlivesStart(other, listing) && isRecent(other) && !isSameCluster(other, listing))
+      .filter((other) => !isSettled(other))
       .map((other) => rivalsText(other, listing)),
   ];
 }

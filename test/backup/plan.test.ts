@@ -4,7 +4,7 @@ import type { Archive, Timeline } from '../../backup/archive.ts';
 import { baseName, segmentName } from '../../backup/format/names.ts';
 import { planPruning } from '../../backup/prune.ts';
 import { locateTime } from '../../backup/read/locate-time.ts';
-import { planRestore } from '../../backup/read/plan.ts';
+import { listArchive, listedProblems, planRestore } from '../../backup/read/plan.ts';
 import { MemoryStore } from '../../backup/stores/memory-store.ts';
 import { archiveOn } from './kit.ts';
 
@@ -65,6 +65,19 @@ test('the latest point is never guessed once two clusters have written, however 
   await extend(archive, source, pointAt(2, 501));
   await assert.rejects(latest(), /two clusters wrote .* timelines 1 and 2: choose one with --timeline/);
   assert.deepEqual([await latest(1), await latest(2)], [2, 1001]);
+});
+
+test('two rivals are no problem once a third timeline has followed both', async () => {
+  const archive = archiveOn(new MemoryStore());
+  const problems = async () => (await listArchive(archive)).flatMap((each, _, all) => listedProblems(each, all)).join();
+  const source = await begin(archive, 1, pointAt(1, 0));
+  await begin(archive, 2, pointAt(1000, 10));
+  await extend(archive, source, pointAt(2, 11));
+  assert.match(await problems(), /timelines 1 and 2/);
+  await begin(archive, 3, pointAt(2000, 20));
+  assert.equal(await problems(), '');
+  await extend(archive, source, pointAt(3, 21));
+  assert.match(await problems(), /timelines 1 and 3/);
 });
 
 test('a revision that two timelines reached in different ways needs --timeline', async () => {
