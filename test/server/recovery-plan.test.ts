@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -34,6 +34,7 @@ import { addKey } from '../../server/master/settings/secret-keys.ts';
 import { reveal, transformersOf } from '../../server/master/settings/stored-secrets.ts';
 import { type ClusterSettings, NO_KEYS, type Values } from '../../server/master/settings/values.ts';
 import { archiveOn } from '../backup/kit.ts';
+import { temporaryFolder } from '../kit/cluster.ts';
 
 const NOW_MS = Date.UTC(2027, 0);
 const YEAR_MS = 365 * 86_400_000;
@@ -141,13 +142,17 @@ test('of two sets with the same CAs, the one that fits the point is used', async
   assert.deepEqual([plan.keys.place, plan.foreignKeys], ['archive', []]);
 });
 
-test('an archive of release 0.2.0, which has keys but no settings, gets the defaults', async () => {
+test('an archive of release 0.2.0, which has keys but no settings, gets the defaults', async (t) => {
+  const folder = await temporaryFolder();
+  t.after(folder.remove);
+  mkdirSync(join(folder.path, 'planned-settings', 'pki'), { recursive: true });
   const archive = archiveOn(new MemoryStore());
   const timeline = await archive.claim({ number: 1, cluster: 'c', createdMs: 0, parent: 0 });
   const files = new Map(Object.entries(FOUNDING).map(([name, text]) => [`master/${name}`, utf8Bytes(text)]));
-  const planner = { archive, timeline, files, scratch: tmpdir() };
+  const planner = { archive, timeline, files, scratch: folder.path };
   const plan = await planForArchive({ revision: 1, storeRevision: 1, under: async function* () {} }, planner);
   assert.equal(await findSettingsFault(plan ?? assert.fail(), planner), undefined);
+  assert.deepEqual(readdirSync(folder.path), [], 'the files of an interrupted plan are gone too');
 });
 
 test('CAs that an archive without keys has replaced are reported as an unfinished rotation', async () => {

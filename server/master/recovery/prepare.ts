@@ -2,7 +2,7 @@
  * Gathers the evidence for a source, plans its generation, and checks that a master would start. It changes nothing.
  */
 
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Archive, Timeline } from '../../../backup/archive.ts';
 import type { Files } from '../../../backup/files.ts';
@@ -30,7 +30,7 @@ import { newestKeys } from './trust.ts';
 
 /** The machine on which a plan is made. */
 export interface Planner {
-  /** An existing directory for temporary files. */
+  /** An existing directory for temporary files, which no other process uses. */
   readonly scratch: string;
   /** The command line of a restored master, if it is known. */
   readonly given?: Settings | undefined;
@@ -115,7 +115,10 @@ export async function findSettingsFault(
   { settings, keys }: Pick<GenerationPlan, 'settings' | 'keys'>,
   { scratch, given = Settings.of('master') }: Planner,
 ): Promise<string | undefined> {
-  const root = await mkdtemp(join(scratch, 'settings-'));
+  // An interrupted plan leaves keys here, which the next one removes.
+  const root = join(scratch, 'planned-settings');
+  await rm(root, { recursive: true, force: true });
+  await mkdir(root, { mode: 0o700 });
   try {
     // A setting may name the master's own CA. The archive needs credentials that only the master may have.
     await mkdir(join(root, 'pki'));
