@@ -20,6 +20,11 @@ export const EXCEPTIONS: Readonly<Record<string, (object: Body) => void>> = {
     // Before its new Pods exist, Recreate reports progress only if it has seen the old ones go in several steps.
     if (spec.strategy.type === 'Recreate' && status.replicas === undefined)
       status.conditions = status.conditions?.filter(({ type }: Body) => type !== 'Progressing');
+    // The first new Pods count as progress only if a status was written before they existed.
+    const created = status.conditions?.find(({ reason }: Body) => reason === 'NewReplicaSetCreated');
+    if (created === undefined || status.updatedReplicas === undefined) return;
+    created.reason = 'ReplicaSetUpdated';
+    created.message = created.message.replace(/^Created new replica set (.*)/, 'ReplicaSet $1 is progressing.');
   },
   StatefulSet({ spec, status }) {
     // Version 1.34 never completes an update with OnDelete; upstream has fixed that since.
