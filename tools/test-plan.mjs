@@ -24,10 +24,18 @@ export const SLOW = [
   'rpc/watch-scale',
   'workloads/controllers/device-taints',
 ].map((name) => `${name}.test.js`);
-/** The files that `--short` omits: a second adoption, and samples of tools that are meant to run much longer. */
-export const LONG = ['extremes', 'kube-components/node-histories', 'kubeadm/hardened', 'mutations', 'soak'].map(
-  (name) => `conformance/${name}.test.js`,
-);
+/**
+ * The files that `--short` omits: a second adoption, samples of tools that are meant to run much longer, and the test
+ * that the workflow's job `package` runs.
+ */
+export const LONG = [
+  'extremes',
+  'kube-components/node-histories',
+  'kubeadm/hardened',
+  'mutations',
+  'offline-package',
+  'soak',
+].map((name) => `conformance/${name}.test.js`);
 /** The conformance files that need both cores of a small machine, or judge clients' progress during faults. */
 const RUN_ALONE =
   /\/(?:chaos|chaos-run|costs|etcdctl-differential|faults|kube-chaos|masters-upgrade|node-histories|release-upgrade|rolling-restart|sick-masters|silent-master|status)\.test\.js$/;
