@@ -2,7 +2,7 @@ import { assert } from '../base/assert.ts';
 import { compareBytes } from '../base/bytes.ts';
 import type { CancelSignal } from '../base/cancel.ts';
 import { StoreError } from '../base/store-error.ts';
-import type { KvClient } from '../client/etcd/kv-client.ts';
+import type { KvClient } from '../etcd-client/kv-client.ts';
 import { decodeKeyValue, EMPTY_RANGE_REQUEST, type KeyValue } from '../proto/gen/etcd.ts';
 import type { Machine } from '../storage/machine/machine.ts';
 import { MIRROR_LIMITS } from './limits.ts';

@@ -1,6 +1,6 @@
 import type { CancelSignal } from '../base/cancel.ts';
-import { currentHeader } from '../client/etcd/current-header.ts';
-import type { KvClient } from '../client/etcd/kv-client.ts';
+import { currentHeader } from '../etcd-client/current-header.ts';
+import type { KvClient } from '../etcd-client/kv-client.ts';
 import type { Clock, Logger } from '../io/interfaces.ts';
 import { messageOf } from './archive-error.ts';
 import { MIRROR_LIMITS } from './limits.ts';

@@ -1,4 +1,4 @@
-import type { KvClient, WatchStream } from '../client/etcd/kv-client.ts';
+import type { KvClient, WatchStream } from '../etcd-client/kv-client.ts';
 import type { Clock } from '../io/interfaces.ts';
 import { sleep } from '../io/timers.ts';
 import type { Member } from '../member/member.ts';

@@ -1,4 +1,4 @@
-/** All errors of the store. `client/etcd/status.ts` maps each to its gRPC status and etcd's exact message. */
+/** All errors of the store. `etcd-client/status.ts` maps each to its gRPC status and etcd's exact message. */
 export type StoreErrorCode =
   | 'KEY_EMPTY'
   | 'KEY_NOT_FOUND'

@@ -1,5 +1,5 @@
-import { drawing, escaped } from '../faults/search/drawing/drawing.ts';
-import type { Picture } from '../faults/search/drawing/picture.ts';
+import { drawing, escaped } from '../fault-search/drawing/drawing.ts';
+import type { Picture } from '../fault-search/drawing/picture.ts';
 
 /** A run of the simulator or of real processes. */
 export interface Timeline {

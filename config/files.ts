@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { pemText, userText } from '../base/user-text.ts';
-import type { ClientTls } from '../client/etcd/channel.ts';
+import type { ClientTls } from '../etcd-client/channel.ts';
 import { certificatesOf, checkKeyPair, PemError, privateKeyOf } from '../pki/pem.ts';
 import { UsageError } from './usage-error.ts';
 

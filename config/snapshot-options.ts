@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
-import type { ClientTls } from '../client/etcd/channel.ts';
-import type { KvClientOptions } from '../client/etcd/grpc-client.ts';
+import type { ClientTls } from '../etcd-client/channel.ts';
+import type { KvClientOptions } from '../etcd-client/grpc-client.ts';
 import type { InitialMember } from '../member/config.ts';
 import { readClientTls } from './files.ts';
 import type { Given } from './flag.ts';

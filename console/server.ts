@@ -1,8 +1,8 @@
 import { type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from 'fastify';
-import type { KvClientOptions } from '../client/etcd/grpc-client.ts';
-import type { ApiServers, Identity } from '../client/kube/access.ts';
-import { StatusError } from '../client/kube/status-error.ts';
+import type { KvClientOptions } from '../etcd-client/grpc-client.ts';
 import { limitRequestWait } from '../io/request-wait.ts';
+import type { ApiServers, Identity } from '../kube-client/access.ts';
+import { StatusError } from '../kube-client/status-error.ts';
 import { type Asset, readAssets } from './assets.ts';
 import { userName } from './cluster/access.ts';
 import { foreignRequest, SECURITY_HEADERS } from './guard.ts';

@@ -1,8 +1,8 @@
 import { createHash, randomBytes } from 'node:crypto';
-import type { ApiServers, Identity } from '../client/kube/access.ts';
-import { KubeClient } from '../client/kube/client.ts';
-import type { Kind } from '../client/kube/kinds.ts';
-import type { UsageReader } from '../client/kube/usage/reader.ts';
+import type { ApiServers, Identity } from '../kube-client/access.ts';
+import { KubeClient } from '../kube-client/client.ts';
+import type { Kind } from '../kube-client/kinds.ts';
+import type { UsageReader } from '../kube-client/usage/reader.ts';
 import { CONSOLE_LIMITS } from './limits.ts';
 
 /** A browser that is signed in as a user of the cluster. */

@@ -1,4 +1,4 @@
-import type { KvClient } from '../client/etcd/kv-client.ts';
+import type { KvClient } from '../etcd-client/kv-client.ts';
 import { EMBED_LIMITS } from './limits.ts';
 
 /**

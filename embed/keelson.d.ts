@@ -1,8 +1,8 @@
 /// <reference lib="esnext.disposable" />
 
-import type { Faults } from '../faults/inject/types.d.ts';
+import type { Faults } from '../fault-injection/types.d.ts';
 
-export type * from '../faults/inject/types.d.ts';
+export type * from '../fault-injection/types.d.ts';
 
 /** A whole control plane in this process: store members, API servers, controllers, a scheduler and simulated nodes. */
 export interface Cluster extends AsyncDisposable, Disposable {

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import type { KvClient } from '../client/etcd/kv-client.ts';
 import { apiServerSettings } from '../config/apiserver/options.ts';
 import type { Settings } from '../config/settings.ts';
+import type { KvClient } from '../etcd-client/kv-client.ts';
 import type { Network } from '../io/interfaces.ts';
 import type { ClusterKeys } from '../server/apiserver/credentials.ts';
 import { runApiServer } from '../server/apiserver/run.ts';

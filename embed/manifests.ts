@@ -3,7 +3,7 @@ import { writeJson } from '../apiserver/scheme/exact-json.ts';
 import type { Json } from '../apiserver/scheme/json.ts';
 import { TextError } from '../apiserver/scheme/json-text.ts';
 import { parseYamlDocuments } from '../apiserver/scheme/yaml-text.ts';
-import type { KubeClient } from '../client/kube/client.ts';
+import type { KubeClient } from '../kube-client/client.ts';
 import { EMBED_LIMITS } from './limits.ts';
 
 interface Manifest {

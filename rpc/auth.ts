@@ -1,4 +1,4 @@
-import type { AuthClient } from '../client/etcd/auth-client.ts';
+import type { AuthClient } from '../etcd-client/auth-client.ts';
 import { AuthService } from '../proto/gen/etcd.ts';
 import { type MethodHandler, unary } from './service.ts';
 

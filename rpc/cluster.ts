@@ -1,4 +1,4 @@
-import type { KvClient } from '../client/etcd/kv-client.ts';
+import type { KvClient } from '../etcd-client/kv-client.ts';
 import { ClusterService } from '../proto/gen/etcd.ts';
 import { type MethodHandler, unary } from './service.ts';
 

@@ -1,4 +1,4 @@
-import type { CallCredentials } from '../client/etcd/kv-client.ts';
+import type { CallCredentials } from '../etcd-client/kv-client.ts';
 import type { CallContext } from './service.ts';
 
 /**

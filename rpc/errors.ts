@@ -1,5 +1,5 @@
 import { StoreError } from '../base/store-error.ts';
-import { GrpcCode, type GrpcStatus, statusOf } from '../client/etcd/status.ts';
+import { GrpcCode, type GrpcStatus, statusOf } from '../etcd-client/status.ts';
 import { WireError } from '../proto/reader.ts';
 
 /** An error with its own gRPC status, raised by the RPC layer rather than the store. */

@@ -11,7 +11,7 @@ import type {
 import { concatBytes } from '../base/bytes.ts';
 import type { CancelSignal } from '../base/cancel.ts';
 import { StoreError } from '../base/store-error.ts';
-import { GrpcCode, type GrpcStatus } from '../client/etcd/status.ts';
+import { GrpcCode, type GrpcStatus } from '../etcd-client/status.ts';
 import type { Logger } from '../io/interfaces.ts';
 import { commonNameIn } from './certificate-name.ts';
 import { failedCallStatus, type GrpcTransport, type GrpcTransportOptions } from './grpc-transport.ts';

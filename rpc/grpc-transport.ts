@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream';
 import { StoreError } from '../base/store-error.ts';
-import { GrpcCode, type GrpcStatus, statusOf } from '../client/etcd/status.ts';
+import { GrpcCode, type GrpcStatus, statusOf } from '../etcd-client/status.ts';
 import type { Logger } from '../io/interfaces.ts';
 import type { ConnectionOptions } from './connection-options.ts';
 import { wireStatusOf } from './errors.ts';

@@ -1,7 +1,7 @@
 import { StoreError } from '../base/store-error.ts';
-import type { KvClient } from '../client/etcd/kv-client.ts';
-import { findShortage } from '../client/etcd/shortage.ts';
-import { statusOf } from '../client/etcd/status.ts';
+import type { KvClient } from '../etcd-client/kv-client.ts';
+import { findShortage } from '../etcd-client/shortage.ts';
+import { statusOf } from '../etcd-client/status.ts';
 import { EMPTY_RANGE_REQUEST } from '../proto/gen/etcd.ts';
 import { alarmsOf } from './alarms.ts';
 import { RPC_LIMITS } from './limits.ts';

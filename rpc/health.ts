@@ -1,5 +1,5 @@
 import type { CancelSignal } from '../base/cancel.ts';
-import { GrpcCode } from '../client/etcd/status.ts';
+import { GrpcCode } from '../etcd-client/status.ts';
 import { HealthService, ServingStatus } from '../proto/gen/etcd.ts';
 import { RpcError } from './errors.ts';
 import { type MethodHandler, serverStream, unary } from './service.ts';

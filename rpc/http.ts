@@ -1,8 +1,8 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Registry } from 'prom-client';
-import { ETCD_CLUSTER_VERSION, ETCD_SERVER_VERSION } from '../client/etcd/etcd-version.ts';
-import type { KvClient } from '../client/etcd/kv-client.ts';
+import { ETCD_CLUSTER_VERSION, ETCD_SERVER_VERSION } from '../etcd-client/etcd-version.ts';
+import type { KvClient } from '../etcd-client/kv-client.ts';
 import type { Logger } from '../io/interfaces.ts';
 import { limitRequestWait } from '../io/request-wait.ts';
 import { takesOnly, takeUpgrades } from '../net/http2/upgrade-offers.ts';

@@ -1,5 +1,5 @@
 import { StoreError } from '../base/store-error.ts';
-import type { KvClient } from '../client/etcd/kv-client.ts';
+import type { KvClient } from '../etcd-client/kv-client.ts';
 import { KVService, type RequestOp, type TxnRequest } from '../proto/gen/etcd.ts';
 import { RPC_LIMITS } from './limits.ts';
 import { type MethodHandler, serverStream, unary } from './service.ts';

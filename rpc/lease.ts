@@ -1,4 +1,4 @@
-import type { CallOptions, KvClient } from '../client/etcd/kv-client.ts';
+import type { CallOptions, KvClient } from '../etcd-client/kv-client.ts';
 import { type LeaseKeepAliveRequest, type LeaseKeepAliveResponse, LeaseService } from '../proto/gen/etcd.ts';
 import { RPC_LIMITS } from './limits.ts';
 import { bidi, type MethodHandler, type ResponseStream, unary } from './service.ts';

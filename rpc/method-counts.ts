@@ -1,5 +1,5 @@
 import { Histogram } from '../base/histogram.ts';
-import { GrpcCode } from '../client/etcd/status.ts';
+import { GrpcCode } from '../etcd-client/status.ts';
 
 /** Counters of one method. */
 export interface MethodMetrics {

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { StoreError } from '../base/store-error.ts';
-import { GrpcCode } from '../client/etcd/status.ts';
+import { GrpcCode } from '../etcd-client/status.ts';
 import { KVService, MaintenanceService } from '../proto/gen/etcd.ts';
 import { withCredentials } from './credentials.ts';
 import { RpcError } from './errors.ts';

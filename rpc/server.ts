@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Registry } from 'prom-client';
-import type { AuthClient } from '../client/etcd/auth-client.ts';
-import type { KvClient } from '../client/etcd/kv-client.ts';
+import type { AuthClient } from '../etcd-client/auth-client.ts';
+import type { KvClient } from '../etcd-client/kv-client.ts';
 import type { Logger } from '../io/interfaces.ts';
 import type { RejectedConnection } from '../io/node/tls/server.ts';
 import type { TlsSource } from '../io/node/tls/source.ts';

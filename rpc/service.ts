@@ -1,7 +1,7 @@
 import { EMPTY_BYTES } from '../base/bytes.ts';
 import type { CancelSignal } from '../base/cancel.ts';
-import type { CallOptions } from '../client/etcd/kv-client.ts';
-import { GrpcCode } from '../client/etcd/status.ts';
+import type { CallOptions } from '../etcd-client/kv-client.ts';
+import { GrpcCode } from '../etcd-client/status.ts';
 import type { Method } from '../proto/method.ts';
 import { WireError } from '../proto/reader.ts';
 import { RpcError } from './errors.ts';

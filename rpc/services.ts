@@ -1,5 +1,5 @@
-import type { AuthClient } from '../client/etcd/auth-client.ts';
-import type { KvClient } from '../client/etcd/kv-client.ts';
+import type { AuthClient } from '../etcd-client/auth-client.ts';
+import type { KvClient } from '../etcd-client/kv-client.ts';
 import { authService } from './auth.ts';
 import { clusterService } from './cluster.ts';
 import { electionService } from './concurrency/election.ts';

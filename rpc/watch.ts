@@ -1,5 +1,5 @@
 import { allocateBytes } from '../base/bytes.ts';
-import type { KvClient, WatchStream } from '../client/etcd/kv-client.ts';
+import type { KvClient, WatchStream } from '../etcd-client/kv-client.ts';
 import {
   type Event,
   encodeWatchResponse,

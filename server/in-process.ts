@@ -1,5 +1,5 @@
 import type { ApiServer } from '../apiserver/server.ts';
-import type { KvClient } from '../client/etcd/kv-client.ts';
+import type { KvClient } from '../etcd-client/kv-client.ts';
 import type { RunningMember } from './member/run.ts';
 import type { Parts } from './parts.ts';
 

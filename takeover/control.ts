@@ -1,6 +1,6 @@
 import { StoreError } from '../base/store-error.ts';
-import { currentHeader } from '../client/etcd/current-header.ts';
-import { connectGrpcClient, type GrpcClient, type KvClientOptions } from '../client/etcd/grpc-client.ts';
+import { currentHeader } from '../etcd-client/current-header.ts';
+import { connectGrpcClient, type GrpcClient, type KvClientOptions } from '../etcd-client/grpc-client.ts';
 import { nodeClock } from '../io/node/clock.ts';
 import { sleep } from '../io/timers.ts';
 import { EMPTY_TAKEOVER_ROW, TakeoverPhase, TakeoverService } from '../proto/gen/command.ts';

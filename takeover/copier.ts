@@ -1,8 +1,8 @@
 import { eventsOf, OutOfStep } from '../backup/mirror.ts';
 import { EMPTY_BYTES } from '../base/bytes.ts';
 import type { CancelSignal } from '../base/cancel.ts';
-import type { GrpcClient } from '../client/etcd/grpc-client.ts';
-import type { CallOptions, WatchStream } from '../client/etcd/kv-client.ts';
+import type { GrpcClient } from '../etcd-client/grpc-client.ts';
+import type { CallOptions, WatchStream } from '../etcd-client/kv-client.ts';
 import type { Member } from '../member/member.ts';
 import type { CopiedChange, CopiedLease, CopiedRow, TakeoverStep } from '../proto/gen/command.ts';
 import { AuthService, decodeKeyValue, EMPTY_WATCH_CREATE_REQUEST, EventType } from '../proto/gen/etcd.ts';

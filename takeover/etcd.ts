@@ -1,8 +1,8 @@
 import { messageOf } from '../backup/archive-error.ts';
 import { StoreError } from '../base/store-error.ts';
-import { currentHeader } from '../client/etcd/current-header.ts';
-import { connectGrpcClient, type GrpcClient, type KvClientOptions } from '../client/etcd/grpc-client.ts';
-import type { KvClient } from '../client/etcd/kv-client.ts';
+import { currentHeader } from '../etcd-client/current-header.ts';
+import { connectGrpcClient, type GrpcClient, type KvClientOptions } from '../etcd-client/grpc-client.ts';
+import type { KvClient } from '../etcd-client/kv-client.ts';
 import { AuthService } from '../proto/gen/etcd.ts';
 import { describeAlarm, listAlarms } from './fence.ts';
 import { TAKEOVER_LIMITS } from './limits.ts';

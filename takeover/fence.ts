@@ -1,5 +1,5 @@
 import { StoreError } from '../base/store-error.ts';
-import type { CallOptions, KvClient } from '../client/etcd/kv-client.ts';
+import type { CallOptions, KvClient } from '../etcd-client/kv-client.ts';
 import type { Member } from '../member/member.ts';
 import { AlarmAction, type AlarmMember, AlarmType } from '../proto/gen/etcd.ts';
 

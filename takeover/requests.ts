@@ -1,5 +1,5 @@
 import { StoreError } from '../base/store-error.ts';
-import type { CallOptions } from '../client/etcd/kv-client.ts';
+import type { CallOptions } from '../etcd-client/kv-client.ts';
 import { Access } from '../member/auth/access.ts';
 import type { Member } from '../member/member.ts';
 import { TakeoverPhase, type TakeoverRequest, type TakeoverResponse } from '../proto/gen/command.ts';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { CancelSignal } from '../base/cancel.ts';
-import type { KvClient } from '../client/etcd/kv-client.ts';
+import type { KvClient } from '../etcd-client/kv-client.ts';
 import type { Disk } from '../io/interfaces.ts';
 import { BoltReader } from '../storage/etcd-file/bolt-reader.ts';
 import { assertDigest, databaseBytes, digestOf } from '../storage/etcd-file/digest.ts';

@@ -3,14 +3,14 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-const MODULES = ['apiserver', 'console', 'faults/inject', 'io', 'member', 'net', 'pki', 'rpc', 'server', 'workloads'];
+const MODULES = ['apiserver', 'console', 'fault-injection', 'io', 'member', 'net', 'pki', 'rpc', 'server', 'workloads'];
 
 const EVICTS_BY_COUNT = {
   'apiserver/controller-runner/process/suspects.ts': 'tasks, which go when their objects change',
   'apiserver/errors.ts': 'the values of one request',
   'apiserver/http/handshake-queue.ts': 'handshakes, which have a deadline',
   'net/http2/stream-table.ts': 'stream IDs',
-  'faults/inject/record.ts': 'requests with shortened texts',
+  'fault-injection/record.ts': 'requests with shortened texts',
   'io/node/tls/server.ts': 'handshakes, which have a deadline',
   'member/auth/simple-tokens.ts': 'digests and the names of existing users, in the order of their expiry',
   'member/peers/peers.ts': 'member IDs',

@@ -16,7 +16,7 @@ const CORE = [
   'raft',
   'storage',
   'watch',
-  'client/etcd',
+  'etcd-client',
   'member',
   'rpc',
   'apiserver',
@@ -52,40 +52,40 @@ const MAY_IMPORT = {
     'storage/machine',
   ],
   watch: ['base', 'proto'],
-  'client/etcd': ['base', 'proto', 'net'],
-  member: ['base', 'io', 'proto', 'raft', 'storage', 'watch', 'client/etcd'],
-  backup: ['base', 'io', 'net', 'proto', 'raft', 'storage', 'client/etcd', 'member'],
-  takeover: ['base', 'io', 'proto', 'storage', 'client/etcd', 'member', 'backup'],
-  rpc: ['base', 'io', 'proto', 'net', 'client/etcd'],
-  apiserver: ['base', 'io', 'proto', 'net', 'pki', 'client/etcd'],
+  'etcd-client': ['base', 'proto', 'net'],
+  member: ['base', 'io', 'proto', 'raft', 'storage', 'watch', 'etcd-client'],
+  backup: ['base', 'io', 'net', 'proto', 'raft', 'storage', 'etcd-client', 'member'],
+  takeover: ['base', 'io', 'proto', 'storage', 'etcd-client', 'member', 'backup'],
+  rpc: ['base', 'io', 'proto', 'net', 'etcd-client'],
+  apiserver: ['base', 'io', 'proto', 'net', 'pki', 'etcd-client'],
   workloads: ['base', 'io', 'pki', 'apiserver'],
-  'client/kube': ['base', 'net', 'pki', 'proto', 'client/etcd', 'apiserver'],
-  console: ['base', 'io', 'net', 'proto', 'client/etcd', 'client/kube', 'console/page'],
+  'kube-client': ['base', 'net', 'pki', 'proto', 'etcd-client', 'apiserver'],
+  console: ['base', 'io', 'net', 'proto', 'etcd-client', 'kube-client', 'console/page'],
   'console/page': [],
-  config: [...CORE, 'client/kube'],
-  'faults/inject': ['base', 'io', 'proto', 'client/etcd', 'member', 'rpc', 'apiserver'],
-  server: [...CORE, 'client/kube', 'config'],
-  embed: [...CORE, 'client/kube', 'config', 'server', 'faults/inject'],
-  'faults/search': [...CORE, 'client/kube', 'config', 'server', 'faults/inject', 'embed'],
-  cli: [...CORE, 'client/kube', 'console', 'config', 'server', 'faults/inject', 'embed', 'faults/search'],
-  chaos: [...CORE, 'client/kube', 'config', 'server', 'faults/inject', 'faults/search', 'chaos', 'test/kit'],
+  config: [...CORE, 'kube-client'],
+  'fault-injection': ['base', 'io', 'proto', 'etcd-client', 'member', 'rpc', 'apiserver'],
+  server: [...CORE, 'kube-client', 'config'],
+  embed: [...CORE, 'kube-client', 'config', 'server', 'fault-injection'],
+  'fault-search': [...CORE, 'kube-client', 'config', 'server', 'fault-injection', 'embed'],
+  cli: [...CORE, 'kube-client', 'console', 'config', 'server', 'fault-injection', 'embed', 'fault-search'],
+  chaos: [...CORE, 'kube-client', 'config', 'server', 'fault-injection', 'fault-search', 'chaos', 'test/kit'],
   // An entry point: the `member` command with a faulty disk.
   'chaos/cluster/test-build': [...CORE, 'config', 'server', 'cli', 'chaos'],
   // Whole masters with their clients and faults, which the benchmarks use too.
-  'chaos/cluster/site': ['base', 'client/kube', 'test/kit', 'chaos/checkers'],
+  'chaos/cluster/site': ['base', 'kube-client', 'test/kit', 'chaos/checkers'],
   // Checkers take plain data, so that any history can be checked.
   'chaos/checkers': ['base', 'backup', 'proto', 'storage', 'chaos/models'],
   'chaos/models': ['base', 'proto', 'chaos/checkers'],
-  'test/kit': ['base', 'io', 'proto', 'client/etcd', 'client/kube'],
+  'test/kit': ['base', 'io', 'proto', 'etcd-client', 'kube-client'],
   bench: [
     ...[
       'base',
       'io',
       'proto',
       'net',
-      'client/etcd',
+      'etcd-client',
       'rpc',
-      'client/kube',
+      'kube-client',
       'test/kit',
       'chaos/checkers',
       'chaos/cluster/site',
@@ -95,13 +95,13 @@ const MAY_IMPORT = {
   test: [
     ...CORE,
     'test/kit',
-    'client/kube',
+    'kube-client',
     'console',
     'config',
     'server',
-    'faults/inject',
+    'fault-injection',
     'embed',
-    'faults/search',
+    'fault-search',
     'cli',
     'chaos',
     'bench',
@@ -151,7 +151,7 @@ const MASTER_PROTOCOLS = [
 ];
 
 /** Matches the modules that open files and connections. */
-const REAL_IO = /^node:(fs|net|tls|http|child_process)|^client\/etcd\/grpc-client\.ts$|^config\/files\.ts$/;
+const REAL_IO = /^node:(fs|net|tls|http|child_process)|^etcd-client\/grpc-client\.ts$|^config\/files\.ts$/;
 
 /** Matches uses of the system clock, timers and random sources. */
 const MACHINE =
@@ -196,8 +196,8 @@ const layerOf = (path) => {
 /** @param {string} path */
 const folderOf = (path) => path.replace(/\/.*/, '');
 
-/** Returns the top-level module of a file. The test kit, each client and each part of faults/ count as one. @param {string} path */
-const topModuleOf = (path) => /^(?:test\/kit|client\/\w+|faults\/\w+)(?=\/)/.exec(path)?.[0] ?? folderOf(path);
+/** Returns the top-level module of a file. The test kit counts as one. @param {string} path */
+const topModuleOf = (path) => (path.startsWith('test/kit/') ? 'test/kit' : folderOf(path));
 
 /** @param {string} root */
 function sources(root) {

@@ -1,7 +1,7 @@
 import { BoundedMap } from '../../base/bounded-map.ts';
 import { sizeText } from '../../base/size-text.ts';
 import type { Shortage } from '../../base/usage-report.ts';
-import type { KvClient } from '../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
 import type { Clock, Logger } from '../../io/interfaces.ts';
 import { ApiError } from '../errors.ts';
 import type { Growth, GrowthGuard } from '../registry/write-target.ts';

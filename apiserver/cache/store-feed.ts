@@ -1,6 +1,6 @@
 import type { Random } from '../../base/random.ts';
 import { StoreError } from '../../base/store-error.ts';
-import type { WatchStream } from '../../client/etcd/kv-client.ts';
+import type { WatchStream } from '../../etcd-client/kv-client.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { Pacer } from '../../io/pacer.ts';
 import { sleep } from '../../io/timers.ts';

@@ -1,6 +1,6 @@
 import { prefixEnd } from '../../base/bytes.ts';
 import type { CancelSignal } from '../../base/cancel.ts';
-import type { KvClient } from '../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { decodeKeyValue, SortOrder, SortTarget } from '../../proto/gen/etcd.ts';
 import { STORE_LIMITS } from '../store/limits.ts';
 import { rangeOf } from '../store/object-store.ts';

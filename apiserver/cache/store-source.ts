@@ -1,5 +1,5 @@
 import { prefixEnd } from '../../base/bytes.ts';
-import type { KvClient } from '../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
 import type { WatchCreateRequest } from '../../proto/gen/etcd.ts';
 import type { Unreadable } from '../store/unreadable.ts';
 import type { Entry } from './entry.ts';

@@ -1,6 +1,6 @@
 import { whenAborted } from '../../base/cancel.ts';
-import type { KvClient } from '../../client/etcd/kv-client.ts';
-import { WRONG_DATE } from '../../client/etcd/wrong-clock.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
+import { WRONG_DATE } from '../../etcd-client/wrong-clock.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import type { HealthCheck, HealthChecks } from '../endpoints/health.ts';
 import type { OtherStore } from '../store/other-stores.ts';

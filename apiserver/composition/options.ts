@@ -1,6 +1,6 @@
 import type { Random } from '../../base/random.ts';
 import type { MasterAddress } from '../../base/usage-report.ts';
-import type { KvClient } from '../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
 import type { Clock, Logger } from '../../io/interfaces.ts';
 import type { KeyPair } from '../../pki/certificate.ts';
 import type { MemoryUse } from '../accounts/shortages.ts';

@@ -1,7 +1,7 @@
 import type { Registry as MetricsRegistry } from 'prom-client';
 import { Cancellation } from '../../base/cancel.ts';
 import type { UsageReport } from '../../base/usage-report.ts';
-import type { KvClient } from '../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
 import type { Accounts } from '../accounts/accounts.ts';
 import type { Shortages } from '../accounts/shortages.ts';
 import { isExposed, type RuntimeConfig } from '../api/runtime-config.ts';

@@ -1,6 +1,6 @@
 import type { Registry as MetricsRegistry } from 'prom-client';
 import type { Random } from '../../base/random.ts';
-import type { KvClient } from '../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import type { Admission } from '../admission/plugin.ts';
 import type { PackingLimits } from '../cache/packer.ts';

@@ -1,7 +1,7 @@
 import { utf8Bytes, utf8Text } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
-import type { CallOptions, KvClient } from '../../client/etcd/kv-client.ts';
-import { WRONG_CLOCK } from '../../client/etcd/wrong-clock.ts';
+import type { CallOptions, KvClient } from '../../etcd-client/kv-client.ts';
+import { WRONG_CLOCK } from '../../etcd-client/wrong-clock.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import {
   CompareResult,

@@ -1,5 +1,5 @@
 import { utf8Text } from '../../base/bytes.ts';
-import type { CallOptions, KvClient } from '../../client/etcd/kv-client.ts';
+import type { CallOptions, KvClient } from '../../etcd-client/kv-client.ts';
 import { decodeKeyValue } from '../../proto/gen/etcd.ts';
 import { pagesUnder } from '../store/pages.ts';
 import { rangeOf } from '../store/range-request.ts';

@@ -1,5 +1,5 @@
 import { utf8Text } from '../../base/bytes.ts';
-import type { CallOptions, KvClient } from '../../client/etcd/kv-client.ts';
+import type { CallOptions, KvClient } from '../../etcd-client/kv-client.ts';
 import type { MissingRoute, RouteMonitor } from '../admission/extensions/route-monitor.ts';
 import { pagesUnder } from '../store/pages.ts';
 import type { Report } from '../store/server-report.ts';

@@ -1,5 +1,5 @@
 import type { Random } from '../../base/random.ts';
-import type { KvClient } from '../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import type { Admission } from '../admission/plugin.ts';
 import type { ManagedKind } from '../apply/managed-kind.ts';

@@ -1,6 +1,6 @@
 import { utf8Bytes } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
-import type { KvClient } from '../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { sleep } from '../../io/timers.ts';
 import {

@@ -1,4 +1,4 @@
-import type { KvClient } from '../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { decodeKeyValue } from '../../proto/gen/etcd.ts';
 import { ApiError } from '../errors.ts';
 

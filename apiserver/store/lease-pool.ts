@@ -1,5 +1,5 @@
 import { StoreError } from '../../base/store-error.ts';
-import type { KvClient } from '../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { STORE_LIMITS } from './limits.ts';
 

@@ -1,6 +1,6 @@
 import { prefixEnd } from '../../base/bytes.ts';
 import type { CancelSignal } from '../../base/cancel.ts';
-import type { CallOptions, KvClient } from '../../client/etcd/kv-client.ts';
+import type { CallOptions, KvClient } from '../../etcd-client/kv-client.ts';
 import type { Clock, Job } from '../../io/interfaces.ts';
 import {
   CompareResult,

@@ -1,4 +1,4 @@
-import type { KvClient } from '../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
 import type { GroupResource } from '../errors.ts';
 import type { ObjectStore } from './object-store.ts';
 

@@ -1,5 +1,5 @@
 import { prefixEnd } from '../../base/bytes.ts';
-import type { CallOptions, KvClient } from '../../client/etcd/kv-client.ts';
+import type { CallOptions, KvClient } from '../../etcd-client/kv-client.ts';
 import { decodeKeyValue, type KeyValue, type RangeRequest } from '../../proto/gen/etcd.ts';
 import { STORE_LIMITS } from './limits.ts';
 import { rangeOf } from './object-store.ts';

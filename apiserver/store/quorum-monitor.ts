@@ -1,6 +1,6 @@
 import { Cancellation, type CancelSignal } from '../../base/cancel.ts';
-import type { KvClient } from '../../client/etcd/kv-client.ts';
-import { WRONG_DATE } from '../../client/etcd/wrong-clock.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
+import { WRONG_DATE } from '../../etcd-client/wrong-clock.ts';
 import type { Clock, Logger } from '../../io/interfaces.ts';
 import { every } from '../../io/timers.ts';
 import { STORE_LIMITS } from './limits.ts';

@@ -1,5 +1,5 @@
 import { utf8Bytes } from '../../base/bytes.ts';
-import type { KvClient } from '../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { sleep } from '../../io/timers.ts';
 import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';

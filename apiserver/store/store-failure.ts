@@ -1,5 +1,5 @@
 import { StoreError, type StoreErrorCode } from '../../base/store-error.ts';
-import { STATUS_TABLE, statusOf } from '../../client/etcd/status.ts';
+import { STATUS_TABLE, statusOf } from '../../etcd-client/status.ts';
 import { ApiError, expired, type GroupResource, internalError, timeout } from '../errors.ts';
 
 /** The attempted operation, for the error message. */

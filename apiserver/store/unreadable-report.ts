@@ -1,5 +1,5 @@
 import { bytesOf, utf8Text } from '../../base/bytes.ts';
-import type { CallOptions, KvClient } from '../../client/etcd/kv-client.ts';
+import type { CallOptions, KvClient } from '../../etcd-client/kv-client.ts';
 import { STORE_LIMITS } from './limits.ts';
 import { pagesUnder } from './pages.ts';
 import { keepPublishing, type ReporterOptions } from './server-report.ts';

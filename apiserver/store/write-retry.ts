@@ -1,6 +1,6 @@
 import { StoreError, type StoreErrorCode } from '../../base/store-error.ts';
-import type { KvClient } from '../../client/etcd/kv-client.ts';
-import { STATUS_TABLE } from '../../client/etcd/status.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
+import { STATUS_TABLE } from '../../etcd-client/status.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { every, sleep } from '../../io/timers.ts';
 import { decodeKeyValue, type Event, EventType, type TxnResponse } from '../../proto/gen/etcd.ts';

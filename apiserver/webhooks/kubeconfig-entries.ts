@@ -5,7 +5,7 @@ import { TextError } from '../scheme/json-text.ts';
 import { parseYamlDocuments } from '../scheme/yaml-text.ts';
 import { withoutCredentials } from './webhook-url.ts';
 
-/** A kubeconfig file. Nothing in this module runs a program; only `client/kube/` runs exec plugins. */
+/** A kubeconfig file. Nothing in this module runs a program; only `kube-client/` runs exec plugins. */
 export interface KubeconfigFile {
   readonly path: string;
   readonly text: string;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Connections } from '../../client/kube/connections.ts';
+import { Connections } from '../../kube-client/connections.ts';
 import { LOOPBACK } from '../../test/kit/hosts.ts';
 import { startBalancer, WAIT } from '../../test/kit/masters.ts';
 import { eventually, type Running } from '../../test/kit/process.ts';

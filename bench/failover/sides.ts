@@ -1,7 +1,7 @@
 import { join } from 'node:path';
-import type { Access } from '../../client/kube/access.ts';
-import { sendOnce } from '../../client/kube/connections.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
+import type { Access } from '../../kube-client/access.ts';
+import { sendOnce } from '../../kube-client/connections.ts';
 import { client } from '../../test/kit/cluster.ts';
 import { layOutMembers, memberFlags, type PeerRelay, untilHealthy } from '../../test/kit/etcd.ts';
 import { spawnKubeApiserver, spawnKubeProgram, writeKubeconfig } from '../../test/kit/kubernetes.ts';

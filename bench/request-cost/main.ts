@@ -1,4 +1,4 @@
-import { Connections } from '../../client/kube/connections.ts';
+import { Connections } from '../../kube-client/connections.ts';
 import { temporaryFolder } from '../../test/kit/cluster.ts';
 import { eventually } from '../../test/kit/process.ts';
 import { parseFlags } from '../flags.ts';

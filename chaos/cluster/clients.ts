@@ -1,7 +1,7 @@
 import { Prng } from '../../base/prng.ts';
 import { StoreError, type StoreErrorCode } from '../../base/store-error.ts';
-import { connectKvClient } from '../../client/etcd/grpc-client.ts';
-import type { KvClient } from '../../client/etcd/kv-client.ts';
+import { connectKvClient } from '../../etcd-client/grpc-client.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
 import type { WorkloadCount } from '../kubernetes/workload.ts';
 import { CLUSTER_LIMITS } from './limits.ts';
 

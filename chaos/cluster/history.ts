@@ -1,4 +1,4 @@
-import { connectKvClient } from '../../client/etcd/grpc-client.ts';
+import { connectKvClient } from '../../etcd-client/grpc-client.ts';
 import { EMPTY_WATCH_CREATE_REQUEST } from '../../proto/gen/etcd.ts';
 import type { Violations } from '../checkers/operation.ts';
 import { type Change, RevisionLog } from '../checkers/revision-log.ts';

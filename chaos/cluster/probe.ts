@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { utf8Bytes } from '../../base/bytes.ts';
-import { connectKvClient } from '../../client/etcd/grpc-client.ts';
+import { connectKvClient } from '../../etcd-client/grpc-client.ts';
 import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
 import type { DoneFault } from './faults/schedule.ts';
 import { CLUSTER_LIMITS } from './limits.ts';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Prng } from '../../base/prng.ts';
-import { PeerNetwork } from '../../faults/inject/peer-network.ts';
+import { PeerNetwork } from '../../fault-injection/peer-network.ts';
 import type { Violations } from '../checkers/operation.ts';
 import type { ClusterUnderTest, ClusterWorkload } from '../kubernetes/workload.ts';
 import { apiKnocks } from './api-knocks.ts';

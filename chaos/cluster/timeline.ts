@@ -1,4 +1,4 @@
-import type { Lane, Moment, Span } from '../../faults/search/drawing/picture.ts';
+import type { Lane, Moment, Span } from '../../fault-search/drawing/picture.ts';
 import { renderTimeline } from '../timeline.ts';
 import type { Sample } from './journal.ts';
 import type { RunReport } from './run.ts';

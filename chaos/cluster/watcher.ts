@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Prng } from '../../base/prng.ts';
-import type { KvClient, WatchStream } from '../../client/etcd/kv-client.ts';
+import type { KvClient, WatchStream } from '../../etcd-client/kv-client.ts';
 import { EMPTY_WATCH_CREATE_REQUEST, type WatchResponse } from '../../proto/gen/etcd.ts';
 import { CLUSTER_LIMITS } from './limits.ts';
 

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { givenOf } from '../../config/flag.ts';
-import { CHAOS_TEST_FLAGS, COMMAND_SEPARATOR } from '../../faults/search/flags.ts';
-import { chaosRun } from '../../faults/search/main.ts';
+import { CHAOS_TEST_FLAGS, COMMAND_SEPARATOR } from '../../fault-search/flags.ts';
+import { chaosRun } from '../../fault-search/main.ts';
 import type { Bug } from './bugs.ts';
 import type { Traits } from './traits.ts';
 

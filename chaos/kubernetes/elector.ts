@@ -1,5 +1,5 @@
 import { assert } from '../../base/assert.ts';
-import type { AcknowledgedUpdate, LeaseVersion, Term } from '../../faults/search/elections.ts';
+import type { AcknowledgedUpdate, LeaseVersion, Term } from '../../fault-search/elections.ts';
 import type { KubeClient, Outcome, Place } from './client.ts';
 import type { Fields, KubeObject } from './object.ts';
 

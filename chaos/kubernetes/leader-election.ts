@@ -1,4 +1,4 @@
-import { checkElection, type FencedWrite } from '../../faults/search/elections.ts';
+import { checkElection, type FencedWrite } from '../../fault-search/elections.ts';
 import type { Violations } from '../checkers/operation.ts';
 import { CONFIG_MAPS, ensureNamespace, KubeClient, LEASES, type Outcome, type Place } from './client.ts';
 import { Elector } from './elector.ts';

@@ -1,5 +1,5 @@
-import type { Access } from '../../client/kube/access.ts';
-import { Connections, type NoResponse } from '../../client/kube/connections.ts';
+import type { Access } from '../../kube-client/access.ts';
+import { Connections, type NoResponse } from '../../kube-client/connections.ts';
 import { KUBE_LIMITS } from './limits.ts';
 
 export interface HttpCall {

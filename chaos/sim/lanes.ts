@@ -1,4 +1,4 @@
-import type { Lane, Moment, Picture, Span } from '../../faults/search/drawing/picture.ts';
+import type { Lane, Moment, Picture, Span } from '../../fault-search/drawing/picture.ts';
 import type { TraceLine } from './trace.ts';
 
 /** The state of a member, until a later line changes it. */

@@ -1,5 +1,5 @@
 import type { Prng } from '../../base/prng.ts';
-import type { AuthClient } from '../../client/etcd/auth-client.ts';
+import type { AuthClient } from '../../etcd-client/auth-client.ts';
 import { localAuth } from '../../member/auth/local-auth.ts';
 import { EMPTY_AUTH_USER_ADD_REQUEST, EMPTY_PERMISSION } from '../../proto/gen/etcd.ts';
 import type { World } from '../sim/world.ts';

@@ -1,5 +1,5 @@
 import type { Prng } from '../../base/prng.ts';
-import type { WatchStream } from '../../client/etcd/kv-client.ts';
+import type { WatchStream } from '../../etcd-client/kv-client.ts';
 import {
   EMPTY_WATCH_CREATE_REQUEST,
   type Event,

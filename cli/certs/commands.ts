@@ -1,5 +1,5 @@
 import { join, relative } from 'node:path';
-import { kubeconfig } from '../../client/kube/kubeconfig-writer.ts';
+import { kubeconfig } from '../../kube-client/kubeconfig-writer.ts';
 import { issueClient } from '../../pki/certificate.ts';
 import { ADMIN } from '../../pki/store.ts';
 import { runAudited } from '../../server/master/audit/queue.ts';

@@ -1,10 +1,10 @@
 import { isIP } from 'node:net';
 import { Command } from 'commander';
-import type { Access } from '../../client/kube/access.ts';
-import type { KubeContext } from '../../client/kube/kubeconfig.ts';
 import { logLevelOf } from '../../config/log-level.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
+import type { Access } from '../../kube-client/access.ts';
+import type { KubeContext } from '../../kube-client/kubeconfig.ts';
 import { runRetriable } from '../../server/process/passing.ts';
 import { assertCanListen } from '../../server/process/preflight.ts';
 import { addSettings } from '../flags/add-flags.ts';

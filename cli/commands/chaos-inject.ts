@@ -5,9 +5,9 @@ import type { NamedSetting } from '../../config/describe.ts';
 import type { Table, ValuesOf } from '../../config/setting.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
 import { parseFlags, type Values } from '../../config/values.ts';
-import { FAULT_KINDS, type Field, parseFault } from '../../faults/inject/catalogue.ts';
-import type { Commands, Progress } from '../../faults/inject/control-socket.ts';
-import type { ActiveFault, Fault, RecordedRequest } from '../../faults/inject/types.d.ts';
+import { FAULT_KINDS, type Field, parseFault } from '../../fault-injection/catalogue.ts';
+import type { Commands, Progress } from '../../fault-injection/control-socket.ts';
+import type { ActiveFault, Fault, RecordedRequest } from '../../fault-injection/types.d.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { FAULT_FLAGS, faultField } from '../flags/fault-flags.ts';
 import { columns } from '../run/columns.ts';
@@ -66,7 +66,7 @@ function subcommand(
   return command.allowExcessArguments(false).action(async () => {
     const flags = parseFlags(table, given);
     const dataDir = flags.textOf('data-dir');
-    const { sendCommand, ControlError } = await import('../../faults/inject/control-socket.ts');
+    const { sendCommand, ControlError } = await import('../../fault-injection/control-socket.ts');
     const ask: Ask = (sent, onProgress) =>
       sendCommand(dataDir, sent, onProgress).catch((error: NodeJS.ErrnoException) => {
         if (error instanceof ControlError)

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { Command } from 'commander';
 import { EXIT, UsageError } from '../../config/usage-error.ts';
-import { CHAOS_SEARCH_FLAGS, CHAOS_SESSION_FLAGS, CHAOS_TEST_FLAGS, TEST_FILE } from '../../faults/search/flags.ts';
-import { CHAOS_INIT_FLAGS } from '../../faults/search/init/flags.ts';
-import type { SearchReport } from '../../faults/search/report/files.ts';
+import { CHAOS_SEARCH_FLAGS, CHAOS_SESSION_FLAGS, CHAOS_TEST_FLAGS, TEST_FILE } from '../../fault-search/flags.ts';
+import { CHAOS_INIT_FLAGS } from '../../fault-search/init/flags.ts';
+import type { SearchReport } from '../../fault-search/report/files.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { addOutput } from './output.ts';
 
@@ -28,7 +28,7 @@ export function chaosInitCommand(exit: Exit): Command {
     );
   const flags = addSettings(command, CHAOS_INIT_FLAGS);
   return command.action(async (program: readonly string[]) => {
-    const { chaosInit } = await import('../../faults/search/init/init.ts');
+    const { chaosInit } = await import('../../fault-search/init/init.ts');
     process.stdout.write(`${await chaosInit(process.cwd(), { program, flags })}\n`);
     exit(EXIT.ok);
   });
@@ -63,7 +63,7 @@ Examples:
   return command.action(
     async (words: readonly string[], options: { readonly program: boolean; readonly file?: string }) => {
       const { file = existsSync(TEST_FILE) ? TEST_FILE : undefined } = options;
-      const { readTestFile } = await import('../../faults/search/test-file.ts');
+      const { readTestFile } = await import('../../fault-search/test-file.ts');
       const read =
         file === undefined
           ? { test: { directory: process.cwd(), program: [], flags: test }, flags }
@@ -76,7 +76,7 @@ Examples:
             : `${file}: "program" is required`,
         );
       if (!options.program && program.length > 0) throw new UsageError('--no-program and a program exclude each other');
-      const { chaosRun } = await import('../../faults/search/main.ts');
+      const { chaosRun } = await import('../../fault-search/main.ts');
       await finish(await chaosRun({ ...read.test, program }, read.flags));
     },
   );
@@ -95,7 +95,7 @@ export function chaosReplayCommand(exit: Exit): Command {
   const flags = addSettings(command, CHAOS_SESSION_FLAGS);
   const finish = addReport(command, exit);
   return command.action(async (file: string, program: readonly string[]) => {
-    const { chaosReplay } = await import('../../faults/search/main.ts');
+    const { chaosReplay } = await import('../../fault-search/main.ts');
     await finish(await chaosReplay(file, program, flags));
   });
 }

@@ -32,7 +32,7 @@ export function removeCommand(): Command {
     if (flags.has('cert') !== flags.has('key')) throw new UsageError('--cert and --key must be specified together');
     const [tls, user] = [tlsOf(flags), userOf(flags)];
     const [{ connectKvClient }, { removeMember }, { pathsOf, requireRecord, storeAccess }] = await Promise.all([
-      import('../../client/etcd/grpc-client.ts'),
+      import('../../etcd-client/grpc-client.ts'),
       import('../../server/master/membership/remove.ts'),
       import('../../server/master/directory.ts'),
     ]);

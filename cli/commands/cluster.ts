@@ -39,7 +39,7 @@ Example:
   return command.allowExcessArguments(false).action(async () => {
     const { connection, ...settings } = replaceSettings(given);
     const [{ connectKvClient }, { replaceMember }] = await Promise.all([
-      import('../../client/etcd/grpc-client.ts'),
+      import('../../etcd-client/grpc-client.ts'),
       import('../../server/master/membership/replace.ts'),
     ]);
     const cluster = connectKvClient(connection);
@@ -82,7 +82,7 @@ Examples:
     }
     const { connection, ...settings } = rebuildSettings(given);
     const [{ connectKvClient }, { rebuildMember }, { nodeDisk }] = await Promise.all([
-      import('../../client/etcd/grpc-client.ts'),
+      import('../../etcd-client/grpc-client.ts'),
       import('../../server/master/membership/rebuild.ts'),
       import('../../io/node/disk.ts'),
     ]);

@@ -1,5 +1,4 @@
 import { Command } from 'commander';
-import type { KvClientOptions } from '../../client/etcd/grpc-client.ts';
 import type { StoreSettings } from '../../config/apiserver/options.ts';
 import { logLevelOf } from '../../config/log-level.ts';
 import { PORT } from '../../config/setting.ts';
@@ -7,6 +6,7 @@ import { STORE_CONNECTION } from '../../config/table/apiserver.ts';
 import { CONSOLE_PORT } from '../../config/table/up.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { type Flags, parseFlags } from '../../config/values.ts';
+import type { KvClientOptions } from '../../etcd-client/grpc-client.ts';
 import { type MasterPaths, readRecord, storeAccess } from '../../server/master/directory.ts';
 import { addSettings } from '../flags/add-flags.ts';
 

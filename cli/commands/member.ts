@@ -1,10 +1,10 @@
 import { VERSION } from '../../base/version.ts';
-import { ETCD_SERVER_VERSION } from '../../client/etcd/etcd-version.ts';
 import { parseGoFlags } from '../../config/member/go-flags.ts';
 import { type MemberOptions, memberOptions } from '../../config/member/options.ts';
 import { loadMemberSettings, type Notice } from '../../config/member/sources.ts';
 import { MEMBER_SETTINGS } from '../../config/table/member.ts';
 import { EXIT, UsageError } from '../../config/usage-error.ts';
+import { ETCD_SERVER_VERSION } from '../../etcd-client/etcd-version.ts';
 import type { MemberIo } from '../../member/member-io.ts';
 import { runMember } from '../../server/member/run.ts';
 import { createLogger, logNotices } from '../../server/process/log.ts';

@@ -2,9 +2,9 @@ import { Command, Option } from 'commander';
 import { RELEASES } from '../../apiserver/scheme/releases.ts';
 import { gitVersionOf } from '../../apiserver/version.ts';
 import { VERSION } from '../../base/version.ts';
-import { ETCD_SERVER_VERSION } from '../../client/etcd/etcd-version.ts';
 import { RELEASE_ROW } from '../../config/table/release.ts';
 import { parseFlags } from '../../config/values.ts';
+import { ETCD_SERVER_VERSION } from '../../etcd-client/etcd-version.ts';
 import { DIRECTORY_FORMAT } from '../../member/start/metadata.ts';
 import { addSettings } from '../flags/add-flags.ts';
 

@@ -1,13 +1,13 @@
 import { resolve } from 'node:path';
 import { featuresOf } from '../../apiserver/scheme/features.ts';
 import type { CheckOptions } from '../../apiserver/store-check/stored-resources.ts';
-import type { KvClientOptions } from '../../client/etcd/grpc-client.ts';
 import { readTransformers } from '../../config/apiserver/encryption-options.ts';
 import { storePrefix } from '../../config/apiserver/options.ts';
 import { type Given, givenOf } from '../../config/flag.ts';
 import { SAVE_FLAGS } from '../../config/snapshot-flags.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
+import type { KvClientOptions } from '../../etcd-client/grpc-client.ts';
 import { CHECK_STORE_FLAGS } from './check-store-flags.ts';
 import { statusSettings } from './status-options.ts';
 

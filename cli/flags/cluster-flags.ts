@@ -1,10 +1,10 @@
-import type { KvClientOptions } from '../../client/etcd/grpc-client.ts';
 import { type Given, urlFault } from '../../config/flag.ts';
 import { masterDirectory } from '../../config/master-flags.ts';
 import { CREDENTIAL_FLAGS } from '../../config/snapshot-flags.ts';
 import { tlsOf, userOf } from '../../config/snapshot-options.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { type Flags, parseFlags } from '../../config/values.ts';
+import type { KvClientOptions } from '../../etcd-client/grpc-client.ts';
 import { type MasterPaths, pathsOf, readRecord } from '../../server/master/directory.ts';
 
 /** The flags of `keelson cluster replace`. */

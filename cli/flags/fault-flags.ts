@@ -2,7 +2,7 @@ import type { NamedSetting } from '../../config/describe.ts';
 import type { Table, ValuesOf } from '../../config/setting.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import type { Values } from '../../config/values.ts';
-import type { Field } from '../../faults/inject/catalogue.ts';
+import type { Field } from '../../fault-injection/catalogue.ts';
 
 /** The flag of `keelson chaos inject` for each field of a fault. */
 export const FAULT_FLAGS: Readonly<Record<Field, NamedSetting>> = {

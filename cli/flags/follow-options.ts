@@ -1,4 +1,3 @@
-import type { KvClientOptions } from '../../client/etcd/grpc-client.ts';
 import { requiredArchive } from '../../config/backup-command-options.ts';
 import { BACKUP_FOLLOW_FLAGS } from '../../config/backup-flags.ts';
 import type { ArchiveSettings } from '../../config/backup-options.ts';
@@ -7,6 +6,7 @@ import { givenOf } from '../../config/flag.ts';
 import { SAVE_FLAGS } from '../../config/snapshot-flags.ts';
 import { invalidValue, UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
+import type { KvClientOptions } from '../../etcd-client/grpc-client.ts';
 import { statusSettings } from './status-options.ts';
 
 export interface FollowSettings {

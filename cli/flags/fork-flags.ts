@@ -1,7 +1,7 @@
 import { section } from '../../config/setting.ts';
 import { RELEASE_ROW } from '../../config/table/release.ts';
 import { EMBED_LIMITS } from '../../embed/limits.ts';
-import { CHAOS_TEST_FLAGS } from '../../faults/search/flags.ts';
+import { CHAOS_TEST_FLAGS } from '../../fault-search/flags.ts';
 
 const { default: _, ...RELEASE } = RELEASE_ROW;
 

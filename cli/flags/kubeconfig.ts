@@ -1,14 +1,14 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { defaultMasterDirectory } from '../../config/master-flags.ts';
+import { UsageError } from '../../config/usage-error.ts';
 import {
   type KubeContext,
   type KubeconfigChoice,
   KubeconfigError,
   kubeconfigPaths,
   loadKubeconfig,
-} from '../../client/kube/kubeconfig.ts';
-import { defaultMasterDirectory } from '../../config/master-flags.ts';
-import { UsageError } from '../../config/usage-error.ts';
+} from '../../kube-client/kubeconfig.ts';
 import { type MasterPaths, pathsOf } from '../../server/master/directory.ts';
 
 /** The flags that select a cluster. */

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
-import type { KvClientOptions } from '../../client/etcd/grpc-client.ts';
-import { sendOnce } from '../../client/kube/connections.ts';
 import type { Given } from '../../config/flag.ts';
 import { masterDirectory } from '../../config/master-flags.ts';
 import { saveSettings } from '../../config/snapshot-options.ts';
+import type { KvClientOptions } from '../../etcd-client/grpc-client.ts';
+import { sendOnce } from '../../kube-client/connections.ts';
 import { pathsOf, requireRecord, storeAccess } from '../../server/master/directory.ts';
 import { MASTER_REQUEST } from '../../server/master/limits.ts';
 

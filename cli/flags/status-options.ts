@@ -1,6 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import type { Access } from '../../client/kube/access.ts';
 import { readText } from '../../config/files.ts';
 import type { Given } from '../../config/flag.ts';
 import { defaultMasterDirectory } from '../../config/master-flags.ts';
@@ -8,6 +7,7 @@ import { CREDENTIAL_FLAGS } from '../../config/snapshot-flags.ts';
 import { tlsOf, userOf } from '../../config/snapshot-options.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
+import type { Access } from '../../kube-client/access.ts';
 import { pathsOf, readRecord, storeAccess } from '../../server/master/directory.ts';
 import type { StatusTarget } from '../../server/master/status/gather.ts';
 

@@ -2,13 +2,13 @@ import type { DeletedReport, HistoryReport } from '../../apiserver/past/reports.
 import { parseDuration, parseTime } from '../../backup/parse-time.ts';
 import { printable } from '../../base/printable.ts';
 import { isRevisionText } from '../../base/revision-text.ts';
-import { KubeClient } from '../../client/kube/client.ts';
-import { readKinds } from '../../client/kube/kinds.ts';
-import { isRecord } from '../../client/kube/objects/writers.ts';
-import { askPast } from '../../client/kube/past.ts';
-import { StatusError } from '../../client/kube/status-error.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
 import { parseInteger } from '../../config/value-types.ts';
+import { KubeClient } from '../../kube-client/client.ts';
+import { readKinds } from '../../kube-client/kinds.ts';
+import { isRecord } from '../../kube-client/objects/writers.ts';
+import { askPast } from '../../kube-client/past.ts';
+import { StatusError } from '../../kube-client/status-error.ts';
 import { type ClusterChoice, readKubeconfig } from '../flags/kubeconfig.ts';
 import { findKind, type KindNames, parseKind, splitName } from './names.ts';
 

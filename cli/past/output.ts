@@ -10,10 +10,10 @@ import {
 } from '../../apiserver/past/reports.ts';
 import type { KubeObject } from '../../apiserver/scheme/json.ts';
 import { printable } from '../../base/printable.ts';
-import { type Change, changesBetween } from '../../client/kube/objects/changes.ts';
-import { masked } from '../../client/kube/objects/secrets.ts';
-import type { StoredObject } from '../../client/kube/objects/stored-object.ts';
-import { writersOf } from '../../client/kube/objects/writers.ts';
+import { type Change, changesBetween } from '../../kube-client/objects/changes.ts';
+import { masked } from '../../kube-client/objects/secrets.ts';
+import type { StoredObject } from '../../kube-client/objects/stored-object.ts';
+import { writersOf } from '../../kube-client/objects/writers.ts';
 import { columns } from '../run/columns.ts';
 
 /** The output of a command in both formats. */

@@ -1,10 +1,10 @@
 import { createInterface } from 'node:readline/promises';
 import type { RevertAction, RevertPlan, RevertStep } from '../../apiserver/past/reports.ts';
 import { printable } from '../../base/printable.ts';
-import { type Change, changesBetween } from '../../client/kube/objects/changes.ts';
-import { masked } from '../../client/kube/objects/secrets.ts';
-import { objectsOf, performStep, planRevert, type StepResult } from '../../client/kube/revert.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
+import { type Change, changesBetween } from '../../kube-client/objects/changes.ts';
+import { masked } from '../../kube-client/objects/secrets.ts';
+import { objectsOf, performStep, planRevert, type StepResult } from '../../kube-client/revert.ts';
 import { type ClusterOptions, momentParameter, type PastClient, withCluster } from './client.ts';
 import { changeText, countText, noteText, type Output, pointText, titleOf } from './output.ts';
 

@@ -1,10 +1,10 @@
-import { connectKvClient } from '../../client/etcd/grpc-client.ts';
-import type { KvClient } from '../../client/etcd/kv-client.ts';
 import { apiServerSettings, storeSettings } from '../../config/apiserver/options.ts';
 import { archiveSettings } from '../../config/backup-options.ts';
 import type { Settings } from '../../config/settings.ts';
-import { apiInterceptor } from '../../faults/inject/api-interceptor.ts';
-import { linkToSupervisor } from '../../faults/inject/child-channel.ts';
+import { connectKvClient } from '../../etcd-client/grpc-client.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
+import { apiInterceptor } from '../../fault-injection/api-interceptor.ts';
+import { linkToSupervisor } from '../../fault-injection/child-channel.ts';
 import { runApiServer } from '../../server/apiserver/run.ts';
 import { createLogger } from '../../server/process/log.ts';
 import { checkApiServer } from '../../server/process/preflight.ts';

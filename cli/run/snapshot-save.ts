@@ -1,6 +1,6 @@
 import { dirname, resolve } from 'node:path';
-import { connectKvClient, type KvClientOptions } from '../../client/etcd/grpc-client.ts';
-import type { KvClient } from '../../client/etcd/kv-client.ts';
+import { connectKvClient, type KvClientOptions } from '../../etcd-client/grpc-client.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { type Disk, DiskError, type DiskFile } from '../../io/interfaces.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import { readState } from '../../server/master/settings/record.ts';

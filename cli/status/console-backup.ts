@@ -1,6 +1,6 @@
-import type { KvClientOptions } from '../../client/etcd/grpc-client.ts';
 import { CONSOLE_LIMITS } from '../../console/limits.ts';
 import type { BackupState } from '../../console/page/contract.ts';
+import type { KvClientOptions } from '../../etcd-client/grpc-client.ts';
 import { describeBackup } from '../../server/master/status/backup.ts';
 import { observeStore } from '../../server/master/status/gather.ts';
 import { judgeBackup } from '../../server/master/status/judge.ts';

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { MasterAddress } from '../../base/usage-report.ts';
-import { connectKvClient } from '../../client/etcd/grpc-client.ts';
-import { KubeClient } from '../../client/kube/client.ts';
-import { kubeconfigPaths } from '../../client/kube/kubeconfig.ts';
-import { UsageReader } from '../../client/kube/usage/reader.ts';
+import { connectKvClient } from '../../etcd-client/grpc-client.ts';
+import { KubeClient } from '../../kube-client/client.ts';
+import { kubeconfigPaths } from '../../kube-client/kubeconfig.ts';
+import { UsageReader } from '../../kube-client/usage/reader.ts';
 import { type MasterPaths, pathsOf, readRecord, storeAccess } from '../../server/master/directory.ts';
 import { listMasters } from '../../server/master/status/api-servers.ts';
 import { using } from '../../server/master/store-client.ts';

@@ -1,8 +1,8 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { printable } from '../../base/printable.ts';
-import type { ClusterUsage } from '../../client/kube/usage/merge.ts';
-import type { UsageReader } from '../../client/kube/usage/reader.ts';
 import { EXIT } from '../../config/usage-error.ts';
+import type { ClusterUsage } from '../../kube-client/usage/merge.ts';
+import type { UsageReader } from '../../kube-client/usage/reader.ts';
 import { fold, formatUsage, type TopView } from './text.ts';
 
 const CSI = '\u001b[';

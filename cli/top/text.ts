@@ -1,4 +1,4 @@
-import type { ClusterUsage, Load, UsageTable } from '../../client/kube/usage/merge.ts';
+import type { ClusterUsage, Load, UsageTable } from '../../kube-client/usage/merge.ts';
 import {
   COLUMNS,
   type ColumnName,
@@ -7,7 +7,7 @@ import {
   formatLoad,
   sortLoads,
   TABLES,
-} from '../../client/kube/usage/text.ts';
+} from '../../kube-client/usage/text.ts';
 
 /** The part of the usage that is shown. */
 export interface TopView {

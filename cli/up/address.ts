@@ -1,4 +1,4 @@
-import type { Access } from '../../client/kube/access.ts';
+import type { Access } from '../../kube-client/access.ts';
 import { startBalancer } from '../../server/master/balance/balancer.ts';
 import { Monitor } from '../../server/master/balance/monitor.ts';
 import { Servers } from '../../server/master/balance/servers.ts';

@@ -2,16 +2,16 @@ import { statfsSync } from 'node:fs';
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { KvClientOptions } from '../../client/etcd/grpc-client.ts';
-import type { Access } from '../../client/kube/access.ts';
-import { Connections } from '../../client/kube/connections.ts';
-import { writeKubeconfig } from '../../client/kube/kubeconfig-writer.ts';
-import { ask, untilReady } from '../../client/kube/ready.ts';
 import { browserGuardFlags } from '../../config/member/exposure.ts';
 import { variableOf } from '../../config/member/sources.ts';
 import { type Settings, settingNames } from '../../config/settings.ts';
 import { APISERVER_SETTINGS } from '../../config/table/apiserver.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
+import type { KvClientOptions } from '../../etcd-client/grpc-client.ts';
+import type { Access } from '../../kube-client/access.ts';
+import { Connections } from '../../kube-client/connections.ts';
+import { writeKubeconfig } from '../../kube-client/kubeconfig-writer.ts';
+import { ask, untilReady } from '../../kube-client/ready.ts';
 import { ensurePki, type Pki } from '../../pki/store.ts';
 import { readPair } from '../../server/master/keys/leaves.ts';
 import { keepRenewed } from '../../server/master/keys/renewal.ts';
@@ -280,7 +280,7 @@ export class LocalCluster {
    */
   async #memberIds(signal: AbortSignal): Promise<ReadonlyMap<string, string>> {
     const { plan } = this.#options;
-    const { connectKvClient } = await import('../../client/etcd/grpc-client.ts');
+    const { connectKvClient } = await import('../../etcd-client/grpc-client.ts');
     const kv = connectKvClient(await this.storeAccess());
     try {
       for (;;) {

@@ -1,13 +1,13 @@
 import type { ChildProcess } from 'node:child_process';
-import { connectKvClient, type KvClientOptions } from '../../client/etcd/grpc-client.ts';
-import type { KvClient } from '../../client/etcd/kv-client.ts';
-import type { Access } from '../../client/kube/access.ts';
-import { untilReady } from '../../client/kube/ready.ts';
 import type { RestoreSettings } from '../../config/snapshot-options.ts';
-import { sendState, serveChild } from '../../faults/inject/child-channel.ts';
-import { type Instance, setAside } from '../../faults/inject/control-plane.ts';
-import type { InjectorLink } from '../../faults/inject/link.ts';
+import { connectKvClient, type KvClientOptions } from '../../etcd-client/grpc-client.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
+import { sendState, serveChild } from '../../fault-injection/child-channel.ts';
+import { type Instance, setAside } from '../../fault-injection/control-plane.ts';
+import type { InjectorLink } from '../../fault-injection/link.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
+import type { Access } from '../../kube-client/access.ts';
+import { untilReady } from '../../kube-client/ready.ts';
 import type { SupervisedChild } from '../../server/process/supervisor.ts';
 import { UP_LIMITS } from './limits.ts';
 

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { assert } from '../../base/assert.ts';
 import { Prng } from '../../base/prng.ts';
-import type { KvClientOptions } from '../../client/etcd/grpc-client.ts';
-import { controlDirectory, serveControl } from '../../faults/inject/control-socket.ts';
-import { Injector } from '../../faults/inject/injector.ts';
-import { PeerNetwork } from '../../faults/inject/peer-network.ts';
+import type { KvClientOptions } from '../../etcd-client/grpc-client.ts';
+import { controlDirectory, serveControl } from '../../fault-injection/control-socket.ts';
+import { Injector } from '../../fault-injection/injector.ts';
+import { PeerNetwork } from '../../fault-injection/peer-network.ts';
 import type { SupervisedChild } from '../../server/process/supervisor.ts';
 import type { Endpoints } from './endpoints.ts';
 import { type LocalInstance, ProcessInstance } from './fault-instance.ts';

@@ -1,11 +1,11 @@
 import { featuresOf } from '../../apiserver/scheme/features.ts';
 import type { Release } from '../../apiserver/scheme/releases.ts';
 import { printable } from '../../base/printable.ts';
-import { connectKvClient } from '../../client/etcd/grpc-client.ts';
 import { readTransformers } from '../../config/apiserver/encryption-options.ts';
 import { readFeatures } from '../../config/apiserver/kube-gates.ts';
 import { storePrefix } from '../../config/apiserver/options.ts';
 import type { Settings } from '../../config/settings.ts';
+import { connectKvClient } from '../../etcd-client/grpc-client.ts';
 import { using } from '../../server/master/store-client.ts';
 import { surveyObjects } from '../../server/master/upgrade/objects.ts';
 import type { LocalCluster } from './cluster.ts';

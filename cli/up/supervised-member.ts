@@ -1,6 +1,6 @@
-import { linkToSupervisor, type MemberState } from '../../faults/inject/child-channel.ts';
-import { etcdInterceptor } from '../../faults/inject/etcd-interceptor.ts';
-import { INJECT_LIMITS } from '../../faults/inject/limits.ts';
+import { linkToSupervisor, type MemberState } from '../../fault-injection/child-channel.ts';
+import { etcdInterceptor } from '../../fault-injection/etcd-interceptor.ts';
+import { INJECT_LIMITS } from '../../fault-injection/limits.ts';
 import type { Logger } from '../../io/interfaces.ts';
 import { freeDiskBytes } from '../../io/node/free-space.ts';
 import type { MemberIo } from '../../member/member-io.ts';

@@ -15,7 +15,7 @@ import { TokenFileError, tokenFileAuthenticator } from '../../apiserver/authn/to
 import type { Tuning } from '../../apiserver/composition/options.ts';
 import { API_CONTROLLERS, FORMER_NAMES } from '../../apiserver/controller-runner/names.ts';
 import type { KubeletAccess } from '../../apiserver/handlers/resource-call.ts';
-import type { ClientTls } from '../../client/etcd/channel.ts';
+import type { ClientTls } from '../../etcd-client/channel.ts';
 import { cipherOf, TLS13_CIPHERS } from '../../io/node/tls/cipher-suites.ts';
 import type { KeyPair } from '../../pki/certificate.ts';
 import { certificatesOf, checkKeyPair, privateKeyOf, publicKeysOf } from '../../pki/pem.ts';

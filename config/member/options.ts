@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join, resolve } from 'node:path';
-import { ETCD_SERVER_VERSION } from '../../client/etcd/etcd-version.ts';
-import type { KvClientOptions } from '../../client/etcd/grpc-client.ts';
+import { ETCD_SERVER_VERSION } from '../../etcd-client/etcd-version.ts';
+import type { KvClientOptions } from '../../etcd-client/grpc-client.ts';
 import { POLLING_LIMITS } from '../../io/node/polling.ts';
 import { type InitialMember, type MemberConfig, peerAddressOf } from '../../member/config.ts';
 import { MEMBER_LIMITS } from '../../member/limits.ts';

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { KvClientOptions } from '../../client/etcd/grpc-client.ts';
+import type { KvClientOptions } from '../../etcd-client/grpc-client.ts';
 import type { MemberConfig } from '../../member/config.ts';
 import { readClientTls, readText } from '../files.ts';
 import type { Settings } from '../settings.ts';

@@ -1,4 +1,4 @@
-import { type KubeClient, successOf } from '../../client/kube/client.ts';
+import { type KubeClient, successOf } from '../../kube-client/client.ts';
 
 /** The target of a permission: one path of the API server, or everything. */
 export type Right = { readonly get: string } | 'everything';

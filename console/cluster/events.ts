@@ -1,4 +1,4 @@
-import { type KubeClient, type ListMetadata, successOf, truncationOf } from '../../client/kube/client.ts';
+import { type KubeClient, type ListMetadata, successOf, truncationOf } from '../../kube-client/client.ts';
 import { CONSOLE_LIMITS } from '../limits.ts';
 import type { EventLine } from '../page/contract.ts';
 

@@ -1,7 +1,7 @@
-import { type KubeClient, successOf } from '../../client/kube/client.ts';
-import { masked } from '../../client/kube/objects/secrets.ts';
-import type { StoredObject } from '../../client/kube/objects/stored-object.ts';
-import { StatusError } from '../../client/kube/status-error.ts';
+import { type KubeClient, successOf } from '../../kube-client/client.ts';
+import { masked } from '../../kube-client/objects/secrets.ts';
+import type { StoredObject } from '../../kube-client/objects/stored-object.ts';
+import { StatusError } from '../../kube-client/status-error.ts';
 import { CONSOLE_LIMITS } from '../limits.ts';
 import type { History, Version } from '../page/contract.ts';
 import type { ObjectPath } from './object-path.ts';

@@ -1,4 +1,4 @@
-import { StatusError } from '../../client/kube/status-error.ts';
+import { StatusError } from '../../kube-client/status-error.ts';
 
 /** The parts of an object's path in the Kubernetes API. */
 export interface ObjectPath {

@@ -1,5 +1,5 @@
-import { type KubeClient, successOf } from '../../client/kube/client.ts';
-import { StatusError } from '../../client/kube/status-error.ts';
+import { type KubeClient, successOf } from '../../kube-client/client.ts';
+import { StatusError } from '../../kube-client/status-error.ts';
 import type { Pulse } from '../page/contract.ts';
 
 const NAME = 'keelson-console';

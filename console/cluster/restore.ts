@@ -1,7 +1,7 @@
-import { type KubeClient, successOf } from '../../client/kube/client.ts';
-import type { ObjectMetadata, StoredObject } from '../../client/kube/objects/stored-object.ts';
-import { objectsOf, planRevert, revertQuery } from '../../client/kube/revert.ts';
-import { StatusError } from '../../client/kube/status-error.ts';
+import { type KubeClient, successOf } from '../../kube-client/client.ts';
+import type { ObjectMetadata, StoredObject } from '../../kube-client/objects/stored-object.ts';
+import { objectsOf, planRevert, revertQuery } from '../../kube-client/revert.ts';
+import { StatusError } from '../../kube-client/status-error.ts';
 import { currentObject, versionAt } from './history.ts';
 import type { ObjectPath } from './object-path.ts';
 

@@ -1,4 +1,4 @@
-import type { StoredObject } from '../../client/kube/objects/stored-object.ts';
+import type { StoredObject } from '../../kube-client/objects/stored-object.ts';
 import { CONSOLE_LIMITS } from '../limits.ts';
 import type { StatusSummary } from '../page/contract.ts';
 

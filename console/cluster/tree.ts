@@ -1,6 +1,6 @@
-import { type KubeClient, type ListMetadata, truncationOf } from '../../client/kube/client.ts';
-import { type Kind, listPath } from '../../client/kube/kinds.ts';
-import { StatusError } from '../../client/kube/status-error.ts';
+import { type KubeClient, type ListMetadata, truncationOf } from '../../kube-client/client.ts';
+import { type Kind, listPath } from '../../kube-client/kinds.ts';
+import { StatusError } from '../../kube-client/status-error.ts';
 import { CONSOLE_LIMITS } from '../limits.ts';
 import type { EventLine, ObjectTree, TreeNode } from '../page/contract.ts';
 import { readEvents } from './events.ts';

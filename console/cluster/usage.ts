@@ -1,6 +1,6 @@
-import { StatusError } from '../../client/kube/status-error.ts';
-import type { UsageTable } from '../../client/kube/usage/merge.ts';
-import type { UsageReader } from '../../client/kube/usage/reader.ts';
+import { StatusError } from '../../kube-client/status-error.ts';
+import type { UsageTable } from '../../kube-client/usage/merge.ts';
+import type { UsageReader } from '../../kube-client/usage/reader.ts';
 import {
   COLUMNS,
   type ColumnName,
@@ -9,7 +9,7 @@ import {
   formatLoad,
   sortLoads,
   TABLES,
-} from '../../client/kube/usage/text.ts';
+} from '../../kube-client/usage/text.ts';
 import { CONSOLE_LIMITS } from '../limits.ts';
 import type { UsageState } from '../page/contract.ts';
 

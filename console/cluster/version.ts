@@ -1,6 +1,6 @@
-import { changesBetween } from '../../client/kube/objects/changes.ts';
-import type { StoredObject } from '../../client/kube/objects/stored-object.ts';
-import { writersOf } from '../../client/kube/objects/writers.ts';
+import { changesBetween } from '../../kube-client/objects/changes.ts';
+import type { StoredObject } from '../../kube-client/objects/stored-object.ts';
+import { writersOf } from '../../kube-client/objects/writers.ts';
 import { CONSOLE_LIMITS } from '../limits.ts';
 import type { Version } from '../page/contract.ts';
 

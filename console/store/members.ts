@@ -1,8 +1,8 @@
 import { StoreError } from '../../base/store-error.ts';
-import { connectKvClient, type KvClientOptions } from '../../client/etcd/grpc-client.ts';
-import type { KvClient } from '../../client/etcd/kv-client.ts';
-import { statusOf } from '../../client/etcd/status.ts';
-import { StatusError } from '../../client/kube/status-error.ts';
+import { connectKvClient, type KvClientOptions } from '../../etcd-client/grpc-client.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
+import { statusOf } from '../../etcd-client/status.ts';
+import { StatusError } from '../../kube-client/status-error.ts';
 import type { Member, StatusResponse } from '../../proto/gen/etcd.ts';
 import { CONSOLE_LIMITS } from '../limits.ts';
 import type { BackupState, MemberState, StoreState } from '../page/contract.ts';

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import { Pipe } from '../../faults/inject/pipe.ts';
+import { Pipe } from '../../fault-injection/pipe.ts';
 
 /**
  * The public port of a server in this process. It does to connections what the kernel does when a process is stopped

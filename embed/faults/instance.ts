@@ -1,10 +1,10 @@
 import { readFile } from 'node:fs/promises';
-import type { KvClient } from '../../client/etcd/kv-client.ts';
-import { apiInterceptor, type InterceptorHooks } from '../../faults/inject/api-interceptor.ts';
-import { type Instance, setAside } from '../../faults/inject/control-plane.ts';
-import { etcdInterceptor } from '../../faults/inject/etcd-interceptor.ts';
-import { INJECT_LIMITS } from '../../faults/inject/limits.ts';
-import type { InjectorLink } from '../../faults/inject/link.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
+import { apiInterceptor, type InterceptorHooks } from '../../fault-injection/api-interceptor.ts';
+import { type Instance, setAside } from '../../fault-injection/control-plane.ts';
+import { etcdInterceptor } from '../../fault-injection/etcd-interceptor.ts';
+import { INJECT_LIMITS } from '../../fault-injection/limits.ts';
+import type { InjectorLink } from '../../fault-injection/link.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { freePorts } from '../../io/node/free-ports.ts';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import type { InterceptorHooks } from '../../faults/inject/api-interceptor.ts';
-import { Injector } from '../../faults/inject/injector.ts';
+import type { InterceptorHooks } from '../../fault-injection/api-interceptor.ts';
+import { Injector } from '../../fault-injection/injector.ts';
 import type { Network } from '../../io/interfaces.ts';
 import type { Servers } from '../../server/master/balance/servers.ts';
 import type { EmbeddedMachine, MachineOptions } from '../machine.ts';

@@ -1,4 +1,4 @@
-import { INJECT_LIMITS } from '../../faults/inject/limits.ts';
+import { INJECT_LIMITS } from '../../fault-injection/limits.ts';
 import { type Connection, type Network, NetworkError } from '../../io/interfaces.ts';
 import { peerUrl } from '../member.ts';
 

@@ -1,5 +1,5 @@
 import { StoreError } from '../../base/store-error.ts';
-import type { CallCredentials, CallOptions } from '../../client/etcd/kv-client.ts';
+import type { CallCredentials, CallOptions } from '../../etcd-client/kv-client.ts';
 import type { CommandOptions } from '../../proto/command.ts';
 import type { CommandBody, ForwardedBody } from '../../proto/command-rules.ts';
 import type { Identity } from '../../proto/gen/command.ts';

@@ -1,7 +1,7 @@
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
-import type { AuthClient } from '../../client/etcd/auth-client.ts';
-import type { CallOptions } from '../../client/etcd/kv-client.ts';
+import type { AuthClient } from '../../etcd-client/auth-client.ts';
+import type { CallOptions } from '../../etcd-client/kv-client.ts';
 import type { AuthChange } from '../../proto/gen/command.ts';
 import {
   type AuthDisableResponse,

@@ -1,6 +1,6 @@
 import type { CancelSignal } from '../../base/cancel.ts';
 import { StoreError } from '../../base/store-error.ts';
-import type { CallOptions } from '../../client/etcd/kv-client.ts';
+import type { CallOptions } from '../../etcd-client/kv-client.ts';
 import type { Clock } from '../../io/interfaces.ts';
 
 /** When a call times out or is cancelled. */

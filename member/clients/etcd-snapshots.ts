@@ -1,5 +1,5 @@
 import { StoreError } from '../../base/store-error.ts';
-import type { CallOptions } from '../../client/etcd/kv-client.ts';
+import type { CallOptions } from '../../etcd-client/kv-client.ts';
 import { DiskError } from '../../io/interfaces.ts';
 import type { SnapshotResponse } from '../../proto/gen/etcd.ts';
 import { backendHash } from '../../storage/etcd-file/backend-hash.ts';

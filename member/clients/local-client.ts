@@ -1,8 +1,8 @@
 import { StoreError } from '../../base/store-error.ts';
-import type { ClusterClient } from '../../client/etcd/cluster-client.ts';
-import type { CallCredentials, CallOptions, KvClient, WatchStream } from '../../client/etcd/kv-client.ts';
-import { formatShortage } from '../../client/etcd/shortage.ts';
-import { WRONG_CLOCK, WRONG_DATE } from '../../client/etcd/wrong-clock.ts';
+import type { ClusterClient } from '../../etcd-client/cluster-client.ts';
+import type { CallCredentials, CallOptions, KvClient, WatchStream } from '../../etcd-client/kv-client.ts';
+import { formatShortage } from '../../etcd-client/shortage.ts';
+import { WRONG_CLOCK, WRONG_DATE } from '../../etcd-client/wrong-clock.ts';
 import { Ticker } from '../../io/timers.ts';
 import type { ForwardedBody } from '../../proto/command-rules.ts';
 import type { Identity } from '../../proto/gen/command.ts';

@@ -1,7 +1,7 @@
 import type { MemberId } from '../../base/brand.ts';
 import { StoreError } from '../../base/store-error.ts';
-import type { ClusterClient } from '../../client/etcd/cluster-client.ts';
-import type { CallOptions } from '../../client/etcd/kv-client.ts';
+import type { ClusterClient } from '../../etcd-client/cluster-client.ts';
+import type { CallOptions } from '../../etcd-client/kv-client.ts';
 import type { CommandBody } from '../../proto/command-rules.ts';
 import {
   AlarmAction,

@@ -1,5 +1,5 @@
 import { StoreError } from '../../base/store-error.ts';
-import type { CallCredentials, WatchStream } from '../../client/etcd/kv-client.ts';
+import type { CallCredentials, WatchStream } from '../../etcd-client/kv-client.ts';
 import type { Ticker } from '../../io/timers.ts';
 import type { Identity } from '../../proto/gen/command.ts';
 import type { WatchCreateRequest, WatchResponse } from '../../proto/gen/etcd.ts';

@@ -1,8 +1,8 @@
 import type { Index, Revision } from '../../base/brand.ts';
 import { Cancellation } from '../../base/cancel.ts';
 import { StoreError } from '../../base/store-error.ts';
-import { currentHeader } from '../../client/etcd/current-header.ts';
-import type { CallOptions, KvClient } from '../../client/etcd/kv-client.ts';
+import { currentHeader } from '../../etcd-client/current-header.ts';
+import type { CallOptions, KvClient } from '../../etcd-client/kv-client.ts';
 import { COMMAND_RULES, type ForwardedBody } from '../../proto/command-rules.ts';
 import { TakeoverPhase } from '../../proto/gen/command.ts';
 import { followsEtcd } from '../../storage/machine/commands/takeover.ts';

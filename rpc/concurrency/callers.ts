@@ -1,5 +1,5 @@
 import { StoreError } from '../../base/store-error.ts';
-import { GrpcCode, statusOf } from '../../client/etcd/status.ts';
+import { GrpcCode, statusOf } from '../../etcd-client/status.ts';
 import { RpcError } from '../errors.ts';
 import { RPC_LIMITS } from '../limits.ts';
 import type { CallContext } from '../service.ts';

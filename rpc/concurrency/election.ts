@@ -1,6 +1,6 @@
 import { compareBytes, prefixEnd } from '../../base/bytes.ts';
-import type { KvClient } from '../../client/etcd/kv-client.ts';
-import { GrpcCode } from '../../client/etcd/status.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
+import { GrpcCode } from '../../etcd-client/status.ts';
 import {
   type CampaignRequest,
   type CampaignResponse,

@@ -1,5 +1,5 @@
 import { StoreError } from '../../base/store-error.ts';
-import type { KvClient } from '../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { EMPTY_WATCH_CREATE_REQUEST, type WatchCreateRequest, type WatchResponse } from '../../proto/gen/etcd.ts';
 import type { CallContext } from '../service.ts';
 import { checkCaller } from './callers.ts';

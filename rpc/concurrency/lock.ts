@@ -1,6 +1,6 @@
 import { EMPTY_BYTES } from '../../base/bytes.ts';
-import type { KvClient } from '../../client/etcd/kv-client.ts';
-import { GrpcCode } from '../../client/etcd/status.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
+import { GrpcCode } from '../../etcd-client/status.ts';
 import {
   EMPTY_DELETE_RANGE_REQUEST,
   EMPTY_RANGE_REQUEST,

@@ -1,6 +1,6 @@
 import type { ServerResponse } from 'node:http';
 import type { CancelSignal } from '../../base/cancel.ts';
-import { GrpcCode, type GrpcStatus } from '../../client/etcd/status.ts';
+import { GrpcCode, type GrpcStatus } from '../../etcd-client/status.ts';
 import { httpStatusOf, statusJson } from './http-status.ts';
 
 /** Sends one message as the whole response. */

@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { concatBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
-import { GrpcCode, type GrpcStatus, statusOf } from '../../client/etcd/status.ts';
+import { GrpcCode, type GrpcStatus, statusOf } from '../../etcd-client/status.ts';
 import type { Logger } from '../../io/interfaces.ts';
 import type { JsonMethod } from '../../proto/json-fields.ts';
 import { RpcError } from '../errors.ts';

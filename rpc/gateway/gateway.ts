@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { GrpcCode } from '../../client/etcd/status.ts';
+import { GrpcCode } from '../../etcd-client/status.ts';
 import type { Logger } from '../../io/interfaces.ts';
 import { JSON_METHODS } from '../../proto/gen/etcd-json.ts';
 import { RpcError } from '../errors.ts';

@@ -1,4 +1,4 @@
-import { GrpcCode, type GrpcStatus } from '../../client/etcd/status.ts';
+import { GrpcCode, type GrpcStatus } from '../../etcd-client/status.ts';
 import { jsonString } from './wire-to-json.ts';
 
 /** The HTTP status of each gRPC code. Source: grpc-gateway runtime, HTTPStatusFromCode. */

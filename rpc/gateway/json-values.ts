@@ -1,4 +1,4 @@
-import { GrpcCode } from '../../client/etcd/status.ts';
+import { GrpcCode } from '../../etcd-client/status.ts';
 import { RpcError } from '../errors.ts';
 import { JsonScanner } from './json-scanner.ts';
 import { GATEWAY_LIMITS } from './limits.ts';

@@ -1,8 +1,8 @@
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { Cancellation, type CancelSignal } from '../../base/cancel.ts';
 import { StoreError } from '../../base/store-error.ts';
-import { MessageReader, type MessageSink, PREFIX_BYTES } from '../../client/etcd/message-reader.ts';
-import { GrpcCode, type GrpcStatus, statusOf } from '../../client/etcd/status.ts';
+import { MessageReader, type MessageSink, PREFIX_BYTES } from '../../etcd-client/message-reader.ts';
+import { GrpcCode, type GrpcStatus, statusOf } from '../../etcd-client/status.ts';
 import type { Logger } from '../../io/interfaces.ts';
 import type { Session } from '../../net/http2/session.ts';
 import type { Stream, StreamUser } from '../../net/http2/stream.ts';

@@ -1,5 +1,5 @@
 import type { Duplex } from 'node:stream';
-import { GrpcCode } from '../../client/etcd/status.ts';
+import { GrpcCode } from '../../etcd-client/status.ts';
 import type { Logger } from '../../io/interfaces.ts';
 import type { HeaderField } from '../../net/http2/header-field.ts';
 import { ErrorCode, StreamError } from '../../net/http2/protocol.ts';

@@ -1,5 +1,5 @@
 import { gunzip } from 'node:zlib';
-import { GrpcCode } from '../../client/etcd/status.ts';
+import { GrpcCode } from '../../etcd-client/status.ts';
 import { RpcError } from '../errors.ts';
 import type { ReceivedMessage } from './request-queue.ts';
 

@@ -1,4 +1,4 @@
-import { GrpcCode, type GrpcStatus } from '../../client/etcd/status.ts';
+import { GrpcCode, type GrpcStatus } from '../../etcd-client/status.ts';
 import { FieldKind, type HeaderField } from '../../net/http2/header-field.ts';
 import { ErrorCode, StreamError } from '../../net/http2/protocol.ts';
 

@@ -1,5 +1,5 @@
-import { PREFIX_BYTES } from '../../client/etcd/message-reader.ts';
-import { GrpcCode, type GrpcStatus } from '../../client/etcd/status.ts';
+import { PREFIX_BYTES } from '../../etcd-client/message-reader.ts';
+import { GrpcCode, type GrpcStatus } from '../../etcd-client/status.ts';
 import type { FieldSet, HpackEncoder } from '../../net/http2/hpack-encoder.ts';
 import { putUint32 } from '../../net/http2/protocol.ts';
 import type { Session } from '../../net/http2/session.ts';

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { utf8Bytes, utf8Text } from '../../base/bytes.ts';
 import { pemBlocks } from '../../base/pem.ts';
-import type { KvClient } from '../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { decodeKeyValue, EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';
 import type { Logger } from '../process/log.ts';
 

@@ -3,12 +3,12 @@ import { parseStaticManifests } from '../../apiserver/admission/configuration/st
 import type { AuditSettings } from '../../apiserver/audit/audit-log.ts';
 import { type ApiServer, type ApiServerOptions, startApiServer } from '../../apiserver/server.ts';
 import type { Random } from '../../base/random.ts';
-import type { KvClient } from '../../client/etcd/kv-client.ts';
-import { writeKubeconfig } from '../../client/kube/kubeconfig-writer.ts';
 import type { ApiServerSettings } from '../../config/apiserver/options.ts';
 import type { ArchiveSettings } from '../../config/backup-options.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { nodeRandom } from '../../io/node/random.ts';
+import { writeKubeconfig } from '../../kube-client/kubeconfig-writer.ts';
 import type { Pki } from '../../pki/store.ts';
 import type { ForkSettings } from '../../workloads/nodes/fork.ts';
 import { openPastArchive } from '../archive/past.ts';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { StoreError } from '../../base/store-error.ts';
-import { ETCD_SERVER_VERSION } from '../../client/etcd/etcd-version.ts';
 import type { ImportSettings, RestoreSettings } from '../../config/snapshot-options.ts';
+import { ETCD_SERVER_VERSION } from '../../etcd-client/etcd-version.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import { fileLockOwner } from '../../io/node/file-lock-owner.ts';

@@ -9,7 +9,6 @@ import {
 import { type Files, newestFiles } from '../../backup/files.ts';
 import { planRestore } from '../../backup/read/plan.ts';
 import { fromAnyBase, memoryBackend, restoreInto } from '../../backup/read/restore.ts';
-import { type KubeContext, KubeconfigError, loadKubeconfig } from '../../client/kube/kubeconfig.ts';
 import { readTransformers } from '../../config/apiserver/encryption-options.ts';
 import { storePrefix } from '../../config/apiserver/options.ts';
 import { requiredArchive, restorePoint } from '../../config/backup-command-options.ts';
@@ -20,6 +19,7 @@ import { UsageError } from '../../config/usage-error.ts';
 import { type Flags, parseFlags } from '../../config/values.ts';
 import { DiskError } from '../../io/interfaces.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
+import { type KubeContext, KubeconfigError, loadKubeconfig } from '../../kube-client/kubeconfig.ts';
 import { currentValues } from '../../storage/etcd-file/current-values.ts';
 import { EtcdFileError } from '../../storage/etcd-file/etcd-file-error.ts';
 import { type BackendValues, indexValues } from '../archive/current-values.ts';

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import type { ConfigMap } from '../../apiserver/api/core/config-map.ts';
-import type { Access } from '../../client/kube/access.ts';
-import { sendOnce } from '../../client/kube/connections.ts';
 import { readPem } from '../../config/files.ts';
+import type { Access } from '../../kube-client/access.ts';
+import { sendOnce } from '../../kube-client/connections.ts';
 import { type MasterPaths, requireRecord } from './directory.ts';
 import { MASTER_REQUEST } from './limits.ts';
 import { createFailure } from './membership/steps.ts';

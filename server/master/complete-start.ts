@@ -1,5 +1,5 @@
-import type { KvClient } from '../../client/etcd/kv-client.ts';
 import { isLoopback } from '../../config/member/exposure.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { auditOwn } from './audit/queue.ts';
 import { writeText } from './checked-files.ts';

@@ -1,9 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { KvClientOptions } from '../../client/etcd/grpc-client.ts';
 import { readBytes } from '../../config/files.ts';
 import { UsageError } from '../../config/usage-error.ts';
+import type { KvClientOptions } from '../../etcd-client/grpc-client.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import type { Step } from './adopt/progress.ts';
 import { createDamageError, loadText, parseChecked, readTextIfAny, writeChecked } from './checked-files.ts';

@@ -1,8 +1,8 @@
 /** Checks and repairs a master's directory: before its member starts, before its API server starts, and while it runs. */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { KvClient } from '../../client/etcd/kv-client.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
 import type { Logger } from '../../io/interfaces.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import type { Ending } from '../process/shutdown.ts';

@@ -1,8 +1,8 @@
 import { lookup } from 'node:dns/promises';
 import { StoreError } from '../../base/store-error.ts';
-import { connectKvClient } from '../../client/etcd/grpc-client.ts';
 import { isLoopback } from '../../config/member/exposure.ts';
 import { UsageError } from '../../config/usage-error.ts';
+import { connectKvClient } from '../../etcd-client/grpc-client.ts';
 import { bindOnce } from '../process/preflight.ts';
 import { type Addresses, hostOf } from './derived-settings.ts';
 import { type MasterPaths, type MasterRecord, storeAccess } from './directory.ts';

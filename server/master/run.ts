@@ -1,9 +1,9 @@
-import type { KvClient } from '../../client/etcd/kv-client.ts';
-import { WRONG_DATE } from '../../client/etcd/wrong-clock.ts';
 import type { LogOptions } from '../../config/member/log-options.ts';
 import { memberOptions } from '../../config/member/options.ts';
 import type { Notice } from '../../config/member/sources.ts';
 import { EXIT, UsageError } from '../../config/usage-error.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
+import { WRONG_DATE } from '../../etcd-client/wrong-clock.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import type { Parts, Stop } from '../parts.ts';

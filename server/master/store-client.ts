@@ -1,5 +1,5 @@
-import { connectKvClient } from '../../client/etcd/grpc-client.ts';
-import type { KvClient } from '../../client/etcd/kv-client.ts';
+import { connectKvClient } from '../../etcd-client/grpc-client.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
 import type { MasterPaths } from './directory.ts';
 import { pathsOf, requireRecord, storeAccess } from './directory.ts';
 import { explainErrors } from './membership/steps.ts';

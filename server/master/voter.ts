@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto';
 import { rm } from 'node:fs/promises';
-import { connectKvClient } from '../../client/etcd/grpc-client.ts';
-import type { KvClient } from '../../client/etcd/kv-client.ts';
 import { withCertificates } from '../../config/backup-options.ts';
 import { memberOptions } from '../../config/member/options.ts';
 import type { Settings, SettingValues } from '../../config/settings.ts';
 import { EXIT, ExitError } from '../../config/usage-error.ts';
+import { connectKvClient } from '../../etcd-client/grpc-client.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { WalError } from '../../storage/wal/wal-error.ts';
 import { type RunningMember, runMember } from '../member/run.ts';

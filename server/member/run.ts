@@ -1,8 +1,8 @@
 import { Registry } from 'prom-client';
-import type { KvClient } from '../../client/etcd/kv-client.ts';
 import type { MemberOptions } from '../../config/member/options.ts';
 import type { TlsChoice } from '../../config/member/tls-options.ts';
 import { EXIT, ExitError } from '../../config/usage-error.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import { freeDiskBytes } from '../../io/node/free-space.ts';

@@ -1,7 +1,7 @@
 import { StoreError } from '../../base/store-error.ts';
-import { Endpoints } from '../../client/etcd/endpoints.ts';
-import type { KvClientOptions } from '../../client/etcd/grpc-client.ts';
-import { statusOf } from '../../client/etcd/status.ts';
+import { Endpoints } from '../../etcd-client/endpoints.ts';
+import type { KvClientOptions } from '../../etcd-client/grpc-client.ts';
+import { statusOf } from '../../etcd-client/status.ts';
 import { type ConnectionProblem, problemIn } from './connection-problem.ts';
 
 /** The deadline of the connection that shows why a server did not answer. */

@@ -4,7 +4,7 @@ import { connect } from 'node:http2';
 import { test } from 'node:test';
 import { STORE_LIMITS } from '../../apiserver/store/limits.ts';
 import { StoreError } from '../../base/store-error.ts';
-import { WRONG_CLOCK, WRONG_DATE } from '../../client/etcd/wrong-clock.ts';
+import { WRONG_CLOCK, WRONG_DATE } from '../../etcd-client/wrong-clock.ts';
 import { decodeStatusResponse, type RangeRequest, type RangeResponse } from '../../proto/gen/etcd.ts';
 import { machineClock } from '../../server/process/machine.ts';
 import { soon } from '../kit/process.ts';

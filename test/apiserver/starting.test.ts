@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { StoreError } from '../../base/store-error.ts';
-import { sendOnce } from '../../client/kube/connections.ts';
+import { sendOnce } from '../../kube-client/connections.ts';
 import type { RangeRequest, RangeResponse } from '../../proto/gen/etcd.ts';
 import { soon } from '../kit/process.ts';
 import { MemoryKv } from './kit/memory-kv.ts';

@@ -10,7 +10,7 @@ import {
   type ObjectOutput,
   partitionByObject,
 } from '../../chaos/models/object.ts';
-import { checkElection, type ElectionRecord } from '../../faults/search/elections.ts';
+import { checkElection, type ElectionRecord } from '../../fault-search/elections.ts';
 
 /** Each line has the planted fault and a word of the checker's report; without a word, the check must pass. */
 function expectAll(name: string, lines: readonly (readonly [string, readonly string[], string?])[]): void {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { availableParallelism } from 'node:os';
 import { test } from 'node:test';
 import { sampleIn } from '../../bench/metrics.ts';
-import { connectKvClient } from '../../client/etcd/grpc-client.ts';
+import { connectKvClient } from '../../etcd-client/grpc-client.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { start } from '../kit/process.ts';

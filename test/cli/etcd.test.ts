@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { chmod, mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
-import { connectKvClient } from '../../client/etcd/grpc-client.ts';
+import { connectKvClient } from '../../etcd-client/grpc-client.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { Authority, type Identity, NO_OPENSSL, pemOf } from '../kit/authority.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';

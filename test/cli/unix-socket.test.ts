@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { connectKvClient } from '../../client/etcd/grpc-client.ts';
+import { connectKvClient } from '../../etcd-client/grpc-client.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { start } from '../kit/process.ts';

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
-import { connectKvClient } from '../../client/etcd/grpc-client.ts';
 import { accepts, rowOf } from '../../config/setting.ts';
 import { SETTINGS, type SettingName, Settings } from '../../config/settings.ts';
 import { MEMBER_SETTINGS } from '../../config/table/member.ts';
+import { connectKvClient } from '../../etcd-client/grpc-client.ts';
 import { probeEtcdLimits } from '../../server/master/adopt/etcd-limits.ts';
 import { Findings } from '../../server/master/adopt/findings.ts';
 import { ruleOf } from '../../server/master/adopt/flag-table.ts';

@@ -6,7 +6,7 @@ import { stateAt } from '../../backup/read/restore.ts';
 import { verifyArchive } from '../../backup/read/verify.ts';
 import { FileStore } from '../../backup/stores/file-store.ts';
 import { saveSnapshot } from '../../cli/run/snapshot-save.ts';
-import { connectKvClient } from '../../client/etcd/grpc-client.ts';
+import { connectKvClient } from '../../etcd-client/grpc-client.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { archiveOn, keysOf } from '../backup/kit.ts';
 import { client, KEELSON, temporaryFolder } from '../kit/cluster.ts';

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { stateAt } from '../../backup/read/restore.ts';
 import { verifyArchive } from '../../backup/read/verify.ts';
 import { FileStore } from '../../backup/stores/file-store.ts';
-import { connectKvClient } from '../../client/etcd/grpc-client.ts';
+import { connectKvClient } from '../../etcd-client/grpc-client.ts';
 import { decodeKeyValue } from '../../proto/gen/etcd.ts';
 import { archiveOn } from '../backup/kit.ts';
 import { client, KEELSON, temporaryFolder } from '../kit/cluster.ts';

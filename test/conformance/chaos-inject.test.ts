@@ -3,7 +3,7 @@ import { readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import type { Endpoints } from '../../cli/up/endpoints.ts';
-import type { ActiveFault, RecordedRequest } from '../../faults/inject/types.d.ts';
+import type { ActiveFault, RecordedRequest } from '../../fault-injection/types.d.ts';
 import { client, KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { eventually, type Running, type RunResult, run, start } from '../kit/process.ts';
 

@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import { after, before, type TestContext, test } from 'node:test';
 import type { Cluster } from '../../embed/keelson.d.ts';
 import { startCluster } from '../../embed/start-cluster.ts';
-import { User, until } from '../faults/inject/user.ts';
+import { User, until } from '../fault-injection/user.ts';
 
 let cluster: Cluster;
 before(async () => {

@@ -9,8 +9,8 @@ import { LeaderElectionWorkload } from '../../chaos/kubernetes/leader-election.t
 import { NamespacesWorkload } from '../../chaos/kubernetes/namespaces.ts';
 import { ObjectsWorkload } from '../../chaos/kubernetes/objects.ts';
 import type { ClusterUnderTest } from '../../chaos/kubernetes/workload.ts';
-import { connectKvClient } from '../../client/etcd/grpc-client.ts';
-import { untilReady } from '../../client/kube/ready.ts';
+import { connectKvClient } from '../../etcd-client/grpc-client.ts';
+import { untilReady } from '../../kube-client/ready.ts';
 import { Cluster, temporaryFolder, useControllersProcess } from '../kit/cluster.ts';
 
 useControllersProcess();

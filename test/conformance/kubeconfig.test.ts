@@ -1,6 +1,6 @@
-import { testKubeconfigs } from '../client/kube/kubeconfig-cases.ts';
 import { client } from '../kit/cluster.ts';
 import { run } from '../kit/process.ts';
+import { testKubeconfigs } from '../kube-client/kubeconfig-cases.ts';
 
 /** The real kubectl sends the same credentials, and rejects the same files, as the cases expect of Keelson. */
 testKubeconfigs(

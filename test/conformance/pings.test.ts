@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
-import { connectKvClient } from '../../client/etcd/grpc-client.ts';
+import { connectKvClient } from '../../etcd-client/grpc-client.ts';
 import { EMPTY_PUT_REQUEST, EMPTY_WATCH_CREATE_REQUEST } from '../../proto/gen/etcd.ts';
 import { client as program, temporaryFolder } from '../kit/cluster.ts';
 import { type Store, startKeelson, startRealEtcd } from '../kit/etcd.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { connectKvClient } from '../../client/etcd/grpc-client.ts';
+import { connectKvClient } from '../../etcd-client/grpc-client.ts';
 import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
 import { startApi } from '../apiserver/kit/api.ts';
 import { temporaryFolder } from '../kit/cluster.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { connectKvClient } from '../../client/etcd/grpc-client.ts';
+import { connectKvClient } from '../../etcd-client/grpc-client.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { client, KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { startRealEtcd } from '../kit/etcd.ts';

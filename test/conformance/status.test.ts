@@ -4,7 +4,7 @@ import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { VERSION } from '../../base/version.ts';
-import type { ClusterUsage } from '../../client/kube/usage/merge.ts';
+import type { ClusterUsage } from '../../kube-client/usage/merge.ts';
 import type { Observation } from '../../server/master/status/observation.ts';
 import type { Problem } from '../../server/master/status/problems.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';

@@ -6,8 +6,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { readKubeconfig } from '../../cli/flags/kubeconfig.ts';
-import { KubeClient } from '../../client/kube/client.ts';
-import { StatusError } from '../../client/kube/status-error.ts';
 import { objectTree } from '../../console/cluster/tree.ts';
 import type {
   DiffLine,
@@ -24,6 +22,8 @@ import { type RunningConsole, startConsole } from '../../console/server.ts';
 import type { Cluster } from '../../embed/keelson.d.ts';
 import { startCluster } from '../../embed/start-cluster.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
+import { KubeClient } from '../../kube-client/client.ts';
+import { StatusError } from '../../kube-client/status-error.ts';
 import { eventually } from '../kit/process.ts';
 import { ask, Page } from './browser-requests.ts';
 

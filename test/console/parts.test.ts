@@ -1,9 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { changesBetween } from '../../client/kube/objects/changes.ts';
-import { lineDiff } from '../../client/kube/objects/line-diff.ts';
-import { masked } from '../../client/kube/objects/secrets.ts';
 import { restored } from '../../console/cluster/restore.ts';
 import { type Found, treesOf } from '../../console/cluster/tree.ts';
 import { versionOf } from '../../console/cluster/version.ts';
@@ -11,6 +8,9 @@ import type { TreeNode } from '../../console/page/contract.ts';
 import { needsLook } from '../../console/page/health.ts';
 import { writesVerdict } from '../../console/page/verdicts.ts';
 import { storeState } from '../../console/store/members.ts';
+import { changesBetween } from '../../kube-client/objects/changes.ts';
+import { lineDiff } from '../../kube-client/objects/line-diff.ts';
+import { masked } from '../../kube-client/objects/secrets.ts';
 import { EMPTY_STATUS_RESPONSE, type StatusResponse } from '../../proto/gen/etcd.ts';
 
 describe('the difference of two texts', () => {

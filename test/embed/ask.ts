@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { type ApiRequest, KubeClient } from '../../client/kube/client.ts';
-import { loadKubeconfig } from '../../client/kube/kubeconfig.ts';
+import { type ApiRequest, KubeClient } from '../../kube-client/client.ts';
+import { loadKubeconfig } from '../../kube-client/kubeconfig.ts';
 
 interface Answer {
   readonly status: number;

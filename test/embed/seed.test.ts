@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8Text } from '../../base/bytes.ts';
-import { connectKvClient } from '../../client/etcd/grpc-client.ts';
 import { startCluster } from '../../embed/start-cluster.ts';
+import { connectKvClient } from '../../etcd-client/grpc-client.ts';
 import { decodeKeyValue, EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';
 
 const TIMEOUT = { timeout: 180_000 };

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { sendOnce } from '../../client/kube/connections.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
+import { sendOnce } from '../../kube-client/connections.ts';
 import { client, KEELSON } from './cluster.ts';
 import { type Host, LOOPBACK } from './hosts.ts';
 import { eventually, type Running, type RunResult } from './process.ts';

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { bytesOf, utf8Bytes } from '../../base/bytes.ts';
-import { connectKvClient } from '../../client/etcd/grpc-client.ts';
-import type { KvClient } from '../../client/etcd/kv-client.ts';
+import { connectKvClient } from '../../etcd-client/grpc-client.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
 import type { PutRequest, RangeRequest } from '../../proto/gen/etcd.ts';
 
 export const putOf = (key: string, value: string): PutRequest => ({

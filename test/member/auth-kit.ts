@@ -1,6 +1,6 @@
 import { StoreError } from '../../base/store-error.ts';
-import type { AuthClient } from '../../client/etcd/auth-client.ts';
-import type { CallCredentials, CallOptions, KvClient } from '../../client/etcd/kv-client.ts';
+import type { AuthClient } from '../../etcd-client/auth-client.ts';
+import type { CallCredentials, CallOptions, KvClient } from '../../etcd-client/kv-client.ts';
 import type { MemberAuthConfig } from '../../member/config.ts';
 import { EMPTY_PUT_REQUEST, PermissionType } from '../../proto/gen/etcd.ts';
 import type { RealCluster } from './kit.ts';

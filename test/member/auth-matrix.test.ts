@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import type { AuthClient } from '../../client/etcd/auth-client.ts';
-import type { CallOptions, KvClient } from '../../client/etcd/kv-client.ts';
+import type { AuthClient } from '../../etcd-client/auth-client.ts';
+import type { CallOptions, KvClient } from '../../etcd-client/kv-client.ts';
 import {
   AlarmAction,
   EMPTY_COMPARE,

@@ -4,7 +4,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { SignJWT } from 'jose';
-import type { CallOptions } from '../../client/etcd/kv-client.ts';
+import type { CallOptions } from '../../etcd-client/kv-client.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import type { MemberAuthConfig } from '../../member/config.ts';
 import { EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';

@@ -1,5 +1,5 @@
 import { after } from 'node:test';
-import { kvClientSuite } from '../client/etcd/suite.ts';
+import { kvClientSuite } from '../etcd-client/suite.ts';
 import { destroyClusters, RealCluster } from './kit.ts';
 
 after(destroyClusters);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { utf8Bytes } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
-import type { KvClient } from '../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import type { MemberConfig } from '../../member/config.ts';
 import { EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';

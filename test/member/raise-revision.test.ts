@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { utf8Bytes } from '../../base/bytes.ts';
-import type { KvClient } from '../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { raiseRevision } from '../../member/clients/raise-revision.ts';
 import { EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST, EMPTY_WATCH_CREATE_REQUEST } from '../../proto/gen/etcd.ts';
 import { destroyClusters, RealCluster, runningCluster, until } from './kit.ts';

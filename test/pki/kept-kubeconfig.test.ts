@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { parse, stringify } from 'yaml';
-import { kubeconfig, writeKubeconfig } from '../../client/kube/kubeconfig-writer.ts';
+import { kubeconfig, writeKubeconfig } from '../../kube-client/kubeconfig-writer.ts';
 import { createCa, issueClient } from '../../pki/certificate.ts';
 
 // biome-ignore lint/suspicious/noExplicitAny: tests look into files freely.

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { connect, createServer } from 'node:tls';
 import { parse } from 'yaml';
-import { kubeconfig } from '../../client/kube/kubeconfig-writer.ts';
+import { kubeconfig } from '../../kube-client/kubeconfig-writer.ts';
 import {
   addressBytes,
   createCa,

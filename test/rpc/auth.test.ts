@@ -4,8 +4,8 @@ import { connect } from 'node:http2';
 import { request as httpsRequest } from 'node:https';
 import { after, afterEach, before, suite, test } from 'node:test';
 import { Registry } from 'prom-client';
-import type { AuthClient } from '../../client/etcd/auth-client.ts';
-import { connectKvClient } from '../../client/etcd/grpc-client.ts';
+import type { AuthClient } from '../../etcd-client/auth-client.ts';
+import { connectKvClient } from '../../etcd-client/grpc-client.ts';
 import type { TlsSettings } from '../../io/node/tls/settings.ts';
 import { TlsSource } from '../../io/node/tls/source.ts';
 import {

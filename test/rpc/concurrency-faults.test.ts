@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
-import type { CallOptions, KvClient, WatchStream } from '../../client/etcd/kv-client.ts';
-import { GrpcCode } from '../../client/etcd/status.ts';
+import type { CallOptions, KvClient, WatchStream } from '../../etcd-client/kv-client.ts';
+import { GrpcCode } from '../../etcd-client/status.ts';
 import {
   ElectionService,
   EMPTY_KEY_VALUE,

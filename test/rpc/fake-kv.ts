@@ -1,7 +1,7 @@
 import { suite } from 'node:test';
 import { Registry } from 'prom-client';
 import { StoreError } from '../../base/store-error.ts';
-import type { KvClient } from '../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { EMPTY_RANGE_RESPONSE, EMPTY_RESPONSE_HEADER, EMPTY_STATUS_RESPONSE } from '../../proto/gen/etcd.ts';
 import type { TransportName } from '../../rpc/connection-options.ts';
 import { TRANSPORT_NAMES } from '../../rpc/connection-options.ts';

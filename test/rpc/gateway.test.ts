@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import type { CancelSignal } from '../../base/cancel.ts';
 import { StoreError, type StoreErrorCode } from '../../base/store-error.ts';
-import type { KvClient, WatchStream } from '../../client/etcd/kv-client.ts';
+import type { KvClient, WatchStream } from '../../etcd-client/kv-client.ts';
 import {
   EMPTY_KEY_VALUE,
   EMPTY_RANGE_RESPONSE,

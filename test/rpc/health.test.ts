@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { GrpcCode } from '../../client/etcd/status.ts';
+import { GrpcCode } from '../../etcd-client/status.ts';
 import { decodeHealthCheckResponse, encodeHealthCheckRequest, ServingStatus } from '../../proto/gen/etcd.ts';
 import { eachTransport, fakeKv } from './fake-kv.ts';
 import { framed, RawGrpc, resultOf } from './raw-grpc.ts';

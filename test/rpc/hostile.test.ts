@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { connect, type Socket } from 'node:net';
 import { after, before, test } from 'node:test';
-import { GrpcCode } from '../../client/etcd/status.ts';
+import { GrpcCode } from '../../etcd-client/status.ts';
 import {
   decodeRangeResponse,
   EMPTY_PUT_REQUEST,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import { StoreError } from '../../base/store-error.ts';
-import type { KvClient } from '../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { EMPTY_RANGE_RESPONSE, EMPTY_STATUS_RESPONSE } from '../../proto/gen/etcd.ts';
 import { fakeKv, serveFake } from './fake-kv.ts';
 import { exchange } from './raw-http.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { StoreError } from '../../base/store-error.ts';
-import { connectKvClient } from '../../client/etcd/grpc-client.ts';
+import { connectKvClient } from '../../etcd-client/grpc-client.ts';
 import type { SnapshotResponse } from '../../proto/gen/etcd.ts';
 import { eventually } from '../kit/process.ts';
 import { eachTransport, fakeKv } from './fake-kv.ts';

@@ -6,7 +6,7 @@ import { connect } from 'node:net';
 import { after, before, test } from 'node:test';
 import { connect as connectTls } from 'node:tls';
 import { Registry } from 'prom-client';
-import { connectKvClient } from '../../client/etcd/grpc-client.ts';
+import { connectKvClient } from '../../etcd-client/grpc-client.ts';
 import type { TlsSettings } from '../../io/node/tls/settings.ts';
 import { TlsSource } from '../../io/node/tls/source.ts';
 import { EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
-import { connectKvClient } from '../../client/etcd/grpc-client.ts';
-import type { KvClient, WatchStream } from '../../client/etcd/kv-client.ts';
+import { connectKvClient } from '../../etcd-client/grpc-client.ts';
+import type { KvClient, WatchStream } from '../../etcd-client/kv-client.ts';
 import {
   decodeKeyValue,
   EMPTY_PUT_REQUEST,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { connectKvClient } from '../../client/etcd/grpc-client.ts';
-import type { WatchStream } from '../../client/etcd/kv-client.ts';
+import { connectKvClient } from '../../etcd-client/grpc-client.ts';
+import type { WatchStream } from '../../etcd-client/kv-client.ts';
 import {
   EMPTY_EVENT,
   EMPTY_WATCH_CREATE_REQUEST,

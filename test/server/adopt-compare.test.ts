@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ObjectStore } from '../../apiserver/store/object-store.ts';
-import type { ApiRequest } from '../../client/kube/client.ts';
 import { nodeClock } from '../../io/node/clock.ts';
+import type { ApiRequest } from '../../kube-client/client.ts';
 import { discardWrites } from '../../server/master/adopt/compare/discarding-store.ts';
 import { compareObject } from '../../server/master/adopt/compare/one-object.ts';
 import type { Answer, Server } from '../../server/master/adopt/compare/servers.ts';

@@ -4,7 +4,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { StoreError } from '../../base/store-error.ts';
-import { kubeconfig } from '../../client/kube/kubeconfig-writer.ts';
+import { kubeconfig } from '../../kube-client/kubeconfig-writer.ts';
 import { createCa, issueClient } from '../../pki/certificate.ts';
 import { readCertificateFile } from '../../server/master/revocation/certificate-file.ts';
 import { MasterGuard } from '../../server/master/revocation/guard.ts';

@@ -6,7 +6,7 @@ import { EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST, EMPTY_WATCH_CREATE_REQUEST } fr
 import { connectStore } from '../../server/master/store-link/client.ts';
 import { LINK_LIMITS } from '../../server/master/store-link/limits.ts';
 import { serveStore } from '../../server/master/store-link/server.ts';
-import { kvClientSuite } from '../client/etcd/suite.ts';
+import { kvClientSuite } from '../etcd-client/suite.ts';
 import { destroyClusters, RealCluster } from '../member/kit.ts';
 
 after(destroyClusters);

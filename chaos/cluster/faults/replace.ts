@@ -1,7 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { setTimeout as pause } from 'node:timers/promises';
-import { connectKvClient } from '../../../client/etcd/grpc-client.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import { connectKvClient } from '../../../etcd-client/grpc-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { ChaosCluster, ChaosMember } from '../harness/cluster.ts';
 import { CLUSTER_LIMITS } from '../limits.ts';
 import type { ClusterFault } from './fault.ts';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import { untilReady } from '../../../client/kube/ready.ts';
 import { freePorts } from '../../../io/node/free-ports.ts';
+import { untilReady } from '../../../kube-client/ready.ts';
 import { ensurePki } from '../../../pki/store.ts';
 import type { ClusterUnderTest } from '../../kubernetes/workload.ts';
 import { CLUSTER_LIMITS } from '../limits.ts';

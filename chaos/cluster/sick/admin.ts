@@ -1,7 +1,7 @@
 import { readControllers } from '../../../apiserver/controller-runner/report.ts';
-import { connectKvClient } from '../../../client/etcd/grpc-client.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
-import { sendOnce } from '../../../client/kube/connections.ts';
+import { connectKvClient } from '../../../etcd-client/grpc-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
+import { sendOnce } from '../../../kube-client/connections.ts';
 import { pathsOf, requireRecord, storeAccess } from '../../../server/master/directory.ts';
 import { eventually } from '../../../test/kit/process.ts';
 import { apiUrl, dataDir, findLeader, type Master, type Site, TOKEN } from '../site/masters.ts';

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { assert } from '../../../base/assert.ts';
-import { sendOnce } from '../../../client/kube/connections.ts';
+import { sendOnce } from '../../../kube-client/connections.ts';
 import { freeze, type Heal, makeReadOnly } from '../../../test/kit/machine-faults.ts';
 import { diskOf, FAULTS, type Fault, type Victim } from '../site/faults.ts';
 import { apiUrl, TOKEN } from '../site/masters.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { sendOnce } from '../../../client/kube/connections.ts';
+import { sendOnce } from '../../../kube-client/connections.ts';
 import { client } from '../../../test/kit/cluster.ts';
 import { type MemberLayout, memberFlags, untilHealthy } from '../../../test/kit/etcd.ts';
 import type { Host } from '../../../test/kit/hosts.ts';

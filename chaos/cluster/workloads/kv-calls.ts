@@ -1,5 +1,5 @@
 import { utf8Bytes, utf8Text } from '../../../base/bytes.ts';
-import type { CallOptions, KvClient } from '../../../client/etcd/kv-client.ts';
+import type { CallOptions, KvClient } from '../../../etcd-client/kv-client.ts';
 import {
   type Compare,
   CompareResult,

@@ -1,7 +1,7 @@
 import { leaderKey, type Presence } from '../../../apiserver/controller-runner/leadership.ts';
 import { utf8Text } from '../../../base/bytes.ts';
 import type { Prng } from '../../../base/prng.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { sleep } from '../../../io/timers.ts';
 import type { Violations } from '../../checkers/operation.ts';

@@ -1,6 +1,6 @@
 import type { Prng } from '../../../base/prng.ts';
 import { StoreError } from '../../../base/store-error.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 
 /** The share of transactions that time out, and the longest time after which one of them is still applied. */

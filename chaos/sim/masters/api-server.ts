@@ -1,4 +1,4 @@
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { sleep } from '../../../io/timers.ts';
 import { digestOf, loadAuthorities } from '../../../server/master/keys/authorities.ts';
 import { masterLeaves } from '../../../server/master/keys/credentials.ts';

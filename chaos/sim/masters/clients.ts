@@ -1,5 +1,5 @@
 import { StoreError } from '../../../base/store-error.ts';
-import type { CallOptions, KvClient } from '../../../client/etcd/kv-client.ts';
+import type { CallOptions, KvClient } from '../../../etcd-client/kv-client.ts';
 import { sleep } from '../../../io/timers.ts';
 import type { LeaseGrantResponse } from '../../../proto/gen/etcd.ts';
 import { MASTER_LIMITS } from '../../../server/master/limits.ts';

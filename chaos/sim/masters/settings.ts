@@ -1,5 +1,5 @@
 import { utf8Bytes, utf8Text } from '../../../base/bytes.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { decodeKeyValue, EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
 import { CALL } from '../../../server/master/membership/steps.ts';
 import { type ChangeIo, changeSettings, rotateSecretKey } from '../../../server/master/settings/change.ts';

@@ -1,6 +1,6 @@
 import { StoreError } from '../../../base/store-error.ts';
-import type { GrpcClient } from '../../../client/etcd/grpc-client.ts';
-import type { CallOptions, WatchStream } from '../../../client/etcd/kv-client.ts';
+import type { GrpcClient } from '../../../etcd-client/grpc-client.ts';
+import type { CallOptions, WatchStream } from '../../../etcd-client/kv-client.ts';
 import { sleep } from '../../../io/timers.ts';
 import { localAuth } from '../../../member/auth/local-auth.ts';
 import { deadlineOf, withDeadline } from '../../../member/clients/deadline.ts';

@@ -2,9 +2,9 @@
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { StoreError } from '../../../base/store-error.ts';
-import { connectKvClient, type KvClientOptions } from '../../../client/etcd/grpc-client.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
 import { ExitError, UsageError } from '../../../config/usage-error.ts';
+import { connectKvClient, type KvClientOptions } from '../../../etcd-client/grpc-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { nodeClock } from '../../../io/node/clock.ts';
 import { abandonTakeover, switchTakeover, takeoverStatus } from '../../../takeover/control.ts';
 import { checkDirectory } from '../../process/preflight.ts';

@@ -1,9 +1,9 @@
 /** Finds the limits of an external etcd, whose flags are not on the machine. No request here is a write. */
 import { StoreError } from '../../../base/store-error.ts';
-import { connectKvClient, type KvClientOptions } from '../../../client/etcd/grpc-client.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
-import { sendOnce } from '../../../client/kube/connections.ts';
 import { Settings } from '../../../config/settings.ts';
+import { connectKvClient, type KvClientOptions } from '../../../etcd-client/grpc-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
+import { sendOnce } from '../../../kube-client/connections.ts';
 import { EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
 import { CALL } from '../membership/steps.ts';
 import { unchangedSince } from '../requests.ts';

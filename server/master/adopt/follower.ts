@@ -1,4 +1,4 @@
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { MasterApiServer } from '../apiserver-process/spawn.ts';
 import type { KubeadmRecord, MasterRecord } from '../directory.ts';
 import { isOnEtcd, readProgress, writeReport } from './progress.ts';

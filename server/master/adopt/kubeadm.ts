@@ -1,13 +1,13 @@
 import { basename, dirname, join } from 'node:path';
 import { ADDRESS_TYPES } from '../../../apiserver/api/core/node-address.ts';
 import type { Release } from '../../../apiserver/scheme/releases.ts';
-import type { KvClientOptions } from '../../../client/etcd/grpc-client.ts';
 import { apiServerSettings } from '../../../config/apiserver/options.ts';
 import { readClientTls } from '../../../config/files.ts';
 import { Settings } from '../../../config/settings.ts';
 import { STORE_CONNECTION } from '../../../config/table/apiserver.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import { parseFlags } from '../../../config/values.ts';
+import type { KvClientOptions } from '../../../etcd-client/grpc-client.ts';
 import { cipherOf } from '../../../io/node/tls/cipher-suites.ts';
 import { defaultShared, givenAddress } from '../derived-settings.ts';
 import { captureOverrides, initialSettings } from '../settings/convert.ts';

@@ -16,7 +16,7 @@ import { resourcePrefix } from '../../../apiserver/store/keys.ts';
 import { ObjectStore } from '../../../apiserver/store/object-store.ts';
 import { checkStore } from '../../../apiserver/store-check/check-store.ts';
 import { type CheckOptions, decrypted, unreadableText } from '../../../apiserver/store-check/stored-resources.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { nodeClock } from '../../../io/node/clock.ts';
 import type { KeyValue } from '../../../proto/gen/etcd.ts';
 import { createFailure } from '../membership/steps.ts';

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { assert } from '../../../base/assert.ts';
-import { connectKvClient } from '../../../client/etcd/grpc-client.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
 import type { Settings } from '../../../config/settings.ts';
 import { UsageError } from '../../../config/usage-error.ts';
+import { connectKvClient } from '../../../etcd-client/grpc-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { checkDirectory } from '../../process/preflight.ts';
 import { addressesOf, givenAddress } from '../derived-settings.ts';
 import { createToken, deleteToken, tokenText } from '../join/token.ts';

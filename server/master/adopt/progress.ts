@@ -1,7 +1,7 @@
 /** The state of an adoption in the store. It begins in etcd, and moves with the other data. */
 
 import { prefixEnd, utf8Text } from '../../../base/bytes.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import {
   decodeKeyValue,
   EMPTY_DELETE_RANGE_REQUEST,

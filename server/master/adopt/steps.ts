@@ -1,6 +1,6 @@
 /** The steps that one command takes for the whole cluster. Each can be repeated after an interruption. */
 import { pagesUnder } from '../../../apiserver/store/pages.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { sleep } from '../../../io/timers.ts';
 import type { Member } from '../../../proto/gen/etcd.ts';

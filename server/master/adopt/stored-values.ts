@@ -1,5 +1,5 @@
 import { pagesUnder } from '../../../apiserver/store/pages.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { KeyValue } from '../../../proto/gen/etcd.ts';
 import { CALL } from '../membership/steps.ts';
 import { ADOPT_LIMITS } from './limits.ts';

@@ -1,5 +1,5 @@
 import { SilentServers } from '../../../apiserver/controller-runner/silent-servers.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { READINESS_HEADERS } from '../balance/headers.ts';
 import { MASTER_LIMITS } from '../limits.ts';
 import { readRegistrations } from '../status/registration.ts';

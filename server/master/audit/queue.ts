@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { AuditLog } from '../../../apiserver/audit/audit-log.ts';
 import type { UserInfo } from '../../../apiserver/request.ts';
 import { prefixEnd, utf8Text } from '../../../base/bytes.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { decodeKeyValue, EMPTY_DELETE_RANGE_REQUEST, EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
 import type { Logger } from '../../process/log.ts';
 import { loadText, parseChecked, writeChecked } from '../checked-files.ts';

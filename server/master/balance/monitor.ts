@@ -1,6 +1,6 @@
-import type { Access } from '../../../client/kube/access.ts';
-import { Connections, type HttpResponse, NoResponse } from '../../../client/kube/connections.ts';
-import { API_SERVERS_SLICE, type Slice, serversIn } from '../../../client/kube/endpoint-slice.ts';
+import type { Access } from '../../../kube-client/access.ts';
+import { Connections, type HttpResponse, NoResponse } from '../../../kube-client/connections.ts';
+import { API_SERVERS_SLICE, type Slice, serversIn } from '../../../kube-client/endpoint-slice.ts';
 import { LearnedServers } from './learned.ts';
 import { BALANCE_LIMITS } from './limits.ts';
 import { type CheckResult, Readiness } from './readiness.ts';

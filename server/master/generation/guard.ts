@@ -1,5 +1,5 @@
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
 import type { ExitError } from '../../../config/usage-error.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { repeatTasks } from '../upkeep.ts';
 import { NO_TIMELINE } from './archived.ts';
 import { describeGeneration, type Generation, merge, supersedes, threatens } from './generation.ts';

@@ -1,5 +1,5 @@
-import { connectKvClient } from '../../../client/etcd/grpc-client.ts';
 import { archiveSettings } from '../../../config/backup-options.ts';
+import { connectKvClient } from '../../../etcd-client/grpc-client.ts';
 import { nodeClock } from '../../../io/node/clock.ts';
 import { openArchive } from '../../archive/open.ts';
 import type { RunningMember } from '../../member/run.ts';

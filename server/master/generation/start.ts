@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
 import { EXIT, ExitError } from '../../../config/usage-error.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Upkeep } from '../upkeep.ts';
 import { describeGeneration, FIRST, type Generation, type Lineage, merge, reconcile, threatens } from './generation.ts';
 import { readGeneration, writeGeneration } from './records.ts';

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { pemBlocks } from '../../../base/pem.ts';
-import type { Access } from '../../../client/kube/access.ts';
-import { type HttpResponse, sendOnce } from '../../../client/kube/connections.ts';
+import type { Access } from '../../../kube-client/access.ts';
+import { type HttpResponse, sendOnce } from '../../../kube-client/connections.ts';
 import { API_SERVER_NAME } from '../keys/credentials.ts';
 import { MASTER_LIMITS, MASTER_REQUEST } from '../limits.ts';
 import { createFailure } from '../membership/steps.ts';

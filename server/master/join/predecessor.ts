@@ -1,4 +1,4 @@
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock, Network } from '../../../io/interfaces.ts';
 import { hasExited } from '../../../io/process-exit.ts';
 import { peerAddressOf } from '../../../member/config.ts';

@@ -1,6 +1,6 @@
 import { hash, randomBytes, scryptSync } from 'node:crypto';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
 import { UsageError } from '../../../config/usage-error.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { seal, unseal } from '../keys/sealing.ts';
 import { MASTER_LIMITS } from '../limits.ts';
 import { RECORDS } from '../records.ts';

@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:https';
-import { sendOnce } from '../../../client/kube/connections.ts';
 import { nodeClock } from '../../../io/node/clock.ts';
 import { limitRequestWait } from '../../../io/request-wait.ts';
+import { sendOnce } from '../../../kube-client/connections.ts';
 import { selfSigned } from '../../../pki/certificate.ts';
 import { MASTER_LIMITS, MASTER_REQUEST } from '../limits.ts';
 import { NO_QUORUM, reasonOf } from './client.ts';

@@ -1,7 +1,7 @@
 import { hash, randomBytes, timingSafeEqual, X509Certificate } from 'node:crypto';
 import { prefixEnd, utf8Bytes, utf8Text } from '../../../base/bytes.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
 import { UsageError } from '../../../config/usage-error.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import {
   decodeKeyValue,
   EMPTY_DELETE_RANGE_REQUEST,

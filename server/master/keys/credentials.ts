@@ -1,8 +1,8 @@
 import { createPublicKey } from 'node:crypto';
 import { join } from 'node:path';
-import { keptKubeconfig } from '../../../client/kube/kubeconfig-kept.ts';
-import { kubeconfig } from '../../../client/kube/kubeconfig-writer.ts';
 import { nodeDisk } from '../../../io/node/disk.ts';
+import { keptKubeconfig } from '../../../kube-client/kubeconfig-kept.ts';
+import { kubeconfig } from '../../../kube-client/kubeconfig-writer.ts';
 import { frontProxyOf } from '../../../pki/front-proxy.ts';
 import { ADMIN, SERVING_HOSTS } from '../../../pki/store.ts';
 import type { ClusterKeys } from '../../apiserver/credentials.ts';

@@ -2,7 +2,7 @@
 
 import { hash, type X509Certificate } from 'node:crypto';
 import { utf8Bytes, utf8Text } from '../../../base/bytes.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { certificatesIn } from '../../../pki/root-ca.ts';
 import { decodeKeyValue, EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST, type KeyValue } from '../../../proto/gen/etcd.ts';
 import { MASTER_LIMITS } from '../limits.ts';

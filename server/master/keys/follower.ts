@@ -1,4 +1,4 @@
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock, Disk, Logger } from '../../../io/interfaces.ts';
 import type { Action } from '../audit/queue.ts';
 import type { MasterPaths, MasterRecord } from '../directory.ts';

@@ -1,5 +1,5 @@
 import { prefixEnd, utf8Bytes, utf8Text } from '../../../base/bytes.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import {
   decodeKeyValue,
   EMPTY_DELETE_RANGE_REQUEST,

@@ -1,5 +1,5 @@
 import { StoreError, type StoreErrorCode } from '../../../base/store-error.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { sleep } from '../../../io/timers.ts';
 import type { MemberAddResponse } from '../../../proto/gen/etcd.ts';

@@ -1,5 +1,5 @@
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
 import { EXIT, ExitError } from '../../../config/usage-error.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { every, sleep } from '../../../io/timers.ts';
 import { votersNeededToAdd } from '../../../member/reconfiguration.ts';
 import type { Member } from '../../../proto/gen/etcd.ts';

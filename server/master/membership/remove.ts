@@ -1,4 +1,4 @@
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import type { Member } from '../../../proto/gen/etcd.ts';
 import { hostOf } from '../derived-settings.ts';

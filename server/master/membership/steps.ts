@@ -1,7 +1,7 @@
 import { StoreError } from '../../../base/store-error.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
-import { statusOf } from '../../../client/etcd/status.ts';
 import { EXIT, ExitError } from '../../../config/usage-error.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
+import { statusOf } from '../../../etcd-client/status.ts';
 import { DiskError } from '../../../io/interfaces.ts';
 import { sleep } from '../../../io/timers.ts';
 import type { Member } from '../../../proto/gen/etcd.ts';

@@ -1,7 +1,7 @@
 import { messageOf } from '../../../backup/archive-error.ts';
 import type { TakenBase } from '../../../backup/write/base-requests.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
 import { EXIT, ExitError } from '../../../config/usage-error.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { sleep } from '../../../io/timers.ts';
 import { MASTER_LIMITS } from '../limits.ts';

@@ -1,6 +1,6 @@
 import { messageOf } from '../../../backup/archive-error.ts';
 import type { ArchiverStatus } from '../../../backup/write/status.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock, Logger } from '../../../io/interfaces.ts';
 import { PROOF_LIMITS, type ProofTimes } from './limits.ts';
 import { type ProofRecord, readBackupRecord, type Stored, type Verdict, writeBackupRecord } from './records.ts';

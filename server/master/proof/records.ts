@@ -2,7 +2,7 @@
 
 import type { TakenBase } from '../../../backup/write/base-requests.ts';
 import { utf8Text } from '../../../base/bytes.ts';
-import type { CallOptions, KvClient } from '../../../client/etcd/kv-client.ts';
+import type { CallOptions, KvClient } from '../../../etcd-client/kv-client.ts';
 import { decodeKeyValue, EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
 import { MASTER_LIMITS } from '../limits.ts';
 import { RECORDS } from '../records.ts';

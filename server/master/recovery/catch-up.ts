@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import type { Timeline } from '../../../backup/archive.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { nodeClock } from '../../../io/node/clock.ts';
 import { sleep } from '../../../io/timers.ts';
 import { EMPTY_DELETE_RANGE_REQUEST, EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';

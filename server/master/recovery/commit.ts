@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { prefixEnd } from '../../../base/bytes.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { EMPTY_DELETE_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
 import { fingerprintsOf } from '../keys/fingerprints.ts';
 import { successionOf } from '../keys/succession.ts';

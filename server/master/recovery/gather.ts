@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Archive } from '../../../backup/archive.ts';
 import { messageOf } from '../../../backup/archive-error.ts';
 import { S3_LIMITS } from '../../../backup/limits.ts';
-import { connectKvClient } from '../../../client/etcd/grpc-client.ts';
+import { connectKvClient } from '../../../etcd-client/grpc-client.ts';
 import { openArchive } from '../../archive/open.ts';
 import { readTextIfAny } from '../checked-files.ts';
 import { storeAccess } from '../directory.ts';

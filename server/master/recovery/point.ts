@@ -1,7 +1,7 @@
 /** Reads the restored point from a member, or from rows that no member has opened. */
 import type { Timeline } from '../../../backup/archive.ts';
 import { prefixEnd } from '../../../base/bytes.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { decodeKeyValue, EMPTY_RANGE_REQUEST, type KeyValue, SortOrder, SortTarget } from '../../../proto/gen/etcd.ts';
 import { MASTER_LIMITS } from '../limits.ts';
 import { keysWith, RECORDS } from '../records.ts';

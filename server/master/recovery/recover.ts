@@ -1,5 +1,5 @@
-import { connectKvClient } from '../../../client/etcd/grpc-client.ts';
 import { UsageError } from '../../../config/usage-error.ts';
+import { connectKvClient } from '../../../etcd-client/grpc-client.ts';
 import { lockedDirectory } from '../../process/locked-directory.ts';
 import { withScratch } from '../../process/scratch.ts';
 import { runAudited } from '../audit/queue.ts';

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import type { CertificateGuard } from '../../../apiserver/http/guarded-sockets.ts';
 import { BoundedMap } from '../../../base/bounded-map.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Logger } from '../../../io/interfaces.ts';
 import { isSignedWithin } from '../../../pki/verify.ts';
 import { readTextIfAny, writeChecked } from '../checked-files.ts';

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
 import { UsageError } from '../../../config/usage-error.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { sleep } from '../../../io/timers.ts';
 import { AlarmAction, AlarmType } from '../../../proto/gen/etcd.ts';

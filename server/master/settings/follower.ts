@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { RELEASES } from '../../../apiserver/scheme/releases.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
 import { TOPICS } from '../../../config/setting.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock, Logger } from '../../../io/interfaces.ts';
 import { seal } from '../keys/sealing.ts';
 import { tryJoinLock } from '../membership/lock.ts';

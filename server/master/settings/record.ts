@@ -1,5 +1,5 @@
 import { prefixEnd, utf8Bytes, utf8Text } from '../../../base/bytes.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { decodeKeyValue, EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
 import { seal, unseal } from '../keys/sealing.ts';
 import { MASTER_LIMITS } from '../limits.ts';

@@ -1,4 +1,4 @@
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { readState, type SettingsState } from './record.ts';
 import { type ReleaseState, releaseStateOf } from './release.ts';
 

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
 import { UsageError } from '../../../config/usage-error.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { sleep } from '../../../io/timers.ts';
 import { MASTER_LIMITS } from '../limits.ts';

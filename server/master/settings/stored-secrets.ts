@@ -12,7 +12,7 @@ import {
   type ValueTransformer,
 } from '../../../apiserver/store/encryption/transformer.ts';
 import { prefixEnd } from '../../../base/bytes.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { decodeKeyValue, EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST, type KeyValue } from '../../../proto/gen/etcd.ts';
 import { MASTER_LIMITS } from '../limits.ts';
 import { unchangedSince } from '../requests.ts';

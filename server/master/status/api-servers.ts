@@ -1,10 +1,10 @@
 import type { MasterAddress } from '../../../base/usage-report.ts';
-import type { CallOptions, KvClient } from '../../../client/etcd/kv-client.ts';
-import type { Access } from '../../../client/kube/access.ts';
-import { KubeClient } from '../../../client/kube/client.ts';
-import { Connections } from '../../../client/kube/connections.ts';
-import { probeReadiness } from '../../../client/kube/ready.ts';
-import { askUsage, isReport } from '../../../client/kube/usage/ask.ts';
+import type { CallOptions, KvClient } from '../../../etcd-client/kv-client.ts';
+import type { Access } from '../../../kube-client/access.ts';
+import { KubeClient } from '../../../kube-client/client.ts';
+import { Connections } from '../../../kube-client/connections.ts';
+import { probeReadiness } from '../../../kube-client/ready.ts';
+import { askUsage, isReport } from '../../../kube-client/usage/ask.ts';
 import type { Member } from '../../../proto/gen/etcd.ts';
 import type { MasterRecord } from '../directory.ts';
 import { STATUS_LIMITS } from './limits.ts';

@@ -3,13 +3,13 @@ import { readControllers } from '../../../apiserver/controller-runner/report.ts'
 import { readRouteReports } from '../../../apiserver/controller-runner/route-report.ts';
 import { readReports } from '../../../apiserver/store/unreadable-report.ts';
 import { StoreError } from '../../../base/store-error.ts';
-import { connectKvClient } from '../../../client/etcd/grpc-client.ts';
-import type { CallOptions, KvClient } from '../../../client/etcd/kv-client.ts';
-import { statusOf } from '../../../client/etcd/status.ts';
-import type { Access } from '../../../client/kube/access.ts';
 import { EXIT, ExitError } from '../../../config/usage-error.ts';
+import { connectKvClient } from '../../../etcd-client/grpc-client.ts';
+import type { CallOptions, KvClient } from '../../../etcd-client/kv-client.ts';
+import { statusOf } from '../../../etcd-client/status.ts';
 import { nodeClock } from '../../../io/node/clock.ts';
 import { sleep } from '../../../io/timers.ts';
+import type { Access } from '../../../kube-client/access.ts';
 import { AlarmAction, AlarmType, type Member } from '../../../proto/gen/etcd.ts';
 import { type RecordedStore, recordedStores } from '../../apiserver/store-record.ts';
 import { readProgress } from '../adopt/progress.ts';

@@ -1,6 +1,6 @@
 import { describeEndedNode } from '../../../base/node-life.ts';
-import { mergeShortages } from '../../../client/kube/usage/merge.ts';
-import { describeShortage } from '../../../client/kube/usage/text.ts';
+import { mergeShortages } from '../../../kube-client/usage/merge.ts';
+import { describeShortage } from '../../../kube-client/usage/text.ts';
 import { describeGeneration } from '../generation/generation.ts';
 import { describeProof, findUnshared } from './backup.ts';
 import { STATUS_LIMITS } from './limits.ts';

@@ -1,7 +1,7 @@
-import { connectKvClient, type KvClientOptions } from '../../../client/etcd/grpc-client.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
-import { knock } from '../../../client/kube/ready.ts';
 import { EXIT, ExitError } from '../../../config/usage-error.ts';
+import { connectKvClient, type KvClientOptions } from '../../../etcd-client/grpc-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
+import { knock } from '../../../kube-client/ready.ts';
 import type { Member, MemberListResponse, StatusResponse } from '../../../proto/gen/etcd.ts';
 import { NO_ANSWER, reasonOf } from '../../process/connection.ts';
 import { using } from '../store-client.ts';

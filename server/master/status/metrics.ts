@@ -1,8 +1,8 @@
 import { X509Certificate } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
-import { sendOnce } from '../../../client/kube/connections.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
+import { sendOnce } from '../../../kube-client/connections.ts';
 import type { MetricSample } from '../../../member/observer.ts';
 import { adminAccess } from '../admin-api.ts';
 import type { MasterPaths } from '../directory.ts';

@@ -1,5 +1,5 @@
 import { prefixEnd, utf8Bytes, utf8Text } from '../../../base/bytes.ts';
-import type { CallOptions, KvClient } from '../../../client/etcd/kv-client.ts';
+import type { CallOptions, KvClient } from '../../../etcd-client/kv-client.ts';
 import { decodeKeyValue, EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST, type KeyValue } from '../../../proto/gen/etcd.ts';
 import type { MasterRecord } from '../directory.ts';
 import { MASTER_LIMITS } from '../limits.ts';

@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream';
 import { StoreError } from '../../../base/store-error.ts';
-import type { CallOptions, KvClient, WatchStream } from '../../../client/etcd/kv-client.ts';
+import type { CallOptions, KvClient, WatchStream } from '../../../etcd-client/kv-client.ts';
 import { nodeClock } from '../../../io/node/clock.ts';
 import { deadlineOf, withDeadline } from '../../../member/clients/deadline.ts';
 import { streamRange } from '../../../member/clients/range-stream.ts';

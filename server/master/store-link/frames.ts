@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream';
 import { assert } from '../../../base/assert.ts';
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
-import { MessageReader, type MessageSink, PREFIX_BYTES } from '../../../client/etcd/message-reader.ts';
+import { MessageReader, type MessageSink, PREFIX_BYTES } from '../../../etcd-client/message-reader.ts';
 import { collectBuffers } from '../../../io/node/memory.ts';
 import { LINK_LIMITS } from './limits.ts';
 

@@ -1,6 +1,6 @@
 import { utf8Bytes, utf8Text } from '../../../base/bytes.ts';
 import { StoreError, type StoreErrorCode } from '../../../base/store-error.ts';
-import type { CallOptions, KvClient } from '../../../client/etcd/kv-client.ts';
+import type { CallOptions, KvClient } from '../../../etcd-client/kv-client.ts';
 import { ClusterService, KVService, LeaseService, MaintenanceService } from '../../../proto/gen/etcd.ts';
 import type { Method } from '../../../proto/method.ts';
 

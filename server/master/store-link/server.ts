@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream';
 import { assert } from '../../../base/assert.ts';
 import { Cancellation } from '../../../base/cancel.ts';
-import type { KvClient, WatchStream } from '../../../client/etcd/kv-client.ts';
+import type { KvClient, WatchStream } from '../../../etcd-client/kv-client.ts';
 import { WatchService } from '../../../proto/gen/etcd.ts';
 import { FrameSocket } from './frames.ts';
 import { LINK_LIMITS } from './limits.ts';

@@ -2,10 +2,10 @@
 import type { Release } from '../../../apiserver/scheme/releases.ts';
 import { yaml } from '../../../apiserver/scheme/yaml-library.ts';
 import { kubernetesVersionOf } from '../../../apiserver/version.ts';
-import { connectKvClient } from '../../../client/etcd/grpc-client.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
-import { KubeClient } from '../../../client/kube/client.ts';
-import { askUsage } from '../../../client/kube/usage/ask.ts';
+import { connectKvClient } from '../../../etcd-client/grpc-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
+import { KubeClient } from '../../../kube-client/client.ts';
+import { askUsage } from '../../../kube-client/usage/ask.ts';
 import { adminAccess, apiOf, editConfigMap } from '../admin-api.ts';
 import { runAudited } from '../audit/queue.ts';
 import { type MasterPaths, pathsOf, requireRecord, storeAccess } from '../directory.ts';

@@ -17,7 +17,7 @@ import {
   unreadableText,
 } from '../../../apiserver/store-check/stored-resources.ts';
 import { bytesOf, utf8Text } from '../../../base/bytes.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import {
   decodeKeyValue,
   EMPTY_DELETE_RANGE_REQUEST,

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { configMaps } from '../../../apiserver/api/core/config-map.ts';
 import { ApiError } from '../../../apiserver/errors.ts';
-import { connectKvClient } from '../../../client/etcd/grpc-client.ts';
 import { startCluster } from '../../../embed/start-cluster.ts';
+import { connectKvClient } from '../../../etcd-client/grpc-client.ts';
 import { EMPTY_DELETE_RANGE_REQUEST, EMPTY_PUT_REQUEST } from '../../../proto/gen/etcd.ts';
 import { makeRegistry } from '../kit/api.ts';
 

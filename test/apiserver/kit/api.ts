@@ -24,7 +24,7 @@ import { at } from '../../../apiserver/scheme/json.ts';
 import type { Schema } from '../../../apiserver/scheme/schema.ts';
 import type { TransformerOf } from '../../../apiserver/store/encryption/encryption.ts';
 import { ObjectStore } from '../../../apiserver/store/object-store.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { nodeClock } from '../../../io/node/clock.ts';
 import { nodeRandom as random } from '../../../io/node/random.ts';
 import { machineClock } from '../../../server/process/machine.ts';

@@ -1,5 +1,5 @@
 import { StoreError } from '../../../base/store-error.ts';
-import type { CallOptions, KvClient, WatchStream } from '../../../client/etcd/kv-client.ts';
+import type { CallOptions, KvClient, WatchStream } from '../../../etcd-client/kv-client.ts';
 import {
   EMPTY_STATUS_RESPONSE,
   type Event,

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { AuditEvent } from '../../../apiserver/audit/event.ts';
 import { API_CONTROLLERS } from '../../../apiserver/controller-runner/names.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
 import { memoryOfMember, startEmbeddedMember } from '../../../embed/member.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { createMemoryNetwork } from '../../../io/memory/network.ts';
 import type { TxnRequest, TxnResponse } from '../../../proto/gen/etcd.ts';
 import { createLogger } from '../../../server/process/log.ts';

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { ObjectStore } from '../../../apiserver/store/object-store.ts';
 import { StoreError } from '../../../base/store-error.ts';
-import { connectKvClient } from '../../../client/etcd/grpc-client.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
 import { startCluster } from '../../../embed/start-cluster.ts';
+import { connectKvClient } from '../../../etcd-client/grpc-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { machineClock } from '../../../server/process/machine.ts';
 
 const CALL = { resource: { group: '', resource: 'things' } };

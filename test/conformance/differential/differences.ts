@@ -1,4 +1,4 @@
-import { ETCD_CLUSTER_VERSION, ETCD_SERVER_VERSION } from '../../../client/etcd/etcd-version.ts';
+import { ETCD_CLUSTER_VERSION, ETCD_SERVER_VERSION } from '../../../etcd-client/etcd-version.ts';
 import type { Answer } from './answer.ts';
 
 /** An intended difference from the etcd that we are compared with. */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { after, before, suite, test } from 'node:test';
 import { prefixEnd } from '../../../base/bytes.ts';
-import { connectKvClient } from '../../../client/etcd/grpc-client.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import { connectKvClient } from '../../../etcd-client/grpc-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
 import { client } from '../../kit/cluster.ts';
 import { type Store, startMembers } from '../../kit/etcd.ts';

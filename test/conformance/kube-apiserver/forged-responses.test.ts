@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { after, afterEach, before, describe, test } from 'node:test';
 import type { Cluster } from '../../../embed/keelson.d.ts';
 import { startCluster } from '../../../embed/start-cluster.ts';
-import type { ErrorCode } from '../../../faults/inject/types.d.ts';
+import type { ErrorCode } from '../../../fault-injection/types.d.ts';
 import { temporaryFolder } from '../../kit/cluster.ts';
 import { eventually, soon } from '../../kit/process.ts';
 import { KUBE_APISERVER, type KubeApiserver, type KubeObject, startKubeApiserver, TOKEN } from './kit.ts';

@@ -1,7 +1,7 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { kubeconfig } from '../../../client/kube/kubeconfig-writer.ts';
 import { freePorts } from '../../../io/node/free-ports.ts';
+import { kubeconfig } from '../../../kube-client/kubeconfig-writer.ts';
 import { issueClient } from '../../../pki/certificate.ts';
 import type { Cluster, Kubectl } from '../../kit/cluster.ts';
 import { eventually, type Running, start } from '../../kit/process.ts';

@@ -1,6 +1,6 @@
 import { StoreError } from '../../../base/store-error.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
 import { Settings } from '../../../config/settings.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { nodeClock } from '../../../io/node/clock.ts';
 import { type MasterPaths, pathsOf, requireRecord, writeRecord } from '../../../server/master/directory.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
-import { connectKvClient } from '../../../client/etcd/grpc-client.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import { connectKvClient } from '../../../etcd-client/grpc-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { temporaryFolder } from '../../kit/cluster.ts';
 import { type RealEtcd, startRealEtcd } from '../../kit/etcd.ts';
 import { type FakeServer, serveFake } from '../../rpc/fake-kv.ts';

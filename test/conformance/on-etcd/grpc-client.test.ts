@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
-import { connectKvClient } from '../../../client/etcd/grpc-client.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import { connectKvClient } from '../../../etcd-client/grpc-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { freePorts } from '../../../io/node/free-ports.ts';
 import { EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST, EMPTY_WATCH_CREATE_REQUEST } from '../../../proto/gen/etcd.ts';
-import { kvClientSuite } from '../../client/etcd/suite.ts';
+import { kvClientSuite } from '../../etcd-client/suite.ts';
 import { client as program, temporaryFolder } from '../../kit/cluster.ts';
 import { startRealEtcd } from '../../kit/etcd.ts';
 import { run } from '../../kit/process.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { connectKvClient } from '../../../client/etcd/grpc-client.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import { connectKvClient } from '../../../etcd-client/grpc-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { TransportName } from '../../../rpc/connection-options.ts';
-import { kvClientSuite } from '../../client/etcd/suite.ts';
+import { kvClientSuite } from '../../etcd-client/suite.ts';
 import { client as program, temporaryFolder } from '../../kit/cluster.ts';
 import { type RealEtcd, startRealEtcd } from '../../kit/etcd.ts';
 import { type RunResult, run, start } from '../../kit/process.ts';

@@ -4,8 +4,8 @@ import { gzipSync } from 'node:zlib';
 import { Client, compressionAlgorithms, credentials, Metadata } from '@grpc/grpc-js';
 import type { CancelSignal } from '../../../base/cancel.ts';
 import { StoreError } from '../../../base/store-error.ts';
-import type { CallOptions } from '../../../client/etcd/kv-client.ts';
-import { GrpcCode } from '../../../client/etcd/status.ts';
+import type { CallOptions } from '../../../etcd-client/kv-client.ts';
+import { GrpcCode } from '../../../etcd-client/status.ts';
 import { FrameType } from '../../../net/http2/protocol.ts';
 import {
   decodeRangeResponse,

@@ -4,7 +4,7 @@ import { mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { utf8Bytes } from '../../../base/bytes.ts';
-import type { KvClient } from '../../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { nodeDisk } from '../../../io/node/disk.ts';
 import { localClient } from '../../../member/clients/local-client.ts';
 import { MEMBER_LIMITS } from '../../../member/limits.ts';

@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Prng } from '../../../base/prng.ts';
-import { KubeClient, successOf } from '../../../client/kube/client.ts';
-import { loadKubeconfig } from '../../../client/kube/kubeconfig.ts';
+import { KubeClient, successOf } from '../../../kube-client/client.ts';
+import { loadKubeconfig } from '../../../kube-client/kubeconfig.ts';
 import { releaseFlag, startControllerManager } from '../../conformance/kube-components/kit.ts';
 import { Cluster, temporaryFolder, useControllersProcess } from '../../kit/cluster.ts';
 import { eventually, findControllers } from '../../kit/process.ts';

@@ -1,4 +1,4 @@
-import { isRecord } from '../../../client/kube/objects/writers.ts';
+import { isRecord } from '../../../kube-client/objects/writers.ts';
 import { EXCEPTIONS } from './exceptions.ts';
 import type { Body } from './kinds.ts';
 

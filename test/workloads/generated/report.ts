@@ -1,4 +1,4 @@
-import { changesBetween } from '../../../client/kube/objects/changes.ts';
+import { changesBetween } from '../../../kube-client/objects/changes.ts';
 import type { Body } from './kinds.ts';
 import type { Checkpoint } from './play.ts';
 

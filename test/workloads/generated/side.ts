@@ -1,6 +1,6 @@
-import { type ApiAnswer, KubeClient, successOf } from '../../../client/kube/client.ts';
-import { Connections } from '../../../client/kube/connections.ts';
-import { loadKubeconfig } from '../../../client/kube/kubeconfig.ts';
+import { type ApiAnswer, KubeClient, successOf } from '../../../kube-client/client.ts';
+import { Connections } from '../../../kube-client/connections.ts';
+import { loadKubeconfig } from '../../../kube-client/kubeconfig.ts';
 import { eventually } from '../../kit/process.ts';
 import { HEARTBEAT_MS, isAlive } from './heartbeats.ts';
 import { ALL_KINDS, type Body, type Kind, pathOf, scenarioOf } from './kinds.ts';

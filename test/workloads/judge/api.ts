@@ -1,5 +1,5 @@
-import { KubeClient, successOf } from '../../../client/kube/client.ts';
-import { loadKubeconfig } from '../../../client/kube/kubeconfig.ts';
+import { KubeClient, successOf } from '../../../kube-client/client.ts';
+import { loadKubeconfig } from '../../../kube-client/kubeconfig.ts';
 import type { Body } from '../generated/kinds.ts';
 
 /** The API version of each resource outside the core group. */

@@ -2,7 +2,7 @@ import { EventEmitter, once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { kubeconfig } from '../../../client/kube/kubeconfig-writer.ts';
+import { kubeconfig } from '../../../kube-client/kubeconfig-writer.ts';
 import { issueClient } from '../../../pki/certificate.ts';
 import type { Cluster } from '../../kit/cluster.ts';
 import { spawnKubeProgram } from '../../kit/kubernetes.ts';

@@ -5,7 +5,7 @@ import type { ObjectStore } from '../../../../backup/object-store.ts';
 import { MemoryStore } from '../../../../backup/stores/memory-store.ts';
 import { Prng } from '../../../../base/prng.ts';
 import { StoreError } from '../../../../base/store-error.ts';
-import type { KvClient } from '../../../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../../../etcd-client/kv-client.ts';
 import { sleep } from '../../../../io/timers.ts';
 import { GENERATION_LIMITS } from '../../../../server/master/generation/limits.ts';
 import type { GenerationEvent } from '../../../checkers/generations.ts';

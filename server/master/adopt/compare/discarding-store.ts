@@ -1,5 +1,5 @@
 import { StoreError } from '../../../../base/store-error.ts';
-import type { KvClient } from '../../../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../../../etcd-client/kv-client.ts';
 import { sealCommand } from '../../../../proto/command.ts';
 import type { ResponseHeader, TxnRequest } from '../../../../proto/gen/etcd.ts';
 

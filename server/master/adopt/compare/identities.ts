@@ -1,7 +1,7 @@
 /** The credentials with which both servers are tried. They stay in memory. */
 import { tokensIn } from '../../../../apiserver/authn/token-file.ts';
-import type { Identity } from '../../../../client/kube/access.ts';
 import { readPem, readText } from '../../../../config/files.ts';
+import type { Identity } from '../../../../kube-client/access.ts';
 import { createCa, issueClient, type KeyPair } from '../../../../pki/certificate.ts';
 import type { Subject } from '../../../../pki/subject.ts';
 import type { KubeadmPki } from '../kubeadm-pki.ts';

@@ -4,7 +4,7 @@ import { objectPath, parseObjectPath } from '../../../../apiserver/store/keys.ts
 import { rangeOf } from '../../../../apiserver/store/range-request.ts';
 import { resourceAt, type Versions } from '../../../../apiserver/store-check/stored-resources.ts';
 import { prefixEnd } from '../../../../base/bytes.ts';
-import type { KvClient } from '../../../../client/etcd/kv-client.ts';
+import type { KvClient } from '../../../../etcd-client/kv-client.ts';
 import { nodeClock } from '../../../../io/node/clock.ts';
 import { every } from '../../../../io/timers.ts';
 import { decodeKeyValue } from '../../../../proto/gen/etcd.ts';

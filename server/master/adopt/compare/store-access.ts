@@ -1,7 +1,7 @@
 import { rangeOf } from '../../../../apiserver/store/range-request.ts';
 import { StoreError } from '../../../../base/store-error.ts';
-import { connectKvClient, type KvClientOptions } from '../../../../client/etcd/grpc-client.ts';
-import type { Identity } from '../../../../client/kube/access.ts';
+import { connectKvClient, type KvClientOptions } from '../../../../etcd-client/grpc-client.ts';
+import type { Identity } from '../../../../kube-client/access.ts';
 import { tryConnection } from '../../../process/connection.ts';
 import { CALL } from '../../membership/steps.ts';
 import { using } from '../../store-client.ts';

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import protobuf from 'protobufjs';
-import { GrpcCode } from '../../../../client/etcd/status.ts';
+import { GrpcCode } from '../../../../etcd-client/status.ts';
 import { RpcError } from '../../../../rpc/errors.ts';
 import type { MethodHandler } from '../../../../rpc/service.ts';
 

@@ -3,8 +3,8 @@ import type { AddressInfo } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { text as readText } from 'node:stream/consumers';
 import { WebSocketServer } from 'ws';
-import { exitStatusOf } from '../../../../faults/search/pod/exec.ts';
-import { type SpdyStream, serveSpdy } from '../../../../faults/search/pod/spdy.ts';
+import { exitStatusOf } from '../../../../fault-search/pod/exec.ts';
+import { type SpdyStream, serveSpdy } from '../../../../fault-search/pod/spdy.ts';
 import { outcomeOf } from './commands.ts';
 import type { StreamingUrl } from './runtime.ts';
 

@@ -1,0 +1,209 @@
+import { Prng } from '../base/prng.ts';
+import { type Disturbance, OUTAGES, REJECTIONS, type Trigger } from './disturbance.ts';
+import { RUNNER_LIMITS } from './limits.ts';
+import { canReject } from './requests.ts';
+
+/** What an undisturbed run did. */
+export interface Trace {
+  /** The writes of the program and the workload in order, except those of leader election and Events. */
+  readonly writes: readonly Trigger[];
+  /** The resources that the program watches, each with the steps in which it changed. */
+  readonly watched: ReadonlyMap<string, ReadonlySet<number>>;
+  /** Whether several replicas compete for a lease. */
+  readonly hasElection: boolean;
+}
+
+/** The groups of faults that `--faults` selects. */
+export const FAULT_GROUPS = ['kill', 'write', 'watch', 'stale', 'leader', 'control-plane'] as const;
+export type FaultGroup = (typeof FAULT_GROUPS)[number];
+
+/** Disturbances of one kind, the most promising first. */
+interface Family {
+  readonly group: FaultGroup;
+  /** A family with half the spacing gets twice as many of the early runs. */
+  readonly spacing: number;
+  readonly members: readonly Disturbance[];
+  /** Whether a member lasts beyond its step, and therefore needs a run of its own. */
+  readonly isLasting?: boolean;
+}
+
+/**
+ * Returns runs that together try each fault at each write of the trace. The state is compared after every step, so a
+ * run has one fault in each step and they cannot hide one another.
+ */
+export function systematicRuns(
+  trace: Trace,
+  groups: readonly FaultGroup[],
+  isWanted: (fault: Disturbance) => boolean = () => true,
+): readonly (readonly Disturbance[])[] {
+  const ranked = familiesOf(trace, groups).flatMap(({ members, spacing, isLasting }) => {
+    const wanted = members.filter(isWanted);
+    const runs = isLasting === true ? wanted.map((one) => [one]) : packed(wanted);
+    return runs.map((run, i) => ({ run, rank: (i + 0.5) * spacing }));
+  });
+  return ranked.sort((a, b) => a.rank - b.rank).map(({ run }) => run);
+}
+
+/** Yields runs of two to four faults without end, unless there are no faults. A seed determines the sequence. */
+export function* randomRuns(
+  trace: Trace,
+  groups: readonly FaultGroup[],
+  seed: number,
+): Generator<readonly Disturbance[]> {
+  const random = new Prng(seed);
+  const families = familiesOf(trace, groups).filter(({ members }) => members.length > 0);
+  const outages = families.filter(({ group }) => group === 'control-plane');
+  while (families.length > 0) {
+    const run = new Map<string, Disturbance>();
+    for (let left = random.between(2, 4); left > 0; left--) {
+      const isOutage = left === 1 && outages.length > 0 && random.chance(0.5);
+      const disturbance = random.pick(random.pick(isOutage ? outages : families).members);
+      // A write has at most one fault, and two faults of the leader could leave no replica that works.
+      const isExclusive = ['lose-lease', 'freeze'].includes(disturbance.kind);
+      if (fits([...run.values()], disturbance))
+        run.set(isExclusive ? 'leader' : JSON.stringify(disturbance.at), disturbance);
+    }
+    yield [...run.values()].sort((a, b) => a.at.step - b.at.step);
+  }
+}
+
+function familiesOf(trace: Trace, groups: readonly FaultGroup[]): readonly Family[] {
+  const own = rankWrites(trace.writes);
+  const stalls = stallsOf(trace);
+  const held = (ending: 'expire' | 'deliver' | 'cut'): readonly Disturbance[] =>
+    stalls.map((stall) => ({ kind: 'hold-watch', ...stall, ending }));
+  const elections = (writes: readonly Trigger[]): readonly Trigger[] => (trace.hasElection ? writes : []);
+  const firstOfWorkload = trace.writes.filter(({ by }) => by === 'workload').slice(0, 1);
+  const families: readonly Family[] = [
+    { group: 'kill', spacing: 1, members: own.map((at) => ({ kind: 'kill', at })) },
+    { group: 'watch', spacing: 1, members: held('expire') },
+    { group: 'stale', spacing: 1, members: staleListsOf(trace, 'workload'), isLasting: true },
+    { group: 'stale', spacing: 4, members: staleListsOf(trace, 'program'), isLasting: true },
+    {
+      group: 'leader',
+      spacing: 3,
+      members: elections(firstOfWorkload).map((at) => ({ kind: 'lose-lease', at })),
+      isLasting: true,
+    },
+    { group: 'write', spacing: 3, members: own.map((at) => ({ kind: 'lose-response', at })) },
+    { group: 'watch', spacing: 4, members: skipsOf(trace), isLasting: true },
+    { group: 'watch', spacing: 5, members: held('deliver') },
+    ...REJECTIONS.map((status, i): Family => {
+      const writes = own.filter((at) => canReject(at, status));
+      return { group: 'write', spacing: 4 * (i + 1), members: writes.map((at) => ({ kind: 'reject', at, status })) };
+    }),
+    { group: 'control-plane', spacing: 6, members: outagesOf(own.length > 0 ? own : trace.writes) },
+    { group: 'leader', spacing: 10, members: elections(own).map((at) => ({ kind: 'freeze', at })), isLasting: true },
+    { group: 'watch', spacing: 12, members: held('cut') },
+  ];
+  return families.filter(({ group }) => groups.includes(group));
+}
+
+/**
+ * Returns the program's writes, with those last that repeat a reaction to the same kind of write by the workload.
+ * Creations, deletions and cleanups come first, because they are the hardest to repeat or undo. The last write of a
+ * reaction comes late, because nothing is left to do after it.
+ */
+function rankWrites(writes: readonly Trigger[]): readonly Trigger[] {
+  const seen = new Map<string, number>();
+  let cause: Trigger | undefined;
+  const ranked = writes.flatMap((write, i) => {
+    const { step, by, verb, resource } = write;
+    if (by === 'workload') {
+      cause = write;
+      return [];
+    }
+    const key = [step, cause?.verb, cause?.resource, verb, resource].join(' ');
+    const repeats = seen.get(key) ?? 0;
+    seen.set(key, repeats + 1);
+    const isLast = writes[i + 1]?.by !== 'program' || writes[i + 1]?.step !== step;
+    const isRisky = verb === 'create' || verb === 'delete' || cause?.verb === 'delete';
+    return { write, rank: 4 * repeats + (isLast ? 2 : 0) + (isRisky ? 0 : 1) };
+  });
+  return ranked.sort((a, b) => a.rank - b.rank).map(({ write }) => write);
+}
+
+const resourceOf = ({ resource }: Trigger): string => resource.replace(/\/.*/, '');
+/** A missed deletion does the most harm. A change comes next, because it may switch something off. */
+const harmOf = ({ verb }: Trigger): number => (verb === 'delete' ? 2 : verb === 'create' ? 0 : 1);
+const harmFirst = (a: Trigger, b: Trigger): number => harmOf(b) - harmOf(a);
+
+/** Returns the writes at which a watch can stall: the workload's, the program's, and those with indirect effects. */
+function stallsOf({ writes, watched }: Trace): readonly { readonly at: Trigger; readonly resource: string }[] {
+  const ofWorkload = writes.filter(({ by }) => by === 'workload').sort(harmFirst);
+  const own = writes.filter(({ by, nth }) => by === 'program' && nth === 1);
+  const direct = [...ofWorkload, ...own].filter((at) => watched.has(resourceOf(at)));
+  const indirect = [...watched].flatMap(([resource, steps]) =>
+    [...steps].flatMap((step) => {
+      const at = writes.find((write) => write.step === step);
+      const isCovered = direct.some((write) => write.step === step && resourceOf(write) === resource);
+      return at === undefined || isCovered ? [] : [{ at, resource }];
+    }),
+  );
+  return [...direct.map((at) => ({ at, resource: resourceOf(at) })), ...indirect];
+}
+
+/**
+ * Returns stalls that span two consecutive writes of the workload, so that the state between them is never seen. Those
+ * that hide a deletion come first, because an object of the same name then looks like the old one.
+ */
+function skipsOf({ writes, watched }: Trace): readonly Disturbance[] {
+  const last = new Map<string, Trigger>();
+  const skips = writes.flatMap((through): Disturbance[] => {
+    const resource = resourceOf(through);
+    if (through.by !== 'workload' || !watched.has(resource)) return [];
+    const at = last.get(resource);
+    last.set(resource, through);
+    return at === undefined ? [] : [{ kind: 'hold-watch', at, through, resource, ending: 'expire' }];
+  });
+  return skips.sort((a, b) => harmFirst(a.at, b.at));
+}
+
+/** Returns the past states that a restarted program can see: those after any write to a resource but the last. */
+function staleListsOf({ writes, watched }: Trace, side: Trigger['by']): readonly Disturbance[] {
+  const lastOf = new Map(writes.map((write) => [resourceOf(write), write]));
+  const past = writes.filter((at) => watched.has(resourceOf(at)) && lastOf.get(resourceOf(at)) !== at);
+  return past
+    .filter(({ by, nth }) => by === side && (by === 'workload' || nth === 1))
+    .sort(harmFirst)
+    .map((at) => ({ kind: 'stale-list', at, resource: resourceOf(at) }));
+}
+
+/** Returns each outage once per step. Steps start with different outages, so that the first runs try all of them. */
+function outagesOf(writes: readonly Trigger[]): readonly Disturbance[] {
+  return byStep(writes, (write) => write).flatMap((ofStep, position) =>
+    OUTAGES.flatMap((_, i): Disturbance[] => {
+      const [at, outage] = [ofStep[i % ofStep.length], OUTAGES[(i + position) % OUTAGES.length]];
+      return at === undefined || outage === undefined ? [] : [{ kind: 'control-plane', at, outage }];
+    }),
+  );
+}
+
+/** Fills each run with the next disturbance of every step that fits into it. Later steps delete, so they go first. */
+function packed(members: readonly Disturbance[]): readonly (readonly Disturbance[])[] {
+  const queues = byStep(members, ({ at }) => at).map((ofStep) => ofStep.toReversed());
+  const runs: Disturbance[][] = [];
+  while (queues.some((queue) => queue.length > 0)) {
+    const run: Disturbance[] = [];
+    for (const queue of queues.toReversed()) {
+      const next = queue.at(-1);
+      if (next !== undefined && fits(run, next)) run.unshift(...queue.splice(-1));
+    }
+    runs.push(run);
+  }
+  return runs;
+}
+
+/** Reports whether a run can take another fault without driving up the backoff of one of the program's watches. */
+function fits(run: readonly Disturbance[], next: Disturbance): boolean {
+  const breaks = (one: Disturbance): boolean =>
+    one.kind === 'control-plane' || (one.kind === 'hold-watch' && one.ending !== 'deliver');
+  const isSameWatch = (one: Disturbance): boolean =>
+    !('resource' in one && 'resource' in next) || one.resource === next.resource;
+  return !breaks(next) || run.filter((one) => breaks(one) && isSameWatch(one)).length < RUNNER_LIMITS.watchBreaks;
+}
+
+function byStep<T>(items: readonly T[], triggerOf: (item: T) => Trigger): readonly (readonly T[])[] {
+  const steps = [...new Set(items.map((item) => triggerOf(item).step))].sort((a, b) => a - b);
+  return steps.map((step) => items.filter((item) => triggerOf(item).step === step));
+}

@@ -1,0 +1,222 @@
+import type { InjectedFault, Match } from '../fault-injection/types.d.ts';
+import { type Disturbance, ENDING_TEXTS, type Trigger } from './disturbance.ts';
+import type { FaultContext } from './fault-context.ts';
+import { RUNNER_LIMITS } from './limits.ts';
+import { onLostObject } from './lost-objects.ts';
+import { scheduleOutage } from './outages.ts';
+import { restart } from './recovery.ts';
+import type { Replica } from './replica.ts';
+import { matchOf } from './requests.ts';
+import type { Stage } from './stage.ts';
+
+type Of<Kind extends Disturbance['kind']> = Disturbance & { readonly kind: Kind };
+
+/** Schedules the faults of `cluster.faults` and the signals that make up a disturbance. */
+export function schedule(disturbance: Disturbance, context: FaultContext): void {
+  switch (disturbance.kind) {
+    case 'kill':
+      kill(disturbance.at, context);
+      break;
+    case 'lose-response':
+      loseResponse(disturbance.at, context);
+      break;
+    case 'reject':
+      if (disturbance.status === 409) conflict(disturbance.at, context);
+      else reject(disturbance, context);
+      break;
+    case 'hold-watch':
+      holdWatch(disturbance, context);
+      break;
+    case 'stale-list':
+      staleList(disturbance, context);
+      break;
+    case 'lose-lease':
+      loseLease(disturbance.at, context);
+      break;
+    case 'freeze':
+      freeze(disturbance.at, context);
+      break;
+    case 'control-plane':
+      scheduleOutage(disturbance.at, disturbance.outage, context);
+  }
+}
+
+const replicaNamed = ({ replicas }: Stage, user: string | undefined): Replica | undefined =>
+  replicas.find(({ name }) => name === user);
+const healAll = (faults: readonly InjectedFault[]): Promise<unknown> =>
+  Promise.all(faults.map((fault) => fault.heal()));
+
+const selectorOf = ({ verb, resource, name }: Trigger): Match => ({
+  verb,
+  ...matchOf(resource),
+  ...(name && { name }),
+});
+
+function kill(write: Trigger, { stage, at, background, begin }: FaultContext): void {
+  at({ type: 'after', write }, async (request) => {
+    const replica = replicaNamed(stage, request?.user);
+    if (replica === undefined) return;
+    begin(request);
+    await replica.kill();
+    background(() => restart(stage, [replica]));
+  });
+}
+
+function loseResponse(write: Trigger, { stage, at, begin }: FaultContext): void {
+  at({ type: 'before', write }, async (request) => {
+    const fault = { kind: 'lose-response', ...selectorOf(write) } as const;
+    if (request !== undefined) await stage.faults.aim(request.user, fault, begin);
+  });
+}
+
+/** Writes the object just before the program does. The fault counts only if the server then reports a conflict. */
+function conflict(write: Trigger, { stage: { faults }, at, begin }: FaultContext): void {
+  at({ type: 'before', write }, async (request) => {
+    if (request === undefined || request.name === '') return;
+    const { id, user, namespace, name } = request;
+    const aimed = await faults.aim(user, { kind: 'conflict', ...selectorOf(write), namespace, name });
+    const stop = faults.onRequest((ended) => {
+      if (ended.code === 409 && ended.faults.includes(aimed.id)) begin(ended);
+      if (ended.id !== id) return;
+      stop();
+      void aimed.heal();
+    });
+  });
+}
+
+/** An error must be aimed before its request arrives, so it is aimed at the preceding one. */
+function reject({ at: write, status }: Of<'reject'>, { at, aimAtAll, begin }: FaultContext): void {
+  const previous = { ...write, nth: write.nth - 1 };
+  const type = write.counts === 'changes' ? 'after' : 'before';
+  at(previous.nth === 0 ? { type: 'start', step: write.step } : { type, write: previous }, async () => {
+    const fault = { kind: 'error', code: status, realistic: true, ...selectorOf(write) } as const;
+    const aimed: readonly InjectedFault[] = await aimAtAll(fault, (request) => {
+      begin(request);
+      return healAll(aimed);
+    });
+    at({ type: 'settled', step: write.step }, async () => void (await healAll(aimed)));
+  });
+}
+
+function holdWatch({ at: write, through, resource, ending }: Of<'hold-watch'>, context: FaultContext): void {
+  const { stage, at, background, aimAtAll, begin } = context;
+  const { activity, settings, timeline } = stage;
+  at({ type: 'before', write }, async (request) => {
+    begin(request);
+    const holds = await aimAtAll({ kind: 'delay-watch', ...matchOf(resource) });
+    const endBar = timeline.begin(
+      { kind: 'process', source: 'fault', text: `the watch of ${resource} stalls` },
+      'paused',
+      'stalled watch',
+    );
+    let isWaiting = through !== undefined;
+    const stopWaiting = async (): Promise<void> => {
+      isWaiting = false;
+    };
+    if (through !== undefined) {
+      at({ type: 'after', write: through }, stopWaiting);
+      at({ type: 'exit', step: through.step }, stopWaiting);
+    }
+    const release = async (): Promise<void> => {
+      // A workload that waits for the program never sends the later write, so idleness ends the stall too.
+      await stage.until(
+        () => activity.idleMs > (isWaiting ? settings.recoveryMs / 3 : settings.settleMs / 2),
+        settings.stepTimeoutMs / 2,
+      );
+      isWaiting = false;
+      const sinceMs = timeline.now();
+      const endings = ending === 'deliver' ? [] : await aimAtAll({ kind: `${ending}-watch`, ...matchOf(resource) });
+      await healAll([...holds, ...endings.filter(({ fired }) => fired === 0)]);
+      endBar();
+      timeline.add({ kind: 'process', source: 'fault', text: `the watch of ${resource} ${ENDING_TEXTS[ending]}` });
+      if (endings.some(({ fired }) => fired > 0))
+        await stage.until(() => (activity.watchedAtMs.get(resource) ?? 0) > sinceMs, settings.recoveryMs);
+    };
+    background(release, () => isWaiting);
+  });
+}
+
+/** Restarts the program on a server that lags: its first list shows the past, and its watch catches up later. */
+function staleList(
+  { at: write, resource }: Of<'stale-list'>,
+  { stage, findings, at, aimAtAll, begin }: FaultContext,
+): void {
+  const { activity, observer, replicas, settings } = stage;
+  at({ type: 'after', write }, async (request) => {
+    // The response to a deletion has no revision.
+    if (request?.revision === undefined) await observer.catchUp();
+    const revision = request?.revision ?? observer.revision;
+    at({ type: 'settled', step: settings.workload.length }, async () => {
+      begin(request);
+      await Promise.all(replicas.map((replica) => replica.kill()));
+      const stopLooking = onLostObject(stage, (finding) => findings.push(finding));
+      const match = matchOf(resource);
+      const reads = await aimAtAll({ kind: 'stale-read', revision, verb: ['list', 'watch', 'range'], ...match });
+      const holds = await aimAtAll({ kind: 'delay-watch', ...match });
+      const sinceMs = stage.timeline.now();
+      await restart(stage, replicas);
+      await stage.until(() => (activity.watchedAtMs.get(resource) ?? 0) > sinceMs, settings.recoveryMs);
+      activity.touch();
+      // A program that has just started fills further caches before it acts, and its first attempt may fail.
+      const quietMs = (): number => settings.settleMs + (findings.length > 0 ? 0 : settings.recoveryMs / 2);
+      await stage.until(() => activity.idleMs > quietMs(), settings.recoveryMs);
+      stopLooking();
+      await healAll([...reads, ...holds]);
+      stage.timeline.add({
+        kind: 'process',
+        source: 'fault',
+        text: `the watch of ${resource} ${ENDING_TEXTS.deliver}`,
+      });
+    });
+  });
+}
+
+/** Makes the leader lose its lease while it keeps running. The step starts when another replica has taken over. */
+function loseLease({ step }: Trigger, { stage, at, begin, excuseExits }: FaultContext): void {
+  const { faults, leadership, settings } = stage;
+  at({ type: 'start', step }, async () => {
+    const leader = replicaNamed(stage, leadership.leader());
+    if (leader === undefined) return;
+    begin();
+    const { electsByLease } = leadership;
+    // An etcd lease is renewed on a stream, which only a network fault can break.
+    const fault = await faults.aim(
+      leader.name,
+      electsByLease
+        ? { kind: 'error', code: 500, realistic: true, resource: 'leases', times: 'always' }
+        : { kind: 'cut-off' },
+    );
+    excuseExits((replica) => {
+      if (replica === leader) void fault.heal();
+      return replica === leader;
+    });
+    const isReplaced = await stage.until(
+      () => ![undefined, leader.name].includes(leadership.leader()),
+      settings.stepTimeoutMs,
+    );
+    if (!isReplaced || !electsByLease) await fault.heal();
+    await stage.pause(RUNNER_LIMITS.failoverGraceMs);
+    // A later fault may stop the new leader, and then the old one must be able to win again.
+    at({ type: 'settled', step: settings.workload.length }, () => fault.heal());
+  });
+}
+
+function freeze(write: Trigger, { stage, frozen, at, background, begin, excuseExits }: FaultContext): void {
+  const { leadership, settings } = stage;
+  at({ type: 'after', write }, async (request) => {
+    const leader = replicaNamed(stage, request?.user);
+    if (leader === undefined || leader.name !== leadership.leader()) return;
+    begin(request);
+    leader.freeze();
+    frozen.add(leader.name);
+    excuseExits((replica) => replica === leader);
+    background(async () => {
+      const isReplaced = await stage.until(
+        () => ![undefined, leader.name].includes(leadership.leader()),
+        settings.stepTimeoutMs,
+      );
+      if (!isReplaced) leader.thaw();
+    });
+    at({ type: 'settled', step: settings.workload.length }, async () => leader.thaw());
+  });
+}

@@ -1,0 +1,242 @@
+import { assert } from '../base/assert.ts';
+import { isHang } from './commands.ts';
+import type { Disturbance } from './disturbance.ts';
+import { checkExercised, describeLastError, describeStep, summarize } from './exercise.ts';
+import type { Trace } from './explore.ts';
+import { CannotTest, type Finding } from './finding.ts';
+import { ruleOf } from './heartbeats.ts';
+import { RUNNER_LIMITS } from './limits.ts';
+import { type Reference, referenceOf } from './reference.ts';
+import type { Settings } from './settings.ts';
+import { titleOf } from './state/entry.ts';
+import { findUnusedRules } from './state/ignore.ts';
+import { runTrial, type TrialPlan, type TrialResult } from './trial.ts';
+import { counted, type StepSummary, seconds } from './verdict.ts';
+
+export interface JudgeOptions {
+  readonly jobs: number;
+  /** Called with each line of progress. */
+  readonly report: (line: string) => void;
+  readonly signal: AbortSignal;
+}
+
+export interface RunOptions extends Pick<TrialPlan, 'last' | 'withdraws' | 'onDoubt' | 'onRelief'> {
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** The lengths of the long waits. */
+export interface Waits {
+  /** In the run that shows a finding first. */
+  readonly fullMs: number;
+  /** In the runs that confirm it. They start later, and still end before that run. */
+  readonly repeatMs: number;
+  /** Where time changes nothing, or another run checks the result. */
+  readonly briefMs: number;
+}
+
+/** Records the baseline, compares runs with it, and corrects it by what control runs show. */
+export class Judge {
+  /** How many runs may be in progress. It drops if they seem to disturb one another. */
+  jobs: number;
+  /** What the program did in the first undisturbed run. */
+  steps: readonly StepSummary[] = [];
+  readonly waits: Waits;
+  readonly #signal: AbortSignal;
+  readonly #report: (line: string) => void;
+  readonly #undisturbed: TrialResult[] = [];
+  #settings: Settings;
+  #reference: Reference | undefined;
+  #corrections = 0;
+  #running = 0;
+  #idle = 0;
+
+  constructor(settings: Settings, { jobs, report, signal }: JudgeOptions) {
+    this.jobs = jobs;
+    this.#settings = settings;
+    this.#report = report;
+    this.#signal = signal;
+    const { patienceMs, recoveryMs } = settings;
+    this.waits = { fullMs: patienceMs, repeatMs: patienceMs / 2, briefMs: Math.min(patienceMs / 2, recoveryMs) };
+  }
+
+  /** Whether another run may start. One that only waits leaves its place, unless runs cannot exist side by side. */
+  get hasRoom(): boolean {
+    return this.#running - (this.jobs > 1 ? this.#idle : 0) < this.jobs;
+  }
+
+  get notCompared(): readonly string[] {
+    const beats = this.#undisturbed.flatMap(({ heartbeats }) => heartbeats);
+    const texts = beats.map((beat) => `${titleOf(beat)}: ${beat.path || 'whether it exists'} (changes on a timer)`);
+    return [...new Set(texts), ...(this.#reference?.baseline.varying() ?? [])];
+  }
+
+  /** The writes that every complete undisturbed run made, and the watches of the first one. */
+  get trace(): Trace {
+    assert(this.#reference !== undefined, 'the baseline is recorded first');
+    return this.#reference.trace;
+  }
+
+  /** Records the baseline. Returns the run if it had two leaders without any fault. Errors: CannotTest. */
+  async record(): Promise<TrialResult | undefined> {
+    const { recoveryMs, settleMs, workload } = this.#settings;
+    const waitMs = recoveryMs + settleMs;
+    this.#report(
+      `undisturbed runs: each step ends after ${seconds(waitMs)} without a change, so they take over ${seconds((workload.length + 1) * waitMs)}`,
+    );
+    const problem = this.jobs > 1 ? await this.#recordTogether() : undefined;
+    if (problem !== undefined) this.#report(`trying one run alone: ${problem}`);
+    while (this.#undisturbed.length < 2) {
+      const result = await this.run([]);
+      if (result.findings[0]?.kind === 'two-leaders') return result;
+      this.#add([result]);
+    }
+    if (problem !== undefined) this.#limitJobs(1, problem);
+    const [first] = this.#undisturbed;
+    for (const text of findUnusedRules(this.#settings.ignore, first?.snapshots.flat() ?? []))
+      this.#report(`note: --ignore ${text} matches nothing in the undisturbed runs`);
+    if (first === undefined || this.#settings.replicas === 0) return undefined;
+    this.steps = summarize(first, this.#settings);
+    for (const step of this.steps) this.#report(`  ${describeStep(step)}`);
+    this.#report(`  the program watches ${listed([...first.trace.watched.keys()])}`);
+    checkExercised(first, this.#settings);
+    return undefined;
+  }
+
+  /** Runs the test, twice if the first run is starved. Errors: CannotTest, and the reason of either signal. */
+  async run(disturbances: readonly Disturbance[], { signal, ...options }: RunOptions = {}): Promise<TrialResult> {
+    for (let chance = 1; ; chance++) {
+      const result = await this.#runOnce({ ...options, disturbances }, signal);
+      if (disturbances.length > 0 && result.findings.some(lacksPort)) this.#limitJobs(1, 'a port was in use');
+      const starvation = result.starvation ?? (disturbances.length === 0 ? describeLostLease(result) : undefined);
+      if (starvation === undefined) return result;
+      options.onRelief?.(undefined);
+      if (chance === RUNNER_LIMITS.chances)
+        throw new CannotTest(
+          `inconclusive: the machine is too busy to judge a finding: ${starvation}`,
+          result.findings[0]?.output,
+        );
+      this.#report(`repeating a run, because ${starvation}`);
+    }
+  }
+
+  async #runOnce(plan: Omit<TrialPlan, 'reference'>, signal: AbortSignal | undefined): Promise<TrialResult> {
+    const reference = this.#reference;
+    const corrected = (): Reference | undefined => reference && this.#reference;
+    const onIdle = (isIdle: boolean): void => {
+      this.#idle += isIdle ? 1 : -1;
+    };
+    this.#running++;
+    try {
+      return await runTrial(this.#settings, { ...plan, reference, corrected, onIdle }, this.#or(signal));
+    } finally {
+      this.#running--;
+    }
+  }
+
+  /**
+   * Reports whether the baseline holds in an undisturbed run that waits long after a step. If not, the baseline is
+   * corrected, and earlier findings are void. Errors: as for `run`.
+   */
+  async control(last: NonNullable<TrialPlan['last']>, signal?: AbortSignal): Promise<boolean> {
+    const { jobs } = this;
+    const result = await this.run([], { last, signal });
+    const {
+      findings: [finding],
+      variations: [variation],
+      heartbeats,
+      timeline,
+    } = result;
+    if (finding === undefined && variation === undefined && heartbeats.length === 0) return true;
+    if (finding !== undefined && jobs > 1) {
+      this.#limitJobs(Math.floor(jobs / 2), finding.text);
+      return false;
+    }
+    this.#add([result]);
+    const what = variation?.text ?? 'a field changes on a timer';
+    if (++this.#corrections > RUNNER_LIMITS.baselineCorrections)
+      throw new CannotTest(
+        `undisturbed runs keep ending in different states (${what}): use --ignore, or a longer --recovery-time`,
+      );
+    this.#report(`  this also varies without faults, and is no longer compared: ${what}`);
+    const [startMs = 0, changeMs = 0] = ['step', 'change'].map(
+      (kind) => timeline.lines.findLast((line) => line.kind === kind)?.atMs,
+    );
+    if (changeMs - startMs > this.#settings.recoveryMs)
+      this.#report(
+        `  a change came ${seconds(changeMs - startMs)} into the step; a longer --recovery-time would test it`,
+      );
+    return false;
+  }
+
+  /** Corrects the baseline after a run that had findings before its first fault. Errors: as for `run`. */
+  async learnFrom(result: TrialResult, signal: AbortSignal): Promise<void> {
+    // A rare value may not recur in a control run. Any other finding is likelier to come from an overloaded machine.
+    if (result.findings.every(({ kind }) => kind === 'different')) this.#add([{ ...result, findings: [] }]);
+    else await this.control({ step: result.step, waitMs: this.waits.briefMs }, signal);
+  }
+
+  /** Records undisturbed runs at the same time, which shows whether that works. If not, returns the problem. */
+  async #recordTogether(): Promise<string | undefined> {
+    const failed = new AbortController();
+    const record = async (): Promise<TrialResult> => {
+      const result = await this.run([], { signal: failed.signal });
+      checkUndisturbed(result);
+      return result;
+    };
+    const length = Math.min(this.jobs, RUNNER_LIMITS.baselineRuns);
+    const results = await Promise.all(Array.from({ length }, () => record().catch((error) => failed.abort(error))));
+    if (failed.signal.reason instanceof CannotTest) return failed.signal.reason.message;
+    failed.signal.throwIfAborted();
+    this.#add(results.flatMap((result) => result ?? []));
+    return undefined;
+  }
+
+  #limitJobs(jobs: number, problem: string): void {
+    if (jobs >= this.jobs) return;
+    this.#report(`making ${counted(jobs, 'run')} at a time, because parallel ones failed: ${problem}`);
+    this.jobs = jobs;
+  }
+
+  #add(results: readonly TrialResult[]): void {
+    for (const result of results) checkUndisturbed(result);
+    const ignore = [...this.#settings.ignore, ...results.flatMap(({ heartbeats }) => heartbeats.map(ruleOf))];
+    this.#settings = { ...this.#settings, ignore };
+    this.#undisturbed.push(...results);
+    const [first, ...others] = this.#undisturbed;
+    this.#reference = first && referenceOf([first, ...others], ignore);
+  }
+
+  #or(signal: AbortSignal | undefined): AbortSignal {
+    return AbortSignal.any([this.#signal, signal ?? []].flat());
+  }
+}
+
+function checkUndisturbed({ findings: [finding], timeline }: TrialResult): void {
+  if (finding === undefined) return;
+  const { kind, text, output = [] } = finding;
+  const cause = kind === 'exited' ? [] : describeLastError(timeline);
+  throw new CannotTest(`without any fault, ${text}${adviceFor(finding)}`, [...output, ...cause]);
+}
+
+/** A program's own deadlines count all time, so a delay that does not starve a run can still end its leadership. */
+export function describeLostLease({ findings: [finding], lostMs, timeline }: TrialResult): string | undefined {
+  const hasLease = timeline.lines.some(({ kind }) => kind === 'lease');
+  if (finding?.kind !== 'exited' || !hasLease || lostMs < RUNNER_LIMITS.harmfulLossMs) return undefined;
+  return `${finding.text} after delays of ${seconds(lostMs)}, which may have cost it its Lease`;
+}
+
+const lacksPort = ({ output = [] }: Finding): boolean => output.some((line) => /address already in use/i.test(line));
+
+function adviceFor(finding: Finding): string {
+  const { kind, text, output = [] } = finding;
+  if (isHang(text)) return ' (--step-timeout)';
+  if (kind === 'never-settles') return '; if that is intended, pass --ignore KIND:FIELD';
+  if (lacksPort(finding)) return '; write {port} in its arguments to give each replica a free port';
+  if (output.some((line) => /unable to find leader election namespace/.test(line)))
+    return '; pass its manifests with --deploy, or set LeaderElectionNamespace in the options of its manager';
+  if (kind !== 'exited') return '';
+  return text.endsWith('code 127') ? '; build it, or correct its path' : '; it must keep running';
+}
+
+const listed = (resources: readonly string[]): string =>
+  resources.length > 5 ? `${resources.length} resources` : resources.toSorted().join(', ') || 'nothing';

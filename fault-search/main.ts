@@ -1,0 +1,184 @@
+import { once } from 'node:events';
+import { mkdirSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type Given, givenOf } from '../config/flag.ts';
+import { invalidValue, UsageError } from '../config/usage-error.ts';
+import { type Flags, parseFlags } from '../config/values.ts';
+import { FAULT_GROUPS } from './explore.ts';
+import { CannotTest, FINDING_KINDS } from './finding.ts';
+import { CHAOS_SEARCH_FLAGS, CHAOS_SESSION_FLAGS } from './flags.ts';
+import { Judge } from './judge.ts';
+import { RUNNER_LIMITS } from './limits.ts';
+import { readReplay } from './replay-file.ts';
+import { type SearchReport, writeReports } from './report/files.ts';
+import { Search, type SearchOptions } from './search.ts';
+import { positiveMs, type Settings, settingsOf, type TestDefinition } from './settings.ts';
+import { withShortDelays } from './simulation.ts';
+import { glob } from './state/ignore.ts';
+import { counted, seconds, type Verdict } from './verdict.ts';
+
+/** Runs `keelson chaos run`. `flags` has the search's and the session's flags. Errors: UsageError. */
+export function chaosRun(test: TestDefinition, flags: Given): Promise<SearchReport> {
+  const options = searchOptions(parseFlags(CHAOS_SEARCH_FLAGS, givenOf(CHAOS_SEARCH_FLAGS, flags)));
+  return session({ command: 'run', test }, flags, (search) => search.explore(options));
+}
+
+/** Runs `keelson chaos replay`. A `program` that is not empty replaces the file's. Errors: UsageError. */
+export function chaosReplay(path: string, program: readonly string[], flags: Given): Promise<SearchReport> {
+  const { test, faults } = readReplay(path, program);
+  if (test.directory !== process.cwd()) progress(`running in ${test.directory}`);
+  return session({ command: 'replay', test }, flags, (search) => search.replay(faults));
+}
+
+function searchOptions(flags: Flags<typeof CHAOS_SEARCH_FLAGS>): SearchOptions {
+  const names = flags.has('faults') ? flags.get('faults').map((name) => name.toLowerCase()) : FAULT_GROUPS;
+  const groups = FAULT_GROUPS.filter((group) => names.includes(group));
+  if (groups.length === 0 || groups.length < new Set(names).size)
+    throw new UsageError(
+      `invalid value "${flags.get('faults')}" for --faults: must be some of ${FAULT_GROUPS.join(', ')}`,
+    );
+  return {
+    runs: flags.get('runs'),
+    groups,
+    seed: flags.get('seed'),
+    keepsGoing: flags.get('keep-going'),
+    shard: parseShard(flags.get('shard')),
+    accept: flags.get('accept').map(parseAccepted),
+  };
+}
+
+function parseShard(text: string): SearchOptions['shard'] {
+  const [, index = 0, count = 0] = /^(\d{1,4})\/(\d{1,4})$/.exec(text)?.map(Number) ?? [];
+  if (index < 1 || index > count) throw invalidValue('shard', text, 'must be I/N with I from 1 to N, such as 2/4');
+  return { index, count };
+}
+
+function parseAccepted(text: string): RegExp {
+  if (!/^[a-z*-]+: \S/.test(text))
+    throw invalidValue('accept', text, "must be KIND: SUBJECT, such as 'leaked: Secret default/db-*'");
+  const pattern = glob(text.replace(/:.*/s, ''));
+  if (!FINDING_KINDS.some((kind) => pattern.test(kind)))
+    progress(`note: --accept '${text}' has no effect; the kinds of findings are ${FINDING_KINDS.join(', ')}`);
+  return glob(text, 's');
+}
+
+/** Parallel runs would share the state that commands keep outside the cluster, and a Deployment's fixed ports. */
+function defaultJobs({ setup, check, deploy }: Settings): number {
+  if (check.length > 0 || (deploy === undefined ? setup.length > 0 : deploy.isolation !== 'full')) return 1;
+  return Math.min(RUNNER_LIMITS.jobsPerCore * availableParallelism(), RUNNER_LIMITS.defaultJobs);
+}
+
+const progress = (line: string): void => void process.stderr.write(`${line}\n`);
+
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+const [INTERRUPTED, TIMED_OUT] = [new Error('interrupted'), new Error('timed out')];
+
+/** Runs a search until it ends, its time is up or a signal arrives, and writes the reports in each case. */
+async function session(
+  what: Pick<Verdict, 'command' | 'test'>,
+  given: Given,
+  work: (search: Search) => Promise<void>,
+): Promise<SearchReport> {
+  const flags = parseFlags(CHAOS_SESSION_FLAGS, givenOf(CHAOS_SESSION_FLAGS, given));
+  const [settings, timeoutMs] = [settingsOf(what.test), positiveMs(flags.get('timeout'), 'timeout')];
+  await settings.deploy?.release();
+  createDirectory(flags.get('report-dir'));
+  const cancel = new AbortController();
+  const interrupt = (): void => cancel.abort(INTERRUPTED);
+  for (const signal of SIGNALS) process.on(signal, interrupt);
+  const timer = setTimeout(() => cancel.abort(TIMED_OUT), timeoutMs);
+  const deadlineMs = performance.now() + timeoutMs;
+  const options = { jobs: flags.get('jobs') ?? defaultJobs(settings), report: progress, signal: cancel.signal };
+  try {
+    const found = await withShortDelays(settings, (quick) =>
+      conduct(new Judge(quick, options), work, { signal: cancel.signal, deadlineMs }),
+    );
+    // The report names its files as the user named the folder.
+    return await writeReports(
+      { ...what, ...found },
+      given.get('report-dir') ?? CHAOS_SESSION_FLAGS['report-dir'].default,
+    );
+  } finally {
+    clearTimeout(timer);
+    for (const signal of SIGNALS) process.off(signal, interrupt);
+  }
+}
+
+async function conduct(
+  judge: Judge,
+  work: (search: Search) => Promise<void>,
+  { signal, deadlineMs }: { readonly signal: AbortSignal; readonly deadlineMs: number },
+): Promise<Omit<Verdict, 'command' | 'test'>> {
+  const startMs = performance.now();
+  const search = new Search(judge, progress, deadlineMs);
+  const abandoned = once(signal, 'abort')
+    .then(() => sleep(RUNNER_LIMITS.stopMs))
+    .then(() => signal.throwIfAborted());
+  const error = await Promise.race([work(search), abandoned]).then(
+    () => undefined,
+    (thrown: unknown): unknown => (signal.aborted ? signal.reason : thrown),
+  );
+  const found = {
+    output: error instanceof CannotTest ? error.output : [],
+    runs: search.runs,
+    failures: search.failures,
+    repaired: search.repaired.toSorted((a, b) => b.afterMs - a.afterMs),
+    unconfirmed: [...search.unconfirmed, ...search.undecided],
+    accepted: [...search.accepted],
+    baseline: judge.steps,
+    coverage: search.plan?.coverage() ?? [],
+    notCompared: judge.notCompared,
+    durationMs: performance.now() - startMs,
+  };
+  return { ...found, ...conclusion(search, error, found) };
+}
+
+function createDirectory(path: string): void {
+  try {
+    mkdirSync(path, { recursive: true });
+  } catch (error) {
+    throw new UsageError(`--report-dir: cannot create ${path}: ${(error as Error).message.split(', ')[0]}`);
+  }
+}
+
+function conclusion(
+  { runs, failures, unconfirmed, accepted, undecided: [suspect], plan, isOutOfTime }: Search,
+  error: unknown,
+  { durationMs, coverage, repaired }: Pick<Verdict, 'durationMs' | 'coverage' | 'repaired'>,
+): Pick<Verdict, 'outcome' | 'summary'> {
+  const unclear = runs.filter(({ result }) => result === 'inconclusive');
+  const done = `${counted(runs.length, 'run')} with ${counted(runs.flatMap(({ faults }) => faults).length, 'fault')} in ${seconds(durationMs)}`;
+  if (failures.length > 0)
+    return { outcome: 'failed', summary: `${counted(failures.length, 'failure')} after ${done}` };
+  if (error === INTERRUPTED) return { outcome: 'interrupted', summary: `no failure in ${done}` };
+  if (error !== undefined && error !== TIMED_OUT)
+    return { outcome: 'error', summary: error instanceof Error ? error.message : String(error) };
+  if (suspect !== undefined)
+    return {
+      outcome: 'error',
+      summary: `--timeout passed before a finding was repaired or confirmed: ${suspect.findings[0]?.text}`,
+    };
+  if (unclear.length === runs.length && (error === TIMED_OUT || runs.length > 0))
+    return {
+      outcome: 'error',
+      summary:
+        unclear[0] === undefined
+          ? '--timeout passed before the first run with faults was complete'
+          : `every run was inconclusive: ${unclear[0].text}`,
+    };
+  const tried = coverage.reduce((sum, group) => sum + group.tried, 0);
+  const all = tried + coverage.flatMap(({ untried }) => untried).length;
+  const planned = plan?.size ?? RUNNER_LIMITS.attempts;
+  const remarks = [
+    ...(all > 0 ? [`${tried} of ${counted(all, 'systematic fault')} tried`] : []),
+    ...(repaired[0] ? [`${repaired.length} repaired after up to ${seconds(repaired[0].afterMs)}`] : []),
+    ...(unconfirmed.length > 0 ? [`${unconfirmed.length} unconfirmed`] : []),
+    ...(accepted.size > 0 ? [counted(accepted.size, 'accepted finding')] : []),
+    ...(unclear.length > 0 ? [`${unclear.length} inconclusive`] : []),
+    ...(error === TIMED_OUT || (isOutOfTime && planned > runs.length)
+      ? [`--timeout left ${counted(planned - runs.length, 'run')} untried`]
+      : []),
+  ];
+  return { outcome: 'passed', summary: [`no failure in ${done}`, ...remarks].join('; ') };
+}

@@ -1,0 +1,54 @@
+import { stringify } from 'yaml';
+import { masked } from '../../kube-client/objects/secrets.ts';
+import type { StoredObject } from '../../kube-client/objects/stored-object.ts';
+import type { Finding } from '../finding.ts';
+import { differingPaths, isObject, type JsonObject, titleOf, valueAt } from './entry.ts';
+import type { Normal } from './normalize.ts';
+
+/** Compares the entries that share one id in the baseline and in a run. Both lists are sorted by their contents. */
+export function describeDifference(expected: readonly Normal[], actual: readonly Normal[]): Finding | undefined {
+  const first = expected[0] ?? actual[0];
+  if (first === undefined) return undefined;
+  const subject = titleOf(first);
+  const finding = (kind: Finding['kind'], text: string): Finding => {
+    const objects = { expected: yamlOf(expected, []), actual: yamlOf(actual, expected) };
+    return { kind, subject, text: `${subject} ${text}`, objects };
+  };
+  if (actual.length === 0) return finding('missing', 'does not exist');
+  // A key with a lease disappears by itself, and its value names its current holder.
+  if (first.entry.lease !== 0n) return undefined;
+  if (expected.length === 0) {
+    const isTerminating = valueAt(first.body, 'metadata', 'deletionTimestamp') !== undefined;
+    return finding('leaked', isTerminating ? 'is stuck in deletion' : 'exists, but not in the undisturbed runs');
+  }
+  if (actual.length !== expected.length) {
+    const kind = actual.length < expected.length ? 'missing' : 'duplicated';
+    return finding(
+      kind,
+      `exists ${actual.length === 1 ? 'once' : `${actual.length} times`} instead of ${expected.length === 1 ? 'once' : expected.length}`,
+    );
+  }
+  const paths = new Set(
+    expected.flatMap(({ body }, i) => differingPaths(body, actual[i]?.body).map((path) => path.join('.'))),
+  );
+  if (paths.size === 0) return undefined;
+  const more = paths.size > SHOWN_PATHS ? ` and ${paths.size - SHOWN_PATHS} more` : '';
+  return finding('different', `differs in ${[...paths].slice(0, SHOWN_PATHS).join(', ')}${more}`);
+}
+
+const SHOWN_PATHS = 3;
+
+function yamlOf(group: readonly Normal[], bases: readonly Normal[]): string {
+  return group
+    .map(({ body }, i) => stringify(shown(body, bases[i]?.body), { lineWidth: 0 }))
+    .join('---\n')
+    .trimEnd();
+}
+
+/** Returns an object with its identity first, and without the values of a Secret. */
+function shown(body: JsonObject, base: JsonObject | undefined): object {
+  const stored = (object: JsonObject): StoredObject => ({ metadata: {}, ...object }) as StoredObject;
+  if (!isObject(body['metadata']) && body['kind'] === undefined) return body;
+  const { apiVersion, kind, metadata, ...rest } = masked(stored(body), base && stored(base));
+  return { apiVersion, kind, metadata, ...rest };
+}

@@ -1,0 +1,367 @@
+import type { RecordedRequest } from '../fault-injection/types.d.ts';
+import { type FailedCommand, runChecks, runCommand } from './commands.ts';
+import type { Disturbance, Trigger } from './disturbance.ts';
+import { Disturber, type Run } from './disturber.ts';
+import { CannotTest, type Finding, isDifference, overlap } from './finding.ts';
+import { LongWait, type Repair, repairOf } from './patience.ts';
+import type { Exit } from './process-group.ts';
+import type { Pace, Recording, Reference } from './reference.ts';
+import type { Replica } from './replica.ts';
+import { isForLease, isWork, WORKLOAD_USER } from './requests.ts';
+import type { Settings } from './settings.ts';
+import { type SettleOptions, settle } from './settle.ts';
+import { Stage } from './stage.ts';
+import type { Checkpoint } from './state/baseline.ts';
+import type { Snapshot } from './state/entry.ts';
+import type { Timeline } from './timeline.ts';
+
+export interface TrialPlan {
+  readonly disturbances: readonly Disturbance[];
+  /** Without it, every step waits for the whole recovery time. */
+  readonly reference: Reference | undefined;
+  /** Returns the reference with the corrections that were made since the run began. */
+  readonly corrected?: () => Reference | undefined;
+  /** The step after which to stop, and the length of a long wait in it. An undisturbed run waits there in any state. */
+  readonly last?: { readonly step: number; readonly waitMs: number } | undefined;
+  /** Whether a long wait cancels the faults of later steps, so that other runs can try them meanwhile. */
+  readonly withdraws?: boolean | undefined;
+  /** Called with the run so far while findings await their repair. Reports whether to go on waiting. */
+  readonly onDoubt?: ((result: TrialResult) => boolean) | undefined;
+  /** Called when those findings are gone. */
+  readonly onRelief?: ((repair: Repair | undefined) => void) | undefined;
+  /** Called with true when the run starts to do nothing but wait, and with false when that ends. */
+  readonly onIdle?: (isIdle: boolean) => void;
+}
+
+export interface TrialResult extends Recording {
+  /** The differences of an undisturbed run from the baseline, which do not end it. */
+  readonly variations: readonly Finding[];
+  /** The problems of the first step that had any. */
+  readonly findings: readonly Finding[];
+  readonly repairs: readonly Repair[];
+  /** Describes how the machine held the run up, if it has findings or is a control run. */
+  readonly starvation: string | undefined;
+  /** The time that the run lost to a busy machine. */
+  readonly lostMs: number;
+  /** The last step that ran. */
+  readonly step: number;
+  /** Why the run proves nothing, if it does not. */
+  readonly inconclusive: string | undefined;
+  readonly fired: readonly Disturbance[];
+  readonly timeline: Timeline;
+}
+
+/** Runs the test once on a new cluster. Errors: CannotTest, and the signal's reason. */
+export async function runTrial(settings: Settings, plan: TrialPlan, signal: AbortSignal): Promise<TrialResult> {
+  signal.throwIfAborted();
+  // Only faults of the control plane need more than one instance.
+  const members = plan.disturbances.some(({ kind }) => kind === 'control-plane') ? 3 : 1;
+  const stage = await Stage.start(settings, members, signal);
+  const stopClock = stage.timeline.clock.keepRunning();
+  try {
+    return await new Trial(stage, plan).run();
+  } finally {
+    stopClock();
+    await stage.close();
+  }
+}
+
+class Trial {
+  readonly #stage: Stage;
+  readonly #plan: TrialPlan;
+  readonly #disturber: Disturber;
+  readonly #run: Run;
+  readonly #snapshots: Snapshot[] = [];
+  readonly #pace: Pace[] = [];
+  readonly #variations: Finding[] = [];
+  readonly #wait: LongWait;
+  readonly #repairs: Repair[] = [];
+  /** The first exit of this step after which the program was restarted. */
+  #crash: Finding | undefined;
+  #setupRevision = 0;
+  #checkpoint: Checkpoint | undefined;
+  #firstWatches: readonly string[] = [];
+  #inconclusive: string | undefined;
+
+  constructor(stage: Stage, plan: TrialPlan) {
+    this.#stage = stage;
+    this.#plan = plan;
+    this.#disturber = new Disturber(stage);
+    this.#run = { stage, disturber: this.#disturber };
+    this.#wait = new LongWait(this.#run, {
+      lengthMs: () => this.#waitMs,
+      onDoubt: (findings) => this.#onDoubt(findings),
+      onRelief: (repair) => {
+        if (repair !== undefined) this.#noteRepair(repair);
+        plan.onRelief?.(repair);
+      },
+      onIdle: (isIdle) => plan.onIdle?.(isIdle),
+    });
+  }
+
+  async run(): Promise<TrialResult> {
+    const { activity, settings, timeline } = this.#stage;
+    await this.#prepare();
+    this.#setupRevision = this.#stage.observer.revision;
+    let findings = await this.#step(0);
+    const last = this.#plan.last?.step ?? settings.workload.length;
+    while (findings.length === 0 && this.#inconclusive === undefined && activity.step < last)
+      findings = await this.#step(activity.step + 1);
+    if (findings.length === 0 && this.#inconclusive === undefined && last === settings.workload.length)
+      findings = await runChecks(this.#run, this.#isUndisturbed ? undefined : this.#wait);
+    if (findings.length === 0) this.#noteCrash();
+    for (const { text } of findings) timeline.add({ kind: 'finding', source: 'finding', text });
+    return this.#resultOf(findings);
+  }
+
+  get #isUndisturbed(): boolean {
+    return this.#plan.disturbances.length === 0;
+  }
+
+  get #reference(): Reference | undefined {
+    return this.#plan.corrected?.() ?? this.#plan.reference;
+  }
+
+  get #waitMs(): number {
+    const { activity, settings } = this.#stage;
+    return this.#plan.last?.step === activity.step ? this.#plan.last.waitMs : settings.patienceMs;
+  }
+
+  #onDoubt(findings: readonly Finding[]): boolean {
+    if (this.#isUndisturbed) return true;
+    if (this.#disturber.fired.length === 0) return false;
+    if (this.#plan.withdraws === true) this.#disturber.withdraw();
+    return this.#plan.onDoubt?.(this.#resultOf(this.#withPermanent(findings))) ?? true;
+  }
+
+  #noteRepair(repair: Repair): void {
+    this.#repairs.push(repair);
+    this.#stage.timeline.add({ kind: 'process', source: 'repair', text: `repaired: ${repair.findings[0]?.text}` });
+  }
+
+  #noteCrash(): void {
+    if (this.#crash !== undefined && this.#inconclusive === undefined)
+      this.#noteRepair(repairOf(this.#run, [this.#crash]));
+    this.#crash = undefined;
+  }
+
+  #resultOf(findings: readonly Finding[]): TrialResult {
+    const { activity, leadership, redactor, settings, timeline } = this.#stage;
+    const isControl = this.#isUndisturbed && this.#plan.last !== undefined;
+    const electsByKey =
+      settings.replicas > 1 && leadership.leader() !== undefined && leadership.checkKeys() === undefined;
+    return {
+      findings: findings.map(redactor.finding),
+      repairs: this.#repairs.map((repair) => ({ ...repair, findings: repair.findings.map(redactor.finding) })),
+      starvation: findings.length > 0 || isControl ? timeline.clock.starvation : undefined,
+      lostMs: timeline.clock.lostMs,
+      step: activity.step,
+      inconclusive: this.#inconclusive,
+      fired: [...this.#disturber.fired],
+      snapshots: this.#snapshots,
+      trace: {
+        writes: activity.writes,
+        watched: activity.watched(),
+        hasElection: leadership.electsByLease || electsByKey,
+      },
+      setupRevision: this.#setupRevision,
+      variations: this.#variations.map(redactor.finding),
+      heartbeats: activity.heartbeats,
+      firstWatches: this.#firstWatches,
+      pace: this.#pace,
+      electsByKey,
+      timeline: timeline.masked(redactor.text),
+    };
+  }
+
+  async #prepare(): Promise<void> {
+    const stage = this.#stage;
+    for (const command of stage.settings.setup) {
+      const failed = await runCommand(this.#run, command, { user: 'setup' });
+      if (failed !== undefined) throw new CannotTest(failed.finding.text, failed.finding.output);
+    }
+    await stage.observer.start();
+    const known = [...stage.observer.snapshot(), ...(this.#plan.reference?.secrets ?? [])];
+    for (const entry of known) stage.redactor.note(entry);
+    await stage.addReplicas((replica, exit) => this.#onExit(replica, exit));
+    stage.faults.onRequest((request) => this.#onRequest(request));
+    await this.#disturber.install(this.#plan.disturbances);
+  }
+
+  #onRequest(request: RecordedRequest): void {
+    const { activity, leadership, replicas, settings } = this.#stage;
+    const replica = replicas.find(({ name }) => name === request.user);
+    if (replica !== undefined || request.user === WORKLOAD_USER) activity.noteRequest(request);
+    if (replica === undefined) return;
+    replica.isConnected = true;
+    // No client of the Kubernetes API can detect that it was frozen before it writes, so only the effects are judged.
+    // The same holds for a write that a failing instance delays.
+    const hadOutage = this.#disturber.fired.some(({ kind }) => kind === 'control-plane');
+    const isExempt = activity.step === 0 || hadOutage || this.#disturber.frozen.has(replica.name);
+    const isIgnored = settings.ignore.some(
+      ({ kind, field }) =>
+        field === undefined && [request.resource, request.resource.slice(0, -1)].some((one) => kind.test(one)),
+    );
+    leadership.noteRequest(request, {
+      needsLead: isWork(request) && !isExempt && !isIgnored && !activity.isForLock(request),
+      isStarting: activity.step === 0,
+    });
+    if (request.isWrite && isForLease(request))
+      for (const one of replicas) one.setLeading(one.name === leadership.leader());
+  }
+
+  #onExit(replica: Replica, { text }: Exit): void {
+    if (this.#disturber.forgive(replica)) return;
+    const name = this.#stage.replicas.length === 1 ? 'the program' : replica.name;
+    const exit: Finding = { kind: 'exited', subject: 'the program', text: `${name} ${text}`, output: replica.output };
+    const mayRecover = this.#disturber.fired.length > 0 && this.#waitMs > 0;
+    if (mayRecover && this.#disturber.revive(replica, this.#waitMs)) this.#crash ??= exit;
+    else this.#stage.exited ??= exit;
+  }
+
+  async #step(step: number): Promise<readonly Finding[]> {
+    const { activity, observer, settings, timeline } = this.#stage;
+    const { reference } = this.#plan;
+    const command = settings.workload[step - 1];
+    activity.beginStep(step);
+    const endBar = timeline.begin(
+      { kind: 'step', source: step === 0 ? 'start' : `step ${step}`, text: command ?? 'the program starts' },
+      'step',
+      'steps',
+    );
+    await this.#disturber.reach({ type: 'start', step });
+    const startMs = timeline.now();
+    activity.isCommandRunning = true;
+    const [usualMs, wait] = [reference?.pace[step]?.commandMs, this.#isUndisturbed ? undefined : this.#wait];
+    const failed =
+      command === undefined
+        ? await this.#startProgram()
+        : await runCommand(this.#run, command, { user: WORKLOAD_USER, usualMs, wait });
+    if (failed === undefined) this.#wait.end({ isRepaired: true });
+    activity.isCommandRunning = false;
+    const commandMs = timeline.now() - startMs;
+    if (failed !== undefined && this.#isUndisturbed) return [this.#stage.exited ?? failed.finding];
+    await this.#disturber.reach({ type: 'exit', step });
+    let findings = await (this.#isUndisturbed ? this.#settleUndisturbed() : this.#conclude(failed));
+    // What happens in a long wait must not prolong the steps of other runs.
+    this.#pace.push({ commandMs, workMs: timeline.now() - startMs - activity.idleMs, gapMs: activity.longestGapMs });
+    if (findings.length === 0 && this.#isUndisturbed && step === this.#plan.last?.step) findings = await this.#linger();
+    endBar();
+    const snapshot = observer.snapshot();
+    this.#snapshots.push(snapshot);
+    if (!this.#disturber.spansSteps) this.#checkpoint = { step, snapshot };
+    if (step === 0) {
+      this.#firstWatches = [...activity.watchedAtMs.keys()];
+      activity.startRevision = observer.revision;
+    }
+    const all = this.#withPermanent(findings);
+    if (all.length === 0) this.#noteCrash();
+    return all;
+  }
+
+  /** Adds the harm that the state does not show. */
+  #withPermanent(findings: readonly Finding[]): readonly Finding[] {
+    const { leadership } = this.#stage;
+    const twoLeaders = leadership.checkLeases() ?? (this.#reference?.electsByKey ? leadership.checkKeys() : undefined);
+    const seen = this.#disturber.findings;
+    return [twoLeaders ?? [], seen, findings.filter((one) => !overlap(seen, [one]))].flat();
+  }
+
+  #settle({ isPatient }: Pick<SettleOptions, 'isPatient'>): Promise<readonly Finding[]> {
+    const [reference, isUndisturbed] = [this.#reference, this.#isUndisturbed];
+    return settle(this.#run, { reference, since: this.#checkpoint, isUndisturbed, isPatient });
+  }
+
+  async #settleUndisturbed(isPatient = this.#stage.activity.step === this.#plan.last?.step): Promise<Finding[]> {
+    const findings = await this.#settle({ isPatient });
+    this.#variations.push(...findings.filter(isDifference));
+    return findings.filter((finding) => !isDifference(finding));
+  }
+
+  /** Waits in a control run for changes that the program makes late, without any fault. */
+  async #linger(): Promise<readonly Finding[]> {
+    const { activity } = this.#stage;
+    let findings: readonly Finding[] = [];
+    while (findings.length === 0 && this.#variations.length === 0) {
+      const { changes } = activity;
+      const hasChanged = (): boolean => activity.changes > changes;
+      if (!(await this.#wait.endure([], hasChanged))) break;
+      if (hasChanged()) findings = await this.#settleUndisturbed(false);
+    }
+    return this.#stage.exited === undefined ? findings : [this.#stage.exited];
+  }
+
+  /** Waits for the end of a step with faults, some of which begin only once it has settled. */
+  async #conclude(failed: FailedCommand | undefined): Promise<readonly Finding[]> {
+    const findings = await this.#awaitRepair(failed);
+    if (findings.length > 0 || this.#inconclusive !== undefined) return findings;
+    const hadMore = await this.#disturber.reach({ type: 'settled', step: this.#stage.activity.step });
+    return hadMore ? this.#awaitRepair(undefined) : [];
+  }
+
+  /** Returns the findings that outlast a long wait, unless the workload or a fault is to blame for them. */
+  async #awaitRepair(failed: FailedCommand | undefined): Promise<readonly Finding[]> {
+    const { activity } = this.#stage;
+    const changesAtExit = activity.changes;
+    for (let isChanged = true; ; ) {
+      const reference = this.#reference;
+      const found = await this.#settle({ isPatient: false });
+      const findings = this.#blame(
+        found,
+        failed && { ...failed, wasIdle: failed.wasIdle && activity.changes === changesAtExit },
+      );
+      if (findings.length === 0) {
+        this.#wait.end({ isRepaired: isChanged && this.#inconclusive === undefined });
+        return [];
+      }
+      const { changes } = activity;
+      const isRestless = findings.some(({ kind }) => kind === 'never-settles');
+      const hasNews = (): boolean =>
+        isRestless || activity.changes > changes || this.#disturber.isBusy || this.#reference !== reference;
+      if (!(await this.#wait.endure(findings, hasNews))) return findings;
+      await this.#stage.observer.catchUp();
+      if (!hasNews()) return this.#stage.exited === undefined ? findings : [this.#stage.exited];
+      isChanged = isRestless || activity.changes > changes;
+    }
+  }
+
+  #blame(findings: readonly Finding[], failed: FailedCommand | undefined): readonly Finding[] {
+    const differs = findings.some(isDifference);
+    if (failed !== undefined && differs) {
+      // The rest of the command did not run, so the differences say nothing about the program.
+      if (failed.wasIdle) return [failed.finding];
+      this.#inconclusive = `${failed.finding.text} during a fault`;
+    } else this.#inconclusive = this.#disturber.problem ?? (differs ? this.#otherWrites() : undefined);
+    return this.#inconclusive === undefined ? findings : [];
+  }
+
+  /** Describes how the workload's writes differ in kind from the baseline's, for example by a missing create. */
+  #otherWrites(): string | undefined {
+    const { writes, step: current } = this.#stage.activity;
+    const kindsOf = (all: readonly Trigger[]): readonly string[] =>
+      all.flatMap(({ by, step, verb, resource }) =>
+        by === 'workload' && step <= current ? `${verb} of ${resource} in step ${step}` : [],
+      );
+    const [usual, made] = [new Set(kindsOf(this.#plan.reference?.trace.writes ?? [])), new Set(kindsOf(writes))];
+    const other = [...usual, ...made].find((kind) => usual.has(kind) !== made.has(kind));
+    return other && `the workload made other writes than without faults (${other})`;
+  }
+
+  async #startProgram(): Promise<undefined> {
+    const { activity, replicas, settings } = this.#stage;
+    for (const replica of replicas) replica.start();
+    const areConnected = await this.#stage.until(
+      () => replicas.every(({ isConnected }) => isConnected),
+      settings.stepTimeoutMs,
+    );
+    if (!areConnected && this.#stage.exited === undefined) {
+      const problem = `the program sent no request within ${settings.stepTimeoutMs / 1000} s (--step-timeout)`;
+      const advice =
+        'it must use the KUBECONFIG or ETCD_ENDPOINTS variable, or get {kubeconfig} or {etcd} as an argument';
+      throw new CannotTest(`${problem}: ${advice}`, replicas.find(({ isConnected }) => !isConnected)?.output);
+    }
+    const watches = this.#plan.reference?.firstWatches ?? [];
+    await this.#stage.until(() => watches.every((resource) => activity.watchedAtMs.has(resource)), settings.recoveryMs);
+    return undefined;
+  }
+}
