@@ -35,7 +35,3 @@ export function isDamage(error: unknown): error is ArchiveError {
 export function isUnreadable(error: unknown): error is ArchiveError {
   return error instanceof ArchiveError && (error.code === 'KEY' || isDamage(error));
 }
-
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}

@@ -1,8 +1,8 @@
 import type { CancelSignal } from '../base/cancel.ts';
+import { messageOf } from '../base/error-message.ts';
 import { currentHeader } from '../etcd-client/current-header.ts';
 import type { KvClient } from '../etcd-client/kv-client.ts';
 import type { Clock, Logger } from '../io/interfaces.ts';
-import { messageOf } from './archive-error.ts';
 import { MIRROR_LIMITS } from './limits.ts';
 
 /** One member of the followed store, and its cluster's state at the time of a linearizable call. */

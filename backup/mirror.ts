@@ -1,3 +1,4 @@
+import { messageOf } from '../base/error-message.ts';
 import type { KvClient, WatchStream } from '../etcd-client/kv-client.ts';
 import type { Clock } from '../io/interfaces.ts';
 import { sleep } from '../io/timers.ts';
@@ -18,7 +19,6 @@ import {
   WatchFilter,
   type WatchResponse,
 } from '../proto/gen/etcd.ts';
-import { messageOf } from './archive-error.ts';
 import { MIRROR_LIMITS } from './limits.ts';
 import { compareWithStore } from './mirror-compare.ts';
 import type { Contact, MirrorSource } from './mirror-source.ts';

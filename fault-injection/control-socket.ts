@@ -3,6 +3,7 @@ import { chmod, mkdir, rm } from 'node:fs/promises';
 import { connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { messageOf } from '../base/error-message.ts';
 import { Nearby } from '../io/node/lock-socket.ts';
 import { parseFault } from './catalogue.ts';
 import type { Injector } from './injector.ts';
@@ -75,7 +76,7 @@ async function serve(socket: Socket, injector: Injector): Promise<void> {
     });
   } catch (error) {
     const isUsage = error instanceof TypeError || error instanceof RangeError || error instanceof SyntaxError;
-    send({ error: error instanceof Error ? error.message : String(error), isUsage });
+    send({ error: messageOf(error), isUsage });
   }
   socket.end();
 }

@@ -1,3 +1,4 @@
+import { messageOf } from '../base/error-message.ts';
 import type { ClientFault, InjectedFault, RecordedRequest } from '../fault-injection/types.d.ts';
 import { type Disturbance, describeDisturbance } from './disturbance.ts';
 import type { FaultContext, Moment } from './fault-context.ts';
@@ -128,7 +129,7 @@ export class Disturber {
     try {
       await work();
     } catch (error) {
-      this.problem ??= `a fault could not be carried out: ${error instanceof Error ? error.message : String(error)}`;
+      this.problem ??= `a fault could not be carried out: ${messageOf(error)}`;
     }
     this.#tasks.delete(task);
     this.#stage.activity.touch();

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { messageOf } from '../base/error-message.ts';
 import { type Given, givenOf } from '../config/flag.ts';
 import { invalidValue, UsageError } from '../config/usage-error.ts';
 import { type Flags, parseFlags } from '../config/values.ts';
@@ -152,8 +153,7 @@ function conclusion(
   if (failures.length > 0)
     return { outcome: 'failed', summary: `${counted(failures.length, 'failure')} after ${done}` };
   if (error === INTERRUPTED) return { outcome: 'interrupted', summary: `no failure in ${done}` };
-  if (error !== undefined && error !== TIMED_OUT)
-    return { outcome: 'error', summary: error instanceof Error ? error.message : String(error) };
+  if (error !== undefined && error !== TIMED_OUT) return { outcome: 'error', summary: messageOf(error) };
   if (suspect !== undefined)
     return {
       outcome: 'error',

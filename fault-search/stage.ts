@@ -2,6 +2,7 @@ import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { assert } from '../base/assert.ts';
+import { messageOf } from '../base/error-message.ts';
 import type { Cluster } from '../embed/keelson.d.ts';
 import { startCluster } from '../embed/start-cluster.ts';
 import type { InterceptorHooks } from '../fault-injection/api-interceptor.ts';
@@ -74,7 +75,7 @@ export class Stage {
     };
     const cluster = await startCluster({ members, nodes, manifests, flags, faults: true }, hooks, image).catch(
       (error: unknown) => {
-        throw new CannotTest(`the cluster did not start: ${error instanceof Error ? error.message : String(error)}`);
+        throw new CannotTest(`the cluster did not start: ${messageOf(error)}`);
       },
     );
     stage = new Stage(settings, cluster, signal);

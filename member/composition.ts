@@ -1,4 +1,5 @@
 import { type Index, type MemberId, NO_MEMBER } from '../base/brand.ts';
+import { messageOf } from '../base/error-message.ts';
 import { sealCommand } from '../proto/command.ts';
 import { RAFT_DEFAULTS } from '../raft/limits.ts';
 import { createRaft } from '../raft/node.ts';
@@ -263,7 +264,7 @@ export function makeDriver(context: MemberContext): Driver {
     install: (meta) => install(context, meta),
     readChunk: (wanted) =>
       context.snapshots.read(wanted).catch((error: unknown) => {
-        events.fact({ type: 'snapshotFailed', reason: error instanceof Error ? error.message : String(error) });
+        events.fact({ type: 'snapshotFailed', reason: messageOf(error) });
         return undefined; // Raft retries the read later
       }),
     onFailure: (error) => events.onFailure(error),

@@ -1,4 +1,4 @@
-import { messageOf } from '../backup/archive-error.ts';
+import { messageOf } from '../base/error-message.ts';
 import { StoreError } from '../base/store-error.ts';
 import { currentHeader } from '../etcd-client/current-header.ts';
 import { connectGrpcClient, type GrpcClient, type KvClientOptions } from '../etcd-client/grpc-client.ts';

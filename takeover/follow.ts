@@ -1,6 +1,6 @@
-import { messageOf } from '../backup/archive-error.ts';
 import { OutOfStep } from '../backup/mirror.ts';
 import type { CancelSignal } from '../base/cancel.ts';
+import { messageOf } from '../base/error-message.ts';
 import type { Logger } from '../io/interfaces.ts';
 import { sleep } from '../io/timers.ts';
 import type { Member } from '../member/member.ts';

@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto';
+import { messageOf } from '../../base/error-message.ts';
 import { tokenReviewStatus } from '../api/authentication/token-review.ts';
 import { isArray, isObject, type JsonObject, textAt } from '../scheme/json.ts';
 import { AnswerCache } from '../webhooks/answer-cache.ts';
@@ -50,7 +51,7 @@ export function tokenWebhook(server: WebhookServer, options: TokenWebhookOptions
         return await answers.get(key, () => ask(token, audiences));
       } catch (error) {
         onError('the authentication webhook did not respond', error);
-        return { type: 'rejected', why: error instanceof Error ? error.message : String(error) };
+        return { type: 'rejected', why: messageOf(error) };
       }
     },
   };

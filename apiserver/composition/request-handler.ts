@@ -1,5 +1,6 @@
 import type { Registry as MetricsRegistry } from 'prom-client';
 import { Cancellation } from '../../base/cancel.ts';
+import { messageOf } from '../../base/error-message.ts';
 import type { UsageReport } from '../../base/usage-report.ts';
 import type { KvClient } from '../../etcd-client/kv-client.ts';
 import type { Accounts } from '../accounts/accounts.ts';
@@ -152,7 +153,7 @@ function componentsOf({ kv, storeServers }: ServerSettings): Promise<readonly Co
   const problemOf = (client: KvClient): Promise<string | undefined> =>
     client.status({ timeoutMs: STATUS_MS }).then(
       () => undefined,
-      (error: unknown) => (error instanceof Error ? error.message : String(error)),
+      (error: unknown) => messageOf(error),
     );
   const ask = async (connect: () => KvClient): Promise<string | undefined> => {
     const client = connect();

@@ -1,3 +1,4 @@
+import { messageOf } from '../../base/error-message.ts';
 import type { Presence } from '../controller-runner/leadership.ts';
 import { type Background, type BackgroundParts, startBackground, startFollowing, startReading } from './background.ts';
 
@@ -34,7 +35,7 @@ export class ServerLife {
     try {
       await this.#background.ready;
     } catch (error) {
-      this.#problem = error instanceof Error ? error.message : String(error);
+      this.#problem = messageOf(error);
       logger.error({ err: error }, 'the server cannot become ready');
       throw error;
     }

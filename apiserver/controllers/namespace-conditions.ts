@@ -1,3 +1,4 @@
+import { messageOf } from '../../base/error-message.ts';
 import type { NamespaceCondition } from '../api/core/namespace.ts';
 import { timestamp } from '../registry/object-meta.ts';
 
@@ -46,7 +47,7 @@ export function conditionsOf(
           type: 'NamespaceDeletionContentFailure',
           status: 'True',
           reason: 'ContentDeletionFailed',
-          message: `Failed to delete all resource types, ${failed.length} remaining: ${failed.map(({ error }) => (error instanceof Error ? error.message : String(error))).join(', ')}`,
+          message: `Failed to delete all resource types, ${failed.length} remaining: ${failed.map(({ error }) => messageOf(error)).join(', ')}`,
         },
     held.length === 0
       ? {

@@ -1,4 +1,5 @@
 import { Counter, Gauge, Registry } from 'prom-client';
+import { messageOf } from '../../base/error-message.ts';
 import type { Endpoint } from '../filters/exchange.ts';
 import { bytesReply, type Headers, type Reply, textReply } from '../handlers/reply.ts';
 
@@ -105,6 +106,6 @@ async function problemOf(check: HealthCheck): Promise<string | undefined> {
   try {
     return await check.check();
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    return messageOf(error);
   }
 }

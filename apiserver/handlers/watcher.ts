@@ -1,4 +1,5 @@
 import { Cancellation, type CancelSignal } from '../../base/cancel.ts';
+import { messageOf } from '../../base/error-message.ts';
 import type { Random } from '../../base/random.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { Pacer } from '../../io/pacer.ts';
@@ -271,5 +272,4 @@ function* linesOf(objects: Iterable<Parameters<typeof stateLine>[0]>, form: Even
   for (const object of objects) yield stateLine(object, form);
 }
 
-const asStatus = (error: unknown): ApiError =>
-  error instanceof ApiError ? error : internalError(error instanceof Error ? error.message : String(error));
+const asStatus = (error: unknown): ApiError => (error instanceof ApiError ? error : internalError(messageOf(error)));

@@ -1,6 +1,7 @@
 import { createRequire } from 'node:module';
 import type { RE2JS } from 're2js';
 import { BoundedMap } from '../../base/bounded-map.ts';
+import { messageOf } from '../../base/error-message.ts';
 import { SCHEME_LIMITS } from './limits.ts';
 import { compileWork, countInstructions } from './pattern-work.ts';
 import { countWork } from './work.ts';
@@ -79,6 +80,6 @@ function compileWeakly(pattern: string): WeakRef<RE2JS> | string {
   try {
     return new WeakRef(countInstructions(re2().RE2JS.compile(pattern)));
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    return messageOf(error);
   }
 }

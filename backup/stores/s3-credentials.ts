@@ -1,8 +1,9 @@
 import { createRequire } from 'node:module';
 import type * as Providers from '@aws-sdk/credential-providers';
+import { messageOf } from '../../base/error-message.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { readBody } from '../../net/http-response.ts';
-import { ArchiveError, messageOf } from '../archive-error.ts';
+import { ArchiveError } from '../archive-error.ts';
 import { S3_LIMITS } from '../limits.ts';
 import { checkCredentials, type RoleSource, type S3Credentials, type S3Settings } from './s3-settings.ts';
 import type { S3Transport } from './s3-transport.ts';

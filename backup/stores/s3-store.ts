@@ -1,4 +1,5 @@
-import { ArchiveError, messageOf } from '../archive-error.ts';
+import { messageOf } from '../../base/error-message.ts';
+import { ArchiveError } from '../archive-error.ts';
 import { S3_LIMITS } from '../limits.ts';
 import type { ObjectStore, Pieces, StoredObject } from '../object-store.ts';
 import { S3Client, type S3Options, type S3Request } from './s3-client.ts';

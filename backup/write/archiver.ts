@@ -1,8 +1,9 @@
+import { messageOf } from '../../base/error-message.ts';
 import type { Clock, Logger } from '../../io/interfaces.ts';
 import { sleep } from '../../io/timers.ts';
 import type { Member } from '../../member/member.ts';
 import type { Archive, TimelineWriter } from '../archive.ts';
-import { ArchiveError, messageOf } from '../archive-error.ts';
+import { ArchiveError } from '../archive-error.ts';
 import { steadyTime } from '../clock.ts';
 import type { Files } from '../files.ts';
 import { baseName, segmentName } from '../format/names.ts';

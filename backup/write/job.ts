@@ -1,5 +1,5 @@
+import { messageOf } from '../../base/error-message.ts';
 import type { Clock, Logger } from '../../io/interfaces.ts';
-import { messageOf } from '../archive-error.ts';
 
 export interface JobOptions {
   readonly clock: Clock;

@@ -1,11 +1,11 @@
 import type { Archive, Listing } from '../../backup/archive.ts';
-import { messageOf } from '../../backup/archive-error.ts';
 import { chainsOf } from '../../backup/chains.ts';
 import { type Files, newestFiles } from '../../backup/files.ts';
 import { listArchive, planRestore } from '../../backup/read/plan.ts';
 import { stateAt } from '../../backup/read/restore.ts';
 import { verifyArchive } from '../../backup/read/verify.ts';
 import { utf8Text } from '../../base/bytes.ts';
+import { messageOf } from '../../base/error-message.ts';
 import type { Prng } from '../../base/prng.ts';
 import { decodeKeyValue, EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';
 import type { Machine } from '../../storage/machine/machine.ts';

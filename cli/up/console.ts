@@ -1,5 +1,6 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { messageOf } from '../../base/error-message.ts';
 import { writePrivate } from '../../pki/store.ts';
 import { readKubeconfig } from '../flags/kubeconfig.ts';
 import type { LocalCluster } from './cluster.ts';
@@ -37,7 +38,7 @@ export async function openConsole(options: UpConsoleOptions): Promise<{ close():
       store: await cluster.storeAccess(),
       observeBackup: (await import('../status/console-backup.ts')).observeBackup,
       kill: (name) => cluster.kill(name),
-      onSignIn: (_, next) => void signedIn(next).catch((error: unknown) => say(textOf(error))),
+      onSignIn: (_, next) => void signedIn(next).catch((error: unknown) => say(messageOf(error))),
     });
     process.stdout.write(`\nConsole, for one browser: ${await linkOn(process.stdout, running.link)}\n`);
     return {
@@ -48,10 +49,8 @@ export async function openConsole(options: UpConsoleOptions): Promise<{ close():
     };
   } catch (error) {
     const isTaken = (error as NodeJS.ErrnoException).code === 'EADDRINUSE';
-    const why = isTaken ? `port ${port} is in use; choose another with --console-port` : textOf(error);
+    const why = isTaken ? `port ${port} is in use; choose another with --console-port` : messageOf(error);
     say(`cannot start the console: ${why}`);
     return undefined;
   }
 }
-
-const textOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));

@@ -1,3 +1,4 @@
+import { messageOf } from '../../base/error-message.ts';
 import { cipherOf } from '../../io/node/tls/cipher-suites.ts';
 import { loadTlsMaterial } from '../../io/node/tls/material.ts';
 import { TlsFileError, type TlsFileRole, type TlsSettings, type TlsVersion } from '../../io/node/tls/settings.ts';
@@ -156,10 +157,7 @@ function checked(settings: TlsSettings, names: FlagOf): TlsChoice {
   } catch (error) {
     if (error instanceof TlsFileError)
       throw new UsageError(`--${names[error.role]}: ${error.message}`, names[error.role]);
-    throw new UsageError(
-      `--${names.certFile}: it cannot be used: ${error instanceof Error ? error.message : String(error)}`,
-      names.certFile,
-    );
+    throw new UsageError(`--${names.certFile}: it cannot be used: ${messageOf(error)}`, names.certFile);
   }
   return { type: 'files', settings };
 }

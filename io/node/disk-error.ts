@@ -1,3 +1,4 @@
+import { messageOf } from '../../base/error-message.ts';
 import { DiskError, type DiskErrorCode } from '../interfaces.ts';
 
 const CODE_OF: Readonly<Record<string, DiskErrorCode>> = {
@@ -18,7 +19,7 @@ const CODE_OF: Readonly<Record<string, DiskErrorCode>> = {
 export function toDiskError(error: unknown, path: string): DiskError {
   if (error instanceof DiskError) return error;
   const code = errnoOf(error);
-  const detail = error instanceof Error ? error.message : String(error);
+  const detail = messageOf(error);
   return new DiskError((code !== undefined && CODE_OF[code]) || 'IO', path, detail);
 }
 

@@ -1,5 +1,6 @@
 import { parentPort } from 'node:worker_threads';
 import { compareSync, hashSync } from 'bcryptjs';
+import { messageOf } from '../../base/error-message.ts';
 
 /** A job for a thread that checks passwords. */
 export type PasswordJob =
@@ -20,6 +21,6 @@ function done(job: PasswordJob): PasswordResult {
     const result = job.type === 'hash' ? hashSync(job.password, job.cost) : compareSync(job.password, job.hash);
     return { id: job.id, result };
   } catch (error) {
-    return { id: job.id, error: error instanceof Error ? error.message : String(error) };
+    return { id: job.id, error: messageOf(error) };
   }
 }

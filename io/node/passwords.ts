@@ -1,6 +1,7 @@
 import { createHmac, randomBytes } from 'node:crypto';
 import { Worker } from 'node:worker_threads';
 import { BoundedMap } from '../../base/bounded-map.ts';
+import { messageOf } from '../../base/error-message.ts';
 import { type Passwords, PasswordsBusyError } from '../interfaces.ts';
 import { IO_LIMITS } from '../limits.ts';
 import type { PasswordJob, PasswordResult } from './password-worker.ts';
@@ -56,7 +57,7 @@ class ThreadedPasswords implements Passwords {
     if (this.#worker !== undefined) return this.#worker;
     const worker = new Worker(new URL('./password-worker.js', import.meta.url), { name: 'passwords' });
     worker.on('message', (result: PasswordResult) => this.#answered(result));
-    worker.on('error', (error) => this.#lost(worker, error instanceof Error ? error.message : String(error)));
+    worker.on('error', (error) => this.#lost(worker, messageOf(error)));
     worker.on('exit', () => this.#lost(worker, 'it ended'));
     this.#worker = worker;
     return worker;

@@ -1,3 +1,4 @@
+import { messageOf } from '../../base/error-message.ts';
 import { StoreError } from '../../base/store-error.ts';
 import type { Clock, Connection } from '../../io/interfaces.ts';
 import {
@@ -68,7 +69,7 @@ class Serving {
         this.#onFrame(decodePeerFrame(payload).frame);
       }
     } catch (error) {
-      this.#refuse(error instanceof Error ? error.message : String(error));
+      this.#refuse(messageOf(error));
     }
   }
 

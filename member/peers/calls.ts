@@ -1,3 +1,4 @@
+import { messageOf } from '../../base/error-message.ts';
 import { StoreError, type StoreErrorCode } from '../../base/store-error.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import type { PeerAnswer, PeerCall, PeerCallError } from '../../proto/gen/peer.ts';
@@ -99,7 +100,7 @@ export class NotSentError extends StoreError {
 export function errorToWire(error: unknown): PeerCallError {
   if (error instanceof StoreError)
     return { code: error.code, text: error.message, compactRevision: error.compactRevision ?? 0 };
-  return { code: 'INTERNAL', text: error instanceof Error ? error.message : String(error), compactRevision: 0 };
+  return { code: 'INTERNAL', text: messageOf(error), compactRevision: 0 };
 }
 
 function errorFromWire({ code, text, compactRevision }: PeerCallError): StoreError {

@@ -1,3 +1,4 @@
+import { messageOf } from '../../base/error-message.ts';
 import type { Random } from '../../base/random.ts';
 import type { Clock, Connection, Network } from '../../io/interfaces.ts';
 import { every } from '../../io/timers.ts';
@@ -128,7 +129,7 @@ export class PeerLink {
       if (this.#closed) connection.close();
       else this.#greet(connection);
     } catch (error) {
-      this.#retry(error instanceof Error ? error.message : String(error), false, clock.nowMs() - startMs);
+      this.#retry(messageOf(error), false, clock.nowMs() - startMs);
     }
   }
 
@@ -154,7 +155,7 @@ export class PeerLink {
     try {
       for (const payload of reader.read(chunk)) this.#onFrame(connection, decodePeerFrame(payload).frame, startMs);
     } catch (error) {
-      this.#abandon(connection, error instanceof Error ? error.message : String(error));
+      this.#abandon(connection, messageOf(error));
     }
   }
 

@@ -1,4 +1,5 @@
 import type { MemberId } from '../../base/brand.ts';
+import { messageOf } from '../../base/error-message.ts';
 import { StoreError } from '../../base/store-error.ts';
 import { COMMAND_FORMAT, FIRST_COMMAND_FORMAT } from '../../proto/command.ts';
 import type { Member, MemberListResponse } from '../../proto/gen/etcd.ts';
@@ -49,7 +50,7 @@ export async function discoverCluster(
       try {
         return { ...found, founding: await askForFounding(peerAddressOf(url), config, io) };
       } catch (error) {
-        lost.push(`${url}: ${error instanceof Error ? error.message : String(error)}`); // that member just went down
+        lost.push(`${url}: ${messageOf(error)}`); // that member just went down
       }
     }
     const strangers = asked.lists.map(({ url }) => `${url}: the cluster does not know this member, add it first`);
@@ -122,7 +123,7 @@ async function askOthers(config: MemberConfig, io: MemberIo): Promise<Asked> {
         const { header, members } = await askForMembers(peerAddressOf(url), config, io);
         return { list: { url, clusterId: header?.clusterId ?? 0n, members } };
       } catch (error) {
-        return { reason: `${url}: ${error instanceof Error ? error.message : String(error)}` };
+        return { reason: `${url}: ${messageOf(error)}` };
       }
     }),
   );

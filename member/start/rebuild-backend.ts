@@ -1,4 +1,5 @@
 import type { Index } from '../../base/brand.ts';
+import { messageOf } from '../../base/error-message.ts';
 import { StoreError } from '../../base/store-error.ts';
 import { DiskError } from '../../io/interfaces.ts';
 import { COMMAND_FORMAT, FIRST_COMMAND_FORMAT } from '../../proto/command.ts';
@@ -67,7 +68,7 @@ export async function rebuildBackend(
   const { snapshot, from } = await fetchSnapshot(config, io, { identity, logStart, sink }).catch(
     async (error: unknown) => {
       await sink.abandon();
-      const why = error instanceof Error ? error.message : String(error);
+      const why = messageOf(error);
       throw new StoreError(
         'CORRUPT',
         `the backend of this member is damaged (${reason}), but its log is intact. It takes its state from another member when one can be reached: ${why}. Start it again once another member runs`,
@@ -104,7 +105,7 @@ async function fetchSnapshot(
         }
       } catch (error) {
         if (error instanceof DiskError) throw error; // a local disk error
-        reasons.push(`${name} (${hex(ID)}): ${error instanceof Error ? error.message : String(error)}`);
+        reasons.push(`${name} (${hex(ID)}): ${messageOf(error)}`);
       }
     }
   }

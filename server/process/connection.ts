@@ -1,3 +1,4 @@
+import { messageOf } from '../../base/error-message.ts';
 import { StoreError } from '../../base/store-error.ts';
 import { Endpoints } from '../../etcd-client/endpoints.ts';
 import type { KvClientOptions } from '../../etcd-client/grpc-client.ts';
@@ -12,7 +13,7 @@ export const NO_ANSWER = 'no answer';
 
 /** Returns why a server did not answer: there is no connection, it rejected the call, or the call timed out. */
 export async function reasonOf(error: unknown, connection: KvClientOptions, endpoint: string): Promise<string> {
-  if (!(error instanceof StoreError)) return error instanceof Error ? error.message : String(error);
+  if (!(error instanceof StoreError)) return messageOf(error);
   const problem = problemIn(error.message) ?? (await tryConnection(endpoint, connection, CONNECT_MS));
   if (problem !== undefined) return [problem.cause, problem.advice ?? []].flat().join(': ');
   return /^(?:TIMEOUT|DEADLINE)/.test(error.code) ? NO_ANSWER : statusOf(error).text;

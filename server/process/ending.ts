@@ -1,4 +1,5 @@
 import { TimeError } from '../../backup/time-error.ts';
+import { messageOf } from '../../base/error-message.ts';
 import { DEFAULT_CONFIG_FILE, isDefaultFileHidden } from '../../config/default-file.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
 import { diskFull } from '../../member/failure.ts';
@@ -23,7 +24,7 @@ export function endingOf(error: unknown): { readonly message: string; readonly c
 export function causeOf(error: unknown): { readonly message: string; readonly code: number } {
   if (error instanceof UsageError || error instanceof TimeError) return { message: error.message, code: EXIT.usage };
   if (error instanceof ExitError) return { message: error.message, code: error.code };
-  const message = error instanceof Error ? error.message : String(error);
+  const message = messageOf(error);
   if (isDiskFull(error)) return { message: `the disk is full: ${message}`, code: EXIT.diskFull };
   const problem = problemIn(message);
   if (problem === undefined) return { message, code: EXIT.failure };

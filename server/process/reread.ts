@@ -1,3 +1,4 @@
+import { messageOf } from '../../base/error-message.ts';
 import type { Logger } from './log.ts';
 
 /** The interval at which files are polled. */
@@ -21,7 +22,7 @@ export function reread<T>(
       use(read());
       to.logger.info({}, `${to.what} have been reloaded`);
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = messageOf(error);
       to.logger.warn({ error: reason }, `${to.what} have changed and cannot be used; the old ones remain in use`);
     }
   };

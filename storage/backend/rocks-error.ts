@@ -1,3 +1,4 @@
+import { messageOf } from '../../base/error-message.ts';
 import { DiskError, type DiskErrorCode } from '../../io/interfaces.ts';
 
 /** RocksDB reports errors only as text (Status::ToString). */
@@ -13,7 +14,7 @@ const CODE_OF: readonly (readonly [RegExp, DiskErrorCode])[] = [
 /** Converts a RocksDB error at `path` to a DiskError. */
 export function toBackendError(error: unknown, path: string): DiskError {
   if (error instanceof DiskError) return error;
-  const text = error instanceof Error ? error.message : String(error);
+  const text = messageOf(error);
   const code = CODE_OF.find(([pattern]) => pattern.test(text))?.[1] ?? 'IO';
   return new DiskError(code, path, `RocksDB: ${text}`);
 }

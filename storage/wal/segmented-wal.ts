@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import type { Index } from '../../base/brand.ts';
+import { messageOf } from '../../base/error-message.ts';
 import type { Clock, Disk, DiskFile } from '../../io/interfaces.ts';
 import type { Entry, HardState, SnapshotMeta } from '../../raft/types.ts';
 import { sizeOfFrame } from './frame.ts';
@@ -290,7 +291,7 @@ export class SegmentedWal implements Wal {
   }
 
   #fail(cause: unknown, batch: readonly Pending[]): void {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = messageOf(cause);
     const error = new WalError('FAILED', `the log could not be written, this member must stop: ${reason}`, { cause });
     this.#failure = error;
     const waiting = this.#queue;

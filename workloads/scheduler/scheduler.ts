@@ -20,8 +20,8 @@ import { type ControllerRecord, defineController, type Tools } from '../../apise
 import { ifServed, type Key, keyOf, related, type Watch } from '../../apiserver/controller-api/watches.ts';
 import { isAvailable } from '../../apiserver/scheme/features.ts';
 import type { Shape } from '../../apiserver/scheme/shapes.ts';
+import { messageOf } from '../../base/error-message.ts';
 import type { Clock } from '../../io/interfaces.ts';
-import { messageOf } from '../controllers/core/pod-control.ts';
 import { hasEnded } from '../controllers/core/pod-state.ts';
 import { WORKLOAD_LIMITS } from '../limits.ts';
 import { ClusterView } from './cluster-view.ts';

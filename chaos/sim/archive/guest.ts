@@ -1,5 +1,5 @@
 import { Archive } from '../../../backup/archive.ts';
-import { ArchiveError, messageOf } from '../../../backup/archive-error.ts';
+import { ArchiveError } from '../../../backup/archive-error.ts';
 import { INLINE_CODEC } from '../../../backup/format/codec.ts';
 import { archiveKey } from '../../../backup/format/keys.ts';
 import type { ArchiverLimits } from '../../../backup/limits.ts';
@@ -8,6 +8,7 @@ import { planPruning, prune } from '../../../backup/prune.ts';
 import { planRestore } from '../../../backup/read/plan.ts';
 import { MemoryStore } from '../../../backup/stores/memory-store.ts';
 import { Archiver } from '../../../backup/write/archiver.ts';
+import { messageOf } from '../../../base/error-message.ts';
 import { Prng } from '../../../base/prng.ts';
 import type { Logger } from '../../../io/interfaces.ts';
 import { checkArchive } from '../../checkers/archive.ts';

@@ -1,8 +1,9 @@
 import type { Archive } from '../../../backup/archive.ts';
-import { ArchiveError, messageOf } from '../../../backup/archive-error.ts';
+import { ArchiveError } from '../../../backup/archive-error.ts';
 import { type ArchiveKey, archiveKey } from '../../../backup/format/keys.ts';
 import { listTimeline, removeTimeline } from '../../../backup/prune.ts';
 import { MemoryStore } from '../../../backup/stores/memory-store.ts';
+import { messageOf } from '../../../base/error-message.ts';
 import { Prng } from '../../../base/prng.ts';
 import type { Logger } from '../../../io/interfaces.ts';
 import { requestBase } from '../../../server/master/proof/bases.ts';

@@ -1,4 +1,5 @@
 import { stat } from 'node:fs/promises';
+import { messageOf } from '../../../base/error-message.ts';
 import { loadTlsMaterial, type TlsMaterial } from './material.ts';
 import type { TlsSettings } from './settings.ts';
 
@@ -58,7 +59,7 @@ export class TlsSource {
       this.#material = material;
       this.#onFact({ type: 'reloaded', files: this.#files });
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = messageOf(error);
       if (reason !== this.#failed) this.#onFact({ type: 'reloadFailed', reason });
       this.#failed = reason;
     }

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { AuditLog } from '../../../apiserver/audit/audit-log.ts';
 import type { UserInfo } from '../../../apiserver/request.ts';
 import { prefixEnd, utf8Text } from '../../../base/bytes.ts';
+import { messageOf } from '../../../base/error-message.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { decodeKeyValue, EMPTY_DELETE_RANGE_REQUEST, EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
 import type { Logger } from '../../process/log.ts';
@@ -61,7 +62,7 @@ export async function runAudited<T>(
   };
   await enqueue({});
   const value = await work().catch(async (error: unknown) => {
-    await enqueue({ result: { code: 500, message: redact(error instanceof Error ? error.message : String(error)) } });
+    await enqueue({ result: { code: 500, message: redact(messageOf(error)) } });
     throw error;
   });
   await enqueue({ result: { code: 200 }, details: { ...operation.details, ...action.detailsOf?.(value) } });

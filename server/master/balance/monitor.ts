@@ -1,3 +1,4 @@
+import { messageOf } from '../../../base/error-message.ts';
 import type { Access } from '../../../kube-client/access.ts';
 import { Connections, type HttpResponse, NoResponse } from '../../../kube-client/connections.ts';
 import { API_SERVERS_SLICE, type Slice, serversIn } from '../../../kube-client/endpoint-slice.ts';
@@ -69,7 +70,7 @@ export class Monitor {
       return await this.#get(backend, '/readyz');
     } catch (error) {
       // A server that refuses connections may be shutting down, and still finishes its requests.
-      return { failure: textOf(error), isSilent: error instanceof NoResponse && error.code === 'ETIMEDOUT' };
+      return { failure: messageOf(error), isSilent: error instanceof NoResponse && error.code === 'ETIMEDOUT' };
     }
   }
 
@@ -82,8 +83,8 @@ export class Monitor {
         this.#servers.replace([...this.#given, ...this.#learned.update(listed, performance.now())]);
       this.#learnProblem = undefined;
     } catch (error) {
-      if (!this.#isClosed && textOf(error) !== this.#learnProblem) this.#options.onLearnFailure?.(textOf(error));
-      this.#learnProblem = textOf(error);
+      if (!this.#isClosed && messageOf(error) !== this.#learnProblem) this.#options.onLearnFailure?.(messageOf(error));
+      this.#learnProblem = messageOf(error);
     }
   }
 
@@ -92,5 +93,3 @@ export class Monitor {
     return this.#connections.send({ url: url + path, timeoutMs, maxBytes });
   }
 }
-
-const textOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));

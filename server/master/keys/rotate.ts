@@ -1,3 +1,4 @@
+import { messageOf } from '../../../base/error-message.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { IO_LIMITS } from '../../../io/limits.ts';
@@ -164,7 +165,7 @@ async function waitUntilInUse(
       awaited = problem;
       await resendKey(host, state, target);
     } catch (error) {
-      problem = error instanceof Error ? error.message : String(error);
+      problem = messageOf(error);
     }
   }
   throw createFailure(

@@ -1,5 +1,5 @@
-import { messageOf } from '../../../backup/archive-error.ts';
 import type { TakenBase } from '../../../backup/write/base-requests.ts';
+import { messageOf } from '../../../base/error-message.ts';
 import { EXIT, ExitError } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock } from '../../../io/interfaces.ts';

@@ -1,5 +1,5 @@
-import { messageOf } from '../../../backup/archive-error.ts';
 import { S3_LIMITS } from '../../../backup/limits.ts';
+import { messageOf } from '../../../base/error-message.ts';
 import { sizeText } from '../../../base/size-text.ts';
 import { requiredArchive } from '../../../config/backup-command-options.ts';
 import { Settings, type SettingsJson } from '../../../config/settings.ts';

@@ -1,5 +1,5 @@
-import { messageOf } from '../../../backup/archive-error.ts';
 import type { ArchiverStatus } from '../../../backup/write/status.ts';
+import { messageOf } from '../../../base/error-message.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock, Logger } from '../../../io/interfaces.ts';
 import { PROOF_LIMITS, type ProofTimes } from './limits.ts';

@@ -1,8 +1,9 @@
 /** Collects evidence from the local files, the archives and the former masters. No source can fail a recovery. */
+
 import { join } from 'node:path';
 import type { Archive } from '../../../backup/archive.ts';
-import { messageOf } from '../../../backup/archive-error.ts';
 import { S3_LIMITS } from '../../../backup/limits.ts';
+import { messageOf } from '../../../base/error-message.ts';
 import { connectKvClient } from '../../../etcd-client/grpc-client.ts';
 import { openArchive } from '../../archive/open.ts';
 import { readTextIfAny } from '../checked-files.ts';

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { RELEASES } from '../../../apiserver/scheme/releases.ts';
+import { messageOf } from '../../../base/error-message.ts';
 import { TOPICS } from '../../../config/setting.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock, Logger } from '../../../io/interfaces.ts';
@@ -139,7 +140,7 @@ export class SettingsFollower {
       await this.#keep(current);
     } catch (error) {
       if (change === undefined) throw error;
-      const revertReason = `${name} did not become ready: ${error instanceof Error ? error.message : String(error)}`;
+      const revertReason = `${name} did not become ready: ${messageOf(error)}`;
       logger.error({ version: change.version, reason: revertReason }, "reverting a change of the cluster's settings");
       await this.#apply(current).finally(() => this.#write(view, { current, revertReason }));
     }

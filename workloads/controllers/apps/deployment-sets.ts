@@ -3,8 +3,8 @@ import { type ReplicaSet, replicaSet } from '../../../apiserver/api/apps/replica
 import { same } from '../../../apiserver/api/meta/rules.ts';
 import { isAlreadyThere, isLeavingNamespace } from '../../../apiserver/controller-api/calls.ts';
 import type { Tools } from '../../../apiserver/controller-api/record.ts';
+import { messageOf } from '../../../base/error-message.ts';
 import { isControlledBy } from '../claim.ts';
-import { messageOf } from '../core/pod-control.ts';
 import { annotationsFor, isSameTemplate, newReplicaSet, REVISION, revisionOf, split } from './deployment-revisions.ts';
 import { sizeNotes } from './deployment-scale.ts';
 import { sizeOfNewest } from './deployment-sizes.ts';

@@ -16,10 +16,11 @@ import { each, ownedBy } from '../../../apiserver/controller-api/watches.ts';
 import { isAvailable as hasFeature } from '../../../apiserver/scheme/features.ts';
 import type { LabelSelector } from '../../../apiserver/scheme/meta-v1.ts';
 import type { Shape } from '../../../apiserver/scheme/shapes.ts';
+import { messageOf } from '../../../base/error-message.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { claim } from '../claim.ts';
 import { podsToDelete } from '../core/deletion-order.ts';
-import { createPod, deletePod, messageOf, podOf, slowStart, wakeWhenAvailable } from '../core/pod-control.ts';
+import { createPod, deletePod, podOf, slowStart, wakeWhenAvailable } from '../core/pod-control.ts';
 import { pacePods } from '../core/pod-pace.ts';
 import { isActive, isAvailable, isReady, isTerminating } from '../core/pod-state.ts';
 

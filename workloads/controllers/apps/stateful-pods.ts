@@ -3,8 +3,9 @@ import { type StatefulSet, statefulSet } from '../../../apiserver/api/apps/state
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { isAlreadyThere } from '../../../apiserver/controller-api/calls.ts';
 import type { Tools } from '../../../apiserver/controller-api/record.ts';
+import { messageOf } from '../../../base/error-message.ts';
 import { findNamed } from '../../lookups.ts';
-import { messageOf, podOf } from '../core/pod-control.ts';
+import { podOf } from '../core/pod-control.ts';
 import { REVISION_HASH, templateIn } from './revision-history.ts';
 import { claimName, createClaims, recordEvent } from './stateful-claims.ts';
 

@@ -10,8 +10,8 @@ import { type ControllerRecord, defineController } from '../../../apiserver/cont
 import { each, keyText } from '../../../apiserver/controller-api/watches.ts';
 import { ApiError } from '../../../apiserver/errors.ts';
 import { isAvailable } from '../../../apiserver/scheme/features.ts';
+import { messageOf } from '../../../base/error-message.ts';
 import type { AutoscalingSettings } from '../../controller-settings.ts';
-import { messageOf } from '../core/pod-control.ts';
 import { ScalingHistory } from './history.ts';
 import { COMPONENT } from './metrics-client.ts';
 import { propose, type Sources } from './propose.ts';

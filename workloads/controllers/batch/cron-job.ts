@@ -12,9 +12,9 @@ import { defineController, type Tools } from '../../../apiserver/controller-api/
 import { each, ownedBy } from '../../../apiserver/controller-api/watches.ts';
 import { copyJson } from '../../../apiserver/scheme/defaults.ts';
 import type { Json } from '../../../apiserver/scheme/json.ts';
+import { messageOf } from '../../../base/error-message.ts';
 import { memoize } from '../../lookups.ts';
 import { controllerReference } from '../claim.ts';
-import { messageOf } from '../core/pod-control.ts';
 import { isFinished } from './job-end.ts';
 import { latestTime, type Schedule, scheduleOf, timestampIn } from './schedule.ts';
 

@@ -13,6 +13,7 @@ import type { New, Tools } from '../../../apiserver/controller-api/record.ts';
 import { copyJson } from '../../../apiserver/scheme/defaults.ts';
 import type { Json } from '../../../apiserver/scheme/json.ts';
 import type { Shape } from '../../../apiserver/scheme/shapes.ts';
+import { messageOf } from '../../../base/error-message.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { controllerReference } from '../claim.ts';
 import { untilAvailableMs } from './pod-state.ts';
@@ -104,5 +105,3 @@ export function wakeWhenAvailable(
   const waits = pods.map((pod) => untilAvailableMs(pod, minReadySeconds, nowMs) ?? 0).filter((ms) => ms > 0);
   if (waits.length > 0) tools.again(waits.reduce((a, b) => Math.min(a, b)));
 }
-
-export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));

@@ -5,9 +5,9 @@ import { failureOf, isNotFound, unless } from '../../../apiserver/controller-api
 import { defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
 import { changesOf, each, keyOf, related, relatedInSlices } from '../../../apiserver/controller-api/watches.ts';
 import { groupBy } from '../../../apiserver/scheme/lists.ts';
+import { messageOf } from '../../../base/error-message.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { findNamed } from '../../lookups.ts';
-import { messageOf } from '../core/pod-control.ts';
 import { hasEnded } from '../core/pod-state.ts';
 import { ALLOCATED_FINALIZER, type PodResourceClaim, removeConsumers, resourceClaimsOf } from './pod-claims.ts';
 

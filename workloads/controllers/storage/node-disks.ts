@@ -7,9 +7,9 @@ import { forEachBounded, isAlreadyThere, unless } from '../../../apiserver/contr
 import type { Tools } from '../../../apiserver/controller-api/record.ts';
 import { keyOf } from '../../../apiserver/controller-api/watches.ts';
 import { conflict } from '../../../apiserver/errors.ts';
+import { messageOf } from '../../../base/error-message.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { isNodeReady } from '../core/node-state.ts';
-import { messageOf } from '../core/pod-control.ts';
 import { attachmentNameOf, byAttachedNode, holdersOf, isDirect, type WantedDisk, wantedOn } from './disks.ts';
 
 interface Shared {

@@ -4,6 +4,7 @@ import { checkServerIdentity } from 'node:tls';
 import { minorOf } from '../../../../apiserver/scheme/releases.ts';
 import { unencrypted } from '../../../../apiserver/store/encryption/encryption.ts';
 import { storedResources } from '../../../../apiserver/store-check/stored-resources.ts';
+import { messageOf } from '../../../../base/error-message.ts';
 import { connectKvClient, type KvClientOptions } from '../../../../etcd-client/grpc-client.ts';
 import type { KvClient } from '../../../../etcd-client/kv-client.ts';
 import { Parts } from '../../../parts.ts';
@@ -73,14 +74,12 @@ export async function compareServers(master: PlannedMaster, compared: Compared):
     const real = await meet(theirs, { directory, report });
     return await compareAll({ ...compared, trial, store: { access, kv }, real, own, report });
   } catch (error) {
-    report.fail('servers', textOf(error));
+    report.fail('servers', messageOf(error));
     return NO_COVERAGE;
   } finally {
     await parts.stop();
   }
 }
-
-const textOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 /** The advertised address may be that of a NAT, and need not be in the certificate. */
 function findRealAddress({ kubeadm: { apiServer }, pki }: Compared): Server['address'] {
@@ -121,7 +120,7 @@ async function compareAll(comparison: Comparison): Promise<Coverage> {
   for (const [aspect, compare] of steps)
     await compare().then(
       () => aspects.push(aspect),
-      (error: unknown) => report.fail(aspect, textOf(error)),
+      (error: unknown) => report.fail(aspect, messageOf(error)),
     );
   return { aspects, objects: await compareStored(comparison) };
 }
