@@ -57,12 +57,20 @@ export class ApiError extends Error {
   readonly details: StatusDetails | undefined;
   /** For an expired continue token, a replacement token, which the Status carries in its metadata. */
   readonly listContinue: string | undefined;
+  /** Identifies a condition that `reason` does not, for code in this process. It is not part of the Status. */
+  declare tag?: 'denied' | 'store-full' | 'simulated-node' | 'patch-test-failed';
   constructor(code: number, reason: StatusReason, message: string, details?: StatusDetails, listContinue?: string) {
     super(message);
     this.listContinue = listContinue;
     this.code = code;
     this.reason = reason;
     this.details = details;
+  }
+
+  /** Sets the tag and returns this error. */
+  tagged(tag: NonNullable<ApiError['tag']>): this {
+    this.tag = tag;
+    return this;
   }
 
   /** Returns the Status object of this error. */
@@ -143,7 +151,12 @@ export interface FieldError {
   /** `spec.template.metadata.labels`, `spec.ports[0].name`, `data[key]`. */
   readonly field: string;
   readonly message: string;
+  /** An earlier release, or one with more feature gates, accepted the value, so a stored object may keep it. */
+  readonly isRatcheted?: true;
 }
+
+/** Marks an error that `ratcheting` ignores if the stored object has it too. */
+export const ratcheted = (error: FieldError): FieldError => ({ ...error, isRatcheted: true });
 
 /**
  * Encodings of the large values that the running code has quoted. Validation may show one list in an

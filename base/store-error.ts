@@ -69,10 +69,17 @@ export class StoreError extends Error {
   readonly code: StoreErrorCode;
   /** For COMPACTED, the oldest revision that is still available. */
   readonly compactRevision: number | undefined;
+  /** A server sent the error as a gRPC status. */
+  readonly isRemote: boolean;
 
-  constructor(code: StoreErrorCode, detail?: string, options?: { readonly compactRevision?: number }) {
+  constructor(
+    code: StoreErrorCode,
+    detail?: string,
+    options?: { readonly compactRevision?: number; readonly isRemote?: boolean },
+  ) {
     super(detail ?? code);
     this.code = code;
+    this.isRemote = options?.isRemote ?? false;
     this.compactRevision = options?.compactRevision;
   }
 }

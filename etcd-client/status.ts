@@ -160,6 +160,6 @@ export function statusOf(error: StoreError): GrpcStatus {
 
 /** Converts a gRPC status to a StoreError with the same message. */
 export function storeErrorOf(code: number, text: string): StoreError {
-  if (text.includes('message larger than max')) return new StoreError('REQUEST_TOO_LARGE', text);
-  return new StoreError(CODE_OF_TEXT.get(text) ?? CODE_OF_STATUS.get(code) ?? 'UNKNOWN', text);
+  if (text.includes('message larger than max')) return new StoreError('REQUEST_TOO_LARGE', text, { isRemote: true });
+  return new StoreError(CODE_OF_TEXT.get(text) ?? CODE_OF_STATUS.get(code) ?? 'UNKNOWN', text, { isRemote: true });
 }

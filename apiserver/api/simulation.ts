@@ -28,5 +28,5 @@ export function isUrlOfSource({ url = '', service, caBundle }: WebhookClientConf
 export function rejectSimulated(nodeName: string | undefined, { isSimulatedNode }: ConnectRequest): void {
   if (!isSimulatedNode?.(nodeName)) return;
   const effect = 'no container runs there, so there is nothing to connect to or to run commands in';
-  throw badRequest(`node ${nodeName} is simulated: ${effect}`);
+  throw badRequest(`node ${nodeName} is simulated: ${effect}`).tagged('simulated-node');
 }

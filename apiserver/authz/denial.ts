@@ -14,6 +14,6 @@ export function denialText(request: AccessAttributes): string {
 /** Returns the 403 of a request that no authorizer allowed; `reason`: the reasons that the authorizers gave. */
 export function denial(request: AccessAttributes, reason: string): ApiError {
   const text = reason === '' ? denialText(request) : `${denialText(request)}: ${reason}`;
-  if (!request.resourceRequest) return new ApiError(403, 'Forbidden', `forbidden: ${text}`, {});
-  return forbidden({ group: request.group, resource: request.resource }, request.name, text);
+  if (!request.resourceRequest) return new ApiError(403, 'Forbidden', `forbidden: ${text}`, {}).tagged('denied');
+  return forbidden({ group: request.group, resource: request.resource }, request.name, text).tagged('denied');
 }

@@ -18,8 +18,8 @@ const withholdProvisional: Filter = async (exchange, next) => {
   if (info.group === 'authorization.k8s.io') throw stillStarting();
   const reply = await next(exchange).catch((error: unknown) => {
     if (!(error instanceof ApiError)) throw error;
-    // A rejection by admission is final. Only the authorizer's denials name the user.
-    const isDenial = error.code === 403 && error.message.includes('forbidden: User "');
+    // A rejection by admission is final.
+    const isDenial = error.tag === 'denied';
     throw isDenial || (error.code === 404 && isUnrouted) ? stillStarting() : error;
   });
   if (reply.status === 404 && isUnrouted) throw stillStarting();

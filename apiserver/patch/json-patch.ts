@@ -84,7 +84,7 @@ class PatchedDocument {
         return;
       case 'test':
         if (sameJson(value, operation['path'] === '' ? this.root : valueAt(place('path')))) return;
-        throw patchDoesNotFit(`testing value ${operation['path']} failed: test failed`);
+        throw patchDoesNotFit(`testing value ${operation['path']} failed: test failed`).tagged('patch-test-failed');
       default:
         throw patchDoesNotFit(`Unexpected kind: ${typeof op === 'string' ? op : 'unknown'}`);
     }

@@ -1,5 +1,5 @@
 import { StoreError, type StoreErrorCode } from '../../base/store-error.ts';
-import { STATUS_TABLE, statusOf } from '../../etcd-client/status.ts';
+import { statusOf } from '../../etcd-client/status.ts';
 import { ApiError, expired, type GroupResource, internalError, timeout } from '../errors.ts';
 
 /** The attempted operation, for the error message. */
@@ -100,15 +100,14 @@ export function storeFailure(error: unknown, attempt: Attempt): unknown {
     case 'again':
       return attempt.write ? internalError(`the store did not confirm the write: ${message}`) : serverTimeout(attempt);
     case 'full':
-      return internalError(text);
+      return internalError(text).tagged('store-full');
     case 'broken':
       return internalError(message);
   }
 }
 
 /** Reports whether a write failed because the store is over its quota. */
-export const isStoreFull = (error: unknown): boolean =>
-  error instanceof ApiError && error.message.endsWith(STATUS_TABLE.NO_SPACE.text);
+export const isStoreFull = (error: unknown): boolean => error instanceof ApiError && error.tag === 'store-full';
 
 /** Returns a 500 ServerTimeout, which clients retry after a delay. */
 export function serverTimeout({ verb, resource }: Pick<Attempt, 'verb' | 'resource'>): ApiError {

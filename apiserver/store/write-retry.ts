@@ -1,6 +1,5 @@
 import { StoreError, type StoreErrorCode } from '../../base/store-error.ts';
 import type { KvClient } from '../../etcd-client/kv-client.ts';
-import { STATUS_TABLE } from '../../etcd-client/status.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { every, sleep } from '../../io/timers.ts';
 import { decodeKeyValue, type Event, EventType, type TxnResponse } from '../../proto/gen/etcd.ts';
@@ -37,7 +36,7 @@ const FAILOVER: ReadonlySet<StoreErrorCode> = new Set([
 
 /** A remote member that stops has successors. A member in this process, or a closed client, has none. */
 const isFailover = (error: unknown): boolean =>
-  error instanceof StoreError && (FAILOVER.has(error.code) || error.message === STATUS_TABLE.STOPPED.text);
+  error instanceof StoreError && (FAILOVER.has(error.code) || (error.code === 'STOPPED' && error.isRemote));
 
 /**
  * Sends a write, and settles its outcome if a member or the leader fails meanwhile. The condition and the fence let at

@@ -36,7 +36,7 @@ export const scriptedExec =
     try {
       return await next(exchange);
     } catch (error) {
-      if (!(error instanceof ApiError && /^node \S+ is simulated/.test(error.message))) throw error;
+      if (!(error instanceof ApiError && error.tag === 'simulated-node')) throw error;
       if (script === undefined) {
         onUnscripted();
         throw error;

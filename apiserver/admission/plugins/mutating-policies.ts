@@ -102,7 +102,7 @@ function patched(object: KubeObject, patch: Json): Json {
     return applyJsonPatch(object, patch);
   } catch (error) {
     const why = error instanceof ApiError ? String(error.cause ?? error.message) : String(error);
-    if (why.endsWith('test failed')) return copyJson(object);
+    if (error instanceof ApiError && error.tag === 'patch-test-failed') return copyJson(object);
     throw new EvaluationError(`JSON Patch: ${why}`);
   }
 }

@@ -1,4 +1,4 @@
-import { type FieldError, fieldInvalid } from '../../errors.ts';
+import { type FieldError, fieldInvalid, ratcheted } from '../../errors.ts';
 import { isAmong } from '../../scheme/lists.ts';
 import { serves } from '../gates/serving.ts';
 import { contains, formatCidr, formatIp, type IpAddress, type IpFamily, parseCidr, parseIp } from './ip.ts';
@@ -15,13 +15,21 @@ const isStrict = (): boolean => serves({ gate: 'StrictIPCIDRValidation' });
  * earlier and still are.
  */
 export function legacyIp(field: string, value: string, existing: readonly string[] = []): readonly FieldError[] {
-  const fault = isAmong(existing, value) || (!isStrict() && parseIp(value)) ? undefined : ipFault(value);
-  return fault === undefined ? [] : [fieldInvalid(field, value, fault)];
+  return isAmong(existing, value) || (!isStrict() && parseIp(value)) ? [] : strictIp(field, value);
 }
 
 /** A valid address in its canonical spelling. */
-export const canonicalIp = (field: string, value: string): readonly FieldError[] =>
-  ipFaults(value).map((text) => fieldInvalid(field, value, text));
+export function canonicalIp(field: string, value: string): readonly FieldError[] {
+  const errors = strictIp(field, value);
+  return errors.length > 0 ? errors : ipFaults(value).map((text) => fieldInvalid(field, value, text));
+}
+
+function strictIp(field: string, value: string): readonly FieldError[] {
+  const fault = ipFault(value);
+  if (fault === undefined) return [];
+  const error = fieldInvalid(field, value, fault);
+  return [parseIp(value) === undefined ? error : ratcheted(error)];
+}
 
 /** Validates an address, which must be in its canonical spelling. */
 export function ipFaults(value: string): readonly string[] {
@@ -47,10 +55,12 @@ function strictCidr(field: string, value: string): readonly FieldError[] {
   const range = parseCidr(value);
   if (range === undefined)
     return [fieldInvalid(field, value, 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)')];
-  if (range.hasLeadingZeros) return [fieldInvalid(field, value, 'must not have leading 0s in IP or prefix length')];
-  if (range.address.isMapped) return [fieldInvalid(field, value, 'must not have an IPv4-mapped IPv6 address')];
+  if (range.hasLeadingZeros)
+    return [ratcheted(fieldInvalid(field, value, 'must not have leading 0s in IP or prefix length'))];
+  if (range.address.isMapped)
+    return [ratcheted(fieldInvalid(field, value, 'must not have an IPv4-mapped IPv6 address'))];
   if (range.address.value !== range.first)
-    return [fieldInvalid(field, value, 'must not have bits set beyond the prefix length')];
+    return [ratcheted(fieldInvalid(field, value, 'must not have bits set beyond the prefix length'))];
   return [];
 }
 

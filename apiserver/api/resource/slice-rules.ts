@@ -1,4 +1,4 @@
-import { type FieldError, fieldForbidden, fieldInvalid, fieldRequired, fieldTooLong } from '../../errors.ts';
+import { type FieldError, fieldForbidden, fieldInvalid, fieldRequired, fieldTooLong, ratcheted } from '../../errors.ts';
 import { emptyAt } from '../../scheme/empty-lists.ts';
 import { labelValue, subdomainName } from '../../scheme/names.ts';
 import { addQuantities, compareQuantities, parseQuantity, type Quantity } from '../../scheme/quantity.ts';
@@ -284,7 +284,7 @@ function validateRange({ default: chosen, validRange }: CapacityRequestPolicy, m
   // Allocators compute with these as 64-bit integers.
   for (const [part, value] of Object.entries(parts))
     if (value !== undefined && (less(value, '0') || less(MAX_INT64, value)))
-      errors.push(fieldInvalid(`${field}.${part}`, value, `must be between 0 and ${MAX_INT64}`));
+      errors.push(ratcheted(fieldInvalid(`${field}.${part}`, value, `must be between 0 and ${MAX_INT64}`)));
   if (less(most, min)) wrong('min', min, `min is larger than capacity value: ${most}`);
   if (less(chosen, min)) wrong('min', chosen, `default is less than min: ${min}`);
   if (max !== undefined) {

@@ -6,6 +6,7 @@ import {
   fieldNotFound,
   fieldNotSupported,
   fieldRequired,
+  ratcheted,
 } from '../../../errors.ts';
 import { emptyAt } from '../../../scheme/empty-lists.ts';
 import { portNameFaults, portNumber, protocol } from '../../meta/ports.ts';
@@ -89,7 +90,7 @@ function validateRunOnce(container: Container, field: string): Errors {
     ...parts.filter((part) => container[part] !== undefined).map((part) => fieldForbidden(`${field}.${part}`, why)),
     ...(container.resizePolicy ?? []).flatMap(({ restartPolicy }, i) =>
       restartPolicy === 'RestartContainer'
-        ? [fieldInvalid(`${field}.resizePolicy[${i}].restartPolicy`, restartPolicy, restart)]
+        ? [ratcheted(fieldInvalid(`${field}.resizePolicy[${i}].restartPolicy`, restartPolicy, restart))]
         : [],
     ),
   ];

@@ -1,4 +1,11 @@
-import { type FieldError, fieldForbidden, fieldInvalid, fieldRequired, fieldTooLong } from '../../../errors.ts';
+import {
+  type FieldError,
+  fieldForbidden,
+  fieldInvalid,
+  fieldRequired,
+  fieldTooLong,
+  ratcheted,
+} from '../../../errors.ts';
 import { dns1123Subdomain } from '../../../scheme/names.ts';
 import { legacyIp } from '../../meta/ip-rules.ts';
 import type { HostAlias, PodSpec } from './pod-spec.ts';
@@ -81,7 +88,7 @@ export function validateHostUsers(spec: PodSpec, field: string): Errors {
     ...everyContainer(spec, field)
       .filter(({ container }) => (container.volumeDevices ?? []).length > 0)
       .map(({ field: place }) => fieldForbidden(`${place}.volumeDevices`, why)),
-  ];
+  ].map(ratcheted);
 }
 
 const MAX_HOSTNAME = 64;

@@ -9,19 +9,9 @@ const RATCHETED_FIELDS = [
   /spec\.volumes\[\d+\]\.(projected\.path|image\.reference)$/,
   /spec\.securityContext\.(seLinuxChangePolicy|sysctls\[\d+\]\.name)$/,
 ];
-const RATCHETED_MESSAGES = [
-  'must not have leading 0s',
-  'an IPv4-mapped IPv6 address',
-  'must not have bits set beyond the prefix length',
-  'is not positive integer multiple of',
-  'when `hostUsers` is false',
-  'for non-sidecar initContainers',
-  '`capabilities.Add` CAP_SYS_ADMIN',
-  'must be between 0 and 9223372036854775807',
-];
 
-const isRatcheted = ({ field, message }: FieldError): boolean =>
-  RATCHETED_FIELDS.some((pattern) => pattern.test(field)) || RATCHETED_MESSAGES.some((text) => message.includes(text));
+const isRatcheted = (error: FieldError): boolean =>
+  error.isRatcheted ?? RATCHETED_FIELDS.some((pattern) => pattern.test(error.field));
 
 const keyOf = ({ field, message }: FieldError): string => `${field.replace(/\[\d+\]/g, '')}: ${message}`;
 

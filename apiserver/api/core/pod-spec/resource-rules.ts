@@ -6,6 +6,7 @@ import {
   fieldNotFound,
   fieldNotSupported,
   fieldRequired,
+  ratcheted,
 } from '../../../errors.ts';
 import { emptyAt } from '../../../scheme/empty-lists.ts';
 import { ownOf } from '../../../scheme/json.ts';
@@ -45,7 +46,7 @@ export function validateResources(
     const place = `${field}.${part}[${name}]`;
     errors.push(...nameRule(name, place), ...validateResourceAmount(name, amount, place), ...more);
     if (isHugePage(name) && !isWholePages(name, amount))
-      errors.push(fieldInvalid(place, amount, `${amount} is not positive integer multiple of ${name}`));
+      errors.push(ratcheted(fieldInvalid(place, amount, `${amount} is not positive integer multiple of ${name}`)));
   };
   for (const name of Object.keys(limits).sort()) validator('limits', name, limits[name] ?? '', []);
   for (const name of Object.keys(requests).sort()) {

@@ -1,4 +1,11 @@
-import { type FieldError, fieldDuplicate, fieldInvalid, fieldNotSupported, fieldRequired } from '../../../errors.ts';
+import {
+  type FieldError,
+  fieldDuplicate,
+  fieldInvalid,
+  fieldNotSupported,
+  fieldRequired,
+  ratcheted,
+} from '../../../errors.ts';
 import { serves } from '../../gates/serving.ts';
 import { goForm } from '../../meta/go-form.ts';
 import type { PodSpec } from './pod-spec.ts';
@@ -21,12 +28,13 @@ export function validateSecurityContext(context: SecurityContext, field: string,
     errors.push(fieldInvalid(`${field}.procMount`, procMount, '`hostUsers` must be false to use `Unmasked`'));
   errors.push(...validateSeccompProfile(context.seccompProfile, `${field}.seccompProfile`));
   if (allowPrivilegeEscalation === false) {
-    const refuse = (what: string): void => {
+    const conflict = (what: string): FieldError => {
       const why = `cannot set \`allowPrivilegeEscalation\` to false and ${what}`;
-      errors.push(fieldInvalid(field, goForm(context, securityContext), why));
+      return fieldInvalid(field, goForm(context, securityContext), why);
     };
-    if (privileged === true) refuse('`privileged` to true');
-    for (const one of capabilities?.add ?? []) if (one === 'CAP_SYS_ADMIN') refuse('`capabilities.Add` CAP_SYS_ADMIN');
+    if (privileged === true) errors.push(conflict('`privileged` to true'));
+    for (const one of capabilities?.add ?? [])
+      if (one === 'CAP_SYS_ADMIN') errors.push(ratcheted(conflict('`capabilities.Add` CAP_SYS_ADMIN')));
   }
   return [
     ...errors,
