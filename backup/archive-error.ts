@@ -15,13 +15,24 @@ export type ArchiveErrorCode =
   /** The requested time, revision or timeline is not in the archive. */
   | 'OUT_OF_RANGE';
 
+interface ArchiveErrorDetails extends ErrorOptions {
+  /** A server that cannot start because of this error should be started again. */
+  readonly isTransient?: boolean;
+  /** Returns the message for a command that selects a timeline with the given flag. */
+  readonly describe?: (timelineFlag: string) => string;
+}
+
 /** A failure to read or write an archive. The message names the object and never contains a credential or a value. */
 export class ArchiveError extends Error {
   override readonly name = 'ArchiveError';
   readonly code: ArchiveErrorCode;
+  readonly isTransient: boolean | undefined;
+  readonly describe: ArchiveErrorDetails['describe'];
 
-  constructor(code: ArchiveErrorCode, message: string) {
-    super(message);
+  constructor(code: ArchiveErrorCode, message: string, details: ArchiveErrorDetails = {}) {
+    super(message, details);
+    this.isTransient = details.isTransient;
+    this.describe = details.describe;
     this.code = code;
   }
 }

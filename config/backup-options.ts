@@ -67,7 +67,8 @@ export function withCertificates<T extends { readonly backup: ArchiveSettings | 
 
 /** The messages never quote the URL, because a user may have put a credential in it. */
 function targetOf(text: string, environment: Environment): ArchiveSettings['target'] {
-  const invalid = (why: string): UsageError => new UsageError(`--backup-url: ${why}`, 'backup-url');
+  const invalid = (why: string, cause?: Error): UsageError =>
+    new UsageError(`--backup-url: ${why}`, { setting: 'backup-url', cause });
   const path = /^file:\/\/(?:localhost(?=\/))?(.+)$/i.exec(text)?.[1];
   if (path !== undefined) {
     if (!/^\.{0,2}\//.test(path)) throw invalid('expected file:///ABSOLUTE/PATH or file://./RELATIVE/PATH');
@@ -81,7 +82,7 @@ function targetOf(text: string, environment: Environment): ArchiveSettings['targ
     return { type: 's3', s3: s3Settings(url, environment) };
   } catch (error) {
     if (error instanceof URIError) throw invalid('the prefix has an invalid percent sign');
-    throw error instanceof ArchiveError ? invalid(error.message) : error;
+    throw error instanceof ArchiveError ? invalid(error.message, error) : error;
   }
 }
 

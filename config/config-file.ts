@@ -14,7 +14,7 @@ export function readConfig<T>(flag: string, path: string, read: (text: string) =
     if (error instanceof ConfigFileError)
       throw new UsageError(
         `--${flag}: ${path}: ${error.message.replace(/\n \|[^\n]*/g, '').replace(/\s*\n\s*/g, ' ')}`,
-        flag,
+        { setting: flag, cause: error },
       );
     throw error;
   }

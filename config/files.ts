@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { pemText, userText } from '../base/user-text.ts';
 import type { ClientTls } from '../etcd-client/channel.ts';
 import { certificatesOf, checkKeyPair, PemError, privateKeyOf } from '../pki/pem.ts';
+import { isTransientFileError } from './error-class.ts';
 import { UsageError } from './usage-error.ts';
 
 /**
@@ -26,7 +27,11 @@ export function readBytes(path: string, flag: string): Buffer {
   } catch (error) {
     // Drop the path from `ENOENT: no such file or directory, open '/path'`: the message already has it.
     const [reason] = (error as Error).message.split(', ');
-    throw new UsageError(`${flag}: cannot read ${path}: ${reason}`, flag.slice(2));
+    throw new UsageError(`${flag}: cannot read ${path}: ${reason}`, {
+      setting: flag.slice(2),
+      isTransient: isTransientFileError(error),
+      cause: error,
+    });
   }
 }
 

@@ -1,20 +1,52 @@
+import { classOf, type ErrorClass, type ErrorReason } from './error-class.ts';
+
+/** The class of a new error. Absent fields are inherited from `cause`, the error whose message it quotes. */
+export interface ErrorDetails extends Partial<ErrorClass> {
+  readonly cause?: unknown;
+}
+
+/** The typed fields of a UsageError. */
+export interface UsageDetails extends ErrorDetails {
+  /** The setting at fault, by which `Values.check` finds the file and line or the variable. */
+  readonly setting?: string | undefined;
+  /** The rejected item, if the setting is a list. */
+  readonly item?: string | undefined;
+  /** If settings contradict each other, the one to omit. Defaults to `setting`. */
+  readonly conflict?: string | undefined;
+  /** The source of the setting, once the message names it. `cause` is then the error without it. */
+  readonly place?: string;
+}
+
 /**
  * A mistake in the command line, its files or its variables; `message` is one line. The process exits with exit code 2
  * before anything is written.
  */
 export class UsageError extends Error {
   override readonly name = 'UsageError';
-  /** The setting at fault, by which `Values.check` finds the file and line or the variable. */
+  readonly isTransient: boolean;
+  readonly reason: ErrorReason | undefined;
   readonly setting: string | undefined;
-  constructor(message: string, setting?: string) {
-    super(message);
-    this.setting = setting;
+  readonly item: string | undefined;
+  readonly conflict: string | undefined;
+  readonly place: string | undefined;
+
+  /** A string is short for `{ setting }`. */
+  constructor(message: string, given: string | UsageDetails = {}) {
+    const details: UsageDetails = typeof given === 'string' ? { setting: given } : given;
+    super(message, details);
+    const inherited = classOf(details.cause);
+    this.isTransient = details.isTransient ?? inherited.isTransient;
+    this.reason = details.reason ?? inherited.reason;
+    this.setting = details.setting;
+    this.item = details.item;
+    this.conflict = details.conflict;
+    this.place = details.place;
   }
 }
 
 /** Returns the error for a bad value of a setting. */
 export function invalidValue(setting: string, text: string, why: string): UsageError {
-  return new UsageError(`invalid value "${text}" for --${setting}: ${why}`, setting);
+  return new UsageError(`invalid value "${text}" for --${setting}: ${why}`, { setting, item: text });
 }
 
 /** Exit codes of the binary. */
@@ -34,8 +66,14 @@ export const EXIT = {
 export class ExitError extends Error {
   override readonly name = 'ExitError';
   readonly code: number;
-  constructor(code: number, message: string) {
-    super(message);
+  readonly isTransient: boolean;
+  readonly reason: ErrorReason | undefined;
+
+  constructor(code: number, message: string, details: ErrorDetails = {}) {
+    super(message, details);
+    const inherited = classOf(details.cause);
+    this.isTransient = details.isTransient ?? inherited.isTransient;
+    this.reason = details.reason ?? inherited.reason;
     this.code = code;
   }
 }

@@ -116,7 +116,7 @@ export class Values<V, M extends Mode | undefined = undefined> {
         const row = this.#acceptedRow(name);
         // An empty directory can stand only for one that is derived from other settings.
         if (text === '' && row.type === 'directory' && defaultOf(row, this.mode))
-          throw new UsageError(`--${name} must not be empty`);
+          throw new UsageError(`--${name} must not be empty`, name);
         entries[name] = { value: parseValue(text, row, name), source };
       } catch (error) {
         throw withPlace(error, source);
@@ -171,7 +171,7 @@ export class Values<V, M extends Mode | undefined = undefined> {
     const mode: Mode | undefined = this.mode;
     if (mode === undefined || accepts(mode, row)) return row;
     const why = row.managed?.includes(mode) ? ', which manages this setting' : '';
-    throw new UsageError(`--${name} cannot be used with ${MODE_NAMES[mode]}${why}`);
+    throw new UsageError(`--${name} cannot be used with ${MODE_NAMES[mode]}${why}`, name);
   }
 }
 
@@ -201,6 +201,7 @@ function derivedEntries(values: object): Entries {
 }
 
 function withPlace(error: unknown, source: Source | undefined): unknown {
-  if (!(error instanceof UsageError) || source?.place === undefined) return error;
-  return new UsageError(`${error.message} (${source.place})`);
+  if (!(error instanceof UsageError) || error.place !== undefined || source?.place === undefined) return error;
+  const { message, setting, item, conflict } = error;
+  return new UsageError(`${message} (${source.place})`, { setting, item, conflict, place: source.place, cause: error });
 }

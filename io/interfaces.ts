@@ -118,8 +118,11 @@ export class DiskError extends Error {
   override readonly name = 'DiskError';
   readonly code: DiskErrorCode;
   readonly path: string;
-  constructor(code: DiskErrorCode, path: string, detail: string) {
-    super(`${path}: ${detail}`);
+  /** The message without the path. */
+  readonly detail: string;
+  constructor(code: DiskErrorCode, path: string, detail: string, options?: ErrorOptions) {
+    super(`${path}: ${detail}`, options);
+    this.detail = detail;
     this.code = code;
     this.path = path;
   }

@@ -9,6 +9,8 @@ export interface Readiness {
   readonly url: string;
   readonly state: 'ready' | 'not ready' | 'down';
   readonly problem: string;
+  /** The names of the checks that `/readyz` lists as failed. */
+  readonly failedChecks?: readonly string[];
 }
 
 /** Probes `/readyz` of the API server at `request.url`. */
@@ -19,7 +21,7 @@ export async function probeReadiness(connections: Connections, request: HttpRequ
     if (status === 200) return { url, state: 'ready', problem: '' };
     const failed = text.match(/(?<=\[-\])\S+/g);
     const problem = failed === null ? `/readyz returned ${status}` : `failed checks: ${failed.join(', ')}`;
-    return { url, state: 'not ready', problem };
+    return { url, state: 'not ready', problem, ...(failed && { failedChecks: failed }) };
   } catch (error) {
     return { url, state: 'down', problem: (error as Error).message };
   }

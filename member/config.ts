@@ -68,6 +68,8 @@ export interface MemberConfig {
   readonly watchLimits?: Partial<WatchLimits>;
   /** Overrides parts of RAFT_DEFAULTS, for tests. */
   readonly raftLimits?: { readonly maxMessageBytes: number };
+  /** The command that messages recommend for a lost log, if not that of a standalone member. */
+  readonly rebuildCommand?: string;
 }
 
 /**

@@ -41,7 +41,8 @@ export async function listArchive(
 /** Returns all timelines, or the one with the given number. Errors: ArchiveError, OUT_OF_RANGE if there is none. */
 export async function findTimelines(archive: Archive, only?: number): Promise<readonly Timeline[]> {
   const all = await archive.timelines();
-  if (all.length === 0) throw new ArchiveError('OUT_OF_RANGE', 'there is no archive at this URL');
+  if (all.length === 0)
+    throw new ArchiveError('OUT_OF_RANGE', 'there is no archive at this URL', { isTransient: true });
   const found = all.filter(({ number }) => (only ?? number) === number);
   if (found.length > 0) return found;
   const numbers = all.map(({ number }) => number).join(', ');
@@ -115,8 +116,10 @@ function ambiguous(target: Target, [earlier, later]: readonly [Place, Place]): A
   const ranges = [earlier, later].map(({ listing, chain }) => rangeText(listing, chain)).join(', and ');
   const what =
     target.type === 'latest' ? rivalsText(earlier.listing, later.listing) : `${targetText(target)} occurs twice`;
-  const advice = earlier.listing === later.listing ? `give a revision; ${REPAIR_ADVICE}` : 'choose one with --timeline';
-  return new ArchiveError('OUT_OF_RANGE', `${what}: ${advice}; the archive has ${ranges}`);
+  const advice = (flag: string): string =>
+    earlier.listing === later.listing ? `give a revision; ${REPAIR_ADVICE}` : `choose one with ${flag}`;
+  const describe = (flag: string): string => `${what}: ${advice(flag)}; the archive has ${ranges}`;
+  return new ArchiveError('OUT_OF_RANGE', describe('--timeline'), { describe });
 }
 
 function rivalsText(earlier: Listing, later: Listing): string {
@@ -219,13 +222,16 @@ function outside(
   const missing = listings.flatMap((listing) => missingTexts(listing)).slice(0, 3);
   const isFuture = target.type === 'time' && all.every((listing) => (headOf(listing)?.timeMs ?? 0) < target.timeMs);
   const hasSplit = all.some((listing) => isSplit(listing.timeline) && !listings.includes(listing));
-  const advice = [
+  const advice = (flag: string): readonly string[] => [
     ...(isFuture ? ['name an earlier time, or the latest point'] : []),
-    ...(hasSplit ? ['a timeline that a repair has split off is used only with --timeline'] : []),
+    ...(hasSplit ? [`a timeline that a repair has split off is used only with ${flag}`] : []),
     ...(listings.some(isDisordered) ? [REPAIR_ADVICE] : []),
   ];
-  const text = [`${what} is not in the archive, which has ${shown.join(', ')}`, ...missing, ...advice].join('; ');
-  return new ArchiveError('OUT_OF_RANGE', text);
+  const describe = (flag: string): string =>
+    [`${what} is not in the archive, which has ${shown.join(', ')}`, ...missing, ...advice(flag)].join('; ');
+  // The target may be in a timeline that cannot be read at present.
+  const isTransient = listings.some(({ timeline }) => timeline.id === '');
+  return new ArchiveError('OUT_OF_RANGE', describe('--timeline'), { describe, isTransient });
 }
 
 /**

@@ -3,6 +3,7 @@ import { createReadStream } from 'node:fs';
 import { link, open, readdir, readFile, rename, rm, rmdir, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { messageOf } from '../../base/error-message.ts';
+import { DiskError } from '../../io/interfaces.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import { errnoOf } from '../../io/node/disk-error.ts';
 import { ArchiveError } from '../archive-error.ts';
@@ -156,5 +157,7 @@ function ifAbsent(error: unknown): undefined {
 }
 
 function unavailable(error: unknown): ArchiveError {
-  return error instanceof ArchiveError ? error : new ArchiveError('UNAVAILABLE', messageOf(error));
+  // A DiskError in the chain would report a full archive as the member's own full disk.
+  const cause = error instanceof DiskError ? error.cause : error;
+  return error instanceof ArchiveError ? error : new ArchiveError('UNAVAILABLE', messageOf(error), { cause });
 }

@@ -210,7 +210,10 @@ function sectionOf(path: string, names: readonly string[]): ReadonlyMap<string, 
     bytes = readFileSync(path);
   } catch (error) {
     if (['ENOENT', 'ENOTDIR', 'EACCES'].includes(errnoOf(error) ?? '')) return settings;
-    throw invalid(`cannot read ${path}: ${messageOf(error)}`);
+    throw new ArchiveError('UNAVAILABLE', `cannot read ${path}: ${messageOf(error)}`, {
+      isTransient: errnoOf(error) !== 'EISDIR',
+      cause: error,
+    });
   }
   const read = userText(bytes);
   if ('fault' in read) throw invalid(`${path}: ${read.fault}`);
@@ -233,7 +236,7 @@ function certificatesIn(path: string): string {
   try {
     text = pemText(readFileSync(path));
   } catch (error) {
-    throw invalid(`AWS_CA_BUNDLE: ${messageOf(error)}`);
+    throw new ArchiveError('UNAVAILABLE', `AWS_CA_BUNDLE: ${messageOf(error)}`, { cause: error });
   }
   if (!text.includes('-----BEGIN CERTIFICATE-----')) throw invalid(`AWS_CA_BUNDLE: ${path} has no PEM certificate`);
   return text;

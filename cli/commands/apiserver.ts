@@ -1,6 +1,6 @@
 import { Command } from 'commander';
 import { Settings, tableOf } from '../../config/settings.ts';
-import { runRetriable } from '../../server/process/passing.ts';
+import { runRetriable } from '../../server/process/transient.ts';
 import { addSettings } from '../flags/add-flags.ts';
 
 /** `keelson apiserver`: one stateless API server. The caller provides `run`, and so decides when the server is loaded. */

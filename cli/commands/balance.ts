@@ -5,8 +5,8 @@ import { UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
 import type { Access } from '../../kube-client/access.ts';
 import type { KubeContext } from '../../kube-client/kubeconfig.ts';
-import { runRetriable } from '../../server/process/passing.ts';
 import { assertCanListen } from '../../server/process/preflight.ts';
+import { runRetriable } from '../../server/process/transient.ts';
 import { addSettings } from '../flags/add-flags.ts';
 
 const BALANCE_FLAGS = {

@@ -8,9 +8,9 @@ import { ETCD_SERVER_VERSION } from '../../etcd-client/etcd-version.ts';
 import type { MemberIo } from '../../member/member-io.ts';
 import { runMember } from '../../server/member/run.ts';
 import { createLogger, logNotices } from '../../server/process/log.ts';
-import { runRetriable } from '../../server/process/passing.ts';
 import { checkMember } from '../../server/process/preflight.ts';
 import { IN_NEW_CLUSTER, runUntilStopped, SUPERVISED } from '../../server/process/shutdown.ts';
+import { runRetriable } from '../../server/process/transient.ts';
 import { supervisedMember } from '../up/supervised-member.ts';
 import { memberHelp } from './member-help.ts';
 

@@ -1,8 +1,8 @@
 import { Command } from 'commander';
 import { NEWEST_RELEASE } from '../../apiserver/scheme/releases.ts';
 import { loadServerSettings, serverTable } from '../../config/server-sources.ts';
-import { runRetriable } from '../../server/process/passing.ts';
 import { startAndRun } from '../../server/process/shutdown.ts';
+import { runRetriable } from '../../server/process/transient.ts';
 import { startParts } from '../../server/start.ts';
 import { addSettings } from '../flags/add-flags.ts';
 

@@ -63,7 +63,9 @@ async function checkRunning(
       error.code === 'COMPACTED'
         ? 'it was compacted during the check: check a snapshot of it instead'
         : await reasonOf(error, connection, connection.endpoints[0] ?? '');
-    throw new ExitError(EXIT.failure, `cannot read the store at ${connection.endpoints.join(',')}: ${why}`);
+    throw new ExitError(EXIT.failure, `cannot read the store at ${connection.endpoints.join(',')}: ${why}`, {
+      cause: error,
+    });
   } finally {
     await kv.close();
   }

@@ -17,9 +17,13 @@ export function addonSettings(settings: Settings, [services]: readonly IpRange[]
   if (enabled.length < new Set(names).size && names.join() !== 'none')
     throw invalidValue('addons', names.join(), `must be none, or a list of ${ADDONS.join(' and ')}`);
   if (enabled.includes('kube-proxy') && !settings.get('allow-privileged'))
-    throw new UsageError('the add-on kube-proxy needs --allow-privileged; or set --addons without it');
+    throw new UsageError('the add-on kube-proxy needs --allow-privileged; or set --addons without it', {
+      conflict: 'allow-privileged',
+    });
   if (enabled.includes('coredns') && services.first + DNS_OFFSET > services.last)
-    throw new UsageError('the add-on coredns needs a Service range of 16 addresses; or set --addons without it');
+    throw new UsageError('the add-on coredns needs a Service range of 16 addresses; or set --addons without it', {
+      conflict: 'addons',
+    });
   const dnsIp = formatIp(services.family, services.first + DNS_OFFSET);
   return { enabled, images, clusterCidr: settings.get('cluster-cidr').join(), dnsIp };
 }

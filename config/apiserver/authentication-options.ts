@@ -114,7 +114,10 @@ function algorithms(settings: Settings): readonly string[] {
   const names = settings.get('oidc-signing-algs');
   const unknown = names.find((name) => !SIGNING_ALGORITHMS.includes(name));
   if (unknown !== undefined)
-    throw new UsageError(`--oidc-signing-algs: unsupported signing alg: "${unknown}"`, 'oidc-signing-algs');
+    throw new UsageError(`--oidc-signing-algs: unsupported signing alg: "${unknown}"`, {
+      setting: 'oidc-signing-algs',
+      item: unknown,
+    });
   return names;
 }
 

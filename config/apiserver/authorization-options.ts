@@ -23,13 +23,17 @@ export function authorizationModes(settings: Settings): readonly (AuthorizationM
   if (settings.has(CONFIG)) return fromFile(settings);
   const modes = settings.get('authorization-mode');
   const chosen = modes.map((mode) => {
-    if (mode === 'ABAC') throw new UsageError('--authorization-mode: "ABAC" is not supported', 'authorization-mode');
+    if (mode === 'ABAC')
+      throw new UsageError('--authorization-mode: "ABAC" is not supported', {
+        setting: 'authorization-mode',
+        item: mode,
+      });
     if (mode === 'Webhook') return fromFlags(settings);
     const known = MODES.find((one) => one === mode);
     if (known === undefined)
       throw new UsageError(
         `--authorization-mode: "${mode}" is not a valid mode${suggestion(mode, [...MODES, 'Webhook'])}`,
-        'authorization-mode',
+        { setting: 'authorization-mode', item: mode },
       );
     return known;
   });

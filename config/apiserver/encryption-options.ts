@@ -26,7 +26,11 @@ export function encryptionSettings(settings: Settings): { readonly encryption?: 
   const path = settings.get(FLAG);
   const isReloaded = settings.get(`${FLAG}-automatic-reload`);
   if (path === '') {
-    if (isReloaded) throw new UsageError(`--${FLAG}-automatic-reload must be set with --${FLAG}`, FLAG);
+    if (isReloaded)
+      throw new UsageError(`--${FLAG}-automatic-reload must be set with --${FLAG}`, {
+        setting: FLAG,
+        conflict: `${FLAG}-automatic-reload`,
+      });
     return {};
   }
   const read = (): Encryption => readConfig(FLAG, path, parseEncryption);

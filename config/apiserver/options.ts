@@ -397,7 +397,7 @@ function pluginError(problem: string, { enable, disable }: PluginFlags): UsageEr
   const unknown = [...enable, ...disable].find((name) => !known.includes(name));
   const setting = unknown === undefined || enable.includes(unknown) ? 'enable' : 'disable';
   const message = `--${problem}${unknown === undefined ? '' : suggestion(unknown, known)}`;
-  return new UsageError(message, `${setting}-admission-plugins`);
+  return new UsageError(message, { setting: `${setting}-admission-plugins`, item: unknown });
 }
 
 function pluginConfigurations(
@@ -410,7 +410,8 @@ function pluginConfigurations(
     const plugins = readAdmissionConfiguration(path, (file) => readText(file, `--${flag}`));
     return { plugins, manifests: readStaticManifests(plugins, readFeatures(settings)) };
   } catch (error) {
-    if (error instanceof ConfigurationError) throw new UsageError(`--${flag}: ${error.message}`, flag);
+    if (error instanceof ConfigurationError)
+      throw new UsageError(`--${flag}: ${error.message}`, { setting: flag, cause: error });
     throw error;
   }
 }
@@ -425,7 +426,10 @@ function controllers(settings: Settings): readonly string[] {
   for (const name of names) {
     const plain = name.replace(/^-/, '');
     if (!['*', ...known].includes(plain) || name === '-*')
-      throw new UsageError(`--controllers: "${name}" is not known${suggestion(plain, known)}`, 'controllers');
+      throw new UsageError(`--controllers: "${name}" is not known${suggestion(plain, known)}`, {
+        setting: 'controllers',
+        item: name,
+      });
   }
   const all = (name: string): string => (API_CONTROLLERS.some((known) => known === name) ? '*' : WORKLOADS);
   return SWITCHABLE_CONTROLLERS.filter((name) => {

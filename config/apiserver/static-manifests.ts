@@ -35,6 +35,6 @@ function manifestPaths(directory: string): readonly string[] {
       .map((name) => join(directory, name))
       .filter((path) => !statSync(path).isDirectory());
   } catch (error) {
-    throw new ConfigurationError(`staticManifestsDir: unable to read: ${(error as Error).message}`);
+    throw new ConfigurationError(`staticManifestsDir: unable to read: ${(error as Error).message}`, { cause: error });
   }
 }

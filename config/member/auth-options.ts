@@ -5,7 +5,7 @@ import { pemBlocks } from '../../base/pem.ts';
 import { pemText } from '../../base/user-text.ts';
 import type { MemberAuthConfig, TokenConfig } from '../../member/config.ts';
 import type { Settings } from '../settings.ts';
-import { invalidValue, type UsageError } from '../usage-error.ts';
+import { invalidValue, UsageError } from '../usage-error.ts';
 
 /** The kind of key that a signing method needs. */
 const KEY_TYPES: Readonly<Record<string, readonly string[]>> = {
@@ -100,7 +100,11 @@ function readKey(path: string, parse: (bytes: Buffer) => KeyObject): KeyObject {
   try {
     bytes = readFileSync(path);
   } catch (error) {
-    throw invalid(path, `cannot be read: ${(error as NodeJS.ErrnoException).code ?? 'unknown error'}`);
+    const { message, setting } = invalid(
+      path,
+      `cannot be read: ${(error as NodeJS.ErrnoException).code ?? 'unknown error'}`,
+    );
+    throw new UsageError(message, { setting, isTransient: true });
   }
   try {
     if (bytes.length > 0) return parse(bytes);

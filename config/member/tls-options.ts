@@ -156,7 +156,7 @@ function checked(settings: TlsSettings, names: FlagOf): TlsChoice {
     loadTlsMaterial(settings);
   } catch (error) {
     if (error instanceof TlsFileError)
-      throw new UsageError(`--${names[error.role]}: ${error.message}`, names[error.role]);
+      throw new UsageError(`--${names[error.role]}: ${error.message}`, { setting: names[error.role], cause: error });
     throw new UsageError(`--${names.certFile}: it cannot be used: ${messageOf(error)}`, names.certFile);
   }
   return { type: 'files', settings };

@@ -20,7 +20,7 @@ export function toDiskError(error: unknown, path: string): DiskError {
   if (error instanceof DiskError) return error;
   const code = errnoOf(error);
   const detail = messageOf(error);
-  return new DiskError((code !== undefined && CODE_OF[code]) || 'IO', path, detail);
+  return new DiskError((code !== undefined && CODE_OF[code]) || 'IO', path, detail, { cause: error });
 }
 
 /** Returns the errno name (`ENOENT` …) of a system error, or undefined for other values. */

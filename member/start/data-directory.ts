@@ -118,8 +118,5 @@ function wayFromEtcd({ name, dataDir, initialCluster, advertisePeerUrls }: Membe
 /** Returns the error with a message that names the directory and its purpose. */
 function unusable(dir: string, error: DiskError): DiskError {
   if (error.code === 'LOCKED') return error;
-  const detail = error.message.startsWith(`${error.path}: `)
-    ? error.message.slice(error.path.length + 2)
-    : error.message;
-  return new DiskError(error.code, dir, `a member cannot keep its data here: ${detail}`);
+  return new DiskError(error.code, dir, `a member cannot keep its data here: ${error.detail}`, { cause: error.cause });
 }

@@ -11,6 +11,7 @@ export function rebuildCommand(
   clientUrls: readonly string[],
   tls = '--cacert FILE --cert FILE --key FILE',
 ): string {
+  if (config.rebuildCommand !== undefined) return config.rebuildCommand;
   const { name, dataDir, walDir, advertisePeerUrls } = config;
   const endpoints = clientUrls.length > 0 ? clientUrls.join(',') : 'CLIENT-URLS-OF-THE-OTHERS';
   const secured = clientUrls.some((url) => url.startsWith('https:')) ? ` ${tls}` : '';

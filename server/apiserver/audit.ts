@@ -7,6 +7,7 @@ import { truncating } from '../../apiserver/audit/truncation.ts';
 import { webhookSink } from '../../apiserver/audit/webhook-sink.ts';
 import { WebhookServer } from '../../apiserver/webhooks/webhook-server.ts';
 import type { AuditOptions, SinkOptions } from '../../config/apiserver/audit-options.ts';
+import { isTransientFileError } from '../../config/error-class.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import type { Logger } from '../process/log.ts';
 
@@ -36,7 +37,9 @@ async function openLines(file: (AuditOptions['log'] & object)['file'], logger: L
     return await LogFile.open(file, (what, error) => logger.warn({ err: error }, what));
   } catch (error) {
     const why = (error as NodeJS.ErrnoException).code ?? 'unknown error';
-    throw new UsageError(`--audit-log-path: cannot write ${file.path}: ${why}`);
+    throw new UsageError(`--audit-log-path: cannot write ${file.path}: ${why}`, {
+      isTransient: isTransientFileError(error),
+    });
   }
 }
 

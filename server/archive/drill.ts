@@ -137,6 +137,8 @@ async function tryStart(store: StoreView, planner: Parameters<typeof planForArch
   const { given } = planner;
   const obstacle = await (given === undefined
     ? findSettingsFault(plan, planner)
-    : findObstacle(plan, store, { ...planner, pki: pathsOf(given.get('data-dir')).pki }));
+    : findObstacle(plan, store, { ...planner, pki: pathsOf(given.get('data-dir')).pki }).then(
+        (error) => error?.message,
+      ));
   return { plan, obstacle };
 }

@@ -35,7 +35,7 @@ export async function withArchive<T>(settings: ArchiveSettings, work: (archive: 
     return await work(archive);
   } catch (error) {
     const isUsage = error instanceof ArchiveError && (error.code === 'KEY' || error.code === 'OUT_OF_RANGE');
-    throw isUsage ? new UsageError(error.message) : error;
+    throw isUsage ? new UsageError(error.message, { cause: error }) : error;
   } finally {
     archive.store.close();
   }

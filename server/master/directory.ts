@@ -120,6 +120,7 @@ export function requireRecord(paths: MasterPaths): MasterRecord {
   if (record !== undefined) return record;
   throw new UsageError(
     `--data-dir: ${paths.root} is not the directory of a master, or this user may not read it; name the directory of keelson server --init or --join`,
+    { reason: 'no-master' },
   );
 }
 

@@ -211,6 +211,7 @@ async function planRestart(
   if (!hasStore(paths) && (known.state === 'member' || known.state === 'promoting'))
     throw new UsageError(
       `--data-dir: the data of this master, ${paths.store}, is missing. Put it back; or run keelson cluster rebuild --data-dir ${paths.root}`,
+      { isTransient: true },
     );
   const address =
     givenAddress(settings) ?? (bindsOwnAddress(settings) ? await findOwnAddress(known, urls) : known.address);

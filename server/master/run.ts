@@ -127,7 +127,7 @@ async function openDirectory(
   );
   assertNotRetired(paths);
   if (readRecord(paths)?.state !== known?.state)
-    throw new UsageError(`--data-dir: another process has just used ${paths.root}`);
+    throw new UsageError(`--data-dir: another process has just used ${paths.root}`, { isTransient: true });
   if (plan.authorities !== undefined) await placeAuthorities(paths, plan.authorities);
   await repairKeys(paths, logger);
   const lineage = await parts.start(

@@ -123,21 +123,17 @@ async function startMember(master: Master, more: Partial<SettingValues> = {}): P
     ...options.config,
     limits,
     reserve: masterReserve(master.settings),
+    rebuildCommand: rebuildCommand(master.paths),
     movedPeerHosts: master.record.move?.hosts ?? [],
   };
   const { kubeadm, adoption, lineage } = master.record;
   const takeover = kubeadm && isOnEtcd(adoption) && { takeover: etcdAccess(kubeadm) };
   // A resumed cluster must not continue its old timeline. `startSettings` turns the backup on.
   const backup = lineage?.resumed === undefined ? options.backup : undefined;
-  const member = await runMember(
+  return runMember(
     withCertificates({ ...options, ...takeover, config, backup }, { layout: 'master', path: master.paths.pki }),
     master.logger,
   );
-  const ended = member.ended.then(({ code, reason }) => ({
-    code,
-    reason: reason.replace(/keelson cluster rebuild .*/, () => rebuildCommand(master.paths)),
-  }));
-  return { ...member, ended };
 }
 
 const rebuildCommand = ({ root }: MasterPaths): string => `keelson cluster rebuild --data-dir ${root}`;

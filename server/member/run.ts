@@ -222,7 +222,7 @@ async function startIt(options: MemberOptions, logger: Logger, io: MemberIo): Pr
       // A whole --wal-dir that is empty may just not be mounted yet.
       if (error.file !== undefined && error.file === options.config.walDir)
         throw new ExitError(EXIT.failure, error.message);
-      throw Object.assign(new ExitError(EXIT.corrupt, await rebuildText(error, options, io)), { cause: error });
+      throw new ExitError(EXIT.corrupt, await rebuildText(error, options, io), { cause: error });
     }
     const full = diskFull(error);
     if (full !== undefined) throw new ExitError(EXIT.diskFull, `the disk is full: ${full.message}`);

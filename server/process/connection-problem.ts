@@ -3,12 +3,20 @@ export interface ConnectionProblem {
   readonly cause: string;
   /** A hint if the two sides disagree about TLS; otherwise undefined. */
   readonly advice: string | undefined;
+  /** No trusted CA has signed the server's certificate. */
+  readonly isUntrusted: boolean;
 }
 
 /** Extracts the connection problem from a client error message. Returns undefined for other errors. */
 export function problemIn(message: string): ConnectionProblem | undefined {
   const [, problem] = /^No connection established\. Last error: (.*)$/s.exec(message) ?? [];
-  return problem === undefined ? undefined : { cause: causeIn(problem), advice: adviceOn(problem) };
+  return problem === undefined
+    ? undefined
+    : {
+        cause: causeIn(problem),
+        advice: adviceOn(problem),
+        isUntrusted: /self.signed|unable to verify/i.test(problem),
+      };
 }
 
 /** Reduces an OpenSSL error to its reason, dropping the thread, source file and line. */

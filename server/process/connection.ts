@@ -8,15 +8,32 @@ import { type ConnectionProblem, problemIn } from './connection-problem.ts';
 /** The deadline of the connection that shows why a server did not answer. */
 const CONNECT_MS = 1_000;
 
-/** The reason for a call that timed out. */
-export const NO_ANSWER = 'no answer';
+/** A failed call to a server, with the reason in words as its message. */
+export class CallError extends Error {
+  override readonly name = 'CallError';
+  readonly kind: 'timeout' | 'untrusted' | 'other';
+
+  constructor(kind: CallError['kind'], message: string, cause: unknown) {
+    super(message, { cause });
+    this.kind = kind;
+  }
+}
 
 /** Returns why a server did not answer: there is no connection, it rejected the call, or the call timed out. */
-export async function reasonOf(error: unknown, connection: KvClientOptions, endpoint: string): Promise<string> {
-  if (!(error instanceof StoreError)) return messageOf(error);
+export async function diagnose(error: unknown, connection: KvClientOptions, endpoint: string): Promise<CallError> {
+  if (!(error instanceof StoreError)) return new CallError('other', messageOf(error), error);
   const problem = problemIn(error.message) ?? (await tryConnection(endpoint, connection, CONNECT_MS));
-  if (problem !== undefined) return [problem.cause, problem.advice ?? []].flat().join(': ');
-  return /^(?:TIMEOUT|DEADLINE)/.test(error.code) ? NO_ANSWER : statusOf(error).text;
+  if (problem !== undefined) {
+    const text = [problem.cause, problem.advice ?? []].flat().join(': ');
+    return new CallError(problem.isUntrusted ? 'untrusted' : 'other', text, error);
+  }
+  if (/^(?:TIMEOUT|DEADLINE)/.test(error.code)) return new CallError('timeout', 'no answer', error);
+  return new CallError('other', statusOf(error).text, error);
+}
+
+/** Returns the result of `diagnose` in words. */
+export async function reasonOf(error: unknown, connection: KvClientOptions, endpoint: string): Promise<string> {
+  return (await diagnose(error, connection, endpoint)).message;
 }
 
 /**

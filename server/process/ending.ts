@@ -1,9 +1,16 @@
 import { TimeError } from '../../backup/time-error.ts';
 import { messageOf } from '../../base/error-message.ts';
 import { DEFAULT_CONFIG_FILE, isDefaultFileHidden } from '../../config/default-file.ts';
+import { classOf, type ErrorClass, type ErrorReason } from '../../config/error-class.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
 import { diskFull } from '../../member/failure.ts';
 import { problemIn } from './connection-problem.ts';
+
+/** A fatal error as plain data. `new ExitError(code, message, failure)` restores it in another process. */
+export interface Failure extends ErrorClass {
+  readonly message: string;
+  readonly code: number;
+}
 
 /** Prints the error as one line on standard error and returns the exit code. */
 export function failed(error: unknown): number {
@@ -12,16 +19,19 @@ export function failed(error: unknown): number {
 }
 
 /** Returns the cause with a remedy, and the exit code: 2 for a usage error, 4 for a full disk, 1 for other failures. */
-export function endingOf(error: unknown): { readonly message: string; readonly code: number } {
-  const { message, code } = causeOf(error);
-  const remedy = REMEDIES.find(({ cause, applies }) => cause.test(message) && applies?.() !== false);
-  return remedy === undefined
-    ? { message, code }
-    : { message: `${message}: ${remedy.text}`, code: remedy.code ?? code };
+export function endingOf(error: unknown): Failure {
+  const failure = causeOf(error);
+  const remedy = [failure, classOf((error as Error | undefined)?.cause)]
+    .flatMap(({ reason }) => (reason === undefined ? [] : [REMEDIES[reason]]))
+    .find(({ applies }) => applies?.() !== false);
+  if (remedy === undefined) return failure;
+  return { ...failure, message: `${failure.message}: ${remedy.text}`, code: remedy.code ?? failure.code };
 }
 
 /** Returns the cause and the exit code, without a remedy. */
-export function causeOf(error: unknown): { readonly message: string; readonly code: number } {
+export const causeOf = (error: unknown): Failure => ({ ...describe(error), ...classOf(error) });
+
+function describe(error: unknown): Pick<Failure, 'message' | 'code'> {
   if (error instanceof UsageError || error instanceof TimeError) return { message: error.message, code: EXIT.usage };
   if (error instanceof ExitError) return { message: error.message, code: error.code };
   const message = messageOf(error);
@@ -32,32 +42,28 @@ export function causeOf(error: unknown): { readonly message: string; readonly co
 }
 
 interface Remedy {
-  readonly cause: RegExp;
   readonly applies?: () => boolean;
   readonly text: string;
   readonly code?: number;
 }
 
 /** Remedies for system and store errors whose messages offer none. */
-const REMEDIES: readonly Remedy[] = [
-  {
-    cause: /^no member is reachable|is not the directory of a master/,
+const REMEDIES: Readonly<Record<ErrorReason, Remedy>> = {
+  'no-master': {
     applies: isDefaultFileHidden,
     text: `this user may not read ${DEFAULT_CONFIG_FILE}; for this machine's master, use sudo -u keelson`,
   },
-  {
-    cause: /\/etc\/keelson\/.*\bEACCES: |\bEACCES: .*\/etc\/keelson\//,
+  'config-permission': {
     text: "give that file the service's group and the mode 640, and run commands with sudo -u keelson",
     code: EXIT.usage,
   },
   // The files often belong to root after an earlier start as root.
-  {
-    cause: /\b(?:EACCES|EPERM): /,
+  permission: {
     text: 'run this as the user that owns it, or change its owner (chown -R)',
     code: EXIT.usage,
   },
-  { cause: /etcdserver: user name is empty/, text: 'authentication is enabled: set --user NAME:PASSWORD' },
-];
+  'no-user': { text: 'authentication is enabled: set --user NAME:PASSWORD' },
+};
 
 /** Reports whether the disk is full, including for files that are not written through the member's `Disk`. */
 function isDiskFull(error: unknown): boolean {

@@ -8,6 +8,8 @@ export async function lockedDirectory(dataDir: string, advice?: string): Promise
   await nodeDisk.makeDirectory(dataDir);
   return lockDirectory(dataDir).catch((error: unknown) => {
     if (!(error instanceof DiskError && error.code === 'LOCKED')) throw error;
-    throw new UsageError(`--data-dir: ${error.message}${advice === undefined ? '' : `; ${advice}`}`);
+    throw new UsageError(`--data-dir: ${error.message}${advice === undefined ? '' : `; ${advice}`}`, {
+      isTransient: true,
+    });
   });
 }

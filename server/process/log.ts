@@ -1,4 +1,5 @@
 import { destination, multistream, type Logger as Pino, pino } from 'pino';
+import { isTransientFileError } from '../../config/error-class.ts';
 import type { LogOptions } from '../../config/member/log-options.ts';
 import type { Notice } from '../../config/member/sources.ts';
 import { UsageError } from '../../config/usage-error.ts';
@@ -42,7 +43,9 @@ function streamOf(output: LogOptions['outputs'][number]): { write(text: string):
     return openOutput(output.path);
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code ?? 'unknown error';
-    throw new UsageError(`--log-outputs: cannot write ${output.path}: ${code}`);
+    throw new UsageError(`--log-outputs: cannot write ${output.path}: ${code}`, {
+      isTransient: isTransientFileError(error),
+    });
   }
 }
 

@@ -60,7 +60,7 @@ export async function assertCanListen(addresses: readonly ListenAddress[]): Prom
     if (seen.has(name)) continue;
     seen.add(name);
     const code = await bindOnce(address.host, address.port);
-    if (code !== undefined) throw new UsageError(listenError(address, code));
+    if (code !== undefined) throw new UsageError(listenError(address, code), { isTransient: true });
   }
 }
 
@@ -99,7 +99,7 @@ export function checkDirectory(flag: string, path: string): void {
     if (!statSync(full).isDirectory()) throw Object.assign(new Error(), { code: 'ENOTDIR' });
     accessSync(full, constants.W_OK | constants.X_OK);
   } catch (error) {
-    throw new UsageError(`--${flag}: cannot use ${full} as a directory: ${reasonOf(error)}`);
+    throw new UsageError(`--${flag}: cannot use ${full} as a directory: ${reasonOf(error)}`, { isTransient: true });
   } finally {
     removeEmpty(made);
   }

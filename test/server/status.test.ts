@@ -106,7 +106,7 @@ for (const [change, kind, text] of CASES)
 
 test('a member with another CA is not to be started', () => {
   const error = 'self-signed certificate in certificate chain';
-  const [found] = findProblems({ ...HEALTHY, ...member({ role: 'down', error }) }, NOW_MS);
+  const [found] = findProblems({ ...HEALTHY, ...member({ role: 'down', error, isUntrusted: true }) }, NOW_MS);
   assert.match(found?.remedy ?? '', /^it has another CA/);
 });
 

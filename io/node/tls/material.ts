@@ -90,7 +90,9 @@ function read(role: TlsFileRole, path: string): Buffer {
   try {
     return readFileSync(path);
   } catch (error) {
-    throw new TlsFileError(role, path, `cannot be read: ${(error as NodeJS.ErrnoException).code ?? 'unknown error'}`);
+    throw new TlsFileError(role, path, `cannot be read: ${(error as NodeJS.ErrnoException).code ?? 'unknown error'}`, {
+      isTransient: true,
+    });
   }
 }
 

@@ -39,8 +39,11 @@ export type TlsFileRole = 'certFile' | 'keyFile' | 'dialCertFile' | 'dialKeyFile
 export class TlsFileError extends Error {
   override readonly name = 'TlsFileError';
   readonly role: TlsFileRole;
-  constructor(role: TlsFileRole, path: string, detail: string) {
+  /** The file could not be read, and may appear later. */
+  readonly isTransient: boolean;
+  constructor(role: TlsFileRole, path: string, detail: string, { isTransient = false } = {}) {
     super(`${path}: ${detail}`);
     this.role = role;
+    this.isTransient = isTransient;
   }
 }

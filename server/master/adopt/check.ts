@@ -79,6 +79,7 @@ async function checkData(etcd: KvClientOptions, check: Omit<Check, 'objects'>): 
     findings.block(
       'etcd',
       `cannot read ${etcd.endpoints.join()}: ${await reasonOf(error, etcd, etcd.endpoints[0] ?? '')}`,
+      { isTransient: true, cause: error },
     );
     return 0;
   }

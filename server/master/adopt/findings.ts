@@ -1,6 +1,6 @@
 import { asUsageErrors } from '../../../config/files.ts';
 import { suggestion } from '../../../config/suggest.ts';
-import { UsageError } from '../../../config/usage-error.ts';
+import { type ErrorDetails, UsageError } from '../../../config/usage-error.ts';
 
 /** A `blocker` prevents the adoption. A `difference` does not. */
 export interface Finding {
@@ -17,6 +17,7 @@ export const describeFinding = ({ name, subject, message }: Finding): string => 
 /** Collects the findings of a check, so that one run lists them all. */
 export class Findings {
   readonly all: Finding[] = [];
+  readonly #details = new Map<Finding, ErrorDetails>();
   readonly #accepted: readonly string[];
 
   constructor(accepted: readonly string[] = []) {
@@ -28,8 +29,15 @@ export class Findings {
   }
 
   /** Records a blocker that the user must correct. */
-  block(subject: string, message: string): void {
-    this.all.push({ severity: 'blocker', subject, message });
+  block(subject: string, message: string, details: ErrorDetails = {}): void {
+    const finding: Finding = { severity: 'blocker', subject, message };
+    this.all.push(finding);
+    this.#details.set(finding, details);
+  }
+
+  /** Returns the fields for an error that reports the finding. */
+  detailsOf(finding: Finding): ErrorDetails {
+    return this.#details.get(finding) ?? {};
   }
 
   /**
@@ -62,7 +70,7 @@ export class Findings {
       return asUsageErrors(read);
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
-      this.block(subject, error.message);
+      this.block(subject, error.message, { cause: error });
       return undefined;
     }
   }

@@ -99,7 +99,7 @@ function readCa(flags: Flags, name: string): KeyPair | undefined {
   };
   checkKeyPair(pair, `the first certificate of ${flag}, and ${keyFile}`);
   if (Date.parse(new X509Certificate(pair.certificatePem).validTo) < Date.now())
-    throw new UsageError(`${flag} has expired`);
+    throw new UsageError(`${flag} has expired`, { isTransient: true });
   const bundle = pemBlocks(pair.certificatePem).map(({ pem }) => new X509Certificate(pem));
   return bundle.some((each) => each.checkIssued(each)) ? pair : undefined;
 }

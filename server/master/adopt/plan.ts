@@ -79,7 +79,8 @@ async function requireAdoptable(settings: Settings, say: Say): Promise<Compared>
 }
 
 /** A later master's comparison has the cluster's settings, so `keelson adopt --check` may not find the same. */
-function assertNoBlocker({ blockers }: Findings): void {
+function assertNoBlocker(findings: Findings): void {
+  const { blockers } = findings;
   const [first] = blockers;
   if (first === undefined) return;
   const names = blockers.flatMap(({ name }) => name ?? []);
@@ -87,7 +88,7 @@ function assertNoBlocker({ blockers }: Findings): void {
     names.length < blockers.length
       ? 'keelson adopt --check lists all blockers'
       : `see keelson adopt --check, or add to --accept-differences: ${names.join()}`;
-  throw new UsageError(`--adopt: ${describeFinding(first)} (${advice})`);
+  throw new UsageError(`--adopt: ${describeFinding(first)} (${advice})`, findings.detailsOf(first));
 }
 
 async function foundOrJoin(command: MasterCommand, adopter: Adopter): Promise<MasterPlan> {

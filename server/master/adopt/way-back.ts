@@ -7,6 +7,7 @@ import { promisify } from 'node:util';
 import { minorOf } from '../../../apiserver/scheme/releases.ts';
 import { readTransformers } from '../../../config/apiserver/encryption-options.ts';
 import { storePrefix } from '../../../config/apiserver/options.ts';
+import { isTransientFileError } from '../../../config/error-class.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import { nodeDisk } from '../../../io/node/disk.ts';
 import { bindOnce } from '../../process/preflight.ts';
@@ -81,7 +82,9 @@ export async function hashSnapshot(file: string): Promise<string> {
   try {
     for await (const chunk of createReadStream(file)) hash.update(chunk);
   } catch (error) {
-    throw new UsageError(`cannot read ${file}: ${(error as NodeJS.ErrnoException).code}`);
+    throw new UsageError(`cannot read ${file}: ${(error as NodeJS.ErrnoException).code}`, {
+      isTransient: isTransientFileError(error),
+    });
   }
   return hash.digest('hex');
 }

@@ -1,5 +1,6 @@
 import type { LogOptions } from '../../../config/member/log-options.ts';
 import type { SettingsJson } from '../../../config/settings.ts';
+import type { Failure } from '../../process/ending.ts';
 import type { MasterPaths, MasterRecord } from '../directory.ts';
 
 /** The first message from a master to its API server's process. SIGTERM stops that process. */
@@ -30,5 +31,5 @@ export type Report =
   | { readonly type: 'listening'; readonly port: number; readonly digest: string }
   | { readonly type: 'ready' }
   /** It cannot start, and waits to be killed, so that this message arrives before the exit. */
-  | { readonly type: 'failed'; readonly message: string; readonly code: number }
+  | ({ readonly type: 'failed' } & Failure)
   | { readonly type: 'controllersExited'; readonly reason: string };

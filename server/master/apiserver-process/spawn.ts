@@ -179,7 +179,7 @@ export class MasterApiServer {
       case 'failed':
         this.#run.cause = report.message;
         this.#child.kill();
-        return this.#events.emit('rejected', new ExitError(report.code, report.message));
+        return this.#events.emit('rejected', new ExitError(report.code, report.message, report));
       case 'controllersExited':
         return this.#countExit('controllers', report.reason);
     }

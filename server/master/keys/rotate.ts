@@ -93,6 +93,7 @@ const failWith =
   (error: Error): never => {
     throw createFailure(
       `the masters use the new CAs, but ${state}: ${error.message}. Fix that, and run this command again`,
+      { cause: error },
     );
   };
 

@@ -108,7 +108,7 @@ async function lockStoppedMember({
     return await lockDirectories(disk, walDir === undefined ? { dataDir } : { dataDir, walDir });
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
-    if (error.code !== 'LOCKED') throw createFailure(`${error.message}. Nothing was done`);
+    if (error.code !== 'LOCKED') throw createFailure(`${error.message}. Nothing was done`, { cause: error });
     if ((await rejoinId(disk, dataDir).catch(() => undefined)) !== undefined) return undefined;
     throw createFailure(`the member is still running: ${error.message}. Nothing was done`);
   }

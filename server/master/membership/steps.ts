@@ -1,5 +1,5 @@
 import { StoreError } from '../../../base/store-error.ts';
-import { EXIT, ExitError } from '../../../config/usage-error.ts';
+import { type ErrorDetails, EXIT, ExitError } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { statusOf } from '../../../etcd-client/status.ts';
 import { DiskError } from '../../../io/interfaces.ts';
@@ -141,8 +141,8 @@ export async function explainErrors<T>(work: Promise<T>, what: string): Promise<
 }
 
 function explainError(error: unknown, what: string): unknown {
-  if (error instanceof DiskError) return createFailure(`${what}: ${error.message}`);
-  return error instanceof StoreError ? createFailure(`${what}: ${reasonOf(error)}`) : error;
+  if (error instanceof DiskError) return createFailure(`${what}: ${error.message}`, { cause: error });
+  return error instanceof StoreError ? createFailure(`${what}: ${reasonOf(error)}`, { cause: error }) : error;
 }
 
 const WITHOUT_QUORUM: ReadonlySet<StoreError['code']> = new Set([
@@ -170,8 +170,8 @@ export function initialCluster(members: readonly Member[], ID: bigint, name: str
 }
 
 /** Returns an error that ends the command with this message. */
-export function createFailure(text: string): ExitError {
-  return new ExitError(EXIT.failure, text);
+export function createFailure(text: string, details?: ErrorDetails): ExitError {
+  return new ExitError(EXIT.failure, text, details);
 }
 
 /** Formats a member for messages. */

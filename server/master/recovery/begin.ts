@@ -43,7 +43,7 @@ export async function beginAtStart(
     const options = { pki: paths.pki, scratch: paths.root, record, given: isRestored ? given : undefined };
     const plan = await planForDirectory(store, { ...options, kind: isRestored ? 'restore' : 'recovery' });
     const obstacle = isRestored ? await findObstacle(plan, store, options) : undefined;
-    if (obstacle !== undefined) throw new UsageError(obstacle);
+    if (obstacle !== undefined) throw new UsageError(obstacle.message, { cause: obstacle });
     for (const line of describePlan(summarizePlan(plan))) say(line);
     return applyPlan(plan, { ...master, member });
   });

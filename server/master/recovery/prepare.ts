@@ -112,9 +112,16 @@ function plan(inputs: PlanInputs, { scratch }: Planner): Promise<GenerationPlan>
 
 /** Returns why a master would reject the settings at its start, if it would. */
 export async function findSettingsFault(
+  planned: Pick<GenerationPlan, 'settings' | 'keys'>,
+  planner: Planner,
+): Promise<string | undefined> {
+  return (await findSettingsError(planned, planner))?.message;
+}
+
+async function findSettingsError(
   { settings, keys }: Pick<GenerationPlan, 'settings' | 'keys'>,
   { scratch, given = Settings.of('master') }: Planner,
-): Promise<string | undefined> {
+): Promise<UsageError | undefined> {
   // An interrupted plan leaves keys here, which the next one removes.
   const root = join(scratch, 'planned-settings');
   await rm(root, { recursive: true, force: true });
@@ -128,7 +135,7 @@ export async function findSettingsFault(
     await resolveSettings(given, { ...settings, values }, how);
     return undefined;
   } catch (error) {
-    if (error instanceof UsageError) return error.message;
+    if (error instanceof UsageError) return error;
     throw error;
   } finally {
     await rm(root, { recursive: true });
@@ -140,15 +147,17 @@ export async function findObstacle(
   planned: GenerationPlan,
   store: StoreView,
   planner: Planner & { readonly pki: string },
-): Promise<string | undefined> {
+): Promise<UsageError | undefined> {
   const { settings, known, point } = planned;
   const { flags = {} } = planned.source;
-  const fault = findMissingStores(known.point, flags) ?? (await findSettingsFault(planned, planner));
+  const missing = findMissingStores(known.point, flags);
+  if (missing !== undefined) return new UsageError(missing);
+  const fault = await findSettingsError(planned, planner);
   const needsKeys = recordIn(point.records, 'settings')?.encrypts === true && flags[SECRETS_ENCRYPTION] !== null;
   if (fault !== undefined || !needsKeys) return fault;
   const lost = await findUnreadable(store.under(secretsPrefixOf(settings)), settings);
   if (lost === undefined) return undefined;
   const isOverridden = PROVIDER_CONFIG in flags && PROVIDER_CONFIG in known.point.values;
   const advice = isOverridden ? `. To use the keys that the cluster had at this point, omit --${PROVIDER_CONFIG}` : '';
-  return describeLostKeys(lost, planner.pki) + advice;
+  return new UsageError(describeLostKeys(lost, planner.pki) + advice, { isTransient: true });
 }

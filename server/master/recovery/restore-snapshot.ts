@@ -120,7 +120,10 @@ function planFor(values: BackendValues, saved: Saved, settings: MasterRestore): 
     const plan = await planForDirectory(values, { kind: 'restore', pki: settings.pki, scratch });
     await assertKeysFit(values, { ...saved, keys: { ...saved.keys, ...plan.keys } }, settings);
     const obstacle = await findObstacle(plan, values, { scratch, pki: pathsOf(settings.dataDir).pki });
-    const warnings = [...plan.warnings, ...(obstacle === undefined ? [] : [`before the first start: ${obstacle}`])];
+    const warnings = [
+      ...plan.warnings,
+      ...(obstacle === undefined ? [] : [`before the first start: ${obstacle.message}`]),
+    ];
     return summarizePlan({ ...plan, warnings });
   });
 }

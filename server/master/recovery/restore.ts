@@ -1,3 +1,4 @@
+import { ArchiveError } from '../../../backup/archive-error.ts';
 import { restorePoint } from '../../../config/backup-command-options.ts';
 import { archiveSettings } from '../../../config/backup-options.ts';
 import { restoreSettings } from '../../../config/snapshot-options.ts';
@@ -55,7 +56,7 @@ function readRequest({ settings, environment }: Omit<MasterCommand, 'paths'>) {
 }
 
 function renameFlag(error: unknown): never {
-  throw error instanceof UsageError
-    ? new UsageError(error.message.replace(' --timeline', ' --restore-timeline'))
-    : error;
+  const cause = error instanceof UsageError ? error.cause : undefined;
+  if (!(cause instanceof ArchiveError) || cause.describe === undefined) throw error;
+  throw new UsageError(cause.describe('--restore-timeline'), { cause });
 }

@@ -120,9 +120,11 @@ export function checkEncryption(values: Values): void {
   if (PROVIDER_CONFIG in values)
     throw new UsageError(
       `--${SECRETS_ENCRYPTION} and --${PROVIDER_CONFIG} exclude each other, in one master and in a cluster`,
+      { conflict: SECRETS_ENCRYPTION },
     );
   if (/(?:^|,)\/secrets#/.test(textIn(values, 'etcd-servers-overrides')))
     throw new UsageError(
       `--${SECRETS_ENCRYPTION} needs the Secrets in the masters' store; see --etcd-servers-overrides`,
+      { conflict: SECRETS_ENCRYPTION },
     );
 }

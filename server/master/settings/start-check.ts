@@ -61,6 +61,7 @@ export async function fetchSettings({ kv, clock, sealKey, copy, overrides }: Sta
       if (lost !== undefined)
         throw new UsageError(
           `--${PROVIDER_CONFIG} lacks the key of ${lost}; rewrite the objects before you remove a key`,
+          { isTransient: true },
         );
     }
     return { copy: keptSettingsOf(current, running), running, isFresh: state !== undefined };
@@ -132,7 +133,7 @@ export async function foundSettings(
     encryptionConfigOf({ ...base, values }) !== (stored && encryptionConfigOf(stored));
   const lost = changesKeys ? await findUnreadableSecret(kv, { ...base, values }) : undefined;
   if (lost !== undefined && overrides.values[SECRETS_ENCRYPTION] !== null)
-    throw new UsageError(describeLostKeys(lost, pki));
+    throw new UsageError(describeLostKeys(lost, pki), { isTransient: true });
   // No other master has to learn the first key, so it encrypts at once.
   const known = values[SECRETS_ENCRYPTION] === 'true' && base.keys.all.length === 0 ? addKey(base.keys) : base.keys;
   // The data may be older than the keys.

@@ -86,9 +86,9 @@ async function probeApiServer(server: ApiServer, { access, timeoutMs }: ProbeOpt
   const { url } = server;
   const connections = new Connections(access);
   try {
-    const { state, problem } = await probeReadiness(connections, { url, timeoutMs });
+    const { state, problem, failedChecks = [] } = await probeReadiness(connections, { url, timeoutMs });
     if (state === 'ready') return { ...server, ready: true, responds: true };
-    const [, check] = /^failed checks: ([^,]+)/.exec(problem) ?? [];
+    const [check] = failedChecks;
     const detail =
       check === undefined
         ? undefined

@@ -48,8 +48,8 @@ const remedyIfReplaced = ({ members }: Observation): string | undefined =>
     ? 'if the cluster was restored, start no old member: stop each, move its data away and join again; otherwise correct the addresses, and start the missing members'
     : undefined;
 
-function remedyForDown({ error = '' }: MemberStatus, cluster: Observation): string | undefined {
-  if (!/self.signed|unable to verify/i.test(error)) return remedyIfReplaced(cluster);
+function remedyForDown({ isUntrusted }: MemberStatus, cluster: Observation): string | undefined {
+  if (!isUntrusted) return remedyIfReplaced(cluster);
   return 'it has another CA; if it lost its data and founded a new cluster, run keelson cluster remove here, move its data away and join again; after keelson cluster resume, instead stop all masters and repeat that command on each';
 }
 

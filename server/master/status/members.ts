@@ -1,9 +1,10 @@
+import { classOf } from '../../../config/error-class.ts';
 import { EXIT, ExitError } from '../../../config/usage-error.ts';
 import { connectKvClient, type KvClientOptions } from '../../../etcd-client/grpc-client.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { knock } from '../../../kube-client/ready.ts';
 import type { Member, MemberListResponse, StatusResponse } from '../../../proto/gen/etcd.ts';
-import { NO_ANSWER, reasonOf } from '../../process/connection.ts';
+import { CallError, diagnose } from '../../process/connection.ts';
 import { using } from '../store-client.ts';
 import type { MemberStatus } from './observation.ts';
 import { scrapeMember } from './scrape.ts';
@@ -14,10 +15,10 @@ export interface StoreTarget {
   readonly timeoutMs: number;
 }
 
-/** Calls one member. Errors: Error with the reason in words. */
+/** Calls one member. Errors: CallError. */
 const callAt = <T>({ connection }: StoreTarget, url: string, call: (kv: KvClient) => Promise<T>): Promise<T> =>
   using(connectKvClient({ ...connection, endpoints: [url] }), call).catch(async (error: unknown) => {
-    throw new Error(await reasonOf(error, connection, url));
+    throw await diagnose(error, connection, url);
   });
 
 /** Returns the member list of the first endpoint that responds, which needs no leader. Errors: ExitError. */
@@ -27,7 +28,11 @@ export function listMembers(target: StoreTarget): Promise<MemberListResponse> {
   return Promise.any(connection.endpoints.map((url) => callAt(target, url, list))).catch(
     ({ errors }: AggregateError) => {
       const reasons = errors.map(({ message }: Error, i) => `${connection.endpoints[i]}: ${message}`);
-      throw new ExitError(EXIT.failure, `no member is reachable (${reasons.join('; ')})`);
+      const cause = errors.find((error) => classOf(error).reason !== undefined);
+      throw new ExitError(EXIT.failure, `no member is reachable (${reasons.join('; ')})`, {
+        reason: 'no-master',
+        cause,
+      });
     },
   );
 }
@@ -40,6 +45,7 @@ export async function probeMember(target: StoreTarget, member: Member): Promise<
   const [published] = clientUrls;
   if (published === undefined && name === '') return { ...down, error: 'it was added and has not started yet' };
   let error = published ? '' : 'it has not joined the cluster yet, and none of the given endpoints belongs to it';
+  let kind: CallError['kind'] | undefined;
   let isDisplaced = false;
   for (const url of published ? clientUrls : connection.endpoints) {
     try {
@@ -48,6 +54,7 @@ export async function probeMember(target: StoreTarget, member: Member): Promise<
       error ||= `another member answers at ${url}`;
       isDisplaced = published !== undefined;
     } catch (failure) {
+      if (error === '' && failure instanceof CallError) kind = failure.kind;
       error ||= (failure as Error).message;
     }
   }
@@ -55,7 +62,8 @@ export async function probeMember(target: StoreTarget, member: Member): Promise<
     ...down,
     error,
     ...(isDisplaced && { isDisplaced }),
-    isFrozen: error === NO_ANSWER && published !== undefined && (await knock(published)) === '',
+    ...(kind === 'untrusted' && { isUntrusted: true }),
+    isFrozen: kind === 'timeout' && published !== undefined && (await knock(published)) === '',
   };
 }
 

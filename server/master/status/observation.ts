@@ -81,6 +81,8 @@ export interface MemberStatus extends MemberMetrics {
   readonly isFrozen?: boolean;
   /** Whether another member answers at its address, as after a restore. */
   readonly isDisplaced?: boolean;
+  /** No CA of this cluster has signed its certificate. */
+  readonly isUntrusted?: boolean;
   /** The leader that it knows, or null. */
   readonly leaderId?: string | null;
   /** The reason why a linearizable read through it failed. */

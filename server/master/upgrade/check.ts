@@ -5,6 +5,7 @@ import { KINDS } from '../../../apiserver/api/kinds.ts';
 import { DEFAULT_FEATURES } from '../../../apiserver/scheme/features.ts';
 import { groupBy } from '../../../apiserver/scheme/lists.ts';
 import { DEFAULT_RELEASE, minorOf, RELEASES, type Release } from '../../../apiserver/scheme/releases.ts';
+import { messageOf } from '../../../base/error-message.ts';
 import type { UsageReport } from '../../../base/usage-report.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { isReport, type UsageGap } from '../../../kube-client/usage/ask.ts';
@@ -89,7 +90,7 @@ async function checkSettings(io: UpgradeIo, { state, current }: Settled, target:
     const [before, after] = [
       await tryRelease(io.root, { ...current, values }, releaseIn(current.values)),
       await tryRelease(io.root, { ...current, values }, target),
-    ].map(({ errors }) => errors.map(({ message }) => message.replace(" (the cluster's settings)", '')));
+    ].map(({ errors }) => errors.map((error) => messageOf(error.place === undefined ? error : error.cause)));
     // The others depend on a master's own flags, which are not known here.
     return (after ?? []).filter((message) => !before?.includes(message));
   };

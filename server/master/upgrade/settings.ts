@@ -26,10 +26,10 @@ export async function tryRelease(root: string, cluster: ClusterSettings, release
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
       errors.push(error);
-      const name = /--([\w-]+)/.exec(error.message)?.[1] ?? '';
+      const name = error.conflict ?? error.setting ?? '';
       if (!(name in values)) return { settings: undefined, errors };
       const items = textIn(values, name).split(',');
-      const rest = items.filter((item) => !error.message.includes(`"${item}"`));
+      const rest = items.filter((item) => item !== error.item);
       values = applyChanges(values, { [name]: rest.length < items.length ? rest.join() || null : null });
     }
   }
