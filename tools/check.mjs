@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { checkCaches } from './caches.mjs';
 import { checkLayers } from './layers.mjs';
+import { checkMessages } from './messages.mjs';
 import { checkTypedReads } from './typed-reads.mjs';
 
 const root = join(import.meta.dirname, '..');
@@ -60,6 +61,7 @@ const results = [
   step('pure modules', () => typesOf('tsconfig.pure.json')),
   step('layers', () => report(checkLayers(root))),
   step('caches', () => report(checkCaches(root))),
+  step('messages', () => report(checkMessages(root))),
   step('typed reads', () => report(checkTypedReads(root))),
 ];
 process.exit(results.every(Boolean) ? 0 : 1);
