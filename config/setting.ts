@@ -32,7 +32,7 @@ export const TOPICS = {
   authorization: { guardsData: false, outlastsFlags: false, onRestore: 'newest' },
   admission: { guardsData: false, outlastsFlags: false, onRestore: 'newest' },
   audit: { guardsData: false, outlastsFlags: false, onRestore: 'newest' },
-  /** A flag counts only when a cluster is founded (server/master/settings/release.ts). */
+  /** A flag counts only when a cluster is founded (server/master/state/settings/release.ts). */
   release: { guardsData: false, outlastsFlags: true, onRestore: 'point' },
   api: { guardsData: false, outlastsFlags: false, onRestore: 'point' },
   controllers: { guardsData: false, outlastsFlags: false, onRestore: 'newest' },

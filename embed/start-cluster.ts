@@ -14,11 +14,11 @@ import { issueClient } from '../pki/certificate.ts';
 import { createFrontProxy } from '../pki/front-proxy.ts';
 import { createPki, type Pki } from '../pki/store.ts';
 import { type ClusterKeys, keysIn } from '../server/apiserver/credentials.ts';
+import { type Balancer, startBalancer } from '../server/balance/balancer.ts';
+import { Servers } from '../server/balance/servers.ts';
 import type { ForkImage } from '../server/fork/image.ts';
 import { checkForkFlags, defaultFlagsOf, loadImage } from '../server/fork/load.ts';
 import { readFork } from '../server/fork/sources.ts';
-import { type Balancer, startBalancer } from '../server/master/balance/balancer.ts';
-import { Servers } from '../server/master/balance/servers.ts';
 import type { Logger } from '../server/process/log.ts';
 import { machinesWithFaults } from './faults/instances.ts';
 import type {

@@ -11,9 +11,9 @@ const PROGRAMS = [
   { name: 'program', entry: 'cli/program.js' },
   { name: 'embed-program', entry: 'embed/start-cluster.js' },
   { name: 'member-program', entry: 'cli/member-program.js' },
-  { name: 'apiserver-part', entry: 'server/master/apiserver-process/part.js' },
+  { name: 'apiserver-part', entry: 'server/master-process/apiserver-program.js' },
   { name: 'apiserver-program', entry: 'cli/apiserver-program.js' },
-  { name: 'proof-program', entry: 'server/master/proof/program.js' },
+  { name: 'proof-program', entry: 'server/master-process/proof-program.js' },
   { name: 'workloads-program', entry: 'server/controllers/workloads-program.js' },
 ];
 

@@ -47,14 +47,14 @@ export const ARCHIVE_MUTATIONS: readonly Mutation[] = [
   planted('proof-never-repeats', {
     story: 'a proof that has passed once counts forever',
     profile: 'archive-lifecycle',
-    file: 'server/master/proof/prover.js',
+    file: 'server/master/backup/prover.js',
     find: 'this.#record = record;',
     replace: 'this.#record = record; this.#proofAtMs = clock.nowMs();',
   }),
   planted('proof-failure-counts', {
     story: 'a restore that fails on a damaged object counts as a proof',
     profile: 'archive-lifecycle',
-    file: 'server/master/proof/verdict.js',
+    file: 'server/master/backup/verdict.js',
     find: 'ok: false,',
     replace: 'ok: true,',
   }),

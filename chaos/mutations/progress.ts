@@ -21,7 +21,7 @@ export const PROGRESS_MUTATIONS: readonly Mutation[] = [
   planted('sick-master-keeps-clients', {
     story: 'the balancer keeps the connections to a frozen master',
     profile,
-    file: 'server/master/balance/readiness.js',
+    file: 'server/balance/readiness.js',
     find: 'socket.destroy();',
     replace: ';',
   }),

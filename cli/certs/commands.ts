@@ -2,11 +2,11 @@ import { join, relative } from 'node:path';
 import { kubeconfig } from '../../kube-client/kubeconfig-writer.ts';
 import { issueClient } from '../../pki/certificate.ts';
 import { ADMIN } from '../../pki/store.ts';
-import { runAudited } from '../../server/master/audit/queue.ts';
-import { pathsOf, readRecord } from '../../server/master/directory.ts';
-import { writeAdminKubeconfig } from '../../server/master/keys/credentials.ts';
-import { assertCanSign, ensureLeaves, readPair } from '../../server/master/keys/leaves.ts';
 import { recordIssued } from '../../server/master/revocation/commands.ts';
+import { runAudited } from '../../server/master/state/audit/queue.ts';
+import { pathsOf, readRecord } from '../../server/master/state/directory.ts';
+import { writeAdminKubeconfig } from '../../server/master/state/keys/credentials.ts';
+import { assertCanSign, ensureLeaves, readPair } from '../../server/master/state/keys/leaves.ts';
 import { certificateAt, openInstallation } from './installation.ts';
 
 /** A certificate as `keelson certs list` shows it. */

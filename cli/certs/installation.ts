@@ -4,9 +4,9 @@ import { join, resolve } from 'node:path';
 import { readPem, readText } from '../../config/files.ts';
 import { defaultMasterDirectory } from '../../config/master-flags.ts';
 import { UsageError } from '../../config/usage-error.ts';
-import { pathsOf, requireRecord } from '../../server/master/directory.ts';
-import { masterLeaves } from '../../server/master/keys/credentials.ts';
-import type { Leaf } from '../../server/master/keys/leaves.ts';
+import { pathsOf, requireRecord } from '../../server/master/state/directory.ts';
+import { masterLeaves } from '../../server/master/state/keys/credentials.ts';
+import type { Leaf } from '../../server/master/state/keys/leaves.ts';
 import type { Endpoints } from '../up/endpoints.ts';
 import { localLeaves } from '../up/store-pki.ts';
 

@@ -54,7 +54,7 @@ Examples:
       throw new UsageError('only --check takes a directory and -o');
     const misplaced = Object.keys(SERVER_FLAGS).find((name) => given.has(name));
     if (misplaced !== undefined) throw new UsageError(`only --check and keelson server take --${misplaced}`);
-    const paths = (await import('../../server/master/directory.ts')).pathsOf(masterDirectory(given));
+    const paths = (await import('../../server/master/state/directory.ts')).pathsOf(masterDirectory(given));
     const commands = await import('../../server/master/adopt/commands.ts');
     if (action === 'revert') return commands.revert(paths, flags.get(action), say);
     if (action !== 'export') return commands[action](paths, say);
@@ -69,9 +69,9 @@ async function check(
   path: string | undefined,
   { given, print }: { readonly given: Given; readonly print: ReturnType<typeof addOutput> },
 ): Promise<number> {
-  const directory = resolve(path ?? (await import('../../server/master/adopt/manifests.ts')).KUBEADM_DIRECTORY);
+  const directory = resolve(path ?? (await import('../../server/kubeadm/manifests.ts')).KUBEADM_DIRECTORY);
   const { previewAdoption } = await import('../../server/master/adopt/preview.ts');
-  const { describeFinding } = await import('../../server/master/adopt/findings.ts');
+  const { describeFinding } = await import('../../server/kubeadm/findings.ts');
   const { loadServerSettings } = await import('../../config/server-sources.ts');
   // The master will read the same file and variables.
   const flags = new Map([['adopt', directory], ...[...given].filter(([name]) => name in SERVER_FLAGS)]);

@@ -20,8 +20,8 @@ export function nowCommand(): Command {
   const print = addOutput(command);
   return command.allowExcessArguments(false).action(async () => {
     const waiting = { clock: nodeClock, timeoutMs: parseFlags(FLAGS, given).get('timeout') };
-    const { onStore } = await import('../../server/master/store-client.ts');
-    const { requestBase } = await import('../../server/master/proof/bases.ts');
+    const { onStore } = await import('../../server/master/state/store-client.ts');
+    const { requestBase } = await import('../../server/master/backup/bases.ts');
     const { pointData } = await import('../../server/archive/reports.ts');
     const base = await onStore(masterDirectory(given), 'cannot request a base', (kv) => requestBase(kv, waiting));
     const { timeline } = base;

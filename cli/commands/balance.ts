@@ -52,9 +52,9 @@ Examples:
       { readKubeconfig },
       { reread },
     ] = await Promise.all([
-      import('../../server/master/balance/balancer.ts'),
-      import('../../server/master/balance/monitor.ts'),
-      import('../../server/master/balance/servers.ts'),
+      import('../../server/balance/balancer.ts'),
+      import('../../server/balance/monitor.ts'),
+      import('../../server/balance/servers.ts'),
       import('../../server/process/log.ts'),
       import('../../server/process/shutdown.ts'),
       import('../flags/kubeconfig.ts'),

@@ -33,8 +33,8 @@ export function removeCommand(): Command {
     const [tls, user] = [tlsOf(flags), userOf(flags)];
     const [{ connectKvClient }, { removeMember }, { pathsOf, requireRecord, storeAccess }] = await Promise.all([
       import('../../etcd-client/grpc-client.ts'),
-      import('../../server/master/membership/remove.ts'),
-      import('../../server/master/directory.ts'),
+      import('../../server/membership/remove.ts'),
+      import('../../server/master/state/directory.ts'),
     ]);
     const paths = pathsOf(masterDirectory(given));
     const found = flags.has('endpoints')
@@ -52,7 +52,7 @@ export function removeCommand(): Command {
       });
     // --endpoints may name a store without masters.
     if (flags.has('endpoints') || flags.get('dry-run')) return remove();
-    const { runAudited } = await import('../../server/master/audit/queue.ts');
+    const { runAudited } = await import('../../server/master/state/audit/queue.ts');
     await runAudited(paths.root, { verb: 'delete', path: 'masters', details: { target: which } }, remove);
   });
 }
@@ -70,7 +70,7 @@ export function recoverCommand(): Command {
     const isDryRun = parseFlags(RECOVER_FLAGS, given).get('dry-run');
     const [{ recoverMaster }, { pathsOf }] = await Promise.all([
       import('../../server/master/recovery/recover.ts'),
-      import('../../server/master/directory.ts'),
+      import('../../server/master/state/directory.ts'),
     ]);
     await print(await recoverMaster(pathsOf(masterDirectory(given)), { isDryRun }));
   });
@@ -89,7 +89,7 @@ export function resumeCommand(): Command {
     const isDryRun = parseFlags(RECOVER_FLAGS, given).get('dry-run');
     const [{ resumeMaster }, { pathsOf }] = await Promise.all([
       import('../../server/master/recovery/resume.ts'),
-      import('../../server/master/directory.ts'),
+      import('../../server/master/state/directory.ts'),
     ]);
     await print(await resumeMaster(pathsOf(masterDirectory(given)), { isDryRun }));
   });

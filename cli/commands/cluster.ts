@@ -40,7 +40,7 @@ Example:
     const { connection, ...settings } = replaceSettings(given);
     const [{ connectKvClient }, { replaceMember }] = await Promise.all([
       import('../../etcd-client/grpc-client.ts'),
-      import('../../server/master/membership/replace.ts'),
+      import('../../server/membership/replace.ts'),
     ]);
     const cluster = connectKvClient(connection);
     try {
@@ -77,13 +77,13 @@ Examples:
   return command.allowExcessArguments(false).action(async () => {
     const master = masterToRebuild(given);
     if (master !== undefined) {
-      const { rebuildMaster } = await import('../../server/master/rebuild.ts');
+      const { rebuildMaster } = await import('../../server/master/membership/commands.ts');
       return rebuildMaster(master.paths, { endpoints: master.endpoints, say });
     }
     const { connection, ...settings } = rebuildSettings(given);
     const [{ connectKvClient }, { rebuildMember }, { nodeDisk }] = await Promise.all([
       import('../../etcd-client/grpc-client.ts'),
-      import('../../server/master/membership/rebuild.ts'),
+      import('../../server/membership/rebuild.ts'),
       import('../../io/node/disk.ts'),
     ]);
     const cluster = connectKvClient(connection);

@@ -100,8 +100,8 @@ function addChange(command: Command, parse: (words: readonly string[]) => readon
 
 /** The change of the settings stands even if this fails. */
 async function publishNetwork(root: string, podSubnet: string): Promise<void> {
-  const { pathsOf } = await import('../../server/master/directory.ts');
-  const { publishPodNetwork } = await import('../../server/master/join/node-token.ts');
+  const { pathsOf } = await import('../../server/master/state/directory.ts');
+  const { publishPodNetwork } = await import('../../server/master/membership/node-token.ts');
   await publishPodNetwork(pathsOf(root), podSubnet.replaceAll(' ', '')).catch((error: Error) =>
     say(`warning: set podSubnet in the ConfigMap kube-system/kubeadm-config yourself: ${error.message}`),
   );

@@ -7,7 +7,7 @@ import { CONSOLE_PORT } from '../../config/table/up.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { type Flags, parseFlags } from '../../config/values.ts';
 import type { KvClientOptions } from '../../etcd-client/grpc-client.ts';
-import { type MasterPaths, readRecord, storeAccess } from '../../server/master/directory.ts';
+import { type MasterPaths, readRecord, storeAccess } from '../../server/master/state/directory.ts';
 import { addSettings } from '../flags/add-flags.ts';
 
 const CONSOLE_FLAGS = {

@@ -35,7 +35,7 @@ Examples:
     const print = (text: string): void => void process.stdout.write(text);
     const placement =
       settings.mode === 'master'
-        ? (await import('../../server/master/run.ts')).masterPlacement({ environment, notices, print })
+        ? (await import('../../server/master/run/run.ts')).masterPlacement({ environment, notices, print })
         : (await import('../../server/standalone.ts')).standalonePlacement(notices);
     return startAndRun((signal) => startParts(settings, { placement, signal }));
   };

@@ -46,7 +46,7 @@ function createCommand(): Command {
     if (server?.startsWith('http:')) throw new UsageError('--server must be an https URL');
     if (ttlMs > MAX_TTL_MS) throw new UsageError('--ttl must be at most 87600h');
     if (ttlMs <= 0) throw new UsageError('--ttl must be positive: every token expires');
-    const { createFor } = await import('../../server/master/join/token-commands.ts');
+    const { createFor } = await import('../../server/master/membership/token-commands.ts');
     const created = await createFor(masterDirectory(given), { ttlMs, server, isForNode: flags.get('node') });
     print(created, created.command);
   });
@@ -59,7 +59,7 @@ function generateCommand(): Command {
       'Prints a random pre-shared token, without contacting a cluster. A master that starts with it makes it valid, until it is deleted.',
     );
   return command.allowExcessArguments(false).action(async () => {
-    const { generateToken } = await import('../../server/master/join/preshared-token.ts');
+    const { generateToken } = await import('../../server/master/membership/preshared-token.ts');
     say(generateToken());
   });
 }
@@ -69,7 +69,7 @@ function listCommand(): Command {
   const given = addSettings(command, MASTER_DIRECTORY_FLAG);
   const print = addOutput(command);
   return command.allowExcessArguments(false).action(async () => {
-    const { listFor } = await import('../../server/master/join/token-commands.ts');
+    const { listFor } = await import('../../server/master/membership/token-commands.ts');
     const tokens = await listFor(masterDirectory(given));
     const rows = tokens.map(({ id, joins, expires = 'never', expired }) => [
       id,
@@ -85,7 +85,7 @@ function deleteCommand(): Command {
   const command = new Command('delete').summary('delete a token').argument('<id>', 'the token or its id');
   const given = addSettings(command, MASTER_DIRECTORY_FLAG);
   return command.allowExcessArguments(false).action(async (which: string) => {
-    const { deleteFor } = await import('../../server/master/join/token-commands.ts');
+    const { deleteFor } = await import('../../server/master/membership/token-commands.ts');
     say(`deleted the token ${await deleteFor(masterDirectory(given), which)}`);
   });
 }

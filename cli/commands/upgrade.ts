@@ -5,7 +5,7 @@ import { MASTER_DIRECTORY_FLAG, masterDirectory } from '../../config/master-flag
 import { RELEASE_ROW } from '../../config/table/release.ts';
 import { EXIT, UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
-import type { Upgrade } from '../../server/master/upgrade/change.ts';
+import type { Upgrade } from '../../server/master/settings/upgrade/change.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { addOutput, say } from './output.ts';
 
@@ -38,7 +38,7 @@ export function upgradeCommand(exit: (code: number) => void): Command {
     const flags = parseFlags(FLAGS, given);
     const to = flags.given('to');
     if (to === undefined) throw new UsageError('--to is required; keelson status shows the current release');
-    const { upgrade } = await import('../../server/master/upgrade/command.ts');
+    const { upgrade } = await import('../../server/master/settings/upgrade/command.ts');
     const progress =
       command.opts()['output'] === 'json' ? (line: string) => void process.stderr.write(`${line}\n`) : say;
     const result = await upgrade(masterDirectory(given), { to, isDryRun: flags.get('dry-run'), say: progress });

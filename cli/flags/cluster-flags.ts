@@ -5,7 +5,7 @@ import { tlsOf, userOf } from '../../config/snapshot-options.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { type Flags, parseFlags } from '../../config/values.ts';
 import type { KvClientOptions } from '../../etcd-client/grpc-client.ts';
-import { type MasterPaths, pathsOf, readRecord } from '../../server/master/directory.ts';
+import { type MasterPaths, pathsOf, readRecord } from '../../server/master/state/directory.ts';
 
 /** The flags of `keelson cluster replace`. */
 export const REPLACE_FLAGS = {

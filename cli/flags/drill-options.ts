@@ -8,10 +8,10 @@ import type { Given } from '../../config/flag.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
 import type { DrillOptions } from '../../server/archive/drill.ts';
-import { pathsOf, requireRecord } from '../../server/master/directory.ts';
 import { archiveIn } from '../../server/master/settings/archive.ts';
-import { readCopy } from '../../server/master/settings/copy.ts';
-import { type ClusterSettings, textIn } from '../../server/master/settings/values.ts';
+import { pathsOf, requireRecord } from '../../server/master/state/directory.ts';
+import { readCopy } from '../../server/master/state/settings/copy.ts';
+import { type ClusterSettings, textIn } from '../../server/master/state/settings/values.ts';
 import { DRILL_FLAGS } from './drill-flags.ts';
 
 export interface DrillSettings extends DrillOptions {

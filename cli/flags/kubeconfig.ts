@@ -9,7 +9,7 @@ import {
   kubeconfigPaths,
   loadKubeconfig,
 } from '../../kube-client/kubeconfig.ts';
-import { type MasterPaths, pathsOf } from '../../server/master/directory.ts';
+import { type MasterPaths, pathsOf } from '../../server/master/state/directory.ts';
 
 /** The flags that select a cluster. */
 export interface ClusterChoice extends KubeconfigChoice {

@@ -4,8 +4,8 @@ import { masterDirectory } from '../../config/master-flags.ts';
 import { saveSettings } from '../../config/snapshot-options.ts';
 import type { KvClientOptions } from '../../etcd-client/grpc-client.ts';
 import { sendOnce } from '../../kube-client/connections.ts';
-import { pathsOf, requireRecord, storeAccess } from '../../server/master/directory.ts';
-import { MASTER_REQUEST } from '../../server/master/limits.ts';
+import { pathsOf, requireRecord, storeAccess } from '../../server/master/state/directory.ts';
+import { MASTER_REQUEST } from '../../server/master/state/limits.ts';
 
 /**
  * Returns the member that `snapshot save` reads. Without any flag, a member at the default endpoint takes precedence

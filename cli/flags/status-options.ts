@@ -8,7 +8,7 @@ import { tlsOf, userOf } from '../../config/snapshot-options.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
 import type { Access } from '../../kube-client/access.ts';
-import { pathsOf, readRecord, storeAccess } from '../../server/master/directory.ts';
+import { pathsOf, readRecord, storeAccess } from '../../server/master/state/directory.ts';
 import type { StatusTarget } from '../../server/master/status/gather.ts';
 
 const DEFAULT_ENDPOINT = 'http://127.0.0.1:2379';

@@ -1,7 +1,7 @@
 import type { Access } from '../../kube-client/access.ts';
-import { startBalancer } from '../../server/master/balance/balancer.ts';
-import { Monitor } from '../../server/master/balance/monitor.ts';
-import { Servers } from '../../server/master/balance/servers.ts';
+import { startBalancer } from '../../server/balance/balancer.ts';
+import { Monitor } from '../../server/balance/monitor.ts';
+import { Servers } from '../../server/balance/servers.ts';
 
 /** Starts the balancer of a local cluster, in the supervisor's process. Errors: listen errors. */
 export async function balanceLocally(

@@ -3,7 +3,7 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createCa, LEAF_VALIDITY_MS } from '../../pki/certificate.ts';
 import { ADMIN } from '../../pki/store.ts';
-import { ensureLeaves, type Leaf, readPair, writePair } from '../../server/master/keys/leaves.ts';
+import { ensureLeaves, type Leaf, readPair, writePair } from '../../server/master/state/keys/leaves.ts';
 
 /** Certificates between API servers and the store, as files. */
 export interface StorePki {

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { InterceptorHooks } from '../../fault-injection/api-interceptor.ts';
 import { Injector } from '../../fault-injection/injector.ts';
 import type { Network } from '../../io/interfaces.ts';
-import type { Servers } from '../../server/master/balance/servers.ts';
+import type { Servers } from '../../server/balance/servers.ts';
 import type { EmbeddedMachine, MachineOptions } from '../machine.ts';
 import { EmbeddedInstance } from './instance.ts';
 import { CuttableNetwork } from './network.ts';

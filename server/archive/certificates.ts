@@ -7,12 +7,12 @@ import { UsageError } from '../../config/usage-error.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import { errnoOf } from '../../io/node/disk-error.ts';
 import { isKeyPair, isSignedWithin } from '../../pki/verify.ts';
-import { parseChecked } from '../master/checked-files.ts';
-import { pathsOf, readRecord } from '../master/directory.ts';
-import { readKeys, SHARED_FILES } from '../master/keys/authorities.ts';
-import { masterLeaves } from '../master/keys/credentials.ts';
-import { REVOKED_FILE } from '../master/revocation/revocations.ts';
-import { COPY_FILE } from '../master/settings/copy.ts';
+import { parseChecked } from '../master/state/checked-files.ts';
+import { pathsOf, readRecord } from '../master/state/directory.ts';
+import { readKeys, SHARED_FILES } from '../master/state/keys/authorities.ts';
+import { masterLeaves } from '../master/state/keys/credentials.ts';
+import { REVOKED_FILE } from '../master/state/revocations.ts';
+import { COPY_FILE } from '../master/state/settings/copy.ts';
 
 /**
  * The archived paths: the layout, then a certificate or key directly in the directory or in one of the server's own

@@ -1,10 +1,10 @@
 import type { Files } from '../../backup/files.ts';
 import { certificatesIn } from '../../pki/root-ca.ts';
 import { isKeyOfBundle } from '../../pki/verify.ts';
-import { parseChecked } from '../master/checked-files.ts';
-import { type Authorities, findCaFaults, findKeyFaults, SHARED_FILES } from '../master/keys/authorities.ts';
-import { findForeignKeys, type KeyEvidence } from '../master/keys/fingerprints.ts';
-import { COPY_FILE, type SettingsCopy } from '../master/settings/copy.ts';
+import { parseChecked } from '../master/state/checked-files.ts';
+import { type Authorities, findCaFaults, findKeyFaults, SHARED_FILES } from '../master/state/keys/authorities.ts';
+import { findForeignKeys, type KeyEvidence } from '../master/state/keys/fingerprints.ts';
+import { COPY_FILE, type SettingsCopy } from '../master/state/settings/copy.ts';
 import { layoutOf } from './certificates.ts';
 
 /** The files that a start reads and does not create again, and the CAs. */

@@ -6,14 +6,14 @@ import type { CheckOptions } from '../../apiserver/store-check/stored-resources.
 import type { Files } from '../../backup/files.ts';
 import { utf8Text } from '../../base/bytes.ts';
 import { storePrefix } from '../../config/apiserver/options.ts';
-import { MASTERS_PREFIX } from '../master/records.ts';
 import { combine } from '../master/recovery/evidence.ts';
 import { findSettings } from '../master/recovery/settings.ts';
 import { initialSettings } from '../master/settings/convert.ts';
-import { RECORD_KEY, type SettingsRecord } from '../master/settings/record.ts';
-import { releaseOfData, releaseStateOf } from '../master/settings/release.ts';
 import { transformersOf } from '../master/settings/stored-secrets.ts';
-import { type ClusterSettings, textIn } from '../master/settings/values.ts';
+import { MASTERS_PREFIX } from '../master/state/records.ts';
+import { RECORD_KEY, type SettingsRecord } from '../master/state/settings/record.ts';
+import { releaseOfData, releaseStateOf } from '../master/state/settings/release.ts';
+import { type ClusterSettings, textIn } from '../master/state/settings/values.ts';
 import type { BackendValues } from './current-values.ts';
 import { archivedCopy, textOf } from './drill-keys.ts';
 import { counted } from './reports.ts';

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { apiServerSettings } from '../../config/apiserver/options.ts';
 import { Settings } from '../../config/settings.ts';
 import { findHarm } from '../../server/master/settings/harm.ts';
-import { NO_KEYS } from '../../server/master/settings/values.ts';
+import { NO_KEYS } from '../../server/master/state/settings/values.ts';
 import { DEFAULT_CONTROLLER_SETTINGS } from '../../workloads/controller-settings.ts';
 import { DEFAULT_NODE_SETTINGS } from '../../workloads/node-settings.ts';
 

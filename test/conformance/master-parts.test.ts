@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
-import { onStore } from '../../server/master/store-client.ts';
+import { onStore } from '../../server/master/state/store-client.ts';
 import { client, temporaryFolder } from '../kit/cluster.ts';
 import { type Host, LOOPBACK } from '../kit/hosts.ts';
 import { joinArgs, Machine, WAIT } from '../kit/masters.ts';

@@ -13,7 +13,9 @@ import { restoreSettings } from '../../config/snapshot-options.ts';
 import type { Disk } from '../../io/interfaces.ts';
 import { checkCertificates, writeCertificates } from '../../server/archive/certificates.ts';
 import { restoreIo } from '../../server/archive/snapshot-restore.ts';
-import { loadText, parseChecked, writeChecked } from '../../server/master/checked-files.ts';
+import { restoreMasterSnapshot } from '../../server/master/recovery/restore-snapshot.ts';
+import { repairKeys, restoringFileOf } from '../../server/master/start/file-check.ts';
+import { loadText, parseChecked, writeChecked } from '../../server/master/state/checked-files.ts';
 import {
   hasStore,
   type MasterPaths,
@@ -21,8 +23,7 @@ import {
   pathsOf,
   readRecord,
   writeRecord,
-} from '../../server/master/directory.ts';
-import { repairKeys, restoringFileOf } from '../../server/master/file-check.ts';
+} from '../../server/master/state/directory.ts';
 import {
   type Authorities,
   createAuthorities,
@@ -32,11 +33,10 @@ import {
   replaceAuthorities,
   rotationStages,
   SHARED_FILES,
-} from '../../server/master/keys/authorities.ts';
-import { masterLeaves, writeAdminKubeconfig } from '../../server/master/keys/credentials.ts';
-import { ensureLeaves } from '../../server/master/keys/leaves.ts';
-import { createSealKey } from '../../server/master/keys/sealing.ts';
-import { restoreMasterSnapshot } from '../../server/master/recovery/restore-snapshot.ts';
+} from '../../server/master/state/keys/authorities.ts';
+import { masterLeaves, writeAdminKubeconfig } from '../../server/master/state/keys/credentials.ts';
+import { ensureLeaves } from '../../server/master/state/keys/leaves.ts';
+import { createSealKey } from '../../server/master/state/keys/sealing.ts';
 import { MemoryBackends } from '../../storage/backend/memory.ts';
 import { assertDigest, digestOf } from '../../storage/etcd-file/digest.ts';
 import { temporaryFolder } from '../kit/cluster.ts';

@@ -1,4 +1,4 @@
-import { FLAG_TABLE, labelOf, rulesOf } from '../../server/master/adopt/flag-table.ts';
+import { FLAG_TABLE, labelOf, rulesOf } from '../../server/kubeadm/flag-table.ts';
 import { type Blocks, code, escapeText, paragraphs, table } from './markdown.ts';
 
 /** Returns the table of an adoption's flags, with one part for each set of programs. */

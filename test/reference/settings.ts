@@ -2,7 +2,7 @@ import { describeDefault, groupsOf, type NamedSetting, namedRows, usageOf } from
 import { FEATURE_GATES, SERVED_GATES } from '../../config/member/feature-gates.ts';
 import type { Mode } from '../../config/setting.ts';
 import { SETTINGS, tableOf } from '../../config/settings.ts';
-import { clusterTopicOf } from '../../server/master/settings/topics.ts';
+import { clusterTopicOf } from '../../server/master/state/settings/topics.ts';
 import { type Blocks, code, codeList, escapeText, paragraphs, table, wrap } from './markdown.ts';
 
 type Rows = readonly NamedSetting[];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { describeFinding, Findings } from '../../server/master/adopt/findings.ts';
+import { describeFinding, Findings } from '../../server/kubeadm/findings.ts';
 
 test('only a named finding can be accepted, and only by its whole name', () => {
   const findings = new Findings(['tls/versions', 'etcd', 'update', 'api/a_b_c']);

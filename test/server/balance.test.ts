@@ -6,12 +6,12 @@ import { text } from 'node:stream/consumers';
 import { it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { createCa, issueServing } from '../../pki/certificate.ts';
-import { startBalancer } from '../../server/master/balance/balancer.ts';
-import { LearnedServers } from '../../server/master/balance/learned.ts';
-import { BALANCE_LIMITS } from '../../server/master/balance/limits.ts';
-import { Monitor } from '../../server/master/balance/monitor.ts';
-import { type CheckResult, Readiness } from '../../server/master/balance/readiness.ts';
-import { type Backend, Servers } from '../../server/master/balance/servers.ts';
+import { startBalancer } from '../../server/balance/balancer.ts';
+import { LearnedServers } from '../../server/balance/learned.ts';
+import { BALANCE_LIMITS } from '../../server/balance/limits.ts';
+import { Monitor } from '../../server/balance/monitor.ts';
+import { type CheckResult, Readiness } from '../../server/balance/readiness.ts';
+import { type Backend, Servers } from '../../server/balance/servers.ts';
 import { eventually, run } from '../kit/process.ts';
 
 const MAIN = fileURLToPath(new URL('../../cli/main.js', import.meta.url));

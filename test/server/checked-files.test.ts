@@ -3,9 +3,9 @@ import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { createMemoryDisk } from '../../io/memory/disk.ts';
-import { loadText, parseChecked, writeChecked } from '../../server/master/checked-files.ts';
-import { type MasterRecord, pathsOf, readRecord, writeRecord } from '../../server/master/directory.ts';
-import { assertNotPartial } from '../../server/master/file-check.ts';
+import { assertNotPartial } from '../../server/master/start/file-check.ts';
+import { loadText, parseChecked, writeChecked } from '../../server/master/state/checked-files.ts';
+import { type MasterRecord, pathsOf, readRecord, writeRecord } from '../../server/master/state/directory.ts';
 import {
   type Authorities,
   createAuthorities,
@@ -13,9 +13,9 @@ import {
   findKeyFaults,
   rotationStages,
   SHARED_FILES,
-} from '../../server/master/keys/authorities.ts';
-import { findForeignKeys, fingerprintsOf, type KeyEvidence } from '../../server/master/keys/fingerprints.ts';
-import { createSealKey, seal } from '../../server/master/keys/sealing.ts';
+} from '../../server/master/state/keys/authorities.ts';
+import { findForeignKeys, fingerprintsOf, type KeyEvidence } from '../../server/master/state/keys/fingerprints.ts';
+import { createSealKey, seal } from '../../server/master/state/keys/sealing.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 
 const folder = await temporaryFolder();

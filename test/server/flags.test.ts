@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import { after, it } from 'node:test';
 import { apiServerSettings } from '../../config/apiserver/options.ts';
 import { Settings } from '../../config/settings.ts';
-import { addressesOf, defaultShared, deriveApiServerSettings } from '../../server/master/derived-settings.ts';
-import { pathsOf } from '../../server/master/directory.ts';
-import { masterPlacement } from '../../server/master/run.ts';
+import { masterPlacement } from '../../server/master/run/run.ts';
+import { addressesOf, defaultShared, deriveApiServerSettings } from '../../server/master/state/derived-settings.ts';
+import { pathsOf } from '../../server/master/state/directory.ts';
 import { startParts } from '../../server/start.ts';
 
 const folder = await mkdtemp(join(tmpdir(), 'keelson-master-'));

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { Settings } from '../../config/settings.ts';
 import { nodeClock } from '../../io/node/clock.ts';
-import { answerChallenge, createChallenge, verifyAnswer } from '../../server/master/join/discovery.ts';
-import { decideFormation, type Sighting } from '../../server/master/join/formation.ts';
-import { readJoinInput } from '../../server/master/join/input.ts';
-import { parsePresharedToken } from '../../server/master/join/preshared-token.ts';
+import { answerChallenge, createChallenge, verifyAnswer } from '../../server/master/membership/discovery.ts';
+import { decideFormation, type Sighting } from '../../server/master/membership/formation.ts';
+import { readJoinInput } from '../../server/master/membership/input.ts';
+import { parsePresharedToken } from '../../server/master/membership/preshared-token.ts';
 
 const URLS = ['a', 'b', 'c'];
 const blank = (instance: string, { urls = URLS, localAddress = '10.0.0.9' } = {}): Sighting => ({

@@ -4,6 +4,8 @@ import { MemoryStore } from '../../backup/stores/memory-store.ts';
 import { Prng } from '../../base/prng.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { archiveGeneration, NO_TIMELINE, readArchived } from '../../server/master/generation/archived.ts';
+import { GENERATION_LIMITS } from '../../server/master/generation/limits.ts';
+import { Scout } from '../../server/master/generation/scout.ts';
 import {
   beginGeneration,
   FIRST,
@@ -13,9 +15,7 @@ import {
   overtake,
   reconcile,
   supersedes,
-} from '../../server/master/generation/generation.ts';
-import { GENERATION_LIMITS } from '../../server/master/generation/limits.ts';
-import { Scout } from '../../server/master/generation/scout.ts';
+} from '../../server/master/state/generation.ts';
 
 const random = new Prng(1);
 const after = (...known: readonly Generation[]): Generation =>

@@ -16,12 +16,15 @@ import { freePorts } from '../../io/node/free-ports.ts';
 import { createCa, issueServing, type KeyPair } from '../../pki/certificate.ts';
 import { decodeKeyValue } from '../../proto/gen/etcd.ts';
 import { compareCredentials } from '../../server/apiserver/compare-credentials.ts';
-import type { MasterRecord } from '../../server/master/directory.ts';
-import { findCluster, requestGrant } from '../../server/master/join/client.ts';
-import { controlPlaneUrl } from '../../server/master/join/kubeadm-objects.ts';
-import { registerToken } from '../../server/master/join/preshared-token.ts';
-import type { JoinGrant, JoinRequest } from '../../server/master/join/protocol.ts';
-import { joinRoutes } from '../../server/master/join/routes.ts';
+import { controlPlaneUrl } from '../../server/kubeadm/objects.ts';
+import { findCluster, requestGrant } from '../../server/master/membership/client.ts';
+import { joinStore } from '../../server/master/membership/join-store.ts';
+import { registerToken } from '../../server/master/membership/preshared-token.ts';
+import type { JoinGrant, JoinRequest } from '../../server/master/membership/protocol.ts';
+import { joinRoutes } from '../../server/master/membership/routes.ts';
+import { settleAbandonedJoin } from '../../server/master/rollout/lock.ts';
+import type { MasterRecord } from '../../server/master/state/directory.ts';
+import { createAuthorities } from '../../server/master/state/keys/authorities.ts';
 import {
   caHashOf,
   createToken,
@@ -29,12 +32,9 @@ import {
   type JoinToken,
   requireToken,
   tokenText,
-} from '../../server/master/join/token.ts';
-import { createAuthorities } from '../../server/master/keys/authorities.ts';
-import { joinStore } from '../../server/master/membership/join-store.ts';
-import { settleAbandonedJoin } from '../../server/master/membership/lock.ts';
-import { removeMember } from '../../server/master/membership/remove.ts';
+} from '../../server/master/state/token.ts';
 import { type RunningMember, runMember } from '../../server/member/run.ts';
+import { removeMember } from '../../server/membership/remove.ts';
 import { createLogger } from '../../server/process/log.ts';
 import { eventually } from '../kit/process.ts';
 import { rangeOf } from '../kit/writers.ts';

@@ -7,8 +7,8 @@ import {
   placeAuthorities,
   replaceAuthorities,
   rotationStages,
-} from '../../server/master/keys/authorities.ts';
-import { ensureLeaves, readPair } from '../../server/master/keys/leaves.ts';
+} from '../../server/master/state/keys/authorities.ts';
+import { ensureLeaves, readPair } from '../../server/master/state/keys/leaves.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 
 test('renewal and rotation keep the type of each key, unless another is named', async (t) => {

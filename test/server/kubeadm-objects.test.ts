@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { withPodSubnet } from '../../server/master/join/kubeadm-objects.ts';
+import { withPodSubnet } from '../../server/kubeadm/objects.ts';
 
 test("the Pod network is written into kubeadm's configuration, which otherwise stays as it is", () => {
   const start = '# edited\nnetworking:\n  dnsDomain: example.test\n';

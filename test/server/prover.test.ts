@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { ArchiveError } from '../../backup/archive-error.ts';
 import { nodeClock } from '../../io/node/clock.ts';
-import { requestBase, serveBases } from '../../server/master/proof/bases.ts';
-import { PROOF_TIMES } from '../../server/master/proof/limits.ts';
-import { type OwnBackup, Prover } from '../../server/master/proof/prover.ts';
-import { readBackupRecord, type Verdict } from '../../server/master/proof/records.ts';
-import { judgeDrill } from '../../server/master/proof/verdict.ts';
+import { requestBase, serveBases } from '../../server/master/backup/bases.ts';
+import { PROOF_TIMES } from '../../server/master/backup/limits.ts';
+import { type OwnBackup, Prover } from '../../server/master/backup/prover.ts';
+import { readBackupRecord, type Verdict } from '../../server/master/backup/records.ts';
+import { judgeDrill } from '../../server/master/backup/verdict.ts';
 import { destroyClusters, runningCluster, until } from '../member/kit.ts';
 
 after(destroyClusters);

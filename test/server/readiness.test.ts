@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SimClock } from '../../chaos/sim/clock.ts';
 import { every } from '../../io/timers.ts';
-import { Readiness } from '../../server/master/balance/readiness.ts';
-import { Servers } from '../../server/master/balance/servers.ts';
+import { Readiness } from '../../server/balance/readiness.ts';
+import { Servers } from '../../server/balance/servers.ts';
 
 const CASES = [
   ['a server that keeps losing its store', ['a'], 4000, ['a']],

@@ -7,19 +7,6 @@ import fc from 'fast-check';
 import { MemoryStore } from '../../backup/stores/memory-store.ts';
 import { utf8Bytes } from '../../base/bytes.ts';
 import { Prng } from '../../base/prng.ts';
-import { beginGeneration, FIRST, supersedes } from '../../server/master/generation/generation.ts';
-import {
-  type Authorities,
-  createAuthorities,
-  digestOf,
-  findKeyFaults,
-  rotationStages,
-} from '../../server/master/keys/authorities.ts';
-import { fingerprintsOf } from '../../server/master/keys/fingerprints.ts';
-import { openStages } from '../../server/master/keys/rotation.ts';
-import { createSealKey } from '../../server/master/keys/sealing.ts';
-import { compareSuccession } from '../../server/master/keys/succession.ts';
-import { RECORDS } from '../../server/master/records.ts';
 import { nextRotationStep } from '../../server/master/recovery/catch-up.ts';
 import { summarizePlan } from '../../server/master/recovery/describe.ts';
 import { combine, type Evidence, type KeyFiles, type Records } from '../../server/master/recovery/evidence.ts';
@@ -29,10 +16,23 @@ import { firstRevision } from '../../server/master/recovery/revision.ts';
 import { type FindFault, findMissingStores } from '../../server/master/recovery/settings.ts';
 import { areAheadOf, findDeletedTokens } from '../../server/master/recovery/trust.ts';
 import { initialSettings } from '../../server/master/settings/convert.ts';
-import { sealRecord } from '../../server/master/settings/record.ts';
-import { addKey } from '../../server/master/settings/secret-keys.ts';
 import { reveal, transformersOf } from '../../server/master/settings/stored-secrets.ts';
-import { type ClusterSettings, NO_KEYS, type Values } from '../../server/master/settings/values.ts';
+import { beginGeneration, FIRST, supersedes } from '../../server/master/state/generation.ts';
+import {
+  type Authorities,
+  createAuthorities,
+  digestOf,
+  findKeyFaults,
+  rotationStages,
+} from '../../server/master/state/keys/authorities.ts';
+import { fingerprintsOf } from '../../server/master/state/keys/fingerprints.ts';
+import { openStages } from '../../server/master/state/keys/rotation.ts';
+import { createSealKey } from '../../server/master/state/keys/sealing.ts';
+import { compareSuccession } from '../../server/master/state/keys/succession.ts';
+import { RECORDS } from '../../server/master/state/records.ts';
+import { sealRecord } from '../../server/master/state/settings/record.ts';
+import { addKey } from '../../server/master/state/settings/secret-keys.ts';
+import { type ClusterSettings, NO_KEYS, type Values } from '../../server/master/state/settings/values.ts';
 import { archiveOn } from '../backup/kit.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 

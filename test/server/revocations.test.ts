@@ -15,7 +15,7 @@ import {
   missingFrom,
   REVOKED_FILE,
   serialOf,
-} from '../../server/master/revocation/revocations.ts';
+} from '../../server/master/state/revocations.ts';
 import { MemoryKv } from '../apiserver/kit/memory-kv.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { createCipheriv, randomBytes } from 'node:crypto';
 import { test } from 'node:test';
-import { createAuthorities, digestOf, rotationStages } from '../../server/master/keys/authorities.ts';
-import { currentStage, newRotation, readdress } from '../../server/master/keys/rotation.ts';
-import { createRecipient } from '../../server/master/keys/sealing.ts';
+import { createAuthorities, digestOf, rotationStages } from '../../server/master/state/keys/authorities.ts';
+import { currentStage, newRotation, readdress } from '../../server/master/state/keys/rotation.ts';
+import { createRecipient } from '../../server/master/state/keys/sealing.ts';
 
 const old = createAuthorities(Date.now());
 const [master, restarted] = [createRecipient(), createRecipient()];

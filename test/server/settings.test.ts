@@ -7,13 +7,13 @@ import { TOPICS } from '../../config/setting.ts';
 import { Settings } from '../../config/settings.ts';
 import { createPki } from '../../pki/store.ts';
 import { checkReloads } from '../../server/apiserver/encryption.ts';
-import { defaultShared } from '../../server/master/derived-settings.ts';
-import { pathsOf } from '../../server/master/directory.ts';
 import { captureOverrides, initialSettings } from '../../server/master/settings/convert.ts';
 import { findHarm } from '../../server/master/settings/harm.ts';
 import { LocalSettings } from '../../server/master/settings/local.ts';
-import { sharesTopicOf } from '../../server/master/settings/topics.ts';
-import { applyChanges, type ClusterSettings, type Values } from '../../server/master/settings/values.ts';
+import { defaultShared } from '../../server/master/state/derived-settings.ts';
+import { pathsOf } from '../../server/master/state/directory.ts';
+import { sharesTopicOf } from '../../server/master/state/settings/topics.ts';
+import { applyChanges, type ClusterSettings, type Values } from '../../server/master/state/settings/values.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 
 const FILE = 'encryption-provider-config';

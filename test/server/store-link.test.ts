@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { after, test } from 'node:test';
 import { EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST, EMPTY_WATCH_CREATE_REQUEST } from '../../proto/gen/etcd.ts';
-import { connectStore } from '../../server/master/store-link/client.ts';
-import { LINK_LIMITS } from '../../server/master/store-link/limits.ts';
-import { serveStore } from '../../server/master/store-link/server.ts';
+import { connectStore } from '../../server/master-process/store-link/client.ts';
+import { LINK_LIMITS } from '../../server/master-process/store-link/limits.ts';
+import { serveStore } from '../../server/master-process/store-link/server.ts';
 import { kvClientSuite } from '../etcd-client/suite.ts';
 import { destroyClusters, RealCluster } from '../member/kit.ts';
 

@@ -2,7 +2,7 @@ import { readControllers } from '../../../apiserver/controller-runner/report.ts'
 import { connectKvClient } from '../../../etcd-client/grpc-client.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { sendOnce } from '../../../kube-client/connections.ts';
-import { pathsOf, requireRecord, storeAccess } from '../../../server/master/directory.ts';
+import { pathsOf, requireRecord, storeAccess } from '../../../server/master/state/directory.ts';
 import { eventually } from '../../../test/kit/process.ts';
 import { apiUrl, dataDir, findLeader, type Master, type Site, TOKEN } from '../site/masters.ts';
 import { CALL, WAIT } from './limits.ts';

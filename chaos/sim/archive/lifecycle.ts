@@ -6,7 +6,7 @@ import { MemoryStore } from '../../../backup/stores/memory-store.ts';
 import { messageOf } from '../../../base/error-message.ts';
 import { Prng } from '../../../base/prng.ts';
 import type { Logger } from '../../../io/interfaces.ts';
-import { requestBase } from '../../../server/master/proof/bases.ts';
+import { requestBase } from '../../../server/master/backup/bases.ts';
 import { checkNewestPoint } from '../../checkers/archive.ts';
 import type { Violations } from '../../checkers/operation.ts';
 import type { Guest } from '../guest.ts';

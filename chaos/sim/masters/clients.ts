@@ -2,7 +2,7 @@ import { StoreError } from '../../../base/store-error.ts';
 import type { CallOptions, KvClient } from '../../../etcd-client/kv-client.ts';
 import { sleep } from '../../../io/timers.ts';
 import type { LeaseGrantResponse } from '../../../proto/gen/etcd.ts';
-import { MASTER_LIMITS } from '../../../server/master/limits.ts';
+import { MASTER_LIMITS } from '../../../server/master/state/limits.ts';
 import { disturbStep, drawStepFault, LONGEST_FAULT_MS } from './faults.ts';
 import { canShakeHands } from './keys.ts';
 import type { MasterProcess, Site } from './site.ts';

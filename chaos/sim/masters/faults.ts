@@ -1,4 +1,4 @@
-import { MASTER_LIMITS } from '../../../server/master/limits.ts';
+import { MASTER_LIMITS } from '../../../server/master/state/limits.ts';
 import { network } from '../../faults/network.ts';
 import { power } from '../../faults/power.ts';
 import { process } from '../../faults/process.ts';

@@ -2,8 +2,8 @@ import { createPublicKey, X509Certificate } from 'node:crypto';
 import { basename } from 'node:path';
 import { pemBlocks } from '../../../base/pem.ts';
 import type { Disk } from '../../../io/interfaces.ts';
-import type { Authorities } from '../../../server/master/keys/authorities.ts';
-import { type Leaf, readPair } from '../../../server/master/keys/leaves.ts';
+import type { Authorities } from '../../../server/master/state/keys/authorities.ts';
+import { type Leaf, readPair } from '../../../server/master/state/keys/leaves.ts';
 import type { KeyUse } from '../../checkers/masters.ts';
 
 /** The keys that a master has loaded. */

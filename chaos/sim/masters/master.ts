@@ -1,16 +1,16 @@
 import { StoreError } from '../../../base/store-error.ts';
 import { EXIT, ExitError } from '../../../config/usage-error.ts';
 import { MemberRemovedError } from '../../../member/start/removed.ts';
-import { type MasterRecord, writeRecord } from '../../../server/master/directory.ts';
-import { removePredecessor } from '../../../server/master/join/predecessor.ts';
-import { finishReplacing } from '../../../server/master/keys/authorities.ts';
-import { ensureLeaves } from '../../../server/master/keys/leaves.ts';
 import { type Joiner, joinStore, type StartedMember } from '../../../server/master/membership/join-store.ts';
+import { removePredecessor } from '../../../server/master/membership/predecessor.ts';
+import { startUpkeep, type Upkeep } from '../../../server/master/reconciler/reconciler.ts';
 import { SettingsFollower } from '../../../server/master/settings/follower.ts';
-import { SECRETS_ENCRYPTION } from '../../../server/master/settings/secret-keys.ts';
 import { assertCanFollow, fetchSettings, foundSettings } from '../../../server/master/settings/start-check.ts';
-import { type ClusterSettings, textIn } from '../../../server/master/settings/values.ts';
-import { startUpkeep, type Upkeep } from '../../../server/master/upkeep.ts';
+import { type MasterRecord, writeRecord } from '../../../server/master/state/directory.ts';
+import { finishReplacing } from '../../../server/master/state/keys/authorities.ts';
+import { ensureLeaves } from '../../../server/master/state/keys/leaves.ts';
+import { SECRETS_ENCRYPTION } from '../../../server/master/state/settings/secret-keys.ts';
+import { type ClusterSettings, textIn } from '../../../server/master/state/settings/values.ts';
 import type { SimProcess } from '../sim-member.ts';
 import { LEAVES, loadCredentials, ModelApiServer } from './api-server.ts';
 import { connect, connectLocally } from './clients.ts';
@@ -31,7 +31,7 @@ const ENCRYPTING = { values: { [SECRETS_ENCRYPTION]: 'true' }, sources: { [SECRE
 /** The service manager restarts a master after some time in this range. */
 const RESTART_MS = { min: 500, max: 25_000 };
 
-/** Runs `keelson server` under a service manager: the production protocols, composed as in server/master/run.ts. */
+/** Runs `keelson server` under a service manager: the production protocols, composed as in server/master/run/run.ts. */
 export async function runMasterProcess(site: Site, process: SimProcess): Promise<void> {
   const { machine, run } = process;
   const master = machine.name;

@@ -1,9 +1,9 @@
 import { StoreError } from '../../../base/store-error.ts';
 import { ExitError } from '../../../config/usage-error.ts';
-import { loadAuthorities } from '../../../server/master/keys/authorities.ts';
 import { type RotationHost, rotate } from '../../../server/master/keys/rotate.ts';
-import { removeMember } from '../../../server/master/membership/remove.ts';
-import { explainErrors } from '../../../server/master/membership/steps.ts';
+import { loadAuthorities } from '../../../server/master/state/keys/authorities.ts';
+import { removeMember } from '../../../server/membership/remove.ts';
+import { explainErrors } from '../../../server/membership/steps.ts';
 import type { SimMember } from '../sim-member.ts';
 import { connect } from './clients.ts';
 import { isolate } from './faults.ts';

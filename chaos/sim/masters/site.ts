@@ -1,8 +1,8 @@
 import { utf8Text } from '../../../base/bytes.ts';
 import { Prng } from '../../../base/prng.ts';
 import type { Member } from '../../../proto/gen/etcd.ts';
-import { type MasterRecord, pathsOf } from '../../../server/master/directory.ts';
-import type { ClusterSettings } from '../../../server/master/settings/values.ts';
+import { type MasterRecord, pathsOf } from '../../../server/master/state/directory.ts';
+import type { ClusterSettings } from '../../../server/master/state/settings/values.ts';
 import type { Machine } from '../../../storage/machine/machine.ts';
 import type { KeyUse, MasterEvent } from '../../checkers/masters.ts';
 import type { SimMember, SimProcess } from '../sim-member.ts';

@@ -1,8 +1,8 @@
 import { Prng } from '../../../base/prng.ts';
 import { every } from '../../../io/timers.ts';
-import { BALANCE_LIMITS } from '../../../server/master/balance/limits.ts';
-import { type CheckResult, Readiness } from '../../../server/master/balance/readiness.ts';
-import { type Backend, Servers } from '../../../server/master/balance/servers.ts';
+import { BALANCE_LIMITS } from '../../../server/balance/limits.ts';
+import { type CheckResult, Readiness } from '../../../server/balance/readiness.ts';
+import { type Backend, Servers } from '../../../server/balance/servers.ts';
 import { SimTransport } from '../api-servers/transport.ts';
 import type { ActiveRun } from '../sim-member.ts';
 import type { World } from '../world.ts';

@@ -1,6 +1,6 @@
 import type { Settings } from '../../../config/settings.ts';
+import type { Findings } from '../../kubeadm/findings.ts';
 import { bindOnce } from '../../process/preflight.ts';
-import type { Findings } from './findings.ts';
 import type { Kubeadm } from './kubeadm.ts';
 
 /** Checks that the store can listen. Unlike a kube-apiserver, a master listens on the address that it advertises. */

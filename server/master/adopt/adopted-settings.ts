@@ -1,12 +1,12 @@
 import { Settings } from '../../../config/settings.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import { formatAddress } from '../../../io/node/address.ts';
-import { givenAddress } from '../derived-settings.ts';
-import { type Authorities, createAuthorities } from '../keys/authorities.ts';
 import { captureOverrides } from '../settings/convert.ts';
-import { RELEASE_FLAG, withRelease } from '../settings/release.ts';
 import { describeHarm, findOwnHarm } from '../settings/start-check.ts';
-import { type ClusterSettings, NO_KEYS, pick } from '../settings/values.ts';
+import { givenAddress } from '../state/derived-settings.ts';
+import { type Authorities, createAuthorities } from '../state/keys/authorities.ts';
+import { RELEASE_FLAG, withRelease } from '../state/settings/release.ts';
+import { type ClusterSettings, NO_KEYS, pick } from '../state/settings/values.ts';
 import { clusterValuesOf, type Kubeadm } from './kubeadm.ts';
 import type { KubeadmPki } from './kubeadm-pki.ts';
 import { ADOPT_LIMITS } from './limits.ts';

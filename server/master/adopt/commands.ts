@@ -7,18 +7,24 @@ import { connectKvClient, type KvClientOptions } from '../../../etcd-client/grpc
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { nodeClock } from '../../../io/node/clock.ts';
 import { abandonTakeover, switchTakeover, takeoverStatus } from '../../../takeover/control.ts';
+import { ACTIVE, COMPONENTS, moveManifests } from '../../kubeadm/manifests.ts';
+import { removeMember } from '../../membership/remove.ts';
+import { CALL, createFailure, explainErrors } from '../../membership/steps.ts';
 import { checkDirectory } from '../../process/preflight.ts';
-import { runAudited } from '../audit/queue.ts';
-import { type KubeadmRecord, type MasterPaths, type MasterRecord, requireRecord, storeAccess } from '../directory.ts';
-import { removeMember } from '../membership/remove.ts';
-import { CALL, createFailure, explainErrors } from '../membership/steps.ts';
-import { registrationOf } from '../status/registration.ts';
-import { memberResponds, onStore, using } from '../store-client.ts';
+import { deleteReport, isOnEtcd, readProgress, writeStep } from '../state/adoption.ts';
+import { runAudited } from '../state/audit/queue.ts';
+import {
+  type KubeadmRecord,
+  type MasterPaths,
+  type MasterRecord,
+  requireRecord,
+  storeAccess,
+} from '../state/directory.ts';
+import { registrationOf } from '../state/registration.ts';
+import { memberResponds, onStore, using } from '../state/store-client.ts';
 import { etcdAccess } from './kubeadm.ts';
 import { isRetired, retire } from './local.ts';
-import { ACTIVE, COMPONENTS, moveManifests } from './manifests.ts';
 import { warnOfLosses, withOlderRevisions } from './older-release.ts';
-import { deleteReport, isOnEtcd, readProgress, writeStep } from './progress.ts';
 import { exportStore, finishAdoption, type StepIo } from './steps.ts';
 import { assertHasEtcdutl, assertKubeadmFits, findOlderReader, hashSnapshot, restoreEtcd } from './way-back.ts';
 

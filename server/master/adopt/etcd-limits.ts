@@ -5,10 +5,10 @@ import { connectKvClient, type KvClientOptions } from '../../../etcd-client/grpc
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { sendOnce } from '../../../kube-client/connections.ts';
 import { EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
-import { CALL } from '../membership/steps.ts';
-import { unchangedSince } from '../requests.ts';
-import { using } from '../store-client.ts';
-import type { Findings } from './findings.ts';
+import type { Findings } from '../../kubeadm/findings.ts';
+import { CALL } from '../../membership/steps.ts';
+import { unchangedSince } from '../state/store.ts';
+import { using } from '../state/store-client.ts';
 import { ADOPT_LIMITS } from './limits.ts';
 
 const NAMES = ['max-request-bytes', 'max-txn-ops', 'quota-backend-bytes'] as const;

@@ -1,7 +1,7 @@
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
-import type { MasterApiServer } from '../apiserver-process/spawn.ts';
-import type { KubeadmRecord, MasterRecord } from '../directory.ts';
-import { isOnEtcd, readProgress, writeReport } from './progress.ts';
+import type { MasterApiServer } from '../run/api-server.ts';
+import { isOnEtcd, readProgress, writeReport } from '../state/adoption.ts';
+import type { KubeadmRecord, MasterRecord } from '../state/directory.ts';
 
 /** A running master, as the steps of an adoption see it. */
 export interface AdoptingMaster {

@@ -5,8 +5,8 @@ import { readPem } from '../../../config/files.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import type { KeyPair } from '../../../pki/certificate.ts';
 import { certificatesOf, checkKeyPair, privateKeyOf, publicKeysOf } from '../../../pki/pem.ts';
-import type { Authorities } from '../keys/authorities.ts';
-import type { Manifest } from './manifests.ts';
+import type { Manifest } from '../../kubeadm/manifests.ts';
+import type { Authorities } from '../state/keys/authorities.ts';
 
 type Flags = Manifest['flags'];
 

@@ -9,19 +9,19 @@ import { UsageError } from '../../../config/usage-error.ts';
 import { parseFlags } from '../../../config/values.ts';
 import type { KvClientOptions } from '../../../etcd-client/grpc-client.ts';
 import { cipherOf } from '../../../io/node/tls/cipher-suites.ts';
-import { defaultShared, givenAddress } from '../derived-settings.ts';
+import { translateControllers } from '../../kubeadm/controller-names.ts';
+import { checkApiVersions, translateGates } from '../../kubeadm/features.ts';
+import type { Findings } from '../../kubeadm/findings.ts';
+import { ACTIVE, type Component, findCopies, type Manifest, readManifest } from '../../kubeadm/manifests.ts';
+import { type Context, type Translation, translate } from '../../kubeadm/translate.ts';
 import { captureOverrides, initialSettings } from '../settings/convert.ts';
-import { RELEASE_FLAG } from '../settings/release.ts';
-import { applyChanges, pick, type Values } from '../settings/values.ts';
-import { minorIn } from '../upgrade/skew.ts';
-import { translateControllers } from './controller-names.ts';
-import { checkApiVersions, translateGates } from './features.ts';
-import type { Findings } from './findings.ts';
+import { minorIn } from '../settings/upgrade/skew.ts';
+import { defaultShared, givenAddress } from '../state/derived-settings.ts';
+import { RELEASE_FLAG } from '../state/settings/release.ts';
+import { applyChanges, pick, type Values } from '../state/settings/values.ts';
 import { type KubeadmPki, readKubeadmPki } from './kubeadm-pki.ts';
-import { ACTIVE, type Component, findCopies, type Manifest, readManifest } from './manifests.ts';
 import { NamedFiles } from './named-files.ts';
 import { defaultReleaseOf } from './release.ts';
-import { type Context, type Translation, translate } from './translate.ts';
 
 type Texts = Readonly<Record<string, string>>;
 

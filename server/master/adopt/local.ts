@@ -6,18 +6,18 @@ import type { SettingName, Settings } from '../../../config/settings.ts';
 import { EXIT, ExitError, UsageError } from '../../../config/usage-error.ts';
 import { nodeClock } from '../../../io/node/clock.ts';
 import { every } from '../../../io/timers.ts';
+import { ACTIVE, ASIDE, COMPONENTS, moveManifests } from '../../kubeadm/manifests.ts';
+import { createFailure } from '../../membership/steps.ts';
 import type { Parts } from '../../parts.ts';
 import { lockedDirectory } from '../../process/locked-directory.ts';
 import { bindOnce } from '../../process/preflight.ts';
 import type { Ending } from '../../process/shutdown.ts';
-import { writeText } from '../checked-files.ts';
-import type { KubeadmRecord, MasterPaths, MasterRecord } from '../directory.ts';
-import { MASTER_LIMITS } from '../limits.ts';
-import { createFailure } from '../membership/steps.ts';
-import { pick } from '../settings/values.ts';
+import { isOnEtcd } from '../state/adoption.ts';
+import { writeText } from '../state/checked-files.ts';
+import type { KubeadmRecord, MasterPaths, MasterRecord } from '../state/directory.ts';
+import { MASTER_LIMITS } from '../state/limits.ts';
+import { pick } from '../state/settings/values.ts';
 import { ADOPT_LIMITS } from './limits.ts';
-import { ACTIVE, ASIDE, COMPONENTS, moveManifests } from './manifests.ts';
-import { isOnEtcd } from './progress.ts';
 
 /** Adds the settings from the manifests that the user does not override. Errors: UsageError. */
 export function withKubeadmSettings(

@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { readPem } from '../../../config/files.ts';
 import { UsageError } from '../../../config/usage-error.ts';
+import type { Manifest } from '../../kubeadm/manifests.ts';
 import { isShareable } from '../settings/convert.ts';
 import { captureFile, NAMES_FILES, PATH_FIELDS, parseDocument } from '../settings/files.ts';
 import { SETTINGS_LIMITS } from '../settings/limits.ts';
-import { PROVIDER_CONFIG } from '../settings/secret-keys.ts';
-import type { Manifest } from './manifests.ts';
+import { PROVIDER_CONFIG } from '../state/settings/secret-keys.ts';
 
 const SOCKET = 'unix://';
 

@@ -19,7 +19,7 @@ import { type CheckOptions, decrypted, unreadableText } from '../../../apiserver
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { nodeClock } from '../../../io/node/clock.ts';
 import type { KeyValue } from '../../../proto/gen/etcd.ts';
-import { createFailure } from '../membership/steps.ts';
+import { createFailure } from '../../membership/steps.ts';
 import { ADOPT_LIMITS } from './limits.ts';
 import { valuesIn } from './stored-values.ts';
 

@@ -1,6 +1,6 @@
 import type { Settings } from '../../../config/settings.ts';
-import { addressesOf, defaultShared, givenAddress, givenShared } from '../derived-settings.ts';
-import { namesOf } from '../plan.ts';
+import { namesOf } from '../start/plan.ts';
+import { addressesOf, defaultShared, givenAddress, givenShared } from '../state/derived-settings.ts';
 import { combineSettings, completeAuthorities } from './adopted-settings.ts';
 import { type Check, checkAdoption } from './check.ts';
 import { type Coverage, compareServers, NO_COVERAGE } from './compare/compare.ts';

@@ -7,11 +7,11 @@ import {
   RELEASES,
   type Release,
 } from '../../../apiserver/scheme/releases.ts';
-import { RELEASE_FLAG } from '../settings/release.ts';
-import { findSkew, minorIn } from '../upgrade/skew.ts';
-import type { Findings } from './findings.ts';
+import type { Findings } from '../../kubeadm/findings.ts';
+import type { Component, Manifest } from '../../kubeadm/manifests.ts';
+import { findSkew, minorIn } from '../settings/upgrade/skew.ts';
+import { RELEASE_FLAG } from '../state/settings/release.ts';
 import { ADOPT_LIMITS } from './limits.ts';
-import type { Component, Manifest } from './manifests.ts';
 
 interface Adopted {
   readonly apiServer: Manifest;

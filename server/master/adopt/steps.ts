@@ -4,12 +4,12 @@ import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { sleep } from '../../../io/timers.ts';
 import type { Member } from '../../../proto/gen/etcd.ts';
-import { hostOf } from '../derived-settings.ts';
-import { MASTER_LIMITS } from '../limits.ts';
-import { retry } from '../membership/changes.ts';
-import { CALL, createFailure } from '../membership/steps.ts';
+import { retry } from '../../membership/changes.ts';
+import { CALL, createFailure } from '../../membership/steps.ts';
+import { type Confirmation, isOnEtcd, readProgress, type Step, writeStep } from '../state/adoption.ts';
+import { hostOf } from '../state/derived-settings.ts';
+import { MASTER_LIMITS } from '../state/limits.ts';
 import { ADOPT_LIMITS } from './limits.ts';
-import { type Confirmation, isOnEtcd, readProgress, type Step, writeStep } from './progress.ts';
 
 /** The cluster as a command reaches it. */
 export interface StepIo {

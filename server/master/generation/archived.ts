@@ -3,8 +3,8 @@ import { isUnreadable } from '../../../backup/archive-error.ts';
 import { folderOf, parseTimeline, TIMELINES } from '../../../backup/format/names.ts';
 import type { ObjectStore } from '../../../backup/object-store.ts';
 import { utf8Bytes } from '../../../base/bytes.ts';
-import { seal, unseal } from '../keys/sealing.ts';
-import { type Generation, isGeneration } from './generation.ts';
+import { type Generation, isGeneration } from '../state/generation.ts';
+import { seal, unseal } from '../state/keys/sealing.ts';
 import { GENERATION_LIMITS } from './limits.ts';
 import { parseJson } from './records.ts';
 

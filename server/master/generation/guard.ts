@@ -1,8 +1,8 @@
 import type { ExitError } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
-import { repeatTasks } from '../upkeep.ts';
+import { repeatTasks } from '../reconciler/reconciler.ts';
+import { describeGeneration, type Generation, merge, supersedes, threatens } from '../state/generation.ts';
 import { NO_TIMELINE } from './archived.ts';
-import { describeGeneration, type Generation, merge, supersedes, threatens } from './generation.ts';
 import { GENERATION_LIMITS } from './limits.ts';
 import { postNotice, readNotices } from './records.ts';
 import type { Peer } from './scout.ts';

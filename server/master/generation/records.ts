@@ -7,9 +7,9 @@ import {
   EMPTY_RANGE_REQUEST,
   type RequestOp,
 } from '../../../proto/gen/etcd.ts';
-import { RECORDS } from '../records.ts';
-import { put, unchangedSince } from '../requests.ts';
-import { FIRST, type Generation, isGeneration } from './generation.ts';
+import { FIRST, type Generation, isGeneration } from '../state/generation.ts';
+import { RECORDS } from '../state/records.ts';
+import { put, unchangedSince } from '../state/store.ts';
 import { GENERATION_LIMITS } from './limits.ts';
 
 const GENERATION_KEY = RECORDS.generation.key;

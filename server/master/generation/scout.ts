@@ -1,8 +1,8 @@
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock } from '../../../io/interfaces.ts';
-import { using } from '../store-client.ts';
+import type { Generation } from '../state/generation.ts';
+import { using } from '../state/store-client.ts';
 import { type ArchiveAccess, type Archived, archiveGeneration, NO_TIMELINE, readArchived } from './archived.ts';
-import type { Generation } from './generation.ts';
 import { GENERATION_LIMITS } from './limits.ts';
 import { CALL, type Notice, postNotice, readGeneration } from './records.ts';
 

@@ -1,8 +1,16 @@
 import { isDeepStrictEqual } from 'node:util';
 import { EXIT, ExitError } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
-import type { Upkeep } from '../upkeep.ts';
-import { describeGeneration, FIRST, type Generation, type Lineage, merge, reconcile, threatens } from './generation.ts';
+import type { Upkeep } from '../reconciler/reconciler.ts';
+import {
+  describeGeneration,
+  FIRST,
+  type Generation,
+  type Lineage,
+  merge,
+  reconcile,
+  threatens,
+} from '../state/generation.ts';
 import { readGeneration, writeGeneration } from './records.ts';
 import type { Peer, Scout } from './scout.ts';
 

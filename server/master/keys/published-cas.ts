@@ -1,9 +1,9 @@
 import { X509Certificate } from 'node:crypto';
 import { pemBlocks } from '../../../base/pem.ts';
-import { apiOf, editConfigMap } from '../admin-api.ts';
-import type { MasterPaths } from '../directory.ts';
-import { editClusterInfo } from '../join/node-token.ts';
-import { readAuthorities } from './authorities.ts';
+import { editClusterInfo } from '../membership/node-token.ts';
+import { apiOf, editConfigMap } from '../state/admin-api.ts';
+import type { MasterPaths } from '../state/directory.ts';
+import { readAuthorities } from '../state/keys/authorities.ts';
 
 /** The subjects that `createAuthorities` and kubeadm give to the CAs that are published. */
 const OWN_SUBJECT = /^CN=(?:keelson-(?:front-proxy-)?ca(?:-\d+)?|kubernetes|front-proxy-ca)$/;

@@ -1,4 +1,4 @@
-import { type Ensured, ensureLeaves, type Leaf } from './leaves.ts';
+import { type Ensured, ensureLeaves, type Leaf } from '../state/keys/leaves.ts';
 
 /** The wall clock may jump, as after a suspend, so it is polled rather than waited for. */
 const CHECK_MS = 1_000;

@@ -1,10 +1,10 @@
 import { nodeClock } from '../../../io/node/clock.ts';
 import { assertFinished } from '../adopt/local.ts';
-import { runAudited } from '../audit/queue.ts';
-import { pathsOf, requireRecord } from '../directory.ts';
-import { deleteNodeTokens } from '../join/node-token.ts';
-import { onStore } from '../store-client.ts';
-import { readAuthorities } from './authorities.ts';
+import { deleteNodeTokens } from '../membership/node-token.ts';
+import { runAudited } from '../state/audit/queue.ts';
+import { pathsOf, requireRecord } from '../state/directory.ts';
+import { readAuthorities } from '../state/keys/authorities.ts';
+import { onStore } from '../state/store-client.ts';
 import { publishCas } from './published-cas.ts';
 import { type RotateOptions, type RotationHost, rotate } from './rotate.ts';
 

@@ -4,11 +4,9 @@ import type { Clock } from '../../../io/interfaces.ts';
 import { IO_LIMITS } from '../../../io/limits.ts';
 import { sleep } from '../../../io/timers.ts';
 import type { Member } from '../../../proto/gen/etcd.ts';
-import type { Action } from '../audit/queue.ts';
-import { deleteToken, listTokens } from '../join/token.ts';
-import { MASTER_LIMITS } from '../limits.ts';
-import { CALL, createFailure, formatMember } from '../membership/steps.ts';
-import { type Authorities, digestOf, type RotationTarget } from './authorities.ts';
+import { CALL, createFailure, formatMember } from '../../membership/steps.ts';
+import type { Action } from '../state/audit/queue.ts';
+import { type Authorities, digestOf, type RotationTarget } from '../state/keys/authorities.ts';
 import {
   FINISHED,
   newRotation,
@@ -19,7 +17,9 @@ import {
   SIGNING,
   TRUSTED,
   writeRotation,
-} from './rotation.ts';
+} from '../state/keys/rotation.ts';
+import { MASTER_LIMITS } from '../state/limits.ts';
+import { deleteToken, listTokens } from '../state/token.ts';
 
 /** The master through which a rotation is run. */
 export interface RotationHost {

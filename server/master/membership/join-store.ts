@@ -4,13 +4,13 @@ import { every, sleep } from '../../../io/timers.ts';
 import { votersNeededToAdd } from '../../../member/reconfiguration.ts';
 import type { Member } from '../../../proto/gen/etcd.ts';
 import type { RunningMember } from '../../member/run.ts';
-import type { MasterRecord } from '../directory.ts';
-import { conflictOf, freeName, type JoinRequest } from '../join/protocol.ts';
-import { forgetInUse } from '../keys/rotation.ts';
-import { MASTER_LIMITS } from '../limits.ts';
-import { addLearner, type ClusterAccess, promoteLearner, retry } from './changes.ts';
-import { type JoinLock, tryJoinLock } from './lock.ts';
-import { CALL, createFailure, explainErrors, initialCluster, leaderAsSeenBy } from './steps.ts';
+import { addLearner, type ClusterAccess, promoteLearner, retry } from '../../membership/changes.ts';
+import { CALL, createFailure, explainErrors, initialCluster, leaderAsSeenBy } from '../../membership/steps.ts';
+import { type JoinLock, tryJoinLock } from '../rollout/lock.ts';
+import type { MasterRecord } from '../state/directory.ts';
+import { forgetInUse } from '../state/keys/rotation.ts';
+import { MASTER_LIMITS } from '../state/limits.ts';
+import { conflictOf, freeName, type JoinRequest } from './protocol.ts';
 
 /** What a join needs of the member that it starts. */
 export type StartedMember = Pick<RunningMember, 'kv' | 'ended' | 'close'>;

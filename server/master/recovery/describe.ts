@@ -1,12 +1,12 @@
 /** Presents a plan. It shows no key and no value of a setting. */
 
 import { counted } from '../../archive/reports.ts';
-import { caHashOf } from '../join/token.ts';
-import { TRUSTED } from '../keys/rotation.ts';
-import { RECORDS } from '../records.ts';
-import { RELEASE_KEY, releaseIn } from '../settings/release.ts';
-import { policyOf } from '../settings/topics.ts';
-import { applyChanges, differingNames } from '../settings/values.ts';
+import { TRUSTED } from '../state/keys/rotation.ts';
+import { RECORDS } from '../state/records.ts';
+import { RELEASE_KEY, releaseIn } from '../state/settings/release.ts';
+import { policyOf } from '../state/settings/topics.ts';
+import { applyChanges, differingNames } from '../state/settings/values.ts';
+import { caHashOf } from '../state/token.ts';
 import { nextSettings } from './commit.ts';
 import { recordIn } from './evidence.ts';
 import { type GenerationPlan, storedGeneration } from './plan.ts';

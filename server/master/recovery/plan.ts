@@ -8,15 +8,15 @@ import {
   reconcile,
   resumeGeneration,
   supersedes,
-} from '../generation/generation.ts';
-import { digestOf, type StoredKeys } from '../keys/authorities.ts';
-import { newRotation, type Rotation } from '../keys/rotation.ts';
-import { successionOf } from '../keys/succession.ts';
-import type { Revocation } from '../revocation/revocations.ts';
-import { nextKeys } from '../settings/secret-keys.ts';
-import { guardsData, withoutDetached } from '../settings/topics.ts';
-import { applyChanges, type Changes, type ClusterSettings, pick } from '../settings/values.ts';
-import { parseRegistrations } from '../status/registration.ts';
+} from '../state/generation.ts';
+import { digestOf, type StoredKeys } from '../state/keys/authorities.ts';
+import { newRotation, type Rotation } from '../state/keys/rotation.ts';
+import { successionOf } from '../state/keys/succession.ts';
+import { parseRegistrations } from '../state/registration.ts';
+import type { Revocation } from '../state/revocations.ts';
+import { nextKeys } from '../state/settings/secret-keys.ts';
+import { guardsData, withoutDetached } from '../state/settings/topics.ts';
+import { applyChanges, type Changes, type ClusterSettings, pick } from '../state/settings/values.ts';
 import { type Evidence, type History, type Records, type RestoredPoint, recordIn } from './evidence.ts';
 import { firstRevision } from './revision.ts';
 import { type FindFault, findSettings, type KnownSettings, mergeSettings } from './settings.ts';

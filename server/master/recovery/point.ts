@@ -3,8 +3,8 @@ import type { Timeline } from '../../../backup/archive.ts';
 import { prefixEnd } from '../../../base/bytes.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { decodeKeyValue, EMPTY_RANGE_REQUEST, type KeyValue, SortOrder, SortTarget } from '../../../proto/gen/etcd.ts';
-import { MASTER_LIMITS } from '../limits.ts';
-import { keysWith, RECORDS } from '../records.ts';
+import { MASTER_LIMITS } from '../state/limits.ts';
+import { keysWith, RECORDS } from '../state/records.ts';
 import type { Records, RestoredPoint } from './evidence.ts';
 import { RECOVERY_LIMITS } from './limits.ts';
 

@@ -1,9 +1,11 @@
 import { UsageError } from '../../../config/usage-error.ts';
 import { connectKvClient } from '../../../etcd-client/grpc-client.ts';
+import { createFailure } from '../../membership/steps.ts';
 import { lockedDirectory } from '../../process/locked-directory.ts';
 import { withScratch } from '../../process/scratch.ts';
-import { runAudited } from '../audit/queue.ts';
-import { hostOf } from '../derived-settings.ts';
+import { archiveGeneration, NO_TIMELINE } from '../generation/archived.ts';
+import { runAudited } from '../state/audit/queue.ts';
+import { hostOf } from '../state/derived-settings.ts';
 import {
   hasStore,
   type MasterPaths,
@@ -11,13 +13,11 @@ import {
   requireRecord,
   storeAccess,
   writeRecord,
-} from '../directory.ts';
-import { archiveGeneration, NO_TIMELINE } from '../generation/archived.ts';
-import { finishReplacing } from '../keys/authorities.ts';
-import { masterLeaves } from '../keys/credentials.ts';
-import { ensureLeaves } from '../keys/leaves.ts';
-import { createFailure } from '../membership/steps.ts';
-import { using } from '../store-client.ts';
+} from '../state/directory.ts';
+import { finishReplacing } from '../state/keys/authorities.ts';
+import { masterLeaves } from '../state/keys/credentials.ts';
+import { ensureLeaves } from '../state/keys/leaves.ts';
+import { using } from '../state/store-client.ts';
 import { applyPlan, type StoppedMaster } from './begin.ts';
 import { type Outcome, summarizePlan } from './describe.ts';
 import { useArchive } from './gather.ts';

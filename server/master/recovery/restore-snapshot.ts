@@ -13,12 +13,12 @@ import type { Backend } from '../../../storage/backend/backend.ts';
 import { type BackendValues, indexValues } from '../../archive/current-values.ts';
 import { restoreIo, restoreSnapshot } from '../../archive/snapshot-restore.ts';
 import { withScratch } from '../../process/scratch.ts';
-import { writeText } from '../checked-files.ts';
-import { type MasterPaths, pathsOf } from '../directory.ts';
-import { restoringFileOf } from '../file-check.ts';
-import { finishReplacing, hasAuthorities, readKeys, type StoredKeys } from '../keys/authorities.ts';
-import { collectEvidence, findForeignKeys, newestMs } from '../keys/fingerprints.ts';
-import { readCopy } from '../settings/copy.ts';
+import { restoringFileOf } from '../start/file-check.ts';
+import { writeText } from '../state/checked-files.ts';
+import { type MasterPaths, pathsOf } from '../state/directory.ts';
+import { finishReplacing, hasAuthorities, readKeys, type StoredKeys } from '../state/keys/authorities.ts';
+import { collectEvidence, findForeignKeys, newestMs } from '../state/keys/fingerprints.ts';
+import { readCopy } from '../state/settings/copy.ts';
 import { type PlanSummary, summarizePlan } from './describe.ts';
 import { findObstacle, planForDirectory } from './prepare.ts';
 

@@ -7,8 +7,8 @@ import { type Drill, drillArchive } from '../../archive/drill.ts';
 import { withArchive } from '../../archive/open.ts';
 import { progressOf } from '../../archive/progress.ts';
 import { LACKS_KEYS, restoreReport } from '../../archive/restore.ts';
-import { hasStore, readRecord } from '../directory.ts';
-import { type MasterCommand, planMaster } from '../plan.ts';
+import { type MasterCommand, planMaster } from '../start/plan.ts';
+import { hasStore, readRecord } from '../state/directory.ts';
 
 /**
  * Fills a blank directory from the archive, as --restore asks. A later start with the same command line keeps its data.

@@ -3,10 +3,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import { parseJson } from '../generation/records.ts';
 import { resourcesElsewhere } from '../settings/harm.ts';
-import { openRecord, type SettingsRecord, type Versions } from '../settings/record.ts';
-import { releaseIn, releaseOfData, releaseStateOf, withRelease } from '../settings/release.ts';
-import { PROVIDER_CONFIG, SECRETS_ENCRYPTION } from '../settings/secret-keys.ts';
-import { clusterTopicOf, policyOf } from '../settings/topics.ts';
+import { openRecord, type SettingsRecord, type Versions } from '../state/settings/record.ts';
+import { releaseIn, releaseOfData, releaseStateOf, withRelease } from '../state/settings/release.ts';
+import { PROVIDER_CONFIG, SECRETS_ENCRYPTION } from '../state/settings/secret-keys.ts';
+import { clusterTopicOf, policyOf } from '../state/settings/topics.ts';
 import {
   type Changes,
   type ClusterSettings,
@@ -15,7 +15,7 @@ import {
   textIn,
   type Values,
   withoutApplied,
-} from '../settings/values.ts';
+} from '../state/settings/values.ts';
 import { type Evidence, recordIn, sealKeysOf } from './evidence.ts';
 
 /** Returns why no master could start with some settings, if there is a reason. */

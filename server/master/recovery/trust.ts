@@ -2,13 +2,13 @@
 
 import { utf8Text } from '../../../base/bytes.ts';
 import { parseJson } from '../generation/records.ts';
-import type { StoredToken } from '../join/token.ts';
-import { type Authorities, digestOf, type StoredKeys } from '../keys/authorities.ts';
-import { findForeignKeys } from '../keys/fingerprints.ts';
-import { openStages, type Rotation, TRUSTED } from '../keys/rotation.ts';
-import { compareSuccession, continueRotation, successionOf } from '../keys/succession.ts';
-import { RECORDS } from '../records.ts';
-import { missingFrom, type Revocation } from '../revocation/revocations.ts';
+import { type Authorities, digestOf, type StoredKeys } from '../state/keys/authorities.ts';
+import { findForeignKeys } from '../state/keys/fingerprints.ts';
+import { openStages, type Rotation, TRUSTED } from '../state/keys/rotation.ts';
+import { compareSuccession, continueRotation, successionOf } from '../state/keys/succession.ts';
+import { RECORDS } from '../state/records.ts';
+import { missingFrom, type Revocation } from '../state/revocations.ts';
+import type { StoredToken } from '../state/token.ts';
 import { type Evidence, type History, type Records, recordIn, sealKeysOf } from './evidence.ts';
 
 /** A set of the shared keys, and where it was found. */

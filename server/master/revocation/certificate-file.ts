@@ -5,7 +5,7 @@ import { pemText } from '../../../base/user-text.ts';
 import { readBytes, readText } from '../../../config/files.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import { isSignedWithin } from '../../../pki/verify.ts';
-import { type ClientCertificate, describeCertificate } from './revocations.ts';
+import { type ClientCertificate, describeCertificate } from '../state/revocations.ts';
 
 const WHAT = 'the certificate';
 /** A DER sequence with two bytes of length, as every certificate begins. */

@@ -5,15 +5,10 @@ import { pemBlocks } from '../../../base/pem.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { ADMIN } from '../../../pki/store.ts';
-import { runAudited } from '../audit/queue.ts';
-import { pathsOf, requireRecord } from '../directory.ts';
-import { readAuthorities } from '../keys/authorities.ts';
-import { createFailure } from '../membership/steps.ts';
-import { readIntactCopy } from '../settings/copy.ts';
-import { onStore } from '../store-client.ts';
-import { readCertificateFile } from './certificate-file.ts';
-import { REVOCATION_LIMITS as LIMITS } from './limits.ts';
-import { readCertificates, readReports, readRevocations, recordCertificates, writeRevocations } from './records.ts';
+import { createFailure } from '../../membership/steps.ts';
+import { runAudited } from '../state/audit/queue.ts';
+import { pathsOf, requireRecord } from '../state/directory.ts';
+import { readAuthorities } from '../state/keys/authorities.ts';
 import {
   type ClientCertificate,
   describeCertificate,
@@ -22,7 +17,12 @@ import {
   missingFrom,
   type Revocation,
   serialOf,
-} from './revocations.ts';
+} from '../state/revocations.ts';
+import { readIntactCopy } from '../state/settings/copy.ts';
+import { onStore } from '../state/store-client.ts';
+import { readCertificateFile } from './certificate-file.ts';
+import { REVOCATION_LIMITS as LIMITS } from './limits.ts';
+import { readCertificates, readReports, readRevocations, recordCertificates, writeRevocations } from './records.ts';
 
 /** A certificate as `keelson certs list --clients` shows it. */
 export interface ListedClient extends ClientCertificate {

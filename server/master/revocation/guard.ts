@@ -5,17 +5,8 @@ import { BoundedMap } from '../../../base/bounded-map.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Logger } from '../../../io/interfaces.ts';
 import { isSignedWithin } from '../../../pki/verify.ts';
-import { readTextIfAny, writeChecked } from '../checked-files.ts';
-import type { Task } from '../upkeep.ts';
-import { REVOCATION_LIMITS as LIMITS } from './limits.ts';
-import {
-  peekRevision,
-  pruneCertificates,
-  readRevocations,
-  recordCertificates,
-  writeReport,
-  writeRevocations,
-} from './records.ts';
+import type { Task } from '../reconciler/reconciler.ts';
+import { readTextIfAny, writeChecked } from '../state/checked-files.ts';
 import {
   type ClientCertificate,
   describeCertificate,
@@ -25,7 +16,16 @@ import {
   parseRevokedFile,
   REVOKED_FILE,
   type Revocation,
-} from './revocations.ts';
+} from '../state/revocations.ts';
+import { REVOCATION_LIMITS as LIMITS } from './limits.ts';
+import {
+  peekRevision,
+  pruneCertificates,
+  readRevocations,
+  recordCertificates,
+  writeReport,
+  writeRevocations,
+} from './records.ts';
 
 const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2';
 

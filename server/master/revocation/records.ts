@@ -6,11 +6,11 @@ import {
   EMPTY_PUT_REQUEST,
   EMPTY_RANGE_REQUEST,
 } from '../../../proto/gen/etcd.ts';
-import { MASTER_LIMITS } from '../limits.ts';
-import { RECORDS } from '../records.ts';
-import { put, unchangedSince } from '../requests.ts';
+import { MASTER_LIMITS } from '../state/limits.ts';
+import { RECORDS } from '../state/records.ts';
+import { type ClientCertificate, idOf, type Revocation } from '../state/revocations.ts';
+import { put, unchangedSince } from '../state/store.ts';
 import { REVOCATION_LIMITS } from './limits.ts';
-import { type ClientCertificate, idOf, type Revocation } from './revocations.ts';
 
 const REVOCATIONS = RECORDS.revocations.key;
 /** Followed by a peer URL. */

@@ -5,7 +5,7 @@ import type { ArchiveSettings } from '../../../config/backup-options.ts';
 import { ARCHIVE_SETTINGS } from '../../../config/table/backup.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import { parseFlags } from '../../../config/values.ts';
-import { pick, textIn, type Values } from './values.ts';
+import { pick, textIn, type Values } from '../state/settings/values.ts';
 
 /** Returns the values that name the archive and its keys. */
 export const archiveValuesOf = (values: Values): Values => pick(values, (name) => name in ARCHIVE_SETTINGS);

@@ -4,10 +4,8 @@ import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { sleep } from '../../../io/timers.ts';
 import { AlarmAction, AlarmType } from '../../../proto/gen/etcd.ts';
-import { MASTER_LIMITS } from '../limits.ts';
-import { CALL, createFailure } from '../membership/steps.ts';
-import { findHarm } from './harm.ts';
-import { SETTINGS_LIMITS } from './limits.ts';
+import { CALL, createFailure } from '../../membership/steps.ts';
+import { MASTER_LIMITS } from '../state/limits.ts';
 import {
   nextVersion,
   openRecord,
@@ -16,11 +14,13 @@ import {
   type SettingsState,
   type Versions,
   writeVersions,
-} from './record.ts';
-import { addKey, areKeysSettled, PROVIDER_CONFIG, SECRETS_ENCRYPTION } from './secret-keys.ts';
+} from '../state/settings/record.ts';
+import { addKey, areKeysSettled, PROVIDER_CONFIG, SECRETS_ENCRYPTION } from '../state/settings/secret-keys.ts';
+import { guardsData } from '../state/settings/topics.ts';
+import { applyChanges, type Changes, type ClusterSettings, REMOVED } from '../state/settings/values.ts';
+import { findHarm } from './harm.ts';
+import { SETTINGS_LIMITS } from './limits.ts';
 import { findUnreadableSecret } from './stored-secrets.ts';
-import { guardsData } from './topics.ts';
-import { applyChanges, type Changes, type ClusterSettings, REMOVED } from './values.ts';
 
 /** What a command needs to change the cluster's settings. */
 export interface ChangeIo {

@@ -5,16 +5,16 @@ import { suggestion } from '../../../config/suggest.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import { nodeClock } from '../../../io/node/clock.ts';
 import { assertFinished } from '../adopt/local.ts';
-import { runAudited } from '../audit/queue.ts';
-import { pathsOf, requireRecord } from '../directory.ts';
-import { readSealKey } from '../keys/authorities.ts';
-import { memberResponds, onStore } from '../store-client.ts';
+import { runAudited } from '../state/audit/queue.ts';
+import { pathsOf, requireRecord } from '../state/directory.ts';
+import { readSealKey } from '../state/keys/authorities.ts';
+import { RELEASE_FLAG } from '../state/settings/release.ts';
+import { CLUSTER_NAMES } from '../state/settings/topics.ts';
+import type { ClusterSettings } from '../state/settings/values.ts';
+import { memberResponds, onStore } from '../state/store-client.ts';
 import { type ChangeIo, type ChangeOptions, changeSettings, rotateSecretKey } from './change.ts';
 import { captureValue, isShareable, trySettings } from './convert.ts';
 import { SETTINGS_LIMITS } from './limits.ts';
-import { RELEASE_FLAG } from './release.ts';
-import { CLUSTER_NAMES } from './topics.ts';
-import type { ClusterSettings } from './values.ts';
 
 type Say = ChangeIo['say'];
 

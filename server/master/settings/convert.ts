@@ -9,14 +9,22 @@ import { archiveSettings, backupSettings } from '../../../config/backup-options.
 import { SETTINGS, type SettingName, Settings } from '../../../config/settings.ts';
 import { RETENTION_SETTINGS } from '../../../config/table/backup.ts';
 import { UsageError } from '../../../config/usage-error.ts';
-import { defaultShared } from '../derived-settings.ts';
-import { type MasterRecord, pathsOf } from '../directory.ts';
+import { defaultShared } from '../state/derived-settings.ts';
+import { type MasterRecord, pathsOf } from '../state/directory.ts';
+import { RELEASE_FLAG, requireRelease, withoutRelease } from '../state/settings/release.ts';
+import { encryptionConfigOf, PROVIDER_CONFIG, SECRETS_ENCRYPTION } from '../state/settings/secret-keys.ts';
+import { CLUSTER_NAMES, effectiveValues, inheritedValues } from '../state/settings/topics.ts';
+import {
+  type ClusterSettings,
+  NO_KEYS,
+  type Overrides,
+  pick,
+  textIn,
+  type Value,
+  type Values,
+} from '../state/settings/values.ts';
 import { captureFile, placeFile } from './files.ts';
 import { SETTINGS_LIMITS } from './limits.ts';
-import { RELEASE_FLAG, requireRelease, withoutRelease } from './release.ts';
-import { encryptionConfigOf, PROVIDER_CONFIG, SECRETS_ENCRYPTION } from './secret-keys.ts';
-import { CLUSTER_NAMES, effectiveValues, inheritedValues } from './topics.ts';
-import { type ClusterSettings, NO_KEYS, type Overrides, pick, textIn, type Value, type Values } from './values.ts';
 
 /** The EncryptionConfiguration that a master's API server runs with. */
 export const ENCRYPTION_FILE = 'encryption.json';

@@ -1,8 +1,14 @@
+import {
+  nextVersion,
+  openReport,
+  type RecordUpdate,
+  type SettingsState,
+  type Versions,
+} from '../state/settings/record.ts';
+import { nextKeys, PROVIDER_CONFIG, SECRETS_ENCRYPTION } from '../state/settings/secret-keys.ts';
+import { guardsData, topicOf } from '../state/settings/topics.ts';
+import { type ClusterSettings, differingNames, pick, type Values } from '../state/settings/values.ts';
 import { SETTINGS_LIMITS } from './limits.ts';
-import { nextVersion, openReport, type RecordUpdate, type SettingsState, type Versions } from './record.ts';
-import { nextKeys, PROVIDER_CONFIG, SECRETS_ENCRYPTION } from './secret-keys.ts';
-import { guardsData, topicOf } from './topics.ts';
-import { type ClusterSettings, differingNames, pick, type Values } from './values.ts';
 
 /** The stored state as one master sees it. */
 export interface View {

@@ -4,10 +4,10 @@ import { dirname, join, resolve } from 'node:path';
 import { parseYamlDocuments } from '../../../apiserver/scheme/yaml-text.ts';
 import { userText } from '../../../base/user-text.ts';
 import { readBytes, readPem } from '../../../config/files.ts';
-import { writeText } from '../checked-files.ts';
+import { writeText } from '../state/checked-files.ts';
+import { PROVIDER_CONFIG } from '../state/settings/secret-keys.ts';
+import type { SharedFile } from '../state/settings/values.ts';
 import { SETTINGS_LIMITS } from './limits.ts';
-import { PROVIDER_CONFIG } from './secret-keys.ts';
-import type { SharedFile } from './values.ts';
 
 /** The settings whose files may name other files. */
 export const NAMES_FILES = [

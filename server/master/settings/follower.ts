@@ -4,9 +4,8 @@ import { messageOf } from '../../../base/error-message.ts';
 import { TOPICS } from '../../../config/setting.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock, Logger } from '../../../io/interfaces.ts';
-import { seal } from '../keys/sealing.ts';
-import { tryJoinLock } from '../membership/lock.ts';
-import { decideUpdate, type View } from './decide.ts';
+import { tryJoinLock } from '../rollout/lock.ts';
+import { seal } from '../state/keys/sealing.ts';
 import {
   isFinal,
   nextVersion,
@@ -17,10 +16,9 @@ import {
   type SettingsState,
   writeReport,
   writeVersions,
-} from './record.ts';
-import { encryptionConfigOf } from './secret-keys.ts';
-import { rewriteSecrets } from './stored-secrets.ts';
-import { effectiveValues, inheritedValues, mustAgree, sharesTopicOf } from './topics.ts';
+} from '../state/settings/record.ts';
+import { encryptionConfigOf } from '../state/settings/secret-keys.ts';
+import { effectiveValues, inheritedValues, mustAgree, sharesTopicOf } from '../state/settings/topics.ts';
 import {
   type ClusterSettings,
   differingNames,
@@ -28,7 +26,9 @@ import {
   keptSettingsOf,
   type Overrides,
   withoutApplied,
-} from './values.ts';
+} from '../state/settings/values.ts';
+import { decideUpdate, type View } from './decide.ts';
+import { rewriteSecrets } from './stored-secrets.ts';
 
 /** The master that follows the cluster's settings. */
 export interface SettingsHost {

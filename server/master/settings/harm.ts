@@ -5,9 +5,9 @@ import { groupResourceOf } from '../../../apiserver/store/encryption/resource-na
 import { identity } from '../../../apiserver/store/encryption/transformer.ts';
 import type { TOPICS, Topic } from '../../../config/setting.ts';
 import type { NameIn } from '../../../config/settings.ts';
-import { encryptionConfigOf, PROVIDER_CONFIG } from './secret-keys.ts';
+import { encryptionConfigOf, PROVIDER_CONFIG } from '../state/settings/secret-keys.ts';
+import { type ClusterSettings, textIn, type Values } from '../state/settings/values.ts';
 import { reveal, transformersOf } from './stored-secrets.ts';
-import { type ClusterSettings, textIn, type Values } from './values.ts';
 
 /** A difference that would damage data or lock clients out. */
 export interface Harm {

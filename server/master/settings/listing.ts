@@ -1,16 +1,16 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type SettingName, Settings } from '../../../config/settings.ts';
-import { pathsOf, requireRecord } from '../directory.ts';
-import { readSealKey } from '../keys/authorities.ts';
-import { memberResponds, onStore } from '../store-client.ts';
+import { pathsOf, requireRecord } from '../state/directory.ts';
+import { readSealKey } from '../state/keys/authorities.ts';
+import { readCopy } from '../state/settings/copy.ts';
+import { openRecord, openReport, readState } from '../state/settings/record.ts';
+import { RELEASE_FLAG, RELEASE_KEY } from '../state/settings/release.ts';
+import { CLUSTER_NAMES, mustAgree, sharesTopicOf } from '../state/settings/topics.ts';
+import type { Value } from '../state/settings/values.ts';
+import { memberResponds, onStore } from '../state/store-client.ts';
 import { initialSettings } from './convert.ts';
-import { readCopy } from './copy.ts';
 import { digestOfFile } from './files.ts';
 import { SETTINGS_LIMITS } from './limits.ts';
-import { openRecord, openReport, readState } from './record.ts';
-import { RELEASE_FLAG, RELEASE_KEY } from './release.ts';
-import { CLUSTER_NAMES, mustAgree, sharesTopicOf } from './topics.ts';
-import type { Value } from './values.ts';
 
 /** A value as it is shown. A file appears as a digest, because it may hold secrets. */
 interface Shown {

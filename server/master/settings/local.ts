@@ -6,16 +6,16 @@ import type { Release } from '../../../apiserver/scheme/releases.ts';
 import { apiServerSettings } from '../../../config/apiserver/options.ts';
 import type { Settings } from '../../../config/settings.ts';
 import { checkDirectory } from '../../process/preflight.ts';
-import { readTextIfAny, writeChecked, writeText } from '../checked-files.ts';
-import type { MasterPaths } from '../directory.ts';
+import { readTextIfAny, writeChecked, writeText } from '../state/checked-files.ts';
+import type { MasterPaths } from '../state/directory.ts';
+import { COPY_FILE, type SettingsCopy } from '../state/settings/copy.ts';
+import type { SettingsState } from '../state/settings/record.ts';
+import { RELEASE_FLAG, releaseIn } from '../state/settings/release.ts';
+import { encryptionConfigOf, PROVIDER_CONFIG } from '../state/settings/secret-keys.ts';
+import { CLUSTER_NAMES, effectiveValues, outlastsFlags } from '../state/settings/topics.ts';
+import { type ClusterSettings, type Overrides, pick, REMOVED } from '../state/settings/values.ts';
 import { captureOverrides, captureValue, isShareable, resolveSettings, sharedOf } from './convert.ts';
-import { COPY_FILE, type SettingsCopy } from './copy.ts';
-import type { SettingsState } from './record.ts';
-import { RELEASE_FLAG, releaseIn } from './release.ts';
-import { encryptionConfigOf, PROVIDER_CONFIG } from './secret-keys.ts';
 import { describeHarm, findOwnHarm } from './start-check.ts';
-import { CLUSTER_NAMES, effectiveValues, outlastsFlags } from './topics.ts';
-import { type ClusterSettings, type Overrides, pick, REMOVED } from './values.ts';
 
 /** Lists the settings that every master was given. Removing one of them from a command line resets it. */
 export const COMMON_FILE = 'common.json';

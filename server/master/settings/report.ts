@@ -1,6 +1,6 @@
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
-import { readState, type SettingsState } from './record.ts';
-import { type ReleaseState, releaseStateOf } from './release.ts';
+import { readState, type SettingsState } from '../state/settings/record.ts';
+import { type ReleaseState, releaseStateOf } from '../state/settings/release.ts';
 
 export interface SettingsProblem {
   readonly master?: string;

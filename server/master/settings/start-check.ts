@@ -4,15 +4,25 @@ import { UsageError } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { sleep } from '../../../io/timers.ts';
-import { MASTER_LIMITS } from '../limits.ts';
-import { createFailure } from '../membership/steps.ts';
-import { COPY_FILE } from './copy.ts';
-import { findHarm, type Harm } from './harm.ts';
-import { SETTINGS_LIMITS } from './limits.ts';
-import { nextVersion, openRecord, openReport, readState, type Versions, writeVersions } from './record.ts';
-import { addKey, encryptionConfigOf, nextKeys, PROVIDER_CONFIG, SECRETS_ENCRYPTION } from './secret-keys.ts';
-import { findUnreadableSecret } from './stored-secrets.ts';
-import { effectiveValues, guardsData, withoutDetached } from './topics.ts';
+import { createFailure } from '../../membership/steps.ts';
+import { MASTER_LIMITS } from '../state/limits.ts';
+import { COPY_FILE } from '../state/settings/copy.ts';
+import {
+  nextVersion,
+  openRecord,
+  openReport,
+  readState,
+  type Versions,
+  writeVersions,
+} from '../state/settings/record.ts';
+import {
+  addKey,
+  encryptionConfigOf,
+  nextKeys,
+  PROVIDER_CONFIG,
+  SECRETS_ENCRYPTION,
+} from '../state/settings/secret-keys.ts';
+import { effectiveValues, guardsData, withoutDetached } from '../state/settings/topics.ts';
 import {
   applyChanges,
   type ClusterSettings,
@@ -21,7 +31,10 @@ import {
   type Overrides,
   pick,
   withoutApplied,
-} from './values.ts';
+} from '../state/settings/values.ts';
+import { findHarm, type Harm } from './harm.ts';
+import { SETTINGS_LIMITS } from './limits.ts';
+import { findUnreadableSecret } from './stored-secrets.ts';
 
 /** A master whose member runs, and whose API server has not started yet. */
 export interface StartingMaster {

@@ -14,11 +14,11 @@ import {
 import { prefixEnd } from '../../../base/bytes.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { decodeKeyValue, EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST, type KeyValue } from '../../../proto/gen/etcd.ts';
-import { MASTER_LIMITS } from '../limits.ts';
-import { unchangedSince } from '../requests.ts';
+import { MASTER_LIMITS } from '../state/limits.ts';
+import { encryptionConfigOf } from '../state/settings/secret-keys.ts';
+import { type ClusterSettings, textIn } from '../state/settings/values.ts';
+import { unchangedSince } from '../state/store.ts';
 import { SETTINGS_LIMITS } from './limits.ts';
-import { encryptionConfigOf } from './secret-keys.ts';
-import { type ClusterSettings, textIn } from './values.ts';
 
 type Encrypting = Pick<ClusterSettings, 'values' | 'keys'>;
 

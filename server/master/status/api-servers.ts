@@ -6,10 +6,10 @@ import { Connections } from '../../../kube-client/connections.ts';
 import { probeReadiness } from '../../../kube-client/ready.ts';
 import { askUsage, isReport } from '../../../kube-client/usage/ask.ts';
 import type { Member } from '../../../proto/gen/etcd.ts';
-import type { MasterRecord } from '../directory.ts';
+import type { MasterRecord } from '../state/directory.ts';
+import { type Registration, readRegistrations, registrationOf } from '../state/registration.ts';
 import { STATUS_LIMITS } from './limits.ts';
 import type { ApiServerStatus, NotChecked } from './observation.ts';
-import { type Registration, readRegistrations, registrationOf } from './registration.ts';
 
 type ApiServer = Pick<ApiServerStatus, 'url' | 'master' | 'isPortAssumed'>;
 

@@ -12,13 +12,14 @@ import { sleep } from '../../../io/timers.ts';
 import type { Access } from '../../../kube-client/access.ts';
 import { AlarmAction, AlarmType, type Member } from '../../../proto/gen/etcd.ts';
 import { type RecordedStore, recordedStores } from '../../apiserver/store-record.ts';
-import { readProgress } from '../adopt/progress.ts';
-import type { MasterRecord } from '../directory.ts';
-import { describeGeneration } from '../generation/generation.ts';
+import { readBackupRecord } from '../backup/records.ts';
 import { readGeneration, readNotices } from '../generation/records.ts';
-import { readBackupRecord } from '../proof/records.ts';
 import { readSettingsStatus } from '../settings/report.ts';
-import { using } from '../store-client.ts';
+import { readProgress } from '../state/adoption.ts';
+import type { MasterRecord } from '../state/directory.ts';
+import { describeGeneration } from '../state/generation.ts';
+import { readRegistrations, registrationOf } from '../state/registration.ts';
+import { using } from '../state/store-client.ts';
 import { locateApiServers, observeApiServer } from './api-servers.ts';
 import { findUnshared } from './backup.ts';
 import { STATUS_LIMITS } from './limits.ts';
@@ -34,7 +35,6 @@ import {
   type Observation,
   type OtherStoreStatus,
 } from './observation.ts';
-import { readRegistrations, registrationOf } from './registration.ts';
 import { UNREPORTED_VERSION } from './scrape.ts';
 
 /** A cluster, with what a data directory on this machine says about it. */

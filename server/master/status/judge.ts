@@ -1,7 +1,7 @@
 import { describeEndedNode } from '../../../base/node-life.ts';
 import { mergeShortages } from '../../../kube-client/usage/merge.ts';
 import { describeShortage } from '../../../kube-client/usage/text.ts';
-import { describeGeneration } from '../generation/generation.ts';
+import { describeGeneration } from '../state/generation.ts';
 import { describeProof, findUnshared } from './backup.ts';
 import { STATUS_LIMITS } from './limits.ts';
 import { type MemberStatus, nameOf, type Observation } from './observation.ts';

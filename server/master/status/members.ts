@@ -5,7 +5,7 @@ import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { knock } from '../../../kube-client/ready.ts';
 import type { Member, MemberListResponse, StatusResponse } from '../../../proto/gen/etcd.ts';
 import { CallError, diagnose } from '../../process/connection.ts';
-import { using } from '../store-client.ts';
+import { using } from '../state/store-client.ts';
 import type { MemberStatus } from './observation.ts';
 import { scrapeMember } from './scrape.ts';
 

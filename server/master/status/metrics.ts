@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { sendOnce } from '../../../kube-client/connections.ts';
 import type { MetricSample } from '../../../member/observer.ts';
-import { adminAccess } from '../admin-api.ts';
-import type { MasterPaths } from '../directory.ts';
-import { readRotation } from '../keys/rotation.ts';
+import { adminAccess } from '../state/admin-api.ts';
+import type { MasterPaths } from '../state/directory.ts';
+import { readRotation } from '../state/keys/rotation.ts';
 import { STATUS_LIMITS } from './limits.ts';
 
 /** Returns a master's own samples for its member's /metrics. It needs no quorum, and omits what it cannot read. */

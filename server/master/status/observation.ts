@@ -4,10 +4,10 @@ import type { ControllersReport } from '../../../apiserver/controller-runner/rep
 import type { UnreadableReport } from '../../../apiserver/store/unreadable-report.ts';
 import type { Shortage } from '../../../base/usage-report.ts';
 import type { RecordedStore } from '../../apiserver/store-record.ts';
-import type { Step } from '../adopt/progress.ts';
-import type { ProofRecord } from '../proof/records.ts';
-import type { ReleaseState } from '../settings/release.ts';
+import type { ProofRecord } from '../backup/records.ts';
 import type { SettingsProblem } from '../settings/report.ts';
+import type { Step } from '../state/adoption.ts';
+import type { ReleaseState } from '../state/settings/release.ts';
 
 /** The observed state of a cluster. With its problems, it is the JSON of `keelson status`. */
 export interface Observation {

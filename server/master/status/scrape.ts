@@ -2,7 +2,7 @@ import { TLSSocket } from 'node:tls';
 import { METRIC_PREFIX } from '../../../backup/write/status.ts';
 import type { ClientTls } from '../../../etcd-client/channel.ts';
 import { sendOnce } from '../../../kube-client/connections.ts';
-import { MEMBER_NAME } from '../keys/credentials.ts';
+import { MEMBER_NAME } from '../state/keys/credentials.ts';
 import { STATUS_LIMITS } from './limits.ts';
 import type { BackupStatus, MemberMetrics } from './observation.ts';
 

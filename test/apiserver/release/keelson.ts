@@ -9,7 +9,7 @@ import type { Schema } from '../../../apiserver/scheme/schema.ts';
 import { servedShape } from '../../../apiserver/scheme/served-shapes.ts';
 import { namedRows } from '../../../config/describe.ts';
 import { APISERVER_SETTINGS } from '../../../config/table/apiserver.ts';
-import { FLAG_TABLE, labelOf, rulesOf } from '../../../server/master/adopt/flag-table.ts';
+import { FLAG_TABLE, labelOf, rulesOf } from '../../../server/kubeadm/flag-table.ts';
 import { readManual } from '../../conformance/doc-steps.ts';
 import { echoServices } from '../services.ts';
 import { emptyInventory, type Field, groupVersionOf, type Inventory, onOrOff } from './inventory.ts';

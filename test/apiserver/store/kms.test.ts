@@ -8,7 +8,7 @@ import { KMS_LIMITS } from '../../../apiserver/store/encryption/limits.ts';
 import { EMPTY_PUT_REQUEST } from '../../../proto/gen/etcd.ts';
 import { findHarm } from '../../../server/master/settings/harm.ts';
 import { findUnreadableSecret } from '../../../server/master/settings/stored-secrets.ts';
-import { NO_KEYS } from '../../../server/master/settings/values.ts';
+import { NO_KEYS } from '../../../server/master/state/settings/values.ts';
 import { temporaryFolder } from '../../kit/cluster.ts';
 import { eventually } from '../../kit/process.ts';
 import { startApi } from '../kit/api.ts';

@@ -3,22 +3,22 @@ import { Settings } from '../../../config/settings.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { nodeClock } from '../../../io/node/clock.ts';
-import { type MasterPaths, pathsOf, requireRecord, writeRecord } from '../../../server/master/directory.ts';
-import { checkFiles, confirmFiles, repairKeys } from '../../../server/master/file-check.ts';
-import { readSealKey } from '../../../server/master/keys/authorities.ts';
-import { masterLeaves, writeAdminKubeconfig } from '../../../server/master/keys/credentials.ts';
-import { ensureLeaves } from '../../../server/master/keys/leaves.ts';
 import { initialSettings } from '../../../server/master/settings/convert.ts';
-import { readStartCopy } from '../../../server/master/settings/copy.ts';
 import { LocalSettings } from '../../../server/master/settings/local.ts';
-import { readState } from '../../../server/master/settings/record.ts';
 import { fetchSettings } from '../../../server/master/settings/start-check.ts';
+import { checkFiles, confirmFiles, repairKeys } from '../../../server/master/start/file-check.ts';
+import { type MasterPaths, pathsOf, requireRecord, writeRecord } from '../../../server/master/state/directory.ts';
+import { readSealKey } from '../../../server/master/state/keys/authorities.ts';
+import { masterLeaves, writeAdminKubeconfig } from '../../../server/master/state/keys/credentials.ts';
+import { ensureLeaves } from '../../../server/master/state/keys/leaves.ts';
+import { readStartCopy } from '../../../server/master/state/settings/copy.ts';
+import { readState } from '../../../server/master/state/settings/record.ts';
 import { createLogger } from '../../../server/process/log.ts';
 import { type Contents, putFile, readDirectory } from './cluster.ts';
 
 const logger = createLogger({ level: 'error', format: 'json', outputs: ['stderr'] }, {});
 
-/** A copy of a master's directory, on which this process takes the steps of server/master/run.ts that concern files. */
+/** A copy of a master's directory, on which this process takes the steps of server/master/run/run.ts that concern files. */
 export class ScratchMaster {
   readonly paths: MasterPaths;
   readonly #contents: Contents;

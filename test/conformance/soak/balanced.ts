@@ -5,7 +5,7 @@ import { rangeOf } from '../../../apiserver/store/range-request.ts';
 import { connectKvClient } from '../../../etcd-client/grpc-client.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { decodeKeyValue } from '../../../proto/gen/etcd.ts';
-import { pathsOf, requireRecord, storeAccess } from '../../../server/master/directory.ts';
+import { pathsOf, requireRecord, storeAccess } from '../../../server/master/state/directory.ts';
 import { type Machine, WAIT } from '../../kit/masters.ts';
 import { eventually } from '../../kit/process.ts';
 

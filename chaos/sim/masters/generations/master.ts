@@ -11,14 +11,10 @@ import type { MemberFact } from '../../../../member/observer.ts';
 import { MemberRemovedError } from '../../../../member/start/removed.ts';
 import { foundWithRows } from '../../../../member/start/restore-etcd-file.ts';
 import { followGeneration } from '../../../../server/archive/archiver.ts';
-import type { MasterRecord } from '../../../../server/master/directory.ts';
-import { FIRST, type Generation, hasBegun, resumeGeneration } from '../../../../server/master/generation/generation.ts';
 import { GenerationGuard } from '../../../../server/master/generation/guard.ts';
 import { readGeneration } from '../../../../server/master/generation/records.ts';
 import { Scout } from '../../../../server/master/generation/scout.ts';
 import { checkStart, type GenerationHost, synchronize } from '../../../../server/master/generation/start.ts';
-import { createAuthorities } from '../../../../server/master/keys/authorities.ts';
-import { retry } from '../../../../server/master/membership/changes.ts';
 import { readArchiveEvidence } from '../../../../server/master/recovery/archive-evidence.ts';
 import { commitPlan } from '../../../../server/master/recovery/commit.ts';
 import { combine } from '../../../../server/master/recovery/evidence.ts';
@@ -27,7 +23,11 @@ import { planGeneration, type Source, storedGeneration } from '../../../../serve
 import { readRecords, viewOf } from '../../../../server/master/recovery/point.ts';
 import { firstRevision } from '../../../../server/master/recovery/revision.ts';
 import { initialSettings } from '../../../../server/master/settings/convert.ts';
-import { registerApiServer } from '../../../../server/master/status/registration.ts';
+import type { MasterRecord } from '../../../../server/master/state/directory.ts';
+import { FIRST, type Generation, hasBegun, resumeGeneration } from '../../../../server/master/state/generation.ts';
+import { createAuthorities } from '../../../../server/master/state/keys/authorities.ts';
+import { registerApiServer } from '../../../../server/master/state/registration.ts';
+import { retry } from '../../../../server/membership/changes.ts';
 import type { Side } from '../../../checkers/generations.ts';
 import { SimMember, type SimProcess } from '../../sim-member.ts';
 import { PATHS } from '../site.ts';
@@ -39,7 +39,7 @@ const KEYS = { place: 'pki', authorities: createAuthorities(Date.UTC(2026, 0)) }
 const RESTART_MS = 2000;
 const UNREACHABLE = { listenPeerAddresses: [] };
 
-/** A machine that runs the production protocol between generations, composed as in server/master/generation/part.ts. */
+/** A machine that runs the production protocol between generations, composed as in server/master/run/generation.ts. */
 export class SimMaster {
   readonly name: string;
   readonly machine: SimMember;

@@ -7,12 +7,12 @@ import { storedResources } from '../../../../apiserver/store-check/stored-resour
 import { messageOf } from '../../../../base/error-message.ts';
 import { connectKvClient, type KvClientOptions } from '../../../../etcd-client/grpc-client.ts';
 import type { KvClient } from '../../../../etcd-client/kv-client.ts';
+import type { Findings } from '../../../kubeadm/findings.ts';
+import { ACTIVE } from '../../../kubeadm/manifests.ts';
 import { Parts } from '../../../parts.ts';
-import { releaseIn } from '../../settings/release.ts';
-import type { Findings } from '../findings.ts';
+import { releaseIn } from '../../state/settings/release.ts';
 import { etcdAccess, type Kubeadm } from '../kubeadm.ts';
 import type { KubeadmPki } from '../kubeadm-pki.ts';
-import { ACTIVE } from '../manifests.ts';
 import { servedMinorOf } from '../release.ts';
 import { valuesIn } from '../stored-values.ts';
 import { compareApiAccess } from './api-access.ts';

@@ -8,7 +8,7 @@ import type { KvClient } from '../../../../etcd-client/kv-client.ts';
 import { nodeClock } from '../../../../io/node/clock.ts';
 import { every } from '../../../../io/timers.ts';
 import { decodeKeyValue } from '../../../../proto/gen/etcd.ts';
-import { CALL } from '../../membership/steps.ts';
+import { CALL } from '../../../membership/steps.ts';
 import { ADOPT_LIMITS } from '../limits.ts';
 import { type Discovered, pathOf, serves } from './discovery.ts';
 import { compareObject, tryObject } from './one-object.ts';

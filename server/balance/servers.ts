@@ -1,0 +1,74 @@
+import { FIRST } from '../master/state/generation.ts';
+import type { GenerationLabel } from './headers.ts';
+
+/** One API server behind the balancer. */
+export interface Backend {
+  /** `https://HOST:PORT`. */
+  readonly url: string;
+  readonly host: string;
+  readonly port: number;
+  /** The balancer's connections to it. */
+  readonly sockets: Set<{ destroy(): void }>;
+  isReady: boolean;
+  /** The generation that it last reported. It stays while the server is down. */
+  generation: GenerationLabel;
+}
+
+/** The API servers of a balancer, and the order in which a new connection tries them. */
+export class Servers {
+  #backends: readonly Backend[] = [];
+  #turn = 0;
+
+  constructor(urls: readonly string[]) {
+    this.replace(urls);
+  }
+
+  get all(): readonly Backend[] {
+    return this.#backends;
+  }
+
+  /** The only generation that gets clients. All balancers with the same servers choose the same. */
+  get generation(): GenerationLabel {
+    const isLater = (a: GenerationLabel, b: GenerationLabel): boolean =>
+      a.number > b.number || (a.number === b.number && a.id > b.id);
+    return this.#backends.reduce<GenerationLabel>(
+      (latest, { generation }) => (isLater(generation, latest) ? generation : latest),
+      FIRST,
+    );
+  }
+
+  /** Sets the list. Known servers keep their state, and connections to removed ones stay open. */
+  replace(urls: readonly string[]): void {
+    const origins = new Set(urls.map((url) => new URL(url).origin));
+    this.#backends = [...origins].map((url) => this.#backends.find((known) => known.url === url) ?? backendOf(url));
+  }
+
+  setReady(url: string, isReady: boolean): void {
+    for (const backend of this.#backends) if (backend.url === url) backend.isReady = isReady;
+  }
+
+  /**
+   * Returns the ready servers, those with the fewest connections first, and then the others: when none is ready, an API
+   * server's error is more useful than a closed connection. Servers of other generations are left out.
+   */
+  candidates(): readonly Backend[] {
+    const { id } = this.generation;
+    const backends = this.#backends.filter(({ generation }) => generation.id === id);
+    const first = this.#turn++ % Math.max(1, backends.length);
+    return [...backends.slice(first), ...backends.slice(0, first)].sort(
+      (a, b) => Number(b.isReady) - Number(a.isReady) || a.sockets.size - b.sockets.size,
+    );
+  }
+}
+
+function backendOf(url: string): Backend {
+  const { hostname, port } = new URL(url);
+  return {
+    url,
+    host: hostname.replace(/^\[|\]$/g, ''),
+    port: Number(port || 443),
+    sockets: new Set(),
+    isReady: false,
+    generation: FIRST,
+  };
+}

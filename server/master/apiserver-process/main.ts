@@ -1,8 +1,0 @@
-// The entry point of the process that server/master/apiserver-process/spawn.ts starts.
-import { clearHeapFlag } from '../../../io/node/collector.ts';
-import { openBundle } from '../../process/bundle.ts';
-
-clearHeapFlag();
-const program = openBundle<{ main(): Promise<void> }>('apiserver-part', undefined) ?? (await import('./part.ts'));
-await program.main();
-process.exit(0);

@@ -1,0 +1,122 @@
+import { setTimeout as pause } from 'node:timers/promises';
+import { pemBlocks } from '../../../base/pem.ts';
+import type { Access } from '../../../kube-client/access.ts';
+import { type HttpResponse, sendOnce } from '../../../kube-client/connections.ts';
+import { createFailure } from '../../membership/steps.ts';
+import { API_SERVER_NAME } from '../state/keys/credentials.ts';
+import { MASTER_LIMITS, MASTER_REQUEST } from '../state/limits.ts';
+import { caHashOf, type JoinToken, tokenText } from '../state/token.ts';
+import { GREETING_PATH, type Greeting, JOIN_PATH, type JoinGrant, type JoinRequest } from './protocol.ts';
+
+/** The masters to join through. */
+export interface JoinTarget {
+  /** Alternatives, which are tried in turn. */
+  readonly urls: readonly string[];
+  readonly token: JoinToken;
+  /** Called once per step if no master is available yet. */
+  readonly onWaiting: (awaited: string) => void;
+  readonly reachMs?: number;
+}
+
+/** A cluster whose CA matches the token. */
+export interface FoundCluster {
+  readonly caPem: string;
+  /** The address of this machine on the route to the cluster. */
+  readonly localAddress: string;
+}
+
+/**
+ * Fetches the cluster's CA and compares it with the token's hash. The connection is not verified yet, so nothing is
+ * sent on it. Errors: ExitError that names the cause.
+ */
+export async function findCluster(target: JoinTarget): Promise<FoundCluster> {
+  const { token } = target;
+  const { url, status, text, localAddress } = await askInTurn(target, (each) =>
+    sendOnce({ isInsecure: true }, { ...MASTER_REQUEST, url: each + GREETING_PATH }),
+  );
+  const greeting = status === 200 ? readGreeting(text) : undefined;
+  if (greeting === undefined)
+    throw createFailure(`cannot join: ${url} is not a master that was started with --init or --join (HTTP ${status})`);
+  // Only the pinned certificate is trusted: an impostor could send its own CA along with it.
+  const caPem = greeting.cas.find((ca) => ca.hash === token.caHash)?.pem;
+  if (caPem === undefined)
+    throw createFailure(
+      `cannot join: the CA of ${url} does not match the token, which was not sent; it is of another cluster, mistyped, or older than the cluster's CA`,
+    );
+  const skewMs = Date.now() - greeting.nowMs;
+  if (Math.abs(skewMs) > MASTER_LIMITS.maxSkewMs) {
+    const skew = `${Math.round(Math.abs(skewMs) / 1000)} s ${skewMs > 0 ? 'ahead of' : 'behind'}`;
+    throw createFailure(`cannot join: the clock of this machine is ${skew} that of ${url}; synchronize the clocks`);
+  }
+  return { caPem, localAddress };
+}
+
+/** Exchanges the token for the cluster's credentials, over a connection verified by `caPem`. Errors: ExitError. */
+export async function requestGrant(
+  target: JoinTarget,
+  { caPem, joiner }: { readonly caPem: string; readonly joiner: JoinRequest },
+): Promise<JoinGrant> {
+  const access: Access = {
+    token: tokenText(target.token),
+    ca: caPem,
+    // The CA also signs certificates of kubelets, for any address. Only the subject identifies a master.
+    checkServerIdentity: (_host, { subject }) =>
+      subject.CN === API_SERVER_NAME ? undefined : new Error('its certificate is not that of a master'),
+  };
+  const { status, text } = await askInTurn(target, (url) =>
+    sendOnce(access, { ...MASTER_REQUEST, url: url + JOIN_PATH, method: 'POST', body: joiner }),
+  );
+  if (status !== 200) throw createFailure(`cannot join: ${text}`);
+  return JSON.parse(text) as JoinGrant;
+}
+
+function readGreeting(
+  text: string,
+): { readonly cas: readonly { readonly pem: string; readonly hash: string }[]; readonly nowMs: number } | undefined {
+  try {
+    const { caPem, nowMs } = JSON.parse(text) as Greeting;
+    return { cas: pemBlocks(caPem).map(({ pem }) => ({ pem, hash: caHashOf(pem) })), nowMs };
+  } catch {
+    return undefined;
+  }
+}
+
+/** The errors of a master that is starting, restarting or cut off. */
+const TRANSIENT = /^(?:ECONN|EHOST|ENET|ETIMEDOUT|EPIPE|EAI_AGAIN)/;
+
+/** The meaning of status 503. */
+export const NO_QUORUM = 'it cannot read its store, which may have no quorum';
+
+/** Describes a failed connection. */
+export function reasonOf(error: unknown): string {
+  const { code = '', message } = error as NodeJS.ErrnoException;
+  if (code.endsWith('ALERT_CERTIFICATE_REQUIRED'))
+    return "it requires a client certificate, as the store does; use the API's port, by default 6443";
+  return code === 'ETIMEDOUT' ? 'no response' : message;
+}
+
+/** Returns the first response of a master, and tries again while one is unreachable or busy. Errors: ExitError. */
+async function askInTurn(
+  { urls, onWaiting, reachMs = MASTER_LIMITS.reachMs }: JoinTarget,
+  send: (url: string) => Promise<HttpResponse>,
+): Promise<HttpResponse & { readonly url: string }> {
+  const untilMs = performance.now() + reachMs;
+  for (let attempt = 1; ; attempt++) {
+    const failures: { readonly text: string; readonly isTransient: boolean }[] = [];
+    for (const url of urls) {
+      try {
+        const response = await send(url);
+        if (response.status !== 429 && response.status !== 503) return { ...response, url };
+        failures.push({ text: `${url}: ${response.status === 429 ? 'it is busy' : NO_QUORUM}`, isTransient: true });
+      } catch (error) {
+        const { code = '' } = error as NodeJS.ErrnoException;
+        failures.push({ text: `${url}: ${reasonOf(error)}`, isTransient: TRANSIENT.test(code) });
+      }
+    }
+    const awaited = failures.map(({ text }) => text).join('; ');
+    if (performance.now() >= untilMs || !failures.some(({ isTransient }) => isTransient))
+      throw createFailure(`cannot join ${awaited}`);
+    if (attempt === 1) onWaiting(awaited);
+    await pause(MASTER_LIMITS.retryMs);
+  }
+}

@@ -1,0 +1,39 @@
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
+import type { Clock, Network } from '../../../io/interfaces.ts';
+import { hasExited } from '../../../io/process-exit.ts';
+import { peerAddressOf } from '../../../member/config.ts';
+import type { Member } from '../../../proto/gen/etcd.ts';
+import { type ClusterAccess, removeById, retry } from '../../membership/changes.ts';
+import { CALL, createFailure, explainErrors, formatMember, leaderAsSeenBy } from '../../membership/steps.ts';
+
+/**
+ * Returns the voter that a reinstalled master at `peerUrl` replaces. It runs on the master that admits it, to which
+ * that address must refuse connections: a frozen or unreachable member may be alive.
+ */
+export async function findPredecessor(
+  members: readonly Member[],
+  { peerUrl, ...io }: { readonly peerUrl: string; readonly network: Network; readonly clock: Clock },
+): Promise<Member | undefined> {
+  const holder = members.find(({ peerURLs, isLearner }) => !isLearner && peerURLs.join() === peerUrl);
+  return holder !== undefined && (await hasExited(io, peerAddressOf(peerUrl))) ? holder : undefined;
+}
+
+interface Successor extends ClusterAccess {
+  readonly peerUrl: string;
+  readonly connect: (url: string) => KvClient;
+  readonly say: (line: string) => void;
+}
+
+/** Removes the member with this hexadecimal id, unless it is gone, has moved or responds. Errors: ExitError. */
+export async function removePredecessor(successor: Successor, id: string): Promise<void> {
+  const { cluster, clock, peerUrl, say } = successor;
+  const listing = retry(clock, () => cluster.memberList({ linearizable: true }, CALL));
+  const { members } = await explainErrors(listing, 'cannot list the masters');
+  const old = members.find(({ ID, peerURLs }) => ID.toString(16) === id && peerURLs.includes(peerUrl));
+  if (old === undefined) return;
+  if ((await leaderAsSeenBy(successor, old)) !== undefined)
+    throw createFailure(`cannot join: the master ${formatMember(old)} is running, and has the address ${peerUrl}`);
+  say(`removing ${formatMember(old)}, the earlier master at this address`);
+  const removal = retry(clock, () => removeById(successor, old.ID));
+  await explainErrors(removal, `cannot remove ${formatMember(old)}`);
+}

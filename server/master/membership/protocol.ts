@@ -1,0 +1,63 @@
+import type { Member } from '../../../proto/gen/etcd.ts';
+import type { Authorities } from '../state/keys/authorities.ts';
+import type { ClusterSettings } from '../state/settings/values.ts';
+
+/** GET, without credentials: returns a `Greeting`. */
+export const GREETING_PATH = '/keelson/v1/ca';
+/** POST, with a join token as bearer token: takes a `JoinRequest` and returns a `JoinGrant`. Changes nothing. */
+export const JOIN_PATH = '/keelson/v1/join';
+
+/** The information that a joining master needs before it can verify the cluster. */
+export interface Greeting {
+  readonly caPem: string;
+  readonly nowMs: number;
+}
+
+/** The description of a joining master. */
+export interface JoinRequest {
+  /** Acceptable names, best first. */
+  readonly names: readonly string[];
+  readonly peerUrl: string;
+  /** The shared flags that its command line sets. */
+  readonly shared: Readonly<Record<string, string>>;
+  /** Whether it has --encryption-provider-config. */
+  readonly encrypts: boolean;
+  /** Whether it uses the settings in the grant. Absent in version 0.2.0. */
+  readonly takesSettings?: boolean;
+  /** The Kubernetes releases that it can serve. Absent in version 0.3.0. */
+  readonly releases?: readonly string[];
+}
+
+/** Everything that a joining master needs to add itself to the store. */
+export interface JoinGrant {
+  readonly authorities: Authorities;
+  /** Absent until all masters are newer than 0.2.0. */
+  readonly settings?: ClusterSettings | undefined;
+  /** The client URLs of the voters. */
+  readonly endpoints: readonly string[];
+  /** The hexadecimal id of the stopped member at the joining master's address, which that master removes first. */
+  readonly predecessor?: string;
+  readonly shared: Readonly<Record<string, string>>;
+}
+
+/** Returns the first of the names that no member at another address has. */
+export const freeName = (
+  members: readonly Member[],
+  { names, peerUrl }: Pick<JoinRequest, 'names' | 'peerUrl'>,
+): string | undefined =>
+  names.find((name) => !members.some((member) => member.name === name && !member.peerURLs.includes(peerUrl)));
+
+/** Returns why a master cannot join these members, or undefined if it can. */
+export function conflictOf(
+  members: readonly Member[],
+  request: Pick<JoinRequest, 'names' | 'peerUrl'>,
+): string | undefined {
+  const holder = members.find(({ peerURLs, isLearner }) => !isLearner && peerURLs.includes(request.peerUrl));
+  if (holder !== undefined) {
+    const name = holder.name || holder.ID.toString(16);
+    return `the address ${request.peerUrl} belongs to the master ${name}; if this machine replaces it, first run on another master: keelson cluster remove ${name}`;
+  }
+  if (freeName(members, request) !== undefined) return undefined;
+  const [name] = request.names;
+  return `another master is named ${name}; choose a different --name, or first run on a master: keelson cluster remove ${name}`;
+}

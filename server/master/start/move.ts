@@ -1,0 +1,103 @@
+import { lookup } from 'node:dns/promises';
+import { StoreError } from '../../../base/store-error.ts';
+import { isLoopback } from '../../../config/member/exposure.ts';
+import { UsageError } from '../../../config/usage-error.ts';
+import { connectKvClient } from '../../../etcd-client/grpc-client.ts';
+import { type ClusterAccess, retry } from '../../membership/changes.ts';
+import { CALL, createFailure, explainErrors } from '../../membership/steps.ts';
+import { bindOnce } from '../../process/preflight.ts';
+import { editClusterInfo } from '../membership/node-token.ts';
+import { type Addresses, hostOf } from '../state/derived-settings.ts';
+import { type MasterPaths, type MasterRecord, storeAccess } from '../state/directory.ts';
+import { isOwnAddress } from '../state/ip-families.ts';
+import { MASTER_LIMITS } from '../state/limits.ts';
+import { using } from '../state/store-client.ts';
+
+/**
+ * Returns the address of a master whose settings give none: the recorded one while the machine has it, or else its
+ * entry in a list of the masters. No other is chosen, because the right interface may just not be up yet.
+ * Errors: ExitError.
+ */
+export async function findOwnAddress({ address }: MasterRecord, joinUrls: readonly string[]): Promise<string> {
+  if ((await bindOnce(address, 0)) !== 'EADDRNOTAVAIL') return address;
+  const listed = await findListedAddress(joinUrls);
+  if (listed !== undefined) return listed;
+  throw createFailure(
+    `${address} is not an address of this machine; to move the master, start it once with --advertise-address`,
+  );
+}
+
+/** Returns this machine's address in a list of the masters. A single URL may be a virtual address that it holds now. */
+export async function findListedAddress(joinUrls: readonly string[]): Promise<string | undefined> {
+  for (const listed of joinUrls.length > 1 ? await resolveHosts(joinUrls) : [])
+    if (!isLoopback(listed) && isOwnAddress(listed)) return listed;
+  return undefined;
+}
+
+/** Returns what the record of a voter needs for a start at `to`. Errors: UsageError. */
+export async function planMove(
+  known: MasterRecord,
+  {
+    to,
+    paths,
+    joinUrls,
+  }: { readonly to: Addresses; readonly paths: MasterPaths; readonly joinUrls: readonly string[] },
+): Promise<Pick<MasterRecord, 'move' | 'peers'>> {
+  if (to.address !== known.address || to.peerUrl !== known.peerUrl) await assertCanMove(known, { to, paths });
+  else if (known.move === undefined) return {};
+  const hosts = (await resolveHosts(joinUrls)).filter((host) => host !== to.address);
+  const peers = known.peers
+    ?.split(',')
+    .map((peer) => (peer.startsWith(`${known.name}=`) ? `${known.name}=${to.peerUrl}` : peer));
+  return { move: { fromApiUrl: known.move?.fromApiUrl ?? known.apiUrl, hosts }, ...(peers && { peers: peers.join() }) };
+}
+
+async function assertCanMove(
+  known: MasterRecord,
+  { to, paths }: { readonly to: Addresses; readonly paths: MasterPaths },
+): Promise<void> {
+  const reject = (reason: string): never => {
+    throw new UsageError(`cannot move the master ${known.name} from ${known.peerUrl} to ${to.peerUrl}: ${reason}`);
+  };
+  if (known.state === 'promoting') reject('it has not finished joining; start it at its old address first');
+  if (known.others.length > 0 && isLoopback(hostOf(to.peerUrl)) && !isLoopback(hostOf(known.peerUrl)))
+    reject('the other masters cannot reach a loopback address');
+  // Two copies of one member would vote twice.
+  const list = await using(connectKvClient({ ...storeAccess(paths, known), endpoints: [known.clientUrl] }), (old) =>
+    old.memberList({ linearizable: false }, { timeoutMs: MASTER_LIMITS.oldAddressMs }),
+  ).catch(() => undefined);
+  if (list?.members.some(({ ID, name }) => ID === list.header?.memberId && name === known.name))
+    reject('it is still running there; a further master joins with an empty directory');
+}
+
+/** Returns IP addresses, because the members' certificates have no names. Skips names that do not resolve. */
+async function resolveHosts(urls: readonly string[]): Promise<readonly string[]> {
+  const found = await Promise.all(urls.map((url) => lookup(hostOf(url), { all: true }).catch(() => [])));
+  return found.flat().map(({ address }) => address);
+}
+
+/** Records the peer URL of the member behind `cluster`, which has moved or was restored. Errors: ExitError. */
+export function adoptPeerUrl({ cluster, clock }: ClusterAccess, peerUrl: string): Promise<void> {
+  const adopt = async (): Promise<void> => {
+    const { header, members } = await cluster.memberList({ linearizable: true }, CALL);
+    const own = members.find(({ ID }) => ID === header?.memberId);
+    if (own === undefined || own.peerURLs.join() === peerUrl) return;
+    if (!members.some((other) => other !== own && other.peerURLs.includes(peerUrl)))
+      return void (await cluster.memberUpdate({ ID: own.ID, peerURLs: [peerUrl] }, CALL));
+    // Masters that swap addresses would wait for each other. This frees the old URL; peers ignore the scheme.
+    const interim = peerUrl.replace('https:', 'http:');
+    if (own.peerURLs.join() !== interim) await cluster.memberUpdate({ ID: own.ID, peerURLs: [interim] }, CALL);
+    throw new StoreError('PEER_URL_EXISTS');
+  };
+  return explainErrors(
+    retry(clock, adopt, { timeoutMs: MASTER_LIMITS.joinMs }),
+    `cannot move this master to ${peerUrl}`,
+  );
+}
+
+/** Updates the address for nodes in cluster-info, if it is the master's old one. Errors: UsageError, ExitError. */
+export function publishMove(paths: MasterPaths, { move, apiUrl }: MasterRecord): Promise<void> {
+  return editClusterInfo(paths, (kubeconfig) =>
+    kubeconfig?.replace(/(?<=server: )\S+/, (server) => (server === move?.fromApiUrl ? apiUrl : server)),
+  );
+}

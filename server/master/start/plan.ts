@@ -1,0 +1,270 @@
+import { existsSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { RELEASES } from '../../../apiserver/scheme/releases.ts';
+import { pemBlocks } from '../../../base/pem.ts';
+import { type ApiServerSettings, apiServerSettings } from '../../../config/apiserver/options.ts';
+import { isLoopback } from '../../../config/member/exposure.ts';
+import type { Settings } from '../../../config/settings.ts';
+import { UsageError } from '../../../config/usage-error.ts';
+import { ADDONS } from '../../../workloads/addons/settings.ts';
+import { assertCanListen, checkApiServer, addressesOf as listenAddresses } from '../../process/preflight.ts';
+import { assertFinished } from '../adopt/local.ts';
+import { findCluster, type JoinTarget, requestGrant } from '../membership/client.ts';
+import { type JoinInput, readJoinInput } from '../membership/input.ts';
+import type { PresharedToken } from '../membership/preshared-token.ts';
+import { meetMasters } from '../membership/rendezvous.ts';
+import { captureOverrides, checkEncryption } from '../settings/convert.ts';
+import { describeHarm, findOwnHarm } from '../settings/start-check.ts';
+import { isOnEtcd } from '../state/adoption.ts';
+import {
+  type Addresses,
+  addressesOf,
+  defaultShared,
+  deriveApiServerSettings,
+  givenAddress,
+  givenShared,
+  hostOf,
+  listenFlags,
+} from '../state/derived-settings.ts';
+import { hasStore, type MasterPaths, type MasterRecord, readRecord } from '../state/directory.ts';
+import { familyMismatch, familyOf, fittingRanges, secondaryAddress } from '../state/ip-families.ts';
+import { type Authorities, createAuthorities, hasAuthorities, readAuthorities } from '../state/keys/authorities.ts';
+import { readCopy } from '../state/settings/copy.ts';
+import { RELEASE_FLAG, releaseValues } from '../state/settings/release.ts';
+import { PROVIDER_CONFIG } from '../state/settings/secret-keys.ts';
+import { applyChanges, type ClusterSettings } from '../state/settings/values.ts';
+import { caHashOf, type JoinToken } from '../state/token.ts';
+import { assertNotPartial } from './file-check.ts';
+import { findListedAddress, findOwnAddress, planMove } from './move.ts';
+
+/** The command line of a master. */
+export interface MasterCommand {
+  readonly settings: Settings;
+  readonly paths: MasterPaths;
+  readonly environment: NodeJS.ProcessEnv;
+}
+
+/** How a master starts. */
+export interface MasterPlan {
+  readonly record: MasterRecord;
+  /** Provides the shared credentials if the directory has none. */
+  readonly authorities?: () => Authorities;
+  /** The settings of the cluster that the master joins. */
+  readonly cluster?: ClusterSettings | undefined;
+  /** The token to register once the master runs. */
+  readonly preshared?: PresharedToken | undefined;
+}
+
+const RANGES = 'service-cluster-ip-range';
+
+/**
+ * Decides how the master starts, without writing anything. A new master that joins obtains the cluster's credentials
+ * here. Errors: UsageError; ExitError if the cluster is unreachable or rejects the master.
+ */
+export async function planMaster(command: MasterCommand, say: (line: string) => void): Promise<MasterPlan> {
+  const { settings, environment } = command;
+  const name = settings.given('name');
+  if (name !== undefined && !/^[\w.:-]{1,253}$/.test(name))
+    throw new UsageError(`invalid value "${name}" for --name: must consist of letters, digits and . : - _`);
+  checkEncryption(applyChanges({}, captureOverrides(settings).values));
+  const known = readRecord(command.paths);
+  if (known === undefined) assertNotPartial(command.paths);
+  const input = settings.check(() => readJoinInput(settings, { environment, hasStarted: known !== undefined }));
+  const plan = known ? { record: await planRestart(command, known, input) } : await planFirstStart(command, input, say);
+  return { ...plan, preshared: input.preshared };
+}
+
+/** Returns the acceptable names of a master. Machines may share a host name, but not an address. */
+export function namesOf(settings: Settings, { address, peerUrl }: Addresses): readonly string[] {
+  const name = settings.given('name');
+  if (name !== undefined) return [name];
+  const host = hostname().toLowerCase();
+  return [host, `${host}-${address}`, `${host}-${address}-${new URL(peerUrl).port}`];
+}
+
+async function planFirstStart(
+  command: MasterCommand,
+  input: JoinInput,
+  say: (line: string) => void,
+): Promise<MasterPlan> {
+  const { settings, paths } = command;
+  const { urls, token, preshared } = input;
+  const given = givenAddress(settings);
+  if (urls.length === 0 || settings.has('restore') || settings.get('init'))
+    return planFounding(command, given ?? (await findListedAddress(urls)) ?? defaultAddress(settings));
+  if (existsSync(paths.store))
+    throw new UsageError(
+      `--data-dir: ${paths.store} exists already. If you have restored it, start once with --init; a master joins with an empty directory`,
+    );
+  const onWaiting = (awaited: string): void => say(`waiting for ${awaited}`);
+  if (token !== undefined) return planJoining(command, { urls, token, onWaiting }, given);
+  if (preshared === undefined) throw new UsageError('--join needs --token, --token-file or KEELSON_TOKEN');
+  // A wrong setting or a port in use must fail before the wait.
+  await newRecord(command, given ?? defaultAddress(settings));
+  const host = settings.given('bind-address') ?? (given !== undefined && isLoopback(given) ? given : undefined);
+  const found = await meetMasters(urls, { token: preshared, listen: { host, port: settings.get('secure-port') }, say });
+  const address = given ?? found.address;
+  if (found.action === 'found') return planFounding(command, address);
+  const pinned = { id: preshared.id, secret: preshared.secret, caHash: found.caHash };
+  return planJoining(command, { urls: found.urls, token: pinned, onWaiting }, address);
+}
+
+/** Returns the machine's first address, of the family of the given Service range if possible. */
+function defaultAddress(settings: Settings): string {
+  const first = readInAnyRelease(settings).endpoint.address ?? '127.0.0.1';
+  const fits = !settings.has(RANGES) || familyOf(settings.textOf(RANGES)) === familyOf(first);
+  return fits ? first : (secondaryAddress(first) ?? first);
+}
+
+async function planFounding(command: MasterCommand, address: string): Promise<MasterPlan> {
+  const { settings, paths } = command;
+  // Restored Services have their addresses already.
+  const isNew = !settings.has('restore') && !settings.has('adopt') && !hasStore(paths);
+  const fitting = isNew ? foundingDefaults(settings, address) : {};
+  const base = await newRecord(command, address, { ...fitting, ...recordedShared(command) });
+  if (isNew) assertFamilyFits(settings, base);
+  return {
+    record: { ...base, state: 'founding' },
+    authorities: () => createAuthorities(Date.now(), { typeOf: () => settings.get('key-type') }),
+  };
+}
+
+/** Returns the defaults that only a new cluster gets. They become its first settings. Errors: UsageError. */
+function foundingDefaults(settings: Settings, address: string): MasterRecord['shared'] {
+  const ranges = { [RANGES]: fittingRanges(address, { isDualStack: settings.get('dual-stack') }) };
+  const getsAddons = !settings.has('addons') && settings.get('cluster-cidr').length > 0;
+  // A conflict with another setting or with the release must fail before anything is written.
+  apiServerSettings(getsAddons ? settings.with({ addons: ADDONS }) : settings);
+  return getsAddons ? { ...ranges, addons: ADDONS.join() } : ranges;
+}
+
+/** Returns the shared flags of the cluster that the directory was restored from, or else the release. Errors: UsageError. */
+function recordedShared({ paths, settings }: MasterCommand): MasterRecord['shared'] {
+  const copy = readCopy(paths);
+  if (copy?.encrypts === true && copy.settings === undefined && !settings.has(PROVIDER_CONFIG))
+    throw new UsageError(
+      `the restored cluster encrypts its objects: add its --${PROVIDER_CONFIG}, which is not archived`,
+    );
+  return copy?.shared ?? releaseValues(settings.get(RELEASE_FLAG));
+}
+
+async function planJoining(
+  command: MasterCommand,
+  target: JoinTarget,
+  address: string | undefined,
+): Promise<MasterPlan> {
+  assertSameCluster(command.paths, target.token);
+  const early = address === undefined ? undefined : await newRecord(command, address);
+  const { caPem, localAddress } = await findCluster(target);
+  const base = early ?? (await newRecord(command, localAddress));
+  const joiner = {
+    names: namesOf(command.settings, base),
+    peerUrl: base.peerUrl,
+    shared: givenShared(command.settings),
+    encrypts: command.settings.has(PROVIDER_CONFIG),
+    takesSettings: true,
+    releases: RELEASES,
+  };
+  const {
+    authorities,
+    endpoints,
+    shared,
+    predecessor,
+    settings: cluster,
+  } = await requestGrant(target, { caPem, joiner });
+  const harm = cluster && findOwnHarm(cluster, captureOverrides(command.settings));
+  if (harm !== undefined) throw new UsageError(`cannot join: ${describeHarm(harm)}`);
+  // A cluster that already runs with a mismatch can still replace its masters.
+  if (endpoints.every((url) => familyOf(hostOf(url)) !== familyOf(base.address)))
+    assertFamilyFits(command.settings, { ...base, shared });
+  return {
+    record: { ...base, state: 'joining', others: endpoints, shared, predecessor, tokenCaHash: target.token.caHash },
+    authorities: () => authorities,
+    cluster,
+  };
+}
+
+async function newRecord(
+  command: MasterCommand,
+  address: string,
+  restored: MasterRecord['shared'] = {},
+): Promise<Omit<MasterRecord, 'state'>> {
+  const addresses = addressesOf(command.settings, address);
+  const [name = ''] = namesOf(command.settings, addresses);
+  const shared = { ...defaultShared(), ...restored, ...givenShared(command.settings) };
+  const record = { formatVersion: 1, name, ...addresses, others: [], shared } as const;
+  await checkPorts(command, record);
+  return record;
+}
+
+/** A master that has started before needs neither the token nor the master that it joined through. */
+async function planRestart(
+  command: MasterCommand,
+  known: MasterRecord,
+  { urls, token }: JoinInput,
+): Promise<MasterRecord> {
+  const { settings, paths } = command;
+  if (settings.has('adopt') && known.kubeadm === undefined)
+    throw new UsageError(`--adopt: ${paths.root} belongs to a master that was not adopted; choose another --data-dir`);
+  if (settings.get('secrets-encryption') && isOnEtcd(known.adoption)) assertFinished(known, '--secrets-encryption');
+  if (token?.caHash !== known.tokenCaHash) assertSameCluster(paths, token);
+  if (!hasStore(paths) && (known.state === 'member' || known.state === 'promoting'))
+    throw new UsageError(
+      `--data-dir: the data of this master, ${paths.store}, is missing. Put it back; or run keelson cluster rebuild --data-dir ${paths.root}`,
+      { isTransient: true },
+    );
+  const address =
+    givenAddress(settings) ?? (bindsOwnAddress(settings) ? await findOwnAddress(known, urls) : known.address);
+  const to = addressesOf(settings, address, known);
+  const name = settings.given('name') ?? known.name;
+  const mayVote = known.state !== 'joining' && hasStore(paths);
+  if (mayVote && name !== known.name)
+    throw new UsageError(
+      `--data-dir: ${paths.root} belongs to the master ${known.name}, not ${name}; to rename a master, remove it and join again`,
+    );
+  const record = { ...known, ...to, name };
+  await checkPorts(command, record);
+  if (familyOf(address) !== familyOf(known.address)) assertFamilyFits(settings, record);
+  return mayVote ? { ...record, ...(await planMove(known, { to, paths, joinUrls: urls })) } : record;
+}
+
+function assertFamilyFits(settings: Settings, record: Pick<MasterRecord, 'address' | 'shared'>): void {
+  const mismatch = familyMismatch(settings, record);
+  if (mismatch !== undefined) throw new UsageError(mismatch);
+}
+
+/** A master with listeners of its own may advertise an address that is translated to them. */
+const bindsOwnAddress = (settings: Settings): boolean =>
+  !settings.has('listen-client-urls') && !settings.has('listen-peer-urls');
+
+async function checkPorts(command: MasterCommand, record: Omit<MasterRecord, 'state'>): Promise<void> {
+  const settings = readInAnyRelease(deriveApiServerSettings(command.settings, { paths: command.paths, record }));
+  const listeners = Object.entries(listenFlags(command.settings, record));
+  if (bindsOwnAddress(command.settings))
+    await assertCanListen([{ flag: 'advertise-address', host: record.address, port: 0 }]);
+  await assertCanListen(listeners.flatMap(([flag, urls]) => listenAddresses(flag, urls)));
+  // The kube-apiserver keeps its port until its successor is ready.
+  const isAdopting = record.kubeadm === undefined ? command.settings.has('adopt') : isOnEtcd(record.adoption);
+  await checkApiServer(isAdopting ? { ...settings, port: 0 } : settings);
+}
+
+/**
+ * Reads the API server's settings before the cluster's release is known, which decides on the valid gates.
+ * Errors: UsageError if they are valid in no release.
+ */
+function readInAnyRelease(settings: Settings): ApiServerSettings {
+  for (const release of [settings.get(RELEASE_FLAG), ...RELEASES]) {
+    try {
+      return apiServerSettings(settings.with({ [RELEASE_FLAG]: release }));
+    } catch (error) {
+      if (!(error instanceof UsageError)) throw error;
+    }
+  }
+  return apiServerSettings(settings);
+}
+
+function assertSameCluster(paths: MasterPaths, token: JoinToken | undefined): void {
+  if (token === undefined || !hasAuthorities(paths)) return;
+  if (pemBlocks(readAuthorities(paths)['ca.crt']).some(({ pem }) => caHashOf(pem) === token.caHash)) return;
+  throw new UsageError(`--data-dir: ${paths.root} belongs to another cluster than the token; choose another directory`);
+}

@@ -1,0 +1,166 @@
+import { lchown, readdir, rm, stat } from 'node:fs/promises';
+import { hostname, userInfo } from 'node:os';
+import { join } from 'node:path';
+import type { AuditLog } from '../../../../apiserver/audit/audit-log.ts';
+import type { UserInfo } from '../../../../apiserver/request.ts';
+import { prefixEnd, utf8Text } from '../../../../base/bytes.ts';
+import { messageOf } from '../../../../base/error-message.ts';
+import type { KvClient } from '../../../../etcd-client/kv-client.ts';
+import { decodeKeyValue, EMPTY_DELETE_RANGE_REQUEST, EMPTY_RANGE_REQUEST } from '../../../../proto/gen/etcd.ts';
+import type { Logger } from '../../../process/log.ts';
+import { loadText, parseChecked, writeChecked } from '../checked-files.ts';
+import { type MasterPaths, type MasterRecord, pathsOf, requireRecord } from '../directory.ts';
+import { MASTER_LIMITS } from '../limits.ts';
+import { RECORDS } from '../records.ts';
+import { put, unchangedSince } from '../store.ts';
+import { onStore } from '../store-client.ts';
+import { type Details, type Operation, recordOperation, redact, stamp } from './events.ts';
+
+// Commands work without an API server, so their audit events wait for one: in the store, or else in the directory.
+
+/** What a command or a master does. */
+export interface Action {
+  readonly verb: 'post' | 'put' | 'delete';
+  /** The path below /keelson/v1/. */
+  readonly path: string;
+  readonly details?: Details;
+}
+
+interface Origin {
+  readonly paths: MasterPaths;
+  readonly record: MasterRecord;
+}
+
+/** The master with the peer URL `owner` records the operation. Another takes over some time after `sinceMs`. */
+interface Queued {
+  readonly operation: Operation;
+  readonly owner: string;
+  readonly sinceMs: number;
+}
+
+const PREFIX = RECORDS.audit.key;
+const FILE = /^audit-\d{20}-[\w-]+\.json$/;
+const CALL = { timeoutMs: MASTER_LIMITS.auditCallMs };
+
+/** Runs a command on the master in `root`, and queues its start and its result. Errors: UsageError; those of `work`. */
+export async function runAudited<T>(
+  root: string,
+  action: Action & { readonly detailsOf?: (value: T) => Details },
+  work: () => Promise<T>,
+): Promise<T> {
+  const paths = pathsOf(root);
+  const origin = { paths, record: requireRecord(paths) };
+  const operation = operationOf(origin, action, localUser());
+  let usesStore = true;
+  const enqueue = async (change: Partial<Operation>): Promise<void> => {
+    const entry = entryOf(origin, { ...operation, ...change });
+    usesStore &&= await onStore(root, '', (kv) => store(kv, entry, 0)).catch(() => false);
+    if (!usesStore)
+      await spool(paths, entry).catch((error: Error) =>
+        process.stderr.write(`keelson: warning: an audit event is lost: ${error.message}\n`),
+      );
+  };
+  await enqueue({});
+  const value = await work().catch(async (error: unknown) => {
+    await enqueue({ result: { code: 500, message: redact(messageOf(error)) } });
+    throw error;
+  });
+  await enqueue({ result: { code: 200 }, details: { ...operation.details, ...action.detailsOf?.(value) } });
+  return value;
+}
+
+/** Queues something that a running master has done or observed. */
+export async function auditOwn(master: Origin & { readonly logger: Logger }, action: Action): Promise<void> {
+  const operation = operationOf(master, action, { name: `keelson:master:${master.record.name}`, extra: {} });
+  await spool(master.paths, entryOf(master, { ...operation, result: { code: 200 } })).catch((err: unknown) =>
+    master.logger.error({ err }, 'audit events are lost'),
+  );
+}
+
+/**
+ * Records the queued operations, at least once each. Without an audit log, it leaves them to other masters for a
+ * bounded time. Errors: StoreError, file system errors.
+ */
+export async function recordQueued(origin: Origin, kv: KvClient, auditOf: () => AuditLog | undefined): Promise<void> {
+  const { paths, record } = origin;
+  for (const name of await spooledIn(paths)) {
+    const file = join(paths.root, name);
+    const operation = parseChecked<Partial<Queued>>(await loadText(file))?.operation;
+    if (operation !== undefined) await store(kv, entryOf(origin, operation), 0);
+    await rm(file);
+    if (operation === undefined) throw new Error(`${file} was damaged, so its audit event is lost`);
+  }
+  const range = { key: PREFIX, rangeEnd: prefixEnd(PREFIX), serializable: true, limit: MASTER_LIMITS.auditEvents };
+  const { kvs, count } = await kv.range({ ...EMPTY_RANGE_REQUEST, ...range }, CALL);
+  for (const [i, { key, value, modRevision }] of kvs.map(decodeKeyValue).entries()) {
+    const { operation, owner, sinceMs } = JSON.parse(utf8Text(value)) as Queued;
+    const ageMs = Math.abs(Date.now() - sinceMs);
+    const mayWait = count - i <= MASTER_LIMITS.auditEvents;
+    if (auditOf() === undefined) {
+      if (mayWait && ageMs < MASTER_LIMITS.auditKeepMs) return;
+    } else {
+      if (owner !== record.peerUrl && ageMs < MASTER_LIMITS.auditTakeoverMs) continue;
+      if (!(await store(kv, entryOf(origin, operation), modRevision))) continue;
+      // The API server may have stopped meanwhile.
+      const audit = auditOf();
+      const isRecorded = audit !== undefined && (await recordOperation(audit, operation));
+      if (!isRecorded && mayWait) return;
+    }
+    await kv.deleteRange({ ...EMPTY_DELETE_RANGE_REQUEST, key }, CALL);
+  }
+}
+
+type User = Pick<UserInfo, 'name' | 'extra'>;
+
+function operationOf({ record }: Origin, { verb, path, details = {} }: Action, user: User): Operation {
+  const texts = Object.entries({ ...details, master: record.name });
+  return {
+    ...stamp(),
+    verb,
+    requestUri: `/keelson/v1/${path}`,
+    user: { ...user, uid: '', groups: ['system:masters', 'system:authenticated'] },
+    sourceIps: [record.address],
+    userAgent: 'keelson',
+    details: Object.fromEntries(texts.map(([name, text]) => [name, redact(text)])),
+  };
+}
+
+function localUser(): User {
+  const sudoUser = process.env['SUDO_USER'];
+  const extra = { host: [hostname()], ...(sudoUser ? { 'sudo-user': [sudoUser] } : {}) };
+  try {
+    return { name: `keelson:local:${userInfo().username}`, extra };
+  } catch {
+    // A container's user may have no entry in /etc/passwd.
+    return { name: `keelson:local:${process.getuid?.()}`, extra };
+  }
+}
+
+const entryOf = ({ record }: Origin, operation: Operation): Queued => ({
+  operation,
+  owner: record.peerUrl,
+  sinceMs: Date.now(),
+});
+
+/** Names sort by time, and a start sorts before its result. */
+const nameOf = ({ operation: { receivedAt, auditId, result } }: Queued): string =>
+  `${receivedAt.replace(/\D/g, '')}-${auditId}-${result === undefined ? 0 : 1}`;
+
+/** Writes an entry unless it has changed since `revision`, and reports whether it did. */
+async function store(kv: KvClient, entry: Queued, revision: number): Promise<boolean> {
+  const key = PREFIX + nameOf(entry);
+  const success = [put(key, JSON.stringify(entry))];
+  return (await kv.txn({ compare: [unchangedSince(key, revision)], success, failure: [] }, CALL)).succeeded;
+}
+
+async function spool(paths: MasterPaths, entry: Queued): Promise<void> {
+  if ((await spooledIn(paths)).length >= MASTER_LIMITS.auditEvents) throw new Error(`too many wait in ${paths.root}`);
+  const file = join(paths.root, `audit-${nameOf(entry)}.json`);
+  await writeChecked(file, entry);
+  // The master must be able to read what a command under sudo wrote.
+  const { uid, gid } = await stat(paths.record).catch(() => stat(paths.root));
+  if (process.getuid?.() === 0 && uid !== 0) await lchown(file, uid, gid);
+}
+
+const spooledIn = async ({ root }: MasterPaths): Promise<readonly string[]> =>
+  (await readdir(root)).filter((name) => FILE.test(name)).sort();

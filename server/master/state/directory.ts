@@ -1,0 +1,175 @@
+import { randomUUID } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { readBytes } from '../../../config/files.ts';
+import { UsageError } from '../../../config/usage-error.ts';
+import type { KvClientOptions } from '../../../etcd-client/grpc-client.ts';
+import { nodeDisk } from '../../../io/node/disk.ts';
+import type { Step } from './adoption.ts';
+import { createDamageError, loadText, parseChecked, readTextIfAny, writeChecked } from './checked-files.ts';
+import type { Lineage } from './generation.ts';
+
+/** The state that a master persists in DIR/master.json. */
+export interface MasterRecord {
+  readonly formatVersion: 1;
+  /**
+   * `founding`: creates the cluster. `joining`: has credentials and has never voted, so its store may be discarded.
+   * `promoting`: may have become a voter. `member`: set-up is complete.
+   */
+  readonly state: 'founding' | 'joining' | 'promoting' | 'member';
+  readonly name: string;
+  readonly address: string;
+  readonly apiUrl: string;
+  readonly clientUrl: string;
+  readonly peerUrl: string;
+  /** The client URLs of the other masters, as last seen. */
+  readonly others: readonly string[];
+  /** All members as last seen, in the form of --initial-cluster. A damaged database is repaired from them. */
+  readonly peers?: string;
+  /** The CA hash of the token that it joined with, which stays in its command line after the CA is rotated. */
+  readonly tokenCaHash?: string;
+  /** The hexadecimal id of the member that a reinstalled master removes before it joins. */
+  readonly predecessor?: string | undefined;
+  /** Set until the cluster has recorded a new address. `hosts` are the addresses to which others may have moved. */
+  readonly move?: { readonly fromApiUrl: string; readonly hosts: readonly string[] } | undefined;
+  /** The flags that must be equal on all masters. */
+  readonly shared: Readonly<Record<string, string>>;
+  /** The last step that it has taken in an adopted cluster. */
+  readonly adoption?: Step | undefined;
+  readonly kubeadm?: KubeadmRecord;
+  readonly lineage?: Lineage | undefined;
+}
+
+/** The kubeadm master that a master has replaced. */
+export interface KubeadmRecord {
+  readonly directory: string;
+  /** The settings in its manifests that belong to the machine. */
+  readonly settings: Readonly<Record<string, string>>;
+  /** The static Pods that keep running. */
+  readonly kept: readonly string[];
+  /** For a stacked etcd, this machine's entry in --initial-cluster, and the client URLs of all members. */
+  readonly etcdPeer: string | undefined;
+  readonly etcdUrls: readonly string[];
+}
+
+/** The paths in a master's data directory. */
+export interface MasterPaths {
+  readonly root: string;
+  readonly record: string;
+  readonly pki: string;
+  readonly store: string;
+  readonly kubeconfig: string;
+  readonly token: string;
+}
+
+/** Returns the paths in the absolute directory `root`. */
+export const pathsOf = (root: string): MasterPaths => ({
+  root,
+  record: join(root, 'master.json'),
+  pki: join(root, 'pki'),
+  store: join(root, 'store'),
+  kubeconfig: join(root, 'kubeconfig'),
+  token: join(root, 'token'),
+});
+
+/** A record as it is on disk. Releases up to 0.3.0 write no `stamp`, and keep one that they find. */
+interface StoredRecord extends MasterRecord {
+  /** `id` is random for each directory, and `serial` counts the changes. */
+  readonly stamp?: { readonly id: string; readonly serial: number } | undefined;
+}
+
+/** The second copy of the record is among the member's data, so that it is moved and discarded with that. */
+const spareRecordOf = ({ store }: MasterPaths): string => join(store, 'master-spare.json');
+
+/** Returns the record, or undefined if there is none. Errors: UsageError; ExitError if no copy is usable. */
+export function readRecord(paths: MasterPaths): MasterRecord | undefined {
+  const stored = chooseRecord(paths, [readTextIfAny(paths.record), readTextIfAny(spareRecordOf(paths))]);
+  return stored && withoutStamp(stored);
+}
+
+/** Returns the newer of the intact copies. Errors: as for `readRecord`. */
+function chooseRecord(paths: MasterPaths, texts: readonly (string | undefined)[]): StoredRecord | undefined {
+  const [main, spare] = texts.map((text) => parseRecord(paths, text));
+  if (main === undefined && spare === undefined && texts.some((text) => text !== undefined))
+    throw createDamageError(`${paths.record} is ${texts[0] === undefined ? 'missing' : 'damaged'}`, REPLACE_MASTER);
+  if (main?.stamp === undefined || spare?.stamp === undefined) return spare ?? main;
+  if (main.stamp.id === spare.stamp.id) return main.stamp.serial >= spare.stamp.serial ? main : spare;
+  throw createDamageError(
+    `${paths.record} describes the master ${main.name}, but ${spareRecordOf(paths)} describes ${spare.name}`,
+    'delete the file that is of another master',
+  );
+}
+
+/** The remedy for a master without a usable record. */
+export const REPLACE_MASTER =
+  'put it back from a backup of this master, or remove this master and join again with an empty directory';
+
+function parseRecord(paths: MasterPaths, text: string | undefined): StoredRecord | undefined {
+  const record = parseChecked<StoredRecord>(text);
+  if (record === undefined) return undefined;
+  if (record.formatVersion > 1) throw new UsageError(`--data-dir: ${paths.record} is of a newer version`);
+  const urls = [record.apiUrl, record.clientUrl, record.peerUrl, record.others].flat();
+  return record.formatVersion === 1 && urls.every((url) => URL.canParse(url)) ? record : undefined;
+}
+
+const withoutStamp = ({ stamp: _, ...record }: StoredRecord): MasterRecord => record;
+
+/** Returns the record. Errors: UsageError, also if there is none. */
+export function requireRecord(paths: MasterPaths): MasterRecord {
+  const record = readRecord(paths);
+  if (record !== undefined) return record;
+  throw new UsageError(
+    `--data-dir: ${paths.root} is not the directory of a master, or this user may not read it; name the directory of keelson server --init or --join`,
+    { reason: 'no-master' },
+  );
+}
+
+/** Replaces the record durably, and returns it. Errors: DiskError. */
+export async function writeRecord(paths: MasterPaths, record: MasterRecord, disk = nodeDisk): Promise<MasterRecord> {
+  await placeRecord(paths, record, disk);
+  return record;
+}
+
+/** Gives both copies the record, and returns those that differed. Errors: DiskError. */
+export async function placeRecord(paths: MasterPaths, record: MasterRecord, disk = nodeDisk): Promise<string[]> {
+  const files = [paths.record, ...((await disk.exists(join(paths.store, 'FORMAT'))) ? [spareRecordOf(paths)] : [])];
+  const texts = await Promise.all(files.map((path) => loadText(path, disk)));
+  const copies = texts.flatMap((text) => parseRecord(paths, text) ?? []);
+  const isCurrent = (copy: StoredRecord): boolean => JSON.stringify(withoutStamp(copy)) === JSON.stringify(record);
+  const id = (copies.find(isCurrent) ?? copies.at(-1))?.stamp?.id ?? randomUUID();
+  const serials = copies.map((copy) => (copy.stamp?.id === id ? copy.stamp.serial + Number(!isCurrent(copy)) : 0));
+  const stored: StoredRecord = { ...record, stamp: { id, serial: Math.max(0, ...serials) } };
+  const written: string[] = [];
+  for (const path of files) if (await writeChecked(path, stored, disk)) written.push(path);
+  return written;
+}
+
+/** Reports whether a member has been started or restored in the directory. */
+export const hasStore = (paths: MasterPaths): boolean => existsSync(join(paths.store, 'FORMAT'));
+
+const FOREIGN: readonly (readonly [sign: string, owner: string])[] = [
+  ['FORMAT', 'a member that was started without --init or --join'],
+  ['cluster.json', 'keelson up'],
+  [join('member', 'wal'), 'etcd'],
+];
+
+/**
+ * Checks that the directory is usable.
+ * Errors: UsageError if another kind of server keeps its data in the directory.
+ */
+export function assertNotForeign({ root }: MasterPaths): void {
+  const [, owner] = FOREIGN.find(([sign]) => existsSync(join(root, sign))) ?? [];
+  if (owner !== undefined) throw new UsageError(`--data-dir: ${root} holds the data of ${owner}; choose another`);
+}
+
+/** Returns how to reach the store: through this master, or else through the others. Errors: UsageError. */
+export function storeAccess(
+  { pki }: Pick<MasterPaths, 'pki'>,
+  { clientUrl, others }: Pick<MasterRecord, 'clientUrl' | 'others'>,
+): KvClientOptions {
+  const read = (name: string): Buffer => readBytes(join(pki, name), '--data-dir');
+  return {
+    endpoints: [clientUrl, ...others],
+    tls: { ca: read('store-ca.crt'), cert: read('store-client.crt'), key: read('store-client.key') },
+  };
+}

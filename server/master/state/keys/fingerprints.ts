@@ -1,0 +1,126 @@
+/** Decides from what a store has recorded whether shared files are those of its cluster. */
+
+import { hash, type X509Certificate } from 'node:crypto';
+import { utf8Bytes, utf8Text } from '../../../../base/bytes.ts';
+import type { KvClient } from '../../../../etcd-client/kv-client.ts';
+import { certificatesIn } from '../../../../pki/root-ca.ts';
+import { decodeKeyValue, EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST, type KeyValue } from '../../../../proto/gen/etcd.ts';
+import { MASTER_LIMITS } from '../limits.ts';
+import { RECORDS } from '../records.ts';
+import { RECORD_KEY, type SettingsRecord } from '../settings/record.ts';
+import { type Authorities, digestOf, ROTATED_SUBJECT, SHARED_FILES, type StoredKeys } from './authorities.ts';
+import { ROTATION_KEY, type Rotation, readRotation, reportInUse } from './rotation.ts';
+import { unseal } from './sealing.ts';
+
+/** The cluster's keys outside a rotation. It reveals none of them. */
+export interface Fingerprints {
+  /** As in `StoredKeys`. */
+  readonly origin: string;
+  /** When the newest CA became valid. */
+  readonly createdMs: number;
+  /** The SHA-256 of each shared file. */
+  readonly files: Readonly<Record<string, string>>;
+}
+
+/** The records of a store that depend on the keys. A store of release 0.3.0 has no fingerprints. */
+export interface KeyEvidence {
+  readonly fingerprints: Fingerprints | undefined;
+  readonly rotation: Rotation | undefined;
+  readonly settings: SettingsRecord | undefined;
+}
+
+const FINGERPRINTS_KEY = RECORDS.fingerprints.key;
+const CALL = { timeoutMs: MASTER_LIMITS.callMs };
+
+/** Reads the evidence from the member's memory, at one revision. Errors: StoreError. */
+export async function readEvidence(kv: KvClient): Promise<KeyEvidence> {
+  const success = [FINGERPRINTS_KEY, ROTATION_KEY, RECORD_KEY].map((key) => ({
+    request: { case: 'requestRange', requestRange: { ...EMPTY_RANGE_REQUEST, key, serializable: true } } as const,
+  }));
+  const { responses } = await kv.txn({ compare: [], success, failure: [] }, CALL);
+  const rows = responses.flatMap(({ response }) =>
+    response?.case === 'responseRange' ? response.responseRange.kvs : [],
+  );
+  return evidenceIn(rows.map(decodeKeyValue));
+}
+
+/** Returns the evidence in a restored store. Errors: those of `under`. */
+export async function collectEvidence(under: (prefix: string) => AsyncIterable<KeyValue>): Promise<KeyEvidence> {
+  const rows: KeyValue[] = [];
+  for (const key of [FINGERPRINTS_KEY, ROTATION_KEY, RECORD_KEY]) for await (const row of under(key)) rows.push(row);
+  return evidenceIn(rows);
+}
+
+function evidenceIn(rows: readonly KeyValue[]): KeyEvidence {
+  const parse = <T>(wanted: string): T | undefined => {
+    const row = rows.find(({ key }) => key === wanted);
+    return row && (JSON.parse(utf8Text(row.value)) as T);
+  };
+  return { fingerprints: parse(FINGERPRINTS_KEY), rotation: parse(ROTATION_KEY), settings: parse(RECORD_KEY) };
+}
+
+/**
+ * Returns the shared files that are not the cluster's: damaged, of another cluster, or replaced by a rotation. Unless
+ * the evidence `isFresh`, the keys may be of a later rotation. `createdMs` stands in for that of missing fingerprints.
+ */
+export function findForeignKeys(
+  { authorities, origin }: StoredKeys,
+  { fingerprints, rotation, settings }: KeyEvidence,
+  { isFresh, createdMs = 0 }: { readonly isFresh: boolean; readonly createdMs?: number | undefined },
+): readonly string[] {
+  const stage = rotation?.digests.indexOf(digestOf(authorities)) ?? -1;
+  const isRotated = rotation?.isComplete === true;
+  if (rotation !== undefined && stage >= (isRotated ? rotation.stage : 0)) return [];
+  const opensSettings = settings !== undefined && unseal(settings.sealed, authorities['seal.key']) !== undefined;
+  const mayBeLater = !isFresh || opensSettings || (rotation !== undefined && !isRotated);
+  const isRelated = origin === undefined || fingerprints === undefined || origin === fingerprints.origin;
+  const rotatedCas = certificatesIn(authorities['ca.crt']).filter(({ subject }) => ROTATED_SUBJECT.test(subject));
+  const isLater = stage < 0 && newestMs(rotatedCas) > (fingerprints?.createdMs ?? createdMs);
+  if (mayBeLater && isRelated && isLater) return [];
+  const differing = SHARED_FILES.filter((name) =>
+    fingerprints === undefined
+      ? name === 'seal.key' && settings !== undefined && !opensSettings
+      : fingerprints.files[name] !== hash('sha256', authorities[name]),
+  );
+  return differing.length === 0 && isRotated ? SHARED_FILES : differing;
+}
+
+/** Returns when the newest of some certificates became valid, or 0. */
+export const newestMs = (certificates: readonly X509Certificate[]): number =>
+  Math.max(0, ...certificates.map(({ validFrom }) => Date.parse(validFrom)));
+
+/** Makes the keys the cluster's, and returns their origin. Errors: StoreError. */
+export async function writeFingerprints(kv: KvClient, keys: StoredKeys): Promise<string> {
+  const fingerprints = fingerprintsOf(keys);
+  await kv.put({ ...EMPTY_PUT_REQUEST, key: FINGERPRINTS_KEY, value: utf8Bytes(JSON.stringify(fingerprints)) }, CALL);
+  return fingerprints.origin;
+}
+
+/** Returns the fingerprints of keys. The first keys of a cluster are its origin. */
+export const fingerprintsOf = ({ authorities, origin = digestOf(authorities) }: StoredKeys): Fingerprints => ({
+  origin,
+  createdMs: newestMs(certificatesIn(authorities['ca.crt'])),
+  files: Object.fromEntries(SHARED_FILES.map((name) => [name, hash('sha256', authorities[name])])),
+});
+
+/**
+ * Records the keys after an upgrade or a rotation, once most voters have reported them. One master's damaged file
+ * therefore never becomes the cluster's. Errors: StoreError.
+ */
+export async function proposeFingerprints(
+  kv: KvClient,
+  { authorities, peerUrl }: { readonly authorities: Authorities; readonly peerUrl: string },
+  { fingerprints }: KeyEvidence,
+): Promise<void> {
+  if (SHARED_FILES.every((name) => fingerprints?.files[name] === hash('sha256', authorities[name]))) return;
+  const digest = digestOf(authorities);
+  const { rotation, inUse } = await readRotation(kv);
+  // During and after a rotation, `followRotation` reports.
+  if (rotation !== undefined && rotation.digests.at(-1) !== digest) return;
+  if (rotation === undefined && inUse.get(peerUrl) !== digest) await reportInUse(kv, peerUrl, digest);
+  const voters = (await kv.memberList({ linearizable: false }, CALL)).members.filter(({ isLearner }) => !isLearner);
+  const agreeing = voters.filter(({ peerURLs }) =>
+    peerURLs.some((url) => url === peerUrl || inUse.get(url) === digest),
+  );
+  if (2 * agreeing.length > voters.length) await writeFingerprints(kv, { authorities, origin: fingerprints?.origin });
+}

@@ -1,0 +1,70 @@
+import type { X509Certificate } from 'node:crypto';
+import { BACKDATE_MS } from '../../../pki/certificate.ts';
+import { REVOCATION_LIMITS } from '../revocation/limits.ts';
+import { parseChecked } from './checked-files.ts';
+
+/** A client certificate. */
+export interface ClientCertificate {
+  /** In lower-case hexadecimal, without leading zeros. */
+  readonly serial: string;
+  readonly user: string;
+  readonly groups: readonly string[];
+  /** Keelson and Kubernetes start a certificate's validity five minutes before this. */
+  readonly issuedMs: number;
+  readonly expiresMs: number;
+}
+
+/** Covers one certificate of a user, or all that were issued until a time. */
+export type Revocation = { readonly user: string; readonly expiresMs: number } & (
+  | { readonly serial: string }
+  | { readonly untilMs: number }
+);
+
+/** A master's copy of the revocations, in `pki/`. It exists once there has been one. */
+export const REVOKED_FILE = 'revoked.json';
+
+/** Returns the revocations in that file. A damaged one has none, and is written again from the store. */
+export const parseRevokedFile = (text: string | undefined): readonly Revocation[] =>
+  parseChecked<{ revocations: Revocation[] }>(text)?.revocations ?? [];
+
+/** Returns the canonical form of a serial number, also as OpenSSL prints it. */
+export const serialOf = (text: string): string =>
+  text
+    .toLowerCase()
+    .replace(/^serial=|:/g, '')
+    .replace(/^0+(?=.)/, '');
+
+/** Returns the facts of a certificate. As in authentication, the last common name is the user. */
+export function describeCertificate(certificate: X509Certificate): ClientCertificate {
+  const subject = (certificate.toLegacyObject().subject ?? {}) as Readonly<
+    Record<string, string | string[] | undefined>
+  >;
+  return {
+    serial: serialOf(certificate.serialNumber),
+    user: [subject['CN'] ?? []].flat().at(-1) ?? '',
+    groups: [subject['O'] ?? []].flat(),
+    issuedMs: Date.parse(certificate.validFrom) + BACKDATE_MS,
+    expiresMs: Date.parse(certificate.validTo),
+  };
+}
+
+/** Returns a function that reports whether one of the revocations covers a certificate. */
+export function indexRevocations(revocations: readonly Revocation[]): (certificate: ClientCertificate) => boolean {
+  const single = new Set(revocations.flatMap((one) => ('serial' in one ? [idOf(one)] : [])));
+  const untilMs = new Map<string, number>();
+  for (const one of revocations)
+    if ('untilMs' in one) untilMs.set(one.user, Math.max(one.untilMs, untilMs.get(one.user) ?? 0));
+  return (certificate) =>
+    single.has(idOf(certificate)) ||
+    certificate.issuedMs <= (untilMs.get(certificate.user) ?? Number.NEGATIVE_INFINITY);
+}
+
+/** Identifies a certificate. */
+export const idOf = ({ serial, user }: Pick<ClientCertificate, 'serial' | 'user'>): string => `${serial}/${user}`;
+
+/** Returns those of `others` that `own` lacks and that have not expired. */
+export function missingFrom(own: readonly Revocation[], others: readonly Revocation[], nowMs: number): Revocation[] {
+  const keyOf = (one: Revocation): string => ('serial' in one ? idOf(one) : `@${one.untilMs}/${one.user}`);
+  const known = new Set(own.map(keyOf));
+  return others.filter((one) => !known.has(keyOf(one)) && one.expiresMs + REVOCATION_LIMITS.marginMs > nowMs);
+}

@@ -1,0 +1,180 @@
+import { StoreError } from '../../base/store-error.ts';
+import { type ErrorDetails, EXIT, ExitError } from '../../config/usage-error.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
+import { statusOf } from '../../etcd-client/status.ts';
+import { DiskError } from '../../io/interfaces.ts';
+import { sleep } from '../../io/timers.ts';
+import type { Member } from '../../proto/gen/etcd.ts';
+import { MASTER_LIMITS } from '../master/state/limits.ts';
+import { problemIn } from '../process/connection-problem.ts';
+import { addLearner, type ClusterAccess, promoteLearner, removeById } from './changes.ts';
+
+/** The options of the steps that change a cluster's members. */
+export interface StepOptions extends ClusterAccess {
+  /** Connects to a single member by its client URLs. */
+  readonly connect: (...urls: readonly string[]) => KvClient;
+  /** The name of the new member. */
+  readonly name: string;
+  readonly peerUrl: string;
+  /** How long the new member may take to start and catch up. */
+  readonly timeoutMs: number;
+  readonly say: (line: string) => void;
+}
+
+/** Options of a call that changes or lists members. */
+export const CALL = { timeoutMs: MASTER_LIMITS.callMs };
+const STATUS = { timeoutMs: 3_000 };
+
+/**
+ * Checks that the other members are healthy, which every step relies on. Errors: ExitError if one is unreachable or has
+ * no leader.
+ */
+export async function assertWell(options: StepOptions, others: readonly Member[]): Promise<void> {
+  const views = await Promise.all(others.map((member) => leaderAsSeenBy(options, member)));
+  const silent = others.filter((_, i) => views[i] === undefined);
+  if (silent.length > 0) {
+    const urls = silent.flatMap(({ clientURLs }) => clientURLs).join(', ') || 'it has no client URL';
+    throw createFailure(
+      `${silent.map(formatMember).join(' and ')} must be healthy, but is unreachable at its client URLs (${urls}). Nothing was done`,
+    );
+  }
+  const without = others.filter((_, i) => views[i] === 0n);
+  if (without.length > 0)
+    throw createFailure(`${without.map(formatMember).join(' and ')} has no leader. Nothing was done`);
+}
+
+/** Returns the leader that a member reports (0 for none), or undefined if the member is unreachable. */
+export async function leaderAsSeenBy(
+  { connect }: Pick<StepOptions, 'connect'>,
+  member: Member,
+): Promise<bigint | undefined> {
+  for (const url of member.clientURLs) {
+    const client = connect(url);
+    try {
+      const { header, leader } = await client.status(STATUS);
+      if (header?.memberId === member.ID) return leader;
+    } catch {
+      // try the next URL
+    } finally {
+      await client.close();
+    }
+  }
+  return undefined;
+}
+
+/** Transfers leadership away from `leader`, so that clients do not wait for an election when it is removed. */
+export async function transferLeadership(
+  { connect, say }: Pick<StepOptions, 'connect' | 'say'>,
+  leader: Member,
+  targetID: bigint,
+): Promise<void> {
+  const client = connect(...leader.clientURLs);
+  try {
+    await client.moveLeader({ targetID }, CALL);
+  } catch (error) {
+    if (!(error instanceof StoreError)) throw error;
+    say(`the leader did not hand over: ${statusOf(error).text}; the others will elect one`);
+  } finally {
+    await client.close();
+  }
+}
+
+/** Removes a member. Errors: ExitError. */
+export async function remove(options: StepOptions, old: Member): Promise<void> {
+  options.say(`removing ${formatMember(old)} ...`);
+  await explainErrors(removeById(options, old.ID), `cannot remove ${formatMember(old)}`);
+}
+
+/** Adds a member as a learner, with its new id. Errors: ExitError. */
+export async function add(options: StepOptions): Promise<Member> {
+  const { name, peerUrl, say } = options;
+  say(`adding ${name} as a learner ...`);
+  const { member } = await explainErrors(addLearner(options, peerUrl), `cannot add ${name}`);
+  if (member === undefined) throw createFailure(`the cluster did not return an id for ${name}`);
+  return member;
+}
+
+/** Waits until the member is running. If it is not yet, prints `how` once. Errors: ExitError. */
+export async function waitUntilStarted(
+  { cluster, clock, name, say, timeoutMs }: StepOptions,
+  { ID }: Member,
+  how: (members: readonly Member[]) => string,
+): Promise<void> {
+  let isAnnounced = false;
+  for (const untilMs = clock.nowMs() + timeoutMs; ; await sleep(clock, MASTER_LIMITS.retryMs)) {
+    const { members } = await explainErrors(
+      cluster.memberList({ linearizable: true }, CALL),
+      'cannot list the members',
+    );
+    const own = members.find((member) => member.ID === ID);
+    if (own === undefined) throw createFailure(`${ID.toString(16)} was removed in the meantime`);
+    if (own.name !== '') {
+      if (isAnnounced) say(`${formatMember(own)} has started`);
+      return;
+    }
+    if (!isAnnounced) {
+      say(how(members));
+      isAnnounced = true;
+    }
+    if (clock.nowMs() > untilMs)
+      throw createFailure(`${name} did not start in time; start it and run this command again`);
+  }
+}
+
+/** Waits until the learner has caught up, and promotes it. Errors: ExitError. */
+export async function promote(options: StepOptions, ID: bigint): Promise<void> {
+  const { name, say } = options;
+  say(`waiting until ${name} has caught up ...`);
+  await promoteLearner(options, ID).catch((error: unknown) => {
+    if (error instanceof StoreError && error.code === 'LEARNER_NOT_READY')
+      throw createFailure(`${name} did not catch up in time; it remains a learner: run this command again`);
+    throw explainError(error, `cannot promote ${name}`);
+  });
+  say(`${name} votes`);
+}
+
+/** Awaits `work`, and converts a store error to a readable message. */
+export async function explainErrors<T>(work: Promise<T>, what: string): Promise<T> {
+  return work.catch((error: unknown) => {
+    throw explainError(error, what);
+  });
+}
+
+function explainError(error: unknown, what: string): unknown {
+  if (error instanceof DiskError) return createFailure(`${what}: ${error.message}`, { cause: error });
+  return error instanceof StoreError ? createFailure(`${what}: ${reasonOf(error)}`, { cause: error }) : error;
+}
+
+const WITHOUT_QUORUM: ReadonlySet<StoreError['code']> = new Set([
+  'NO_LEADER',
+  'TIMEOUT',
+  'TIMEOUT_LEADER_FAILURE',
+  'TIMEOUT_CONNECTION_LOST',
+  'DEADLINE_EXCEEDED',
+]);
+
+/** Explains a failed call: no quorum, a rejection, or a connection failure with its likely cause. */
+function reasonOf(error: StoreError): string {
+  const { text } = statusOf(error);
+  const problem = problemIn(error.message);
+  if (problem !== undefined)
+    return `no connection to the store (${problem.cause}): ${problem.advice ?? 'check that the members are running at these addresses'}`;
+  return WITHOUT_QUORUM.has(error.code) ? `${text}. Without a quorum nothing can be changed` : text;
+}
+
+/** Returns the --initial-cluster value for a newly added member, which must list exactly the cluster's members. */
+export function initialCluster(members: readonly Member[], ID: bigint, name: string): string {
+  return members
+    .flatMap((member) => member.peerURLs.map((url) => `${member.ID === ID ? name : member.name}=${url}`))
+    .join();
+}
+
+/** Returns an error that ends the command with this message. */
+export function createFailure(text: string, details?: ErrorDetails): ExitError {
+  return new ExitError(EXIT.failure, text, details);
+}
+
+/** Formats a member for messages. */
+export function formatMember({ ID, name }: Member): string {
+  return name === '' ? ID.toString(16) : `${name} (${ID.toString(16)})`;
+}
