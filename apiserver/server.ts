@@ -54,6 +54,7 @@ export interface ApiServer {
   readonly useIssuers: ServerCore['useIssuers'];
   /** Replaces the authorizers. Errors: Error if one needs a restart, in which case nothing changes. */
   readonly useAuthorizers: ServerCore['useAuthorizers'];
+  readonly findProblem: ServerCore['findProblem'];
   readonly followSigned: ServerCore['followSigned'];
   /** Fails /readyz, keeps serving for the shutdown delay, then drains and stops. */
   close(): Promise<void>;
@@ -98,6 +99,7 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
     audit: core.audit,
     connections: socket.connections,
     useTls: (changed) => socket.useTls(changed),
+    findProblem: core.findProblem,
     followSigned: core.followSigned,
     useIssuers: core.useIssuers,
     useAuthorizers: core.useAuthorizers,

@@ -18,6 +18,11 @@ export class Random {
     return Uint8Array.from({ length: sizeBytes }, () => this.#uint32() >>> 24);
   }
 
+  /** Random bytes in hexadecimal. */
+  hex(sizeBytes: number): string {
+    return Array.from(this.bytes(sizeBytes), (byte) => HEX[byte]).join('');
+  }
+
   /** True with the given probability. */
   chance(probability: number): boolean {
     return this.unit() < probability;

@@ -98,7 +98,7 @@ function decoded(path: string): string {
 function keysOf(settings: Flags<typeof ARCHIVE_SETTINGS>): readonly ArchiveKey[] {
   if (!settings.has('backup-key-file')) return [];
   const path = settings.get('backup-key-file');
-  const parsed = parseKeyFile(readBytes(path, '--backup-key-file'));
+  const parsed = parseKeyFile(readBytes(path, '--backup-key-file', settings.files));
   if ('fault' in parsed) throw new UsageError(`--backup-key-file: ${path}: ${parsed.fault}`, 'backup-key-file');
   return parsed.keys;
 }

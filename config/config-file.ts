@@ -1,12 +1,13 @@
 import { ConfigFileError } from '../apiserver/scheme/config-file.ts';
 import { readKubeconfig, type WebhookTarget } from '../apiserver/webhooks/kubeconfig-file.ts';
+import { nodeFiles } from '../io/node/files.ts';
 import { readText } from './files.ts';
 import type { SettingName, Settings } from './settings.ts';
 import { UsageError } from './usage-error.ts';
 
 /** Reads the file of a flag with `read`. Errors: UsageError that names the flag, the file and the cause. */
-export function readConfig<T>(flag: string, path: string, read: (text: string) => T): T {
-  const text = readText(path, `--${flag}`);
+export function readConfig<T>(flag: string, path: string, read: (text: string) => T, files = nodeFiles): T {
+  const text = readText(path, `--${flag}`, files);
   try {
     return read(text);
   } catch (error) {

@@ -3,11 +3,34 @@ import { StoreError } from '../base/store-error.ts';
 /** The conditions for which a command prints a remedy. */
 export type ErrorReason = 'no-master' | 'config-permission' | 'permission' | 'no-user';
 
+/**
+ * What an operator does about a problem of masters. A message or a remedy describes it in words, and the simulated
+ * operator performs it. `docs/reference/rollouts.md` lists them.
+ */
+export type OperatorAction =
+  | 'start'
+  | 'restart'
+  | 'remove'
+  | 'rebuild'
+  | 'rejoin'
+  | 'replace-pki'
+  | 'recover'
+  | 'restore'
+  | 'resume'
+  | 'stop-other-generation'
+  | 'rotate-certificates'
+  | 'rotate-cas'
+  | 'finish-rotation'
+  | 'finish-upgrade'
+  | 'back-up';
+
 /** The fields of an error that decide how a process exits. They are plain data, so they can be sent to a parent. */
 export interface ErrorClass {
   /** The condition depends on the state of the machine, so a later start with the same settings may succeed. */
   readonly isTransient: boolean;
   readonly reason: ErrorReason | undefined;
+  /** What the message advises for this master. */
+  readonly action?: OperatorAction | undefined;
 }
 
 /** Returns the class that an error declares, or else that of its code or its `cause`. */
@@ -15,8 +38,8 @@ export function classOf(error: unknown): ErrorClass {
   if (!(error instanceof Error)) return { isTransient: false, reason: undefined };
   const inherited = classOfCode(error) ?? classOf(error.cause);
   if (!('isTransient' in error)) return inherited;
-  const { isTransient = inherited.isTransient, reason = inherited.reason } = error as Partial<ErrorClass>;
-  return { isTransient, reason };
+  const { isTransient = inherited.isTransient, reason = inherited.reason, action } = error as Partial<ErrorClass>;
+  return { isTransient, reason, ...(action && { action }) };
 }
 
 /** Reports whether a file that could not be opened may become usable, as when its volume is mounted. */

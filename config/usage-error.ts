@@ -1,4 +1,4 @@
-import { classOf, type ErrorClass, type ErrorReason } from './error-class.ts';
+import { classOf, type ErrorClass, type ErrorReason, type OperatorAction } from './error-class.ts';
 
 /** The class of a new error. Absent fields are inherited from `cause`, the error whose message it quotes. */
 export interface ErrorDetails extends Partial<ErrorClass> {
@@ -25,6 +25,7 @@ export class UsageError extends Error {
   override readonly name = 'UsageError';
   readonly isTransient: boolean;
   readonly reason: ErrorReason | undefined;
+  readonly action: OperatorAction | undefined;
   readonly setting: string | undefined;
   readonly item: string | undefined;
   readonly conflict: string | undefined;
@@ -37,6 +38,7 @@ export class UsageError extends Error {
     const inherited = classOf(details.cause);
     this.isTransient = details.isTransient ?? inherited.isTransient;
     this.reason = details.reason ?? inherited.reason;
+    this.action = details.action ?? inherited.action;
     this.setting = details.setting;
     this.item = details.item;
     this.conflict = details.conflict;
@@ -68,12 +70,19 @@ export class ExitError extends Error {
   readonly code: number;
   readonly isTransient: boolean;
   readonly reason: ErrorReason | undefined;
+  readonly action: OperatorAction | undefined;
 
   constructor(code: number, message: string, details: ErrorDetails = {}) {
     super(message, details);
     const inherited = classOf(details.cause);
     this.isTransient = details.isTransient ?? inherited.isTransient;
     this.reason = details.reason ?? inherited.reason;
+    this.action = details.action ?? inherited.action;
     this.code = code;
   }
+}
+
+/** Returns an error that ends the command with this message. */
+export function createFailure(text: string, details?: ErrorDetails): ExitError {
+  return new ExitError(EXIT.failure, text, details);
 }

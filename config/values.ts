@@ -1,4 +1,6 @@
 import { assert } from '../base/assert.ts';
+import type { FileReader } from '../io/interfaces.ts';
+import { nodeFiles } from '../io/node/files.ts';
 import {
   accepts,
   defaultOf,
@@ -37,6 +39,7 @@ export type Entries = Readonly<Record<string, { readonly value: Value; readonly 
 export interface Flags<T extends Table> {
   readonly get: <Name extends keyof T & string>(name: Name) => ValuesOf<T>[Name];
   readonly has: (name: keyof T & string) => boolean;
+  readonly files: FileReader;
 }
 
 type Changes<V> = { readonly [Name in keyof V]?: V[Name] | undefined };
@@ -44,10 +47,13 @@ type Changes<V> = { readonly [Name in keyof V]?: V[Name] | undefined };
 /** The immutable, parsed values of a table's settings, each with its source. */
 export class Values<V, M extends Mode | undefined = undefined> {
   readonly mode: M;
+  /** Reads the files with the keys of the archive, of the stored objects and of other stores. */
+  readonly files: FileReader;
   readonly #table: Table;
   readonly #entries: Entries;
 
-  constructor(table: Table, mode: M, entries: Entries = {}) {
+  constructor(table: Table, mode: M, entries: Entries = {}, files = nodeFiles) {
+    this.files = files;
     this.mode = mode;
     this.#table = table;
     this.#entries = entries;
@@ -95,6 +101,11 @@ export class Values<V, M extends Mode | undefined = undefined> {
   /** Like `with`, but keeps the values that are set. */
   withDefaults(values: Changes<V>): Values<V, M> {
     return this.#copy({ ...derivedEntries(values), ...this.#entries });
+  }
+
+  /** Returns the same values on the machine that has these files. */
+  on(files: FileReader): Values<V, M> {
+    return new Values(this.#table, this.mode, this.#entries, files);
   }
 
   /** Resets settings to their defaults. */
@@ -149,7 +160,7 @@ export class Values<V, M extends Mode | undefined = undefined> {
   }
 
   #copy(entries: Entries): Values<V, M> {
-    return new Values(this.#table, this.mode, entries);
+    return new Values(this.#table, this.mode, entries, this.files);
   }
 
   #default(name: string): Value | undefined {

@@ -101,6 +101,13 @@ export interface Disk {
   lock(path: string): Promise<{ release(): Promise<void> }>;
 }
 
+/** Synchronous access to small files, such as keys and the files of settings. */
+export interface FileReader {
+  /** Errors: those of `readFileSync`. */
+  read(path: string): Buffer;
+  exists(path: string): boolean;
+}
+
 /** CORRUPT means that the data read differs from the data written. */
 export type DiskErrorCode =
   | 'NOT_FOUND'

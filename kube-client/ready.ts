@@ -14,7 +14,7 @@ export interface Readiness {
 }
 
 /** Probes `/readyz` of the API server at `request.url`. */
-export async function probeReadiness(connections: Connections, request: HttpRequest): Promise<Readiness> {
+export async function probeReadiness(connections: Pick<Connections, 'send'>, request: HttpRequest): Promise<Readiness> {
   const { url } = request;
   try {
     const { status, text } = await connections.send({ ...request, url: `${url}/readyz` });

@@ -1,7 +1,7 @@
 import { apiServerSettings } from '../config/apiserver/options.ts';
 import { withCertificates } from '../config/backup-options.ts';
 import { memberOptions } from '../config/member/options.ts';
-import type { Notice } from '../config/member/sources.ts';
+import type { Notice } from '../config/settings-file.ts';
 import { startInProcess } from './in-process.ts';
 import { runMember } from './member/run.ts';
 import { createLogger, logNotices } from './process/log.ts';

@@ -140,25 +140,33 @@ const OPEN_TO_WORKLOADS = ['controller-api/', 'api/', 'scheme/', 'selectors/', '
   (path) => `apiserver/${path}`,
 );
 
-/** The files of server/master/ that the simulator runs. They receive their clock, disk and connections. */
-const MASTER_PROTOCOLS = [
-  'membership/',
-  'upkeep.ts',
-  ...['bases', 'prover', 'records'].map((name) => `proof/${name}.ts`),
-  ...['formation', 'predecessor'].map((name) => `join/${name}.ts`),
-  ...['follower', 'rotate', 'rotation'].map((name) => `keys/${name}.ts`),
-  ...['change', 'decide', 'follower', 'record', 'start-check', 'stored-secrets'].map((name) => `settings/${name}.ts`),
+/** The parts of server/master/, from the ground up. A part imports only itself and lower levels. */
+const MASTER_LEVELS = [
+  ['state'],
+  ['rollout', 'reconciler'],
+  ['membership', 'settings', 'keys', 'revocation', 'backup', 'generation'],
+  ['start', 'recovery'],
+  ['status', 'adopt'],
+  ['run'],
 ];
 
-/** Matches the modules that open files and connections. */
-const REAL_IO = /^node:(fs|net|tls|http|child_process)|^etcd-client\/grpc-client\.ts$|^config\/files\.ts$/;
+/** The folders whose procedures do all their I/O through a `Host`, so that the simulator can run them. */
+const ON_HOST = ['server/master/', 'server/membership/'];
+
+/** The files among them that work with kubeadm's programs and files, which are not simulated. */
+const BESIDE_KUBEADM = /^server\/master\/adopt\/(?!(?:commands|follower|local|plan|steps)\.ts)/;
+
+/** Matches the modules and functions that open files and connections. */
+const REAL_IO = /^node:(fs|dns|https?|child_process)|^server\/host\/node\.ts$|^server\/master-process\//;
+const REAL_CALL =
+  /(?<![.\w])(?:connectKvClient|sendOnce|new Connections|new KubeClient|restoreIo|process\.std\w+\.write)\(/;
 
 /** Matches uses of the system clock, timers and random sources. */
 const MACHINE =
   /\bDate\.now\b|\bnew Date\(\)|\bperformance\.now\b|\bprocess\.(hrtime|nextTick)\b|(?<![.\w])set(Timeout|Interval|Immediate)\b|\bAbortSignal\.timeout\b|\btimers\/promises\b|\brandom(Bytes|UUID|Int|FillSync)\b|\bMath\.random\b/;
 
 /**
- * Files of the API server that may use them: code that works with real sockets, and code that runs before a server
+ * Files that may use them: code that works with real sockets, and code that runs before a server
  * starts.
  */
 const USES_MACHINE = [
@@ -170,6 +178,8 @@ const USES_MACHINE = [
   'apiserver/authn/oidc/', // fetches the issuers' keys
   'apiserver/audit/', // writes files and sends requests
   'apiserver/store/encryption/', // needs cryptographic randomness
+  'server/master/state/keys/sealing.ts', // so do this and the next
+  'server/master/state/settings/secret-keys.ts',
   'apiserver/scheme/exact-json.ts', // an unguessable marker that never appears in a response
   'apiserver/scheme/shared-field-sets.ts', // another one
 ];
@@ -219,6 +229,17 @@ function importsOf(root, file) {
   }));
 }
 
+/** Returns one line for each import between parts of server/master/ that does not point down. @param {string} file @param {string[]} targets */
+function checkMasterLevels(file, targets) {
+  const partOf = (path = '') => /^server\/master\/([^/]+)/.exec(path)?.[1];
+  const levelOf = (path = '') => MASTER_LEVELS.findIndex((parts) => parts.includes(partOf(path) ?? ''));
+  if (partOf(file) === undefined) return [];
+  if (levelOf(file) < 0) return [`${file}: no level of server/master names it (tools/layers.mjs)`];
+  return targets
+    .filter((target) => partOf(target) !== partOf(file) && levelOf(target) >= levelOf(file))
+    .map((target) => `${file}: imports ${target}, which is not on a lower level`);
+}
+
 /** Returns one line for each import that closes a cycle. @param {Map<string, Set<string>>} graph */
 function findCycles(graph) {
   const done = new Set();
@@ -245,16 +266,19 @@ export function checkLayers(root) {
     files.set(file, new Set(targets));
     const top = topModuleOf(file);
     modules.set(top, new Set([...(modules.get(top) ?? []), ...targets.map(topModuleOf).filter((to) => to !== top)]));
-    const isProtocol = MASTER_PROTOCOLS.some((path) => file.startsWith(`server/master/${path}`));
+    const isProtocol = ON_HOST.some((path) => file.startsWith(path)) && !BESIDE_KUBEADM.test(file);
     const isInjected = isProtocol || module === 'apiserver' || module === 'workloads';
     if (isInjected && !USES_MACHINE.some((path) => file.startsWith(path))) {
       const found = MACHINE.exec(readFileSync(join(root, file), 'utf8'))?.[0];
       if (found !== undefined)
         problems.push(`${file}: ${found} bypasses the injected Clock and Random; use those instead`);
     }
+    const call = isProtocol && REAL_CALL.exec(readFileSync(join(root, file), 'utf8'))?.[0];
+    if (call) problems.push(`${file}: ${call}) bypasses the Host; use that instead`);
+    problems.push(...checkMasterLevels(file, targets));
     for (const { target, local } of imports) {
       if (isProtocol && REAL_IO.test(target))
-        problems.push(`${file}: imports ${target}; take a Disk or a KvClient from the caller`);
+        problems.push(`${file}: imports ${target}; use the Host that the caller provides`);
       if (!local) {
         if (PURE.includes(module ?? '')) problems.push(`${file}: a pure module imports ${target}`);
         continue;
@@ -267,7 +291,7 @@ export function checkLayers(root) {
       }
       const allowed = to === module || MAY_IMPORT[module]?.some((name) => to === name || to?.startsWith(`${name}/`));
       if (!allowed) problems.push(`${file}: ${module} may not import ${to ?? target}`);
-      if (isInjected && target.startsWith('io/node/'))
+      if (isInjected && target.startsWith('io/node/') && !(isProtocol && /\/(?:address|files)\.ts$/.test(target)))
         problems.push(`${file}: imports ${target}; use the interfaces that the caller provides`);
       if (module === 'workloads' && to === 'apiserver' && !OPEN_TO_WORKLOADS.some((path) => target.startsWith(path)))
         problems.push(`${file}: imports ${target}; workloads reach the API server through apiserver/controller-api`);

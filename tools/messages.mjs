@@ -16,7 +16,7 @@ const READS_MESSAGES = {
   'fault-search/main.ts': 'drops the path from an error of node:fs',
   'fault-search/pod/manifests.ts': 'kubectl',
   'kube-client/kubeconfig.ts': 'drops the path from an error of node:fs',
-  'server/master/adopt/compare/servers.ts': 'a Kubernetes Status',
+  'server/kubeadm/compare/servers.ts': 'a Kubernetes Status',
   'server/master/adopt/etcd-limits.ts': 'etcd',
   'server/master/adopt/way-back.ts': 'etcdutl',
   'server/process/connection-problem.ts':

@@ -11,6 +11,7 @@ import type { Authenticator } from '../authn/authenticator.ts';
 import { frontProxyUser } from '../authn/front-proxy.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
 import { Discovery } from '../discovery/discovery.ts';
+import type { HealthChecks } from '../endpoints/health.ts';
 import type { PastServices } from '../endpoints/past.ts';
 import type { AccountParts } from '../filters/accounts.ts';
 import type { Fairness } from '../filters/fairness/fairness.ts';
@@ -24,7 +25,6 @@ import type { Catalog } from '../registry/catalog.ts';
 import type { Component } from '../registry/definition.ts';
 import { versionDocument } from '../version.ts';
 import type { Aggregation } from './aggregation.ts';
-import { healthChecks } from './health-checks.ts';
 import type { ServerSettings } from './options.ts';
 import { buildRequestLimit } from './request-limit.ts';
 import { buildRequestMetrics } from './request-metrics.ts';
@@ -43,10 +43,7 @@ interface HandlerParts {
   readonly audit: AuditLog | undefined;
   /** Aborted when the server begins to stop: watches end. */
   readonly stopping: AbortSignal;
-  /** Aborted earlier by the shutdown delay: /readyz fails. */
-  readonly retiring: AbortSignal;
-  /** Returns why the server is not ready for requests, or undefined if it is. */
-  readonly problem: () => string | undefined;
+  readonly health: HealthChecks;
   readonly isStarting: () => boolean;
   /** Undefined if priority and fairness is disabled. */
   readonly fairness: Fairness | undefined;
@@ -67,8 +64,7 @@ export function buildRequestHandler(
     metrics: register,
     audit,
     stopping,
-    retiring,
-    problem,
+    health,
     isStarting,
     fairness,
   }: HandlerParts,
@@ -113,7 +109,7 @@ export function buildRequestHandler(
     shortages: releasing(formCache, shortages),
     usage,
     metrics,
-    health: { ...healthChecks({ ...settings, stopping: retiring, problem }), readyHeaders: settings.readinessHeaders },
+    health: { ...health, readyHeaders: settings.readinessHeaders },
     isStarting,
     version,
     aggregation,

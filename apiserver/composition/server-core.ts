@@ -29,6 +29,7 @@ import { localCalls } from '../controller-runner/object-calls.ts';
 import { QueueMetrics } from '../controller-runner/queue-metrics.ts';
 import type { RecordServices } from '../controller-runner/runner.ts';
 import { localCaches } from '../controller-runner/shared-cache.ts';
+import { findUnready } from '../endpoints/health.ts';
 import { ApiError } from '../errors.ts';
 import { admissionTimers } from '../filters/admission-metrics.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
@@ -40,6 +41,7 @@ import type { ResourceDefinition } from '../registry/definition.ts';
 import { DEFAULT_FEATURES } from '../scheme/features.ts';
 import { buildAggregation, exportAvailability } from './aggregation.ts';
 import { buildAuthorization } from './authorization.ts';
+import { healthChecks } from './health-checks.ts';
 import type { ServerSettings } from './options.ts';
 import { buildRemoteIdentity, type RemoteIdentity } from './remote-identity.ts';
 import { buildRequestHandler } from './request-handler.ts';
@@ -69,6 +71,8 @@ export interface ServerCore {
   start(port: number, presence?: Presence): Promise<void>;
   /** Puts the started server into the endpoints of the Service `kubernetes` without waiting for the next renewal. */
   announce(): Promise<void>;
+  /** Returns why /readyz fails, if it does. */
+  readonly findProblem: () => Promise<string | undefined>;
   /** Switches to other issuers once they have been discovered. */
   useIssuers: RemoteIdentity['useIssuers'];
   /** Replaces the authorizers. Errors: Error if one needs a restart, in which case nothing changes. */
@@ -208,6 +212,7 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
   const { storeClock = clock, archive, revisionSampleMs: intervalMs } = settings;
   if (intervalMs !== undefined) void keepSampling(store, { clock: storeClock, intervalMs, signal: stopping.signal });
   const past = { store, catalog, admission, authorizer, archive, pools: { ...pools, registry } };
+  const health = healthChecks({ ...settings, stopping: life.retiring, problem: () => life.problem });
   let name = settings.identity;
   const handle = buildRequestHandler(settings, {
     accounts,
@@ -221,8 +226,7 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
     authorizer,
     metrics,
     stopping: stopping.signal,
-    retiring: life.retiring,
-    problem: () => life.problem,
+    health,
     isStarting: () => life.isStarting,
     fairness,
   });
@@ -242,6 +246,7 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
       void shortages.refresh();
       return life.start(port, presence);
     },
+    findProblem: () => findUnready(health),
     announce: () => life.announce(),
     retire: () => life.retire(),
     stop: () => life.stop(),

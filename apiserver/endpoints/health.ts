@@ -109,3 +109,11 @@ async function problemOf(check: HealthCheck): Promise<string | undefined> {
     return messageOf(error);
   }
 }
+
+/** Runs the checks of /readyz, and returns the name and the reason of the first that fails. */
+export async function findUnready({ live, healthy = [], ready }: HealthChecks): Promise<string | undefined> {
+  const checks = [...live, ...healthy, ...ready];
+  const problems = await Promise.all(checks.map(problemOf));
+  const first = problems.findIndex((problem) => problem !== undefined);
+  return first < 0 ? undefined : `the check ${checks[first]?.name} fails (${problems[first]})`;
+}

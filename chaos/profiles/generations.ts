@@ -4,5 +4,5 @@ import type { Profile } from './profile.ts';
 export const generations: Profile = {
   story: 'a cluster is restored or recovered, for real or as a trial, and its old masters return',
   plan: { members: 0, tickMs: 200, faults: [], drift: 0 },
-  scenario: async (world) => (await import('../sim/masters/generations/scenario.ts')).runGenerations(world),
+  scenario: async (world) => (await import('../sim/generations/scenario.ts')).runGenerations(world),
 };

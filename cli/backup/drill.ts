@@ -10,7 +10,9 @@ import { type Drill, type DrillCopy, drillInto } from '../../server/archive/dril
 import { withArchive } from '../../server/archive/open.ts';
 import { progressOf } from '../../server/archive/progress.ts';
 import { counted, pointData, type Report } from '../../server/archive/reports.ts';
+import { nodeHost } from '../../server/host/node.ts';
 import { describePlan } from '../../server/master/recovery/describe.ts';
+import { machineAt } from '../../server/master/state/directory.ts';
 import { Parts } from '../../server/parts.ts';
 import { createLogger } from '../../server/process/log.ts';
 import { checkDirectory } from '../../server/process/preflight.ts';
@@ -52,7 +54,9 @@ export async function runDrill(settings: DrillSettings, output: 'text' | 'json')
 export async function runDryRestore(settings: Settings): Promise<number> {
   if (!settings.has('restore')) throw new UsageError('--dry-run needs --restore');
   const { tryRestore } = await import('../../server/master/recovery/restore.ts');
-  const drill = await withScratch((scratch) => tryRestore({ settings, environment: process.env }, scratch));
+  const drill = await withScratch((scratch) =>
+    tryRestore({ settings, machine: machineAt(nodeHost, scratch) }, scratch),
+  );
   const lines = [...reportOf(drill).lines, `This was a dry run: ${settings.get('data-dir')} is unchanged.`];
   process.stdout.write(`${lines.map(printable).join('\n')}\n`);
   return drill.problems.length === 0 ? EXIT.ok : EXIT.failure;

@@ -2,12 +2,12 @@ import { join, relative } from 'node:path';
 import { kubeconfig } from '../../kube-client/kubeconfig-writer.ts';
 import { issueClient } from '../../pki/certificate.ts';
 import { ADMIN } from '../../pki/store.ts';
+import { nodeHost } from '../../server/host/node.ts';
+import { reissueLeaves } from '../../server/master/keys/renewal.ts';
 import { recordIssued } from '../../server/master/revocation/commands.ts';
-import { runAudited } from '../../server/master/state/audit/queue.ts';
-import { pathsOf, readRecord } from '../../server/master/state/directory.ts';
-import { writeAdminKubeconfig } from '../../server/master/state/keys/credentials.ts';
-import { assertCanSign, ensureLeaves, readPair } from '../../server/master/state/keys/leaves.ts';
-import { certificateAt, openInstallation } from './installation.ts';
+import { machineAt, pathsOf, readRecord } from '../../server/master/state/directory.ts';
+import { assertCanSign, certificateAt, readPair } from '../../server/master/state/keys/leaves.ts';
+import { openInstallation } from './installation.ts';
 
 /** A certificate as `keelson certs list` shows it. */
 export interface ListedCertificate {
@@ -24,7 +24,7 @@ export interface ListedCertificate {
 export function listCertificates(directory: string | undefined): readonly ListedCertificate[] {
   const { root, cas, leaves } = openInstallation(directory);
   return [...cas, ...leaves.map(({ path }) => path)].map((path) => {
-    const { subject, issuer, ca, validTo } = certificateAt(path);
+    const { subject, issuer, ca, validTo } = certificateAt(path, nodeHost.files);
     return {
       file: `${relative(root, path)}.crt`,
       subject: subject.replaceAll('\n', ','),
@@ -39,14 +39,7 @@ export function listCertificates(directory: string | undefined): readonly Listed
 /** Issues all certificates but the CAs again, with new keys, and returns the files. Errors: UsageError. */
 export async function rotateCertificates(directory: string | undefined): Promise<readonly string[]> {
   const installation = openInstallation(directory);
-  const rotate = async (): Promise<readonly string[]> => {
-    const { issued } = await ensureLeaves(installation.leaves, { isForced: true });
-    await writeAdminKubeconfig(installation, installation.apiUrl);
-    return [...issued.map(({ path }) => `${path}.crt`), installation.kubeconfig];
-  };
-  const { root } = installation;
-  if (readRecord(pathsOf(root)) === undefined) return rotate();
-  return runAudited(root, { verb: 'post', path: 'certificates/rotate' }, rotate);
+  return reissueLeaves(machineAt(nodeHost, installation.root), installation);
 }
 
 /** Returns a kubeconfig with a new certificate, by default the administrator's. Errors: UsageError. */
@@ -59,12 +52,12 @@ export async function issueKubeconfig(
   },
 ): Promise<string> {
   const { root, pki, apiUrl } = openInstallation(directory);
-  const ca = await readPair(join(pki, 'ca'));
+  const ca = await readPair(join(pki, 'ca'), nodeHost.disk);
   assertCanSign(join(pki, 'ca'), ca);
   const subject = wanted.user === undefined ? ADMIN : { commonName: wanted.user, organizations: wanted.groups };
   const client = issueClient(ca, subject, Date.now());
   if (readRecord(pathsOf(root)) !== undefined)
-    await recordIssued(root, client.certificatePem).catch(({ message }: Error) =>
+    await recordIssued(machineAt(nodeHost, root), client.certificatePem).catch(({ message }: Error) =>
       process.stderr.write(`keelson: warning: ${message}\n`),
     );
   return kubeconfig(wanted.server ?? apiUrl, ca.certificatePem, client, subject.commonName);

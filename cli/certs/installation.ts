@@ -1,9 +1,7 @@
-import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { readPem, readText } from '../../config/files.ts';
+import { readText } from '../../config/files.ts';
 import { defaultMasterDirectory } from '../../config/master-flags.ts';
-import { UsageError } from '../../config/usage-error.ts';
 import { pathsOf, requireRecord } from '../../server/master/state/directory.ts';
 import { masterLeaves } from '../../server/master/state/keys/credentials.ts';
 import type { Leaf } from '../../server/master/state/keys/leaves.ts';
@@ -17,7 +15,7 @@ export interface Installation {
   readonly pki: string;
   readonly kubeconfig: string;
   readonly apiUrl: string;
-  /** The certificates that Keelson issues. Server certificates keep the hosts found in their current files. */
+  /** The certificates that Keelson issues. */
   readonly leaves: readonly Leaf[];
   /** The paths of all CAs, without the file extensions. */
   readonly cas: readonly string[];
@@ -31,8 +29,7 @@ export function openInstallation(given: string | undefined): Installation {
   const { root, pki, kubeconfig } = paths;
   const isLocal = existsSync(join(root, 'cluster.json'));
   const apiUrl = isLocal ? localUrl(kubeconfig, root) : requireRecord(paths).apiUrl;
-  const planned = isLocal ? localLeaves(root, 'localhost') : masterLeaves(paths, { apiHosts: [], storeHosts: [] });
-  const leaves = planned.map((leaf) => (leaf.hosts === undefined ? leaf : { ...leaf, hosts: hostsOf(leaf.path) }));
+  const leaves = isLocal ? localLeaves(root, 'localhost') : masterLeaves(paths, { apiHosts: [], storeHosts: [] });
   const frontProxy = isLocal ? join(root, 'front-proxy', 'ca') : join(pki, 'front-proxy-ca');
   const cas = [...new Set([...leaves.map(({ caPath }) => caPath), frontProxy])].filter((ca) => existsSync(`${ca}.crt`));
   return { root, pki, kubeconfig, apiUrl, leaves, cas };
@@ -41,21 +38,6 @@ export function openInstallation(given: string | undefined): Installation {
 function defaultDirectory(): string {
   const master = defaultMasterDirectory();
   return existsSync(master) || !existsSync(LOCAL_DIRECTORY) ? master : resolve(LOCAL_DIRECTORY);
-}
-
-/** Returns the certificate in `path.crt`. Errors: UsageError. */
-export function certificateAt(path: string): X509Certificate {
-  const pem = readPem(`${path}.crt`, '--data-dir');
-  try {
-    return new X509Certificate(pem);
-  } catch {
-    throw new UsageError(`--data-dir: ${path}.crt is not a certificate`);
-  }
-}
-
-function hostsOf(path: string): readonly string[] {
-  const names = certificateAt(path).subjectAltName?.split(', ') ?? [];
-  return names.map((name) => name.replace(/^(?:DNS|IP Address):/, ''));
 }
 
 /** Returns the address that `keelson up` wrote into its kubeconfig. */

@@ -8,6 +8,7 @@ import { MASTER_SETTINGS } from '../../config/table/master.ts';
 import { EXIT, UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
 import { addSettings } from '../flags/add-flags.ts';
+import { localMachine } from './machine.ts';
 import { addOutput, say } from './output.ts';
 
 const ACTIONS = {
@@ -54,11 +55,11 @@ Examples:
       throw new UsageError('only --check takes a directory and -o');
     const misplaced = Object.keys(SERVER_FLAGS).find((name) => given.has(name));
     if (misplaced !== undefined) throw new UsageError(`only --check and keelson server take --${misplaced}`);
-    const paths = (await import('../../server/master/state/directory.ts')).pathsOf(masterDirectory(given));
+    const machine = await localMachine(masterDirectory(given));
     const commands = await import('../../server/master/adopt/commands.ts');
-    if (action === 'revert') return commands.revert(paths, flags.get(action), say);
-    if (action !== 'export') return commands[action](paths, say);
-    return commands.exportTo(paths, flags.get(action), {
+    if (action === 'revert') return commands.revert(machine, flags.get(action), say);
+    if (action !== 'export') return commands[action](machine, say);
+    return commands.exportTo(machine, flags.get(action), {
       say,
       save: (await import('../run/snapshot-save.ts')).saveSnapshot,
     });

@@ -4,6 +4,7 @@ import { MASTER_DIRECTORY_FLAG, masterDirectory } from '../../config/master-flag
 import { parseFlags } from '../../config/values.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { addSettings } from '../flags/add-flags.ts';
+import { localMachine } from './machine.ts';
 import { addOutput } from './output.ts';
 
 const FLAGS = {
@@ -23,7 +24,9 @@ export function nowCommand(): Command {
     const { onStore } = await import('../../server/master/state/store-client.ts');
     const { requestBase } = await import('../../server/master/backup/bases.ts');
     const { pointData } = await import('../../server/archive/reports.ts');
-    const base = await onStore(masterDirectory(given), 'cannot request a base', (kv) => requestBase(kv, waiting));
+    const base = await onStore(await localMachine(masterDirectory(given)), 'cannot request a base', (kv) =>
+      requestBase(kv, waiting),
+    );
     const { timeline } = base;
     print({ timeline, ...pointData(base) }, `Archived a base of ${pointText(base)} in timeline ${timeline}.`);
   });

@@ -18,6 +18,7 @@ import { addSettings } from '../flags/add-flags.ts';
 import { DRILL_FLAGS } from '../flags/drill-flags.ts';
 import { drillCommand } from './backup-drill.ts';
 import { nowCommand } from './backup-now.ts';
+import { localHost } from './machine.ts';
 
 interface Subcommand {
   readonly name: string;
@@ -57,7 +58,7 @@ const SUBCOMMANDS: readonly Subcommand[] = [
     flags: BACKUP_RESTORE_FLAGS,
     async run(archive, given) {
       const settings = (await options()).backupRestoreSettings(given, Date.now());
-      return (await import('../../server/archive/restore.ts')).restoreReport(archive, settings);
+      return (await import('../../server/archive/restore.ts')).restoreReport(archive, settings, await localHost());
     },
   },
   {

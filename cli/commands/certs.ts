@@ -5,6 +5,7 @@ import { parseFlags } from '../../config/values.ts';
 import { KEY_TYPES } from '../../pki/keys.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { columns } from '../run/columns.ts';
+import { localMachine } from './machine.ts';
 import { addOutput, say } from './output.ts';
 
 /** `keelson certs`: the certificates of a master or of a local cluster. */
@@ -40,7 +41,7 @@ function listCommand(): Command {
 
 async function clientsOf(root: string): Promise<readonly [data: unknown, text: string]> {
   const { listClients } = await import('../../server/master/revocation/commands.ts');
-  const listed = (await listClients(root)).map(({ issuedMs, expiresMs, ...rest }) => ({
+  const listed = (await listClients(await localMachine(root))).map(({ issuedMs, expiresMs, ...rest }) => ({
     ...rest,
     issued: new Date(issuedMs).toISOString(),
     expires: new Date(expiresMs).toISOString(),
@@ -93,7 +94,7 @@ function revokeCommand(): Command {
     if (untilMs === undefined || untilMs > nowMs)
       throw new UsageError('--before must be a time in the past, such as "10m ago"');
     await revoke(
-      masterDirectory(given),
+      await localMachine(masterDirectory(given)),
       certificate === undefined ? { users, untilMs, allowsUnlisted: flags.get('unlisted') } : { certificate },
       say,
     );
@@ -112,14 +113,14 @@ const ROTATE_FLAGS = {
     choices: KEY_TYPES,
     normalize: (text: string) => text.toUpperCase(),
   },
-  timeout: { type: 'duration', help: 'with --ca: how long to wait for the masters in each step', default: '5m' },
+  timeout: { type: 'duration', help: 'with --ca: how long to wait for the next master', default: '5m' },
 } as const;
 
 function rotateCommand(): Command {
   const command = new Command('rotate')
     .summary('issue the certificates again, or replace the CAs')
     .description(
-      'Issues the certificates in a data directory again, with new keys, and updates its kubeconfig. Running servers use them within five seconds. Without --ca, the CAs stay, so the previous certificates are valid until they expire. If --ca is interrupted, run it again.',
+      'Issues the certificates in a data directory again, with new keys, and updates its kubeconfig. Running servers use them within five seconds. Without --ca, the CAs stay, so the previous certificates are valid until they expire. If --ca is interrupted, the masters continue.',
     );
   const given = addSettings(command, ROTATE_FLAGS);
   return command.allowExcessArguments(false).action(async () => {
@@ -129,8 +130,8 @@ function rotateCommand(): Command {
       throw new UsageError('--key-type needs --ca, without --finish');
     if (flags.get('ca')) {
       const options = { isFinal: flags.get('finish'), keyType, timeoutMs: flags.get('timeout'), say };
-      const { rotateAuthorities } = await import('../../server/master/keys/rotate-command.ts');
-      return rotateAuthorities(masterDirectory(given), options);
+      const { rotateAuthorities } = await import('../../server/master/keys/rotate.ts');
+      return rotateAuthorities(await localMachine(masterDirectory(given)), options);
     }
     if (flags.get('finish')) throw new UsageError('--finish needs --ca');
     const { rotateCertificates } = await import('../certs/commands.ts');

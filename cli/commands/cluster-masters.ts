@@ -4,8 +4,8 @@ import { CREDENTIAL_FLAGS } from '../../config/snapshot-flags.ts';
 import { tlsOf, userOf } from '../../config/snapshot-options.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
-import { nodeClock } from '../../io/node/clock.ts';
 import { addSettings } from '../flags/add-flags.ts';
+import { localHost, localMachine } from './machine.ts';
 import { say } from './output.ts';
 import { addPlanOutput } from './plan-output.ts';
 
@@ -31,29 +31,23 @@ export function removeCommand(): Command {
     const flags = parseFlags(REMOVE_FLAGS, given);
     if (flags.has('cert') !== flags.has('key')) throw new UsageError('--cert and --key must be specified together');
     const [tls, user] = [tlsOf(flags), userOf(flags)];
-    const [{ connectKvClient }, { removeMember }, { pathsOf, requireRecord, storeAccess }] = await Promise.all([
-      import('../../etcd-client/grpc-client.ts'),
-      import('../../server/membership/remove.ts'),
-      import('../../server/master/state/directory.ts'),
-    ]);
-    const paths = pathsOf(masterDirectory(given));
-    const found = flags.has('endpoints')
-      ? { endpoints: flags.get('endpoints') }
-      : storeAccess(paths, requireRecord(paths));
-    const access = { ...found, ...(tls && { tls }), ...(user && { user }) };
-    const remove = (): Promise<void> =>
-      removeMember({
-        clock: nodeClock,
-        endpoints: access.endpoints,
-        connect: (...endpoints) => connectKvClient({ ...access, endpoints }),
-        which,
-        isDryRun: flags.get('dry-run'),
-        say,
-      });
+    const credentials = { ...(tls && { tls }), ...(user && { user }) };
+    const options = { which, isDryRun: flags.get('dry-run'), say };
+    if (!flags.has('endpoints')) {
+      const { removeMaster } = await import('../../server/master/membership/commands.ts');
+      return removeMaster(await localMachine(masterDirectory(given)), { ...options, credentials });
+    }
     // --endpoints may name a store without masters.
-    if (flags.has('endpoints') || flags.get('dry-run')) return remove();
-    const { runAudited } = await import('../../server/master/state/audit/queue.ts');
-    await runAudited(paths.root, { verb: 'delete', path: 'masters', details: { target: which } }, remove);
+    const [{ clock, connect }, { removeMember }] = [
+      await localHost(),
+      await import('../../server/membership/remove.ts'),
+    ];
+    await removeMember({
+      ...options,
+      clock,
+      endpoints: flags.get('endpoints'),
+      connect: (...endpoints) => connect({ ...credentials, endpoints }),
+    });
   });
 }
 
@@ -68,11 +62,8 @@ export function recoverCommand(): Command {
   const print = addPlanOutput(command);
   return command.allowExcessArguments(false).action(async () => {
     const isDryRun = parseFlags(RECOVER_FLAGS, given).get('dry-run');
-    const [{ recoverMaster }, { pathsOf }] = await Promise.all([
-      import('../../server/master/recovery/recover.ts'),
-      import('../../server/master/state/directory.ts'),
-    ]);
-    await print(await recoverMaster(pathsOf(masterDirectory(given)), { isDryRun }));
+    const { recoverMaster } = await import('../../server/master/recovery/recover.ts');
+    await print(await recoverMaster(await localMachine(masterDirectory(given)), { isDryRun }));
   });
 }
 
@@ -87,10 +78,7 @@ export function resumeCommand(): Command {
   const print = addPlanOutput(command);
   return command.allowExcessArguments(false).action(async () => {
     const isDryRun = parseFlags(RECOVER_FLAGS, given).get('dry-run');
-    const [{ resumeMaster }, { pathsOf }] = await Promise.all([
-      import('../../server/master/recovery/resume.ts'),
-      import('../../server/master/state/directory.ts'),
-    ]);
-    await print(await resumeMaster(pathsOf(masterDirectory(given)), { isDryRun }));
+    const { resumeMaster } = await import('../../server/master/recovery/resume.ts');
+    await print(await resumeMaster(await localMachine(masterDirectory(given)), { isDryRun }));
   });
 }

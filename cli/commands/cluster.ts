@@ -9,6 +9,7 @@ import {
   replaceSettings,
 } from '../flags/cluster-flags.ts';
 import { recoverCommand, removeCommand, resumeCommand } from './cluster-masters.ts';
+import { localMachine } from './machine.ts';
 import { say } from './output.ts';
 
 /** `keelson cluster`: operations on a cluster as a whole. */
@@ -78,7 +79,7 @@ Examples:
     const master = masterToRebuild(given);
     if (master !== undefined) {
       const { rebuildMaster } = await import('../../server/master/membership/commands.ts');
-      return rebuildMaster(master.paths, { endpoints: master.endpoints, say });
+      return rebuildMaster(await localMachine(master.paths.root), { endpoints: master.endpoints, say });
     }
     const { connection, ...settings } = rebuildSettings(given);
     const [{ connectKvClient }, { rebuildMember }, { nodeDisk }] = await Promise.all([

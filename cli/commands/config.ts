@@ -5,6 +5,7 @@ import { parseFlags } from '../../config/values.ts';
 import type { Listing } from '../../server/master/settings/listing.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { columns } from '../run/columns.ts';
+import { localMachine } from './machine.ts';
 import { addOutput, say } from './output.ts';
 
 const GET_FLAGS = {
@@ -90,7 +91,7 @@ function addChange(command: Command, parse: (words: readonly string[]) => readon
     if (repeated !== undefined)
       throw new UsageError(`${repeated} is given twice; separate the items of a list with commas`);
     const options = { isDryRun: flags.get('dry-run'), isForced: flags.get('force'), say };
-    await setSettings(masterDirectory(given), new Map(assignments), options);
+    await setSettings(await localMachine(masterDirectory(given)), new Map(assignments), options);
     if (options.isDryRun) return;
     say("The cluster's settings are changed.");
     const podSubnet = new Map(assignments).get('cluster-cidr');
@@ -100,9 +101,8 @@ function addChange(command: Command, parse: (words: readonly string[]) => readon
 
 /** The change of the settings stands even if this fails. */
 async function publishNetwork(root: string, podSubnet: string): Promise<void> {
-  const { pathsOf } = await import('../../server/master/state/directory.ts');
   const { publishPodNetwork } = await import('../../server/master/membership/node-token.ts');
-  await publishPodNetwork(pathsOf(root), podSubnet.replaceAll(' ', '')).catch((error: Error) =>
+  await publishPodNetwork(await localMachine(root), podSubnet.replaceAll(' ', '')).catch((error: Error) =>
     say(`warning: set podSubnet in the ConfigMap kube-system/kubeadm-config yourself: ${error.message}`),
   );
 }
@@ -119,7 +119,9 @@ function parseAssignments(words: readonly string[]): readonly Assignment[] {
 }
 
 async function list(root: string): Promise<Listing> {
-  const listing = await (await import('../../server/master/settings/listing.ts')).listSettings(root);
+  const listing = await (await import('../../server/master/settings/listing.ts')).listSettings(
+    await localMachine(root),
+  );
   for (const warning of listing.warnings) process.stderr.write(`keelson: warning: ${warning}\n`);
   return listing;
 }

@@ -1,7 +1,8 @@
 import { VERSION } from '../../base/version.ts';
 import { parseGoFlags } from '../../config/member/go-flags.ts';
 import { type MemberOptions, memberOptions } from '../../config/member/options.ts';
-import { loadMemberSettings, type Notice } from '../../config/member/sources.ts';
+import { loadMemberSettings } from '../../config/member/sources.ts';
+import type { Notice } from '../../config/settings-file.ts';
 import { MEMBER_SETTINGS } from '../../config/table/member.ts';
 import { EXIT, UsageError } from '../../config/usage-error.ts';
 import { ETCD_SERVER_VERSION } from '../../etcd-client/etcd-version.ts';

@@ -1,6 +1,7 @@
 import { Command } from 'commander';
 import { MASTER_DIRECTORY_FLAG, masterDirectory } from '../../config/master-flags.ts';
 import { addSettings } from '../flags/add-flags.ts';
+import { localMachine } from './machine.ts';
 import { say } from './output.ts';
 
 /** `keelson secrets`: the key of --secrets-encryption. */
@@ -13,7 +14,10 @@ export function secretsCommand(): Command {
   const given = addSettings(rotate, MASTER_DIRECTORY_FLAG);
   rotate.allowExcessArguments(false).action(async () => {
     const root = masterDirectory(given);
-    const name = await (await import('../../server/master/settings/commands.ts')).rotateSecrets(root, say);
+    const name = await (await import('../../server/master/settings/commands.ts')).rotateSecrets(
+      await localMachine(root),
+      say,
+    );
     say(`All Secrets are encrypted with ${name}. If you keep a copy of ${root}/pki for snapshots, copy it again now.`);
   });
   return new Command('secrets').summary('manage the encryption of Secrets at rest').addCommand(rotate);

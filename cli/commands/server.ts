@@ -32,10 +32,9 @@ Examples:
     const { settings, notices } = loadServerSettings(given, environment);
     useDirectory(settings.get('data-dir') || `${settings.get('name')}.etcd`);
     if (command.opts()['dryRun'] === true) return (await import('../backup/drill.ts')).runDryRestore(settings);
-    const print = (text: string): void => void process.stdout.write(text);
     const placement =
       settings.mode === 'master'
-        ? (await import('../../server/master/run/run.ts')).masterPlacement({ environment, notices, print })
+        ? (await import('../../server/master-process/runtime.ts')).nodeMasterPlacement(notices)
         : (await import('../../server/standalone.ts')).standalonePlacement(notices);
     return startAndRun((signal) => startParts(settings, { placement, signal }));
   };

@@ -9,6 +9,7 @@ import { UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
 import type { Outcome } from '../../server/master/recovery/describe.ts';
 import { addSettings } from '../flags/add-flags.ts';
+import { localHost } from './machine.ts';
 import { addPlanOutput } from './plan-output.ts';
 import { inspectCommand } from './snapshot-inspect.ts';
 
@@ -105,8 +106,11 @@ async function restoreAsMaster(file: string, given: Given): Promise<Outcome> {
   const bumpRevision = flags.given('bump-revision') ?? 0;
   const settings = { ...restoreSettings(given), dataDir, pki: flags.get('pki'), bumpRevision };
   if (flags.get('dry-run'))
-    return { summary: await planSnapshotRestore(file, settings), lines: [`would restore into ${dataDir}`] };
-  const summary = await restoreMasterSnapshot(file, settings);
+    return {
+      summary: await planSnapshotRestore(file, settings, await localHost()),
+      lines: [`would restore into ${dataDir}`],
+    };
+  const summary = await restoreMasterSnapshot(file, settings, await localHost());
   await chmod(dataDir, 0o700);
   const lines = [
     `Restored into ${dataDir}: revision ${summary.revision}.`,

@@ -2,6 +2,7 @@ import { Command } from 'commander';
 import { EXIT } from '../../config/usage-error.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { STATUS_FLAGS, statusSettings } from '../flags/status-options.ts';
+import { localHost } from './machine.ts';
 import { addOutput } from './output.ts';
 
 /** `keelson status`: a one-screen summary of a cluster. */
@@ -28,7 +29,7 @@ Examples:
       import('../../server/master/status/judge.ts'),
       import('../status/text.ts'),
     ]);
-    const cluster = await observeCluster(settings);
+    const cluster = await observeCluster({ ...settings, host: await localHost() });
     const problems = findProblems(cluster, Date.now());
     if (settings.json) command.setOptionValue('output', 'json');
     const notes = findNotes(cluster, Date.now());

@@ -4,6 +4,7 @@ import { UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { columns } from '../run/columns.ts';
+import { localHost, localMachine } from './machine.ts';
 import { addOutput, say } from './output.ts';
 
 /** A token is useless after its CA has expired. */
@@ -47,7 +48,11 @@ function createCommand(): Command {
     if (ttlMs > MAX_TTL_MS) throw new UsageError('--ttl must be at most 87600h');
     if (ttlMs <= 0) throw new UsageError('--ttl must be positive: every token expires');
     const { createFor } = await import('../../server/master/membership/token-commands.ts');
-    const created = await createFor(masterDirectory(given), { ttlMs, server, isForNode: flags.get('node') });
+    const created = await createFor(await localMachine(masterDirectory(given)), {
+      ttlMs,
+      server,
+      isForNode: flags.get('node'),
+    });
     print(created, created.command);
   });
 }
@@ -60,7 +65,7 @@ function generateCommand(): Command {
     );
   return command.allowExcessArguments(false).action(async () => {
     const { generateToken } = await import('../../server/master/membership/preshared-token.ts');
-    say(generateToken());
+    say(generateToken((await localHost()).random));
   });
 }
 
@@ -70,7 +75,7 @@ function listCommand(): Command {
   const print = addOutput(command);
   return command.allowExcessArguments(false).action(async () => {
     const { listFor } = await import('../../server/master/membership/token-commands.ts');
-    const tokens = await listFor(masterDirectory(given));
+    const tokens = await listFor(await localMachine(masterDirectory(given)));
     const rows = tokens.map(({ id, joins, expires = 'never', expired }) => [
       id,
       joins,
@@ -86,6 +91,6 @@ function deleteCommand(): Command {
   const given = addSettings(command, MASTER_DIRECTORY_FLAG);
   return command.allowExcessArguments(false).action(async (which: string) => {
     const { deleteFor } = await import('../../server/master/membership/token-commands.ts');
-    say(`deleted the token ${await deleteFor(masterDirectory(given), which)}`);
+    say(`deleted the token ${await deleteFor(await localMachine(masterDirectory(given)), which)}`);
   });
 }

@@ -7,6 +7,7 @@ import { EXIT, UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
 import type { Upgrade } from '../../server/master/settings/upgrade/change.ts';
 import { addSettings } from '../flags/add-flags.ts';
+import { localMachine } from './machine.ts';
 import { addOutput, say } from './output.ts';
 
 const FLAGS = {
@@ -41,7 +42,11 @@ export function upgradeCommand(exit: (code: number) => void): Command {
     const { upgrade } = await import('../../server/master/settings/upgrade/command.ts');
     const progress =
       command.opts()['output'] === 'json' ? (line: string) => void process.stderr.write(`${line}\n`) : say;
-    const result = await upgrade(masterDirectory(given), { to, isDryRun: flags.get('dry-run'), say: progress });
+    const result = await upgrade(await localMachine(masterDirectory(given)), {
+      to,
+      isDryRun: flags.get('dry-run'),
+      say: progress,
+    });
     const lines = result.findings.map(({ severity, subject, message }) => `${severity}: ${subject}: ${message}`);
     print(result, [...lines.map(printable), verdictOf(result)].join('\n'));
     exit(result.outcome === 'blocked' || result.outcome === 'returned' ? EXIT.failure : EXIT.ok);

@@ -30,7 +30,7 @@ export const STATUS_FLAGS = {
   check: { type: 'switch', help: 'exit with 1 if there is a problem' },
 } as const;
 
-export interface StatusSettings extends StatusTarget {
+export interface StatusSettings extends Omit<StatusTarget, 'host'> {
   readonly check: boolean;
   readonly json: boolean;
 }
@@ -79,7 +79,7 @@ function checkEndpoint(endpoint: string): void {
     );
 }
 
-type LocalCluster = Omit<StatusTarget, 'timeoutMs'>;
+type LocalCluster = Omit<StatusTarget, 'timeoutMs' | 'host'>;
 
 /** Returns the cluster of a default directory. If a variable names endpoints, the cluster must have all of them. */
 function findCluster(environment: Environment, named: readonly string[] | undefined): LocalCluster | undefined {

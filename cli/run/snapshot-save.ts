@@ -3,8 +3,8 @@ import { connectKvClient, type KvClientOptions } from '../../etcd-client/grpc-cl
 import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { type Disk, DiskError, type DiskFile } from '../../io/interfaces.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
-import { readState } from '../../server/master/state/settings/record.ts';
-import { using } from '../../server/master/state/store-client.ts';
+import { using } from '../../server/host/wait.ts';
+import { readState } from '../../server/master/state/cluster.ts';
 import { assertDigest, digestOf } from '../../storage/etcd-file/digest.ts';
 
 /**

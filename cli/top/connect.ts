@@ -5,9 +5,9 @@ import { connectKvClient } from '../../etcd-client/grpc-client.ts';
 import { KubeClient } from '../../kube-client/client.ts';
 import { kubeconfigPaths } from '../../kube-client/kubeconfig.ts';
 import { UsageReader } from '../../kube-client/usage/reader.ts';
+import { using } from '../../server/host/wait.ts';
 import { type MasterPaths, pathsOf, readRecord, storeAccess } from '../../server/master/state/directory.ts';
-import { using } from '../../server/master/state/store-client.ts';
-import { listMasters } from '../../server/master/status/api-servers.ts';
+import { listMasters } from '../../server/master/state/registration.ts';
 import { type ClusterChoice, findDataDirectory, readKubeconfig } from '../flags/kubeconfig.ts';
 import type { Endpoints } from '../up/endpoints.ts';
 

@@ -8,12 +8,15 @@ import { type Settings, settingNames } from '../../config/settings.ts';
 import { APISERVER_SETTINGS } from '../../config/table/apiserver.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
 import type { KvClientOptions } from '../../etcd-client/grpc-client.ts';
+import { nodeClock } from '../../io/node/clock.ts';
+import { nodeDisk } from '../../io/node/disk.ts';
 import type { Access } from '../../kube-client/access.ts';
 import { Connections } from '../../kube-client/connections.ts';
 import { writeKubeconfig } from '../../kube-client/kubeconfig-writer.ts';
 import { ask, untilReady } from '../../kube-client/ready.ts';
 import { ensurePki, type Pki } from '../../pki/store.ts';
-import { keepRenewed } from '../../server/master/keys/renewal.ts';
+import { renewalReconciler } from '../../server/master/keys/renewal.ts';
+import { Reconcilers } from '../../server/master/reconciler/reconciler.ts';
 import { readPair } from '../../server/master/state/keys/leaves.ts';
 import type { Parts, Stop } from '../../server/parts.ts';
 import type { SupervisedChild } from '../../server/process/supervisor.ts';
@@ -295,15 +298,21 @@ export class LocalCluster {
   }
 
   /** Members and API servers read the renewed files by themselves. */
-  #keepRenewed(pki: Pki): () => Promise<void> {
+  #keepRenewed(pki: Pki): () => void {
     const { dataDir, plan, say } = this.#options;
-    return keepRenewed(localLeaves(dataDir, plan.host), {
+    const warn = ({ err }: { err?: unknown }): void => say(`cannot renew certificates: ${String(err)}`);
+    const reconcilers = new Reconcilers({ clock: nodeClock, logger: { info: () => undefined, warn } });
+    const renewal = renewalReconciler({
+      clock: nodeClock,
+      disk: nodeDisk,
+      leaves: () => localLeaves(dataDir, plan.host),
       onRenewed: async (leaves) => {
-        await this.#writeKubeconfig({ ...pki, admin: await readPair(join(dataDir, 'pki', 'admin')) });
+        await this.#writeKubeconfig({ ...pki, admin: await readPair(join(dataDir, 'pki', 'admin'), nodeDisk) });
         say(`renewed ${leaves.map(({ path }) => `${path}.crt`).join(', ')}`);
       },
-      onError: (error) => say(`cannot renew certificates: ${String(error)}`),
     });
+    void reconcilers.start(renewal);
+    return () => reconcilers.stop();
   }
 
   async #writeKubeconfig({ ca, admin }: Pki): Promise<void> {

@@ -6,8 +6,8 @@ import { readFeatures } from '../../config/apiserver/kube-gates.ts';
 import { storePrefix } from '../../config/apiserver/options.ts';
 import type { Settings } from '../../config/settings.ts';
 import { connectKvClient } from '../../etcd-client/grpc-client.ts';
+import { using } from '../../server/host/wait.ts';
 import { surveyObjects } from '../../server/master/settings/upgrade/objects.ts';
-import { using } from '../../server/master/state/store-client.ts';
 import type { LocalCluster } from './cluster.ts';
 import { UP_LIMITS } from './limits.ts';
 

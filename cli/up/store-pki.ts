@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { nodeDisk } from '../../io/node/disk.ts';
 import { createCa, LEAF_VALIDITY_MS } from '../../pki/certificate.ts';
 import { ADMIN } from '../../pki/store.ts';
 import { ensureLeaves, type Leaf, readPair, writePair } from '../../server/master/state/keys/leaves.ts';
@@ -23,10 +24,11 @@ export interface StorePki {
  */
 export async function ensureStorePki(directory: string, host: string, nowMs: number = Date.now()): Promise<StorePki> {
   await mkdir(directory, { recursive: true, mode: 0o700 });
-  const ca = await readPair(join(directory, 'ca')).catch(() => undefined);
+  const ca = await readPair(join(directory, 'ca'), nodeDisk).catch(() => undefined);
   const leftMs = ca === undefined ? 0 : Date.parse(new X509Certificate(ca.certificatePem).validTo) - nowMs;
-  if (leftMs <= LEAF_VALIDITY_MS / 10) await writePair(join(directory, 'ca'), createCa('keelson-store-ca', nowMs));
-  await ensureLeaves(storeLeaves(directory, host), { nowMs });
+  if (leftMs <= LEAF_VALIDITY_MS / 10)
+    await writePair(join(directory, 'ca'), createCa('keelson-store-ca', nowMs), nodeDisk);
+  await ensureLeaves(storeLeaves(directory, host), { clock: { wallMs: () => nowMs }, disk: nodeDisk });
   const files = (name: string): StorePki['root'] => ({
     cert: join(directory, `${name}.crt`),
     key: join(directory, `${name}.key`),

@@ -33,7 +33,7 @@ export function encryptionSettings(settings: Settings): { readonly encryption?: 
       });
     return {};
   }
-  const read = (): Encryption => readConfig(FLAG, path, parseEncryption);
+  const read = (): Encryption => readConfig(FLAG, path, parseEncryption, settings.files);
   read();
   return { encryption: { read, isReloaded } };
 }

@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join, resolve } from 'node:path';
 import { ETCD_SERVER_VERSION } from '../../etcd-client/etcd-version.ts';
@@ -12,6 +11,7 @@ import { type ArchiveSettings, backupSettings } from '../backup-options.ts';
 import { urlFault, withoutSlash } from '../flag.ts';
 import { rowOf } from '../setting.ts';
 import type { SettingName, Settings } from '../settings.ts';
+import type { Notice } from '../settings-file.ts';
 import { MEMBER_SETTINGS } from '../table/member.ts';
 import { invalidValue, UsageError } from '../usage-error.ts';
 import { parseDurationMs } from '../value-types.ts';
@@ -19,7 +19,6 @@ import { authOptions } from './auth-options.ts';
 import { browserGuardFlags, exposureNotices } from './exposure.ts';
 import { enabledFeatureGates, SERVED_GATES } from './feature-gates.ts';
 import { type LogOptions, logOptions } from './log-options.ts';
-import type { Notice } from './sources.ts';
 import { takeoverOptions } from './takeover-options.ts';
 import { clientTls, peerTls, type TlsChoice } from './tls-options.ts';
 
@@ -147,7 +146,7 @@ function configOf(settings: Settings, urls: MemberUrls): MemberConfig {
     : [{ name, peerUrls: urls.advertisePeer }];
   const dataDir = resolve(settings.get('data-dir') || `${name}.etcd`);
   // A member with data already knows its cluster. As in etcd, the bootstrap flags apply only to its first start.
-  if (!existsSync(join(dataDir, 'FORMAT'))) checkSelf(name, urls.advertisePeer, initialCluster);
+  if (!settings.files.exists(join(dataDir, 'FORMAT'))) checkSelf(name, urls.advertisePeer, initialCluster);
   return {
     name,
     dataDir,

@@ -112,7 +112,7 @@ export async function runApiServer(
 }
 
 /** Returns the server's options for which nothing has to be read or opened. */
-function plainOptions(settings: ApiServerSettings, options: RunOptions) {
+export function plainOptions(settings: ApiServerSettings, options: RunOptions) {
   const { clock = machineClock, storeClock = machineClock, random = nodeRandom, ownRoutes, storeServers } = options;
   return {
     clock,

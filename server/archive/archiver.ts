@@ -8,24 +8,34 @@ import type { ArchiveSettings } from '../../config/backup-options.ts';
 import { sleep } from '../../io/timers.ts';
 import type { Member } from '../../member/member.ts';
 import type { MetricSample } from '../../member/observer.ts';
+import type { Host } from '../host/host.ts';
+import { pollUntil } from '../host/wait.ts';
 import { GENERATION_RANGE, parseGeneration } from '../master/generation/records.ts';
-import { SETTINGS_LIMITS } from '../master/settings/limits.ts';
-import { writerOf } from '../master/state/generation.ts';
-import { MASTER_LIMITS } from '../master/state/limits.ts';
+import { writerOf } from '../master/state/generation/generation.ts';
 import type { Logger } from '../process/log.ts';
 import { readCertificates } from './certificates.ts';
-import { openArchive } from './open.ts';
+
+/** How long a changed backup is watched for failures: by the leader at most, by the others at least. */
+const TRIAL_MS = { least: 1_000, most: 15_000 };
+
+/** The machine on which an archiver finds the archive and the certificates. */
+export type ArchiverHost = Pick<Host, 'openArchive' | 'disk' | 'files'>;
+
+interface Dependencies {
+  readonly logger: Logger;
+  readonly host: ArchiverHost;
+}
 
 /** The continuous backup of a member, whose archive can change while the member runs. */
 export class MemberBackup {
   readonly #member: Member;
-  readonly #logger: Logger;
+  readonly #dependencies: Dependencies;
   #settings: ArchiveSettings | undefined;
   #archiver: Archiver | undefined;
 
-  constructor(member: Member, settings: ArchiveSettings | undefined, logger: Logger) {
+  constructor(member: Member, settings: ArchiveSettings | undefined, dependencies: Dependencies) {
     this.#member = member;
-    this.#logger = logger;
+    this.#dependencies = dependencies;
     this.#start(settings);
   }
 
@@ -55,13 +65,12 @@ export class MemberBackup {
   /** Resolves when the archiver has worked for a while, or has a restorable point. Errors: Error if it fails. */
   async watchForFailure(): Promise<void> {
     const { clock } = this.#member.io;
-    const { least, most } = SETTINGS_LIMITS.archiveTrialMs;
-    await sleep(clock, least);
-    for (const untilMs = clock.nowMs() + most; clock.nowMs() < untilMs; await sleep(clock, MASTER_LIMITS.retryMs)) {
+    await sleep(clock, TRIAL_MS.least);
+    await pollUntil(clock, { timeoutMs: TRIAL_MS.most }, () => {
       const status = this.#archiver?.status();
       if (status?.isFailing === true) throw new Error(`it cannot use the archive: ${this.#archiver?.failure}`);
-      if (status?.isLeader !== true || status.revision > 0) return;
-    }
+      return status?.isLeader !== true || status.revision > 0 || undefined;
+    });
   }
 
   async metrics(): Promise<readonly MetricSample[]> {
@@ -76,7 +85,7 @@ export class MemberBackup {
   #start(settings: ArchiveSettings | undefined): void {
     this.#settings = settings;
     this.#member.replica.follow(undefined);
-    this.#archiver = settings && startArchiver(this.#member, settings, this.#logger);
+    this.#archiver = settings && startArchiver(this.#member, settings, this.#dependencies);
   }
 }
 
@@ -88,13 +97,13 @@ export function locationOf({ target }: ArchiveSettings): string {
   return target.type === 'file' ? target.path : `${target.s3.bucketUrl}${target.s3.prefix}`;
 }
 
-function startArchiver(member: Member, settings: ArchiveSettings, logger: Logger): Archiver {
+function startArchiver(member: Member, settings: ArchiveSettings, { logger, host }: Dependencies): Archiver {
   const { certificates, retention } = settings;
-  const archive = openArchive(settings, { writer: member });
+  const archive = host.openArchive(settings, { writer: member });
   logger.info({ location: locationOf(settings), encrypted: archive.isEncrypted }, 'continuous backup is on');
   if (certificates !== undefined && !archive.isEncrypted)
     logger.warn({}, 'without --backup-key-file the archive is not encrypted and omits the certificates and keys');
-  const files = certificates && (() => readCertificates(certificates));
+  const files = certificates && (() => readCertificates(certificates, host));
   // Masters without nodes write nothing, and a restore must still see that they run.
   const limits = { heartbeatMs: CLOCK_LIMITS.masterHeartbeatMs };
   const ofMaster = certificates?.layout === 'master' && { limits, ...followGeneration(member) };

@@ -1,14 +1,13 @@
-import { existsSync, readFileSync } from 'node:fs';
-import { readdir, readFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import type { Files } from '../../backup/files.ts';
 import type { CertDirectory } from '../../config/backup-options.ts';
 import { UsageError } from '../../config/usage-error.ts';
+import { DiskError, type FileReader } from '../../io/interfaces.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
-import { errnoOf } from '../../io/node/disk-error.ts';
 import { isKeyPair, isSignedWithin } from '../../pki/verify.ts';
+import type { Host } from '../host/host.ts';
 import { parseChecked } from '../master/state/checked-files.ts';
-import { pathsOf, readRecord } from '../master/state/directory.ts';
+import { type MasterPaths, pathsOf, readRecord } from '../master/state/directory.ts';
 import { readKeys, SHARED_FILES } from '../master/state/keys/authorities.ts';
 import { masterLeaves } from '../master/state/keys/credentials.ts';
 import { REVOKED_FILE } from '../master/state/revocations.ts';
@@ -22,27 +21,29 @@ const ARCHIVED =
   /^(?:master|server)\/((?:pki\/|front-proxy\/)?\w[\w.-]*\.(?:crt|key|pub|pem)|(?:cluster|revoked)\.json)$/;
 
 /** Reads the certificates and keys of a control plane. A directory that does not exist yet has none. */
-export async function readCertificates({ layout, path }: CertDirectory): Promise<Files> {
+export async function readCertificates(
+  { layout, path }: CertDirectory,
+  host: Pick<Host, 'disk' | 'files'>,
+): Promise<Files> {
   const files = new Map<string, Uint8Array>();
   for (const folder of ['', 'pki/', 'front-proxy/']) {
-    const names = await readdir(join(path, folder)).catch((error: unknown) => {
-      if (errnoOf(error) === 'ENOENT') return [];
+    const names = await host.disk.list(join(path, folder)).catch((error: unknown) => {
+      if (error instanceof DiskError && error.code === 'NOT_FOUND') return [];
       throw error;
     });
-    for (const name of names.sort()) {
+    for (const name of names) {
       const archived = `${layout}/${folder}${name}`;
-      if (ARCHIVED.test(archived)) files.set(archived, await readFile(join(path, folder, name)));
+      if (ARCHIVED.test(archived)) files.set(archived, await host.disk.readFile(join(path, folder, name)));
     }
   }
-  return layout === 'master' ? withoutDamage(files, path) : files;
+  return layout === 'master' ? withoutDamage(files, pathsOf(dirname(path), host.files)) : files;
 }
 
 /**
  * Returns a master's files as they should be. While that is unknown, it returns none, so the archive keeps the last set.
  * Errors: ExitError that names a damaged file.
  */
-function withoutDamage(files: Map<string, Uint8Array>, pki: string): Files {
-  const paths = pathsOf(dirname(pki));
+function withoutDamage(files: Map<string, Uint8Array>, paths: MasterPaths): Files {
   const text = (name: string): string => Buffer.from(files.get(`master/${name}`) ?? []).toString();
   const { authorities, hasSpare } = readKeys(paths);
   const records = [COPY_FILE, ...(files.has(`master/${REVOKED_FILE}`) ? [REVOKED_FILE] : [])];
@@ -68,9 +69,9 @@ export function layoutOf(files: Files): CertDirectory['layout'] | undefined {
 }
 
 /** Checks that writing the files replaces no different ones. Errors: UsageError. */
-export function checkCertificates(files: Files, directory: string): void {
+export function checkCertificates(files: Files, directory: string, existing: FileReader): void {
   for (const [path, content] of placed(files, directory)) {
-    if (existsSync(path) && !readFileSync(path).equals(content))
+    if (existing.exists(path) && !existing.read(path).equals(content))
       throw new UsageError(`${path} differs from the archived file: move it away, or choose another --cert-dir`);
   }
 }

@@ -11,7 +11,8 @@ import { findSettings } from '../master/recovery/settings.ts';
 import { initialSettings } from '../master/settings/convert.ts';
 import { transformersOf } from '../master/settings/stored-secrets.ts';
 import { MASTERS_PREFIX } from '../master/state/records.ts';
-import { RECORD_KEY, type SettingsRecord } from '../master/state/settings/record.ts';
+import type { SettingsRecord } from '../master/state/settings/record.ts';
+import { SETTINGS_RECORD } from '../master/state/settings/record.ts';
 import { releaseOfData, releaseStateOf } from '../master/state/settings/release.ts';
 import { type ClusterSettings, textIn } from '../master/state/settings/values.ts';
 import type { BackendValues } from './current-values.ts';
@@ -92,7 +93,7 @@ export async function findStorage(
   let isOfMasters = false;
   for await (const { key, value } of values.under(MASTERS_PREFIX)) {
     isOfMasters = true;
-    if (key === RECORD_KEY) record = JSON.parse(utf8Text(value)) as SettingsRecord;
+    if (key === SETTINGS_RECORD.key) record = JSON.parse(utf8Text(value)) as SettingsRecord;
   }
   const copy = archivedCopy(files);
   const kept = copy?.settings ?? (files.size === 0 ? cluster : undefined) ?? initialSettings(copy?.shared ?? {});

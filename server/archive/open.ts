@@ -13,7 +13,7 @@ import type { Member } from '../../member/member.ts';
 /** The file in a member's data directory that names the directory in which it has seen its archive. */
 const RECEIPT = '.backup-directory';
 
-interface Use {
+export interface ArchiveUse {
   /** The attempts of a request to S3. */
   readonly attempts?: number;
   /** The member whose archiver uses the archive. */
@@ -21,7 +21,7 @@ interface Use {
 }
 
 /** Opens an archive without contacting it. The caller must close its store. */
-export function openArchive({ target, keys }: ArchiveSettings, { attempts, writer }: Use = {}): Archive {
+export function openArchive({ target, keys }: ArchiveSettings, { attempts, writer }: ArchiveUse = {}): Archive {
   const receipt = writer && join(writer.config.dataDir, RECEIPT);
   const io = { clock: nodeClock, random: nodeRandom, attempts };
   const store = target.type === 'file' ? new FileStore(target.path, receipt) : new S3Store(target.s3, io);
@@ -29,8 +29,12 @@ export function openArchive({ target, keys }: ArchiveSettings, { attempts, write
 }
 
 /** Runs a command on an archive. A wrong key and a point outside the archive become usage errors. */
-export async function withArchive<T>(settings: ArchiveSettings, work: (archive: Archive) => Promise<T>): Promise<T> {
-  const archive = openArchive(settings, { attempts: S3_LIMITS.commandAttempts });
+export async function withArchive<T>(
+  settings: ArchiveSettings,
+  work: (archive: Archive) => Promise<T>,
+  host = { openArchive },
+): Promise<T> {
+  const archive = host.openArchive(settings, { attempts: S3_LIMITS.commandAttempts });
   try {
     return await work(archive);
   } catch (error) {

@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -14,19 +13,19 @@ import type { BackupRestoreSettings } from '../../config/backup-command-options.
 import type { CertDirectory } from '../../config/backup-options.ts';
 import type { RestoreSettings } from '../../config/snapshot-options.ts';
 import { UsageError } from '../../config/usage-error.ts';
-import { nodeClock } from '../../io/node/clock.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
 import { restoreRows } from '../../member/start/restore-etcd-file.ts';
 import type { Backend } from '../../storage/backend/backend.ts';
 import { rocksStore } from '../../storage/backend/rocks.ts';
 import { etcdSnapshot } from '../../storage/etcd-file/snapshot-stream.ts';
 import { formedStore } from '../../storage/snapshots/backend-forms.ts';
+import type { Host } from '../host/host.ts';
 import { firstRevision } from '../master/recovery/revision.ts';
 import { assertNotForeign, pathsOf } from '../master/state/directory.ts';
 import { checkCertificates, layoutOf, writeCertificates } from './certificates.ts';
 import { progressOf, whileWaiting } from './progress.ts';
 import { counted, pointData, type Report } from './reports.ts';
-import { restoreConfig, restoreIo } from './snapshot-restore.ts';
+import { restoreConfig } from './snapshot-restore.ts';
 
 export const LACKS_KEYS =
   '--restore: the archive lacks the keys of masters, which only an encrypted one has; use keelson backup restore';
@@ -35,33 +34,43 @@ export const LACKS_KEYS =
 type Fill = (backend: Backend) => Promise<Restored>;
 
 /** Runs `keelson backup restore`. A failure leaves no data behind. Errors: ArchiveError, UsageError, DiskError. */
-export async function restoreReport(archive: Archive, settings: BackupRestoreSettings): Promise<Report> {
+export async function restoreReport(archive: Archive, settings: BackupRestoreSettings, host: Host): Promise<Report> {
+  const { warn } = host;
   const { target, snapshotFile } = settings;
-  const plan = await whileWaiting('Listing the archive', planRestore(archive, target, settings.timeline));
+  const plan = await whileWaiting('Listing the archive', planRestore(archive, target, settings.timeline), host);
   const { timeline } = plan.listing;
   const files = await newestFiles(archive, timeline, ({ message }) =>
     warn(`${message}; using earlier certificates and keys`),
   );
   const layout = layoutOf(files);
-  const { member, certDir, command, isMaster = false } = destinationOf(settings, layout);
-  if (certDir !== undefined) checkCertificates(files, certDir);
+  const { member, certDir, command, isMaster = false } = destinationOf(settings, layout, host);
+  if (certDir !== undefined) checkCertificates(files, certDir, host.files);
   // The check takes seconds. Where it only warns, the restore proceeds meanwhile.
-  const checked = snapshotFile === undefined ? started(checkSource(archive, settings, layout)) : undefined;
+  const checked = snapshotFile === undefined ? started(checkSource(archive, { ...settings, layout }, host)) : undefined;
   if (settings.startsMaster === true) await checked;
   for (const warning of plan.warnings) warn(warning);
   // A fixed increase would put a master's revisions ahead of the clock. Its first start raises them again.
-  const ofMaster = settings.startsMaster === true ? undefined : firstRevision(plan.highestRevision, Date.now());
+  const ofMaster =
+    settings.startsMaster === true ? undefined : firstRevision(plan.highestRevision, host.clock.wallMs());
   const raiseTo = isMaster ? ofMaster : raisedRevision(plan, member.bumpRevision);
   const attempt = (base: Base): Promise<Restored> => {
     const fill: Fill = async (backend) => {
-      const options = { archive, backend, raiseTo, dropAuth: member.dropAuth, onProgress: progressOf('Restoring') };
+      const options = {
+        archive,
+        backend,
+        raiseTo,
+        dropAuth: member.dropAuth,
+        onProgress: progressOf('Restoring', host),
+      };
       const restored = await restoreInto(plan, base, options);
       await checked;
       // Before the data takes effect, so that no server starts on it and creates another CA.
-      if (certDir !== undefined) await writeCertificates(files, certDir);
+      if (certDir !== undefined) await writeCertificates(files, certDir, host.disk);
       return restored;
     };
-    return snapshotFile === undefined ? toDirectory(member, { plan, base, raiseTo, fill }) : toFile(snapshotFile, fill);
+    return snapshotFile === undefined
+      ? toDirectory(member, { plan, base, raiseTo, fill }, host)
+      : toFile(snapshotFile, fill);
   };
   const { point, keys, leases } = await fromAnyBase(plan, attempt, ({ message }) =>
     warn(`${message}; using an earlier base`),
@@ -87,12 +96,15 @@ export async function restoreReport(archive: Archive, settings: BackupRestoreSet
 /** Two clusters with the same keys and nodes would work against each other, so a master does not start beside its source. */
 async function checkSource(
   archive: Archive,
-  { startsMaster = false }: BackupRestoreSettings,
-  layout: CertDirectory['layout'] | undefined,
+  { startsMaster = false, layout }: BackupRestoreSettings & { readonly layout: CertDirectory['layout'] | undefined },
+  { clock, warn, printProgress }: Host,
 ): Promise<void> {
   const { masterHeartbeatMs, uploadMs, watchMs } = CLOCK_LIMITS;
-  const watch = { clock: nodeClock, quietMs: layout === 'master' ? masterHeartbeatMs + uploadMs : watchMs };
-  const running = await whileWaiting('Checking that the source has stopped', findRunningSource(archive, watch));
+  const watch = { clock, quietMs: layout === 'master' ? masterHeartbeatMs + uploadMs : watchMs };
+  const running = await whileWaiting('Checking that the source has stopped', findRunningSource(archive, watch), {
+    clock,
+    printProgress,
+  });
   if (running === undefined) return;
   const fact = `the cluster that writes timeline ${running} is still running`;
   if (startsMaster)
@@ -109,7 +121,11 @@ interface Destination {
 }
 
 /** Places the store and the certificates where the kind of server that archived them expects them. */
-function destinationOf(settings: BackupRestoreSettings, layout: CertDirectory['layout'] | undefined): Destination {
+function destinationOf(
+  settings: BackupRestoreSettings,
+  layout: CertDirectory['layout'] | undefined,
+  host: Host,
+): Destination {
   const { member, certDir, snapshotFile } = settings;
   const flags = `--name ${member.name} --data-dir ${member.dataDir}`;
   if (settings.startsMaster === true && layout !== 'master') throw new UsageError(LACKS_KEYS);
@@ -126,13 +142,13 @@ function destinationOf(settings: BackupRestoreSettings, layout: CertDirectory['l
   }
   if (member.initialCluster.length > 1)
     throw new UsageError('--initial-cluster: restore one master, and let the others join it');
-  const paths = pathsOf(member.dataDir);
+  const paths = pathsOf(member.dataDir, host.files);
   assertNotForeign(paths);
-  if (existsSync(paths.record))
+  if (host.files.exists(paths.record))
     throw new UsageError(`--data-dir: ${paths.root} belongs to a master; a restore needs an empty or new directory`);
   const command = `server --init --data-dir ${paths.root}`;
   // A new cluster ID keeps out the masters of an earlier restore, which have the same keys.
-  const initialClusterToken = randomBytes(16).toString('hex');
+  const initialClusterToken = host.random.hex(16);
   return {
     member: { ...member, dataDir: paths.store, initialClusterToken },
     certDir: paths.pki,
@@ -144,13 +160,18 @@ function destinationOf(settings: BackupRestoreSettings, layout: CertDirectory['l
 async function toDirectory(
   member: RestoreSettings,
   how: { readonly plan: Plan; readonly base: Base; readonly raiseTo: number | undefined; readonly fill: Fill },
+  host: Host,
 ): Promise<Restored> {
   const { plan, base, raiseTo = 0, fill } = how;
   // The cluster id derives from this text, so members that were restored to different points reject each other.
   const { listing, target, end } = plan;
   const origin = [listing.timeline.id, JSON.stringify(target), target.type === 'latest' && end.index, raiseTo];
   const token = [member.initialClusterToken, ...origin, member.dropAuth].join('/');
-  return restoreRows(restoreConfig(member), restoreIo(), { token, neededBytes: base.sizeBytes, load: fill });
+  return restoreRows(restoreConfig(member), await host.openStorage(), {
+    token,
+    neededBytes: base.sizeBytes,
+    load: fill,
+  });
 }
 
 async function toFile(path: string, fill: Fill): Promise<Restored> {
@@ -193,8 +214,4 @@ function nextStep({ initialCluster }: RestoreSettings): string {
   return initialCluster.length > 1
     ? 'Restore the other members to the same point before you start any, then start each:'
     : 'Start it; with the same --backup-url it begins a new timeline:';
-}
-
-function warn(text: string): void {
-  process.stderr.write(`keelson: warning: ${text}\n`);
 }

@@ -1,4 +1,4 @@
-import { FIRST, type Generation } from '../master/state/generation.ts';
+import { FIRST, type Generation } from '../master/state/generation/generation.ts';
 
 /**
  * The headers with which a master's `/readyz` informs balancers. Anonymous users can read them, so they hold opaque

@@ -1,4 +1,4 @@
-import { FIRST } from '../master/state/generation.ts';
+import { FIRST } from '../master/state/generation/generation.ts';
 import { parseGeneration, READINESS_HEADERS } from './headers.ts';
 import { BALANCE_LIMITS } from './limits.ts';
 import type { Backend, Servers } from './servers.ts';

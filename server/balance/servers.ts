@@ -1,4 +1,4 @@
-import { FIRST } from '../master/state/generation.ts';
+import { FIRST } from '../master/state/generation/generation.ts';
 import type { GenerationLabel } from './headers.ts';
 
 /** One API server behind the balancer. */

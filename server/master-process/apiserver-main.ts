@@ -1,4 +1,4 @@
-// The entry point of the process that server/master/run/api-server.ts starts.
+// The entry point of the process that `apiserver-child.ts` starts.
 import { clearHeapFlag } from '../../io/node/collector.ts';
 import { openBundle } from '../process/bundle.ts';
 

@@ -1,36 +1,24 @@
 import { once } from 'node:events';
 import { Socket } from 'node:net';
 import { join } from 'node:path';
-import { GuardedSockets } from '../../apiserver/http/guarded-sockets.ts';
-import { pemBlocks } from '../../base/pem.ts';
 import { VERSION } from '../../base/version.ts';
-import { type ApiServerSettings, apiServerSettings } from '../../config/apiserver/options.ts';
-import { archiveSettings } from '../../config/backup-options.ts';
+import type { ApiServerSettings } from '../../config/apiserver/options.ts';
 import { readPem } from '../../config/files.ts';
-import { Settings } from '../../config/settings.ts';
 import { EXIT, ExitError } from '../../config/usage-error.ts';
-import { nodeClock } from '../../io/node/clock.ts';
 import { checkKeyPair } from '../../pki/pem.ts';
 import { checkReloads } from '../apiserver/encryption.ts';
 import { runApiServer } from '../apiserver/run.ts';
 import { generationHeader } from '../balance/headers.ts';
-import { portTakerOf } from '../master/adopt/local.ts';
-import { joinRoutes } from '../master/membership/routes.ts';
-import { repeatTasks } from '../master/reconciler/reconciler.ts';
-import { MasterGuard } from '../master/revocation/guard.ts';
-import type { Assignment, MemberState, Report } from '../master/run/runtime.ts';
-import { withoutNodeTokens } from '../master/state/audit/events.ts';
-import { recordQueued } from '../master/state/audit/queue.ts';
-import { digestOf, readAuthorities } from '../master/state/keys/authorities.ts';
-import { clusterKeys } from '../master/state/keys/credentials.ts';
-import { readCopy } from '../master/state/settings/copy.ts';
-import { listMasters } from '../master/status/api-servers.ts';
-import { STATUS_LIMITS } from '../master/status/limits.ts';
+import { nodeHost } from '../host/node.ts';
+import type { Assignment, ServerReport } from '../master/run/runtime.ts';
+import { type ServingProcess, serveAssignment } from '../master/run/serve-api.ts';
+import { pathsOf } from '../master/state/directory.ts';
 import { Parts } from '../parts.ts';
 import { causeOf } from '../process/ending.ts';
 import { createLogger, type Logger } from '../process/log.ts';
 import { attachToParent, FIRST_PIPE, sendHeartbeats } from '../process/part-process.ts';
 import { reread } from '../process/reread.ts';
+import type { MemberState } from './apiserver-child.ts';
 import { SilentMasters } from './silent-masters.ts';
 import { connectStore } from './store-link/client.ts';
 
@@ -48,70 +36,30 @@ export async function main(): Promise<void> {
   await parts.stop();
 }
 
-function report(message: Report): void {
+function report(message: ServerReport): void {
   process.send?.(message, () => undefined);
 }
 
 async function serve(assignment: Assignment, parts: Parts): Promise<void> {
-  const { version, settings: json, paths, record, log, member } = assignment;
+  const { version, root, record, log, member } = assignment;
   if (version !== VERSION)
     throw new ExitError(EXIT.failure, `Keelson ${VERSION} is installed, but ${version} runs: restart this master`);
   const logger = createLogger(log, { server: record.address });
-  const given = Settings.fromJSON(json);
-  const settings = apiServerSettings(given);
   // Only a new process gets a new link.
   const kv = connectStore(new Socket({ fd: FIRST_PIPE }).once('close', () => process.exit(EXIT.failure)));
   const silentMasters = new SilentMasters(kv, member);
   const memberState = followMember(silentMasters);
-  const authorities = readAuthorities(paths);
-  const { peerUrl, shared } = record;
-  const readSettings = () => readCopy(paths) ?? { shared, encrypts: settings.encryption !== undefined };
-  const trusted = pemBlocks(authorities['sa.pub']).map(({ pem }) => pem);
-  const serviceAccountKeys = [...trusted, ...(settings.serviceAccountKeys ?? [])];
-  const kubelets = followKubeletCertificate(settings.kubelets, { pki: paths.pki, logger });
-  const encryption = settings.encryption && {
-    encryption: checkReloads(settings.encryption, () => memberState()?.encryptionDigest),
+  const start: ServingProcess['start'] = (settings, options) => {
+    const kubelets = followKubeletCertificate(settings.kubelets, { pki: pathsOf(root).pki, logger });
+    const encryption = settings.encryption && checkReloads(settings.encryption, () => memberState()?.encryptionDigest);
+    return runApiServer({ ...settings, ...(encryption && { encryption }), kubelets }, kv, logger, {
+      ...options,
+      memberBytes: () => memberState()?.memberBytes ?? 0,
+      silentServers: silentMasters.servers,
+      readinessHeaders: () => ({ ...silentMasters.headers, ...generationHeader(record.lineage?.generation) }),
+    });
   };
-  const guard = new MasterGuard({ kv, pki: paths.pki, peerUrl, logger });
-  const guarded = new GuardedSockets(guard);
-  parts.add(() =>
-    repeatTasks(
-      { clock: nodeClock, logger },
-      guard.tasks(() => guarded.dropRevoked()),
-    ),
-  );
-  const options = {
-    guarded,
-    keys: await clusterKeys(paths),
-    ownRoutes: joinRoutes({ kv, authorities, peerUrl, readSettings, wallMs: Date.now, logger }),
-    listMasters: () => listMasters(kv, record, { timeoutMs: STATUS_LIMITS.listMastersMs }).catch(() => undefined),
-    archive: archiveSettings(given, process.env),
-    memberBytes: () => memberState()?.memberBytes ?? 0,
-    silentServers: silentMasters.servers,
-    readinessHeaders: () => ({ ...silentMasters.headers, ...generationHeader(record.lineage?.generation) }),
-    takePort: portTakerOf(record),
-    wrapAudit: withoutNodeTokens,
-    onControllersExit: (reason: string) => report({ type: 'controllersExited', reason }),
-  };
-  const server = await parts.start(
-    () => runApiServer({ ...settings, ...encryption, serviceAccountKeys, kubelets }, kv, logger, options),
-    (running) => running.close(),
-  );
-  report({ type: 'listening', port: Number(new URL(server.url).port || 443), digest: digestOf(authorities) });
-  await server.ready;
-  parts.add(() => server.followSigned((pem) => guard.noteSigned(pem)));
-  parts.add(() => {
-    let { audit } = server;
-    const run = (): Promise<void> => recordQueued({ paths, record }, kv, () => audit);
-    const stop = repeatTasks({ clock: nodeClock, logger }, [
-      { failure: 'cannot record the audit events of commands', run },
-    ]);
-    return () => {
-      stop();
-      audit = undefined;
-    };
-  });
-  report({ type: 'ready' });
+  await serveAssignment(assignment, { host: nodeHost, kv, logger, parts, report, start });
 }
 
 /** Follows the member's state, and returns a function that returns the latest. */

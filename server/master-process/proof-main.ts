@@ -1,4 +1,4 @@
-// The entry point of the process that `part.ts` starts.
+// The entry point of the process that `proof-child.ts` starts.
 import { setPriority } from 'node:os';
 import { clearHeapFlag } from '../../io/node/collector.ts';
 import { PROOF_LIMITS } from '../master/backup/limits.ts';

@@ -2,7 +2,7 @@ import { S3_LIMITS } from '../../backup/limits.ts';
 import { messageOf } from '../../base/error-message.ts';
 import { sizeText } from '../../base/size-text.ts';
 import { requiredArchive } from '../../config/backup-command-options.ts';
-import { Settings, type SettingsJson } from '../../config/settings.ts';
+import { Settings } from '../../config/settings.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { freeDiskBytes } from '../../io/node/free-space.ts';
 import { collectGarbage, memoryLimitBytes } from '../../io/node/memory.ts';
@@ -10,20 +10,12 @@ import { sleep } from '../../io/timers.ts';
 import { drillArchive } from '../archive/drill.ts';
 import { openArchive } from '../archive/open.ts';
 import { PROOF_LIMITS } from '../master/backup/limits.ts';
+import type { ProofAssignment } from '../master/backup/reconcilers.ts';
 import type { Verdict } from '../master/backup/records.ts';
-import { type Goal, judgeDrill } from '../master/backup/verdict.ts';
-import type { MasterPaths } from '../master/state/directory.ts';
+import { judgeDrill } from '../master/backup/verdict.ts';
+import { pathsOf } from '../master/state/directory.ts';
 import { readCopy } from '../master/state/settings/copy.ts';
 import { attachToParent } from '../process/part-process.ts';
-
-/** The only message from a master to the process of a proof. */
-export interface Assignment {
-  readonly settings: SettingsJson;
-  readonly paths: MasterPaths;
-  /** Where the copy goes. The master removes it. */
-  readonly directory: string;
-  readonly goal: Goal;
-}
 
 /** The response, after which the master kills the process. */
 export type Report = Verdict | { readonly obstacle: string };
@@ -32,22 +24,22 @@ export type Report = Verdict | { readonly obstacle: string };
 export function main(): void {
   attachToParent('backup proof', { isExpendable: true });
   const send = (report: Report): unknown => process.send?.(report);
-  process.once('message', (assignment: Assignment) =>
-    Promise.race([enforceBudget(assignment.paths), prove(assignment)]).then(send, (error: unknown) =>
+  process.once('message', (assignment: ProofAssignment) =>
+    Promise.race([enforceBudget(assignment), prove(assignment)]).then(send, (error: unknown) =>
       send({ obstacle: messageOf(error) }),
     ),
   );
 }
 
-async function prove({ settings, paths, directory, goal }: Assignment): Promise<Verdict> {
+async function prove({ settings, root, directory, goal }: ProofAssignment): Promise<Verdict> {
   const archive = openArchive(requiredArchive(Settings.fromJSON(settings)), { attempts: S3_LIMITS.commandAttempts });
-  const options = { timeline: goal.timeline, directory, cluster: readCopy(paths)?.settings };
+  const options = { timeline: goal.timeline, directory, cluster: readCopy(pathsOf(root))?.settings };
   // An operator who sees the proof may discard the earlier keys.
   return judgeDrill(drillArchive(archive.withFirstKey(), { ...options, target: { type: 'latest' } }), goal);
 }
 
 /** Rejects as soon as this process takes memory or disk space that the master needs. */
-async function enforceBudget({ root }: MasterPaths): Promise<never> {
+async function enforceBudget({ root }: ProofAssignment): Promise<never> {
   const { memoryShare, leastMemoryBytes, freeDiskBytes: reserveBytes, lookMs } = PROOF_LIMITS;
   const budgetBytes = Math.max(leastMemoryBytes, memoryShare * memoryLimitBytes());
   for (; ; await sleep(nodeClock, lookMs)) {

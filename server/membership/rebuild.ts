@@ -1,13 +1,13 @@
+import { createFailure } from '../../config/usage-error.ts';
 import { type Disk, DiskError } from '../../io/interfaces.ts';
 import { kindOfDirectory, lockDirectories } from '../../member/start/data-directory.ts';
 import { rejoinId, setDirectoryAside } from '../../member/start/rejoin.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
+import { CALL } from '../host/limits.ts';
+import { explainErrors } from '../process/explain.ts';
 import {
   add,
   assertWell,
-  CALL,
-  createFailure,
-  explainErrors,
   formatMember,
   initialCluster,
   promote,

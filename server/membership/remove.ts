@@ -1,10 +1,13 @@
+import { createFailure } from '../../config/usage-error.ts';
 import type { KvClient } from '../../etcd-client/kv-client.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
-import { hostOf } from '../master/state/derived-settings.ts';
-import { using } from '../master/state/store-client.ts';
+import { CALL } from '../host/limits.ts';
+import { hostOf } from '../host/url.ts';
+import { using } from '../host/wait.ts';
+import { explainErrors } from '../process/explain.ts';
 import { removeById } from './changes.ts';
-import { CALL, createFailure, explainErrors, formatMember, leaderAsSeenBy, transferLeadership } from './steps.ts';
+import { formatMember, leaderAsSeenBy, transferLeadership } from './steps.ts';
 
 export interface RemoveOptions {
   readonly clock: Clock;

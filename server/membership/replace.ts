@@ -1,10 +1,10 @@
+import { createFailure } from '../../config/usage-error.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
+import { CALL } from '../host/limits.ts';
+import { explainErrors } from '../process/explain.ts';
 import {
   add,
   assertWell,
-  CALL,
-  createFailure,
-  explainErrors,
   formatMember,
   initialCluster,
   leaderAsSeenBy,

@@ -1,12 +1,11 @@
 import { StoreError } from '../../base/store-error.ts';
-import { type ErrorDetails, EXIT, ExitError } from '../../config/usage-error.ts';
+import { createFailure } from '../../config/usage-error.ts';
 import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { statusOf } from '../../etcd-client/status.ts';
-import { DiskError } from '../../io/interfaces.ts';
 import { sleep } from '../../io/timers.ts';
 import type { Member } from '../../proto/gen/etcd.ts';
-import { MASTER_LIMITS } from '../master/state/limits.ts';
-import { problemIn } from '../process/connection-problem.ts';
+import { CALL, HOST_LIMITS } from '../host/limits.ts';
+import { explainError, explainErrors } from '../process/explain.ts';
 import { addLearner, type ClusterAccess, promoteLearner, removeById } from './changes.ts';
 
 /** The options of the steps that change a cluster's members. */
@@ -21,8 +20,6 @@ export interface StepOptions extends ClusterAccess {
   readonly say: (line: string) => void;
 }
 
-/** Options of a call that changes or lists members. */
-export const CALL = { timeoutMs: MASTER_LIMITS.callMs };
 const STATUS = { timeoutMs: 3_000 };
 
 /**
@@ -101,7 +98,7 @@ export async function waitUntilStarted(
   how: (members: readonly Member[]) => string,
 ): Promise<void> {
   let isAnnounced = false;
-  for (const untilMs = clock.nowMs() + timeoutMs; ; await sleep(clock, MASTER_LIMITS.retryMs)) {
+  for (const untilMs = clock.nowMs() + timeoutMs; ; await sleep(clock, HOST_LIMITS.retryMs)) {
     const { members } = await explainErrors(
       cluster.memberList({ linearizable: true }, CALL),
       'cannot list the members',
@@ -133,45 +130,11 @@ export async function promote(options: StepOptions, ID: bigint): Promise<void> {
   say(`${name} votes`);
 }
 
-/** Awaits `work`, and converts a store error to a readable message. */
-export async function explainErrors<T>(work: Promise<T>, what: string): Promise<T> {
-  return work.catch((error: unknown) => {
-    throw explainError(error, what);
-  });
-}
-
-function explainError(error: unknown, what: string): unknown {
-  if (error instanceof DiskError) return createFailure(`${what}: ${error.message}`, { cause: error });
-  return error instanceof StoreError ? createFailure(`${what}: ${reasonOf(error)}`, { cause: error }) : error;
-}
-
-const WITHOUT_QUORUM: ReadonlySet<StoreError['code']> = new Set([
-  'NO_LEADER',
-  'TIMEOUT',
-  'TIMEOUT_LEADER_FAILURE',
-  'TIMEOUT_CONNECTION_LOST',
-  'DEADLINE_EXCEEDED',
-]);
-
-/** Explains a failed call: no quorum, a rejection, or a connection failure with its likely cause. */
-function reasonOf(error: StoreError): string {
-  const { text } = statusOf(error);
-  const problem = problemIn(error.message);
-  if (problem !== undefined)
-    return `no connection to the store (${problem.cause}): ${problem.advice ?? 'check that the members are running at these addresses'}`;
-  return WITHOUT_QUORUM.has(error.code) ? `${text}. Without a quorum nothing can be changed` : text;
-}
-
 /** Returns the --initial-cluster value for a newly added member, which must list exactly the cluster's members. */
 export function initialCluster(members: readonly Member[], ID: bigint, name: string): string {
   return members
     .flatMap((member) => member.peerURLs.map((url) => `${member.ID === ID ? name : member.name}=${url}`))
     .join();
-}
-
-/** Returns an error that ends the command with this message. */
-export function createFailure(text: string, details?: ErrorDetails): ExitError {
-  return new ExitError(EXIT.failure, text, details);
 }
 
 /** Formats a member for messages. */

@@ -1,7 +1,7 @@
 import { destination, multistream, type Logger as Pino, pino } from 'pino';
 import { isTransientFileError } from '../../config/error-class.ts';
 import type { LogOptions } from '../../config/member/log-options.ts';
-import type { Notice } from '../../config/member/sources.ts';
+import type { Notice } from '../../config/settings-file.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { PROCESS_LIMITS } from './limits.ts';
 

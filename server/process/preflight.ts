@@ -12,6 +12,8 @@ export interface ListenAddress {
   readonly port: number;
 }
 
+const SYSTEM = { bindOnce, checkDirectory };
+
 /** Checks the system's requirements before anything is written. Errors: UsageError. */
 export async function checkMember(options: MemberOptions): Promise<void> {
   const { config } = options;
@@ -29,10 +31,13 @@ export async function checkMember(options: MemberOptions): Promise<void> {
 }
 
 /** Like `checkMember`, for an API server. */
-export async function checkApiServer({ bindAddress, port, certDir }: ApiServerSettings): Promise<void> {
-  const flag = (await bindOnce(bindAddress, 0)) === undefined ? 'secure-port' : 'bind-address';
-  await assertCanListen([{ flag, host: bindAddress, port }]);
-  checkDirectory('cert-dir', certDir);
+export async function checkApiServer(
+  { bindAddress, port, certDir }: ApiServerSettings,
+  system = SYSTEM,
+): Promise<void> {
+  const flag = (await system.bindOnce(bindAddress, 0)) === undefined ? 'secure-port' : 'bind-address';
+  await assertCanListen([{ flag, host: bindAddress, port }], system);
+  system.checkDirectory('cert-dir', certDir);
 }
 
 /** Returns the addresses of the URLs that a flag names. */
@@ -53,13 +58,13 @@ export function addressesOf(flag: string, urls: readonly string[]): readonly Lis
  * One flag may use an address for several protocols; a conflict between two flags is detected when the server listens.
  * Errors: UsageError that names the flag.
  */
-export async function assertCanListen(addresses: readonly ListenAddress[]): Promise<void> {
+export async function assertCanListen(addresses: readonly ListenAddress[], system = SYSTEM): Promise<void> {
   const seen = new Set<string>();
   for (const address of addresses) {
     const name = `${address.host}:${address.port}`;
     if (seen.has(name)) continue;
     seen.add(name);
-    const code = await bindOnce(address.host, address.port);
+    const code = await system.bindOnce(address.host, address.port);
     if (code !== undefined) throw new UsageError(listenError(address, code), { isTransient: true });
   }
 }

@@ -1,5 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { describeEndedNode } from '../../base/node-life.ts';
+import type { OperatorAction } from '../../config/error-class.ts';
 import { leaveBlockedCalls } from './blocked-calls.ts';
 import type { Logger } from './log.ts';
 import { serviceManager } from './systemd.ts';
@@ -11,6 +12,8 @@ const STOP_MS = 20_000;
 export interface Ending {
   readonly code: number;
   readonly reason: string;
+  /** What the reason advises. */
+  readonly action?: OperatorAction | undefined;
 }
 
 /** The work of a process. */

@@ -1,4 +1,5 @@
 // Compares adoption's table with the real programs, and probes real etcds.
+
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
@@ -6,12 +7,12 @@ import { accepts, rowOf } from '../../config/setting.ts';
 import { SETTINGS, type SettingName, Settings } from '../../config/settings.ts';
 import { MEMBER_SETTINGS } from '../../config/table/member.ts';
 import { connectKvClient } from '../../etcd-client/grpc-client.ts';
+import { using } from '../../server/host/wait.ts';
 import { Findings } from '../../server/kubeadm/findings.ts';
 import { ruleOf } from '../../server/kubeadm/flag-table.ts';
 import { COMPONENTS, type Component } from '../../server/kubeadm/manifests.ts';
 import { probeEtcdLimits } from '../../server/master/adopt/etcd-limits.ts';
 import { upstreamDefaults } from '../../server/master/adopt/kubeadm.ts';
-import { using } from '../../server/master/state/store-client.ts';
 import { client, clientAt, temporaryFolder } from '../kit/cluster.ts';
 import { startRealEtcd } from '../kit/etcd.ts';
 import { parseHelpFlags, readHelp } from '../kit/help-text.ts';

@@ -2,6 +2,7 @@
  * Cuts the power at every disk operation of each procedure that writes a master's files. The disk is the simulator's,
  * which drops what was not synced. The simulator itself covers the member's log, joins and the protocols.
  */
+
 import assert from 'node:assert/strict';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -14,7 +15,7 @@ import type { Disk } from '../../io/interfaces.ts';
 import { checkCertificates, writeCertificates } from '../../server/archive/certificates.ts';
 import { restoreIo } from '../../server/archive/snapshot-restore.ts';
 import { restoreMasterSnapshot } from '../../server/master/recovery/restore-snapshot.ts';
-import { repairKeys, restoringFileOf } from '../../server/master/start/file-check.ts';
+import { repairKeys } from '../../server/master/start/file-check.ts';
 import { loadText, parseChecked, writeChecked } from '../../server/master/state/checked-files.ts';
 import {
   hasStore,
@@ -22,12 +23,12 @@ import {
   type MasterRecord,
   pathsOf,
   readRecord,
+  restoringFileOf,
   writeRecord,
 } from '../../server/master/state/directory.ts';
 import {
   type Authorities,
   createAuthorities,
-  loadAuthorities,
   placeAuthorities,
   readAuthorities,
   replaceAuthorities,

@@ -3,9 +3,9 @@ import { test } from 'node:test';
 import { ObjectStore } from '../../apiserver/store/object-store.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import type { ApiRequest } from '../../kube-client/client.ts';
-import { discardWrites } from '../../server/master/adopt/compare/discarding-store.ts';
-import { compareObject } from '../../server/master/adopt/compare/one-object.ts';
-import type { Answer, Server } from '../../server/master/adopt/compare/servers.ts';
+import { discardWrites } from '../../server/kubeadm/compare/discarding-store.ts';
+import { compareObject } from '../../server/kubeadm/compare/one-object.ts';
+import type { Answer, Server } from '../../server/kubeadm/compare/servers.ts';
 import { MemoryKv } from '../apiserver/kit/memory-kv.ts';
 
 test('the store of a comparison counts the limit of a request, and stores nothing', async () => {

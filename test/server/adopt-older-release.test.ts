@@ -4,7 +4,7 @@ import { unencrypted } from '../../apiserver/store/encryption/encryption.ts';
 import { rangeOf } from '../../apiserver/store/range-request.ts';
 import { utf8Text } from '../../base/bytes.ts';
 import { decodeKeyValue, EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
-import { warnOfLosses, withOlderRevisions } from '../../server/master/adopt/older-release.ts';
+import { warnOfLosses, withOlderRevisions } from '../../server/kubeadm/older-release.ts';
 import { MemoryKv } from '../apiserver/kit/memory-kv.ts';
 
 const REVISION = '/registry/controllerrevisions/default/a';

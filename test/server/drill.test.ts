@@ -13,7 +13,6 @@ import { readObjects } from '../../server/archive/drill-objects.ts';
 import { initialSettings } from '../../server/master/settings/convert.ts';
 import { type Authorities, createAuthorities, rotationStages } from '../../server/master/state/keys/authorities.ts';
 import { fingerprintsOf } from '../../server/master/state/keys/fingerprints.ts';
-import { RECORD_KEY } from '../../server/master/state/settings/record.ts';
 import { addKey, encryptionConfigOf } from '../../server/master/state/settings/secret-keys.ts';
 import { archiveOn, fixtureKeys, fixtureStore } from '../backup/kit.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';

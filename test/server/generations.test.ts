@@ -4,7 +4,6 @@ import { MemoryStore } from '../../backup/stores/memory-store.ts';
 import { Prng } from '../../base/prng.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { archiveGeneration, NO_TIMELINE, readArchived } from '../../server/master/generation/archived.ts';
-import { GENERATION_LIMITS } from '../../server/master/generation/limits.ts';
 import { Scout } from '../../server/master/generation/scout.ts';
 import {
   beginGeneration,
@@ -15,7 +14,8 @@ import {
   overtake,
   reconcile,
   supersedes,
-} from '../../server/master/state/generation.ts';
+} from '../../server/master/state/generation/generation.ts';
+import { GENERATION_LIMITS } from '../../server/master/state/generation/limits.ts';
 
 const random = new Prng(1);
 const after = (...known: readonly Generation[]): Generation =>

@@ -9,7 +9,7 @@ import { utf8Bytes } from '../../base/bytes.ts';
 import { Prng } from '../../base/prng.ts';
 import { nextRotationStep } from '../../server/master/recovery/catch-up.ts';
 import { summarizePlan } from '../../server/master/recovery/describe.ts';
-import { combine, type Evidence, type KeyFiles, type Records } from '../../server/master/recovery/evidence.ts';
+import { combine, type Evidence, type KeyFiles } from '../../server/master/recovery/evidence.ts';
 import { planGeneration, type Source } from '../../server/master/recovery/plan.ts';
 import { findSettingsFault, planForArchive } from '../../server/master/recovery/prepare.ts';
 import { firstRevision } from '../../server/master/recovery/revision.ts';
@@ -17,7 +17,7 @@ import { type FindFault, findMissingStores } from '../../server/master/recovery/
 import { areAheadOf, findDeletedTokens } from '../../server/master/recovery/trust.ts';
 import { initialSettings } from '../../server/master/settings/convert.ts';
 import { reveal, transformersOf } from '../../server/master/settings/stored-secrets.ts';
-import { beginGeneration, FIRST, supersedes } from '../../server/master/state/generation.ts';
+import { beginGeneration, FIRST, supersedes } from '../../server/master/state/generation/generation.ts';
 import {
   type Authorities,
   createAuthorities,
@@ -33,6 +33,7 @@ import { RECORDS } from '../../server/master/state/records.ts';
 import { sealRecord } from '../../server/master/state/settings/record.ts';
 import { addKey } from '../../server/master/state/settings/secret-keys.ts';
 import { type ClusterSettings, NO_KEYS, type Values } from '../../server/master/state/settings/values.ts';
+import type { Records } from '../../server/master/state/store.ts';
 import { archiveOn } from '../backup/kit.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 

@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { after, it } from 'node:test';
 import { createCa, issueClient } from '../../pki/certificate.ts';
 import { differences } from '../../server/apiserver/compare-credentials.ts';
-import { keepRenewed } from '../../server/master/keys/renewal.ts';
 import { ensureLeaves, type Leaf, readPair, writePair } from '../../server/master/state/keys/leaves.ts';
 import { eventually } from '../kit/process.ts';
 

@@ -8,7 +8,6 @@ import { kubeconfig } from '../../kube-client/kubeconfig-writer.ts';
 import { createCa, issueClient } from '../../pki/certificate.ts';
 import { readCertificateFile } from '../../server/master/revocation/certificate-file.ts';
 import { MasterGuard } from '../../server/master/revocation/guard.ts';
-import { writeRevocations } from '../../server/master/revocation/records.ts';
 import {
   describeCertificate,
   indexRevocations,

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { formatStatus } from '../../cli/status/text.ts';
-import { locateApiServers } from '../../server/master/status/api-servers.ts';
+import { locateApiServers } from '../../server/master/state/registration.ts';
 import { findProblems } from '../../server/master/status/judge.ts';
 import type { MemberStatus, Observation } from '../../server/master/status/observation.ts';
 import { PROBLEMS, type ProblemKind } from '../../server/master/status/problems.ts';

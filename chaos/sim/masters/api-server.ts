@@ -1,10 +1,10 @@
+import { createFailure } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { sleep } from '../../../io/timers.ts';
-import { digestOf, loadAuthorities } from '../../../server/master/state/keys/authorities.ts';
+import { retry } from '../../../server/host/wait.ts';
+import { digestOf } from '../../../server/master/state/keys/authorities.ts';
 import { masterLeaves } from '../../../server/master/state/keys/credentials.ts';
 import { type ClusterSettings, textIn } from '../../../server/master/state/settings/values.ts';
-import { retry } from '../../../server/membership/changes.ts';
-import { createFailure } from '../../../server/membership/steps.ts';
 import type { Credentials } from './keys.ts';
 import { SETTING } from './settings.ts';
 import { type MasterProcess, PATHS, type Site } from './site.ts';

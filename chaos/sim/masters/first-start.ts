@@ -1,5 +1,7 @@
+import { createFailure } from '../../../config/usage-error.ts';
 import { sleep } from '../../../io/timers.ts';
 import type { Member } from '../../../proto/gen/etcd.ts';
+import { CALL } from '../../../server/host/limits.ts';
 import { decideFormation, type Sighting } from '../../../server/master/membership/formation.ts';
 import { findPredecessor } from '../../../server/master/membership/predecessor.ts';
 import { conflictOf, type JoinGrant } from '../../../server/master/membership/protocol.ts';
@@ -7,7 +9,6 @@ import { type MasterRecord, writeRecord } from '../../../server/master/state/dir
 import { createAuthorities, replaceAuthorities } from '../../../server/master/state/keys/authorities.ts';
 import { MASTER_LIMITS } from '../../../server/master/state/limits.ts';
 import type { ClusterSettings } from '../../../server/master/state/settings/values.ts';
-import { CALL, createFailure } from '../../../server/membership/steps.ts';
 import { reach } from './clients.ts';
 import { copyOf, writeCopy } from './settings.ts';
 import { type MasterProcess, PATHS, type Site } from './site.ts';

@@ -3,7 +3,6 @@ import { EXIT, ExitError } from '../../../config/usage-error.ts';
 import { MemberRemovedError } from '../../../member/start/removed.ts';
 import { type Joiner, joinStore, type StartedMember } from '../../../server/master/membership/join-store.ts';
 import { removePredecessor } from '../../../server/master/membership/predecessor.ts';
-import { startUpkeep, type Upkeep } from '../../../server/master/reconciler/reconciler.ts';
 import { SettingsFollower } from '../../../server/master/settings/follower.ts';
 import { assertCanFollow, fetchSettings, foundSettings } from '../../../server/master/settings/start-check.ts';
 import { type MasterRecord, writeRecord } from '../../../server/master/state/directory.ts';

@@ -1,9 +1,7 @@
 import { StoreError } from '../../../base/store-error.ts';
 import { ExitError } from '../../../config/usage-error.ts';
-import { type RotationHost, rotate } from '../../../server/master/keys/rotate.ts';
-import { loadAuthorities } from '../../../server/master/state/keys/authorities.ts';
 import { removeMember } from '../../../server/membership/remove.ts';
-import { explainErrors } from '../../../server/membership/steps.ts';
+import { explainErrors } from '../../../server/process/explain.ts';
 import type { SimMember } from '../sim-member.ts';
 import { connect } from './clients.ts';
 import { isolate } from './faults.ts';

@@ -1,12 +1,12 @@
 import { utf8Bytes, utf8Text } from '../../../base/bytes.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { decodeKeyValue, EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
-import { type ChangeIo, changeSettings, rotateSecretKey } from '../../../server/master/settings/change.ts';
+import { CALL } from '../../../server/host/limits.ts';
+import { changeSettings, rotateSecretKey } from '../../../server/master/settings/change.ts';
 import { reveal, transformersOf } from '../../../server/master/settings/stored-secrets.ts';
-import { openRecord, RECORD_KEY, type SettingsRecord } from '../../../server/master/state/settings/record.ts';
+import { openRecord, type SettingsRecord } from '../../../server/master/state/settings/record.ts';
 import { areKeysSettled, SECRETS_ENCRYPTION } from '../../../server/master/state/settings/secret-keys.ts';
 import { type ClusterSettings, NO_KEYS } from '../../../server/master/state/settings/values.ts';
-import { CALL } from '../../../server/membership/steps.ts';
 import type { SimMember } from '../sim-member.ts';
 import { connect } from './clients.ts';
 import { endpointsOf, runCommand, waitForTurn } from './operator.ts';

@@ -1,6 +1,7 @@
 import { Settings } from '../../../config/settings.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import { formatAddress } from '../../../io/node/address.ts';
+import { ADOPT_LIMITS } from '../../kubeadm/limits.ts';
 import { captureOverrides } from '../settings/convert.ts';
 import { describeHarm, findOwnHarm } from '../settings/start-check.ts';
 import { givenAddress } from '../state/derived-settings.ts';
@@ -9,7 +10,6 @@ import { RELEASE_FLAG, withRelease } from '../state/settings/release.ts';
 import { type ClusterSettings, NO_KEYS, pick } from '../state/settings/values.ts';
 import { clusterValuesOf, type Kubeadm } from './kubeadm.ts';
 import type { KubeadmPki } from './kubeadm-pki.ts';
-import { ADOPT_LIMITS } from './limits.ts';
 import { withKubeadmSettings } from './local.ts';
 
 /** The settings of a kubeadm master, divided as a master keeps them. */

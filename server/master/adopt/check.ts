@@ -10,17 +10,17 @@ import { Settings } from '../../../config/settings.ts';
 import { connectKvClient, type KvClientOptions } from '../../../etcd-client/grpc-client.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { checkEtcd } from '../../../takeover/control.ts';
+import { using } from '../../host/wait.ts';
 import { Findings } from '../../kubeadm/findings.ts';
+import { ADOPT_LIMITS } from '../../kubeadm/limits.ts';
 import { isReplaced, isSetAside } from '../../kubeadm/manifests.ts';
+import { valuesIn } from '../../kubeadm/stored-values.ts';
 import { reasonOf } from '../../process/connection.ts';
 import { readProgress } from '../state/adoption.ts';
-import { using } from '../state/store-client.ts';
 import { checkAddress } from './address.ts';
 import { probeEtcdLimits } from './etcd-limits.ts';
 import { etcdAccess, type Kubeadm, readKubeadm } from './kubeadm.ts';
-import { ADOPT_LIMITS } from './limits.ts';
 import { checkKubelet, checkVersion } from './release.ts';
-import { valuesIn } from './stored-values.ts';
 
 /** The result of a check. */
 export interface Check {

@@ -1,46 +1,48 @@
 /** `keelson adopt --finish`, `--abandon`, `--export` and `--revert`. Errors of all: UsageError, ExitError. */
-import { existsSync } from 'node:fs';
+
 import { dirname } from 'node:path';
 import { StoreError } from '../../../base/store-error.ts';
-import { ExitError, UsageError } from '../../../config/usage-error.ts';
-import { connectKvClient, type KvClientOptions } from '../../../etcd-client/grpc-client.ts';
+import { createFailure, ExitError, UsageError } from '../../../config/usage-error.ts';
+import type { KvClientOptions } from '../../../etcd-client/grpc-client.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
-import { nodeClock } from '../../../io/node/clock.ts';
 import { abandonTakeover, switchTakeover, takeoverStatus } from '../../../takeover/control.ts';
+import { CALL } from '../../host/limits.ts';
+import { using } from '../../host/wait.ts';
+import { ADOPT_LIMITS } from '../../kubeadm/limits.ts';
 import { ACTIVE, COMPONENTS, moveManifests } from '../../kubeadm/manifests.ts';
+import { warnOfLosses, withOlderRevisions } from '../../kubeadm/older-release.ts';
 import { removeMember } from '../../membership/remove.ts';
-import { CALL, createFailure, explainErrors } from '../../membership/steps.ts';
-import { checkDirectory } from '../../process/preflight.ts';
-import { deleteReport, isOnEtcd, readProgress, writeStep } from '../state/adoption.ts';
+import { explainErrors } from '../../process/explain.ts';
+import { type RolloutIo, withRolloutIo } from '../rollout/command.ts';
+import { ADOPTION_REPORTS, isOnEtcd, readProgress, writeStep } from '../state/adoption.ts';
 import { runAudited } from '../state/audit/queue.ts';
 import {
   type KubeadmRecord,
-  type MasterPaths,
+  type MasterMachine,
   type MasterRecord,
   requireRecord,
   storeAccess,
 } from '../state/directory.ts';
 import { registrationOf } from '../state/registration.ts';
-import { memberResponds, onStore, using } from '../state/store-client.ts';
+import { commit } from '../state/store.ts';
 import { etcdAccess } from './kubeadm.ts';
 import { isRetired, retire } from './local.ts';
-import { warnOfLosses, withOlderRevisions } from './older-release.ts';
-import { exportStore, finishAdoption, type StepIo } from './steps.ts';
+import { exportStore, finishAdoption } from './steps.ts';
 import { assertHasEtcdutl, assertKubeadmFits, findOlderReader, hashSnapshot, restoreEtcd } from './way-back.ts';
 
-type Say = StepIo['say'];
+type Say = RolloutIo['say'];
 
 /** Makes the masters the store, and stops etcd, the controller managers and the schedulers. */
-export async function finish(paths: MasterPaths, say: Say): Promise<void> {
-  const record = requireAdopted(paths);
-  const members = storeAccess(paths, record);
+export async function finish(machine: MasterMachine, say: Say): Promise<void> {
+  const record = requireAdopted(machine);
+  const members = storeAccess(machine, record);
   const { kubeadm } = record;
   const list = (etcd: KvClient) => etcd.memberList({ linearizable: false }, CALL);
-  await runStep(paths, { name: 'finish', say }, (io) =>
+  await runStep(machine, { name: 'finish', say }, (io) =>
     finishAdoption(io, {
       storePrefix: registrationOf(record).storePrefix,
       isSwitched: async () => (await takeoverStatus(members)).phase === 'switched',
-      listEtcdMembers: async () => (kubeadm.etcdPeer ? (await onEtcd(kubeadm, 'cannot reach etcd', list)).members : []),
+      listEtcdMembers: async () => (kubeadm.etcdPeer ? (await onEtcd(machine, 'cannot reach etcd', list)).members : []),
       switchStores: () => switchTakeover(members),
     }),
   );
@@ -50,17 +52,17 @@ export async function finish(paths: MasterPaths, say: Say): Promise<void> {
 }
 
 /** Ends an adoption that is not finished, and gives this master back to its kube-apiserver. */
-export async function abandon(paths: MasterPaths, say: Say): Promise<void> {
-  const record = requireAdopted(paths);
+export async function abandon(machine: MasterMachine, say: Say): Promise<void> {
+  const record = requireAdopted(machine);
   const { kubeadm } = record;
   if (!isOnEtcd(record.adoption))
     throw new UsageError('the adoption is finished, and etcd is outdated; use keelson adopt --export');
-  if (!isRetired(paths)) await leaveCluster(paths, record);
-  await retire(paths);
+  if (!isRetired(machine)) await leaveCluster(machine, record);
+  await retire(machine);
   await moveManifests(kubeadm.directory, COMPONENTS, ACTIVE);
-  say(`${record.name} is a kubeadm master again. Disable its keelson service, and delete ${paths.root}.`);
-  await onEtcd(kubeadm, "cannot delete Keelson's keys in etcd", async (etcd) => {
-    await deleteReport(etcd, record.peerUrl);
+  say(`${record.name} is a kubeadm master again. Disable its keelson service, and delete ${machine.root}.`);
+  await onEtcd(machine, "cannot delete Keelson's keys in etcd", async (etcd) => {
+    await commit(etcd, [ADOPTION_REPORTS.delete(record.peerUrl)]);
     const { step, revision, reports } = await readProgress(etcd);
     if (step?.stage !== 'abandoned') return;
     if (reports.length === 0) await writeStep(etcd, undefined, revision);
@@ -69,8 +71,8 @@ export async function abandon(paths: MasterPaths, say: Say): Promise<void> {
 }
 
 /** It must also work if the members are down. Only a write to etcd then proves that they have not switched. */
-async function leaveCluster(paths: MasterPaths, record: AdoptedRecord): Promise<void> {
-  const members = storeAccess(paths, record);
+async function leaveCluster(machine: MasterMachine, record: AdoptedRecord): Promise<void> {
+  const members = storeAccess(machine, record);
   const tolerate = (error: unknown): false => {
     if (error instanceof StoreError || error instanceof ExitError) return false;
     throw error;
@@ -80,16 +82,16 @@ async function leaveCluster(paths: MasterPaths, record: AdoptedRecord): Promise<
     throw createFailure('the masters are the store already; run keelson adopt --finish again, and then --export');
   if (status !== false) await explainErrors(abandonTakeover(members), 'cannot abandon');
   const advice = 'cannot write to etcd. If keelson adopt --finish was interrupted, start the masters and run it again';
-  await onEtcd(record.kubeadm, advice, async (etcd) =>
+  await onEtcd(machine, advice, async (etcd) =>
     writeStep(etcd, { stage: 'abandoned' }, (await readProgress(etcd)).revision),
   );
   if (status === false) return;
   // The masters that stay need a quorum until it is their turn. The last one cannot be removed.
-  const connect = (...endpoints: readonly string[]): KvClient => connectKvClient({ ...members, endpoints });
+  const connect = (...endpoints: readonly string[]): KvClient => machine.connect({ ...members, endpoints });
   await removeMember({
     ...members,
     connect,
-    clock: nodeClock,
+    clock: machine.clock,
     which: record.address,
     isDryRun: false,
     say: () => undefined,
@@ -102,23 +104,23 @@ interface ExportOptions {
 }
 
 /** Stops all API servers, and saves the store for `revert`. */
-export async function exportTo(paths: MasterPaths, file: string, { say, save }: ExportOptions): Promise<void> {
-  const record = requireAdopted(paths);
-  if (existsSync(file)) throw new UsageError(`--export: ${file} exists already`);
-  if (!existsSync(dirname(file))) throw new UsageError(`--export: ${dirname(file)} does not exist`);
-  checkDirectory('export', dirname(file));
+export async function exportTo(machine: MasterMachine, file: string, { say, save }: ExportOptions): Promise<void> {
+  const record = requireAdopted(machine);
+  if (machine.files.exists(file)) throw new UsageError(`--export: ${file} exists already`);
+  if (!machine.files.exists(dirname(file))) throw new UsageError(`--export: ${dirname(file)} does not exist`);
+  machine.checkDirectory('export', dirname(file));
   const isStacked = record.kubeadm.etcdPeer !== undefined;
   if (isStacked) await assertHasEtcdutl();
-  assertKubeadmFits(paths, record.kubeadm, say);
-  const own = { ...storeAccess(paths, record), endpoints: [record.clientUrl] };
+  assertKubeadmFits(machine, record.kubeadm, say);
+  const own = { ...storeAccess(machine, record), endpoints: [record.clientUrl] };
   const saveOwn = async (): Promise<string> => {
     // A snapshot has only what its member has applied, which a linearizable read brings up to date.
-    await using(connectKvClient(own), readProgress);
+    await using(machine.connect(own), readProgress);
     await save(file, own);
     return hashSnapshot(file);
   };
-  const older = findOlderReader(paths, record.kubeadm, say);
-  await runStep(paths, { name: 'export', say }, async (io) => {
+  const older = findOlderReader(machine, record.kubeadm, say);
+  await runStep(machine, { name: 'export', say }, async (io) => {
     if (older !== undefined) await warnOfLosses(io.kv, older);
     await exportStore(io, () => (older === undefined ? saveOwn() : withOlderRevisions(io.kv, older, saveOwn)));
   });
@@ -128,46 +130,45 @@ export async function exportTo(paths: MasterPaths, file: string, { say, save }: 
 }
 
 /** Gives this master back to kubeadm's programs, with the data of the last export. */
-export async function revert(paths: MasterPaths, file: string, say: Say): Promise<void> {
-  const { name, kubeadm, adoption } = requireAdopted(paths);
+export async function revert(machine: MasterMachine, file: string, say: Say): Promise<void> {
+  const { name, kubeadm, adoption } = requireAdopted(machine);
   const exported = adoption?.stage === 'stopped' ? adoption.exported : undefined;
   if (exported === undefined) throw new UsageError('--revert: run keelson adopt --export on one master first');
   if ((await hashSnapshot(file)) !== exported.sha256)
     throw new UsageError(`--revert: ${file} is not the file of the last keelson adopt --export`);
   const leave = async (): Promise<void> => {
-    await retire(paths);
-    if (JSON.stringify(requireRecord(paths).adoption) !== JSON.stringify(adoption))
+    await retire(machine);
+    if (JSON.stringify(requireRecord(machine).adoption) !== JSON.stringify(adoption))
       throw createFailure('another keelson adopt has run at the same time, and the snapshot is outdated');
   };
   if (kubeadm.etcdPeer !== undefined) await restoreEtcd(file, { kubeadm, exported, beforeReplacing: leave, say });
-  else if ((await onEtcd(kubeadm, 'cannot reach etcd', readProgress)).revision === exported.revision) await leave();
+  else if ((await onEtcd(machine, 'cannot reach etcd', readProgress)).revision === exported.revision) await leave();
   else throw createFailure(`etcd does not have the data of ${file}; restore it first. Nothing was done`);
   await moveManifests(kubeadm.directory, COMPONENTS, ACTIVE);
   say(
-    `${name} is a kubeadm master again. Disable its keelson service, and delete ${paths.root} once the cluster works.`,
+    `${name} is a kubeadm master again. Disable its keelson service, and delete ${machine.root} once the cluster works.`,
   );
 }
 
 type AdoptedRecord = MasterRecord & { readonly kubeadm: KubeadmRecord };
 
-function requireAdopted(paths: MasterPaths): AdoptedRecord {
-  const record = existsSync(paths.record) ? requireRecord(paths) : undefined;
+function requireAdopted(machine: MasterMachine): AdoptedRecord {
+  const record = machine.files.exists(machine.record) ? requireRecord(machine) : undefined;
   if (record?.kubeadm !== undefined) return { ...record, kubeadm: record.kubeadm };
   throw new UsageError(
-    `--data-dir: ${paths.root} is not the directory of keelson server --adopt, or this user may not read it`,
+    `--data-dir: ${machine.root} is not the directory of keelson server --adopt, or this user may not read it`,
   );
 }
 
 function runStep(
-  paths: MasterPaths,
+  machine: MasterMachine,
   { name, say }: { readonly name: string; readonly say: Say },
-  work: (io: StepIo) => Promise<void>,
+  work: (io: RolloutIo) => Promise<void>,
 ): Promise<void> {
-  const responds: StepIo['responds'] = (urls) => memberResponds(paths, urls);
-  return runAudited(paths.root, { verb: 'post', path: `adoption/${name}` }, () =>
-    onStore(paths.root, `cannot ${name}`, (kv) => work({ kv, clock: nodeClock, responds, say })),
+  return runAudited(machine, { verb: 'post', path: `adoption/${name}` }, () =>
+    withRolloutIo(machine, { what: `cannot ${name}`, say, timeoutMs: ADOPT_LIMITS.stepMs }, work),
   );
 }
 
-const onEtcd = <T>(kubeadm: KubeadmRecord, what: string, work: (etcd: KvClient) => Promise<T>): Promise<T> =>
-  explainErrors(using(connectKvClient(etcdAccess(kubeadm)), work), what);
+const onEtcd = <T>(machine: MasterMachine, what: string, work: (etcd: KvClient) => Promise<T>): Promise<T> =>
+  explainErrors(using(machine.connect(etcdAccess(requireAdopted(machine).kubeadm)), work), what);

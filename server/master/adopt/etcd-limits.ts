@@ -1,15 +1,16 @@
 /** Finds the limits of an external etcd, whose flags are not on the machine. No request here is a write. */
+
 import { StoreError } from '../../../base/store-error.ts';
 import { Settings } from '../../../config/settings.ts';
 import { connectKvClient, type KvClientOptions } from '../../../etcd-client/grpc-client.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { sendOnce } from '../../../kube-client/connections.ts';
 import { EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
+import { CALL } from '../../host/limits.ts';
+import { using } from '../../host/wait.ts';
 import type { Findings } from '../../kubeadm/findings.ts';
-import { CALL } from '../../membership/steps.ts';
+import { ADOPT_LIMITS } from '../../kubeadm/limits.ts';
 import { unchangedSince } from '../state/store.ts';
-import { using } from '../state/store-client.ts';
-import { ADOPT_LIMITS } from './limits.ts';
 
 const NAMES = ['max-request-bytes', 'max-txn-ops', 'quota-backend-bytes'] as const;
 

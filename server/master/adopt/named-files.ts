@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { readPem } from '../../../config/files.ts';
 import { UsageError } from '../../../config/usage-error.ts';
+import { nodeFiles } from '../../../io/node/files.ts';
 import type { Manifest } from '../../kubeadm/manifests.ts';
 import { isShareable } from '../settings/convert.ts';
 import { captureFile, NAMES_FILES, PATH_FIELDS, parseDocument } from '../settings/files.ts';
@@ -31,7 +32,8 @@ export class NamedFiles {
       const path = written && this.#locate(written, name, 1);
       if (!path || path === this.#manifest.flags.get(name)) return [];
       // Only a setting of the cluster outlasts the copy.
-      if (!isShareable([captureFile(path, name)])) throw new UsageError(`--${name} is too large to be copied`);
+      if (!isShareable([captureFile(path, { name, files: nodeFiles })]))
+        throw new UsageError(`--${name} is too large to be copied`);
       return [[name, path]];
     });
     return Object.fromEntries(located);

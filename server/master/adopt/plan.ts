@@ -1,13 +1,14 @@
 import { join } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
 import { assert } from '../../../base/assert.ts';
 import type { Settings } from '../../../config/settings.ts';
-import { UsageError } from '../../../config/usage-error.ts';
-import { connectKvClient } from '../../../etcd-client/grpc-client.ts';
+import { createFailure, UsageError } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
+import { sleep } from '../../../io/timers.ts';
+import { CALL } from '../../host/limits.ts';
+import { using } from '../../host/wait.ts';
 import { describeFinding, type Findings } from '../../kubeadm/findings.ts';
 import { ACTIVE } from '../../kubeadm/manifests.ts';
-import { CALL, createFailure, explainErrors } from '../../membership/steps.ts';
+import { explainErrors } from '../../process/explain.ts';
 import { checkDirectory } from '../../process/preflight.ts';
 import { type MasterCommand, type MasterPlan, planMaster } from '../start/plan.ts';
 import { readProgress, type Step, writeStep } from '../state/adoption.ts';
@@ -15,15 +16,14 @@ import { addressesOf, givenAddress } from '../state/derived-settings.ts';
 import { MASTER_LIMITS } from '../state/limits.ts';
 import { RELEASE_FLAG, RELEASE_KEY } from '../state/settings/release.ts';
 import { type ClusterSettings, differingNames } from '../state/settings/values.ts';
-import { using } from '../state/store-client.ts';
 import { createToken, deleteToken, tokenText } from '../state/token.ts';
 import { combineSettings, completeAuthorities } from './adopted-settings.ts';
 import { checkAdoption } from './check.ts';
-import { type Compared, compareServers } from './compare/compare.ts';
-import type { PlannedMaster } from './compare/trial.ts';
+import { type Compared, compareServers } from './compare.ts';
 import { etcdAccess } from './kubeadm.ts';
 import type { KubeadmPki } from './kubeadm-pki.ts';
 import { withKubeadmSettings } from './local.ts';
+import type { PlannedMaster } from './trial.ts';
 
 type Say = (line: string) => void;
 
@@ -53,7 +53,7 @@ export async function planAdoption(command: MasterCommand, say: Say): Promise<Ma
     assertNoBlocker(findings);
     for (const finding of findings.all.slice(checked)) say(describeFinding(finding));
   };
-  const planning = using(connectKvClient(etcdAccess({ directory })), async (etcd) => {
+  const planning = using(command.machine.connect(etcdAccess({ directory })), async (etcd) => {
     const { members } = await etcd.memberList({ linearizable: true }, CALL);
     const { kept, etcdPeer } = kubeadm;
     // The kube-apiserver of a stacked etcd knows only its own member.
@@ -95,9 +95,10 @@ async function foundOrJoin(command: MasterCommand, adopter: Adopter): Promise<Ma
   const { etcd, pki, cluster, compare, say } = adopter;
   const { apiUrl } = addressesOf(command.settings, givenAddress(command.settings) ?? '');
   const at = (adoption: Step, plan: MasterPlan): MasterPlan => ({ ...plan, record: { ...plan.record, adoption } });
+  const { clock } = command.machine;
   let awaited = '';
-  let untilMs = performance.now() + MASTER_LIMITS.joinMs;
-  for (; performance.now() < untilMs; await pause(MASTER_LIMITS.retryMs)) {
+  let untilMs = clock.nowMs() + MASTER_LIMITS.joinMs;
+  for (; clock.nowMs() < untilMs; await sleep(clock, MASTER_LIMITS.retryMs)) {
     const { step, revision, reports } = await readProgress(etcd);
     const urls = reports.map((report) => report.apiUrl).filter((url) => url !== apiUrl);
     if (step?.stage === 'following' && urls.length > 0) return at(step, await planJoining(command, adopter, urls));
@@ -112,7 +113,7 @@ async function foundOrJoin(command: MasterCommand, adopter: Adopter): Promise<Ma
     const authorities = completeAuthorities(pki);
     await compare({ record, cluster, authorities });
     if (await writeStep(etcd, first, revision)) return at(first, { record, cluster, authorities: () => authorities });
-    untilMs = performance.now() + MASTER_LIMITS.joinMs;
+    untilMs = clock.nowMs() + MASTER_LIMITS.joinMs;
   }
   throw createFailure(`the first master, ${awaited}, is not ready; start it, or run keelson adopt --abandon there`);
 }
@@ -123,9 +124,8 @@ async function planJoining(
   { etcd, pki, cluster, compare, say }: Adopter,
   urls: readonly string[],
 ): Promise<MasterPlan> {
-  const token = await createToken(etcd, {
+  const token = await createToken(etcd, command.machine, {
     caPem: pki.authorities['ca.crt'],
-    nowMs: Date.now(),
     ttlMs: MASTER_LIMITS.joinMs,
   });
   const settings = command.settings.with({ join: urls, token: tokenText(token) });

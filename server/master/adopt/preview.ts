@@ -3,7 +3,7 @@ import { namesOf } from '../start/plan.ts';
 import { addressesOf, defaultShared, givenAddress, givenShared } from '../state/derived-settings.ts';
 import { combineSettings, completeAuthorities } from './adopted-settings.ts';
 import { type Check, checkAdoption } from './check.ts';
-import { type Coverage, compareServers, NO_COVERAGE } from './compare/compare.ts';
+import { type Coverage, compareServers, NO_COVERAGE } from './compare.ts';
 import { withKubeadmSettings } from './local.ts';
 
 /** The result of `keelson adopt --check`. */

@@ -8,10 +8,10 @@ import {
   type Release,
 } from '../../../apiserver/scheme/releases.ts';
 import type { Findings } from '../../kubeadm/findings.ts';
+import { ADOPT_LIMITS } from '../../kubeadm/limits.ts';
 import type { Component, Manifest } from '../../kubeadm/manifests.ts';
 import { findSkew, minorIn } from '../settings/upgrade/skew.ts';
 import { RELEASE_FLAG } from '../state/settings/release.ts';
-import { ADOPT_LIMITS } from './limits.ts';
 
 interface Adopted {
   readonly apiServer: Manifest;

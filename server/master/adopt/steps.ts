@@ -1,23 +1,16 @@
 /** The steps that one command takes for the whole cluster. Each can be repeated after an interruption. */
-import { pagesUnder } from '../../../apiserver/store/pages.ts';
-import type { KvClient } from '../../../etcd-client/kv-client.ts';
-import type { Clock } from '../../../io/interfaces.ts';
-import { sleep } from '../../../io/timers.ts';
-import type { Member } from '../../../proto/gen/etcd.ts';
-import { retry } from '../../membership/changes.ts';
-import { CALL, createFailure } from '../../membership/steps.ts';
-import { type Confirmation, isOnEtcd, readProgress, type Step, writeStep } from '../state/adoption.ts';
-import { hostOf } from '../state/derived-settings.ts';
-import { MASTER_LIMITS } from '../state/limits.ts';
-import { ADOPT_LIMITS } from './limits.ts';
 
-/** The cluster as a command reaches it. */
-export interface StepIo {
-  readonly kv: KvClient;
-  readonly clock: Clock;
-  readonly responds: (clientUrls: readonly string[]) => Promise<boolean>;
-  readonly say: (line: string) => void;
-}
+import { pagesUnder } from '../../../apiserver/store/pages.ts';
+import { createFailure } from '../../../config/usage-error.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
+import type { Member } from '../../../proto/gen/etcd.ts';
+import { CALL } from '../../host/limits.ts';
+import { hostOf } from '../../host/url.ts';
+import { pollUntil, retry } from '../../host/wait.ts';
+import { ADOPT_LIMITS } from '../../kubeadm/limits.ts';
+import { awaitCluster, checkRollout, describeAwaited, type RolloutIo, storeTarget } from '../rollout/command.ts';
+import { ADOPTION, type Confirmation, isOnEtcd, readProgress, type Step, writeStep } from '../state/adoption.ts';
+import { type ClusterState, readCluster } from '../state/cluster.ts';
 
 /** The store's half of an adoption. */
 export interface Takeover {
@@ -29,76 +22,67 @@ export interface Takeover {
 }
 
 /** Makes the members the store, or starts the API servers again after an export. Errors: ExitError, StoreError. */
-export async function finishAdoption(io: StepIo, takeover: Takeover): Promise<void> {
-  let { step, revision } = await readProgress(io.kv);
+export async function finishAdoption(io: RolloutIo, takeover: Takeover): Promise<void> {
+  let state = await readCluster(io.kv);
+  const { adoption: step } = state;
   if (step === undefined) throw createFailure('this cluster has no adoption to finish');
   if (isOnEtcd(step) && !(await takeover.isSwitched())) {
     if (step.stage === 'abandoned')
       throw createFailure('the adoption was abandoned; run keelson adopt --abandon on each master');
-    await assertAllRespond(io);
-    await assertAllAdopted(io.kv, takeover, await waitForMasters(io, revision));
+    await checkRollout(io, 'adoption');
+    await assertAllAdopted(io.kv, takeover, reportsIn(await waitForMasters(io, ADOPTION.revisionIn(state.records))));
     await assertNoIdentity(io, takeover.storePrefix);
     io.say('switching from etcd to the masters');
     await takeover.switchStores();
+    state = await retry(io.clock, () => readCluster(io.kv));
   }
-  if (step.stage === 'stopped') {
-    await assertAllRespond(io);
-    // No master may be able to go back to the snapshot when the first one accepts writes again.
-    ({ revision } = await takeStep(io, { stage: 'stopped' }, revision));
-  }
-  await takeStep(io, { stage: 'adopted' }, revision);
+  // No master may be able to go back to the snapshot when the first one accepts writes again.
+  if (step.stage === 'stopped') state = await beginSteps(io, { stage: 'stopped' });
+  await nextStep(io, { stage: 'adopted' }, state);
 }
 
 /** Stops all API servers, and calls `save`, which returns the snapshot's SHA-256. Errors: ExitError, StoreError. */
-export async function exportStore(io: StepIo, save: () => Promise<string>): Promise<void> {
-  const before = await readProgress(io.kv);
-  if (before.step === undefined || isOnEtcd(before.step))
+export async function exportStore(io: RolloutIo, save: () => Promise<string>): Promise<void> {
+  const { step } = await readProgress(io.kv);
+  if (step === undefined || isOnEtcd(step))
     throw createFailure('the adoption is not finished; use keelson adopt --abandon');
-  await assertAllRespond(io);
-  io.say('stopping the API servers; keelson adopt --finish starts them again');
-  const { revision, reports } = await takeStep(io, { stage: 'stopped' }, before.revision);
-  const etcdPeers = reports.flatMap(({ etcdPeer }) => etcdPeer ?? []).join();
-  await takeStep(io, { stage: 'stopped', exported: { sha256: await save(), revision, etcdPeers } }, revision);
+  const state = await beginSteps(
+    io,
+    { stage: 'stopped' },
+    'stopping the API servers; keelson adopt --finish starts them again',
+  );
+  const etcdPeers = reportsIn(state)
+    .flatMap(({ etcdPeer }) => etcdPeer ?? [])
+    .join();
+  const exported = { sha256: await save(), revision: ADOPTION.revisionIn(state.records), etcdPeers };
+  await nextStep(io, { stage: 'stopped', exported }, state);
 }
 
-async function takeStep(
-  io: StepIo,
-  step: Step,
-  after: number,
-): Promise<{ readonly revision: number; readonly reports: readonly Confirmation[] }> {
-  const revision = await writeStep(io.kv, step, after);
-  if (revision === undefined) throw createFailure(CONCURRENT);
-  return { revision, reports: await waitForMasters(io, revision) };
+async function beginSteps(io: RolloutIo, step: Step, notice?: string): Promise<ClusterState> {
+  const state = await checkRollout(io, 'adoption');
+  if (notice !== undefined) io.say(notice);
+  return waitForMasters(io, await storeTarget(io.kv, state, { kind: 'adoption', writes: [ADOPTION.put(step)] }));
 }
 
-const CONCURRENT = 'another keelson adopt has run at the same time; check its result';
+/** No other rollout can have begun since the previous step. */
+const nextStep = async (io: RolloutIo, step: Step, { records }: ClusterState): Promise<ClusterState> =>
+  waitForMasters(io, await writeStep(io.kv, step, ADOPTION.revisionIn(records)));
 
-/** Returns the reports of all members, once each has taken the step of `revision`. */
-async function waitForMasters({ kv, clock }: StepIo, revision: number): Promise<readonly Confirmation[]> {
-  for (const untilMs = clock.nowMs() + ADOPT_LIMITS.stepMs; ; await sleep(clock, MASTER_LIMITS.retryMs)) {
-    const [progress, members] = await retry(clock, () => Promise.all([readProgress(kv), listMembers(kv)]));
-    if (progress.revision !== revision) throw createFailure(CONCURRENT);
-    const reportOf = ({ peerURLs }: Member): Confirmation | undefined =>
-      progress.reports.find((report) => peerURLs.includes(report.peerUrl) && report.revision === revision);
-    const awaited = members.filter((member) => reportOf(member) === undefined).map(({ name }) => name);
-    if (awaited.length === 0) return members.flatMap((member) => reportOf(member) ?? []);
-    if (clock.nowMs() > untilMs)
-      throw createFailure(`no confirmation from ${awaited.join(', ')}; see the log there, and run this command again`);
-  }
-}
+/** Waits until all masters have taken the step of `revision`, which is undefined if another write came first. */
+const waitForMasters = (io: RolloutIo, revision: number | undefined): Promise<ClusterState> =>
+  awaitCluster(
+    { ...io, say: () => undefined },
+    {
+      findAwaited: (state) => {
+        if (ADOPTION.revisionIn(state.records) === revision) return describeAwaited(state, 'adoption');
+        throw createFailure('another command has run at the same time; check its result');
+      },
+      explain: (awaited) => `gave up ${awaited}; see the log there, and run this command again`,
+    },
+  );
 
-const listMembers = async (kv: KvClient): Promise<readonly Member[]> =>
-  (await kv.memberList({ linearizable: true }, CALL)).members;
-
-async function assertAllRespond({ kv, responds }: StepIo): Promise<void> {
-  for (const { name, clientURLs } of await listMembers(kv)) {
-    if (clientURLs.length === 0) throw createFailure('a master is still joining. Nothing was done');
-    if (!(await responds(clientURLs)))
-      throw createFailure(
-        `the master ${name} does not respond; start it, or if it is lost, run keelson cluster remove ${name}. Nothing was done`,
-      );
-  }
-}
+const reportsIn = ({ masters }: ClusterState): readonly Confirmation[] =>
+  masters.flatMap(({ adoption }) => adoption ?? []);
 
 /** A kube-apiserver that is left would serve the fenced etcd, whose data no longer changes. */
 async function assertAllAdopted(kv: KvClient, takeover: Takeover, masters: readonly Confirmation[]): Promise<void> {
@@ -123,7 +107,7 @@ async function assertAllAdopted(kv: KvClient, takeover: Takeover, masters: reado
  * stays for an hour, so only a renewal counts. Errors: ExitError, StoreError.
  */
 export async function assertNoIdentity(
-  { kv, clock, say }: Omit<StepIo, 'responds'>,
+  { kv, clock, say }: Pick<RolloutIo, 'kv' | 'clock' | 'say'>,
   storePrefix: string,
 ): Promise<void> {
   const namespace = `${storePrefix}/leases/kube-system/`;
@@ -136,14 +120,15 @@ export async function assertNoIdentity(
   const before = await readLeases();
   if (before.size === 0) return;
   say(`checking for ${ADOPT_LIMITS.identityMs / 1000} s that no kube-apiserver runs`);
-  for (const untilMs = clock.nowMs() + ADOPT_LIMITS.identityMs; clock.nowMs() < untilMs; ) {
-    await sleep(clock, MASTER_LIMITS.retryMs);
-    const [renewed] = [...(await readLeases())].find(([name, revision]) => before.get(name) !== revision) ?? [];
-    if (renewed !== undefined)
-      throw createFailure(
-        `a kube-apiserver is not adopted yet; its machine is in the labels of the Lease kube-system/${renewed}. Nothing was done`,
-      );
-  }
+  const renewed = await pollUntil(
+    clock,
+    { timeoutMs: ADOPT_LIMITS.identityMs },
+    async () => [...(await readLeases())].find(([name, revision]) => before.get(name) !== revision)?.[0],
+  );
+  if (renewed !== undefined)
+    throw createFailure(
+      `a kube-apiserver is not adopted yet; its machine is in the labels of the Lease kube-system/${renewed}. Nothing was done`,
+    );
 }
 
 /** The name has a hash of the host name. Source: Kubernetes apiserver pkg/server/config.go, NewConfig. */

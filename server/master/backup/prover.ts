@@ -3,7 +3,15 @@ import { messageOf } from '../../../base/error-message.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock, Logger } from '../../../io/interfaces.ts';
 import { PROOF_LIMITS, type ProofTimes } from './limits.ts';
-import { type ProofRecord, readBackupRecord, type Stored, type Verdict, writeBackupRecord } from './records.ts';
+import {
+  BASE_REQUEST,
+  PROOF,
+  type ProofRecord,
+  readBackupRecord,
+  type Stored,
+  type Verdict,
+  writeBackupRecord,
+} from './records.ts';
 import type { Goal } from './verdict.ts';
 
 /** A master's backup as it is now. */
@@ -93,7 +101,7 @@ export class Prover {
 
   async #observe(): Promise<ProofRecord> {
     const { kv, clock } = this.#options;
-    const [before, record] = [this.#record, await readBackupRecord(kv, 'proof')];
+    const [before, record] = [this.#record, await readBackupRecord(kv, PROOF)];
     const { last, prover } = record.value;
     if (record.modRevision !== before?.modRevision) this.#recordAtMs = clock.nowMs();
     if (last !== undefined && last.began !== before?.value.last?.began) {
@@ -107,7 +115,7 @@ export class Prover {
 
   async #write(value: ProofRecord): Promise<number> {
     const modRevision = this.#record?.modRevision ?? 0;
-    const revision = await writeBackupRecord(this.#options.kv, 'proof', { value, modRevision });
+    const revision = await writeBackupRecord(this.#options.kv, PROOF, { value, modRevision });
     await this.#observe();
     return revision;
   }
@@ -119,12 +127,12 @@ export class Prover {
   }
 
   async #requestRepair(): Promise<void> {
-    await writeBackupRecord(this.#options.kv, 'base', { value: { isPending: true, isRepair: true } });
+    await writeBackupRecord(this.#options.kv, BASE_REQUEST, { value: { isPending: true, isRepair: true } });
   }
 
   async #isTurn(own: OwnBackup, { subject, last, prover }: ProofRecord): Promise<boolean> {
     const { kv, clock, name, times } = this.#options;
-    const base = await readBackupRecord(kv, 'base');
+    const base = await readBackupRecord(kv, BASE_REQUEST);
     const occasion = `${subject} ${base.value.isRepair ? 0 : base.modRevision}`;
     if (occasion !== this.#pause.occasion) this.#pause = { occasion, failures: 0, untilMs: 0 };
     const nowMs = clock.nowMs();

@@ -1,77 +1,70 @@
-import { once } from 'node:events';
-import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { METRIC_PREFIX } from '../../../backup/write/status.ts';
-import { nodeClock } from '../../../io/node/clock.ts';
+import type { SettingsJson } from '../../../config/settings.ts';
 import type { MetricSample } from '../../../member/observer.ts';
-import type { Assignment, Report } from '../../master-process/proof-program.ts';
-import type { RunningMember } from '../../member/run.ts';
-import type { Stop } from '../../parts.ts';
-import { spawnPart } from '../../process/part-process.ts';
-import { repeatTasks } from '../reconciler/reconciler.ts';
-import type { Master } from '../start/voter.ts';
+import type { OpenMember } from '../../member/open.ts';
+import type { Parts } from '../../parts.ts';
+import { RECONCILER_LIMITS } from '../reconciler/limits.ts';
+import type { Reconciler } from '../reconciler/reconciler.ts';
+import type { Master } from '../state/master.ts';
 import { serveBases } from './bases.ts';
-import { PROOF_LIMITS, PROOF_TIMES } from './limits.ts';
+import { PROOF_TIMES } from './limits.ts';
 import { Prover } from './prover.ts';
 import type { Verdict } from './records.ts';
 import type { Goal } from './verdict.ts';
 
+/** What a drill needs. It is the only message to the drill's process. */
+export interface ProofAssignment {
+  readonly settings: SettingsJson;
+  /** The master's directory. */
+  readonly root: string;
+  /** Where the copy goes. The master removes it. */
+  readonly directory: string;
+  readonly goal: Goal;
+}
+
+/** Tries a restore. It rejects if it reaches no verdict. */
+export type RunDrill = (assignment: ProofAssignment, signal: AbortSignal) => Promise<Verdict>;
+
 /** Lets a master prove its backup, and take the bases that are requested. */
-export function startProofs(master: Master, { kv, backup, addMetrics }: RunningMember): Stop {
-  const { paths, logger } = master;
-  const directory = join(paths.root, 'proof');
+export function backupReconcilers(
+  master: Master,
+  { kv, backup, addMetrics }: Pick<OpenMember, 'kv' | 'backup' | 'addMetrics'>,
+  { runDrill, parts }: { readonly runDrill: RunDrill; readonly parts: Parts },
+): readonly Reconciler[] {
+  const { machine, logger } = master;
+  const directory = join(machine.root, 'proof');
   const clean = (): Promise<void> =>
-    rm(directory, { recursive: true, force: true }).catch((err: unknown) =>
-      logger.warn({ err }, 'cannot remove the copy that a proof has restored'),
-    );
+    machine.disk
+      .removeTree(directory)
+      .catch((err: unknown) => logger.warn({ err }, 'cannot remove the copy that a proof has restored'));
   // A master that was killed leaves its copy behind.
   let cleaned = clean();
   const drill = (goal: Goal, signal: AbortSignal): Promise<Verdict> => {
     const verdict = cleaned.then(() =>
-      runDrill({ settings: master.settings.toJSON(), paths, directory, goal }, signal),
+      runDrill({ settings: master.settings.toJSON(), root: machine.root, directory, goal }, signal),
     );
     cleaned = verdict.then(clean, clean);
     return verdict;
   };
   const prover = new Prover({
-    ...{ kv, clock: nodeClock, logger, name: master.record.name, times: PROOF_TIMES, drill },
+    ...{ kv, clock: machine.clock, logger, name: master.record.name, times: PROOF_TIMES, drill },
     backup: () => {
       const [status, intervalMs] = [backup.status(), master.settings.get('backup-proof-interval')];
       return status && intervalMs > 0 ? { ...status, intervalMs } : undefined;
     },
   });
   addMetrics(() => proofMetrics(prover.status()));
-  const stopTasks = repeatTasks({ clock: nodeClock, logger }, [
-    { failure: 'cannot take the requested base', run: serveBases(kv, backup) },
-    // A founder's keys and settings are incomplete.
-    {
-      failure: 'cannot prove the backup',
-      run: async () => (master.record.state === 'member' ? prover.tend() : undefined),
-    },
-  ]);
-  return () => {
-    stopTasks();
+  parts.defer(() => {
     prover.stop();
     return cleaned;
-  };
-}
-
-/** Runs a drill in a process of its own, because it interprets tenants' objects. Settles when that has exited. */
-async function runDrill(assignment: Assignment, signal: AbortSignal): Promise<Verdict> {
-  signal.throwIfAborted();
-  const child = spawnPart(new URL('../../master-process/proof-main.js', import.meta.url));
-  let report: Report | undefined;
-  const end = (result: Report): void => {
-    report ??= result;
-    child.kill('SIGKILL');
-  };
-  child.once('message', end);
-  signal.addEventListener('abort', () => end({ obstacle: 'it was stopped' }));
-  const timer = setTimeout(() => end({ obstacle: 'it did not finish in time' }), PROOF_LIMITS.durationMs).unref();
-  child.once('spawn', () => child.send(assignment, () => undefined));
-  const [code, killedBy] = await once(child, 'exit').finally(() => clearTimeout(timer));
-  if (report !== undefined && 'ok' in report) return report;
-  throw new Error(report?.obstacle ?? `its process ended with ${killedBy ?? `exit code ${code}`}`);
+  });
+  // A founder's keys and settings are incomplete.
+  const prove = async () => master.record.state === 'member' && prover.tend();
+  return [
+    serveBases(kv, backup),
+    { name: 'backup-proof', inputs: { everyMs: RECONCILER_LIMITS.tickMs }, reconcile: prove },
+  ];
 }
 
 /** Returns the metrics of the last proof, or none without a status. */

@@ -1,14 +1,8 @@
 /** The two keys through which masters share the proof of their backup and the demand for a base. */
 
 import type { TakenBase } from '../../../backup/write/base-requests.ts';
-import { utf8Text } from '../../../base/bytes.ts';
 import type { CallOptions, KvClient } from '../../../etcd-client/kv-client.ts';
-import { decodeKeyValue, EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
-import { MASTER_LIMITS } from '../state/limits.ts';
-import { RECORDS } from '../state/records.ts';
-import { put, unchangedSince } from '../state/store.ts';
-
-const CALL: CallOptions = { timeoutMs: MASTER_LIMITS.callMs };
+import { commit, StoreRecord, unchangedSince } from '../state/store.ts';
 
 /** The result of a restore that was tried. */
 export type Verdict =
@@ -45,10 +39,8 @@ export interface BaseRecord {
   readonly error?: string;
 }
 
-interface Records {
-  readonly proof: ProofRecord;
-  readonly base: BaseRecord;
-}
+export const PROOF = new StoreRecord<ProofRecord>('proof');
+export const BASE_REQUEST = new StoreRecord<BaseRecord>('base');
 
 /** A record with the revision of its last write, or 0. */
 export interface Stored<T> {
@@ -57,29 +49,21 @@ export interface Stored<T> {
 }
 
 /** Reads a record without a quorum. One that is absent or damaged is empty. Errors: StoreError. */
-export async function readBackupRecord<Name extends keyof Records>(
+export async function readBackupRecord<T>(
   kv: KvClient,
-  name: Name,
-  call = CALL,
-): Promise<Stored<Records[Name]>> {
-  const { kvs } = await kv.range({ ...EMPTY_RANGE_REQUEST, key: RECORDS[name].key, serializable: true }, call);
-  const [found] = kvs.map(decodeKeyValue);
-  if (found === undefined) return { value: {}, modRevision: 0 };
-  try {
-    return { value: { ...JSON.parse(utf8Text(found.value)) }, modRevision: found.modRevision };
-  } catch {
-    return { value: {}, modRevision: found.modRevision };
-  }
+  record: StoreRecord<T>,
+  call: CallOptions = {},
+): Promise<Stored<Partial<T>>> {
+  const { value = {}, revision } = await record.read(kv, { ...call, serializable: true });
+  return { value: { ...value }, modRevision: revision };
 }
 
 /** Writes a record unless it has changed since `modRevision`. Returns the new revision, or 0. Errors: StoreError. */
-export async function writeBackupRecord<Name extends keyof Records>(
+export async function writeBackupRecord<T>(
   kv: KvClient,
-  name: Name,
-  { value, modRevision }: { readonly value: Records[Name]; readonly modRevision?: number },
+  record: StoreRecord<T>,
+  { value, modRevision }: { readonly value: NoInfer<T>; readonly modRevision?: number },
 ): Promise<number> {
-  const compare = modRevision === undefined ? [] : [unchangedSince(RECORDS[name].key, modRevision)];
-  const success = [put(RECORDS[name].key, JSON.stringify(value))];
-  const { succeeded, header } = await kv.txn({ compare, success, failure: [] }, CALL);
-  return succeeded ? (header?.revision ?? 0) : 0;
+  const when = modRevision === undefined ? [] : [unchangedSince(record.key, modRevision)];
+  return (await commit(kv, [record.put(value)], { when })) ?? 0;
 }

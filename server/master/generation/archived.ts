@@ -3,10 +3,10 @@ import { isUnreadable } from '../../../backup/archive-error.ts';
 import { folderOf, parseTimeline, TIMELINES } from '../../../backup/format/names.ts';
 import type { ObjectStore } from '../../../backup/object-store.ts';
 import { utf8Bytes } from '../../../base/bytes.ts';
-import { type Generation, isGeneration } from '../state/generation.ts';
+import { type Generation, isGeneration } from '../state/generation/generation.ts';
+import { GENERATION_LIMITS } from '../state/generation/limits.ts';
 import { seal, unseal } from '../state/keys/sealing.ts';
-import { GENERATION_LIMITS } from './limits.ts';
-import { parseJson } from './records.ts';
+import { parseJson } from '../state/store.ts';
 
 /** An open archive, and the masters' key. The archive's own key is optional, and other clusters may share it. */
 export interface ArchiveAccess {

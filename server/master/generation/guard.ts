@@ -1,9 +1,10 @@
 import type { ExitError } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
-import { repeatTasks } from '../reconciler/reconciler.ts';
-import { describeGeneration, type Generation, merge, supersedes, threatens } from '../state/generation.ts';
+import { RECONCILER_LIMITS } from '../reconciler/limits.ts';
+import type { Reconciler } from '../reconciler/reconciler.ts';
+import { describeGeneration, type Generation, merge, supersedes, threatens } from '../state/generation/generation.ts';
+import { GENERATION_LIMITS } from '../state/generation/limits.ts';
 import { NO_TIMELINE } from './archived.ts';
-import { GENERATION_LIMITS } from './limits.ts';
 import { postNotice, readNotices } from './records.ts';
 import type { Peer } from './scout.ts';
 import { formerUrlsOf, type GenerationHost, generationOf, keep, type Survey, synchronize, yieldTo } from './start.ts';
@@ -39,7 +40,7 @@ export class GenerationGuard {
   readonly #host: GenerationHost;
   readonly #member: GuardedMember;
   readonly #threats = new Map<string, Threat>();
-  readonly #stops: readonly (() => void)[];
+  #hasYielded = false;
   #end: (error: ExitError) => void = () => undefined;
   #stretch: Stretch | undefined;
   #hasLeader = false;
@@ -47,10 +48,7 @@ export class GenerationGuard {
   #peers: readonly Peer[];
   /** The generations that the last look at the archive found; undefined if it failed. */
   #archivedIds: readonly string[] | undefined;
-  #visitAtMs = 0;
   #readAtMs = 0;
-  /** The timeline at the last look at the archive. */
-  #timeline = 0;
 
   constructor(host: GenerationHost, member: GuardedMember, survey: Survey) {
     this.#host = host;
@@ -62,16 +60,29 @@ export class GenerationGuard {
     this.superseded = new Promise((resolve) => {
       this.#end = resolve;
     });
-    // Apart, so that a silent peer or archive delays nothing else.
-    this.#stops = [
-      { failure: 'cannot follow the generation of the cluster', run: () => this.#follow() },
-      { failure: 'cannot visit the masters of other generations', run: () => this.#visit() },
-      { failure: 'cannot compare the generations in the archive', run: () => this.#useArchive() },
-    ].map((task) => repeatTasks(host, [task]));
   }
 
-  stop(): void {
-    for (const stop of this.#stops) stop();
+  /** They are separate, so that a silent peer or archive delays nothing else. */
+  get reconcilers(): readonly Reconciler[] {
+    const { visitMs, readArchiveMs } = GENERATION_LIMITS;
+    const unlessYielded = (work: () => Promise<void>) => async () => this.#hasYielded || work();
+    return [
+      {
+        name: 'generation',
+        inputs: { everyMs: RECONCILER_LIMITS.tickMs },
+        reconcile: unlessYielded(() => this.#follow()),
+      },
+      {
+        name: 'generation-peers',
+        inputs: { local: () => this.#hasLeader, everyMs: visitMs },
+        reconcile: unlessYielded(() => this.#visit()),
+      },
+      {
+        name: 'generation-archive',
+        inputs: { local: () => this.#member.timeline(), everyMs: readArchiveMs },
+        reconcile: unlessYielded(() => this.#useArchive()),
+      },
+    ];
   }
 
   /** Reads only the member's memory, unless something has changed. */
@@ -81,10 +92,8 @@ export class GenerationGuard {
     const notices = await readNotices(kv);
     const nowMs = clock.nowMs();
     if (nowMs - this.#ledMs > GENERATION_LIMITS.interruptionMs) this.#stretch = undefined;
-    const hadLeader = this.#hasLeader;
     this.#hasLeader = this.#member.hasLeader();
     if (this.#hasLeader) {
-      if (!hadLeader) this.#visitAtMs = 0;
       this.#ledMs = nowMs;
       this.#stretch ??= { sinceMs: nowMs, isJoined: false };
     }
@@ -113,7 +122,7 @@ export class GenerationGuard {
         .map(({ generation }) => generation);
     const [successors, rivals] = [judged('yield'), this.#hasLeader ? judged('outlive') : []];
     if (successors.length > 0) {
-      this.stop();
+      this.#hasYielded = true;
       return this.#end(await yieldTo(host, successors, this.#peers));
     }
     for (const rival of rivals)
@@ -128,8 +137,6 @@ export class GenerationGuard {
   async #visit(): Promise<void> {
     const host = this.#host;
     const { clock, scout } = host;
-    if (clock.nowMs() < this.#visitAtMs) return;
-    this.#visitAtMs = clock.nowMs() + GENERATION_LIMITS.visitMs;
     const own = generationOf(host);
     const { others, clientUrl } = host.record();
     const ageMs = (): number => Math.max(0, clock.wallMs() - own.startedMs);
@@ -152,10 +159,8 @@ export class GenerationGuard {
   async #useArchive(): Promise<void> {
     const { clock, scout } = this.#host;
     const timeline = this.#member.timeline();
-    if (clock.nowMs() < this.#readAtMs && timeline === this.#timeline) return;
     const dueMs = this.#readAtMs === 0 ? clock.nowMs() : this.#readAtMs;
     this.#readAtMs = clock.nowMs() + GENERATION_LIMITS.readArchiveMs;
-    this.#timeline = timeline;
     const archived = await scout.readArchive();
     // After a pause of this machine, the previous look is too old to date a generation.
     if (clock.nowMs() - dueMs > GENERATION_LIMITS.readArchiveMs) this.#archivedIds = undefined;

@@ -1,9 +1,9 @@
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock } from '../../../io/interfaces.ts';
-import type { Generation } from '../state/generation.ts';
-import { using } from '../state/store-client.ts';
+import { using, withTimeout } from '../../host/wait.ts';
+import type { Generation } from '../state/generation/generation.ts';
+import { GENERATION_LIMITS } from '../state/generation/limits.ts';
 import { type ArchiveAccess, type Archived, archiveGeneration, NO_TIMELINE, readArchived } from './archived.ts';
-import { GENERATION_LIMITS } from './limits.ts';
 import { CALL, type Notice, postNotice, readGeneration } from './records.ts';
 
 /** How a master reaches other masters and the archive. */
@@ -69,22 +69,17 @@ export class Scout {
   async #useArchive<T>(work: (access: ArchiveAccess) => Promise<T>): Promise<T | undefined> {
     if (this.#isArchiveBusy) return undefined;
     let access: ArchiveAccess | undefined;
-    let cancel = (): void => undefined;
     try {
       access = this.#io.openArchive();
       if (access === undefined) return undefined;
       this.#isArchiveBusy = true;
-      const late = new Promise<undefined>((resolve) => {
-        cancel = this.#io.clock.after(GENERATION_LIMITS.archiveMs, () => resolve(undefined));
-      });
       const done = work(access).finally(() => {
         this.#isArchiveBusy = false;
       });
-      return await Promise.race([done, late]);
+      return await withTimeout<T | undefined>(this.#io.clock, GENERATION_LIMITS.archiveMs, done, () => undefined);
     } catch {
       return undefined; // The archiver reports the archive's failures.
     } finally {
-      cancel();
       access?.store.close();
     }
   }

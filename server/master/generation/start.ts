@@ -1,7 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { EXIT, ExitError } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
-import type { Upkeep } from '../reconciler/reconciler.ts';
+import type { Clock, Logger } from '../../../io/interfaces.ts';
+import type { MasterRecord } from '../state/directory.ts';
 import {
   describeGeneration,
   FIRST,
@@ -10,12 +11,16 @@ import {
   merge,
   reconcile,
   threatens,
-} from '../state/generation.ts';
+} from '../state/generation/generation.ts';
 import { readGeneration, writeGeneration } from './records.ts';
 import type { Peer, Scout } from './scout.ts';
 
 /** A master whose directory is locked. */
-export interface GenerationHost extends Pick<Upkeep, 'clock' | 'logger' | 'record' | 'updateRecord'> {
+export interface GenerationHost {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  record(): MasterRecord;
+  updateRecord(change: Partial<MasterRecord>): Promise<void>;
   readonly root: string;
   readonly scout: Scout;
 }
@@ -112,6 +117,7 @@ export async function yieldTo(
   return new ExitError(
     mayBeRunning ? EXIT.failure : EXIT.removed,
     `a restore or recovery has replaced this cluster: this master belongs to ${describeGeneration(own)}, and ${describeGeneration(latest)} succeeds it. It serves nothing, and its data is intact. To use this machine again, move the contents of ${host.root} away and join. If that was only a trial, stop it and run: keelson cluster resume --data-dir ${host.root}`,
+    { action: 'rejoin' },
   );
 }
 

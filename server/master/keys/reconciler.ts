@@ -1,83 +1,144 @@
-import type { KvClient } from '../../../etcd-client/kv-client.ts';
-import type { Clock, Disk, Logger } from '../../../io/interfaces.ts';
-import { tryJoinLock } from '../rollout/lock.ts';
+import { assert } from '../../../base/assert.ts';
+import { messageOf } from '../../../base/error-message.ts';
+import { createFailure } from '../../../config/usage-error.ts';
+import type { RequestOp } from '../../../proto/gen/etcd.ts';
+import { createIdleTimer } from '../../host/wait.ts';
+import { AGAIN, type Reconciler } from '../reconciler/reconciler.ts';
+import { describeAwaited } from '../rollout/command.ts';
+import { ROLLOUTS } from '../rollout/kinds.ts';
+import { participantOf, takeStep, whileLocked } from '../rollout/step.ts';
 import type { Action } from '../state/audit/queue.ts';
-import type { MasterPaths, MasterRecord } from '../state/directory.ts';
-import { loadAuthorities, replaceAuthorities } from '../state/keys/authorities.ts';
-import { ensureLeaves, type Leaf } from '../state/keys/leaves.ts';
+import { auditOwn } from '../state/audit/queue.ts';
+import { type ClusterState, readCluster } from '../state/cluster.ts';
+import { deleteNodeTokens } from '../state/cluster-info.ts';
+import { type Authorities, readAuthorities, readSealKey, replaceAuthorities } from '../state/keys/authorities.ts';
+import { ensureLeaves } from '../state/keys/leaves.ts';
 import {
   currentStage,
+  FINISHED,
+  KEYS_IN_USE,
+  RECIPIENTS,
+  ROTATION,
   type Rotation,
-  type RotationState,
-  readRotation,
-  reportInUse,
-  reportRecipient,
+  readdress,
+  SIGNING,
+  UNPUBLISHED_CAS,
 } from '../state/keys/rotation.ts';
-import type { Recipient } from '../state/keys/sealing.ts';
+import { unseal } from '../state/keys/sealing.ts';
+import type { RunningMaster } from '../state/master.ts';
+import { commit } from '../state/store.ts';
+import { listTokens, TOKENS } from '../state/token.ts';
+import { decideRotation, findDueStage, type RotationUpdate, recipientsIn } from './decide.ts';
 
-/** A running master, as a rotation of the shared keys sees it. */
-export interface RotatingMaster {
-  readonly clock: Clock;
-  readonly disk: Disk;
-  readonly logger: Logger;
-  readonly paths: MasterPaths;
-  readonly leaves: readonly Leaf[];
-  /** A client of its own member. */
-  readonly kv: KvClient;
-  readonly server: {
-    /** The digest of the shared keys with which the API server last started. */
-    readonly digest: string;
-    /** Restarts it with the keys on disk. Resolves when it is ready, and rejects if it does not become ready. */
-    restart(): Promise<void>;
+/** The name of the reconciler, whose failure ends a command's wait. */
+export const ROTATION_RECONCILER = 'ca-rotation';
+
+/** Switches this master to the stage of a rotation, reports which keys it uses, and advances the rotation. */
+export function rotationReconciler(master: RunningMaster): Reconciler {
+  const { kv, server, machine } = master;
+  const idleMsOf = createIdleTimer(machine.clock);
+  const decide = (state: ClusterState): RotationUpdate | undefined =>
+    decideRotation(state, {
+      hasKey: state.rotation !== undefined && unseal(state.rotation.sealed, readSealKey(machine)) !== undefined,
+      idleMs: idleMsOf(`${ROTATION.revisionIn(state.records)} ${describeAwaited(state, 'keys')}`),
+    });
+  const report = async ({ records }: ClusterState): Promise<void> => {
+    const { peerUrl } = master.record;
+    if (KEYS_IN_USE.in(records, peerUrl) !== server.digest) await commit(kv, [KEYS_IN_USE.put(server.digest, peerUrl)]);
   };
-  record(): MasterRecord;
-  audit(action: Action): Promise<void>;
-}
-
-/** Switches to the rotation's current stage if it is this master's turn, and reports which keys it uses. */
-export async function followRotation(master: RotatingMaster, recipient: Recipient): Promise<void> {
-  const { kv, server, paths, disk, clock } = master;
-  const { peerUrl } = master.record();
-  const state = await readRotation(kv, { serializable: true });
-  if (state.recipients.get(peerUrl) !== recipient.publicKey) await reportRecipient(kv, peerUrl, recipient.publicKey);
-  if (state.rotation === undefined) return;
-  if (state.inUse.get(peerUrl) !== server.digest) await reportInUse(kv, peerUrl, server.digest);
-  const due = await findDueStage(master, state);
-  if (due === undefined) return;
-  // A master that cannot open the stage fails here, and does not take the lock in every round.
-  currentStage(due, await loadAuthorities(paths, disk), recipient);
-  // The lock keeps all other API servers up while this one restarts.
-  const lock = await tryJoinLock(kv, peerUrl, clock);
-  if ('holder' in lock) return;
-  await switchKeys(master, recipient).finally(lock.release);
-  await reportInUse(kv, peerUrl, server.digest);
-}
-
-/**
- * Returns the rotation at the stage to which this master should switch now, if any. A master that joined while the
- * rotation advanced is two stages behind, and would be cut off if the others did not wait for it.
- */
-async function findDueStage(master: RotatingMaster, { rotation, inUse }: RotationState): Promise<Rotation | undefined> {
-  const stageOf = (digest = ''): number => rotation?.digests.indexOf(digest) ?? -1;
-  const own = stageOf(master.server.digest);
-  if (rotation === undefined || own >= rotation.stage) return undefined;
-  const { members } = await master.kv.memberList({ linearizable: false });
-  const others = members.filter(({ peerURLs }) => !peerURLs.includes(master.record().peerUrl));
-  const previous = rotation.stage - 1;
-  if (others.every(({ peerURLs }) => peerURLs.some((url) => stageOf(inUse.get(url)) >= previous))) return rotation;
-  return own < previous ? { ...rotation, stage: previous } : undefined;
+  const reconcile = async (): Promise<unknown> => {
+    const state = await readCluster(kv, { serializable: true });
+    const { rotation } = state;
+    if (rotation === undefined) return undefined;
+    await report(state);
+    const update = decide(state);
+    if (update === undefined) await switchKeys(master, state, () => report(state));
+    else await updateRotation(master, state, { update, decide });
+    return ROLLOUTS.keys.isUnderway(state) || (rotation.stage === FINISHED && rotation.isComplete !== true)
+      ? AGAIN
+      : undefined;
+  };
+  const inputs = { records: [ROTATION, KEYS_IN_USE, RECIPIENTS], members: true, local: () => server.digest } as const;
+  return { name: ROTATION_RECONCILER, inputs, isExclusive: true, reconcile };
 }
 
 /** The member reloads its files by itself. */
-async function switchKeys(master: RotatingMaster, recipient: Recipient): Promise<void> {
-  const { kv, server, paths, disk, clock, logger } = master;
-  const rotation = await findDueStage(master, await readRotation(kv));
-  if (rotation === undefined) return;
-  const authorities = currentStage(rotation, await loadAuthorities(paths, disk), recipient);
-  logger.info({ step: rotation.stage + 1 }, 'restarting the API server with rotated keys');
-  await replaceAuthorities(paths, authorities, disk);
-  await ensureLeaves(master.leaves, { isForced: true, nowMs: clock.wallMs(), disk });
-  await server.restart();
-  if (server.digest === rotation.digests[rotation.stage])
-    await master.audit({ verb: 'put', path: 'authorities', details: { step: String(rotation.stage + 1) } });
+async function switchKeys(master: RunningMaster, state: ClusterState, report: () => Promise<void>): Promise<void> {
+  const { kv, server, machine, logger, recipient } = master;
+  const [{ rotation }, stage] = [state, findDueStage(state, server.digest)];
+  if (rotation === undefined || stage === undefined) return;
+  const own = readAuthorities(machine);
+  const next = currentStage({ ...rotation, stage }, own, recipient);
+  // A master that has the key sends it.
+  if (next === undefined) return;
+  const use = async (authorities: Authorities): Promise<void> => {
+    await replaceAuthorities(machine, authorities);
+    await ensureLeaves(master.leaves, machine, { isForced: true });
+    await server.restart({ mustBeReady: authorities === next });
+  };
+  const stop = async (stopped: string): Promise<void> => {
+    const { rotation: now, records } = await readCluster(kv);
+    if (now?.sealed === rotation.sealed)
+      await commit(kv, [ROTATION.put({ ...now, stopped })], { when: [ROTATION.unchangedIn(records)] });
+  };
+  await takeStep(participantOf(master), state, {
+    kind: 'keys',
+    isDue: (now) => now.rotation?.sealed === rotation.sealed && findDueStage(now, server.digest) === stage,
+    apply: async () => {
+      logger.info({ step: stage + 1 }, 'restarting the API server with rotated keys');
+      await use(next);
+      await auditOwn(master, stageAction(stage));
+    },
+    wayBack: { undo: () => use(own), stop },
+  });
+  await report();
 }
+
+async function updateRotation(
+  master: RunningMaster,
+  state: ClusterState,
+  {
+    update,
+    decide,
+  }: { readonly update: RotationUpdate; readonly decide: (state: ClusterState) => RotationUpdate | undefined },
+): Promise<unknown> {
+  const { kv, machine } = master;
+  const { rotation, records } = state;
+  assert(rotation !== undefined, 'only a rotation is updated');
+  const write = (change: Partial<Rotation> | undefined, ...more: readonly RequestOp[]) =>
+    commit(kv, [ROTATION.put({ ...rotation, ...change }), ...more], { when: [ROTATION.unchangedIn(records)] });
+  // The lock keeps out a joining master, whose keys may be two stages behind afterwards.
+  const ifStillDue = (work: () => Promise<unknown>) =>
+    whileLocked(participantOf(master), async (now) => decide(now)?.type === update.type && work());
+  switch (update.type) {
+    case 'readdress':
+      return write(readdress(rotation, recipientsIn(state), readAuthorities(machine)));
+    case 'stop':
+      return write({ stopped: update.reason });
+    case 'advance':
+      return ifStillDue(() => write({ stage: SIGNING }, UNPUBLISHED_CAS.put({})));
+    case 'complete':
+      return ifStillDue(async () => {
+        await deleteNodeTokens(machine).catch((cause: unknown) => {
+          throw createFailure(`the nodes' join tokens still work: ${messageOf(cause)}`, { cause });
+        });
+        await auditOwn(master, tokenAction('node', '*'));
+        for (const { id } of await listTokens(kv)) await auditOwn(master, tokenAction('master', id));
+        await write({ isComplete: true }, TOKENS.delete(), UNPUBLISHED_CAS.put({}));
+      });
+  }
+}
+
+/** Returns the audit event of a stage. */
+export const stageAction = (stage: number): Action => ({
+  verb: 'put',
+  path: 'authorities',
+  details: { step: String(stage + 1) },
+});
+
+/** Returns the audit event of a deleted token. */
+export const tokenAction = (joins: 'master' | 'node', id: string): Action => ({
+  verb: 'delete',
+  path: 'tokens',
+  details: { joins, 'token-id': id },
+});

@@ -1,203 +1,165 @@
-import { messageOf } from '../../../base/error-message.ts';
-import type { KvClient } from '../../../etcd-client/kv-client.ts';
-import type { Clock } from '../../../io/interfaces.ts';
-import { IO_LIMITS } from '../../../io/limits.ts';
-import { sleep } from '../../../io/timers.ts';
-import type { Member } from '../../../proto/gen/etcd.ts';
-import { CALL, createFailure, formatMember } from '../../membership/steps.ts';
-import type { Action } from '../state/audit/queue.ts';
-import { type Authorities, digestOf, type RotationTarget } from '../state/keys/authorities.ts';
+/** `keelson certs rotate --ca`. */
+
+import { createFailure } from '../../../config/usage-error.ts';
+import {
+  awaitCluster,
+  checkRollout,
+  describeAwaited,
+  type RolloutIo,
+  storeTarget,
+  withRolloutIo,
+} from '../rollout/command.ts';
+import { ROLLOUT_LIMITS } from '../rollout/limits.ts';
+import { runAudited } from '../state/audit/queue.ts';
+import { type ClusterState, readCluster } from '../state/cluster.ts';
+import type { MasterMachine } from '../state/directory.ts';
+import { type RotationTarget, readKeys } from '../state/keys/authorities.ts';
+import { findForeignKeys, readEvidence } from '../state/keys/fingerprints.ts';
 import {
   FINISHED,
+  KEYS_IN_USE,
   newRotation,
+  ROTATION,
   type Rotation,
-  type RotationState,
-  readdress,
-  readRotation,
   SIGNING,
+  stopReasonOf,
   TRUSTED,
-  writeRotation,
+  UNPUBLISHED_CAS,
 } from '../state/keys/rotation.ts';
-import { MASTER_LIMITS } from '../state/limits.ts';
-import { deleteToken, listTokens } from '../state/token.ts';
-
-/** The master through which a rotation is run. */
-export interface RotationHost {
-  /** Its directory, for messages. */
-  readonly root: string;
-  readonly clock: Clock;
-  readAuthorities(): Promise<Authorities>;
-  /** Runs `work` on a new connection. Errors: ExitError that begins with `what`. */
-  onStore<T>(what: string, work: (kv: KvClient) => Promise<T>): Promise<T>;
-  runAudited<T>(action: Action, work: () => Promise<T>): Promise<T>;
-  publishCas(): Promise<void>;
-  deleteNodeTokens(): Promise<void>;
-}
+import { listTokens, TOKENS } from '../state/token.ts';
+import { isUnused, recipientsIn } from './decide.ts';
+import { PUBLISHING_RECONCILER } from './published-cas.ts';
+import { ROTATION_RECONCILER, stageAction, tokenAction } from './reconciler.ts';
 
 export interface RotateOptions extends RotationTarget {
   /** Whether to drop the old keys, which a previous run has replaced. */
   readonly isFinal: boolean;
-  /** How long each stage may take. */
+  /** How long it waits without progress. */
   readonly timeoutMs: number;
   readonly say: (line: string) => void;
 }
 
-/** The rotation, the members, and those of them that do not use its current stage. */
-interface Progress extends RotationState {
-  readonly members: readonly Member[];
-  readonly behind: readonly Member[];
-}
-
 const WHAT = 'cannot rotate the CAs';
 
-/** Replaces the CAs and the service-account key on all masters. Continues an interrupted run. Errors: ExitError. */
-export async function rotate(host: RotationHost, options: RotateOptions): Promise<void> {
+/** Replaces the CAs and the service-account key on all masters, or resumes that. Errors: UsageError, ExitError. */
+export function rotateAuthorities(machine: MasterMachine, options: RotateOptions): Promise<void> {
+  const path = options.isFinal ? 'authorities/finish' : 'authorities/rotate';
+  return runAudited(machine, { verb: 'post', path }, () =>
+    withRolloutIo(machine, { ...options, what: WHAT }, (io) => rotate(machine, io, options)),
+  );
+}
+
+async function rotate(machine: MasterMachine, io: RolloutIo, options: RotateOptions): Promise<void> {
   const { isFinal, say } = options;
-  const { rotation } = await host.onStore(WHAT, readRotation);
-  const stage = rotation?.stage;
-  if (isFinal) {
-    if (stage === undefined || stage === TRUSTED)
-      throw createFailure('there is nothing to finish; first run keelson certs rotate --ca');
-    if (stage === SIGNING) await deleteMasterTokens(host);
-    return finish(host, options);
+  let state = await readCluster(io.kv);
+  const { stage = TRUSTED, isComplete = false } = state.rotation ?? {};
+  if (isFinal && stage === TRUSTED)
+    throw createFailure('there is nothing to finish; first run keelson certs rotate --ca');
+  if (
+    options.keyType !== undefined &&
+    state.rotation !== undefined &&
+    stage !== FINISHED &&
+    findTarget(state, options) !== 'begin'
+  )
+    say('a rotation has begun already, and keeps the type of its keys');
+  // Another command may finish this rotation or begin the next, which this one must then leave alone.
+  const first = state.rotation?.sealed;
+  const isReached = ({ rotation }: ClusterState): boolean =>
+    rotation?.sealed !== first || (isFinal ? rotation?.isComplete === true : stage !== FINISHED);
+  for (let attempt = 1, isDone = false; !isDone; attempt++) {
+    if (attempt > ROLLOUT_LIMITS.attempts)
+      throw createFailure(`${WHAT}: other commands keep changing the cluster; try again`);
+    if (findTarget(state, options) !== undefined && !(await storeNext(machine, io, { ...options, first }))) continue;
+    state = await awaitRest(io);
+    isDone = isReached(state);
   }
-  if (stage === undefined || stage === FINISHED) await begin(host, options);
-  else if (options.keyType !== undefined) say('a rotation has begun already, and keeps the type of its keys');
-  await advance(host, SIGNING, options);
-  await publish(host);
+  if (isFinal) return reportFinished(state, { say, hasDeletedTokens: !isComplete });
   say('done: the masters sign with the new CAs and service-account key, and still trust the old ones');
   say('When all users and nodes have new credentials, run: keelson certs rotate --ca --finish');
 }
 
-async function begin(host: RotationHost, options: RotateOptions): Promise<void> {
-  const state = await waitUntilInUse(host, options, { needsRecipients: true });
-  const { rotation, revision } = state;
-  if (rotation !== undefined && rotation.stage !== FINISHED) return; // Another run has just begun.
-  const own = await host.readAuthorities();
-  if (rotation !== undefined && digestOf(own) !== rotation.digests[FINISHED])
-    throw createFailure(`${WHAT}: ${host.root} does not have the cluster's current keys; run this on another master`);
+/** Returns what the command must store next, or undefined if the masters need nothing from it. */
+function findTarget(state: ClusterState, { isFinal }: RotateOptions): 'begin' | 'resume' | 'finish' | undefined {
+  const { rotation } = state;
+  if (rotation === undefined || rotation.isComplete === true) return isFinal ? undefined : 'begin';
+  if (stopReasonOf(rotation) !== undefined) return isUnused(state) ? 'begin' : 'resume';
+  return isFinal && rotation.stage === SIGNING ? 'finish' : undefined;
+}
+
+/** Reports whether it has stored the next target, or none is needed any more. */
+async function storeNext(
+  machine: MasterMachine,
+  io: RolloutIo,
+  options: RotateOptions & { readonly first: string | undefined },
+): Promise<boolean> {
+  const state = await checkRollout(io, 'keys');
+  const [{ rotation }, target] = [state, findTarget(state, options)];
+  if (target === undefined || rotation?.sealed !== options.first) return true;
+  if (state.masters.every(({ health }) => health === undefined))
+    throw createFailure(`${WHAT}: restart a master with this version of Keelson first. Nothing was changed`);
+  const next: Rotation =
+    target === 'begin' || rotation === undefined
+      ? await createRotation(machine, io, { ...options, state })
+      : { ...rotation, stage: target === 'finish' ? FINISHED : rotation.stage, stopped: null };
   // Otherwise an earlier join token, such as the one in the first master's directory, would obtain the new keys.
-  await deleteMasterTokens(host);
-  await startStage(host, newRotation(own, recipientsOf(state), host.clock.wallMs(), options), revision);
+  const tokens = target === 'resume' ? [] : await listTokens(io.kv);
+  const writes = [ROTATION.put(next), target === 'resume' ? UNPUBLISHED_CAS.put({}) : TOKENS.delete()];
+  if ((await storeTarget(io.kv, state, { kind: 'keys', writes })) === undefined) return false;
+  io.say('the masters continue even if you interrupt the command');
+  for (const action of [...tokens.map(({ id }) => tokenAction('master', id)), stageAction(next.stage)])
+    await runAudited(machine, action, async () => undefined);
+  return true;
 }
 
-/** Audited by itself, because the masters follow it even if the command is interrupted. */
-async function startStage(host: RotationHost, rotation: Rotation, revision: number): Promise<void> {
-  const action = { verb: 'put', path: 'authorities', details: { step: String(rotation.stage + 1) } } as const;
-  await host.runAudited(action, () => host.onStore(WHAT, (kv) => writeRotation(kv, rotation, revision)));
-}
-
-/** Returns a handler that explains a failure after the masters have switched their keys. */
-const failWith =
-  (state: string) =>
-  (error: Error): never => {
+async function createRotation(
+  machine: MasterMachine,
+  { kv }: RolloutIo,
+  { state, ...target }: RotationTarget & { readonly state: ClusterState },
+): Promise<Rotation> {
+  const keys = readKeys(machine);
+  if (findForeignKeys(keys, await readEvidence(kv, { serializable: false }), { isFresh: true }).length > 0)
     throw createFailure(
-      `the masters use the new CAs, but ${state}: ${error.message}. Fix that, and run this command again`,
-      { cause: error },
+      `${WHAT}: ${machine.root} does not have the cluster's current keys; run this on another master`,
     );
-  };
-
-const publish = (host: RotationHost): Promise<void> => host.publishCas().catch(failWith('they are not published'));
-
-async function advance(host: RotationHost, to: number, options: RotateOptions): Promise<Progress> {
-  const { rotation, revision } = await waitUntilInUse(host, options);
-  if (rotation?.stage === to - 1) await startStage(host, { ...rotation, stage: to }, revision);
-  const state = await waitUntilInUse(host, options);
-  if (state.rotation?.stage !== to) throw createFailure(`${WHAT}: another command has changed the rotation; try again`);
-  return state;
+  return newRotation(keys.authorities, recipientsIn(state), machine.clock.wallMs(), target);
 }
 
-async function finish(host: RotationHost, options: RotateOptions): Promise<void> {
-  const { say } = options;
-  const { rotation, revision, inUse, members } = await advance(host, FINISHED, options);
-  if (rotation !== undefined && rotation.isComplete !== true) {
-    // Old credentials can create and read tokens until the members have closed their connections.
-    await sleep(host.clock, IO_LIMITS.trustCheckMs);
-    await deleteMasterTokens(host);
-    const details = { joins: 'node', 'token-id': '*' };
-    await host
-      .runAudited({ verb: 'delete', path: 'tokens', details }, () => host.deleteNodeTokens())
-      .catch(failWith("the nodes' join tokens still work"));
-    await host.onStore(WHAT, (kv) => writeRotation(kv, { ...rotation, isComplete: true }, revision));
-    say('deleted the join tokens of masters and nodes');
-  }
-  await publish(host);
+/** Waits until the masters have nothing left to do. Errors: ExitError, also if they have stopped the rotation. */
+function awaitRest(io: RolloutIo): Promise<ClusterState> {
+  const startMs = io.clock.nowMs();
+  const findAwaited = (state: ClusterState): string | undefined => {
+    const { rotation, records, masters } = state;
+    if (rotation === undefined) return undefined;
+    const [step, reason] = [`step ${rotation.stage + 1} of 3`, stopReasonOf(rotation)];
+    if (reason !== undefined)
+      throw createFailure(`the rotation has stopped at ${step}: ${reason}. Fix that, and run this command again`);
+    const awaited = describeAwaited(state, 'keys');
+    if (awaited !== undefined) return `${step}: ${awaited}`;
+    if (rotation.stage === TRUSTED) return `${step}: all masters trust the new CAs`;
+    if ((rotation.stage === SIGNING || rotation.isComplete) && UNPUBLISHED_CAS.in(records) === undefined)
+      return undefined;
+    const [failure] = masters.flatMap(
+      ({ health }) => health?.failing[ROTATION_RECONCILER] ?? health?.failing[PUBLISHING_RECONCILER] ?? [],
+    );
+    // The cause of an earlier failure may have been fixed just now.
+    if (failure !== undefined && io.clock.nowMs() - startMs >= ROLLOUT_LIMITS.checkMs)
+      throw createFailure(`the masters use the new CAs, but ${failure}. Fix that; the masters keep trying`);
+    return `${step}: publishing the CAs`;
+  };
+  const explain = (awaited: string): string =>
+    `the rotation is paused: ${awaited}. Start or remove masters that are down; it then continues. See keelson status`;
+  return awaitCluster(io, { findAwaited, explain });
+}
+
+function reportFinished(
+  { rotation, records, masters }: ClusterState,
+  { say, hasDeletedTokens }: Pick<RolloutIo, 'say'> & { readonly hasDeletedTokens: boolean },
+): void {
+  if (hasDeletedTokens) say('deleted the join tokens of masters and nodes');
   say('done: the masters trust only the new CAs and service-account key');
   if (rotation?.envelopes === undefined)
     say('warning: an older version began this rotation, so the old keys open the new ones in a snapshot; rotate again');
-  for (const [url, digest] of inUse)
-    if (rotation?.digests.includes(digest) && !members.some(({ peerURLs }) => peerURLs.includes(url)))
+  for (const [url, digest] of KEYS_IN_USE.allIn(records))
+    if (rotation?.digests.includes(digest) && !masters.some(({ peerUrls }) => peerUrls.includes(url)))
       say(`warning: the removed master ${url} received the new keys; erase its directory, or rotate again`);
-}
-
-async function deleteMasterTokens(host: RotationHost): Promise<void> {
-  for (const { id } of await host.onStore(WHAT, listTokens)) {
-    const details = { joins: 'master', 'token-id': id };
-    await host.runAudited({ verb: 'delete', path: 'tokens', details }, () =>
-      host.onStore(WHAT, (kv) => deleteToken(kv, id)),
-    );
-  }
-}
-
-/** Waits until all members use the current stage. Each attempt connects again, because its own certificate changes. */
-async function waitUntilInUse(
-  host: RotationHost,
-  { timeoutMs, say, ...target }: RotateOptions,
-  { needsRecipients = false } = {},
-): Promise<Progress> {
-  let problem = '';
-  let awaited = '';
-  for (
-    const untilMs = host.clock.nowMs() + timeoutMs;
-    host.clock.nowMs() < untilMs;
-    await sleep(host.clock, MASTER_LIMITS.upkeepMs)
-  ) {
-    try {
-      const state = await host.onStore('cannot read the store', readProgress);
-      const unknown = needsRecipients
-        ? state.members.filter((member) => recipientsOf(state, [member]).length === 0)
-        : [];
-      if (unknown.length === 0 && state.behind.length === 0) return state;
-      problem =
-        unknown.length === 0
-          ? `waiting for ${state.behind.map(formatMember).join(', ')}`
-          : `waiting for ${unknown.map(formatMember).join(', ')} to start with this version of keelson`;
-      if (problem !== awaited) say(`step ${needsRecipients ? 1 : (state.rotation?.stage ?? 0) + 1} of 3: ${problem}`);
-      awaited = problem;
-      await resendKey(host, state, target);
-    } catch (error) {
-      problem = messageOf(error);
-    }
-  }
-  throw createFailure(
-    `the rotation is paused: ${problem}. Start or remove masters that are down, upgrade older ones, and run this command again`,
-  );
-}
-
-/** Sends the rotation's key to masters that restarted or joined before they had stored it. */
-async function resendKey(host: RotationHost, state: Progress, target: RotationTarget): Promise<void> {
-  const { rotation, revision, behind } = state;
-  if (rotation?.envelopes === undefined) return;
-  const { envelopes, stage } = rotation;
-  if (recipientsOf(state, behind).every((publicKey) => publicKey in envelopes)) return;
-  const [own, recipients] = [await host.readAuthorities(), recipientsOf(state)];
-  // The key is lost if all masters restarted. Nothing is signed in the first stage, so other keys can replace it.
-  const next =
-    readdress(rotation, recipients, own) ??
-    (stage === TRUSTED ? newRotation(own, recipients, host.clock.wallMs(), target) : undefined);
-  if (next !== undefined) await host.onStore(WHAT, (kv) => writeRotation(kv, next, revision));
-}
-
-const recipientsOf = (state: Progress, members = state.members): readonly string[] =>
-  members.flatMap(({ peerURLs }) => peerURLs.flatMap((url) => state.recipients.get(url) ?? []));
-
-async function readProgress(kv: KvClient): Promise<Progress> {
-  const state = await readRotation(kv);
-  const { rotation, inUse } = state;
-  const { members } = await kv.memberList({ linearizable: true }, CALL);
-  const behind = members.filter(
-    ({ peerURLs }) =>
-      rotation !== undefined && !peerURLs.some((url) => inUse.get(url) === rotation.digests[rotation.stage]),
-  );
-  return { ...state, members, behind };
 }

@@ -1,8 +1,10 @@
-import { setTimeout as pause } from 'node:timers/promises';
 import { pemBlocks } from '../../../base/pem.ts';
+import type { OperatorAction } from '../../../config/error-class.ts';
+import { createFailure } from '../../../config/usage-error.ts';
+import { sleep } from '../../../io/timers.ts';
 import type { Access } from '../../../kube-client/access.ts';
-import { type HttpResponse, sendOnce } from '../../../kube-client/connections.ts';
-import { createFailure } from '../../membership/steps.ts';
+import type { HttpResponse } from '../../../kube-client/connections.ts';
+import type { Host } from '../../host/host.ts';
 import { API_SERVER_NAME } from '../state/keys/credentials.ts';
 import { MASTER_LIMITS, MASTER_REQUEST } from '../state/limits.ts';
 import { caHashOf, type JoinToken, tokenText } from '../state/token.ts';
@@ -10,6 +12,7 @@ import { GREETING_PATH, type Greeting, JOIN_PATH, type JoinGrant, type JoinReque
 
 /** The masters to join through. */
 export interface JoinTarget {
+  readonly host: Pick<Host, 'clock' | 'send'>;
   /** Alternatives, which are tried in turn. */
   readonly urls: readonly string[];
   readonly token: JoinToken;
@@ -32,7 +35,7 @@ export interface FoundCluster {
 export async function findCluster(target: JoinTarget): Promise<FoundCluster> {
   const { token } = target;
   const { url, status, text, localAddress } = await askInTurn(target, (each) =>
-    sendOnce({ isInsecure: true }, { ...MASTER_REQUEST, url: each + GREETING_PATH }),
+    target.host.send({ isInsecure: true }, { ...MASTER_REQUEST, url: each + GREETING_PATH }),
   );
   const greeting = status === 200 ? readGreeting(text) : undefined;
   if (greeting === undefined)
@@ -41,9 +44,10 @@ export async function findCluster(target: JoinTarget): Promise<FoundCluster> {
   const caPem = greeting.cas.find((ca) => ca.hash === token.caHash)?.pem;
   if (caPem === undefined)
     throw createFailure(
-      `cannot join: the CA of ${url} does not match the token, which was not sent; it is of another cluster, mistyped, or older than the cluster's CA`,
+      `cannot join: the CA of ${url} does not match the token, which was not sent; it is of another cluster, mistyped, or older than the cluster's CA. Run keelson token create on a master`,
+      { action: 'rejoin' },
     );
-  const skewMs = Date.now() - greeting.nowMs;
+  const skewMs = target.host.clock.wallMs() - greeting.nowMs;
   if (Math.abs(skewMs) > MASTER_LIMITS.maxSkewMs) {
     const skew = `${Math.round(Math.abs(skewMs) / 1000)} s ${skewMs > 0 ? 'ahead of' : 'behind'}`;
     throw createFailure(`cannot join: the clock of this machine is ${skew} that of ${url}; synchronize the clocks`);
@@ -64,11 +68,14 @@ export async function requestGrant(
       subject.CN === API_SERVER_NAME ? undefined : new Error('its certificate is not that of a master'),
   };
   const { status, text } = await askInTurn(target, (url) =>
-    sendOnce(access, { ...MASTER_REQUEST, url: url + JOIN_PATH, method: 'POST', body: joiner }),
+    target.host.send(access, { ...MASTER_REQUEST, url: url + JOIN_PATH, method: 'POST', body: joiner }),
   );
-  if (status !== 200) throw createFailure(`cannot join: ${text}`);
+  if (status !== 200) throw createFailure(`cannot join: ${text}`, { action: REJECTIONS[status] });
   return JSON.parse(text) as JoinGrant;
 }
+
+/** What the messages of `routes.ts` advise for a wrong token, and for a name or address that a member has. */
+const REJECTIONS: Readonly<Record<number, OperatorAction>> = { 401: 'rejoin', 409: 'remove' };
 
 function readGreeting(
   text: string,
@@ -97,10 +104,10 @@ export function reasonOf(error: unknown): string {
 
 /** Returns the first response of a master, and tries again while one is unreachable or busy. Errors: ExitError. */
 async function askInTurn(
-  { urls, onWaiting, reachMs = MASTER_LIMITS.reachMs }: JoinTarget,
+  { host: { clock }, urls, onWaiting, reachMs = MASTER_LIMITS.reachMs }: JoinTarget,
   send: (url: string) => Promise<HttpResponse>,
 ): Promise<HttpResponse & { readonly url: string }> {
-  const untilMs = performance.now() + reachMs;
+  const untilMs = clock.nowMs() + reachMs;
   for (let attempt = 1; ; attempt++) {
     const failures: { readonly text: string; readonly isTransient: boolean }[] = [];
     for (const url of urls) {
@@ -114,9 +121,9 @@ async function askInTurn(
       }
     }
     const awaited = failures.map(({ text }) => text).join('; ');
-    if (performance.now() >= untilMs || !failures.some(({ isTransient }) => isTransient))
+    if (clock.nowMs() >= untilMs || !failures.some(({ isTransient }) => isTransient))
       throw createFailure(`cannot join ${awaited}`);
     if (attempt === 1) onWaiting(awaited);
-    await pause(MASTER_LIMITS.retryMs);
+    await sleep(clock, MASTER_LIMITS.retryMs);
   }
 }

@@ -1,7 +1,7 @@
 import { isLoopback } from '../../../config/member/exposure.ts';
+import { createFailure } from '../../../config/usage-error.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { sleep } from '../../../io/timers.ts';
-import { createFailure } from '../../membership/steps.ts';
 import { MASTER_LIMITS } from '../state/limits.ts';
 import type { BlankMachine, MachineState } from './discovery.ts';
 
@@ -49,7 +49,9 @@ export async function decideFormation(self: BlankMachine, { clock, exchange, say
     // A founder rejects the token until it has registered it.
     if (!round.some(({ type }) => type === 'rejected')) unrejectedMs = nowMs;
     if (nowMs - unrejectedMs > MASTER_LIMITS.reachMs || nowMs - startMs > MASTER_LIMITS.formationMs)
-      throw createFailure(`cannot join: gave up waiting for ${awaited}`);
+      throw createFailure(`cannot join: gave up waiting for ${awaited}`, {
+        action: nowMs > unrejectedMs ? 'rejoin' : undefined,
+      });
     if (awaited === said.awaited && nowMs - said.atMs < MASTER_LIMITS.reachMs) continue;
     say(`waiting for ${awaited}`);
     said = { awaited, atMs: nowMs };

@@ -1,9 +1,9 @@
-import { existsSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { readText } from '../../../config/files.ts';
 import { urlFault, withoutSlash } from '../../../config/flag.ts';
 import type { Settings } from '../../../config/settings.ts';
 import { UsageError } from '../../../config/usage-error.ts';
+import type { Host } from '../../host/host.ts';
 import { hasStore, pathsOf } from '../state/directory.ts';
 import { type JoinToken, parseToken, requireToken } from '../state/token.ts';
 import { hasTokenPrefix, type PresharedToken, parsePresharedToken } from './preshared-token.ts';
@@ -18,7 +18,7 @@ export interface JoinInput {
 /** Reads --join and the token. A master that `hasStarted` before needs neither to be usable. Errors: UsageError. */
 export function readJoinInput(
   settings: Settings,
-  { environment, hasStarted }: { readonly environment: NodeJS.ProcessEnv; readonly hasStarted: boolean },
+  { host, hasStarted }: { readonly host: Host; readonly hasStarted: boolean },
 ): JoinInput {
   assertCompatible(settings);
   const urls = [...new Set(settings.get('join').flatMap((text) => urlOf(text) ?? (hasStarted ? [] : rejectUrl(text))))];
@@ -27,16 +27,16 @@ export function readJoinInput(
   const file = settings.given('token-file');
   if (flag && !hasStarted && !settings.has('join') && !settings.get('init') && !settings.has('restore'))
     throw new UsageError(`--${flag} needs --join or --init`);
-  if (hasStarted && file !== undefined && !existsSync(file)) return { urls };
+  if (hasStarted && file !== undefined && !host.files.exists(file)) return { urls };
   const text =
     file === undefined
-      ? (settings.given('token') ?? environment['KEELSON_TOKEN'] ?? '')
-      : readText(file, '--token-file');
+      ? (settings.given('token') ?? host.environment['KEELSON_TOKEN'] ?? '')
+      : readText(file, '--token-file', host.files);
   const source = file === undefined ? (flag ? '--token' : 'KEELSON_TOKEN') : `--token-file: ${file}`;
   if (!flag && text === '') return { urls };
   // A stray variable, or a placeholder that is left after a join, must not become a credential.
   const mayBeStray = settings.has('join') ? hasStarted && urls.length <= 1 : !flag;
-  const preshared = mayBeStray && !hasTokenPrefix(text) ? undefined : parsePresharedToken(text, source);
+  const preshared = mayBeStray && !hasTokenPrefix(text) ? undefined : parsePresharedToken(text, source, host);
   if (preshared !== undefined) return { urls, preshared };
   if (!settings.has('join')) {
     if (flag) throw new UsageError(`--${flag} needs --join, or a token from keelson token generate`);
@@ -54,7 +54,7 @@ function assertCompatible(settings: Settings): void {
   const where = place === undefined ? '' : ` (${place})`;
   const overridesFile = (name: 'init' | 'restore'): boolean =>
     settings.sourceOf(name).kind === 'flag' && kind === 'file';
-  if (settings.get('init') && !(overridesFile('init') && hasStore(pathsOf(settings.get('data-dir')))))
+  if (settings.get('init') && !(overridesFile('init') && hasStore(pathsOf(settings.get('data-dir'), settings.files))))
     throw new UsageError(`--init and --join exclude each other${where}`);
   if (settings.has('restore') && !overridesFile('restore'))
     throw new UsageError(`--restore and --join exclude each other${where}`);

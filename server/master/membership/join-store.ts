@@ -1,19 +1,24 @@
-import { EXIT, ExitError } from '../../../config/usage-error.ts';
+import { createFailure, EXIT, ExitError } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { every, sleep } from '../../../io/timers.ts';
 import { votersNeededToAdd } from '../../../member/reconfiguration.ts';
 import type { Member } from '../../../proto/gen/etcd.ts';
-import type { RunningMember } from '../../member/run.ts';
-import { addLearner, type ClusterAccess, promoteLearner, retry } from '../../membership/changes.ts';
-import { CALL, createFailure, explainErrors, initialCluster, leaderAsSeenBy } from '../../membership/steps.ts';
+import { CALL } from '../../host/limits.ts';
+import { retry } from '../../host/wait.ts';
+import type { OpenMember } from '../../member/open.ts';
+import { addLearner, type ClusterAccess, promoteLearner } from '../../membership/changes.ts';
+import { initialCluster, leaderAsSeenBy } from '../../membership/steps.ts';
+import { explainErrors } from '../../process/explain.ts';
 import { type JoinLock, tryJoinLock } from '../rollout/lock.ts';
 import type { MasterRecord } from '../state/directory.ts';
-import { forgetInUse } from '../state/keys/rotation.ts';
+import { KEYS_IN_USE, RECIPIENTS } from '../state/keys/rotation.ts';
 import { MASTER_LIMITS } from '../state/limits.ts';
+import { REVOCATION_REPORTS } from '../state/revocations.ts';
+import { commit } from '../state/store.ts';
 import { conflictOf, freeName, type JoinRequest } from './protocol.ts';
 
 /** What a join needs of the member that it starts. */
-export type StartedMember = Pick<RunningMember, 'kv' | 'ended' | 'close'>;
+export type StartedMember = Pick<OpenMember, 'kv' | 'ended' | 'close'>;
 
 /** A master that has credentials and is not known to be a voter. It reaches `cluster` through the other masters. */
 export interface Joiner<M extends StartedMember = StartedMember>
@@ -84,7 +89,7 @@ async function waitForLock(joiner: Joiner): Promise<JoinLock> {
     const lock = await retryStep(joiner, "cannot reach the masters' store", () => tryJoinLock(cluster, peerUrl, clock));
     if (!('holder' in lock)) return lock;
     if (clock.nowMs() > untilMs) throw createFailure(`cannot join: ${lock.holder} is still busy; try again later`);
-    if (lock.holder !== awaited) say(`waiting for ${lock.holder}, which is joining or changing its keys`);
+    if (lock.holder !== awaited) say(`waiting for ${lock.holder}, which is joining or restarting`);
     awaited = lock.holder;
   }
 }
@@ -93,7 +98,7 @@ async function addSelf(joiner: Joiner, lock: JoinLock): Promise<{ readonly ID: b
   const { peerUrl } = joiner;
   const before = await listMembers(joiner);
   const conflict = conflictOf(before, joiner);
-  if (conflict !== undefined) throw createFailure(`cannot join: ${conflict}`);
+  if (conflict !== undefined) throw createFailure(`cannot join: ${conflict}`, { action: 'remove' });
   const name = freeName(before, joiner) ?? '';
   await joiner.record({ name });
   await assertVotersRespond(joiner, before);
@@ -101,7 +106,11 @@ async function addSelf(joiner: Joiner, lock: JoinLock): Promise<{ readonly ID: b
   joiner.say(`joining as ${name}`);
   const { member, members } = await retryStep(joiner, 'cannot add this master', async () => {
     await lock.settle(); // An attempt whose response was lost may have added the learner.
-    await forgetInUse(joiner.cluster, peerUrl);
+    // An earlier master at this address has written these reports.
+    await commit(
+      joiner.cluster,
+      [KEYS_IN_USE, RECIPIENTS, REVOCATION_REPORTS].map((record) => record.delete(peerUrl)),
+    );
     await lock.announce(peerUrl);
     // Waiting here rather than in `retryStep` keeps the attempts free of writes.
     return addLearner(joiner, peerUrl);

@@ -1,10 +1,14 @@
+import { createFailure } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock, Network } from '../../../io/interfaces.ts';
 import { hasExited } from '../../../io/process-exit.ts';
 import { peerAddressOf } from '../../../member/config.ts';
 import type { Member } from '../../../proto/gen/etcd.ts';
-import { type ClusterAccess, removeById, retry } from '../../membership/changes.ts';
-import { CALL, createFailure, explainErrors, formatMember, leaderAsSeenBy } from '../../membership/steps.ts';
+import { CALL } from '../../host/limits.ts';
+import { retry } from '../../host/wait.ts';
+import { type ClusterAccess, removeById } from '../../membership/changes.ts';
+import { formatMember, leaderAsSeenBy } from '../../membership/steps.ts';
+import { explainErrors } from '../../process/explain.ts';
 
 /**
  * Returns the voter that a reinstalled master at `peerUrl` replaces. It runs on the master that admits it, to which

@@ -1,11 +1,19 @@
-import { hash, randomBytes, scryptSync } from 'node:crypto';
+import { hash } from 'node:crypto';
+import type { Random } from '../../../base/random.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
+import type { Host } from '../../host/host.ts';
 import { seal, unseal } from '../state/keys/sealing.ts';
-import { MASTER_LIMITS } from '../state/limits.ts';
-import { RECORDS } from '../state/records.ts';
-import { put, unchangedSince } from '../state/store.ts';
-import { NEVER_MS, readToken, resemblesIssuedToken, type StoredToken, tokenKey } from '../state/token.ts';
+import { commit, unchangedSince } from '../state/store.ts';
+import {
+  NEVER_MS,
+  REGISTERED_TOKENS,
+  readToken,
+  resemblesIssuedToken,
+  type StoredToken,
+  TOKENS,
+  tokenKey,
+} from '../state/token.ts';
 
 /** The values that derive from a token which was chosen before its cluster existed. None reveals another. */
 export interface PresharedToken {
@@ -17,16 +25,11 @@ export interface PresharedToken {
 }
 
 const PREFIX = 'keelson2.';
-/** Marks each id that was ever registered, so that a restart does not bring a deleted token back. */
-const REGISTERED = RECORDS.registeredTokens.key;
 /** The minimum length: 128 bits in hexadecimal. */
 export const MIN_CHARS = 32;
 const MIN_DISTINCT_CHARS = 8;
-/** Each guess costs 32 MiB. Machines share nothing but the token, so the salt is fixed. */
-const SCRYPT = { N: 2 ** 15, r: 8, p: 3, maxmem: 64 * 1024 * 1024 };
-
 /** Returns the text of a new token with 192 random bits. */
-export const generateToken = (): string => PREFIX + randomBytes(24).toString('hex');
+export const generateToken = (random: Random): string => PREFIX + random.hex(24);
 
 /** Reports whether a text has the optional prefix, with which it cannot be meant as anything but a pre-shared token. */
 export const hasTokenPrefix = (text: string): boolean => text.trim().startsWith(PREFIX);
@@ -35,14 +38,18 @@ export const hasTokenPrefix = (text: string): boolean => text.trim().startsWith(
  * Returns the pre-shared token in `text`, or undefined for another kind of token. It is deliberately slow.
  * Errors: UsageError for a weak token, which names the `source` and never repeats the text.
  */
-export function parsePresharedToken(text: string, source: string): PresharedToken | undefined {
+export function parsePresharedToken(
+  text: string,
+  source: string,
+  host: Pick<Host, 'stretchToken'>,
+): PresharedToken | undefined {
   if (resemblesIssuedToken(text)) return undefined;
   const chosen = text.trim().slice(hasTokenPrefix(text) ? PREFIX.length : 0);
   if (!/^[!-~]*$/.test(chosen) || chosen.length < MIN_CHARS || new Set(chosen).size < MIN_DISTINCT_CHARS)
     throw new UsageError(
       `${source} must have at least ${MIN_CHARS} random ASCII characters without spaces; run keelson token generate, or keelson token create on a master`,
     );
-  const keys = scryptSync(chosen, 'keelson pre-shared token', 52, SCRYPT).toString('hex');
+  const keys = host.stretchToken(chosen).toString('hex');
   return { id: keys.slice(0, 8), secret: keys.slice(8, 40), proofKey: keys.slice(40) };
 }
 
@@ -61,10 +68,10 @@ export async function registerToken(
     sealedProofKey: seal(proofKey, sealKey),
   };
   // A restored store may have the token, sealed with another key.
-  const compare = [found ? unchangedSince(tokenKey(id), found.modRevision) : unchangedSince(REGISTERED + id, 0)];
-  const success = [put(tokenKey(id), JSON.stringify(stored)), put(REGISTERED + id, '')];
-  const { succeeded } = await kv.txn({ compare, success, failure: [] }, { timeoutMs: MASTER_LIMITS.callMs });
-  if (succeeded) return 'added';
+  const when = [
+    found ? unchangedSince(tokenKey(id), found.modRevision) : unchangedSince(REGISTERED_TOKENS.key + id, 0),
+  ];
+  if (await commit(kv, [TOKENS.put(stored, id), REGISTERED_TOKENS.put('', id)], { when })) return 'added';
   return (await readToken(kv, id)) === undefined ? 'deleted' : 'known';
 }
 

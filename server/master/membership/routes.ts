@@ -6,8 +6,7 @@ import { pemBlocks } from '../../../base/pem.ts';
 import { urlFault } from '../../../config/flag.ts';
 import { isLoopback } from '../../../config/member/exposure.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
-import { nodeClock } from '../../../io/node/clock.ts';
-import { nodeNetwork } from '../../../io/node/network.ts';
+import type { Host } from '../../host/host.ts';
 import type { Logger } from '../../process/log.ts';
 import { type Operation, recordOperation, redact, stamp } from '../state/audit/events.ts';
 import type { Authorities } from '../state/keys/authorities.ts';
@@ -21,12 +20,11 @@ import { openProofKey } from './preshared-token.ts';
 import { conflictOf, GREETING_PATH, type Greeting, JOIN_PATH, type JoinGrant, type JoinRequest } from './protocol.ts';
 
 /** The master that serves joins. */
-export interface JoinHost {
+export interface JoinHost extends Pick<Host, 'clock' | 'random' | 'network'> {
   readonly kv: KvClient;
   readonly authorities: Authorities;
   readonly peerUrl: string;
   readonly readSettings: () => SettingsCopy;
-  readonly wallMs: () => number;
   readonly logger: Pick<Logger, 'info' | 'warn'>;
 }
 
@@ -60,7 +58,7 @@ export function joinRoutes(host: JoinHost): (request: ApiRequest, audit?: AuditL
     }
   };
   const serve = async (request: ApiRequest, audit: AuditLog | undefined): Promise<Reply> => {
-    const attempt = { request, audit, operation: operationOf(request) };
+    const attempt = { request, audit, operation: operationOf(host, request) };
     const outcome = await bounded(() => join(host, attempt));
     const result = { code: outcome.code, ...('message' in outcome && { message: redact(outcome.message) }) };
     if (audit !== undefined) await recordOperation(audit, { ...attempt.operation, result });
@@ -71,7 +69,7 @@ export function joinRoutes(host: JoinHost): (request: ApiRequest, audit?: AuditL
     if (request.url === DISCOVERY_PATH && request.method === 'GET')
       return bounded(() => discover(host, request)).then(({ code, message }) => textReply(code, message));
     if (request.url !== GREETING_PATH || request.method !== 'GET') return undefined;
-    return Promise.resolve(json({ caPem: host.authorities['ca.crt'], nowMs: host.wallMs() }));
+    return Promise.resolve(json({ caPem: host.authorities['ca.crt'], nowMs: host.clock.wallMs() }));
   };
 }
 
@@ -85,8 +83,8 @@ async function discover({ kv, authorities }: JoinHost, { headers }: ApiRequest):
   return answer ? { code: 200, message: answer } : { code: 401, message: 'the token is wrong or was deleted' };
 }
 
-const operationOf = ({ clientAddress, headers }: ApiRequest): Operation => ({
-  ...stamp(),
+const operationOf = (host: JoinHost, { clientAddress, headers }: ApiRequest): Operation => ({
+  ...stamp(host),
   verb: 'post',
   requestUri: JOIN_PATH,
   user: undefined,
@@ -107,7 +105,7 @@ async function join(host: JoinHost, attempt: Attempt): Promise<Outcome> {
   attempt.operation = { ...attempt.operation, details: { 'token-id': token.id } };
   const stored = await findToken(kv, token);
   if (stored === undefined) return reject(401, `the token is wrong or was deleted; ${NEW_TOKEN}`);
-  if (stored.expiresMs <= host.wallMs())
+  if (stored.expiresMs <= host.clock.wallMs())
     return reject(401, `the token expired at ${new Date(stored.expiresMs).toISOString()}; ${NEW_TOKEN}`);
   // A restore to an earlier time brings deleted tokens back, next to the newest keys.
   const trusted = pemBlocks(host.authorities['ca.crt']).map(({ pem }) => caHashOf(pem));
@@ -126,7 +124,7 @@ async function join(host: JoinHost, attempt: Attempt): Promise<Outcome> {
   }
   if (joiner === undefined) return reject(400, 'the request is malformed');
   const { members: all } = await kv.memberList({ linearizable: true }, { timeoutMs: MASTER_LIMITS.callMs });
-  const probe = { peerUrl: joiner.peerUrl, network: nodeNetwork, clock: nodeClock };
+  const probe = { ...host, peerUrl: joiner.peerUrl };
   const old = isPreshared ? await findPredecessor(all, probe) : undefined;
   const members = all.filter((member) => member !== old);
   const cluster = host.readSettings();

@@ -1,11 +1,11 @@
-import { UsageError } from '../../../config/usage-error.ts';
-import { createFailure } from '../../membership/steps.ts';
+import { createFailure, UsageError } from '../../../config/usage-error.ts';
 import { runAudited } from '../state/audit/queue.ts';
-import { pathsOf, requireRecord } from '../state/directory.ts';
+import { listNodeTokens } from '../state/cluster-info.ts';
+import { type MasterMachine, requireRecord } from '../state/directory.ts';
 import { readAuthorities } from '../state/keys/authorities.ts';
 import { onStore } from '../state/store-client.ts';
 import { createToken, deleteToken, joinCommand, listTokens, NEVER_MS, parseToken, tokenText } from '../state/token.ts';
-import { createNodeToken, deleteNodeToken, listNodeTokens } from './node-token.ts';
+import { createNodeToken, deleteNodeToken } from './node-token.ts';
 import { MIN_CHARS, parsePresharedToken } from './preshared-token.ts';
 
 /** A token as `keelson token list` shows it. */
@@ -25,34 +25,33 @@ export interface CreatedToken {
   readonly command: string;
 }
 
-/** Creates a token through the master in `root`. Errors: UsageError, ExitError. */
+/** Creates a token through a master. Errors: UsageError, ExitError. */
 export async function createFor(
-  root: string,
+  machine: MasterMachine,
   wanted: { readonly ttlMs: number; readonly isForNode: boolean; readonly server: string | undefined },
 ): Promise<CreatedToken> {
-  const paths = pathsOf(root);
-  const { apiUrl } = requireRecord(paths);
+  const { apiUrl } = requireRecord(machine);
   const { ttlMs, server } = wanted;
-  const options = { caPem: readAuthorities(paths)['ca.crt'], nowMs: Date.now(), ttlMs };
-  const expires = new Date(options.nowMs + ttlMs).toISOString();
+  const options = { caPem: readAuthorities(machine)['ca.crt'], ttlMs };
+  const expires = new Date(machine.clock.wallMs() + ttlMs).toISOString();
   const details = { joins: wanted.isForNode ? 'node' : 'master', expires };
   const detailsOf = ({ id }: CreatedToken) => ({ 'token-id': id });
-  return runAudited(root, { verb: 'post', path: 'tokens', details, detailsOf }, async () => {
-    if (wanted.isForNode) return { ...(await createNodeToken(paths, { server, expires })), expires };
-    const token = await onStore(root, 'cannot create a token', (kv) => createToken(kv, options));
+  return runAudited(machine, { verb: 'post', path: 'tokens', details, detailsOf }, async () => {
+    if (wanted.isForNode) return { ...(await createNodeToken(machine, { server, expires })), expires };
+    const token = await onStore(machine, 'cannot create a token', (kv) => createToken(kv, machine, options));
     return { id: token.id, token: tokenText(token), expires, command: joinCommand(server ?? apiUrl, token) };
   });
 }
 
 /** Lists the tokens of masters and of nodes. Errors: UsageError, ExitError. */
-export async function listFor(root: string): Promise<readonly ListedToken[]> {
-  const masters = await onStore(root, 'cannot list the tokens', listTokens);
-  const nodes = await listNodeTokens(pathsOf(root));
+export async function listFor(machine: MasterMachine): Promise<readonly ListedToken[]> {
+  const masters = await onStore(machine, 'cannot list the tokens', listTokens);
+  const nodes = await listNodeTokens(machine);
   const listed = (joins: ListedToken['joins'], id: string, expiresMs: number): ListedToken => ({
     id,
     joins,
     expires: expiresMs < NEVER_MS ? new Date(expiresMs).toISOString() : undefined,
-    expired: expiresMs <= Date.now(),
+    expired: expiresMs <= machine.clock.wallMs(),
   });
   return [
     ...masters.map(({ id, expiresMs }) => listed('master', id, expiresMs)),
@@ -61,18 +60,18 @@ export async function listFor(root: string): Promise<readonly ListedToken[]> {
 }
 
 /** Deletes the token with this id or text, and returns its id. Errors: UsageError, ExitError. */
-export async function deleteFor(root: string, which: string): Promise<string> {
+export async function deleteFor(machine: MasterMachine, which: string): Promise<string> {
   const [, nodeId] = /^([a-z0-9]{6})(?:\.[a-z0-9]{16})?$/.exec(which) ?? [];
-  const preshared = which.length >= MIN_CHARS ? parsePresharedToken(which, 'the token') : undefined;
+  const preshared = which.length >= MIN_CHARS ? parsePresharedToken(which, 'the token', machine) : undefined;
   const id = nodeId ?? (parseToken(which) ?? preshared)?.id ?? which;
   if (nodeId === undefined && !/^[0-9a-f]{8}$/.test(id))
     throw new UsageError('name a token, or its id as keelson token list shows it');
   const details = { joins: nodeId === undefined ? 'master' : 'node', 'token-id': id };
-  return runAudited(root, { verb: 'delete', path: 'tokens', details }, async () => {
+  return runAudited(machine, { verb: 'delete', path: 'tokens', details }, async () => {
     const existed =
       nodeId === undefined
-        ? await onStore(root, 'cannot delete the token', (kv) => deleteToken(kv, id))
-        : await deleteNodeToken(pathsOf(root), id);
+        ? await onStore(machine, 'cannot delete the token', (kv) => deleteToken(kv, id))
+        : await deleteNodeToken(machine, id);
     if (existed) return id;
     throw createFailure(`there is no token ${id}`);
   });

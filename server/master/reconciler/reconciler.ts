@@ -1,82 +1,198 @@
+import { messageOf } from '../../../base/error-message.ts';
 import { StoreError } from '../../../base/store-error.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock, Logger } from '../../../io/interfaces.ts';
 import { every } from '../../../io/timers.ts';
-import { initialCluster } from '../../membership/steps.ts';
-import { followRotation, type RotatingMaster } from '../keys/reconciler.ts';
-import { settleAbandonedJoin } from '../rollout/lock.ts';
-import type { MasterRecord } from '../state/directory.ts';
-import { createRecipient } from '../state/keys/sealing.ts';
-import { MASTER_LIMITS } from '../state/limits.ts';
+import type { MetricSample } from '../../../member/observer.ts';
+import { CALL } from '../../host/limits.ts';
+import { WITHOUT_QUORUM } from '../../process/explain.ts';
+import { fetchRecords, type Records } from '../state/store.ts';
+import { RECONCILER_LIMITS as LIMITS } from './limits.ts';
 
-/** Work that a master repeats. `failure` is logged when it fails. */
-export interface Task {
-  readonly failure: string;
-  run(): Promise<void>;
+/** Work that brings one part of a master to its desired state. It can be interrupted and repeated at any point. */
+export interface Reconciler {
+  /** Its name in the log, in `keelson status` and in the metrics. */
+  readonly name: string;
+  /** It runs at its start, and whenever one of these has changed. */
+  readonly inputs: {
+    readonly records?: readonly { readonly key: string }[];
+    readonly members?: true;
+    /** Returns state of this process, which is compared as JSON. */
+    readonly local?: () => unknown;
+    /** The longest time between two runs, for inputs that cannot be compared, such as the archive. */
+    readonly everyMs?: number;
+  };
+  /** Set if it changes the master's files or takes the masters' lock. Such reconcilers run one at a time. */
+  readonly isExclusive?: true;
+  readonly maxBackoffMs?: number;
+  /** Returns `AGAIN` if it is waiting for something other than its inputs. */
+  reconcile(): Promise<unknown>;
 }
 
-interface TaskIo {
+export const AGAIN = Symbol('again');
+
+/** The failures of a reconciler since its process started. */
+export interface ReconcilerStatus {
+  readonly name: string;
+  readonly failures: number;
+  /** Its last error, if it keeps failing. */
+  readonly error?: string | undefined;
+}
+
+interface Entry {
+  readonly reconciler: Reconciler;
+  /** Its inputs before its last run. */
+  seen: string;
+  dueMs: number;
+  isBusy: boolean;
+  failures: number;
+  /** Its failures since its last success. */
+  streak?:
+    | { readonly count: number; readonly sinceMs: number; readonly lastMs: number; readonly error: string }
+    | undefined;
+}
+
+interface Sample {
+  readonly records: Records;
+  readonly members: string;
+}
+
+interface ReconcilerIo {
   readonly clock: Clock;
-  readonly logger: Logger & { readonly debug: Logger['info'] };
+  readonly logger: Pick<Logger, 'info' | 'warn'>;
+  /** A client of the process's own member, if a reconciler has inputs in the store. */
+  readonly kv?: KvClient;
 }
 
-/** A running master, as its upkeep sees it. */
-export interface Upkeep extends Omit<RotatingMaster, keyof TaskIo>, TaskIo {
-  updateRecord(change: Partial<MasterRecord>): Promise<void>;
-  /** Further tasks. All run in sequence, so each may take the join lock. */
-  readonly tasks?: readonly Task[];
+/** Runs the reconcilers of one process on one timer. Comparing the inputs reads only the member's memory. */
+export class Reconcilers {
+  readonly #io: ReconcilerIo;
+  readonly #cancel: () => void;
+  readonly #entries: Entry[] = [];
+  #exclusive: Promise<void> = Promise.resolve();
+  #isStopped = false;
+
+  constructor(io: ReconcilerIo) {
+    this.#io = io;
+    this.#cancel = every(io.clock, LIMITS.tickMs, () => void this.#visit(this.#entries));
+  }
+
+  /** Starts reconcilers, and resolves after their first runs, even if those fail. */
+  start(...reconcilers: readonly Reconciler[]): Promise<unknown> {
+    const added = reconcilers.map((reconciler) => ({ reconciler, seen: '', dueMs: 0, isBusy: false, failures: 0 }));
+    this.#entries.push(...added);
+    return this.#visit(added);
+  }
+
+  /** After this call, no further run begins. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#cancel();
+  }
+
+  status(): readonly ReconcilerStatus[] {
+    return this.#entries.map(({ reconciler: { name }, failures, streak }) => ({
+      name,
+      failures,
+      error: streak !== undefined && streak.lastMs - streak.sinceMs >= LIMITS.failingMs ? streak.error : undefined,
+    }));
+  }
+
+  #visit(entries: readonly Entry[]): Promise<unknown> {
+    // Timers are not exact, and a run must not slip to the next tick.
+    const nowMs = this.#io.clock.nowMs() + LIMITS.tickMs / 2;
+    const idle = entries.filter(({ isBusy, streak, dueMs }) => !isBusy && (streak === undefined || nowMs >= dueMs));
+    const sample = this.#sample(idle).catch(() => undefined);
+    const visit = async (entry: Entry): Promise<void> => {
+      const { inputs, isExclusive } = entry.reconciler;
+      entry.isBusy = true;
+      const seen = describeInputs(inputs, inputs.records || inputs.members ? await sample : undefined);
+      if (seen !== entry.seen || nowMs >= entry.dueMs) {
+        entry.seen = seen;
+        if (isExclusive) this.#exclusive = this.#exclusive.then(() => this.#run(entry));
+        await (isExclusive ? this.#exclusive : this.#run(entry));
+      }
+      entry.isBusy = false;
+    };
+    return Promise.all(idle.map(visit));
+  }
+
+  async #sample(entries: readonly Entry[]): Promise<Sample | undefined> {
+    const { kv } = this.#io;
+    const inputs = entries.map(({ reconciler }) => reconciler.inputs);
+    const keys = new Set(inputs.flatMap(({ records = [] }) => records.map(({ key }) => key)));
+    const wanted = [...keys].map((key) => ({ key, keysOnly: true }));
+    const list = inputs.some(({ members }) => members)
+      ? await kv?.memberList({ linearizable: false }, CALL)
+      : undefined;
+    return {
+      records: kv === undefined || keys.size === 0 ? new Map() : await fetchRecords(kv, wanted, { serializable: true }),
+      members: (list?.members ?? []).map((member) => Object.values(member).join()).join(),
+    };
+  }
+
+  async #run(entry: Entry): Promise<void> {
+    const { clock, logger } = this.#io;
+    const { reconciler } = entry;
+    const startMs = clock.nowMs();
+    try {
+      const result = this.#isStopped || (await reconciler.reconcile());
+      entry.dueMs = result === AGAIN ? 0 : startMs + (reconciler.inputs.everyMs ?? LIMITS.resyncMs);
+      if (entry.streak !== undefined && !this.#isStopped)
+        logger.info({ reconciler: reconciler.name }, 'a reconciler works again');
+      entry.streak = undefined;
+    } catch (error) {
+      if (isOutage(error) || this.#isStopped) entry.dueMs = 0;
+      else this.#noteFailure(entry, error);
+    }
+  }
+
+  #noteFailure(entry: Entry, err: unknown): void {
+    const { name, maxBackoffMs = LIMITS.maxBackoffMs } = entry.reconciler;
+    const lastMs = this.#io.clock.nowMs();
+    const { count = 0, sinceMs = lastMs } = entry.streak ?? {};
+    const error = messageOf(err).slice(0, LIMITS.errorChars);
+    if (error !== entry.streak?.error) this.#io.logger.warn({ err, reconciler: name }, 'a reconciler has failed');
+    entry.failures++;
+    entry.streak = { count: count + 1, sinceMs, lastMs, error };
+    entry.dueMs = lastMs + Math.min(LIMITS.tickMs * 2 ** count, maxBackoffMs);
+  }
 }
 
-/**
- * Periodically records the other masters' URLs, undoes an abandoned join and follows a rotation of the shared keys. An
- * idle round reads only the member's memory. Returns a function that stops it.
- */
-export function startUpkeep(master: Upkeep): () => void {
-  const recipient = createRecipient();
-  return repeatTasks(master, [
-    { failure: 'cannot follow the members of the cluster', run: () => followMembers(master) },
-    { failure: 'cannot follow the keys of the cluster', run: () => followRotation(master, recipient) },
-    ...(master.tasks ?? []),
-  ]);
+/** The member and `keelson status` report a store that is unavailable, so that is no failure of a reconciler. */
+const isOutage = (error: unknown): boolean =>
+  error instanceof StoreError &&
+  (WITHOUT_QUORUM.has(error.code) || ['STOPPED', 'LEADER_CHANGED', 'CORRUPT'].includes(error.code));
+
+function describeInputs({ records = [], members, local }: Reconciler['inputs'], sample: Sample | undefined): string {
+  let text = `${members && sample?.members} `;
+  try {
+    text += JSON.stringify(local?.());
+  } catch {
+    // The run meets the same error, and reports it.
+  }
+  for (const { key, modRevision } of sample?.records.values() ?? [])
+    if (records.some((record) => key.startsWith(record.key))) text += ` ${modRevision}`;
+  return text;
 }
 
-/** Runs the tasks in sequence, now and periodically. After the returned function is called, no further task begins. */
-export function repeatTasks({ clock, logger }: TaskIo, tasks: readonly Task[]): () => void {
-  let isBusy = false;
-  let isStopped = false;
-  const reported = new Map<Task, string>();
-  const report = (task: Task, error: unknown): void => {
-    // The member reports the store's problems itself.
-    const level = error instanceof StoreError || String(error) === reported.get(task) ? 'debug' : 'warn';
-    logger[level]({ err: error }, task.failure);
-    reported.set(task, String(error));
-  };
-  const runRound = async (): Promise<void> => {
-    isBusy = true;
-    for (const task of tasks) if (!isStopped) await task.run().catch((error: unknown) => report(task, error));
-    isBusy = false;
-  };
-  const cancel = every(clock, MASTER_LIMITS.upkeepMs, () => isBusy || runRound());
-  void runRound();
-  return () => {
-    isStopped = true;
-    cancel();
-  };
-}
+/** Returns the metrics of a master's reconcilers. */
+export const reconcilerMetrics = (all: readonly ReconcilerStatus[]): readonly MetricSample[] => [
+  ...all.map(({ name, failures }) => ({ ...FAILURES_METRIC, labels: { reconciler: name }, value: failures })),
+  ...all.map(({ name, error }) => ({
+    ...FAILING_METRIC,
+    labels: { reconciler: name },
+    value: Number(error !== undefined),
+  })),
+];
 
-async function followMembers(master: Upkeep): Promise<void> {
-  const { kv, clock, logger } = master;
-  const { peerUrl, peers: before } = master.record();
-  const { members } = await kv.memberList({ linearizable: false });
-  const voters = members.filter(({ name, isLearner }) => !isLearner && name !== '');
-  const peers = initialCluster(voters, 0n, '');
-  // This also covers changes that other tools, such as etcdctl, make in the store.
-  if (before !== undefined && before !== peers)
-    await master.audit({ verb: 'put', path: 'masters', details: { before, after: peers } });
-  await master.updateRecord({
-    others: voters.filter(({ peerURLs }) => !peerURLs.includes(peerUrl)).flatMap(({ clientURLs }) => clientURLs),
-    peers,
-  });
-  if (!members.some(({ isLearner }) => isLearner)) return;
-  const abandoned = await settleAbandonedJoin(kv, peerUrl, clock);
-  if (abandoned !== undefined) logger.warn({ peerUrl: abandoned }, 'undid the join of a master that stopped');
-}
+const FAILURES_METRIC = {
+  name: 'keelson_master_reconciler_failures_total',
+  help: 'Failed runs of a reconciler.',
+  type: 'counter',
+} as const;
+export const FAILING_METRIC = {
+  name: 'keelson_master_reconciler_failing',
+  help: 'Whether a reconciler keeps failing.',
+  type: 'gauge',
+} as const;

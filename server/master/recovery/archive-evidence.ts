@@ -10,15 +10,9 @@ import { readNewestValues } from '../../../backup/read/newest-values.ts';
 import { isSplit } from '../../../backup/split.ts';
 import { utf8Text } from '../../../base/bytes.ts';
 import { readArchived } from '../generation/archived.ts';
-import {
-  combine,
-  type Evidence,
-  type KeyFiles,
-  parseKeyFiles,
-  type Records,
-  recordIn,
-  sealKeysOf,
-} from './evidence.ts';
+import { SETTINGS_RECORD } from '../state/settings/record.ts';
+import type { Records } from '../state/store.ts';
+import { combine, type Evidence, type KeyFiles, parseKeyFiles, sealKeysOf } from './evidence.ts';
 import { RECOVERY_LIMITS } from './limits.ts';
 import { provenTimeline } from './plan.ts';
 import { PLANNED_KEYS, type StoreView } from './point.ts';
@@ -46,7 +40,7 @@ export async function readArchiveEvidence(
     readable.filter((timeline) => !isCurrent(timeline)).map((timeline) => listTimeline(archive, timeline)),
   );
   const newest = combine(await Promise.all(listed.map((each) => readNewestFiles(archive, each))));
-  const record = recordIn(query.records, 'settings');
+  const record = SETTINGS_RECORD.in(query.records);
   const opens = (key: string): boolean => openWithAny(record, [key]) !== undefined;
   // Clusters may share the archive's key, but a timeline begins only beside those of its own cluster.
   const isOwn =

@@ -1,25 +1,25 @@
 /** Applies a plan to a master's locked directory and its store. */
+
 import { join } from 'node:path';
 import type { Settings } from '../../../config/settings.ts';
-import { UsageError } from '../../../config/usage-error.ts';
-import { CALL, createFailure } from '../../membership/steps.ts';
+import { createFailure, UsageError } from '../../../config/usage-error.ts';
+import { CALL } from '../../host/limits.ts';
 import { writeCopy } from '../settings/local.ts';
 import { isOnEtcd } from '../state/adoption.ts';
 import { createDamageError, writeChecked } from '../state/checked-files.ts';
-import { hasStore, type MasterPaths, type MasterRecord } from '../state/directory.ts';
-import type { Lineage } from '../state/generation.ts';
+import { hasStore, type MasterMachine, type MasterRecord } from '../state/directory.ts';
+import type { Lineage } from '../state/generation/generation.ts';
 import { digestOf, REPLACE_PKI, replaceAuthorities } from '../state/keys/authorities.ts';
-import { REVOKED_FILE } from '../state/revocations.ts';
+import { REVOCATIONS, REVOKED_FILE } from '../state/revocations.ts';
 import { commitPlan, nextSettings } from './commit.ts';
 import { describePlan, summarizePlan } from './describe.ts';
-import { recordIn } from './evidence.ts';
 import { type IsolatedMember, withIsolatedMember } from './isolated-member.ts';
 import type { GenerationPlan } from './plan.ts';
 import { findObstacle, planForDirectory } from './prepare.ts';
 
 /** A master that serves nothing yet. */
 export interface StoppedMaster {
-  readonly paths: MasterPaths;
+  readonly machine: MasterMachine;
   readonly record: MasterRecord;
 }
 
@@ -31,16 +31,22 @@ export async function beginAtStart(
   master: StoppedMaster,
   { given, say }: { readonly given: Settings; readonly say: (line: string) => void },
 ): Promise<Lineage | undefined> {
-  const { paths, record } = master;
+  const { machine, record } = master;
   const { state, kubeadm, lineage } = record;
   const isRestored = state === 'founding' && kubeadm === undefined && lineage?.generation === undefined;
-  if (state === 'joining' || !hasStore(paths) || (!isRestored && lineage?.pending === undefined)) return lineage;
+  if (state === 'joining' || !hasStore(machine) || (!isRestored && lineage?.pending === undefined)) return lineage;
   return withIsolatedMember(master, async (member) => {
     const { members } = await member.kv.memberList({ linearizable: false }, CALL);
     // A recovery that was interrupted before it removed the others has not happened.
     if (members.length > 1) return { ...lineage, pending: undefined };
     const store = await member.view();
-    const options = { pki: paths.pki, scratch: paths.root, record, given: isRestored ? given : undefined };
+    const options = {
+      host: machine,
+      pki: machine.pki,
+      scratch: machine.root,
+      record,
+      given: isRestored ? given : undefined,
+    };
     const plan = await planForDirectory(store, { ...options, kind: isRestored ? 'restore' : 'recovery' });
     const obstacle = isRestored ? await findObstacle(plan, store, options) : undefined;
     if (obstacle !== undefined) throw new UsageError(obstacle.message, { cause: obstacle });
@@ -52,14 +58,14 @@ export async function beginAtStart(
 /** Applies a plan to the only member of a cluster, and returns the lineage that the caller must record. */
 export async function applyPlan(
   plan: GenerationPlan,
-  { paths, record, member }: StoppedMaster & { readonly member: IsolatedMember },
+  { machine, record, member }: StoppedMaster & { readonly member: IsolatedMember },
 ): Promise<Lineage> {
   // Until an adoption is finished, the data and its revisions are etcd's.
   if (isOnEtcd(record.adoption)) return { generation: { ...plan.generation, firstRevision: undefined } };
-  await placeTrust(plan, paths);
+  await placeTrust(plan, machine);
   if (!(await commitPlan(member, plan))) throw createFailure('the store has changed meanwhile; try again');
   const settings = nextSettings(plan);
-  if (settings !== undefined) await writeCopy(paths, settings);
+  if (settings !== undefined) await writeCopy(machine, settings);
   return { generation: plan.generation };
 }
 
@@ -67,13 +73,13 @@ export async function applyPlan(
  * Writes the plan's keys and revocations, which are then evidence for a repeated attempt.
  * Errors: ExitError; DiskError.
  */
-export async function placeTrust(plan: GenerationPlan, paths: MasterPaths): Promise<void> {
+export async function placeTrust(plan: GenerationPlan, machine: MasterMachine): Promise<void> {
   const { source, keys, point, foreignKeys } = plan;
   // A store may be restored without its keys.
   if (source.kind !== 'restore' && foreignKeys[0] !== undefined)
-    throw createDamageError(`${join(paths.pki, foreignKeys[0])} differs from the cluster's`, REPLACE_PKI);
-  const revocations = [...(recordIn(point.records, 'revocations') ?? []), ...plan.revocations];
-  if (revocations.length > 0) await writeChecked(join(paths.pki, REVOKED_FILE), { revocations });
+    throw createDamageError(`${join(machine.pki, foreignKeys[0])} differs from the cluster's`, REPLACE_PKI);
+  const revocations = [...(REVOCATIONS.in(point.records) ?? []), ...plan.revocations];
+  if (revocations.length > 0) await writeChecked(join(machine.pki, REVOKED_FILE), { revocations }, machine.disk);
   if (digestOf(keys.authorities) !== digestOf(source.keys.authorities))
-    await replaceAuthorities(paths, keys.authorities);
+    await replaceAuthorities(machine, keys.authorities);
 }

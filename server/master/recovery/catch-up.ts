@@ -3,69 +3,45 @@
 import { join } from 'node:path';
 import type { Timeline } from '../../../backup/archive.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
-import { nodeClock } from '../../../io/node/clock.ts';
-import { sleep } from '../../../io/timers.ts';
-import { EMPTY_DELETE_RANGE_REQUEST, EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
-import type { RunningMember } from '../../member/run.ts';
-import { CALL } from '../../membership/steps.ts';
-import type { Parts } from '../../parts.ts';
-import { publishCas } from '../keys/published-cas.ts';
-import { rotateAuthorities } from '../keys/rotate-command.ts';
-import { repeatTasks } from '../reconciler/reconciler.ts';
-import { writeRevocations } from '../revocation/records.ts';
+import type { OpenMember } from '../../member/open.ts';
+import { rotateAuthorities } from '../keys/rotate.ts';
+import type { Reconciler } from '../reconciler/reconciler.ts';
 import type { LocalSettings } from '../settings/local.ts';
-import type { Master } from '../start/voter.ts';
 import { writeChecked } from '../state/checked-files.ts';
-import { writerOf } from '../state/generation.ts';
+import { readState } from '../state/cluster.ts';
+import { writerOf } from '../state/generation/generation.ts';
 import { type Authorities, readAuthorities, readSealKey } from '../state/keys/authorities.ts';
 import { signersOf, successionOf } from '../state/keys/succession.ts';
 import { MASTER_LIMITS } from '../state/limits.ts';
-import { RECORDS } from '../state/records.ts';
-import { REVOKED_FILE } from '../state/revocations.ts';
-import { nextVersion, openRecord, readState, writeVersions } from '../state/settings/record.ts';
+import type { Master } from '../state/master.ts';
+import { REVOCATIONS, REVOKED_FILE } from '../state/revocations.ts';
+import { nextVersion, openRecord, writeVersions } from '../state/settings/record.ts';
 import { type ClusterSettings, textIn, type UncheckedArchive } from '../state/settings/values.ts';
+import { commit, type Records } from '../state/store.ts';
 import { retireTokens } from './commit.ts';
-import { combine, type Evidence, type Records, recordIn } from './evidence.ts';
+import { combine, type Evidence } from './evidence.ts';
 import { askArchive } from './gather.ts';
 import { RECOVERY_LIMITS } from './limits.ts';
 import { findMissingKeys, storedGeneration } from './plan.ts';
 import { readerOf, readRecords } from './point.ts';
 import { findDeletedTokens, findRevocations, newestKeys } from './trust.ts';
 
-/** Replaces the CAs that the restored objects publish, once. It needs the API server. Errors: ExitError; StoreError. */
-export async function publishRestoredCas({ paths }: Master, kv: KvClient): Promise<void> {
-  const { key } = RECORDS.unpublishedCas;
-  if ((await kv.range({ ...EMPTY_RANGE_REQUEST, key, serializable: true }, CALL)).kvs.length === 0) return;
-  await publishCas(paths);
-  await kv.deleteRange({ ...EMPTY_DELETE_RANGE_REQUEST, key }, CALL);
-}
-
-/**
- * Repeats `catchUp` with the `local` settings until `parts` stop. It waits briefly for the first attempt, because a
- * master often has credentials for the archive that the command lacked.
- */
-export async function startCatchUp(
+/** Applies what the archives have that the plan of this generation could not check. */
+export function catchUpReconciler(
   master: Master,
-  { member, local, parts }: { readonly member: RunningMember; readonly local: LocalSettings; readonly parts: Parts },
-): Promise<void> {
-  const tried = new AbortController();
+  { member, local }: { readonly member: OpenMember; readonly local: LocalSettings },
+): Reconciler {
   let settledVersion: number | undefined;
-  const run = async (): Promise<void> => {
+  const reconcile = async (): Promise<void> => {
     const settings = local.copy;
     if (settings.version === settledVersion) return;
     const outcomes: CatchUp[] = [];
-    try {
-      for (const named of settings.unchecked ?? []) outcomes.push(await catchUp(master, member, { named, settings }));
-    } finally {
-      tried.abort();
-    }
+    for (const named of settings.unchecked ?? []) outcomes.push(await catchUp(master, member, { named, settings }));
     // Only new settings bring another archive or key.
     if (!outcomes.includes('retry')) settledVersion = settings.version;
-    await sleep(nodeClock, RECOVERY_LIMITS.catchUpMs);
   };
-  const task = { failure: 'cannot apply what the recovery has missed in the archive', run };
-  parts.add(() => repeatTasks({ clock: nodeClock, logger: master.logger }, [task]));
-  await sleep(nodeClock, RECOVERY_LIMITS.contactMs, tried.signal);
+  const { catchUpMs: everyMs, catchUpRetryMs: maxBackoffMs } = RECOVERY_LIMITS;
+  return { name: 'archive-catch-up', inputs: { local: () => local.copy.version, everyMs }, maxBackoffMs, reconcile };
 }
 
 type CatchUp = 'done' | 'lacks-key' | 'retry';
@@ -76,22 +52,22 @@ type CatchUp = 'done' | 'lacks-key' | 'retry';
  */
 async function catchUp(
   master: Master,
-  member: RunningMember,
+  member: OpenMember,
   { named, settings }: { readonly named: UncheckedArchive; readonly settings: ClusterSettings },
 ): Promise<CatchUp> {
-  const { paths, logger } = master;
+  const { machine, logger } = master;
   const url = textIn(named.values, 'backup-url');
   const records = await readRecords(readerOf(member.kv));
   const writer = writerOf(storedGeneration(records));
   // The operator may have corrected the key since.
   const values = url === textIn(settings.values, 'backup-url') ? settings.values : named.values;
   const belongsTo = ({ id }: Timeline): boolean => id === writer?.parent;
-  const query = { records, sealKey: readSealKey(paths), writer: writer?.id, belongsTo };
+  const query = { records, sealKey: readSealKey(machine), writer: writer?.id, belongsTo };
   const timeoutMs = RECOVERY_LIMITS.catchUpEvidenceMs;
-  const evidence = combine([await askArchive({ ...named, values }, query, { timeoutMs })]);
+  const evidence = combine([await askArchive({ ...named, values }, query, { host: machine, timeoutMs })]);
   const isRead = evidence.unchecked.length === 0;
   if ((isRead || evidence.lacksKey) && !(await applyTrust(master, member, { records, evidence }))) return 'retry';
-  if (!isRead && Date.now() < named.sinceMs + RECOVERY_LIMITS.catchUpEndMs)
+  if (!isRead && machine.clock.wallMs() < named.sinceMs + RECOVERY_LIMITS.catchUpEndMs)
     return evidence.lacksKey ? 'lacks-key' : 'retry';
   if (!(await forget(master, member.kv, { url, evidence }))) return 'retry';
   if (isRead) logger.info({}, 'checked the archive that the recovery could not reach');
@@ -102,20 +78,19 @@ async function catchUp(
 /** Reports whether nothing is left to do. Only the leader rotates the CAs. */
 async function applyTrust(
   master: Master,
-  { kv, backup }: RunningMember,
+  { kv, backup }: OpenMember,
   { records, evidence }: { readonly records: Records; readonly evidence: Evidence },
 ): Promise<boolean> {
-  const { paths, logger } = master;
-  const added = findRevocations(records, evidence, Date.now());
+  const { machine, logger } = master;
+  const added = findRevocations(records, evidence, machine.clock.wallMs());
   if (added.length > 0) {
-    const revocations = [...(recordIn(records, 'revocations') ?? []), ...added];
-    const revision = records.get(RECORDS.revocations.key)?.modRevision ?? 0;
-    if ((await writeRevocations(kv, { revocations, revision })) === undefined) return false;
-    await writeChecked(join(paths.pki, REVOKED_FILE), { revocations });
+    const revocations = [...(REVOCATIONS.in(records) ?? []), ...added];
+    if (!(await commit(kv, [REVOCATIONS.put(revocations)], { when: [REVOCATIONS.unchangedIn(records)] }))) return false;
+    await writeChecked(join(machine.pki, REVOKED_FILE), { revocations }, machine.disk);
     logger.warn({ revocations: added.length }, 'added revocations from the archive');
   }
   await retireTokens(kv, findDeletedTokens(records, evidence));
-  const own = { place: paths.pki, authorities: readAuthorities(paths) };
+  const own = { place: machine.pki, authorities: readAuthorities(machine) };
   const step = nextRotationStep(own.authorities, newestKeys(own, new Map(), evidence).authorities);
   if (step === undefined) {
     for (const warning of [...evidence.warnings, ...findMissingKeys(own, evidence)]) logger.warn({}, warning);
@@ -124,7 +99,7 @@ async function applyTrust(
   if (!backup.isLeader) return false;
   logger.warn({}, "the archive has replaced this cluster's CAs; rotating to the new ones");
   const say = (line: string): void => logger.info({}, line);
-  await rotateAuthorities(paths.root, { ...step, timeoutMs: MASTER_LIMITS.joinMs, say });
+  await rotateAuthorities(machine, { ...step, timeoutMs: MASTER_LIMITS.joinMs, say });
   return false;
 }
 
@@ -141,11 +116,11 @@ export function nextRotationStep(
 
 /** Reports whether it could write the settings. */
 async function forget(
-  { paths }: Master,
+  { machine }: Master,
   kv: KvClient,
   { url, evidence }: { readonly url: string; readonly evidence: Evidence },
 ): Promise<boolean> {
-  const [seen, sealKey] = [await readState(kv), readSealKey(paths)];
+  const [seen, sealKey] = [await readState(kv), readSealKey(machine)];
   const { current, change } = openRecord(seen.record, sealKey) ?? {};
   if (current?.unchecked === undefined || change !== undefined) return false;
   const left = current.unchecked.filter(({ values }) => textIn(values, 'backup-url') !== url);

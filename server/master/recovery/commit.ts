@@ -4,18 +4,17 @@ import { isDeepStrictEqual } from 'node:util';
 import { prefixEnd } from '../../../base/bytes.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { EMPTY_DELETE_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
+import { CALL } from '../../host/limits.ts';
 import { secretsPrefixOf } from '../settings/stored-secrets.ts';
-import { fingerprintsOf } from '../state/keys/fingerprints.ts';
+import { FINGERPRINTS, fingerprintsOf } from '../state/keys/fingerprints.ts';
 import { successionOf } from '../state/keys/succession.ts';
-import { MASTER_LIMITS } from '../state/limits.ts';
 import { keysWith, RECORDS, type RecordName } from '../state/records.ts';
-import { nextVersion, openRecord, sealRecord } from '../state/settings/record.ts';
+import { REVOCATIONS } from '../state/revocations.ts';
+import { nextVersion, openRecord, SETTINGS_RECORD, sealRecord } from '../state/settings/record.ts';
 import type { ClusterSettings } from '../state/settings/values.ts';
-import { put, unchangedSince } from '../state/store.ts';
-import { recordIn } from './evidence.ts';
+import { commit, deletionOf, put, unchangedSince } from '../state/store.ts';
+import { REGISTERED_TOKENS, TOKENS } from '../state/token.ts';
 import type { GenerationPlan } from './plan.ts';
-
-const CALL = { timeoutMs: MASTER_LIMITS.callMs };
 
 /** A member with a quorum. */
 export interface WritableStore {
@@ -44,20 +43,14 @@ export async function commitPlan({ kv, raiseRevision }: WritableStore, plan: Gen
     value === undefined ? [] : [{ key: RECORDS[name as keyof typeof RECORDS].key, value }],
   );
   const compare = writes.map(({ key }) => unchangedSince(key, point.records.get(key)?.modRevision ?? 0));
-  const success = writes.map(({ key, value }) => (value === null ? remove(key) : put(key, JSON.stringify(value))));
+  const success = writes.map(({ key, value }) => (value === null ? deletionOf(key) : put(key, JSON.stringify(value))));
   return (await kv.txn({ compare, success, failure: [] }, CALL)).succeeded;
 }
 
 /** Deletes join tokens, so that no master's configuration registers them again. Errors: StoreError. */
 export async function retireTokens(kv: KvClient, ids: readonly string[]): Promise<void> {
-  for (const id of ids) {
-    const success = [remove(RECORDS.tokens.key + id), put(RECORDS.registeredTokens.key + id, '')];
-    await kv.txn({ compare: [], success, failure: [] }, CALL);
-  }
+  for (const id of ids) await commit(kv, [TOKENS.delete(id), REGISTERED_TOKENS.put('', id)]);
 }
-
-const remove = (key: string) =>
-  ({ request: { case: 'requestDeleteRange', requestDeleteRange: { ...EMPTY_DELETE_RANGE_REQUEST, key } } }) as const;
 
 /** Returns the new value of each merged record: undefined keeps it, and null deletes it. */
 function mergedRecords(
@@ -66,14 +59,14 @@ function mergedRecords(
   const { generation, rotation, revocations, foreignKeys } = plan;
   const { records } = plan.point;
   const { authorities } = plan.keys;
-  const [seen, current] = [recordIn(records, 'settings'), nextSettings(plan)];
-  const origin = recordIn(records, 'fingerprints')?.origin ?? plan.source.keys.origin;
+  const [seen, current] = [SETTINGS_RECORD.in(records), nextSettings(plan)];
+  const origin = FINGERPRINTS.in(records)?.origin ?? plan.source.keys.origin;
   const isRotated = successionOf(authorities).newestMs > 0;
   const update = current && { current, revertReason: 'the cluster was restored, recovered or resumed' };
   return {
     generation,
     settings: update && sealRecord(update, { seen, sealKey: authorities['seal.key'] }),
-    revocations: revocations.length === 0 ? undefined : [...(recordIn(records, 'revocations') ?? []), ...revocations],
+    revocations: revocations.length === 0 ? undefined : [...(REVOCATIONS.in(records) ?? []), ...revocations],
     rotation: rotation ?? null,
     fingerprints: plan.replacesCas && foreignKeys.length === 0 ? fingerprintsOf({ authorities, origin }) : undefined,
     unpublishedCas: isRotated ? {} : undefined,
@@ -82,7 +75,7 @@ function mergedRecords(
 
 /** Returns the planned settings as a new version, or undefined if the store needs none. */
 export function nextSettings({ settings, known, point, keys }: GenerationPlan): ClusterSettings | undefined {
-  const record = recordIn(point.records, 'settings');
+  const record = SETTINGS_RECORD.in(point.records);
   if (record === undefined && known.newest.version === 0) return undefined;
   const stored = openRecord(record, keys.authorities['seal.key'])?.current;
   // A change that was in progress then continues.

@@ -3,12 +3,12 @@
 import { counted } from '../../archive/reports.ts';
 import { TRUSTED } from '../state/keys/rotation.ts';
 import { RECORDS } from '../state/records.ts';
+import { REVOCATIONS } from '../state/revocations.ts';
 import { RELEASE_KEY, releaseIn } from '../state/settings/release.ts';
 import { policyOf } from '../state/settings/topics.ts';
 import { applyChanges, differingNames } from '../state/settings/values.ts';
 import { caHashOf } from '../state/token.ts';
 import { nextSettings } from './commit.ts';
-import { recordIn } from './evidence.ts';
 import { type GenerationPlan, storedGeneration } from './plan.ts';
 import { OTHER_STORES } from './settings.ts';
 
@@ -58,7 +58,7 @@ export function summarizePlan(plan: GenerationPlan): PlanSummary {
     checked: plan.evidence.histories.map(({ place }) => place),
     losses: lossesOf(plan),
     keys: { from: keys.place, caHash: caHashOf(keys.authorities['ca.crt']), replaced: plan.replacesCas },
-    revocations: { total: (recordIn(point.records, 'revocations')?.length ?? 0) + added, added },
+    revocations: { total: (REVOCATIONS.in(point.records)?.length ?? 0) + added, added },
     deletedTokens,
     release: releaseIn(settings.values),
     settings: { ofPoint: differing(known.newest), newest: differing(known.point) },

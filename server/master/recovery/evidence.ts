@@ -1,23 +1,14 @@
 /** The inputs of a plan, as plain data. */
+
 import type { Point } from '../../../backup/format/names.ts';
 import type { NewestValues } from '../../../backup/read/newest-values.ts';
-import { utf8Text } from '../../../base/bytes.ts';
-import type { KeyValue } from '../../../proto/gen/etcd.ts';
-import type { ProofRecord } from '../backup/records.ts';
-import { parseJson } from '../generation/records.ts';
 import { parseChecked } from '../state/checked-files.ts';
-import type { Generation } from '../state/generation.ts';
+import type { Generation } from '../state/generation/generation.ts';
 import { type Authorities, findKeyFaults, type ReadKeyFile, SHARED_FILES } from '../state/keys/authorities.ts';
-import type { Fingerprints } from '../state/keys/fingerprints.ts';
-import type { Rotation } from '../state/keys/rotation.ts';
-import { RECORDS } from '../state/records.ts';
 import { parseRevokedFile, REVOKED_FILE, type Revocation } from '../state/revocations.ts';
 import { COPY_FILE, type SettingsCopy } from '../state/settings/copy.ts';
-import type { SettingsRecord } from '../state/settings/record.ts';
 import type { KeptSettings, UncheckedArchive } from '../state/settings/values.ts';
-
-/** The masters' records by key. */
-export type Records = ReadonlyMap<string, KeyValue>;
+import type { Records } from '../state/store.ts';
 
 /** The data that a generation begins with. */
 export interface RestoredPoint {
@@ -86,18 +77,3 @@ export function parseKeyFiles(place: string, read: ReadKeyFile): KeyFiles {
 export const sealKeysOf = ({ files, sealKeys }: Pick<Evidence, 'files' | 'sealKeys'>): readonly string[] => [
   ...new Set([...files.flatMap(({ authorities }) => authorities?.['seal.key'] ?? []), ...sealKeys]),
 ];
-
-interface RecordTypes {
-  readonly generation: unknown;
-  readonly settings: SettingsRecord;
-  readonly revocations: readonly Revocation[];
-  readonly fingerprints: Fingerprints;
-  readonly rotation: Rotation;
-  readonly proof: ProofRecord;
-}
-
-/** Returns a record, or undefined if it is absent or malformed. */
-export function recordIn<Name extends keyof RecordTypes>(records: Records, name: Name): RecordTypes[Name] | undefined {
-  const found = records.get(RECORDS[name].key);
-  return (found && (parseJson(utf8Text(found.value)) ?? undefined)) as RecordTypes[Name] | undefined;
-}

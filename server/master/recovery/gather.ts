@@ -4,15 +4,14 @@ import { join } from 'node:path';
 import type { Archive } from '../../../backup/archive.ts';
 import { S3_LIMITS } from '../../../backup/limits.ts';
 import { messageOf } from '../../../base/error-message.ts';
-import { connectKvClient } from '../../../etcd-client/grpc-client.ts';
-import { openArchive } from '../../archive/open.ts';
-import { GENERATION_LIMITS } from '../generation/limits.ts';
+import type { Host } from '../../host/host.ts';
+import { using, withTimeout } from '../../host/wait.ts';
 import { archiveIn, archiveValuesOf } from '../settings/archive.ts';
 import { readTextIfAny } from '../state/checked-files.ts';
-import { storeAccess } from '../state/directory.ts';
+import { type PkiFolder, storeAccess } from '../state/directory.ts';
+import { GENERATION_LIMITS } from '../state/generation/limits.ts';
 import { readKeys } from '../state/keys/authorities.ts';
 import { textIn, type UncheckedArchive, type Values } from '../state/settings/values.ts';
-import { using } from '../state/store-client.ts';
 import { type ArchiveQuery, readArchiveEvidence } from './archive-evidence.ts';
 import { combine, type Evidence, type KeyFiles, parseKeyFiles } from './evidence.ts';
 import { RECOVERY_LIMITS } from './limits.ts';
@@ -20,16 +19,16 @@ import { storedGeneration } from './plan.ts';
 import { readerOf, readRecords } from './point.ts';
 
 /** Reads a `pki/`. Errors: UsageError; ExitError that names a damaged key. */
-export const readKeyFiles = (pki: string): KeyFiles & ReturnType<typeof readKeys> => ({
-  ...parseKeyFiles(pki, (name) => readTextIfAny(join(pki, name))),
-  ...readKeys({ pki }),
+export const readKeyFiles = ({ pki, files }: PkiFolder): KeyFiles & ReturnType<typeof readKeys> => ({
+  ...parseKeyFiles(pki, (name) => readTextIfAny(join(pki, name), files)),
+  ...readKeys({ pki, files }),
 });
 
 /** Returns the records of the master at a URL, if it responds and has the store's CA in `pki`. */
-export async function askMaster(url: string, pki: string): Promise<Partial<Evidence>> {
+export async function askMaster(url: string, pki: string, { connect, files }: Host): Promise<Partial<Evidence>> {
   const timeoutMs = GENERATION_LIMITS.peerMs;
   try {
-    return await using(connectKvClient(storeAccess({ pki }, { clientUrl: url, others: [] })), async (kv) => {
+    return await using(connect(storeAccess({ pki, files }, { clientUrl: url, others: [] })), async (kv) => {
       const { header, isLearner } = await kv.status({ timeoutMs });
       if (isLearner) return {};
       const values = await readRecords(readerOf(kv, timeoutMs));
@@ -54,6 +53,7 @@ export function findArchives(named: readonly UncheckedArchive[]): readonly Unche
 }
 
 interface ReadOptions {
+  readonly host: Host;
   /** Whether the cluster has never used the archive, so that it may be empty. */
   readonly isNew?: boolean;
   readonly timeoutMs?: number | undefined;
@@ -63,18 +63,18 @@ interface ReadOptions {
 export async function askArchive(
   named: UncheckedArchive,
   query: Omit<ArchiveQuery, 'revision'>,
-  { isNew = false, timeoutMs }: ReadOptions = {},
+  { host, isNew = false, timeoutMs }: ReadOptions,
 ): Promise<Partial<Evidence>> {
   // The query of a URL may have a credential.
   const what = `the archive ${textIn(named.values, 'backup-url').replace(/\?.*/, '')}`;
   try {
-    const timelines = await useArchive(named.values, (archive) => archive.timelines(), { timeoutMs });
+    const timelines = await useArchive(named.values, (archive) => archive.timelines(), { host, timeoutMs });
     if (timelines.length === 0 && !isNew) throw new Error('it is empty, or not mounted');
     if (timelines.length === 0) return {};
     const evidence = await useArchive(
       named.values,
       (archive) => readArchiveEvidence(archive, timelines, { ...query, revision: named.revision }),
-      { timeoutMs: timeoutMs ?? RECOVERY_LIMITS.evidenceMs },
+      { host, timeoutMs: timeoutMs ?? RECOVERY_LIMITS.evidenceMs },
     );
     if (evidence?.lacksKey === true) {
       const warning = `${what} continues under another key, so revoked credentials may work. The masters check it when you have run keelson config set backup-url=... backup-key-file=FILE, with the newest key first and the earlier ones after it`;
@@ -88,26 +88,22 @@ export async function askArchive(
 }
 
 /** The URLs of the archives that are in use. A call to a hung mount cannot be canceled, and occupies a thread. */
-const busy = new Set<string>();
+const inUse = new WeakMap<Host, Set<string>>();
 
 /** Runs `work` on the archive that some settings name. Errors: UsageError; Error after the timeout; those of `work`. */
 export async function useArchive<T>(
   values: Values,
   work: (archive: Archive) => Promise<T>,
-  { timeoutMs = RECOVERY_LIMITS.contactMs }: Pick<ReadOptions, 'timeoutMs'> = {},
+  { host, timeoutMs = RECOVERY_LIMITS.contactMs }: ReadOptions,
 ): Promise<T> {
   const url = textIn(values, 'backup-url');
+  const busy = inUse.get(host) ?? new Set();
   if (busy.has(url)) throw new Error('it does not respond');
-  const archive = openArchive(archiveIn(values), { attempts: S3_LIMITS.commandAttempts });
-  busy.add(url);
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new Error(`it did not respond within ${timeoutMs / 1000} s`)), timeoutMs);
-  });
-  try {
-    return await Promise.race([work(archive).finally(() => busy.delete(url)), late]);
-  } finally {
-    clearTimeout(timer);
-    archive.store.close();
-  }
+  const archive = host.openArchive(archiveIn(values), { attempts: S3_LIMITS.commandAttempts });
+  inUse.set(host, busy.add(url));
+  const giveUp = (): never => {
+    throw new Error(`it did not respond within ${timeoutMs / 1000} s`);
+  };
+  const done = work(archive).finally(() => busy.delete(url));
+  return withTimeout(host.clock, timeoutMs, done, giveUp).finally(() => archive.store.close());
 }

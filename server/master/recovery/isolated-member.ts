@@ -1,7 +1,5 @@
 /** Opens a stopped master's store without a socket, an archiver or a certificate. */
 
-import { constants } from 'node:fs';
-import { cp, lstat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { clusterOf, originOf } from '../../../backup/write/member-state.ts';
 import { StoreError } from '../../../base/store-error.ts';
@@ -10,8 +8,6 @@ import { EXIT, ExitError } from '../../../config/usage-error.ts';
 import { ETCD_SERVER_VERSION } from '../../../etcd-client/etcd-version.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Network } from '../../../io/interfaces.ts';
-import { nodeClock } from '../../../io/node/clock.ts';
-import { sleep } from '../../../io/timers.ts';
 import { localClient } from '../../../member/clients/local-client.ts';
 import { raiseRevision } from '../../../member/clients/raise-revision.ts';
 import type { MemberConfig } from '../../../member/config.ts';
@@ -20,9 +16,9 @@ import { MemberRemovedError } from '../../../member/start/removed.ts';
 import { AlarmAction, AlarmType } from '../../../proto/gen/etcd.ts';
 import { isFenced } from '../../../storage/machine/alarms.ts';
 import { WalError } from '../../../storage/wal/wal-error.ts';
-import { restoreIo } from '../../archive/snapshot-restore.ts';
+import { pollUntil } from '../../host/wait.ts';
 import { GENERATION_RANGE } from '../generation/records.ts';
-import type { MasterPaths, MasterRecord } from '../state/directory.ts';
+import type { MasterMachine, MasterRecord } from '../state/directory.ts';
 import { masterReserve } from '../state/reserve.ts';
 import type { WritableStore } from './commit.ts';
 import { RECOVERY_LIMITS } from './limits.ts';
@@ -33,7 +29,7 @@ export interface IsolatedMember extends WritableStore {
 }
 
 interface Directory {
-  readonly paths: Pick<MasterPaths, 'store'>;
+  readonly machine: MasterMachine;
   readonly record: MasterRecord;
   /** Removes all other members. */
   readonly forceNewCluster?: boolean;
@@ -44,16 +40,16 @@ const NO_NETWORK: Network = { listen: refuse, connect: refuse };
 
 /** Runs `work` on the member, and stops it. Errors: ExitError; StoreError; DiskError; those of `work`. */
 export async function withIsolatedMember<T>(
-  { paths, record, forceNewCluster = false }: Directory,
+  { machine, record, forceNewCluster = false }: Directory,
   work: (member: IsolatedMember) => Promise<T>,
 ): Promise<T> {
   const config: MemberConfig = {
-    ...{ name: record.name, dataDir: paths.store, serverVersion: ETCD_SERVER_VERSION },
+    ...{ name: record.name, dataDir: machine.store, serverVersion: ETCD_SERVER_VERSION },
     ...{ listenPeerAddresses: [], advertisePeerUrls: [record.peerUrl], advertiseClientUrls: [record.clientUrl] },
     ...{ initialCluster: [], initialClusterState: 'existing', initialClusterToken: '' },
     ...{ forceNewCluster, quotaBytes: 0, reserve: masterReserve(Settings.of('master')), keepsExpiredLeases: true },
   };
-  const io = { ...restoreIo(), network: NO_NETWORK, soon: (run: () => void) => void setImmediate(run) };
+  const io = { ...(await machine.openStorage()), network: NO_NETWORK };
   const member = await startMember(config, io).catch((error: unknown) => {
     if (error instanceof MemberRemovedError) throw new ExitError(EXIT.removed, error.message);
     if (error instanceof WalError && error.code === 'CORRUPT') throw new ExitError(EXIT.corrupt, error.message);
@@ -73,23 +69,22 @@ export async function withIsolatedMember<T>(
 /** After a crash, the database is behind the log, even in its list of members. Errors: StoreError. */
 async function replayLog(member: Member): Promise<void> {
   const { commit } = member.raftStatus();
-  const isLoaded = (): boolean =>
-    member.machine.applied >= commit && member.machine.range(GENERATION_RANGE).type === 'ready';
-  for (
-    const untilMs = nodeClock.nowMs() + RECOVERY_LIMITS.replayMs;
-    !isLoaded();
-    await sleep(nodeClock, member.times.tickMs)
-  ) {
-    member.assertServing();
-    if (nodeClock.nowMs() > untilMs) throw new StoreError('TIMEOUT', 'the member has not replayed its log in time');
-  }
+  const isLoaded = await pollUntil(
+    member.io.clock,
+    { timeoutMs: RECOVERY_LIMITS.replayMs, pauseMs: member.times.tickMs },
+    () => {
+      if (member.machine.applied >= commit && member.machine.range(GENERATION_RANGE).type === 'ready') return true;
+      return void member.assertServing();
+    },
+  );
+  if (!isLoaded) throw new StoreError('TIMEOUT', 'the member has not replayed its log in time');
   // The only member commits the rest of its log by itself.
   if (member.machine.members().length === 1) await member.readBarrier(member.deadline());
 }
 
 /** The alarm of members that disagree rejects all writes. The operator has now chosen one of them. */
-async function endDisagreement({ machine }: Member, kv: KvClient): Promise<void> {
-  for (const { memberID, alarm } of machine.alarms(AlarmType.CORRUPT).filter((each) => !isFenced(each)))
+async function endDisagreement(member: Member, kv: KvClient): Promise<void> {
+  for (const { memberID, alarm } of member.machine.alarms(AlarmType.CORRUPT).filter((each) => !isFenced(each)))
     await kv.alarm({ action: AlarmAction.DEACTIVATE, memberID, alarm });
 }
 
@@ -99,10 +94,8 @@ async function view(member: Member, kv: KvClient): Promise<StoreView> {
 }
 
 /** Copies a stopped store into `scratch`, for a dry run. */
-export async function copyStore(paths: Directory['paths'], scratch: string): Promise<Directory['paths']> {
+export async function copyStore(machine: MasterMachine, scratch: string): Promise<MasterMachine> {
   const store = join(scratch, 'store');
-  // A master that was killed leaves the socket of its lock behind.
-  const filter = async (path: string): Promise<boolean> => !(await lstat(path)).isSocket();
-  await cp(paths.store, store, { filter, recursive: true, dereference: true, mode: constants.COPYFILE_FICLONE });
-  return { store };
+  await machine.copyStore(machine.store, store);
+  return { ...machine, store };
 }

@@ -7,6 +7,8 @@ export const RECOVERY_LIMITS = {
   catchUpMs: 5_000,
   catchUpEvidenceMs: 3_600_000,
   catchUpEndMs: 30 * 24 * 3_600_000,
+  /** The longest pause after they have failed to apply what it has. */
+  catchUpRetryMs: 30_000,
   /** Maximum number of older sets of files that are searched for the key that opens a point's settings. */
   olderFileSets: 1_024,
   /** How long a stopped master's store may take to load its values and replay its log. */

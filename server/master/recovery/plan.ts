@@ -1,4 +1,6 @@
 import type { Random } from '../../../base/random.ts';
+import { PROOF } from '../backup/records.ts';
+import { GENERATION } from '../generation/records.ts';
 import {
   beginGeneration,
   FIRST,
@@ -8,16 +10,19 @@ import {
   reconcile,
   resumeGeneration,
   supersedes,
-} from '../state/generation.ts';
+} from '../state/generation/generation.ts';
 import { digestOf, type StoredKeys } from '../state/keys/authorities.ts';
-import { newRotation, type Rotation } from '../state/keys/rotation.ts';
+import { FINGERPRINTS } from '../state/keys/fingerprints.ts';
+import { newRotation, ROTATION, type Rotation } from '../state/keys/rotation.ts';
 import { successionOf } from '../state/keys/succession.ts';
-import { parseRegistrations } from '../state/registration.ts';
+import { registrationsIn } from '../state/registration.ts';
 import type { Revocation } from '../state/revocations.ts';
+import { SETTINGS_RECORD } from '../state/settings/record.ts';
 import { nextKeys } from '../state/settings/secret-keys.ts';
 import { guardsData, withoutDetached } from '../state/settings/topics.ts';
 import { applyChanges, type Changes, type ClusterSettings, pick } from '../state/settings/values.ts';
-import { type Evidence, type History, type Records, type RestoredPoint, recordIn } from './evidence.ts';
+import type { Records } from '../state/store.ts';
+import type { Evidence, History, RestoredPoint } from './evidence.ts';
 import { firstRevision } from './revision.ts';
 import { type FindFault, findSettings, type KnownSettings, mergeSettings } from './settings.ts';
 import {
@@ -83,7 +88,7 @@ export async function planGeneration(inputs: PlanInputs, io: PlanIo): Promise<Ge
   const { records } = point;
   const { nowMs } = io;
   const keys = isConnected(inputs) ? source.keys : newestKeys(source.keys, records, evidence);
-  const known = findSettings(recordIn(records, 'settings'), { local: source.settings, evidence });
+  const known = findSettings(SETTINGS_RECORD.in(records), { local: source.settings, evidence });
   const { settings, warnings } = await mergeSettings(known, io.findFault);
   const missingKeys = findMissingKeys(keys, evidence);
   const rotation = rotationFor(keys.authorities, { records, evidence, nowMs });
@@ -143,20 +148,19 @@ function nextGeneration(
 
 /** Returns the generation of a store. */
 export function storedGeneration(records: Records): Generation {
-  const stored = recordIn(records, 'generation');
+  const stored = GENERATION.in(records);
   return isGeneration(stored) ? stored : FIRST;
 }
 
 /**
  * Returns the ID of the timeline that a store's masters were proving. It is all that a snapshot knows of its archive.
  */
-export const provenTimeline = (records: Records): string | undefined =>
-  recordIn(records, 'proof')?.subject?.split(' ')[0];
+export const provenTimeline = (records: Records): string | undefined => PROOF.in(records)?.subject?.split(' ')[0];
 
 /** Returns the client URLs at which masters of the point or of its predecessors may run. */
 export function formerUrlsIn(records: Records, lineage: Lineage | undefined): readonly string[] {
   // Release 0.3.0 records no client URL.
-  const registered = [...parseRegistrations([...records.values()])].flatMap(
+  const registered = [...registrationsIn(records)].flatMap(
     ([peerUrl, { clientUrl }]) => clientUrl ?? (peerUrl.endsWith(':2380') ? peerUrl.replace(/2380$/, '2379') : []),
   );
   const { formerUrls } = reconcile(storedGeneration(records), lineage?.generation);
@@ -173,8 +177,8 @@ const detach = (settings: ClusterSettings, flags: Changes = {}): ClusterSettings
 export function findMissingKeys({ authorities }: FoundKeys, { histories, files }: Evidence): readonly string[] {
   const known = [authorities, ...files.flatMap((each) => each.authorities ?? [])].map(digestOf);
   const later = histories.find(({ values }) => {
-    const rotation = recordIn(values, 'rotation');
-    const createdMs = recordIn(values, 'fingerprints')?.createdMs ?? Number.POSITIVE_INFINITY;
+    const rotation = ROTATION.in(values);
+    const createdMs = FINGERPRINTS.in(values)?.createdMs ?? Number.POSITIVE_INFINITY;
     const isKnown = rotation === undefined || rotation.digests.some((digest) => known.includes(digest));
     return !isKnown && createdMs >= successionOf(authorities).newestMs;
   });

@@ -1,11 +1,12 @@
 /** Reads the restored point from a member, or from rows that no member has opened. */
+
 import type { Timeline } from '../../../backup/archive.ts';
-import { prefixEnd } from '../../../base/bytes.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { decodeKeyValue, EMPTY_RANGE_REQUEST, type KeyValue, SortOrder, SortTarget } from '../../../proto/gen/etcd.ts';
 import { MASTER_LIMITS } from '../state/limits.ts';
 import { keysWith, RECORDS } from '../state/records.ts';
-import type { Records, RestoredPoint } from './evidence.ts';
+import { type Records, readPages } from '../state/store.ts';
+import type { RestoredPoint } from './evidence.ts';
 import { RECOVERY_LIMITS } from './limits.ts';
 
 /** A store that is only read. */
@@ -28,13 +29,8 @@ export async function readRecords(under: StoreView['under']): Promise<Records> {
 /** Returns a reader of a member's own memory, which needs no quorum. Errors of the reader: StoreError. */
 export function readerOf(kv: KvClient, timeoutMs: number = MASTER_LIMITS.callMs): StoreView['under'] {
   return async function* (prefix) {
-    const range = { ...EMPTY_RANGE_REQUEST, rangeEnd: prefixEnd(prefix), serializable: true };
-    for (let key: string | undefined = prefix; key !== undefined; ) {
-      const { kvs, more } = await kv.range({ ...range, key, limit: RECOVERY_LIMITS.pageKeys }, { timeoutMs });
-      const page: readonly KeyValue[] = kvs.map(decodeKeyValue);
+    for await (const page of readPages(kv, prefix, { limit: RECOVERY_LIMITS.pageKeys, serializable: true, timeoutMs }))
       yield* page;
-      key = more ? `${page.at(-1)?.key}\0` : undefined;
-    }
   };
 }
 

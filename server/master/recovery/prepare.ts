@@ -2,26 +2,28 @@
  * Gathers the evidence for a source, plans its generation, and checks that a master would start. It changes nothing.
  */
 
-import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Archive, Timeline } from '../../../backup/archive.ts';
 import type { Files } from '../../../backup/files.ts';
 import { Settings } from '../../../config/settings.ts';
 import { UsageError } from '../../../config/usage-error.ts';
-import { nodeRandom } from '../../../io/node/random.ts';
 import { archivedCopy } from '../../archive/drill-keys.ts';
-import { GENERATION_LIMITS } from '../generation/limits.ts';
+import type { Host } from '../../host/host.ts';
 import { archiveValuesOf } from '../settings/archive.ts';
 import { captureOverrides, initialSettings, resolveSettings } from '../settings/convert.ts';
 import { describeLostKeys } from '../settings/start-check.ts';
 import { findUnreadable, secretsPrefixOf } from '../settings/stored-secrets.ts';
+import { writeText } from '../state/checked-files.ts';
 import { defaultShared } from '../state/derived-settings.ts';
 import type { MasterRecord } from '../state/directory.ts';
+import { GENERATION_LIMITS } from '../state/generation/limits.ts';
 import { readIntactCopy } from '../state/settings/copy.ts';
+import { SETTINGS_RECORD } from '../state/settings/record.ts';
 import { PROVIDER_CONFIG, SECRETS_ENCRYPTION } from '../state/settings/secret-keys.ts';
 import { applyChanges, type ClusterSettings, pick, textIn, withoutApplied } from '../state/settings/values.ts';
+import type { Records } from '../state/store.ts';
 import { parseArchivedFiles, readArchiveEvidence } from './archive-evidence.ts';
-import { combine, type Evidence, type KeyFiles, type Records, recordIn } from './evidence.ts';
+import { combine, type Evidence, type KeyFiles } from './evidence.ts';
 import { askArchive, askMaster, findArchives, readKeyFiles } from './gather.ts';
 import { formerUrlsIn, type GenerationPlan, type PlanInputs, planGeneration, type Source } from './plan.ts';
 import { readRecords, type StoreView } from './point.ts';
@@ -30,6 +32,7 @@ import { newestKeys } from './trust.ts';
 
 /** The machine on which a plan is made. */
 export interface Planner {
+  readonly host: Host;
   /** An existing directory for temporary files, which no other process uses. */
   readonly scratch: string;
   /** The command line of a restored master, if it is known. */
@@ -43,9 +46,9 @@ interface DirectoryOptions extends Planner, Pick<Source, 'kind' | 'isConnected'>
 
 /** Plans for a store and a `pki/`. Errors: UsageError; ExitError that names a damaged key; those of the store. */
 export async function planForDirectory(store: StoreView, options: DirectoryOptions): Promise<GenerationPlan> {
-  const { kind, pki, record, given, isConnected = false } = options;
-  const files = readKeyFiles(pki);
-  const shared = record?.shared ?? readIntactCopy({ pki })?.shared;
+  const { host, kind, pki, record, given, isConnected = false } = options;
+  const files = readKeyFiles({ ...host, pki });
+  const shared = record?.shared ?? readIntactCopy({ ...host, pki })?.shared;
   const source: Source = {
     ...{ kind, isConnected, keys: files, lineage: record?.lineage },
     settings: settingsIn(files, shared),
@@ -54,8 +57,8 @@ export async function planForDirectory(store: StoreView, options: DirectoryOptio
   const records = await readRecords(store.under);
   const urls = formerUrlsIn(records, source.lineage).filter((url) => url !== record?.clientUrl);
   const found = await Promise.all([
-    ...askArchives(source, { ...store, records }, { isOnlyGiven: given?.has('restore') === true }),
-    ...urls.slice(0, GENERATION_LIMITS.formerUrls).map((url) => askMaster(url, pki)),
+    ...askArchives(source, { ...store, records }, { host, isOnlyGiven: given?.has('restore') === true }),
+    ...urls.slice(0, GENERATION_LIMITS.formerUrls).map((url) => askMaster(url, pki, host)),
   ]);
   return plan({ source, point: { ...store, records }, evidence: combine([{ files: [files] }, ...found]) }, options);
 }
@@ -64,16 +67,20 @@ export async function planForDirectory(store: StoreView, options: DirectoryOptio
 function askArchives(
   { settings, flags = {}, keys, isConnected }: Source,
   store: StoreView & { readonly records: Records },
-  { isOnlyGiven }: { readonly isOnlyGiven: boolean },
+  { host, isOnlyGiven }: { readonly host: Host; readonly isOnlyGiven: boolean },
 ): readonly Promise<Partial<Evidence>>[] {
   const sealKey = keys.authorities['seal.key'];
-  const stored = openWithAny(recordIn(store.records, 'settings'), [sealKey])?.current ?? settings;
+  const stored = openWithAny(SETTINGS_RECORD.in(store.records), [sealKey])?.current ?? settings;
   const used = isOnlyGiven ? [] : [settings, stored].sort((a, b) => b.version - a.version).map(({ values }) => values);
-  const named = (values: ClusterSettings['values']) => ({ values, revision: store.revision, sinceMs: Date.now() });
+  const named = (values: ClusterSettings['values']) => ({
+    values,
+    revision: store.revision,
+    sinceMs: host.clock.wallMs(),
+  });
   const earlier = [...used.map(named), ...(stored.unchecked ?? [])];
   return findArchives([named(applyChanges({}, flags)), ...earlier]).map(async (archive) => {
     const isNew = !earlier.some(({ values }) => textIn(values, 'backup-url') === textIn(archive.values, 'backup-url'));
-    const found = await askArchive(archive, { ...store, sealKey }, { isNew });
+    const found = await askArchive(archive, { ...store, sealKey }, { host, isNew });
     const needsRotation = isConnected === true && newestKeys(keys, new Map(), combine([found])) !== keys;
     return needsRotation ? { ...found, unchecked: [archive] } : found;
   });
@@ -105,9 +112,9 @@ export async function planForArchive(
 const settingsIn = ({ settings }: KeyFiles, shared: MasterRecord['shared'] | undefined): ClusterSettings =>
   withoutApplied(settings ?? initialSettings({ ...defaultShared(), ...shared }));
 
-function plan(inputs: PlanInputs, { scratch }: Planner): Promise<GenerationPlan> {
-  const findFault = (settings: ClusterSettings) => findSettingsFault({ ...inputs.source, settings }, { scratch });
-  return planGeneration(inputs, { nowMs: Date.now(), random: nodeRandom, findFault });
+function plan(inputs: PlanInputs, { host, scratch }: Planner): Promise<GenerationPlan> {
+  const findFault = (settings: ClusterSettings) => findSettingsFault({ ...inputs.source, settings }, { host, scratch });
+  return planGeneration(inputs, { nowMs: host.clock.wallMs(), random: host.random, findFault });
 }
 
 /** Returns why a master would reject the settings at its start, if it would. */
@@ -120,25 +127,24 @@ export async function findSettingsFault(
 
 async function findSettingsError(
   { settings, keys }: Pick<GenerationPlan, 'settings' | 'keys'>,
-  { scratch, given = Settings.of('master') }: Planner,
+  { host, scratch, given = Settings.of('master') }: Planner,
 ): Promise<UsageError | undefined> {
   // An interrupted plan leaves keys here, which the next one removes.
   const root = join(scratch, 'planned-settings');
-  await rm(root, { recursive: true, force: true });
-  await mkdir(root, { mode: 0o700 });
+  await host.disk.removeTree(root);
   try {
     // A setting may name the master's own CA. The archive needs credentials that only the master may have.
-    await mkdir(join(root, 'pki'));
-    await writeFile(join(root, 'pki', 'ca.crt'), keys.authorities['ca.crt']);
+    await host.disk.makeDirectory(join(root, 'pki'));
+    await writeText(join(root, 'pki', 'ca.crt'), keys.authorities['ca.crt'], host.disk);
     const values = pick(settings.values, (name) => !(name in archiveValuesOf(settings.values)));
-    const how = { overrides: captureOverrides(given), directory: join(root, 'settings') };
+    const how = { host, overrides: captureOverrides(given), directory: join(root, 'settings') };
     await resolveSettings(given, { ...settings, values }, how);
     return undefined;
   } catch (error) {
     if (error instanceof UsageError) return error;
     throw error;
   } finally {
-    await rm(root, { recursive: true });
+    await host.disk.removeTree(root);
   }
 }
 
@@ -153,7 +159,7 @@ export async function findObstacle(
   const missing = findMissingStores(known.point, flags);
   if (missing !== undefined) return new UsageError(missing);
   const fault = await findSettingsError(planned, planner);
-  const needsKeys = recordIn(point.records, 'settings')?.encrypts === true && flags[SECRETS_ENCRYPTION] !== null;
+  const needsKeys = SETTINGS_RECORD.in(point.records)?.encrypts === true && flags[SECRETS_ENCRYPTION] !== null;
   if (fault !== undefined || !needsKeys) return fault;
   const lost = await findUnreadable(store.under(secretsPrefixOf(settings)), settings);
   if (lost === undefined) return undefined;

@@ -1,26 +1,23 @@
-import { randomBytes } from 'node:crypto';
-import { readdir, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { assert } from '../../../base/assert.ts';
 import { readBytes } from '../../../config/files.ts';
 import type { RestoreSettings } from '../../../config/snapshot-options.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import type { Disk } from '../../../io/interfaces.ts';
-import type { MemberIo } from '../../../member/member-io.ts';
 import { isIgnoredName } from '../../../member/start/data-directory.ts';
 import { certificatesIn } from '../../../pki/root-ca.ts';
 import type { Backend } from '../../../storage/backend/backend.ts';
 import { type BackendValues, indexValues } from '../../archive/current-values.ts';
-import { restoreIo, restoreSnapshot } from '../../archive/snapshot-restore.ts';
-import { withScratch } from '../../process/scratch.ts';
-import { restoringFileOf } from '../start/file-check.ts';
+import { restoreSnapshot } from '../../archive/snapshot-restore.ts';
+import type { Host } from '../../host/host.ts';
 import { writeText } from '../state/checked-files.ts';
-import { type MasterPaths, pathsOf } from '../state/directory.ts';
+import { type MasterMachine, machineAt, pathsOf, restoringFileOf } from '../state/directory.ts';
 import { finishReplacing, hasAuthorities, readKeys, type StoredKeys } from '../state/keys/authorities.ts';
-import { collectEvidence, findForeignKeys, newestMs } from '../state/keys/fingerprints.ts';
+import { evidenceIn, findForeignKeys, newestMs } from '../state/keys/fingerprints.ts';
 import { readCopy } from '../state/settings/copy.ts';
 import { type PlanSummary, summarizePlan } from './describe.ts';
-import { findObstacle, planForDirectory } from './prepare.ts';
+import { readRecords } from './point.ts';
+import { findObstacle, type Planner, planForDirectory } from './prepare.ts';
 
 type MasterRestore = RestoreSettings & { readonly pki: string };
 
@@ -30,30 +27,26 @@ type MasterRestore = RestoreSettings & { readonly pki: string };
  * It can be repeated after an interruption, and a failure leaves nothing behind.
  * Errors: UsageError; ExitError that names a damaged file of the copy; those of `restoreSnapshot`.
  */
-export async function restoreMasterSnapshot(
-  file: string,
-  settings: MasterRestore,
-  io = restoreIo(),
-): Promise<PlanSummary> {
-  const paths = pathsOf(settings.dataDir);
+export async function restoreMasterSnapshot(file: string, settings: MasterRestore, host: Host): Promise<PlanSummary> {
+  const machine = machineAt(host, settings.dataDir);
   if (settings.initialCluster.length > 1) throw new UsageError('--pki restores one master; the others join it');
-  const saved = await readSaved(settings);
-  await assertBlank(paths, io.disk);
-  const isNew = !(await io.disk.exists(paths.root));
-  await io.disk.makeDirectory(paths.root);
-  const lock = await io.disk.lock(paths.root);
+  const saved = await readSaved({ ...machine, pki: settings.pki });
+  await assertBlank(machine, host.disk);
+  const isNew = !(await host.disk.exists(machine.root));
+  await host.disk.makeDirectory(machine.root);
+  const lock = await host.disk.lock(machine.root);
   try {
-    await assertBlank(paths, io.disk);
-    return await fill(paths, { file, settings, saved }, io);
+    await assertBlank(machine, host.disk);
+    return await fill(machine, { file, settings, saved });
   } finally {
     await lock.release();
-    if (isNew && (await io.disk.list(paths.root)).length === 0) await io.disk.removeTree(paths.root);
+    if (isNew && (await host.disk.list(machine.root)).length === 0) await host.disk.removeTree(machine.root);
   }
 }
 
 /** Returns the plan of that restore, which it tries in a temporary directory. Errors: as above. */
-export const planSnapshotRestore = (file: string, settings: MasterRestore): Promise<PlanSummary> =>
-  withScratch((dataDir) => restoreMasterSnapshot(file, { ...settings, dataDir }));
+export const planSnapshotRestore = (file: string, settings: MasterRestore, host: Host): Promise<PlanSummary> =>
+  host.withScratch((dataDir) => restoreMasterSnapshot(file, { ...settings, dataDir }, host));
 
 /** The operator's copy of pki/. */
 interface Saved {
@@ -62,64 +55,76 @@ interface Saved {
   readonly files: ReadonlyMap<string, Uint8Array>;
 }
 
-async function readSaved({ pki }: MasterRestore): Promise<Saved> {
-  if (!hasAuthorities({ pki })) readBytes(join(pki, 'ca.crt'), '--pki');
-  const [keys, copy] = [readKeys({ pki }), readCopy({ pki })];
+async function readSaved(folder: MasterMachine): Promise<Saved> {
+  const { pki } = folder;
+  if (!hasAuthorities(folder)) readBytes(join(pki, 'ca.crt'), '--pki', folder.files);
+  const [keys, copy] = [readKeys(folder), readCopy(folder)];
   const files = new Map<string, Uint8Array>();
-  for (const name of await readdir(pki, { recursive: true }))
-    if ((await stat(join(pki, name))).isFile()) files.set(name, readBytes(join(pki, name), '--pki'));
+  const add = async (name: string): Promise<void> => {
+    const inside = await folder.disk.list(join(pki, name)).catch(() => undefined);
+    if (inside === undefined) files.set(name, readBytes(join(pki, name), '--pki', folder.files));
+    for (const each of inside ?? []) await add(join(name, each));
+  };
+  await add('');
   return { keys, prefix: (copy?.shared['etcd-prefix'] ?? '/registry').replace(/\/+$/, ''), files };
 }
 
-async function assertBlank(paths: MasterPaths, disk: Disk): Promise<void> {
-  if (!(await disk.exists(paths.root)) || (await disk.exists(restoringFileOf(paths)))) return;
-  if (!(await disk.list(paths.root)).every((name) => isIgnoredName(name) || /^restoring\..*tmp$/.test(name)))
-    throw new UsageError(`--data-dir: ${paths.root} is not empty; move it away first`);
+async function assertBlank(machine: MasterMachine, disk: Disk): Promise<void> {
+  if (!(await disk.exists(machine.root)) || (await disk.exists(restoringFileOf(machine)))) return;
+  if (!(await disk.list(machine.root)).every((name) => isIgnoredName(name) || /^restoring\..*tmp$/.test(name)))
+    throw new UsageError(`--data-dir: ${machine.root} is not empty; move it away first`);
 }
 
 /** No master starts in the directory while the marker exists, and the next restore discards what it finds. */
 async function fill(
-  paths: MasterPaths,
+  machine: MasterMachine,
   { file, settings, saved }: { readonly file: string; readonly settings: MasterRestore; readonly saved: Saved },
-  io: MemberIo,
 ): Promise<PlanSummary> {
-  const { disk } = io;
+  const { disk } = machine;
   const discard = async (): Promise<void> => {
-    for (const path of [paths.store, paths.pki]) await disk.removeTree(path);
+    for (const path of [machine.store, machine.pki]) await disk.removeTree(path);
   };
-  await writeText(restoringFileOf(paths), '', disk);
+  await writeText(restoringFileOf(machine), '', disk);
   await discard();
   // A new cluster ID keeps out the masters of an earlier restore, which have the same keys.
-  const initialClusterToken = randomBytes(16).toString('hex');
+  const initialClusterToken = machine.random.hex(16);
   let outcome: PlanSummary | { readonly error: unknown } | undefined;
   const inspect = async (backend: Backend): Promise<void> => {
-    outcome = await planFor(await indexValues(backend), saved, settings);
+    outcome = await planFor(await indexValues(backend), saved, { ...settings, host: machine });
   };
   try {
-    await restoreSnapshot(file, { ...settings, dataDir: paths.store, initialClusterToken, inspect }, io);
+    await restoreSnapshot(
+      file,
+      { ...settings, dataDir: machine.store, initialClusterToken, inspect },
+      await machine.openStorage(),
+    );
     for (const [name, content] of saved.files) {
-      await disk.makeDirectory(dirname(join(paths.pki, name)));
-      await disk.writeFileAtomically(join(paths.pki, name), content);
+      await disk.makeDirectory(dirname(join(machine.pki, name)));
+      await disk.writeFileAtomically(join(machine.pki, name), content);
     }
-    await finishReplacing(paths, disk);
+    await finishReplacing(machine);
   } catch (error) {
     outcome = { error };
     await discard();
   }
-  await disk.syncDirectory(paths.root);
-  await disk.remove(restoringFileOf(paths));
-  await disk.syncDirectory(paths.root);
+  await disk.syncDirectory(machine.root);
+  await disk.remove(restoringFileOf(machine));
+  await disk.syncDirectory(machine.root);
   assert(outcome !== undefined, 'a restore inspects its rows');
   if ('error' in outcome) throw outcome.error;
   return outcome;
 }
 
 /** The flags of the first start can still remove an obstacle, so it is only reported. */
-function planFor(values: BackendValues, saved: Saved, settings: MasterRestore): Promise<PlanSummary> {
-  return withScratch(async (scratch) => {
-    const plan = await planForDirectory(values, { kind: 'restore', pki: settings.pki, scratch });
+function planFor(
+  values: BackendValues,
+  saved: Saved,
+  { host, ...settings }: MasterRestore & Pick<Planner, 'host'>,
+): Promise<PlanSummary> {
+  return host.withScratch(async (scratch) => {
+    const plan = await planForDirectory(values, { host, kind: 'restore', pki: settings.pki, scratch });
     await assertKeysFit(values, { ...saved, keys: { ...saved.keys, ...plan.keys } }, settings);
-    const obstacle = await findObstacle(plan, values, { scratch, pki: pathsOf(settings.dataDir).pki });
+    const obstacle = await findObstacle(plan, values, { host, scratch, pki: pathsOf(settings.dataDir).pki });
     const warnings = [
       ...plan.warnings,
       ...(obstacle === undefined ? [] : [`before the first start: ${obstacle.message}`]),
@@ -129,7 +134,7 @@ function planFor(values: BackendValues, saved: Saved, settings: MasterRestore): 
 }
 
 async function assertKeysFit(values: BackendValues, { keys, prefix }: Saved, { pki }: MasterRestore): Promise<void> {
-  const evidence = await collectEvidence(values.under);
+  const evidence = evidenceIn(await readRecords(values.under));
   const createdMs = await readPublishedMs(values, prefix);
   const [foreign] = findForeignKeys(keys, evidence, { isFresh: false, createdMs });
   if (foreign === undefined) return;

@@ -1,23 +1,20 @@
 import { StoreError } from '../../../base/store-error.ts';
 import { UsageError } from '../../../config/usage-error.ts';
-import { nodeClock } from '../../../io/node/clock.ts';
-import { nodeDisk } from '../../../io/node/disk.ts';
 import { unmarkRemoved } from '../../../member/start/removed.ts';
-import { retry } from '../../membership/changes.ts';
-import { CALL, explainErrors } from '../../membership/steps.ts';
-import { lockedDirectory } from '../../process/locked-directory.ts';
-import { withScratch } from '../../process/scratch.ts';
+import { CALL } from '../../host/limits.ts';
+import { retry } from '../../host/wait.ts';
+import { explainErrors } from '../../process/explain.ts';
 import { readGeneration } from '../generation/records.ts';
-import { type Master, updateRecord } from '../start/voter.ts';
 import { isOnEtcd } from '../state/adoption.ts';
 import { runAudited } from '../state/audit/queue.ts';
-import { hasStore, type MasterPaths, type MasterRecord, requireRecord, writeRecord } from '../state/directory.ts';
-import { describeGeneration, FIRST, hasBegun } from '../state/generation.ts';
+import { hasStore, type MasterMachine, type MasterRecord, whileStopped, writeRecord } from '../state/directory.ts';
+import { describeGeneration, FIRST, hasBegun } from '../state/generation/generation.ts';
 import { readAuthorities } from '../state/keys/authorities.ts';
+import { type Master, updateRecord } from '../state/master.ts';
+import type { Records } from '../state/store.ts';
 import { placeTrust } from './begin.ts';
 import { commitPlan, type WritableStore } from './commit.ts';
 import { type Outcome, summarizePlan } from './describe.ts';
-import type { Records } from './evidence.ts';
 import { copyStore, withIsolatedMember } from './isolated-member.ts';
 import { RECOVERY_LIMITS } from './limits.ts';
 import { type GenerationPlan, storedGeneration } from './plan.ts';
@@ -29,14 +26,12 @@ import { areAheadOf } from './trust.ts';
  * Makes a stopped master succeed the generations that have replaced it. The store needs a quorum, so `completeResume`
  * does the rest. Errors: UsageError; ExitError.
  */
-export async function resumeMaster(paths: MasterPaths, { isDryRun }: { readonly isDryRun: boolean }): Promise<Outcome> {
-  requireRecord(paths);
-  const lock = await lockedDirectory(paths.root, 'stop this master first');
-  try {
-    const record = requireRecord(paths);
-    if (!hasStore(paths)) throw new UsageError(`--data-dir: ${paths.store} is missing, so there is nothing to resume`);
-    const plan = await withScratch(async (scratch) =>
-      planResume(isDryRun ? { ...paths, ...(await copyStore(paths, scratch)) } : paths, { record, scratch }),
+export function resumeMaster(machine: MasterMachine, { isDryRun }: { readonly isDryRun: boolean }): Promise<Outcome> {
+  return whileStopped(machine, async (record) => {
+    if (!hasStore(machine))
+      throw new UsageError(`--data-dir: ${machine.store} is missing, so there is nothing to resume`);
+    const plan = await machine.withScratch(async (scratch) =>
+      planResume(isDryRun ? await copyStore(machine, scratch) : machine, { record, scratch }),
     );
     const replaced = [...new Set(plan.successors.map(describeGeneration))].join(' and ');
     // A master that has followed its resumed peers may still lack their keys.
@@ -45,20 +40,18 @@ export async function resumeMaster(paths: MasterPaths, { isDryRun }: { readonly 
       throw new UsageError(`--data-dir: ${describeRefusal(record.name, plan)}`);
     const [summary, what] = [summarizePlan(plan), replaced || 'the later generation'];
     if (isDryRun) return { summary, lines: [`would let ${record.name} serve again, in the place of ${what}`] };
-    await runAudited(paths.root, { verb: 'post', path: 'masters/resume', details: { before: replaced } }, async () => {
+    await runAudited(machine, { verb: 'post', path: 'masters/resume', details: { before: replaced } }, async () => {
       const { firstRevision: revision, ...generation } = plan.generation;
-      await placeTrust(plan, paths);
+      await placeTrust(plan, machine);
       const resumed = isOnEtcd(record.adoption) ? undefined : { revision };
-      await writeRecord(paths, { ...record, lineage: { generation, resumed } });
+      await writeRecord(machine, { ...record, lineage: { generation, resumed } });
     });
     const lines = [
       `${record.name} serves again when you start it. It now replaces ${what}.`,
       'Stop the masters of that generation first: balancers will leave them, and their writes are not carried over.',
     ];
     return { summary, lines };
-  } finally {
-    await lock.release();
-  }
+  });
 }
 
 function describeRefusal(name: string, { evidence }: GenerationPlan): string {
@@ -69,32 +62,32 @@ function describeRefusal(name: string, { evidence }: GenerationPlan): string {
 }
 
 async function planResume(
-  paths: MasterPaths,
+  machine: MasterMachine,
   { record, scratch }: { readonly record: MasterRecord; readonly scratch: string },
 ): Promise<GenerationPlan> {
   // The survivor of a recovery reports the old members as removed. Their own logs still decide.
-  if (record.lineage?.successors !== undefined) await unmarkRemoved(nodeDisk, paths.store);
-  return withIsolatedMember({ paths, record }, async (member) =>
-    planForDirectory(await member.view(), { kind: 'resume', pki: paths.pki, record, scratch }),
+  if (record.lineage?.successors !== undefined) await unmarkRemoved(machine.disk, machine.store);
+  return withIsolatedMember({ machine, record }, async (member) =>
+    planForDirectory(await member.view(), { host: machine, kind: 'resume', pki: machine.pki, record, scratch }),
   );
 }
 
 /** Waits for a quorum, and begins the generation of a resumed master unless a peer has. Errors: ExitError. */
 export async function completeResume(master: Master, store: WritableStore): Promise<void> {
-  const { paths, record, logger } = master;
+  const { machine, record, logger } = master;
   const { resumed, generation: own = FIRST } = record.lineage ?? {};
   if (resumed === undefined) return;
   // A repeated command may have found keys that the first one missed.
   const isDone = (records: Records): boolean =>
-    hasBegun(storedGeneration(records), own) && !areAheadOf(records, readAuthorities(paths));
+    hasBegun(storedGeneration(records), own) && !areAheadOf(records, readAuthorities(machine));
   const attempt = async (): Promise<void> => {
     await store.kv.memberList({ linearizable: true }, CALL);
     if (isDone(await readRecords(readerOf(store.kv)))) return;
     const view = { ...(await viewOf(store.kv)), belongsTo: ({ id }: { id: string }) => id === own.parentTimeline };
-    const options = { pki: paths.pki, scratch: paths.root, record, isConnected: true };
+    const options = { host: machine, pki: machine.pki, scratch: machine.root, record, isConnected: true };
     const plan = await planForDirectory(view, { ...options, kind: 'resume' });
     if (isDone(plan.point.records)) return;
-    await placeTrust(plan, paths);
+    await placeTrust(plan, machine);
     if (!(await commitPlan(store, plan))) throw new StoreError('UNKNOWN', 'the store keeps changing');
     for (const warning of plan.warnings) logger.warn({}, warning);
   };
@@ -103,7 +96,10 @@ export async function completeResume(master: Master, store: WritableStore): Prom
     'resuming; waiting for a majority of the masters. If they reject each other, stop them and repeat keelson cluster resume',
   );
   await explainErrors(
-    retry(nodeClock, attempt, { timeoutMs: RECOVERY_LIMITS.quorumMs, isTransient: ({ code }) => code !== 'STOPPED' }),
+    retry(machine.clock, attempt, {
+      timeoutMs: RECOVERY_LIMITS.quorumMs,
+      isTransient: ({ code }) => code !== 'STOPPED',
+    }),
     'cannot resume; run keelson cluster resume on the other masters and start them, or keelson cluster recover here',
   );
   await updateRecord(master, { lineage: { generation: (await readGeneration(store.kv)).generation } });

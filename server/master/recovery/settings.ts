@@ -1,9 +1,8 @@
 /** Combines the settings of a restored point with the newest ones, as the `onRestore` of each setting says. */
 
 import { isDeepStrictEqual } from 'node:util';
-import { parseJson } from '../generation/records.ts';
 import { resourcesElsewhere } from '../settings/harm.ts';
-import { openRecord, type SettingsRecord, type Versions } from '../state/settings/record.ts';
+import { openRecord, SETTINGS_RECORD, type SettingsRecord, type Versions } from '../state/settings/record.ts';
 import { releaseIn, releaseOfData, releaseStateOf, withRelease } from '../state/settings/release.ts';
 import { PROVIDER_CONFIG, SECRETS_ENCRYPTION } from '../state/settings/secret-keys.ts';
 import { clusterTopicOf, policyOf } from '../state/settings/topics.ts';
@@ -16,7 +15,8 @@ import {
   type Values,
   withoutApplied,
 } from '../state/settings/values.ts';
-import { type Evidence, recordIn, sealKeysOf } from './evidence.ts';
+import { parseJson } from '../state/store.ts';
+import { type Evidence, sealKeysOf } from './evidence.ts';
 
 /** Returns why no master could start with some settings, if there is a reason. */
 export type FindFault = (settings: ClusterSettings) => Promise<string | undefined>;
@@ -44,7 +44,7 @@ export function findSettings(
   const sealKeys = sealKeysOf(evidence);
   const opened = openWithAny(record, sealKeys);
   const point = record === undefined ? local : inRecordedRelease(opened ?? { current: local }, record);
-  const stored = evidence.histories.map(({ values }) => openWithAny(recordIn(values, 'settings'), sealKeys)?.current);
+  const stored = evidence.histories.map(({ values }) => openWithAny(SETTINGS_RECORD.in(values), sealKeys)?.current);
   const copies = evidence.files.map(({ settings }) => settings && withoutApplied(settings));
   // Release 0.4.0 used the same numbers in several timelines, so only the last one competes.
   const newest = [local, copies.at(-1), stored.at(-1)].reduce<ClusterSettings>(

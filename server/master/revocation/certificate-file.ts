@@ -4,6 +4,7 @@ import { pemBlocks } from '../../../base/pem.ts';
 import { pemText } from '../../../base/user-text.ts';
 import { readBytes, readText } from '../../../config/files.ts';
 import { UsageError } from '../../../config/usage-error.ts';
+import type { FileReader } from '../../../io/interfaces.ts';
 import { isSignedWithin } from '../../../pki/verify.ts';
 import { type ClientCertificate, describeCertificate } from '../state/revocations.ts';
 
@@ -12,9 +13,9 @@ const WHAT = 'the certificate';
 const DER_START = Buffer.of(0x30, 0x82);
 
 /** Returns the one client certificate of the CAs `cas` in a kubeconfig, PEM or DER file. Errors: UsageError. */
-export function readCertificateFile(path: string, cas: string): ClientCertificate {
+export function readCertificateFile(path: string, cas: string, files: FileReader): ClientCertificate {
   const unreadable: unknown[] = [];
-  const texts = textsOf(path, (error) => unreadable.push(error));
+  const texts = textsOf(path, files, (error) => unreadable.push(error));
   const [own, ...more] = [...new Set(pemBlocks(texts.join('\n')).map(({ pem }) => pem))]
     .filter((pem) => isSignedWithin(pem, cas))
     .map((pem) => new X509Certificate(pem))
@@ -34,8 +35,8 @@ export function readCertificateFile(path: string, cas: string): ClientCertificat
  * Returns the file's text, or the certificates of all users of a kubeconfig. No plugin runs, and no key is read. A file
  * that it names may be that of a long-gone cluster, so a failure to read one is only reported to `onUnreadable`.
  */
-function textsOf(path: string, onUnreadable: (error: unknown) => void): readonly string[] {
-  const bytes = readBytes(path, WHAT);
+function textsOf(path: string, files: FileReader, onUnreadable: (error: unknown) => void): readonly string[] {
+  const bytes = readBytes(path, WHAT, files);
   if (bytes.subarray(0, 2).equals(DER_START))
     return [
       `-----BEGIN CERTIFICATE-----\n${bytes.toString('base64').replace(/.{64}(?=.)/g, '$&\n')}\n-----END CERTIFICATE-----\n`,
@@ -44,8 +45,8 @@ function textsOf(path: string, onUnreadable: (error: unknown) => void): readonly
   if (!/client-certificate(?:-data)?["']?\s*:/.test(text)) return [text];
   const file: KubeconfigFile = {
     path,
-    text: readText(path, WHAT),
-    readFile: (named) => pemText(readBytes(named, WHAT)),
+    text: readText(path, WHAT, files),
+    readFile: (named) => pemText(readBytes(named, WHAT, files)),
     createError: (problem) => new UsageError(`${path}: ${problem}. Nothing was revoked`),
   };
   return parseKubeconfig([file]).user.flatMap((user) => {

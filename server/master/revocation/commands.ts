@@ -1,20 +1,31 @@
 import { X509Certificate } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { setTimeout as pause } from 'node:timers/promises';
 import { pemBlocks } from '../../../base/pem.ts';
-import { UsageError } from '../../../config/usage-error.ts';
+import { createFailure, UsageError } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
+import type { FileReader } from '../../../io/interfaces.ts';
+import { sleep } from '../../../io/timers.ts';
 import { ADMIN } from '../../../pki/store.ts';
-import { createFailure } from '../../membership/steps.ts';
+import { pollUntil } from '../../host/wait.ts';
+import {
+  awaitCluster,
+  checkRollout,
+  describeAwaited,
+  type RolloutIo,
+  storeTarget,
+  withRolloutIo,
+} from '../rollout/command.ts';
 import { runAudited } from '../state/audit/queue.ts';
-import { pathsOf, requireRecord } from '../state/directory.ts';
+import { readCluster } from '../state/cluster.ts';
+import type { MasterMachine } from '../state/directory.ts';
 import { readAuthorities } from '../state/keys/authorities.ts';
+import { MASTER_LIMITS } from '../state/limits.ts';
 import {
   type ClientCertificate,
   describeCertificate,
   idOf,
   indexRevocations,
   missingFrom,
+  REVOCATIONS,
   type Revocation,
   serialOf,
 } from '../state/revocations.ts';
@@ -22,7 +33,7 @@ import { readIntactCopy } from '../state/settings/copy.ts';
 import { onStore } from '../state/store-client.ts';
 import { readCertificateFile } from './certificate-file.ts';
 import { REVOCATION_LIMITS as LIMITS } from './limits.ts';
-import { readCertificates, readReports, readRevocations, recordCertificates, writeRevocations } from './records.ts';
+import { readCertificates, recordCertificates } from './records.ts';
 
 /** A certificate as `keelson certs list --clients` shows it. */
 export interface ListedClient extends ClientCertificate {
@@ -37,34 +48,35 @@ export type Target =
   | { readonly users: readonly string[]; readonly untilMs: number; readonly allowsUnlisted: boolean };
 
 const WHAT = 'cannot revoke';
+const UNCONFIRMED = 'the revocation is stored, but not confirmed';
 
 /** Returns the certificates that have not expired, by user and age. Errors: UsageError, ExitError. */
-export const listClients = (root: string): Promise<readonly ListedClient[]> =>
-  onStore(root, 'cannot list the client certificates', readClients);
+export const listClients = (machine: MasterMachine): Promise<readonly ListedClient[]> =>
+  onStore(machine, 'cannot list the client certificates', (kv) => readClients(kv, machine.clock.wallMs()));
 
-async function readClients(kv: KvClient): Promise<readonly ListedClient[]> {
-  const covers = indexRevocations((await readRevocations(kv)).revocations);
-  const own = (await readReports(kv)).flatMap(({ name, report }) =>
+async function readClients(kv: KvClient, nowMs: number): Promise<readonly ListedClient[]> {
+  const covers = indexRevocations((await REVOCATIONS.read(kv)).value ?? []);
+  const own = (await readCluster(kv)).masters.flatMap(({ name, revocation: report }) =>
     report ? [{ ...report.admin, master: name }] : [],
   );
   const all = new Map([...(await readCertificates(kv)), ...own].map((one) => [idOf(one), one]));
   return [...all.values()]
-    .filter(({ expiresMs }) => expiresMs > Date.now())
+    .filter(({ expiresMs }) => expiresMs > nowMs)
     .map((one) => ({ ...one, isRevoked: covers(one) }))
     .sort((a, b) => a.user.localeCompare(b.user) || a.issuedMs - b.issuedMs);
 }
 
 /** Records a certificate that a command has issued. Errors: ExitError. */
-export const recordIssued = (root: string, certificatePem: string): Promise<unknown> =>
-  onStore(root, 'the certificate is not listed until it is used', (kv) =>
+export const recordIssued = (machine: MasterMachine, certificatePem: string): Promise<unknown> =>
+  onStore(machine, 'the certificate is not listed until it is used', (kv) =>
     recordCertificates(kv, [describeCertificate(new X509Certificate(certificatePem))], { timeoutMs: LIMITS.recordMs }),
   );
 
 /** Runs `keelson certs revoke`, and returns when all masters enforce it. Errors: UsageError, ExitError. */
-export async function revoke(root: string, target: Target, say: (line: string) => void): Promise<void> {
-  const paths = pathsOf(root);
-  requireRecord(paths);
-  const context = { cas: readAuthorities(paths)['ca.crt'], known: await onStore(root, WHAT, readClients) };
+export async function revoke(machine: MasterMachine, target: Target, say: (line: string) => void): Promise<void> {
+  const { clock, files } = machine;
+  const known = await onStore(machine, WHAT, (kv) => readClients(kv, clock.wallMs()));
+  const context = { cas: readAuthorities(machine)['ca.crt'], known, files, nowMs: clock.wallMs() };
   const { certificates, ofUsers } =
     'users' in target
       ? findOfUsers(target, context)
@@ -76,34 +88,39 @@ export async function revoke(root: string, target: Target, say: (line: string) =
       ? { until: new Date(target.untilMs).toISOString() }
       : { serial: certificates[0]?.serial ?? '' }),
   };
-  const revision = await runAudited(root, { verb: 'post', path: 'certificates/revoke', details }, () =>
-    onStore(root, WHAT, async (kv) => {
-      await assertMastersKeepAccess(kv, revocations);
+  await runAudited(machine, { verb: 'post', path: 'certificates/revoke', details }, () =>
+    withRolloutIo(machine, { what: WHAT, say }, async (io) => {
+      await assertMastersKeepAccess(io, revocations);
       await recordCertificates(
-        kv,
+        io.kv,
         certificates.filter((one) => !context.known.some((other) => idOf(other) === idOf(one))),
       );
-      return addRevocations(kv, revocations);
+      return addRevocations(io, revocations);
     }),
   );
   for (const { serial, user } of certificates) say(`revoked ${serial} of ${JSON.stringify(user)}`);
   for (const { user, untilMs } of ofUsers)
     say(`revoked all certificates that ${JSON.stringify(user)} was issued until ${new Date(untilMs).toISOString()}`);
-  await onStore(root, 'the revocation is stored, but not confirmed', (kv) => untilEnforced(kv, revision));
+  await withRolloutIo(machine, { what: UNCONFIRMED, say: () => undefined, timeoutMs: LIMITS.confirmMs }, untilEnforced);
   say('All masters enforce this.');
-  if (readIntactCopy(paths)?.settings?.values['backup-url'] === undefined) return;
+  if (readIntactCopy(machine)?.settings?.values['backup-url'] === undefined) return;
   // In an incident, the next step may be to stop the masters and restore an earlier time.
   say('waiting for the next upload to the archive');
-  await pause(LIMITS.archiveMs);
+  await sleep(clock, LIMITS.archiveMs);
 }
 
 interface Context {
+  readonly files: FileReader;
+  readonly nowMs: number;
   readonly known: readonly ClientCertificate[];
   /** The bundle of the cluster's CAs. */
   readonly cas: string;
 }
 
-function findOfUsers({ users, untilMs, allowsUnlisted }: Extract<Target, { users: unknown }>, { known, cas }: Context) {
+function findOfUsers(
+  { users, untilMs, allowsUnlisted }: Extract<Target, { users: unknown }>,
+  { known, cas, nowMs }: Context,
+) {
   const unlisted = users.find((name) => !known.some(({ user }) => user === name));
   if (unlisted !== undefined && !allowsUnlisted)
     throw new UsageError(
@@ -111,15 +128,15 @@ function findOfUsers({ users, untilMs, allowsUnlisted }: Extract<Target, { users
     );
   // A certificate that is not backdated appears to be issued in the future, although it exists.
   const certificates = known.filter(
-    ({ user, issuedMs }) => users.includes(user) && (issuedMs <= untilMs || issuedMs > Date.now()),
+    ({ user, issuedMs }) => users.includes(user) && (issuedMs <= untilMs || issuedMs > nowMs),
   );
   // These also cover certificates that the cluster has never seen. None outlives its CA.
   const expiresMs = Math.max(...pemBlocks(cas).map(({ pem }) => Date.parse(new X509Certificate(pem).validTo)));
   return { certificates, ofUsers: users.map((user) => ({ user, untilMs, expiresMs })) };
 }
 
-function findCertificate(text: string, { known, cas }: Context): ClientCertificate {
-  if (existsSync(text)) return readCertificateFile(text, cas);
+function findCertificate(text: string, { known, cas, files }: Context): ClientCertificate {
+  if (files.exists(text)) return readCertificateFile(text, cas, files);
   const [found, other] = known.filter(({ serial }) => serial === serialOf(text));
   if (found !== undefined && other === undefined) return found;
   const why =
@@ -129,12 +146,12 @@ function findCertificate(text: string, { known, cas }: Context): ClientCertifica
   throw new UsageError(`"${text}" ${why}; name its kubeconfig or PEM file, or use --user`);
 }
 
-async function assertMastersKeepAccess(kv: KvClient, revocations: readonly Revocation[]): Promise<void> {
+async function assertMastersKeepAccess({ kv, clock }: RolloutIo, revocations: readonly Revocation[]): Promise<void> {
   const covers = indexRevocations(revocations);
   const isOfAdmin = revocations.some(({ user }) => user === ADMIN.commonName);
   // A certificate that has just been rotated stays in its master's report for a moment.
-  if (isOfAdmin) await pause(LIMITS.reportMs);
-  const reports = await readReports(kv);
+  if (isOfAdmin) await sleep(clock, LIMITS.reportMs);
+  const reports = (await readCluster(kv)).masters.map(({ name, revocation: report }) => ({ name, report }));
   const names = reports.filter(({ report }) => report !== undefined && covers(report.admin)).map(({ name }) => name);
   const silent = reports.find(({ report }) => report === undefined);
   if (isOfAdmin && silent !== undefined)
@@ -147,28 +164,27 @@ async function assertMastersKeepAccess(kv: KvClient, revocations: readonly Revoc
     );
 }
 
-/** Returns the revision that has them. */
-async function addRevocations(kv: KvClient, added: readonly Revocation[]): Promise<number> {
-  for (;;) {
-    const { revocations: stored, revision } = await readRevocations(kv);
-    const kept = missingFrom([], stored, Date.now());
-    const revocations = [...kept, ...missingFrom(kept, added, Date.now())];
+async function addRevocations(io: RolloutIo, added: readonly Revocation[]): Promise<void> {
+  const { kv, clock } = io;
+  const revision = await pollUntil(clock, { timeoutMs: MASTER_LIMITS.reachMs, pauseMs: 0 }, async () => {
+    const state = await checkRollout(io, 'revocation');
+    const kept = missingFrom([], (await REVOCATIONS.read(kv)).value ?? [], clock.wallMs());
+    const revocations = [...kept, ...missingFrom(kept, added, clock.wallMs())];
     if (Buffer.byteLength(JSON.stringify(revocations)) > LIMITS.revocationBytes)
       throw createFailure(`there are ${kept.length} revocations, and no space for more; run keelson certs rotate --ca`);
-    const written = await writeRevocations(kv, { revocations, revision });
-    if (written !== undefined) return written;
-  }
+    return storeTarget(kv, state, { kind: 'revocation', writes: [REVOCATIONS.put(revocations)] });
+  });
+  if (revision === undefined) throw createFailure('other commands keep changing the revocations. Nothing was revoked');
 }
 
-async function untilEnforced(kv: KvClient, revision: number): Promise<void> {
-  for (const endMs = Date.now() + LIMITS.confirmMs; ; ) {
-    // A certificate that is issued after this pause has a later second than the revocation.
-    await pause(1_000);
-    const behind = (await readReports(kv)).filter(({ report }) => (report?.revision ?? 0) < revision);
-    if (behind.length === 0) return;
-    if (Date.now() > endMs)
-      throw createFailure(
-        `the revocation is stored, but not confirmed by ${behind.map(({ name }) => name).join(', ')}. A master that is down enforces it when it returns. Stop one that is cut off, and upgrade one of release 0.3.0`,
-      );
-  }
+async function untilEnforced(io: RolloutIo): Promise<void> {
+  // A certificate that is issued after this pause has a later second than the revocation.
+  await sleep(io.clock, 1_000);
+  // Later revocations must not prolong the wait.
+  const { records } = await readCluster(io.kv);
+  await awaitCluster(io, {
+    findAwaited: (state) => describeAwaited({ ...state, records }, 'revocation'),
+    explain: (awaited) =>
+      `${UNCONFIRMED}: ${awaited}. A master that is down enforces it when it returns. Stop one that is cut off, and upgrade one of release 0.3.0`,
+  });
 }

@@ -1,12 +1,15 @@
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import type { CertificateGuard } from '../../../apiserver/http/guarded-sockets.ts';
 import { BoundedMap } from '../../../base/bounded-map.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Logger } from '../../../io/interfaces.ts';
 import { isSignedWithin } from '../../../pki/verify.ts';
-import type { Task } from '../reconciler/reconciler.ts';
+import type { Reconciler } from '../reconciler/reconciler.ts';
 import { readTextIfAny, writeChecked } from '../state/checked-files.ts';
+import type { MasterMachine } from '../state/directory.ts';
+import { MASTER_LIMITS } from '../state/limits.ts';
 import {
   type ClientCertificate,
   describeCertificate,
@@ -14,24 +17,20 @@ import {
   indexRevocations,
   missingFrom,
   parseRevokedFile,
+  REVOCATION_REPORTS,
+  REVOCATIONS,
   REVOKED_FILE,
   type Revocation,
 } from '../state/revocations.ts';
+import { commit, fetchRecords, unchangedSince } from '../state/store.ts';
 import { REVOCATION_LIMITS as LIMITS } from './limits.ts';
-import {
-  peekRevision,
-  pruneCertificates,
-  readRevocations,
-  recordCertificates,
-  writeReport,
-  writeRevocations,
-} from './records.ts';
+import { pruneCertificates, recordCertificates } from './records.ts';
 
 const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2';
 
 interface GuardedMaster {
   readonly kv: KvClient;
-  readonly pki: string;
+  readonly machine: MasterMachine;
   readonly peerUrl: string;
   readonly logger: Logger;
 }
@@ -42,16 +41,13 @@ export class MasterGuard implements CertificateGuard {
   #revocations: readonly Revocation[];
   #covers: (certificate: ClientCertificate) => boolean;
   /** The revision in the store that `#revocations` include. */
-  #revision: number | undefined;
-  #saved: readonly Revocation[] | undefined;
-  #reported = '';
-  #rounds = 0;
+  #revision = -1;
   readonly #recorded = new BoundedMap<boolean>(LIMITS.recordedBytes);
   readonly #pending: ClientCertificate[] = [];
 
   constructor(master: GuardedMaster) {
     this.#master = master;
-    this.#revocations = parseRevokedFile(readTextIfAny(join(master.pki, REVOKED_FILE)));
+    this.#revocations = parseRevokedFile(this.#read(REVOKED_FILE));
     this.#covers = indexRevocations(this.#revocations);
   }
 
@@ -63,18 +59,37 @@ export class MasterGuard implements CertificateGuard {
 
   /** Called with the certificate of each signed request. Its text comes from any signer. */
   noteSigned(pem: string): void {
-    if (!isSignedWithin(pem, readTextIfAny(join(this.#master.pki, 'ca.crt')) ?? '')) return;
+    if (!isSignedWithin(pem, this.#read('ca.crt'))) return;
     const certificate = new X509Certificate(pem);
     if (certificate.keyUsage?.includes(CLIENT_AUTH)) this.#note(describeCertificate(certificate));
   }
 
-  /** Returns the periodic work. `dropRevoked` closes the connections of revoked certificates. */
-  tasks(dropRevoked: () => void): readonly Task[] {
+  /** `dropRevoked` closes the connections of revoked certificates. The file and the report do not depend on each other. */
+  reconcilers(dropRevoked: () => void): readonly Reconciler[] {
+    const { kv, machine } = this.#master;
     return [
-      { failure: 'cannot follow the revoked certificates', run: () => this.#follow(dropRevoked) },
-      { failure: 'cannot save the revoked certificates', run: () => this.#save() },
-      { failure: 'cannot record client certificates', run: () => this.#record() },
+      {
+        name: 'revocations',
+        inputs: { records: [REVOCATIONS], local: () => this.#read('admin.crt') },
+        reconcile: () => this.#follow(dropRevoked),
+      },
+      {
+        name: 'revocations-file',
+        inputs: { local: () => this.#revocations.length, everyMs: MASTER_LIMITS.fileCheckMs },
+        reconcile: () => this.#save(),
+      },
+      { name: 'client-certificates', inputs: { local: () => this.#pending[0] }, reconcile: () => this.#record() },
+      {
+        name: 'expired-certificates',
+        inputs: { everyMs: LIMITS.pruneMs },
+        reconcile: () => pruneCertificates(kv, machine.clock.wallMs()),
+      },
     ];
+  }
+
+  #read(name: string): string {
+    const { pki, files } = this.#master.machine;
+    return readTextIfAny(join(pki, name), files) ?? '';
   }
 
   #note(certificate: ClientCertificate): void {
@@ -86,39 +101,42 @@ export class MasterGuard implements CertificateGuard {
   }
 
   async #follow(dropRevoked: () => void): Promise<void> {
-    const { kv, pki, peerUrl } = this.#master;
-    const isChanged = this.#revision === undefined || this.#revision !== (await peekRevision(kv));
-    if (isChanged) await this.#merge(dropRevoked);
-    const admin = describeCertificate(new X509Certificate(readTextIfAny(join(pki, 'admin.crt')) ?? ''));
-    const report = { revision: this.#revision ?? 0, admin };
-    if (JSON.stringify(report) !== this.#reported) await writeReport(kv, peerUrl, report);
-    this.#reported = JSON.stringify(report);
+    const { kv, peerUrl } = this.#master;
+    const seen = await fetchRecords(kv, [{ key: REVOCATIONS.key, keysOnly: true }, REVOCATION_REPORTS], {
+      serializable: true,
+    });
+    if (this.#revision !== REVOCATIONS.revisionIn(seen)) await this.#merge(dropRevoked);
+    const report = {
+      revision: this.#revision,
+      admin: describeCertificate(new X509Certificate(this.#read('admin.crt'))),
+    };
+    if (!isDeepStrictEqual(report, REVOCATION_REPORTS.in(seen, peerUrl)))
+      await commit(kv, [REVOCATION_REPORTS.put(report, peerUrl)]);
   }
 
-  /** Writes the file. As a task of its own, it does not depend on the report, nor the report on the disk. */
   async #save(): Promise<void> {
-    const revocations = this.#revocations;
-    const isDue = ++this.#rounds % LIMITS.fileRounds === 0 || revocations !== this.#saved;
-    if (isDue && revocations.length > 0) await writeChecked(join(this.#master.pki, REVOKED_FILE), { revocations });
-    this.#saved = revocations;
+    const [revocations, { pki, disk }] = [this.#revocations, this.#master.machine];
+    if (revocations.length > 0) await writeChecked(join(pki, REVOKED_FILE), { revocations }, disk);
   }
 
   /** Enforces the store's revocations and its own, and gives the store those that a restore has lost. */
   async #merge(dropRevoked: () => void): Promise<void> {
-    const { kv, logger } = this.#master;
-    const { revocations: stored, revision } = await readRevocations(kv);
-    const lost = missingFrom(stored, this.#revocations, Date.now());
+    const { kv, logger, machine } = this.#master;
+    const { value: stored = [], revision } = await REVOCATIONS.read(kv);
+    const lost = missingFrom(stored, this.#revocations, machine.clock.wallMs());
     this.#revocations = [...stored, ...lost];
     this.#covers = indexRevocations(this.#revocations);
     dropRevoked();
-    this.#revision =
-      lost.length === 0 ? revision : await writeRevocations(kv, { revocations: this.#revocations, revision });
-    if (lost.length > 0) logger.info({ revocations: lost.length }, 'restored revocations that the store lacked');
+    if (
+      lost.length > 0 &&
+      (await commit(kv, [REVOCATIONS.put(this.#revocations)], { when: [unchangedSince(REVOCATIONS.key, revision)] }))
+    )
+      logger.info({ revocations: lost.length }, 'restored revocations that the store lacked');
+    this.#revision = revision;
   }
 
   async #record(): Promise<void> {
     const { kv, logger } = this.#master;
-    if (this.#rounds % LIMITS.pruneRounds === 1) await pruneCertificates(kv, Date.now());
     const batch = this.#pending.slice(0, LIMITS.recordsPerRound);
     if (batch.length > 0 && !(await recordCertificates(kv, batch)))
       logger.warn({ limit: LIMITS.certificates }, 'the list of client certificates is full');

@@ -10,11 +10,8 @@ export const REVOCATION_LIMITS = {
   recordedBytes: 4 * 1024 * 1024,
   pendingBytes: 2 * 1024 * 1024,
   recordsPerRound: 100,
-  /** The rounds between two checks of the file, and between two deletions of expired certificates. */
-  fileRounds: 10,
-  pruneRounds: 3_600,
-  /** A revocation outlasts its certificate by this much, in case of a wrong clock. */
-  marginMs: 86_400_000,
+  /** The time between two deletions of expired certificates. */
+  pruneMs: 3_600_000,
   /** The time in which a master reports a change of its own certificate. */
   reportMs: 3_000,
   /** How long the command waits for the masters to enforce a revocation. */

@@ -1,36 +1,27 @@
-import { prefixEnd, utf8Text } from '../../../base/bytes.ts';
+import { createFailure } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { every } from '../../../io/timers.ts';
-import {
-  decodeKeyValue,
-  EMPTY_DELETE_RANGE_REQUEST,
-  EMPTY_RANGE_REQUEST,
-  type KeyValue,
-  type Member,
-  type RequestOp,
-} from '../../../proto/gen/etcd.ts';
-import { createFailure } from '../../membership/steps.ts';
+import type { Member, RequestOp } from '../../../proto/gen/etcd.ts';
+import { CALL } from '../../host/limits.ts';
 import { MASTER_LIMITS } from '../state/limits.ts';
-import { RECORDS } from '../state/records.ts';
-import { put, unchangedSince } from '../state/store.ts';
+import { commit, fetchRecords, StoreRecord, unchangedSince } from '../state/store.ts';
 
 /**
- * The key that holds the peer URL of the master that is joining or changing its keys. It expires with that master's
+ * The key that holds the peer URL of the master that is joining or taking a step of a rollout. It expires with that master's
  * lease.
  */
-const LOCK = RECORDS.joinLock.key;
+const LOCK = new StoreRecord<string>('joinLock', { isText: true });
 /**
  * The key that holds the peer URL of the learner that a join adds. It outlives the lock, so that an abandoned join can
  * be undone.
  */
-const LEARNER = RECORDS.learner.key;
+const LEARNER = new StoreRecord<string>('learner', { isText: true });
 /**
  * The prefix of the announcements whose learner has not appeared. The lock does not fence a change of the members, so a
  * delayed request may still add it. These keys expire, because other tools may use the address later.
  */
-const OVERDUE = RECORDS.overdueLearners.key;
-const CALL = { timeoutMs: MASTER_LIMITS.callMs };
+const OVERDUE = new StoreRecord<string>('overdueLearners', { isText: true });
 
 /** The right to add one master. Methods fail with StoreError, or with ExitError once the lock has expired. */
 export interface JoinLock {
@@ -51,30 +42,23 @@ export async function tryJoinLock(
   peerUrl: string,
   clock: Clock,
 ): Promise<JoinLock | { readonly holder: string }> {
-  const found = await read(kv, LOCK);
-  const holder = found === undefined ? peerUrl : utf8Text(found.value);
+  const { value: holder = peerUrl, revision } = await LOCK.read(kv);
   if (holder !== peerUrl) return { holder };
   const { ID: lease } = await kv.leaseGrant({ ID: 0n, TTL: MASTER_LIMITS.lockSeconds }, CALL);
   const revoke = (): Promise<unknown> => kv.leaseRevoke({ ID: lease }, CALL).catch(() => undefined);
-  const take = {
-    compare: [unchangedSince(LOCK, found?.modRevision ?? 0)],
-    success: [put(LOCK, peerUrl, lease)],
-    failure: [],
-  };
-  const { succeeded, header } = await kv.txn(take, CALL);
-  if (!succeeded) {
+  const taken = await commit(kv, [LOCK.put(peerUrl, '', lease)], { when: [unchangedSince(LOCK.key, revision)] });
+  if (taken === undefined) {
     await revoke();
     return { holder: 'another master' };
   }
   const renew = (): void => void kv.leaseKeepAlive(lease, CALL).catch(() => undefined);
   const stopRenewing = every(clock, (MASTER_LIMITS.lockSeconds * 1000) / 5, renew);
   const whileHeld = async (success: readonly RequestOp[]): Promise<void> => {
-    const done = await kv.txn({ compare: [unchangedSince(LOCK, header?.revision ?? 0)], success, failure: [] }, CALL);
-    if (!done.succeeded)
+    if ((await commit(kv, success, { when: [unchangedSince(LOCK.key, taken)] })) === undefined)
       throw createFailure('cannot join: this master was out of contact for too long; start it again');
   };
   return {
-    announce: (url) => whileHeld([put(LEARNER, url)]),
+    announce: (url) => whileHeld([LEARNER.put(url)]),
     settle: () => settle(kv, whileHeld),
     release: async () => {
       stopRenewing();
@@ -90,11 +74,10 @@ async function settle(kv: KvClient, whileHeld: (writes: readonly RequestOp[]) =>
     await kv.memberRemove({ ID }, CALL);
   }
   if (announced === undefined) return;
-  const requestDeleteRange = { ...EMPTY_DELETE_RANGE_REQUEST, key: LEARNER };
-  const writes: RequestOp[] = [{ request: { case: 'requestDeleteRange', requestDeleteRange } }];
+  const writes = [LEARNER.delete()];
   if (!members.some(({ peerURLs }) => peerURLs.includes(announced))) {
     const { ID: lease } = await kv.leaseGrant({ ID: 0n, TTL: MASTER_LIMITS.joinMs / 1000 }, CALL);
-    writes.push(put(OVERDUE + announced, announced, lease));
+    writes.push(OVERDUE.put(announced, announced, lease));
   }
   await whileHeld(writes);
 }
@@ -117,13 +100,10 @@ interface Leftovers {
 }
 
 async function findLeftovers(kv: KvClient): Promise<Leftovers> {
-  const announced = await read(kv, LEARNER).then((row) => row && utf8Text(row.value));
-  const { kvs } = await kv.range({ ...EMPTY_RANGE_REQUEST, key: OVERDUE, rangeEnd: prefixEnd(OVERDUE) }, CALL);
-  const urls = [announced, ...kvs.map((row) => utf8Text(decodeKeyValue(row).value))];
+  const records = await fetchRecords(kv, [LEARNER, OVERDUE]);
+  const announced = LEARNER.in(records);
+  const urls = [announced, ...OVERDUE.allIn(records).values()];
   const { members } = await kv.memberList({ linearizable: true }, CALL);
   const learners = members.filter(({ isLearner, peerURLs }) => isLearner && peerURLs.some((url) => urls.includes(url)));
   return { announced, members, learners };
 }
-
-const read = async (kv: KvClient, key: string): Promise<KeyValue | undefined> =>
-  (await kv.range({ ...EMPTY_RANGE_REQUEST, key }, CALL)).kvs.map(decodeKeyValue)[0];

@@ -1,84 +1,92 @@
-import type { ChildProcess } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
-import type { Duplex } from 'node:stream';
+import { StoreError } from '../../../base/store-error.ts';
 import { VERSION } from '../../../base/version.ts';
 import type { LogOptions } from '../../../config/member/log-options.ts';
-import type { Settings } from '../../../config/settings.ts';
 import { ExitError } from '../../../config/usage-error.ts';
 import { formatAddress } from '../../../io/node/address.ts';
-import { serveStore } from '../../master-process/store-link/server.ts';
-import type { RunningMember } from '../../member/run.ts';
-import { causeOf } from '../../process/ending.ts';
-import { HeadStart } from '../../process/head-start.ts';
+import type { OpenMember } from '../../member/open.ts';
 import { PROCESS_LIMITS } from '../../process/limits.ts';
-import { MemoryMonitor } from '../../process/memory-monitor.ts';
-import { FIRST_PIPE, HEARTBEAT, killIfHung, spawnPart } from '../../process/part-process.ts';
-import { type ChildExit, SupervisedChild } from '../../process/supervisor.ts';
+import type { ChildExit } from '../../process/supervisor.ts';
+import type { ReconcilerStatus } from '../reconciler/reconciler.ts';
+import { ROLLOUT_LIMITS } from '../rollout/limits.ts';
 import type { LocalSettings } from '../settings/local.ts';
-import { type Master, updateRecord } from '../start/voter.ts';
+import type { ServerReadiness } from '../state/cluster.ts';
 import { deriveApiServerSettings } from '../state/derived-settings.ts';
 import { digestOf, readAuthorities } from '../state/keys/authorities.ts';
 import { writeAdminKubeconfig } from '../state/keys/credentials.ts';
+import { type Master, type OwnApiServer, updateRecord } from '../state/master.ts';
 import type { Exits, PartName } from './part-metrics.ts';
-import type { Assignment, MemberState, Report } from './runtime.ts';
+import type { ApiServerChild, PreloadedApiServer, ServerReport } from './runtime.ts';
 
-const SCRIPT = new URL('../../master-process/apiserver-main.js', import.meta.url);
 const HELD = 'keelson adopt --export has stopped the API servers; keelson adopt --finish starts them again';
+const STARTING = 'it is starting';
 const NO_EXITS: Exits = { count: 0, lastMs: 0, reason: '' };
 
-/** The process is served the member's `kv`. */
-interface Dependencies extends Pick<RunningMember, 'id' | 'kv' | 'followSilence'> {
+interface Dependencies {
+  readonly member: OpenMember;
   readonly log: LogOptions;
-  readonly processes: HeadStart;
+  readonly preloaded: PreloadedApiServer;
   /** The files of the settings hold the keys of the Secrets, so they are repaired before each process reads them. */
   readonly local: Pick<LocalSettings, 'repairFiles' | 'digestEncryption'>;
 }
 
-/** Creates the API server's process, which waits for its settings. */
-export const preloadApiServer = (): HeadStart => new HeadStart(() => spawnPart(SCRIPT, { pipes: 1 }));
-
-/** Supervises the process of a master's API server. */
-export class MasterApiServer {
-  /** Resolves when the server is ready for the first time. */
+/** Starts and restarts a master's API server, and knows its state. */
+export class MasterApiServer implements OwnApiServer {
+  /** Resolves when the server has completed its start for the first time. */
   readonly ready: Promise<unknown>;
   readonly exits: Record<PartName, Exits> = { apiserver: NO_EXITS, controllers: NO_EXITS };
+  digest: string;
+  isUp = false;
+  isProven = false;
+  /** The state of the reconcilers in its process. */
+  reconcilers: readonly ReconcilerStatus[] = [];
   readonly #master: Master;
-  readonly #child: SupervisedChild;
-  readonly #events = new EventEmitter<{ listening: []; ready: []; rejected: [Error]; down: [Error] }>();
-  readonly #memory = new MemoryMonitor();
-  #settings: Settings;
-  #digest: string;
+  readonly #child: ApiServerChild;
+  readonly #events = new EventEmitter<{ listening: []; ready: []; healthy: []; rejected: [Error]; down: [Error] }>();
   /** The port of the first process, which later ones keep even with --secure-port 0. */
   #port: number | undefined;
-  /** What is known of the current process. */
-  #run: { isListening?: true; cause?: string } = {};
+  /** Why the current process could not start. */
+  #cause: string | undefined;
+  #problem: string | undefined = STARTING;
+  /** The readiness before a restart that is under way. */
+  #before: ServerReadiness | undefined;
+  /** Until then, a problem counts as the consequence of the last restart. */
+  #watchUntilMs = Number.NEGATIVE_INFINITY;
   #isClosed = false;
 
-  constructor(master: Master, dependencies: Dependencies) {
+  constructor(master: Master, { member, log, preloaded, local }: Dependencies) {
+    const { machine } = master;
     this.#master = master;
-    this.#settings = master.settings;
-    this.#digest = digestOf(readAuthorities(master.paths));
+    this.digest = digestOf(readAuthorities(machine));
     this.ready = once(this.#events, 'ready');
-    this.#child = new SupervisedChild({
-      spawn: () => dependencies.processes.take(),
+    this.#child = preloaded.supervise({
+      member,
+      assign: async () => {
+        await local.repairFiles();
+        const settings = deriveApiServerSettings(master.settings, master).with({ 'secure-port': this.#port }).toJSON();
+        return {
+          version: VERSION,
+          settings,
+          root: machine.root,
+          record: master.record,
+          log,
+          member: member.id.toString(16),
+        };
+      },
+      digestEncryption: () => local.digestEncryption(),
+      onReport: (report) => this.#onReport(report),
       onExit: (exit) => this.#onExit(exit),
     });
-    this.#child.onSpawn((child) => this.#connect(child, dependencies));
   }
 
-  /** The digest of the shared keys with which it last started. */
-  get digest(): string {
-    return this.#digest;
-  }
-
-  /** Whether a process runs and listens. */
-  get isUp(): boolean {
-    return this.#child.pid !== 0 && this.#run.isListening === true;
+  get readiness(): ServerReadiness {
+    const isWorse = this.#problem !== undefined && this.#master.machine.clock.nowMs() < this.#watchUntilMs;
+    return this.#before ?? { problem: this.#problem, isWorse: isWorse || undefined };
   }
 
   /** How long it keeps serving after it is asked to stop. */
   get delayMs(): number {
-    return this.#settings.get('shutdown-delay-duration');
+    return this.#master.settings.get('shutdown-delay-duration');
   }
 
   /** Starts the server, and resolves when it listens. Errors: ExitError if it rejects its settings, files or port. */
@@ -89,95 +97,64 @@ export class MasterApiServer {
     await listening;
   }
 
-  /**
-   * Drains the server, starts it with `settings` and the keys on disk, and resolves when it is ready. Calls must not
-   * overlap. Errors: the cause, if it exits or is not ready in time. It is then still retried with these settings.
-   */
-  async restart(settings: Settings = this.#settings): Promise<void> {
+  async restart({ mustBeReady }: { readonly mustBeReady: boolean }): Promise<void> {
+    const { clock } = this.#master.machine;
+    const within = (timeoutMs: number, event: 'ready' | 'healthy'): Promise<void> => {
+      const late = () => new Error(`the API server is not ready after ${timeoutMs / 1000} s: ${this.#problem}`);
+      return this.#waitFor(event, 'down').finally(clock.after(timeoutMs, () => this.#events.emit('down', late())));
+    };
     // From here on, a failure is this caller's to handle, even if `start` is still waiting.
     this.#events.removeAllListeners('rejected');
-    await this.stop();
-    if (this.#isClosed) throw new Error('the master is stopping');
-    this.#settings = settings;
-    if (this.#isHeld) throw new Error(HELD);
-    const { readyMs } = PROCESS_LIMITS;
-    const late = new Error(`the API server is not ready after ${readyMs / 1000} s`);
-    const timer = setTimeout(() => this.#events.emit('down', late), readyMs);
-    const ready = this.#waitFor('ready', 'down');
-    this.#child.start();
-    await ready.finally(() => clearTimeout(timer));
+    this.#before = this.readiness;
+    try {
+      await this.stop();
+      if (this.#isClosed) throw new StoreError('STOPPED');
+      if (this.#isHeld) throw new Error(HELD);
+      const started = within(PROCESS_LIMITS.readyMs, 'ready');
+      this.#child.start();
+      await started;
+      if (mustBeReady && this.#problem !== undefined) await within(ROLLOUT_LIMITS.readyMs, 'healthy');
+      this.#watchUntilMs = clock.nowMs() + (mustBeReady ? ROLLOUT_LIMITS.worseMs : 0);
+    } finally {
+      this.#before = undefined;
+    }
   }
 
   /** Drains and stops the server. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#events.emit('down', new Error('the master is stopping'));
+    this.#events.emit('down', new StoreError('STOPPED'));
     await this.stop();
   }
 
-  /** Drains and stops the server until the next `restart`. */
-  stop(): Promise<void> {
-    return this.#child.stop('SIGTERM', this.delayMs + PROCESS_LIMITS.drainMs);
+  async stop(): Promise<void> {
+    await this.#child.stop(this.delayMs + PROCESS_LIMITS.drainMs);
+    [this.isUp, this.#problem, this.#cause] = [false, STARTING, undefined];
   }
 
   get #isHeld(): boolean {
     return this.#master.record.adoption?.stage === 'stopped';
   }
 
-  async #waitFor(success: 'listening' | 'ready', failure: 'rejected' | 'down'): Promise<void> {
+  async #waitFor(success: 'listening' | 'ready' | 'healthy', failure: 'rejected' | 'down'): Promise<void> {
     const done = new AbortController();
     const [error] = await Promise.race([success, failure].map((name) => once(this.#events, name, done)));
     done.abort();
     if (error !== undefined) throw error;
   }
 
-  #connect(child: ChildProcess, { id, kv, followSilence, local, log }: Dependencies): void {
-    const { paths, record } = this.#master;
-    const settings = deriveApiServerSettings(this.#settings, this.#master).with({ 'secure-port': this.#port });
-    this.#run = {};
-    serveStore(kv, child.stdio[FIRST_PIPE] as Duplex);
-    killIfHung(child, () => {
-      this.#run.cause = 'it stopped responding';
-    });
-    let silent: readonly string[] = [];
-    const sendState = (): void =>
-      void child.send(
-        {
-          memberBytes: this.#memory.measure().sizeBytes,
-          silent,
-          encryptionDigest: local.digestEncryption(),
-        } satisfies MemberState,
-        () => undefined,
-      );
-    const assign = (): void => {
-      if (this.#child.pid !== child.pid) return;
-      const assignment = { version: VERSION, settings: settings.toJSON(), paths, record, log, member: id.toString(16) };
-      child.send(assignment satisfies Assignment, () => undefined);
-      followSilence((peers) => {
-        silent = peers;
-        sendState();
-      });
-    };
-    const handle = (report: Report): unknown => this.#child.pid === child.pid && this.#onReport(report);
-    const assigned = local
-      .repairFiles()
-      .then(assign, (error: unknown) => handle({ type: 'failed', ...causeOf(error) }));
-    // In order, so that the kubeconfig exists when the server counts as ready.
-    let handled: Promise<unknown> = assigned;
-    child.on('message', (report: Report | typeof HEARTBEAT) => {
-      if (report === HEARTBEAT) void assigned.then(sendState);
-      else handled = handled.then(() => handle(report));
-    });
-  }
-
-  #onReport(report: Report): unknown {
+  #onReport(report: ServerReport): unknown {
     switch (report.type) {
       case 'listening':
         return this.#onListening(report);
       case 'ready':
+        this.isProven = true;
         return this.#events.emit('ready');
+      case 'health':
+        [this.#problem, this.reconcilers] = [report.problem, report.reconcilers];
+        return report.problem === undefined && this.#events.emit('healthy');
       case 'failed':
-        this.#run.cause = report.message;
+        this.#cause = report.message;
         this.#child.kill();
         return this.#events.emit('rejected', new ExitError(report.code, report.message, report));
       case 'controllersExited':
@@ -185,30 +162,28 @@ export class MasterApiServer {
     }
   }
 
-  async #onListening({ port, digest }: Extract<Report, { type: 'listening' }>): Promise<void> {
-    const { paths, record, logger } = this.#master;
+  async #onListening({ port, digest }: Extract<ServerReport, { type: 'listening' }>): Promise<void> {
+    const { machine, record, logger } = this.#master;
     const apiUrl = `https://${formatAddress(record.address, port)}`;
-    this.#run.isListening = true;
-    this.#port = port;
-    this.#digest = digest;
+    [this.isUp, this.#port, this.digest] = [true, port, digest];
     try {
       await updateRecord(this.#master, { apiUrl });
-      await writeAdminKubeconfig(paths, apiUrl);
+      await writeAdminKubeconfig(machine, apiUrl);
     } catch (err) {
       if (!this.#events.emit('rejected', err as Error)) logger.error({ err }, 'cannot write the kubeconfig');
     }
     this.#events.emit('listening');
   }
 
-  #onExit({ how, againMs }: ChildExit): void {
-    const reason = this.#run.cause ?? how;
-    this.#run = {};
+  #onExit({ how, againMs }: Pick<ChildExit, 'how' | 'againMs'>): void {
+    const reason = this.#cause ?? how;
+    [this.isUp, this.#problem, this.#cause] = [false, `it exited: ${reason}`, undefined];
     this.#countExit('apiserver', reason);
     this.#master.logger.error({ reason, againMs }, 'the API server exited; restarting it');
     this.#events.emit('down', new Error(`the API server exited: ${reason}`));
   }
 
   #countExit(part: PartName, reason: string): void {
-    this.exits[part] = { count: this.exits[part].count + 1, lastMs: Date.now(), reason };
+    this.exits[part] = { count: this.exits[part].count + 1, lastMs: this.#master.machine.clock.wallMs(), reason };
   }
 }

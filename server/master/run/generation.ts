@@ -1,20 +1,18 @@
 import { archiveSettings } from '../../../config/backup-options.ts';
-import { connectKvClient } from '../../../etcd-client/grpc-client.ts';
-import { nodeClock } from '../../../io/node/clock.ts';
-import { openArchive } from '../../archive/open.ts';
-import type { RunningMember } from '../../member/run.ts';
+import type { OpenMember } from '../../member/open.ts';
 import type { Parts } from '../../parts.ts';
 import type { Ending } from '../../process/shutdown.ts';
 import { GenerationGuard } from '../generation/guard.ts';
 import { readGeneration } from '../generation/records.ts';
 import { Scout } from '../generation/scout.ts';
 import { checkStart, type GenerationHost, synchronize } from '../generation/start.ts';
+import type { Reconciler } from '../reconciler/reconciler.ts';
 import { withIsolatedMember } from '../recovery/isolated-member.ts';
 import { completeResume } from '../recovery/resume.ts';
-import { type Master, updateRecord } from '../start/voter.ts';
-import { storeAccess } from '../state/directory.ts';
-import type { Generation } from '../state/generation.ts';
+import type { Generation } from '../state/generation/generation.ts';
 import { readSealKey } from '../state/keys/authorities.ts';
+import { type Master, updateRecord } from '../state/master.ts';
+import { connectTo } from '../state/store-client.ts';
 
 /**
  * Calls `start` unless a later generation has replaced the master's cluster. The member that it returns also ends when
@@ -22,8 +20,8 @@ import { readSealKey } from '../state/keys/authorities.ts';
  */
 export async function startGuarded(
   master: Master,
-  { start, parts }: { readonly start: () => Promise<RunningMember>; readonly parts: Parts },
-): Promise<RunningMember> {
+  { start, parts }: { readonly start: () => Promise<OpenMember>; readonly parts: Parts },
+): Promise<{ readonly member: OpenMember; readonly reconcilers: readonly Reconciler[] }> {
   const host = hostOf(master);
   const readStored = (): Promise<Generation> =>
     parts.start(
@@ -36,27 +34,24 @@ export async function startGuarded(
   // A fenced member serves no reads.
   await synchronize(host, member.kv, { mayWrite: false }).catch(() => undefined);
   const timeline = (): number => (member.backup.isLeader ? (member.backup.status()?.timeline ?? 0) : 0);
-  const guard = await parts.start(
-    async () => new GenerationGuard(host, { ...member, timeline }, survey),
-    (started) => started.stop(),
-  );
+  const guard = new GenerationGuard(host, { ...member, timeline }, survey);
   member.addMetrics(() => [{ ...CONFLICTS_METRIC, value: guard.conflicts }]);
-  const superseded = guard.superseded.then(({ code, message }): Ending => ({ code, reason: message }));
-  return { ...member, ended: Promise.race([member.ended, superseded]) };
+  const superseded = guard.superseded.then(({ code, message, action }): Ending => ({ code, reason: message, action }));
+  return { member: { ...member, ended: Promise.race([member.ended, superseded]) }, reconcilers: guard.reconcilers };
 }
 
 function hostOf(master: Master): GenerationHost {
-  const { paths, logger } = master;
+  const { machine, logger } = master;
   const scout = new Scout({
-    clock: nodeClock,
-    connect: (url) => connectKvClient({ ...storeAccess(paths, master.record), endpoints: [url] }),
+    clock: machine.clock,
+    connect: (url) => connectTo(machine, [url]),
     openArchive: () => {
-      const settings = archiveSettings(master.settings, process.env);
-      return settings && { sealKey: readSealKey(paths), store: openArchive(settings, { attempts: 1 }).store };
+      const settings = archiveSettings(master.settings, machine.environment);
+      return settings && { sealKey: readSealKey(machine), store: machine.openArchive(settings, { attempts: 1 }).store };
     },
   });
   return {
-    ...{ root: paths.root, clock: nodeClock, logger, scout },
+    ...{ root: machine.root, clock: machine.clock, logger, scout },
     record: () => master.record,
     updateRecord: (change) => updateRecord(master, change),
   };

@@ -1,7 +1,47 @@
 import type { LogOptions } from '../../../config/member/log-options.ts';
 import type { SettingsJson } from '../../../config/settings.ts';
+import type { OpenMember } from '../../member/open.ts';
 import type { Failure } from '../../process/ending.ts';
-import type { MasterPaths, MasterRecord } from '../state/directory.ts';
+import type { Logger } from '../../process/log.ts';
+import type { ChildExit } from '../../process/supervisor.ts';
+import type { RunDrill } from '../backup/reconcilers.ts';
+import type { ReconcilerStatus } from '../reconciler/reconciler.ts';
+import type { MemberRuntime } from '../start/voter.ts';
+import type { MasterRecord } from '../state/directory.ts';
+
+/** The parts of a master that have sockets or processes of their own. `server/master-process` has the real ones. */
+export interface MasterRuntime extends MemberRuntime {
+  createLogger(options: LogOptions, base: Readonly<Record<string, string>>): Logger;
+  preloadApiServer(): PreloadedApiServer;
+  readonly runDrill: RunDrill;
+}
+
+/** An API server's process that waits for its assignment. */
+export interface PreloadedApiServer {
+  supervise(parent: ApiServerParent): ApiServerChild;
+  /** Ends the process unless it has been started. */
+  discard(): void;
+}
+
+/** An API server's process, which is restarted whenever it exits. */
+export interface ApiServerChild {
+  start(): void;
+  kill(): unknown;
+  /** Drains it, and resolves when it has exited. It stays down until `start`. */
+  stop(graceMs: number): Promise<void>;
+}
+
+/** The master, as the supervisor of its API server sees it. */
+export interface ApiServerParent {
+  readonly member: Pick<OpenMember, 'kv' | 'followSilence'>;
+  /** Called for each new process. */
+  assign(): Promise<Assignment>;
+  /** Returns the SHA-256 that the file with the keys of the stored objects must have. */
+  digestEncryption(): string;
+  /** Called once the previous call has settled, so that the kubeconfig exists when the server counts as ready. */
+  onReport(report: ServerReport): unknown;
+  onExit(exit: Pick<ChildExit, 'how' | 'againMs'>): void;
+}
 
 /** The first message from a master to its API server's process. SIGTERM stops that process. */
 export interface Assignment {
@@ -9,27 +49,25 @@ export interface Assignment {
   readonly version: string;
   /** With the values that the master derives. */
   readonly settings: SettingsJson;
-  readonly paths: MasterPaths;
+  readonly root: string;
   readonly record: MasterRecord;
   readonly log: LogOptions;
   /** The ID of the master's member, in hexadecimal. */
   readonly member: string;
 }
 
-/** The master's answer to each heartbeat. It is also sent when `silent` changes. */
-export interface MemberState {
-  readonly memberBytes: number;
-  /** The members that the master's own reports as silent, in hexadecimal. */
-  readonly silent: readonly string[];
-  /** The SHA-256 that the file with the keys of the stored objects must have. */
-  readonly encryptionDigest: string;
-}
-
 /** A message from the API server's process to its master. */
-export type Report =
+export type ServerReport =
   /** `digest` is that of the shared keys which it has read. */
   | { readonly type: 'listening'; readonly port: number; readonly digest: string }
+  /** It has completed its start. */
   | { readonly type: 'ready' }
+  /** Sent periodically after that. `problem` names a check of /readyz that fails. */
+  | {
+      readonly type: 'health';
+      readonly problem?: string | undefined;
+      readonly reconcilers: readonly ReconcilerStatus[];
+    }
   /** It cannot start, and waits to be killed, so that this message arrives before the exit. */
   | ({ readonly type: 'failed' } & Failure)
   | { readonly type: 'controllersExited'; readonly reason: string };

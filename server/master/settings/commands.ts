@@ -3,20 +3,17 @@ import { rowOf } from '../../../config/setting.ts';
 import { SETTINGS, type SettingName, Settings } from '../../../config/settings.ts';
 import { suggestion } from '../../../config/suggest.ts';
 import { UsageError } from '../../../config/usage-error.ts';
-import { nodeClock } from '../../../io/node/clock.ts';
-import { assertFinished } from '../adopt/local.ts';
+import { type RolloutIo, withRolloutIo } from '../rollout/command.ts';
 import { runAudited } from '../state/audit/queue.ts';
-import { pathsOf, requireRecord } from '../state/directory.ts';
-import { readSealKey } from '../state/keys/authorities.ts';
+import type { MasterMachine } from '../state/directory.ts';
 import { RELEASE_FLAG } from '../state/settings/release.ts';
 import { CLUSTER_NAMES } from '../state/settings/topics.ts';
 import type { ClusterSettings } from '../state/settings/values.ts';
-import { memberResponds, onStore } from '../state/store-client.ts';
-import { type ChangeIo, type ChangeOptions, changeSettings, rotateSecretKey } from './change.ts';
+import { type ChangeOptions, changeSettings, rotateSecretKey } from './change.ts';
 import { captureValue, isShareable, trySettings } from './convert.ts';
 import { SETTINGS_LIMITS } from './limits.ts';
 
-type Say = ChangeIo['say'];
+type Say = RolloutIo['say'];
 
 /** Returns the name of one of the cluster's settings. Errors: UsageError. */
 export function requireClusterName(text: string): SettingName {
@@ -31,7 +28,7 @@ export function requireClusterName(text: string): SettingName {
 
 /** Sets the cluster's settings; one without a text gets its default. Errors: UsageError, ExitError. */
 export async function setSettings(
-  root: string,
+  machine: MasterMachine,
   texts: ReadonlyMap<SettingName, string | undefined>,
   options: Omit<ChangeOptions, 'validate'> & { readonly say: Say },
 ): Promise<void> {
@@ -40,7 +37,7 @@ export async function setSettings(
   const given = Settings.of(
     'master',
     new Map([...texts].flatMap(([name, text]) => (text === undefined ? [] : [[name, text] as const]))),
-  );
+  ).on(machine.files);
   encryptionSettings(given.without(['encryption-provider-config-automatic-reload']));
   if (given.get('controllers').every((name) => name.startsWith('-')))
     options.say(
@@ -53,24 +50,17 @@ export async function setSettings(
       `${large} is larger than ${SETTINGS_LIMITS.valueBytes / 1024} KiB; give it to each master as a flag`,
     );
   const validate = (settings: ClusterSettings): Promise<void> =>
-    trySettings(settings, { root, given, read: () => undefined });
+    trySettings(settings, { machine, given, read: () => undefined });
   const change = (): Promise<void> =>
-    withChangeIo(root, options.say, (io) => changeSettings(io, changes, { ...options, validate }));
+    withChangeIo(machine, options.say, (io) => changeSettings(io, changes, { ...options, validate }));
   const details = { names: Object.keys(changes).join() };
-  await (options.isDryRun ? change() : runAudited(root, { verb: 'post', path: 'settings', details }, change));
+  await (options.isDryRun ? change() : runAudited(machine, { verb: 'post', path: 'settings', details }, change));
 }
 
 /** Replaces the key of the Secrets, and returns its name. Errors: UsageError, ExitError. */
-export const rotateSecrets = (root: string, say: Say): Promise<string> =>
-  runAudited(root, { verb: 'post', path: 'secrets/rotate' }, () => withChangeIo(root, say, rotateSecretKey));
+export const rotateSecrets = (machine: MasterMachine, say: Say): Promise<string> =>
+  runAudited(machine, { verb: 'post', path: 'secrets/rotate' }, () => withChangeIo(machine, say, rotateSecretKey));
 
-/** Runs a change through the master in `root`. Errors: UsageError, ExitError. */
-export function withChangeIo<T>(root: string, say: Say, work: (io: ChangeIo) => Promise<T>): Promise<T> {
-  const paths = pathsOf(root);
-  const responds = (urls: readonly string[]): Promise<boolean> => memberResponds(paths, urls);
-  assertFinished(requireRecord(paths), "a change of the cluster's settings");
-  const sealKey = readSealKey(paths);
-  return onStore(root, "cannot change the cluster's settings", (kv) =>
-    work({ kv, clock: nodeClock, sealKey, responds, say }),
-  );
-}
+/** Runs a change through a master. Errors: UsageError, ExitError. */
+export const withChangeIo = <T>(machine: MasterMachine, say: Say, work: (io: RolloutIo) => Promise<T>): Promise<T> =>
+  withRolloutIo(machine, { what: "cannot change the cluster's settings", say }, work);

@@ -1,7 +1,5 @@
 /** Converts between one machine's typed settings and the cluster's values. */
 
-import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { apiServerSettings } from '../../../config/apiserver/options.ts';
@@ -9,8 +7,10 @@ import { archiveSettings, backupSettings } from '../../../config/backup-options.
 import { SETTINGS, type SettingName, Settings } from '../../../config/settings.ts';
 import { RETENTION_SETTINGS } from '../../../config/table/backup.ts';
 import { UsageError } from '../../../config/usage-error.ts';
+import type { FileReader } from '../../../io/interfaces.ts';
+import type { Host } from '../../host/host.ts';
 import { defaultShared } from '../state/derived-settings.ts';
-import { type MasterRecord, pathsOf } from '../state/directory.ts';
+import { type MasterMachine, type MasterRecord, pathsOf } from '../state/directory.ts';
 import { RELEASE_FLAG, requireRelease, withoutRelease } from '../state/settings/release.ts';
 import { encryptionConfigOf, PROVIDER_CONFIG, SECRETS_ENCRYPTION } from '../state/settings/secret-keys.ts';
 import { CLUSTER_NAMES, effectiveValues, inheritedValues } from '../state/settings/topics.ts';
@@ -35,11 +35,11 @@ const OWN_CA = { name: 'kubelet-certificate-authority', value: 'pki/ca.crt' } as
 /** Returns a setting's value for the cluster, or null for the default. Errors: UsageError. */
 export function captureValue(settings: Settings, name: SettingName): Value | null {
   const text = SETTINGS[name].unordered ? sortItems(settings.textOf(name)) : settings.textOf(name);
-  if (name === OWN_CA.name && isMastersCa(text)) return OWN_CA.value;
+  if (name === OWN_CA.name && isMastersCa(text, settings.files)) return OWN_CA.value;
   // The defaults that data depends on are recorded, so that a later release may change them.
   if (text === Settings.of('master').textOf(name) && !defaultShared()[name]) return null;
   if (SETTINGS[name].type === 'file' || SETTINGS[name].type === 'files')
-    return [settings.get(name)].flat().map((path) => captureFile(String(path), name));
+    return [settings.get(name)].flat().map((path) => captureFile(String(path), { name, files: settings.files }));
   const target = name === 'backup-url' ? archiveSettings(settings, process.env)?.target : undefined;
   return target?.type === 'file' ? pathToFileURL(target.path).href : text;
 }
@@ -48,8 +48,8 @@ export function captureValue(settings: Settings, name: SettingName): Value | nul
 const sortItems = (text: string): string =>
   [...new Map(text.split(',').map((item) => [item.replace(/=.*/, ''), item])).values()].sort().join();
 
-const isMastersCa = (path: string): boolean =>
-  path.endsWith(`/${OWN_CA.value}`) && existsSync(pathsOf(dirname(dirname(path))).record);
+const isMastersCa = (path: string, files: FileReader): boolean =>
+  path.endsWith(`/${OWN_CA.value}`) && files.exists(pathsOf(dirname(dirname(path))).record);
 
 /** Reports whether a value fits into the record. */
 export const isShareable = (value: Value | null): boolean =>
@@ -82,43 +82,50 @@ export const sharedOf = (values: Values): MasterRecord['shared'] =>
 export async function resolveSettings(
   given: Settings,
   cluster: ClusterSettings,
-  { overrides, directory }: { readonly overrides: Overrides; readonly directory: string },
+  { overrides, directory, host }: { readonly overrides: Overrides; readonly directory: string; readonly host: Host },
 ): Promise<Settings> {
   const values = effectiveValues(cluster.values, overrides);
   const release = requireRelease(values);
   checkEncryption(values);
-  await mkdir(directory, { recursive: true, mode: 0o700 });
+  const folder = { directory, disk: host.disk };
+  await host.disk.makeDirectory(directory);
   const inherited = { ...sharedOf(values), ...inheritedValues(withoutRelease(cluster.values), overrides) };
   const texts = new Map<string, string>([[RELEASE_FLAG, release]]);
   for (const [name, value] of Object.entries(inherited)) {
     if (given.has(name as SettingName) || name === PROVIDER_CONFIG) continue;
     // A restored cluster keeps its retention until it has an archive again.
     if (name in RETENTION_SETTINGS && !('backup-url' in values)) continue;
-    const paths = typeof value === 'string' ? [value] : [];
-    if (typeof value !== 'string') for (const file of value) paths.push(await placeFile(file, directory));
+    const items = typeof value === 'string' ? [value] : [];
+    if (typeof value !== 'string') for (const file of value) items.push(await placeFile(file, folder));
     const isOwnCa = name === OWN_CA.name && value === OWN_CA.value;
-    texts.set(name, isOwnCa ? join(dirname(directory), value) : paths.join());
+    texts.set(name, isOwnCa ? join(dirname(directory), value) : items.join());
   }
-  const settings = given.withTexts(texts, { kind: 'cluster', place: "the cluster's settings" });
-  settings.check(() => backupSettings(settings, process.env));
+  const settings = given.on(host.files).withTexts(texts, { kind: 'cluster', place: "the cluster's settings" });
+  settings.check(() => backupSettings(settings, host.environment));
   const content = encryptionConfigOf({ values, keys: cluster.keys });
   const resolved = settings.with({
-    [PROVIDER_CONFIG]: content && (await placeFile({ content }, directory, ENCRYPTION_FILE)),
+    [PROVIDER_CONFIG]: content && (await placeFile({ content }, folder, ENCRYPTION_FILE)),
   });
   resolved.check(() => apiServerSettings(resolved));
   return resolved;
 }
 
-/** Resolves settings in a temporary folder of the master in `root`, and reads them. Errors: UsageError. */
+/** Resolves settings in a temporary folder of a master, and reads them. Errors: UsageError. */
 export async function trySettings<T>(
   cluster: ClusterSettings,
-  { root, given, read }: { readonly root: string; readonly given: Settings; readonly read: (settings: Settings) => T },
+  {
+    machine,
+    given,
+    read,
+  }: { readonly machine: MasterMachine; readonly given: Settings; readonly read: (settings: Settings) => T },
 ): Promise<T> {
-  const directory = await mkdtemp(join(root, 'settings-'));
+  const directory = join(machine.root, `settings-${machine.random.hex(4)}`);
   try {
-    return read(await resolveSettings(given, cluster, { overrides: { values: {}, sources: {} }, directory }));
+    return read(
+      await resolveSettings(given, cluster, { overrides: { values: {}, sources: {} }, directory, host: machine }),
+    );
   } finally {
-    await rm(directory, { recursive: true });
+    await machine.disk.removeTree(directory);
   }
 }
 

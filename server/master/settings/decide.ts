@@ -13,6 +13,8 @@ import { SETTINGS_LIMITS } from './limits.ts';
 /** The stored state as one master sees it. */
 export interface View {
   readonly state: SettingsState;
+  /** The names of the masters for which a change waits. */
+  readonly awaited: readonly string[];
   readonly sealKey: string;
   /** Undefined if there is no record, or `sealKey` does not open it. */
   readonly versions: Versions | undefined;
@@ -47,16 +49,15 @@ function reseal(state: SettingsState, copy: ClusterSettings): RecordUpdate | und
 }
 
 function concludeChange(
-  { state, idleMs }: View,
+  { awaited, idleMs }: View,
   current: ClusterSettings,
   change: ClusterSettings,
 ): RecordUpdate | undefined {
-  const awaited = state.masters.filter(({ report }) => report?.version !== change.version);
   if (awaited.length === 0) return { current: change };
   // A step of the encryption would only be proposed again, and does no harm while it waits.
   const mayWait = differingNames(current.values, change.values).every((name) => name === SECRETS_ENCRYPTION);
   if (mayWait || idleMs < SETTINGS_LIMITS.stalledMs) return undefined;
-  return { current, revertReason: `${awaited.map(({ name }) => name).join(', ')} did not apply it in time` };
+  return { current, revertReason: `${awaited.join(', ')} did not apply it in time, or did not stay ready` };
 }
 
 /** Records what all masters run with. A topic is taken as a whole, because its settings depend on each other. */

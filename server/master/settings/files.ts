@@ -1,9 +1,9 @@
 import { hash } from 'node:crypto';
-import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { parseYamlDocuments } from '../../../apiserver/scheme/yaml-text.ts';
 import { userText } from '../../../base/user-text.ts';
 import { readBytes, readPem } from '../../../config/files.ts';
+import type { Disk, FileReader } from '../../../io/interfaces.ts';
 import { writeText } from '../state/checked-files.ts';
 import { PROVIDER_CONFIG } from '../state/settings/secret-keys.ts';
 import type { SharedFile } from '../state/settings/values.ts';
@@ -31,15 +31,20 @@ export const PATH_FIELDS = [
 const markerOf = (index: number): string => `keelson-file:${index}`;
 
 /** Reads the file of a setting, with the files that it names. Errors: UsageError. */
-export function captureFile(path: string, name: string, depth = 1): SharedFile {
-  const read = userText(readBytes(path, `--${name}`));
-  const content = ('fault' in read ? readPem(path, `--${name}`) : read.text).replaceAll('\r\n', '\n');
+export function captureFile(
+  path: string,
+  of: { readonly name: string; readonly files: FileReader },
+  depth = 1,
+): SharedFile {
+  const { name, files } = of;
+  const read = userText(readBytes(path, `--${name}`, files));
+  const content = ('fault' in read ? readPem(path, `--${name}`, files) : read.text).replaceAll('\r\n', '\n');
   const isParsed = name === PROVIDER_CONFIG || (NAMES_FILES.includes(name) && depth < SETTINGS_LIMITS.fileDepth);
   const parts: SharedFile[] = [];
   const json = JSON.stringify(isParsed ? parseDocument(content) : undefined, (field, value: unknown) => {
     const named =
       PATH_FIELDS.includes(field) && typeof value === 'string' && value !== '' && resolve(dirname(path), value);
-    return named && existsSync(named) ? markerOf(parts.push(captureFile(named, name, depth + 1)) - 1) : value;
+    return named && files.exists(named) ? markerOf(parts.push(captureFile(named, of, depth + 1)) - 1) : value;
   }) as string | undefined;
   if (json === undefined) return { content };
   // Masters with the same keys agree, whatever the comments in their files.
@@ -60,13 +65,17 @@ export function parseDocument(content: string): unknown {
 export const digestOfFile = (file: SharedFile): string => hash('sha256', JSON.stringify(file)).slice(0, 16);
 
 /** Writes a file and its parts into a directory, and returns its path. */
-export async function placeFile(file: SharedFile, directory: string, name = digestOfFile(file)): Promise<string> {
+export async function placeFile(
+  file: SharedFile,
+  folder: { readonly directory: string; readonly disk: Disk },
+  name = digestOfFile(file),
+): Promise<string> {
   let { content } = file;
   for (const [index, part] of (file.parts ?? []).entries()) {
-    const path = JSON.stringify(await placeFile(part, directory));
+    const path = JSON.stringify(await placeFile(part, folder));
     content = content.replace(JSON.stringify(markerOf(index)), () => path);
   }
-  const path = join(directory, name);
-  await writeText(path, content);
+  const path = join(folder.directory, name);
+  await writeText(path, content, folder.disk);
   return path;
 }

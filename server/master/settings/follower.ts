@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import { RELEASES } from '../../../apiserver/scheme/releases.ts';
-import { messageOf } from '../../../base/error-message.ts';
 import { TOPICS } from '../../../config/setting.ts';
-import type { KvClient } from '../../../etcd-client/kv-client.ts';
-import type { Clock, Logger } from '../../../io/interfaces.ts';
-import { tryJoinLock } from '../rollout/lock.ts';
+import { createIdleTimer } from '../../host/wait.ts';
+import { awaitedIn } from '../rollout/kinds.ts';
+import { type Participant, takeStep, whileLocked } from '../rollout/step.ts';
+import { type ClusterState, readCluster } from '../state/cluster.ts';
 import { seal } from '../state/keys/sealing.ts';
 import {
   isFinal,
@@ -12,12 +12,10 @@ import {
   openRecord,
   openReport,
   type RecordUpdate,
-  readState,
+  SETTINGS_REPORTS,
   type SettingsState,
-  writeReport,
-  writeVersions,
 } from '../state/settings/record.ts';
-import { encryptionConfigOf } from '../state/settings/secret-keys.ts';
+import { areKeysSettled, encryptionConfigOf } from '../state/settings/secret-keys.ts';
 import { effectiveValues, inheritedValues, mustAgree, sharesTopicOf } from '../state/settings/topics.ts';
 import {
   type ClusterSettings,
@@ -27,18 +25,14 @@ import {
   type Overrides,
   withoutApplied,
 } from '../state/settings/values.ts';
+import { commit } from '../state/store.ts';
+import { storeVersions } from './change.ts';
 import { decideUpdate, type View } from './decide.ts';
 import { rewriteSecrets } from './stored-secrets.ts';
 
 /** The master that follows the cluster's settings. */
-export interface SettingsHost {
-  /** Its own member. */
-  readonly kv: KvClient;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly name: string;
-  readonly peerUrl: string;
-  sealKey(): string | Promise<string>;
+export interface SettingsHost extends Participant {
+  sealKey(): string;
   overrides(): Overrides;
   /** Reports whether the API server has been ready since the master started. */
   isProven(): boolean;
@@ -48,6 +42,8 @@ export interface SettingsHost {
   apply(settings: ClusterSettings): Promise<void>;
 }
 
+type ClusterView = View & { readonly cluster: ClusterState };
+
 /** Applies new versions of the cluster's settings on one master, reports what it runs, and advances the record. */
 export class SettingsFollower {
   readonly #host: SettingsHost;
@@ -55,17 +51,24 @@ export class SettingsFollower {
   #running: ClusterSettings;
   /** Set while the parts may run with other settings than `#running`. */
   #isUncertain = false;
-  #progress = { mark: '', atMs: 0 };
+  readonly #idleMsOf: (mark: string) => number;
 
   /** `copy` is on the master's disk, and `running` is what it has started with. */
   constructor(host: SettingsHost, start: { readonly copy: KeptSettings; readonly running: ClusterSettings }) {
     this.#host = host;
+    this.#idleMsOf = createIdleTimer(host.clock);
     this.#kept = start.copy;
     this.#running = start.running;
   }
 
   get running(): ClusterSettings {
     return this.#running;
+  }
+
+  /** Reports whether the master runs the record's version, and that needs no further step. */
+  isAtRest({ record }: SettingsState): boolean {
+    const isCurrent = record?.changeVersion === undefined && (record?.version ?? 0) === this.#running.version;
+    return isCurrent && !this.#isUncertain && areKeysSettled(this.#running);
   }
 
   /**
@@ -79,7 +82,7 @@ export class SettingsFollower {
       if (current.version < this.#copy.version) return view.state; // The member is still replaying its log.
       // A revert needs no write, so that a master with a full disk follows it too.
       if (current.version > this.#kept.version) await this.#keep(current);
-      if (this.#needsRestart(change ?? current)) await this.#whileLocked(view, () => this.#restart(view, change));
+      if (this.#needsRestart(change ?? current)) await this.#restart(view, change);
       else this.#running = change ?? current;
     }
     // During a rotation of the CAs, the version number may be all that this master can read.
@@ -90,13 +93,14 @@ export class SettingsFollower {
     return newest.state;
   }
 
-  async #read(): Promise<View> {
-    const { kv, clock } = this.#host;
-    const sealKey = await this.#host.sealKey();
-    const state = await readState(kv, { serializable: true });
-    const mark = [state.revision, ...state.masters.map(({ report }) => report?.version)].join();
-    if (mark !== this.#progress.mark) this.#progress = { mark, atMs: clock.nowMs() };
-    return { state, sealKey, versions: openRecord(state.record, sealKey), idleMs: clock.nowMs() - this.#progress.atMs };
+  async #read(): Promise<ClusterView> {
+    const cluster = await readCluster(this.#host.kv, { serializable: true });
+    const [state, sealKey] = [cluster.settings, this.#host.sealKey()];
+    return {
+      ...{ cluster, state, sealKey, versions: openRecord(state.record, sealKey) },
+      awaited: awaitedIn(cluster, 'settings').map(({ name }) => name),
+      idleMs: this.#idleMsOf([state.revision, ...state.masters.map(({ report }) => report?.version)].join()),
+    };
   }
 
   /** Stores a final version and the change that this master runs, unless they are on its disk. */
@@ -119,31 +123,17 @@ export class SettingsFollower {
     return this.#isUncertain || !isDeepStrictEqual(before, after);
   }
 
-  /** Runs `work` if the lock is free and the record is still that of `view`. */
-  async #whileLocked<T>(view: View, work: () => Promise<T>): Promise<T | undefined> {
-    const { kv, peerUrl, clock } = this.#host;
-    const lock = await tryJoinLock(kv, peerUrl, clock);
-    if ('holder' in lock) return undefined;
-    try {
-      return (await readState(kv)).revision === view.state.revision ? await work() : undefined;
-    } finally {
-      await lock.release();
-    }
-  }
-
-  /** A master that cannot run or store a change is ready again before it reverts the record and releases the lock. */
-  async #restart(view: View, change: ClusterSettings | undefined): Promise<void> {
-    const { logger, name } = this.#host;
+  #restart(view: ClusterView, change: ClusterSettings | undefined): Promise<void> {
     const current = this.#copy;
-    try {
-      await this.#apply(change ?? current);
-      await this.#keep(current);
-    } catch (error) {
-      if (change === undefined) throw error;
-      const revertReason = `${name} did not become ready: ${messageOf(error)}`;
-      logger.error({ version: change.version, reason: revertReason }, "reverting a change of the cluster's settings");
-      await this.#apply(current).finally(() => this.#write(view, { current, revertReason }));
-    }
+    return takeStep(this.#host, view.cluster, {
+      kind: 'settings',
+      isDue: ({ settings }) => settings.revision === view.state.revision,
+      apply: () => this.#apply(change ?? current).then(() => this.#keep(current)),
+      wayBack: change && {
+        undo: () => this.#apply(current),
+        stop: (revertReason) => this.#write(view, { current, revertReason }),
+      },
+    });
   }
 
   async #apply(settings: ClusterSettings): Promise<void> {
@@ -156,7 +146,7 @@ export class SettingsFollower {
   }
 
   /** Updates this master's report, and reports whether that was necessary. */
-  async #report({ state, sealKey }: View): Promise<boolean> {
+  async #report({ cluster: state, sealKey }: ClusterView): Promise<boolean> {
     const { kv, logger } = this.#host;
     const own = state.masters.find(({ isOwn }) => isOwn);
     if (own === undefined) return false;
@@ -175,7 +165,7 @@ export class SettingsFollower {
     };
     const stored = { ...own.report, sealed: openReport(own.report, sealKey) };
     if (isDeepStrictEqual(stored, { ...report, sealed: values })) return false;
-    await writeReport(kv, { ...report, sealed: seal(JSON.stringify(values), sealKey) });
+    await commit(kv, [SETTINGS_REPORTS.put({ ...report, sealed: seal(JSON.stringify(values), sealKey) }, own.id)]);
     const isNews = !isDeepStrictEqual(stored.differences, report.differences) && report.differences.length > 0;
     if (isNews && report.version > 0 && state.masters.length > 1)
       logger.warn({ settings: report.differences }, "this master differs from the cluster's settings");
@@ -183,11 +173,12 @@ export class SettingsFollower {
   }
 
   /** Takes the record's next step, and reports whether there was one. */
-  async #advance(view: View): Promise<boolean> {
+  async #advance(view: ClusterView): Promise<boolean> {
     const update = decideUpdate(view, this.#copy);
     if (update === undefined) return false;
     if (update !== 'rewrite') return this.#write(view, update);
-    const done = await this.#whileLocked(view, async () => {
+    const done = await whileLocked(this.#host, async ({ settings }) => {
+      if (settings.revision !== view.state.revision) return false;
       await rewriteSecrets(this.#host.kv, this.#copy);
       const keys = { ...this.#copy.keys, isRewritten: true };
       return this.#write(view, { current: { ...this.#copy, keys, version: nextVersion(view.state) } });
@@ -195,7 +186,7 @@ export class SettingsFollower {
     return done === true;
   }
 
-  #write({ state, sealKey }: View, update: RecordUpdate): Promise<boolean> {
-    return writeVersions(this.#host.kv, update, { seen: state, sealKey });
+  #write({ cluster, sealKey }: ClusterView, update: RecordUpdate): Promise<boolean> {
+    return storeVersions(this.#host.kv, cluster, { ...update, sealKey });
   }
 }

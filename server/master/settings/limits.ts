@@ -10,14 +10,8 @@ export const SETTINGS_LIMITS = {
   stalledMs: 180_000,
   /** The pause before a failed step of the Secrets' encryption is tried again. */
   keyRetryMs: 60_000,
-  /** How long a master watches a changed backup for failures: the leader at most, the others at least. */
-  archiveTrialMs: { least: 1_000, most: 15_000 },
   /** Secrets that are read and rewritten at once. */
   rewriteBatch: 32,
-  /** How long a command waits for one master to respond. */
-  respondMs: 5_000,
-  /** How long a command waits for the first report of a new master. */
-  firstReportMs: 10_000,
-  /** How long a command waits without progress. The masters continue without it. */
-  commandMs: 600_000,
+  /** How often a master reads those of its own files that the API server reloads. */
+  reloadMs: 1_000,
 } as const;

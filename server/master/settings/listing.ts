@@ -1,16 +1,17 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type SettingName, Settings } from '../../../config/settings.ts';
-import { pathsOf, requireRecord } from '../state/directory.ts';
+import { readState } from '../state/cluster.ts';
+import { type MasterMachine, requireRecord } from '../state/directory.ts';
 import { readSealKey } from '../state/keys/authorities.ts';
+import { MASTER_LIMITS } from '../state/limits.ts';
 import { readCopy } from '../state/settings/copy.ts';
-import { openRecord, openReport, readState } from '../state/settings/record.ts';
+import { openRecord, openReport } from '../state/settings/record.ts';
 import { RELEASE_FLAG, RELEASE_KEY } from '../state/settings/release.ts';
 import { CLUSTER_NAMES, mustAgree, sharesTopicOf } from '../state/settings/topics.ts';
 import type { Value } from '../state/settings/values.ts';
 import { memberResponds, onStore } from '../state/store-client.ts';
 import { initialSettings } from './convert.ts';
 import { digestOfFile } from './files.ts';
-import { SETTINGS_LIMITS } from './limits.ts';
 
 /** A value as it is shown. A file appears as a digest, because it may hold secrets. */
 interface Shown {
@@ -32,14 +33,13 @@ export interface Listing {
 }
 
 /** Returns the cluster's settings and each master's, or this master's copy if none responds. Errors: UsageError. */
-export async function listSettings(root: string): Promise<Listing> {
-  const paths = pathsOf(root);
-  const { shared } = requireRecord(paths);
-  const sealKey = readSealKey(paths);
-  const timeoutMs = SETTINGS_LIMITS.respondMs;
-  const state = await onStore(root, '', (kv) => readState(kv, { timeoutMs })).catch(() => undefined);
+export async function listSettings(machine: MasterMachine): Promise<Listing> {
+  const { shared } = requireRecord(machine);
+  const sealKey = readSealKey(machine);
+  const timeoutMs = MASTER_LIMITS.respondMs;
+  const state = await onStore(machine, '', (kv) => readState(kv, { timeoutMs })).catch(() => undefined);
   const { version, values } =
-    openRecord(state?.record, sealKey)?.current ?? readCopy(paths)?.settings ?? initialSettings(shared);
+    openRecord(state?.record, sealKey)?.current ?? readCopy(machine)?.settings ?? initialSettings(shared);
   const masters = (state?.masters ?? []).map((master) => ({ ...master, running: openReport(master.report, sealKey) }));
   const isShared = (name: string): boolean => masters.every(({ report }) => sharesTopicOf(report, name));
   const valueIn = (name: SettingName): Value | undefined => values[name === RELEASE_FLAG ? RELEASE_KEY : name];
@@ -61,7 +61,7 @@ export async function listSettings(root: string): Promise<Listing> {
       ];
     }),
   }));
-  const responses = await Promise.all(masters.map(({ clientUrls }) => memberResponds(paths, clientUrls)));
+  const responses = await Promise.all(masters.map(({ clientUrls }) => memberResponds(machine, clientUrls)));
   const warnings = [
     ...(state?.record?.changeVersion === undefined ? [] : [`version ${state.record.changeVersion} is being applied`]),
     ...masters.filter((_, i) => !responses[i]).map(({ name }) => `${name} does not respond; this is its last report`),

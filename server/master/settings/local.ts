@@ -1,13 +1,12 @@
 import { hash } from 'node:crypto';
-import { existsSync } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Release } from '../../../apiserver/scheme/releases.ts';
 import { apiServerSettings } from '../../../config/apiserver/options.ts';
 import type { Settings } from '../../../config/settings.ts';
-import { checkDirectory } from '../../process/preflight.ts';
+import type { FileReader } from '../../../io/interfaces.ts';
 import { readTextIfAny, writeChecked, writeText } from '../state/checked-files.ts';
-import type { MasterPaths } from '../state/directory.ts';
+import type { MasterMachine } from '../state/directory.ts';
 import { COPY_FILE, type SettingsCopy } from '../state/settings/copy.ts';
 import type { SettingsState } from '../state/settings/record.ts';
 import { RELEASE_FLAG, releaseIn } from '../state/settings/release.ts';
@@ -23,7 +22,7 @@ export const COMMON_FILE = 'common.json';
 /** The settings of one master: its own input, its copy of the cluster's, and their files in its directory. */
 export class LocalSettings {
   readonly #given: Settings;
-  readonly #pki: string;
+  readonly #machine: MasterMachine;
   readonly #directory: string;
   #copy: ClusterSettings;
   #overrides: Overrides;
@@ -31,13 +30,15 @@ export class LocalSettings {
   #resolved: ClusterSettings | undefined;
 
   /** Errors: UsageError. */
-  constructor(given: Settings, { paths, copy }: { readonly paths: MasterPaths; readonly copy: ClusterSettings }) {
+  constructor(given: Settings, { machine, copy }: { readonly machine: MasterMachine; readonly copy: ClusterSettings }) {
     this.#given = given;
-    this.#pki = paths.pki;
-    this.#directory = join(paths.root, 'settings');
+    this.#machine = machine;
+    this.#directory = join(machine.root, 'settings');
     this.#copy = copy;
     this.#overrides = captureOverrides(given);
-    this.#resetRemoved(readCommon(join(this.#directory, COMMON_FILE)).filter((name) => !copy.pinned.includes(name)));
+    this.#resetRemoved(
+      readCommon(join(this.#directory, COMMON_FILE), machine.files).filter((name) => !copy.pinned.includes(name)),
+    );
   }
 
   get copy(): ClusterSettings {
@@ -63,10 +64,12 @@ export class LocalSettings {
     const settings = await resolveSettings(this.#given, cluster, {
       overrides: this.#overrides,
       directory: this.#directory,
+      host: this.#machine,
     });
     // A joining master must fail before it votes, because the quorum then counts on it.
     const log = settings.get('audit-log-path');
-    if (isAbsolute(log) && !existsSync(log)) checkDirectory('audit-log-path', dirname(log));
+    if (isAbsolute(log) && !this.#machine.files.exists(log))
+      this.#machine.checkDirectory('audit-log-path', dirname(log));
     this.#resolved = cluster;
     return settings;
   }
@@ -80,12 +83,16 @@ export class LocalSettings {
   /** Writes the files of the settings again where they have changed on disk. Errors: UsageError; DiskError. */
   async repairFiles(): Promise<void> {
     if (this.#resolved === undefined) return;
-    await resolveSettings(this.#given, this.#resolved, { overrides: this.#overrides, directory: this.#directory });
+    await resolveSettings(this.#given, this.#resolved, {
+      overrides: this.#overrides,
+      directory: this.#directory,
+      host: this.#machine,
+    });
   }
 
   /** Replaces the copy durably, and reports whether the file differed. */
   async keep(settings: ClusterSettings): Promise<boolean> {
-    const isWritten = await writeCopy({ pki: this.#pki }, settings, effectiveValues(settings.values, this.#overrides));
+    const isWritten = await writeCopy(this.#machine, settings, effectiveValues(settings.values, this.#overrides));
     this.#copy = settings;
     return isWritten;
   }
@@ -99,7 +106,7 @@ export class LocalSettings {
   async noteCommon(state: SettingsState): Promise<void> {
     const { values, version } = this.#copy;
     if (state.record?.version !== version || state.record.changeVersion !== undefined) return;
-    await writeText(join(this.#directory, COMMON_FILE), JSON.stringify(this.#commonIn(state)));
+    await writeText(join(this.#directory, COMMON_FILE), JSON.stringify(this.#commonIn(state)), this.#machine.disk);
     const own = this.#overrides;
     const isKept = (name: string): boolean => own.sources[name] !== REMOVED || name in values;
     this.#overrides = { values: pick(own.values, isKept), sources: pick(own.sources, isKept) };
@@ -147,7 +154,7 @@ export class LocalSettings {
  * Errors: DiskError.
  */
 export function writeCopy(
-  { pki }: Pick<MasterPaths, 'pki'>,
+  { pki, disk }: Pick<MasterMachine, 'pki' | 'disk'>,
   settings: ClusterSettings,
   values = settings.values,
 ): Promise<boolean> {
@@ -156,11 +163,11 @@ export function writeCopy(
     encrypts: encryptionConfigOf({ ...settings, values }) !== undefined,
     settings: settings.version === 0 ? undefined : settings,
   };
-  return writeChecked(join(pki, COPY_FILE), copy);
+  return writeChecked(join(pki, COPY_FILE), copy, disk);
 }
 
 /** Release 0.3.0 needs a plain array, so this checks the names. `recallCommon` replaces a damaged list. */
-function readCommon(path: string): readonly string[] {
-  const text = readTextIfAny(path) ?? '';
+function readCommon(path: string, files: FileReader): readonly string[] {
+  const text = readTextIfAny(path, files) ?? '';
   return CLUSTER_NAMES.filter((name) => text.includes(JSON.stringify(name)));
 }

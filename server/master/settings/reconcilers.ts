@@ -1,68 +1,46 @@
+import { isDeepStrictEqual } from 'node:util';
 import { backupSettings } from '../../../config/backup-options.ts';
-import { nodeClock } from '../../../io/node/clock.ts';
-import type { RunningMember } from '../../member/run.ts';
-import type { Task } from '../reconciler/reconciler.ts';
-import type { MasterApiServer } from '../run/api-server.ts';
-import { confirmFiles } from '../start/file-check.ts';
-import { type Master, updateRecord } from '../start/voter.ts';
+import type { OpenMember } from '../../member/open.ts';
+import { AGAIN, type Reconciler } from '../reconciler/reconciler.ts';
+import { participantOf } from '../rollout/step.ts';
 import { auditOwn } from '../state/audit/queue.ts';
+import { readState } from '../state/cluster.ts';
 import { readSealKey } from '../state/keys/authorities.ts';
-import { readState, type SettingsState } from '../state/settings/record.ts';
+import { ensureLeaves } from '../state/keys/leaves.ts';
+import { leavesOf } from '../state/keys/own-leaves.ts';
+import { type Master, type RunningMaster, updateRecord } from '../state/master.ts';
+import { SETTINGS_RECORD, SETTINGS_REPORTS, type SettingsState } from '../state/settings/record.ts';
 import { RELEASE_FLAG, releaseIn } from '../state/settings/release.ts';
 import { inheritedValues } from '../state/settings/topics.ts';
 import type { ClusterSettings } from '../state/settings/values.ts';
 import { sharedOf } from './convert.ts';
-import { SettingsFollower } from './follower.ts';
+import { SettingsFollower, type SettingsHost } from './follower.ts';
+import { SETTINGS_LIMITS } from './limits.ts';
 import type { LocalSettings } from './local.ts';
 import { problemsOf } from './report.ts';
-import { fetchSettings, foundSettings } from './start-check.ts';
+import { fetchSettings, foundSettings, type StartSettings } from './start-check.ts';
 
 interface Dependencies {
   readonly local: LocalSettings;
-  readonly member: RunningMember;
-  /** Issues the certificates that `master.settings` need. */
-  readonly issueLeaves: () => Promise<unknown>;
+  readonly member: Pick<OpenMember, 'kv' | 'backup' | 'addMetrics'>;
 }
 
-/**
- * Brings `master.settings` up to date before the API server starts, and returns a function that creates the tasks which
- * keep them so. Errors: UsageError if the master's own settings would do harm; StoreError.
- */
-export async function startSettings(
-  master: Master,
-  { local, member, issueLeaves }: Dependencies,
-): Promise<(server: MasterApiServer) => readonly Task[]> {
-  const { paths, logger } = master;
-  const { kv } = member;
-  const sealKey = (): string => readSealKey(paths);
-  const starting = { kv, clock: nodeClock, sealKey: sealKey(), copy: local.copy, overrides: local.overrides };
-  const start = await (master.record.state === 'founding'
-    ? foundSettings(starting, paths.pki)
-    : fetchSettings(starting));
-  await confirmFiles(master, kv, start);
-  const keep = async (settings: ClusterSettings): Promise<void> => {
-    await local.keep(settings);
-    await updateRecord(master, { shared: sharedOf(settings.values) });
-  };
-  /** Reports whether the backup has changed. */
-  const use = async (settings: ClusterSettings): Promise<boolean> => {
-    master.settings = await local.resolve(settings);
-    await issueLeaves();
-    const archive = backupSettings(master.settings, process.env);
-    if (archive !== undefined && master.settings.get('secrets-encryption'))
-      logger.warn(
-        {},
-        `a restore needs ${archive.keys.length > 0 ? 'the file of --backup-key-file' : `${paths.pki}, which has the keys of the Secrets`}; keep a copy apart from the masters and the archive`,
-      );
-    return member.backup.use(archive && { ...archive, certificates: { layout: 'master', path: paths.pki } });
-  };
-  await keep(start.copy);
-  if (master.record.state !== 'founding')
-    await readState(kv, { serializable: true }).then(
-      (state) => local.recallCommon(state),
-      () => undefined,
-    );
-  await use(start.running);
+/** Returns the settings with which the API server starts. Errors: UsageError if the master's own would do harm; StoreError. */
+export function chooseSettings(
+  { machine, record }: Master,
+  { local: { copy, overrides }, member: { kv } }: Dependencies,
+): Promise<StartSettings> {
+  const starting = { kv, clock: machine.clock, sealKey: readSealKey(machine), copy, overrides };
+  return record.state === 'founding' ? foundSettings(starting, machine.pki) : fetchSettings(starting);
+}
+
+/** Brings `master.settings` up to date before the API server starts. Errors: UsageError; DiskError. */
+export async function startSettings(master: Master, start: StartSettings, dependencies: Dependencies): Promise<void> {
+  const [{ logger }, { local, member }] = [master, dependencies];
+  await keepCopy(master, start.copy, dependencies);
+  const state = await readState(member.kv, { serializable: true }).catch(() => undefined);
+  if (master.record.state !== 'founding' && state !== undefined) local.recallCommon(state);
+  await useSettings(master, start.running, dependencies);
   const inherited = Object.keys(inheritedValues(start.running.values, local.overrides));
   logger.info(
     { version: start.running.version, inherited, own: local.overrides.sources },
@@ -76,36 +54,72 @@ export async function startSettings(
     );
   if (local.unshared.length > 0)
     logger.warn({ settings: local.unshared }, 'these files are too large to share; give them to every master');
+}
 
-  return (server) => {
-    let isProven = false;
-    let state: SettingsState | undefined;
-    void server.ready.then(() => {
-      isProven = true;
-    });
-    const apply = async (settings: ClusterSettings): Promise<void> => {
-      // A master returns to the current version even if its archive is failing.
-      if ((await use(settings)) && settings.version > local.copy.version) await member.backup.watchForFailure();
-      await server.restart(master.settings);
+/** Returns the reconcilers that keep them so. */
+export function settingsReconcilers(
+  master: RunningMaster,
+  start: StartSettings,
+  dependencies: Dependencies,
+): readonly Reconciler[] {
+  const [{ machine, server }, { local, member }] = [master, dependencies];
+  const host: SettingsHost = {
+    ...participantOf(master),
+    sealKey: () => readSealKey(machine),
+    overrides: () => local.overrides,
+    isProven: () => server.isProven,
+    keep: (settings) => keepCopy(master, settings, dependencies),
+    apply: async (settings) => {
+      // A master returns to the current version even if its archive is failing, or it is not ready with that.
+      const isTrial = settings.version > local.copy.version;
+      if ((await useSettings(master, settings, dependencies)) && isTrial) await member.backup.watchForFailure();
+      await server.restart({ mustBeReady: isTrial && server.readiness.problem === undefined });
       await auditOwn(master, { verb: 'put', path: 'settings', details: { version: String(settings.version) } });
-    };
-    const { name, peerUrl } = master.record;
-    const own = { overrides: () => local.overrides, isProven: () => isProven };
-    const follower = new SettingsFollower(
-      { kv, clock: nodeClock, logger, name, peerUrl, sealKey, keep, apply, ...own },
-      start,
-    );
-    member.addMetrics(() => [{ ...PROBLEMS_METRIC, value: state === undefined ? 0 : problemsOf(state).length }]);
-    const follow = async (): Promise<void> => {
-      state = await follower.follow();
-      await local.noteCommon(state);
-    };
-    const reload = (): Promise<void> => local.reloadFiles(follower.running, { isAlone: state?.masters.length === 1 });
-    return [
-      { failure: 'cannot follow the settings of the cluster', run: follow },
-      { failure: 'cannot use a changed file of settings', run: reload },
-    ];
+    },
   };
+  const follower = new SettingsFollower(host, start);
+  let state: SettingsState | undefined;
+  member.addMetrics(() => [{ ...PROBLEMS_METRIC, value: state === undefined ? 0 : problemsOf(state).length }]);
+  const follow = async (): Promise<unknown> => {
+    state = await follower.follow();
+    await local.noteCommon(state);
+    return follower.isAtRest(state) || AGAIN;
+  };
+  const reload = (): Promise<void> => local.reloadFiles(follower.running, { isAlone: state?.masters.length === 1 });
+  const own = () => [server.isProven, server.digest, local.overrides];
+  return [
+    {
+      name: 'settings',
+      inputs: { records: [SETTINGS_RECORD, SETTINGS_REPORTS], members: true, local: own },
+      isExclusive: true,
+      reconcile: follow,
+    },
+    { name: 'settings-files', inputs: { everyMs: SETTINGS_LIMITS.reloadMs }, isExclusive: true, reconcile: reload },
+  ];
+}
+
+async function keepCopy(master: Master, settings: ClusterSettings, { local }: Dependencies): Promise<void> {
+  await local.keep(settings);
+  await updateRecord(master, { shared: sharedOf(settings.values) });
+}
+
+/** Reports whether the backup has changed. */
+async function useSettings(
+  master: Master,
+  settings: ClusterSettings,
+  { local, member }: Dependencies,
+): Promise<boolean> {
+  const { machine, logger, leaves } = master;
+  master.settings = await local.resolve(settings);
+  master.leaves = leavesOf(master);
+  if (!isDeepStrictEqual(leaves, master.leaves)) await ensureLeaves(master.leaves, machine);
+  const archive = backupSettings(master.settings, machine.environment);
+  if (archive !== undefined && master.settings.get('secrets-encryption'))
+    logger.warn(
+      {},
+      `a restore needs ${archive.keys.length > 0 ? 'the file of --backup-key-file' : `${machine.pki}, which has the keys of the Secrets`}; keep a copy apart from the masters and the archive`,
+    );
+  return member.backup.use(archive && { ...archive, certificates: { layout: 'master', path: machine.pki } });
 }
 
 /** The metric behind the alert on differing settings. */

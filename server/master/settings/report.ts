@@ -1,25 +1,12 @@
-import type { KvClient } from '../../../etcd-client/kv-client.ts';
-import { readState, type SettingsState } from '../state/settings/record.ts';
-import { type ReleaseState, releaseStateOf } from '../state/settings/release.ts';
+import type { OperatorAction } from '../../../config/error-class.ts';
+import type { SettingsState } from '../state/settings/record.ts';
+import { releaseStateOf } from '../state/settings/release.ts';
 
 export interface SettingsProblem {
   readonly master?: string;
   readonly problem: string;
   readonly remedy: string;
-}
-
-/** Returns the release and the problems of the settings, as one member knows them. It needs no key. Errors: StoreError. */
-export async function readSettingsStatus(kv: KvClient): Promise<{
-  readonly kubernetes: ReleaseState;
-  readonly settingsProblems: readonly SettingsProblem[];
-  readonly hasUncheckedArchive?: true;
-}> {
-  const state = await readState(kv, { serializable: true });
-  return {
-    kubernetes: releaseStateOf(state.record),
-    settingsProblems: problemsOf(state),
-    ...(state.record?.hasUnchecked && { hasUncheckedArchive: true }),
-  };
+  readonly actions?: readonly OperatorAction[];
 }
 
 export function problemsOf({ record, masters }: SettingsState): readonly SettingsProblem[] {
@@ -45,5 +32,12 @@ export function problemsOf({ record, masters }: SettingsState): readonly Setting
   const { current, next, former } = releaseStateOf(record);
   if (former === undefined || next !== undefined) return differences;
   const problem = `the change from Kubernetes ${former} to ${current} is unfinished`;
-  return [...differences, { problem, remedy: `unless it is still running, repeat keelson upgrade --to ${current}` }];
+  return [
+    ...differences,
+    {
+      problem,
+      remedy: `if the masters do not finish it, run keelson upgrade --to ${current}`,
+      actions: ['finish-upgrade'],
+    },
+  ];
 }

@@ -1,20 +1,13 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { UsageError } from '../../../config/usage-error.ts';
+import { createFailure, UsageError } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { sleep } from '../../../io/timers.ts';
-import { createFailure } from '../../membership/steps.ts';
+import { readState } from '../state/cluster.ts';
 import { MASTER_LIMITS } from '../state/limits.ts';
 import { COPY_FILE } from '../state/settings/copy.ts';
-import {
-  nextVersion,
-  openRecord,
-  openReport,
-  readState,
-  type Versions,
-  writeVersions,
-} from '../state/settings/record.ts';
+import { nextVersion, openRecord, openReport, type Versions, writeVersions } from '../state/settings/record.ts';
 import {
   addKey,
   encryptionConfigOf,
@@ -114,6 +107,7 @@ export async function assertCanFollow({
   if (openRecord(record, sealKey) && masters.some(({ report }) => openReport(report, sealKey))) return;
   throw createFailure(
     "cannot join: the cluster's CAs and settings have changed since this join began; empty the directory and use a new token",
+    { action: 'rejoin' },
   );
 }
 

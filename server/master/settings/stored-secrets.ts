@@ -11,19 +11,17 @@ import {
   TransformError,
   type ValueTransformer,
 } from '../../../apiserver/store/encryption/transformer.ts';
-import { prefixEnd } from '../../../base/bytes.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
-import { decodeKeyValue, EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST, type KeyValue } from '../../../proto/gen/etcd.ts';
-import { MASTER_LIMITS } from '../state/limits.ts';
+import { EMPTY_PUT_REQUEST, type KeyValue } from '../../../proto/gen/etcd.ts';
+import { CALL } from '../../host/limits.ts';
 import { encryptionConfigOf } from '../state/settings/secret-keys.ts';
 import { type ClusterSettings, textIn } from '../state/settings/values.ts';
-import { unchangedSince } from '../state/store.ts';
+import { readPages, unchangedSince } from '../state/store.ts';
 import { SETTINGS_LIMITS } from './limits.ts';
 
 type Encrypting = Pick<ClusterSettings, 'values' | 'keys'>;
 
 const SECRETS = { group: '', resource: 'secrets' };
-const CALL = { timeoutMs: MASTER_LIMITS.callMs };
 
 /**
  * Encrypts every Secret with the current key. It works on the store, so that no webhook can reject or change a Secret.
@@ -103,14 +101,5 @@ export function reveal(transformer: ValueTransformer, stored: Uint8Array, key: s
   }
 }
 
-/** Each page is read at the newest revision, so that a compaction does not interrupt a long run. */
-async function* readSecrets(kv: KvClient, settings: Encrypting): AsyncGenerator<readonly KeyValue[]> {
-  const prefix = secretsPrefixOf(settings);
-  const range = { ...EMPTY_RANGE_REQUEST, rangeEnd: prefixEnd(prefix), limit: SETTINGS_LIMITS.rewriteBatch };
-  for (let key: string | undefined = prefix; key !== undefined; ) {
-    const { kvs, more } = await kv.range({ ...range, key }, CALL);
-    const page: readonly KeyValue[] = kvs.map(decodeKeyValue);
-    yield page;
-    key = more ? `${page.at(-1)?.key}\0` : undefined;
-  }
-}
+const readSecrets = (kv: KvClient, settings: Encrypting): AsyncIterable<readonly KeyValue[]> =>
+  readPages(kv, secretsPrefixOf(settings), { limit: SETTINGS_LIMITS.rewriteBatch });

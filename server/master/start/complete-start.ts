@@ -1,7 +1,6 @@
 import { isLoopback } from '../../../config/member/exposure.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
-import { nodeClock } from '../../../io/node/clock.ts';
-import { retry } from '../../membership/changes.ts';
+import { retry } from '../../host/wait.ts';
 import { prepareForNodes } from '../membership/node-token.ts';
 import { type PresharedToken, registerToken } from '../membership/preshared-token.ts';
 import { auditOwn } from '../state/audit/queue.ts';
@@ -10,32 +9,36 @@ import { givenAddress } from '../state/derived-settings.ts';
 import { familyMismatch } from '../state/ip-families.ts';
 import { readAuthorities } from '../state/keys/authorities.ts';
 import { MASTER_LIMITS } from '../state/limits.ts';
+import { type Master, updateRecord } from '../state/master.ts';
 import { createToken, joinCommand, tokenText } from '../state/token.ts';
 import { adoptPeerUrl, publishMove } from './move.ts';
-import { type Master, updateRecord } from './voter.ts';
 
 /** Completes a founding or a move, and returns the text that the master is ready. Only a founder's has a token. */
-export async function completeStart(master: Master, kv: KvClient): Promise<string> {
-  const { paths, record, settings, preshared, logger } = master;
+export async function completeStart(
+  master: Master,
+  kv: KvClient,
+  preshared: PresharedToken | undefined,
+): Promise<string> {
+  const { machine, record, settings, logger } = master;
   const warn = (message: string) => (err: unknown) => logger.warn({ err }, message);
   const paragraphs = [
     `The master ${record.name} is ready at ${record.apiUrl}.`,
-    `  export KUBECONFIG=${paths.kubeconfig}`,
+    `  export KUBECONFIG=${machine.kubeconfig}`,
   ];
   const hasChosenAddress = record.state === 'founding' && givenAddress(settings) === undefined;
   if (hasChosenAddress && isLoopback(record.address))
     paragraphs.push('Only this machine reaches that address. To change it, start again with --advertise-address.');
   // A restored store has the URL that was given to the restore command.
   if (record.state === 'founding' || record.move !== undefined)
-    await adoptPeerUrl({ cluster: kv, clock: nodeClock }, record.peerUrl);
+    await adoptPeerUrl({ cluster: kv, clock: machine.clock }, record.peerUrl);
   if (record.adoption?.stage === 'following')
     paragraphs.push(
       'etcd is still the store. When all masters run Keelson, run on one of them:',
-      `  keelson adopt --finish --data-dir ${paths.root}`,
+      `  keelson adopt --finish --data-dir ${machine.root}`,
     );
   if (record.state === 'founding' && record.kubeadm === undefined) {
     // A restored cluster's webhooks may reject these objects; `keelson token create --node` tries again.
-    await prepareForNodes(paths).catch(warn("cannot create kubeadm's objects"));
+    await prepareForNodes(machine).catch(warn("cannot create kubeadm's objects"));
     if (preshared === undefined)
       paragraphs.push(
         'To add a master within 24 hours, run on its machine:',
@@ -45,7 +48,7 @@ export async function completeStart(master: Master, kv: KvClient): Promise<strin
   if (record.state === 'founding') await updateRecord(master, { state: 'member' });
   // Neither failure stops the master, which may be needed to remove the cause, such as a webhook or a full store.
   if (record.move !== undefined)
-    await publishMove(paths, record).then(
+    await publishMove(machine, record).then(
       () => updateRecord(master, { move: undefined }),
       warn('cannot update the address in cluster-info; the next start tries again'),
     );
@@ -53,21 +56,21 @@ export async function completeStart(master: Master, kv: KvClient): Promise<strin
     await registerOwnToken(master, kv, preshared).catch(warn('cannot register the token; the next start tries again'));
   const mismatch = familyMismatch(settings, record);
   if (mismatch !== undefined) logger.warn({}, mismatch);
-  return `${paragraphs.join('\n\n')}\n`;
+  return paragraphs.join('\n\n');
 }
 
 async function createJoinCommand(master: Master, kv: KvClient): Promise<string> {
-  const { paths, record } = master;
-  const caPem = readAuthorities(paths)['ca.crt'];
-  const token = await createToken(kv, { caPem, nowMs: Date.now(), ttlMs: MASTER_LIMITS.tokenTtlMs });
+  const { machine, record } = master;
+  const caPem = readAuthorities(machine)['ca.crt'];
+  const token = await createToken(kv, machine, { caPem, ttlMs: MASTER_LIMITS.tokenTtlMs });
   await auditToken(master, token.id);
-  await writeText(paths.token, `${tokenText(token)}\n`);
+  await writeText(machine.token, `${tokenText(token)}\n`, machine.disk);
   return joinCommand(record.apiUrl, token);
 }
 
 async function registerOwnToken(master: Master, kv: KvClient, token: PresharedToken): Promise<void> {
-  const sealKey = readAuthorities(master.paths)['seal.key'];
-  const outcome = await retry(nodeClock, () => registerToken(kv, { token, sealKey }));
+  const sealKey = readAuthorities(master.machine)['seal.key'];
+  const outcome = await retry(master.machine.clock, () => registerToken(kv, { token, sealKey }));
   if (outcome === 'added') await auditToken(master, token.id);
   if (outcome !== 'deleted') return;
   const remedy = 'replace it with one from keelson token generate';

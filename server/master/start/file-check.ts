@@ -1,16 +1,23 @@
 /** Checks and repairs a master's directory: before its member starts, before its API server starts, and while it runs. */
-import { existsSync, readdirSync } from 'node:fs';
+
+import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { EXIT, ExitError, UsageError } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Logger } from '../../../io/interfaces.ts';
-import { nodeDisk } from '../../../io/node/disk.ts';
 import type { Ending } from '../../process/shutdown.ts';
-import type { Task } from '../reconciler/reconciler.ts';
+import { AGAIN, type Reconciler } from '../reconciler/reconciler.ts';
 import { COMMON_FILE, type LocalSettings } from '../settings/local.ts';
 import type { StartSettings } from '../settings/start-check.ts';
 import { createDamageError } from '../state/checked-files.ts';
-import { hasStore, type MasterPaths, placeRecord, REPLACE_MASTER } from '../state/directory.ts';
+import {
+  hasStore,
+  type MasterMachine,
+  placeRecord,
+  REPLACE_MASTER,
+  restoringFileOf,
+  spareRecordOf,
+} from '../state/directory.ts';
 import { finishReplacing, REPLACE_PKI, readKeys, SPARE_FILE, writeSpare } from '../state/keys/authorities.ts';
 import { writeAdminKubeconfig } from '../state/keys/credentials.ts';
 import {
@@ -20,35 +27,33 @@ import {
   readEvidence,
   writeFingerprints,
 } from '../state/keys/fingerprints.ts';
-import { ensureLeaves, type Leaf } from '../state/keys/leaves.ts';
+import { ensureLeaves } from '../state/keys/leaves.ts';
 import { MASTER_LIMITS } from '../state/limits.ts';
+import { inRecordOrder, type Master, type RunningMaster } from '../state/master.ts';
 import { COPY_FILE, REPLACE_COPY, readIntactCopy } from '../state/settings/copy.ts';
-import { inRecordOrder, type Master } from './voter.ts';
-
-/** Exists while `keelson snapshot restore` fills the directory. */
-export const restoringFileOf = ({ root }: MasterPaths): string => join(root, 'restoring');
 
 /** Checks that a directory without a record is blank or completely restored. Errors: UsageError; ExitError. */
-export function assertNotPartial(paths: MasterPaths): void {
-  if (existsSync(restoringFileOf(paths)))
+export function assertNotPartial(machine: MasterMachine): void {
+  if (machine.files.exists(restoringFileOf(machine)))
     throw new UsageError(
-      `--data-dir: the restore into ${paths.root} is incomplete; run keelson snapshot restore again`,
+      `--data-dir: the restore into ${machine.root} is incomplete; run keelson snapshot restore again`,
     );
   // Release 0.3.0 kept no spare of the record. A master that took itself for restored would turn the backup off.
-  const settings = join(paths.root, 'settings');
-  if (hasStore(paths) && existsSync(join(settings, COMMON_FILE)))
-    throw createDamageError(
-      `${paths.record} is missing`,
-      `${REPLACE_MASTER}. If you have restored ${paths.store}, delete ${settings}`,
-    );
+  const settings = join(machine.root, 'settings');
+  if (hasStore(machine) && machine.files.exists(join(settings, COMMON_FILE)))
+    throw createDamageError(`${machine.record} is missing`, {
+      ...REPLACE_MASTER,
+      text: `${REPLACE_MASTER.text}. If you have restored ${machine.store}, delete ${settings}`,
+    });
 }
 
 /** Repairs the shared keys in a locked directory. Errors: DiskError; ExitError that names a file. */
-export async function repairKeys(paths: MasterPaths, logger: Logger, disk = nodeDisk): Promise<void> {
+export async function repairKeys(machine: MasterMachine, logger: Logger): Promise<void> {
+  const { disk } = machine;
   // A crash leaves temporary files, whose keys would outlast a rotation.
-  for (const name of (await disk.exists(paths.pki)) ? await disk.list(paths.pki) : [])
-    if (/\.\d+\.tmp$/.test(name)) await disk.removeTree(join(paths.pki, name));
-  logRepairs(logger, await finishReplacing(paths, disk));
+  for (const name of (await disk.exists(machine.pki)) ? await disk.list(machine.pki) : [])
+    if (/\.\d+\.tmp$/.test(name)) await disk.removeTree(join(machine.pki, name));
+  logRepairs(logger, await finishReplacing(machine));
 }
 
 /**
@@ -56,22 +61,25 @@ export async function repairKeys(paths: MasterPaths, logger: Logger, disk = node
  * become the cluster's. Errors: ExitError that names a file; StoreError; DiskError.
  */
 export async function confirmFiles(
-  { paths, record, logger }: Pick<Master, 'paths' | 'record' | 'logger'>,
+  { machine, record, logger }: Pick<Master, 'machine' | 'record' | 'logger'>,
   kv: KvClient,
   { copy, isFresh }: StartSettings,
 ): Promise<void> {
   if (record.state === 'founding') {
-    const [keys, evidence] = [readKeys(paths), await readEvidence(kv)];
+    const [keys, evidence] = [readKeys(machine), await readEvidence(kv)];
     if (findForeignKeys(keys, evidence, { isFresh: false }).length > 0)
-      logger.warn({}, `the keys in ${paths.pki} are not those of the restored cluster, whose credentials are invalid`);
+      logger.warn(
+        {},
+        `the keys in ${machine.pki} are not those of the restored cluster, whose credentials are invalid`,
+      );
     const origin = await writeFingerprints(kv, { ...keys, origin: keys.origin ?? evidence.fingerprints?.origin });
-    return void (await writeSpare(paths, { ...keys, origin }));
+    return void (await writeSpare(machine, { ...keys, origin }));
   }
   // A member that is fenced serves no reads. The periodic check follows when it does.
   const evidence = await readEvidence(kv).catch(() => undefined);
-  if (evidence !== undefined) await confirmKeys(paths, evidence, { isFresh });
-  if (readIntactCopy(paths) !== undefined) return;
-  const file = join(paths.pki, COPY_FILE);
+  if (evidence !== undefined) await confirmKeys(machine, evidence, { isFresh });
+  if (readIntactCopy(machine) !== undefined) return;
+  const file = join(machine.pki, COPY_FILE);
   if (copy.version > 0) return logRepairs(logger, [file]);
   if (isFresh && evidence?.settings !== undefined)
     throw createDamageError(`${file} is damaged or missing`, REPLACE_COPY);
@@ -80,73 +88,91 @@ export async function confirmFiles(
 }
 
 /** Reports whether it had to write the spare. Errors: ExitError that names a file; DiskError. */
-async function confirmKeys(paths: MasterPaths, evidence: KeyEvidence, how: { isFresh: boolean }): Promise<boolean> {
-  const keys = readKeys(paths);
+async function confirmKeys(machine: MasterMachine, evidence: KeyEvidence, how: { isFresh: boolean }): Promise<boolean> {
+  const keys = readKeys(machine);
   const [foreign] = findForeignKeys(keys, evidence, how);
   if (foreign !== undefined)
-    throw createDamageError(`${join(paths.pki, foreign)} differs from the cluster's`, REPLACE_PKI);
-  await writeSpare(paths, { ...keys, origin: evidence.fingerprints?.origin ?? keys.origin });
+    throw createDamageError(`${join(machine.pki, foreign)} differs from the cluster's`, REPLACE_PKI);
+  await writeSpare(machine, { ...keys, origin: evidence.fingerprints?.origin ?? keys.origin });
   return !keys.hasSpare;
 }
 
-/** The parts of a running master that its files depend on. */
-export interface FileOwners {
-  readonly kv: KvClient;
-  readonly local: LocalSettings;
-  readonly leaves: () => readonly Leaf[];
-}
-
-/** Returns the task that checks a running master's files, and the ending for damage that it cannot repair. */
-export function watchFiles(
-  master: Master,
-  owners: FileOwners & { readonly server: { readonly digest: string } },
-): { readonly task: Task; readonly ended: Promise<Ending> } {
-  let end: (ending: Ending) => void;
-  const ended = new Promise<Ending>((resolve) => {
-    end = resolve;
-  });
-  let last = { digest: '', atMs: 0 };
-  let isLost = false;
-  const run = async (): Promise<void> => {
-    const { digest } = owners.server;
-    const isDue = digest !== last.digest || performance.now() >= last.atMs + MASTER_LIMITS.fileCheckMs;
-    if (!isDue || master.record.state === 'founding') return;
-    // The member keeps writing to deleted files. A second look rules out a log that is being replaced.
+/** Returns the reconcilers that check a running master's files. They call `end` for damage that they cannot repair. */
+export function fileReconcilers(
+  master: RunningMaster,
+  { local, end }: { readonly local: LocalSettings; readonly end: (ending: Ending) => void },
+): readonly Reconciler[] {
+  const { machine, server, kv } = master;
+  const everyMs = MASTER_LIMITS.fileCheckMs;
+  let [isLost, repaired] = [false, ''];
+  // The member keeps writing to deleted files. A second look rules out a log that is being replaced.
+  const checkLog = async (): Promise<unknown> => {
     const wasLost = isLost;
-    isLost = !hasLog(master.paths);
-    if (isLost && wasLost)
-      end({ code: EXIT.failure, reason: `the data of this master, ${master.paths.store}, is missing` });
-    if (isLost) return;
-    last = { digest, atMs: performance.now() };
-    await checkFiles(master, owners).catch((error: unknown) => {
-      if (!(error instanceof ExitError && error.code === EXIT.corrupt)) throw error;
-      end({ code: error.code, reason: error.message });
-    });
+    isLost = !(await hasLog(machine));
+    if (isLost && wasLost) end({ code: EXIT.failure, reason: `the data of this master, ${machine.store}, is missing` });
+    return isLost && AGAIN;
   };
-  return { task: { failure: 'cannot check the files of the master', run }, ended };
+  const check = async (): Promise<void> => {
+    try {
+      if (!(await hasLog(machine))) return;
+      // Verifying the certificates costs far more than reading them.
+      const digest = await digestFiles(machine);
+      if (digest !== repaired) await repairFiles(master, local);
+      repaired = digest;
+      await compareKeys(master, kv);
+    } catch (error) {
+      if (!(error instanceof ExitError && error.code === EXIT.corrupt)) throw error;
+      end({ ...error, reason: error.message });
+    }
+  };
+  return [
+    { name: 'store-files', inputs: { everyMs }, reconcile: checkLog },
+    { name: 'files', inputs: { local: () => server.digest, everyMs }, isExclusive: true, reconcile: check },
+  ];
 }
 
-/**
- * Repairs the files of a running master. It must not overlap a change of the keys or the settings.
- * Errors: ExitError that names a file; StoreError; DiskError.
- */
-export async function checkFiles(master: Master, { kv, local, leaves }: FileOwners): Promise<void> {
-  const { paths, logger } = master;
-  const repaired = [...(await finishReplacing(paths))];
-  repaired.push(...(await inRecordOrder(master, () => placeRecord(paths, master.record))));
-  if (await local.keep(local.copy)) repaired.push(join(paths.pki, COPY_FILE));
+/** Repairs the files of a running master. Errors: ExitError that names a file; DiskError. */
+export async function repairFiles(master: Master, local: LocalSettings): Promise<void> {
+  const { machine, logger } = master;
+  const repaired = [...(await finishReplacing(machine))];
+  repaired.push(...(await inRecordOrder(master, () => placeRecord(machine, master.record))));
+  if (await local.keep(local.copy)) repaired.push(join(machine.pki, COPY_FILE));
   await local.repairFiles();
-  const { issued } = await ensureLeaves(leaves(), { ignoresDates: true });
-  if (issued.length > 0) await writeAdminKubeconfig(paths, master.record.apiUrl);
+  const { issued } = await ensureLeaves(master.leaves, machine, { ignoresDates: true });
+  if (issued.length > 0) await writeAdminKubeconfig(machine, master.record.apiUrl);
   logRepairs(logger, [...repaired, ...issued.map(({ path }) => `${path}.crt`)]);
-  const evidence = await readEvidence(kv);
-  if (await confirmKeys(paths, evidence, { isFresh: false })) logRepairs(logger, [join(paths.pki, SPARE_FILE)]);
-  await proposeFingerprints(kv, { ...readKeys(paths), peerUrl: master.record.peerUrl }, evidence);
 }
 
-function hasLog(paths: MasterPaths): boolean {
-  const log = join(paths.store, 'wal');
-  return hasStore(paths) && existsSync(log) && readdirSync(log).length > 0;
+/** Compares a running master's keys with its store. Errors: ExitError that names a file; StoreError; DiskError. */
+export async function compareKeys({ machine, record, logger }: Master, kv: KvClient): Promise<void> {
+  const evidence = await readEvidence(kv);
+  if (await confirmKeys(machine, evidence, { isFresh: false })) logRepairs(logger, [join(machine.pki, SPARE_FILE)]);
+  await proposeFingerprints(kv, { ...readKeys(machine), peerUrl: record.peerUrl }, evidence);
+}
+
+/** Returns a hash of all that `repairFiles` reads. */
+async function digestFiles(machine: MasterMachine): Promise<string> {
+  const { disk, files } = machine;
+  const list = async (folder: string) => (await disk.list(folder).catch(() => [])).map((name) => join(folder, name));
+  const digest = createHash('sha256');
+  for (const path of [
+    machine.record,
+    spareRecordOf(machine),
+    ...(await list(machine.pki)),
+    ...(await list(join(machine.root, 'settings'))),
+  ]) {
+    try {
+      digest.update(path).update(files.read(path));
+    } catch {
+      // A missing or unreadable file changes the hash too.
+    }
+  }
+  return digest.digest('hex');
+}
+
+async function hasLog(machine: MasterMachine): Promise<boolean> {
+  const log = join(machine.store, 'wal');
+  return hasStore(machine) && machine.files.exists(log) && (await machine.disk.list(log)).length > 0;
 }
 
 function logRepairs(logger: Logger, files: readonly string[]): void {

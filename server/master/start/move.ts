@@ -1,26 +1,31 @@
-import { lookup } from 'node:dns/promises';
 import { StoreError } from '../../../base/store-error.ts';
 import { isLoopback } from '../../../config/member/exposure.ts';
-import { UsageError } from '../../../config/usage-error.ts';
-import { connectKvClient } from '../../../etcd-client/grpc-client.ts';
-import { type ClusterAccess, retry } from '../../membership/changes.ts';
-import { CALL, createFailure, explainErrors } from '../../membership/steps.ts';
-import { bindOnce } from '../../process/preflight.ts';
-import { editClusterInfo } from '../membership/node-token.ts';
-import { type Addresses, hostOf } from '../state/derived-settings.ts';
-import { type MasterPaths, type MasterRecord, storeAccess } from '../state/directory.ts';
+import { createFailure, UsageError } from '../../../config/usage-error.ts';
+import type { Host } from '../../host/host.ts';
+import { CALL } from '../../host/limits.ts';
+import { hostOf } from '../../host/url.ts';
+import { retry, using } from '../../host/wait.ts';
+import type { ClusterAccess } from '../../membership/changes.ts';
+import { explainErrors } from '../../process/explain.ts';
+import { editClusterInfo } from '../state/cluster-info.ts';
+import type { Addresses } from '../state/derived-settings.ts';
+import type { MasterMachine, MasterRecord } from '../state/directory.ts';
 import { isOwnAddress } from '../state/ip-families.ts';
 import { MASTER_LIMITS } from '../state/limits.ts';
-import { using } from '../state/store-client.ts';
+import { connectTo } from '../state/store-client.ts';
 
 /**
  * Returns the address of a master whose settings give none: the recorded one while the machine has it, or else its
  * entry in a list of the masters. No other is chosen, because the right interface may just not be up yet.
  * Errors: ExitError.
  */
-export async function findOwnAddress({ address }: MasterRecord, joinUrls: readonly string[]): Promise<string> {
-  if ((await bindOnce(address, 0)) !== 'EADDRNOTAVAIL') return address;
-  const listed = await findListedAddress(joinUrls);
+export async function findOwnAddress(
+  host: Host,
+  { address }: MasterRecord,
+  joinUrls: readonly string[],
+): Promise<string> {
+  if ((await host.bindOnce(address, 0)) !== 'EADDRNOTAVAIL') return address;
+  const listed = await findListedAddress(host, joinUrls);
   if (listed !== undefined) return listed;
   throw createFailure(
     `${address} is not an address of this machine; to move the master, start it once with --advertise-address`,
@@ -28,8 +33,8 @@ export async function findOwnAddress({ address }: MasterRecord, joinUrls: readon
 }
 
 /** Returns this machine's address in a list of the masters. A single URL may be a virtual address that it holds now. */
-export async function findListedAddress(joinUrls: readonly string[]): Promise<string | undefined> {
-  for (const listed of joinUrls.length > 1 ? await resolveHosts(joinUrls) : [])
+export async function findListedAddress(host: Host, joinUrls: readonly string[]): Promise<string | undefined> {
+  for (const listed of joinUrls.length > 1 ? await resolveHosts(host, joinUrls) : [])
     if (!isLoopback(listed) && isOwnAddress(listed)) return listed;
   return undefined;
 }
@@ -39,13 +44,13 @@ export async function planMove(
   known: MasterRecord,
   {
     to,
-    paths,
+    machine,
     joinUrls,
-  }: { readonly to: Addresses; readonly paths: MasterPaths; readonly joinUrls: readonly string[] },
+  }: { readonly to: Addresses; readonly machine: MasterMachine; readonly joinUrls: readonly string[] },
 ): Promise<Pick<MasterRecord, 'move' | 'peers'>> {
-  if (to.address !== known.address || to.peerUrl !== known.peerUrl) await assertCanMove(known, { to, paths });
+  if (to.address !== known.address || to.peerUrl !== known.peerUrl) await assertCanMove(known, { to, machine });
   else if (known.move === undefined) return {};
-  const hosts = (await resolveHosts(joinUrls)).filter((host) => host !== to.address);
+  const hosts = (await resolveHosts(machine, joinUrls)).filter((host) => host !== to.address);
   const peers = known.peers
     ?.split(',')
     .map((peer) => (peer.startsWith(`${known.name}=`) ? `${known.name}=${to.peerUrl}` : peer));
@@ -54,7 +59,7 @@ export async function planMove(
 
 async function assertCanMove(
   known: MasterRecord,
-  { to, paths }: { readonly to: Addresses; readonly paths: MasterPaths },
+  { to, machine }: { readonly to: Addresses; readonly machine: MasterMachine },
 ): Promise<void> {
   const reject = (reason: string): never => {
     throw new UsageError(`cannot move the master ${known.name} from ${known.peerUrl} to ${to.peerUrl}: ${reason}`);
@@ -63,7 +68,7 @@ async function assertCanMove(
   if (known.others.length > 0 && isLoopback(hostOf(to.peerUrl)) && !isLoopback(hostOf(known.peerUrl)))
     reject('the other masters cannot reach a loopback address');
   // Two copies of one member would vote twice.
-  const list = await using(connectKvClient({ ...storeAccess(paths, known), endpoints: [known.clientUrl] }), (old) =>
+  const list = await using(connectTo(machine, [known.clientUrl]), (old) =>
     old.memberList({ linearizable: false }, { timeoutMs: MASTER_LIMITS.oldAddressMs }),
   ).catch(() => undefined);
   if (list?.members.some(({ ID, name }) => ID === list.header?.memberId && name === known.name))
@@ -71,9 +76,8 @@ async function assertCanMove(
 }
 
 /** Returns IP addresses, because the members' certificates have no names. Skips names that do not resolve. */
-async function resolveHosts(urls: readonly string[]): Promise<readonly string[]> {
-  const found = await Promise.all(urls.map((url) => lookup(hostOf(url), { all: true }).catch(() => [])));
-  return found.flat().map(({ address }) => address);
+async function resolveHosts({ lookup }: Host, urls: readonly string[]): Promise<readonly string[]> {
+  return (await Promise.all(urls.map(hostOf).map(lookup))).flat();
 }
 
 /** Records the peer URL of the member behind `cluster`, which has moved or was restored. Errors: ExitError. */
@@ -96,8 +100,8 @@ export function adoptPeerUrl({ cluster, clock }: ClusterAccess, peerUrl: string)
 }
 
 /** Updates the address for nodes in cluster-info, if it is the master's old one. Errors: UsageError, ExitError. */
-export function publishMove(paths: MasterPaths, { move, apiUrl }: MasterRecord): Promise<void> {
-  return editClusterInfo(paths, (kubeconfig) =>
+export function publishMove(machine: MasterMachine, { move, apiUrl }: MasterRecord): Promise<void> {
+  return editClusterInfo(machine, (kubeconfig) =>
     kubeconfig?.replace(/(?<=server: )\S+/, (server) => (server === move?.fromApiUrl ? apiUrl : server)),
   );
 }

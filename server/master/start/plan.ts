@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { RELEASES } from '../../../apiserver/scheme/releases.ts';
 import { pemBlocks } from '../../../base/pem.ts';
@@ -7,15 +6,15 @@ import { isLoopback } from '../../../config/member/exposure.ts';
 import type { Settings } from '../../../config/settings.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import { ADDONS } from '../../../workloads/addons/settings.ts';
+import { hostOf } from '../../host/url.ts';
 import { assertCanListen, checkApiServer, addressesOf as listenAddresses } from '../../process/preflight.ts';
-import { assertFinished } from '../adopt/local.ts';
 import { findCluster, type JoinTarget, requestGrant } from '../membership/client.ts';
 import { type JoinInput, readJoinInput } from '../membership/input.ts';
 import type { PresharedToken } from '../membership/preshared-token.ts';
 import { meetMasters } from '../membership/rendezvous.ts';
 import { captureOverrides, checkEncryption } from '../settings/convert.ts';
 import { describeHarm, findOwnHarm } from '../settings/start-check.ts';
-import { isOnEtcd } from '../state/adoption.ts';
+import { createAdoptionError, isOnEtcd } from '../state/adoption.ts';
 import {
   type Addresses,
   addressesOf,
@@ -23,10 +22,9 @@ import {
   deriveApiServerSettings,
   givenAddress,
   givenShared,
-  hostOf,
   listenFlags,
 } from '../state/derived-settings.ts';
-import { hasStore, type MasterPaths, type MasterRecord, readRecord } from '../state/directory.ts';
+import { hasStore, type MasterMachine, type MasterRecord, readRecord } from '../state/directory.ts';
 import { familyMismatch, familyOf, fittingRanges, secondaryAddress } from '../state/ip-families.ts';
 import { type Authorities, createAuthorities, hasAuthorities, readAuthorities } from '../state/keys/authorities.ts';
 import { readCopy } from '../state/settings/copy.ts';
@@ -40,8 +38,7 @@ import { findListedAddress, findOwnAddress, planMove } from './move.ts';
 /** The command line of a master. */
 export interface MasterCommand {
   readonly settings: Settings;
-  readonly paths: MasterPaths;
-  readonly environment: NodeJS.ProcessEnv;
+  readonly machine: MasterMachine;
 }
 
 /** How a master starts. */
@@ -62,14 +59,14 @@ const RANGES = 'service-cluster-ip-range';
  * here. Errors: UsageError; ExitError if the cluster is unreachable or rejects the master.
  */
 export async function planMaster(command: MasterCommand, say: (line: string) => void): Promise<MasterPlan> {
-  const { settings, environment } = command;
+  const { settings, machine: host } = command;
   const name = settings.given('name');
   if (name !== undefined && !/^[\w.:-]{1,253}$/.test(name))
     throw new UsageError(`invalid value "${name}" for --name: must consist of letters, digits and . : - _`);
   checkEncryption(applyChanges({}, captureOverrides(settings).values));
-  const known = readRecord(command.paths);
-  if (known === undefined) assertNotPartial(command.paths);
-  const input = settings.check(() => readJoinInput(settings, { environment, hasStarted: known !== undefined }));
+  const known = readRecord(command.machine);
+  if (known === undefined) assertNotPartial(command.machine);
+  const input = settings.check(() => readJoinInput(settings, { host, hasStarted: known !== undefined }));
   const plan = known ? { record: await planRestart(command, known, input) } : await planFirstStart(command, input, say);
   return { ...plan, preshared: input.preshared };
 }
@@ -87,26 +84,31 @@ async function planFirstStart(
   input: JoinInput,
   say: (line: string) => void,
 ): Promise<MasterPlan> {
-  const { settings, paths } = command;
+  const { settings, machine } = command;
   const { urls, token, preshared } = input;
   const given = givenAddress(settings);
   if (urls.length === 0 || settings.has('restore') || settings.get('init'))
-    return planFounding(command, given ?? (await findListedAddress(urls)) ?? defaultAddress(settings));
-  if (existsSync(paths.store))
+    return planFounding(command, given ?? (await findListedAddress(machine, urls)) ?? defaultAddress(settings));
+  if (machine.files.exists(machine.store))
     throw new UsageError(
-      `--data-dir: ${paths.store} exists already. If you have restored it, start once with --init; a master joins with an empty directory`,
+      `--data-dir: ${machine.store} exists already. If you have restored it, start once with --init; a master joins with an empty directory`,
     );
   const onWaiting = (awaited: string): void => say(`waiting for ${awaited}`);
-  if (token !== undefined) return planJoining(command, { urls, token, onWaiting }, given);
+  if (token !== undefined) return planJoining(command, { host: machine, urls, token, onWaiting }, given);
   if (preshared === undefined) throw new UsageError('--join needs --token, --token-file or KEELSON_TOKEN');
   // A wrong setting or a port in use must fail before the wait.
   await newRecord(command, given ?? defaultAddress(settings));
   const host = settings.given('bind-address') ?? (given !== undefined && isLoopback(given) ? given : undefined);
-  const found = await meetMasters(urls, { token: preshared, listen: { host, port: settings.get('secure-port') }, say });
+  const found = await meetMasters(urls, {
+    host: machine,
+    token: preshared,
+    listen: { host, port: settings.get('secure-port') },
+    say,
+  });
   const address = given ?? found.address;
   if (found.action === 'found') return planFounding(command, address);
   const pinned = { id: preshared.id, secret: preshared.secret, caHash: found.caHash };
-  return planJoining(command, { urls: found.urls, token: pinned, onWaiting }, address);
+  return planJoining(command, { host: machine, urls: found.urls, token: pinned, onWaiting }, address);
 }
 
 /** Returns the machine's first address, of the family of the given Service range if possible. */
@@ -117,15 +119,15 @@ function defaultAddress(settings: Settings): string {
 }
 
 async function planFounding(command: MasterCommand, address: string): Promise<MasterPlan> {
-  const { settings, paths } = command;
+  const { settings, machine } = command;
   // Restored Services have their addresses already.
-  const isNew = !settings.has('restore') && !settings.has('adopt') && !hasStore(paths);
+  const isNew = !settings.has('restore') && !settings.has('adopt') && !hasStore(machine);
   const fitting = isNew ? foundingDefaults(settings, address) : {};
   const base = await newRecord(command, address, { ...fitting, ...recordedShared(command) });
   if (isNew) assertFamilyFits(settings, base);
   return {
     record: { ...base, state: 'founding' },
-    authorities: () => createAuthorities(Date.now(), { typeOf: () => settings.get('key-type') }),
+    authorities: () => createAuthorities(machine.clock.wallMs(), { typeOf: () => settings.get('key-type') }),
   };
 }
 
@@ -139,8 +141,8 @@ function foundingDefaults(settings: Settings, address: string): MasterRecord['sh
 }
 
 /** Returns the shared flags of the cluster that the directory was restored from, or else the release. Errors: UsageError. */
-function recordedShared({ paths, settings }: MasterCommand): MasterRecord['shared'] {
-  const copy = readCopy(paths);
+function recordedShared({ machine, settings }: MasterCommand): MasterRecord['shared'] {
+  const copy = readCopy(machine);
   if (copy?.encrypts === true && copy.settings === undefined && !settings.has(PROVIDER_CONFIG))
     throw new UsageError(
       `the restored cluster encrypts its objects: add its --${PROVIDER_CONFIG}, which is not archived`,
@@ -153,7 +155,7 @@ async function planJoining(
   target: JoinTarget,
   address: string | undefined,
 ): Promise<MasterPlan> {
-  assertSameCluster(command.paths, target.token);
+  assertSameCluster(command.machine, target.token);
   const early = address === undefined ? undefined : await newRecord(command, address);
   const { caPem, localAddress } = await findCluster(target);
   const base = early ?? (await newRecord(command, localAddress));
@@ -203,29 +205,31 @@ async function planRestart(
   known: MasterRecord,
   { urls, token }: JoinInput,
 ): Promise<MasterRecord> {
-  const { settings, paths } = command;
+  const { settings, machine } = command;
   if (settings.has('adopt') && known.kubeadm === undefined)
-    throw new UsageError(`--adopt: ${paths.root} belongs to a master that was not adopted; choose another --data-dir`);
-  if (settings.get('secrets-encryption') && isOnEtcd(known.adoption)) assertFinished(known, '--secrets-encryption');
-  if (token?.caHash !== known.tokenCaHash) assertSameCluster(paths, token);
-  if (!hasStore(paths) && (known.state === 'member' || known.state === 'promoting'))
     throw new UsageError(
-      `--data-dir: the data of this master, ${paths.store}, is missing. Put it back; or run keelson cluster rebuild --data-dir ${paths.root}`,
-      { isTransient: true },
+      `--adopt: ${machine.root} belongs to a master that was not adopted; choose another --data-dir`,
+    );
+  if (settings.get('secrets-encryption') && isOnEtcd(known.adoption)) throw createAdoptionError('--secrets-encryption');
+  if (token?.caHash !== known.tokenCaHash) assertSameCluster(machine, token);
+  if (!hasStore(machine) && (known.state === 'member' || known.state === 'promoting'))
+    throw new UsageError(
+      `--data-dir: the data of this master, ${machine.store}, is missing. Put it back; or run keelson cluster rebuild --data-dir ${machine.root}`,
+      { isTransient: true, action: 'rebuild' },
     );
   const address =
-    givenAddress(settings) ?? (bindsOwnAddress(settings) ? await findOwnAddress(known, urls) : known.address);
+    givenAddress(settings) ?? (bindsOwnAddress(settings) ? await findOwnAddress(machine, known, urls) : known.address);
   const to = addressesOf(settings, address, known);
   const name = settings.given('name') ?? known.name;
-  const mayVote = known.state !== 'joining' && hasStore(paths);
+  const mayVote = known.state !== 'joining' && hasStore(machine);
   if (mayVote && name !== known.name)
     throw new UsageError(
-      `--data-dir: ${paths.root} belongs to the master ${known.name}, not ${name}; to rename a master, remove it and join again`,
+      `--data-dir: ${machine.root} belongs to the master ${known.name}, not ${name}; to rename a master, remove it and join again`,
     );
   const record = { ...known, ...to, name };
   await checkPorts(command, record);
   if (familyOf(address) !== familyOf(known.address)) assertFamilyFits(settings, record);
-  return mayVote ? { ...record, ...(await planMove(known, { to, paths, joinUrls: urls })) } : record;
+  return mayVote ? { ...record, ...(await planMove(known, { to, machine, joinUrls: urls })) } : record;
 }
 
 function assertFamilyFits(settings: Settings, record: Pick<MasterRecord, 'address' | 'shared'>): void {
@@ -238,14 +242,17 @@ const bindsOwnAddress = (settings: Settings): boolean =>
   !settings.has('listen-client-urls') && !settings.has('listen-peer-urls');
 
 async function checkPorts(command: MasterCommand, record: Omit<MasterRecord, 'state'>): Promise<void> {
-  const settings = readInAnyRelease(deriveApiServerSettings(command.settings, { paths: command.paths, record }));
+  const settings = readInAnyRelease(deriveApiServerSettings(command.settings, { machine: command.machine, record }));
   const listeners = Object.entries(listenFlags(command.settings, record));
   if (bindsOwnAddress(command.settings))
-    await assertCanListen([{ flag: 'advertise-address', host: record.address, port: 0 }]);
-  await assertCanListen(listeners.flatMap(([flag, urls]) => listenAddresses(flag, urls)));
+    await assertCanListen([{ flag: 'advertise-address', host: record.address, port: 0 }], command.machine);
+  await assertCanListen(
+    listeners.flatMap(([flag, urls]) => listenAddresses(flag, urls)),
+    command.machine,
+  );
   // The kube-apiserver keeps its port until its successor is ready.
   const isAdopting = record.kubeadm === undefined ? command.settings.has('adopt') : isOnEtcd(record.adoption);
-  await checkApiServer(isAdopting ? { ...settings, port: 0 } : settings);
+  await checkApiServer(isAdopting ? { ...settings, port: 0 } : settings, command.machine);
 }
 
 /**
@@ -263,8 +270,11 @@ function readInAnyRelease(settings: Settings): ApiServerSettings {
   return apiServerSettings(settings);
 }
 
-function assertSameCluster(paths: MasterPaths, token: JoinToken | undefined): void {
-  if (token === undefined || !hasAuthorities(paths)) return;
-  if (pemBlocks(readAuthorities(paths)['ca.crt']).some(({ pem }) => caHashOf(pem) === token.caHash)) return;
-  throw new UsageError(`--data-dir: ${paths.root} belongs to another cluster than the token; choose another directory`);
+function assertSameCluster(machine: MasterMachine, token: JoinToken | undefined): void {
+  if (token === undefined || !hasAuthorities(machine)) return;
+  if (pemBlocks(readAuthorities(machine)['ca.crt']).some(({ pem }) => caHashOf(pem) === token.caHash)) return;
+  throw new UsageError(
+    `--data-dir: ${machine.root} belongs to another cluster than the token; choose another directory`,
+    { action: 'rejoin' },
+  );
 }

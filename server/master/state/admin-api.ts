@@ -1,11 +1,14 @@
 import { join } from 'node:path';
 import type { ConfigMap } from '../../../apiserver/api/core/config-map.ts';
 import { readPem } from '../../../config/files.ts';
+import { createFailure } from '../../../config/usage-error.ts';
 import type { Access } from '../../../kube-client/access.ts';
-import { sendOnce } from '../../../kube-client/connections.ts';
-import { createFailure } from '../../membership/steps.ts';
-import { type MasterPaths, requireRecord } from './directory.ts';
+import type { HttpResponse, NoResponse } from '../../../kube-client/connections.ts';
+import { askUsage } from '../../../kube-client/usage/ask.ts';
+import type { Host } from '../../host/host.ts';
+import { type MasterMachine, type MasterPaths, requireRecord } from './directory.ts';
 import { MASTER_REQUEST } from './limits.ts';
+import { parseJson } from './store.ts';
 
 export const [NOT_FOUND, CONFLICT] = [404, 409];
 /** Maximum number of attempts to write a ConfigMap that other programs change concurrently. */
@@ -19,13 +22,13 @@ export type Api = <T>(
 ) => Promise<T | undefined>;
 
 /** Returns a client for the master's own API, authenticated as the administrator. Errors: UsageError. */
-export function apiOf(paths: MasterPaths): Api {
-  const { apiUrl } = requireRecord(paths);
-  const access = adminAccess(paths);
+export function apiOf(machine: MasterMachine): Api {
+  const { apiUrl } = requireRecord(machine);
+  const access = adminAccess(machine);
   return async (method, path, { body, tolerated } = {}) => {
     const contentType = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
     const request = { ...MASTER_REQUEST, url: apiUrl + path, method, contentType, body };
-    const { status, text } = await sendOnce(access, request).catch((error: Error) => {
+    const { status, text } = await machine.send(access, request).catch((error: Error) => {
       throw createFailure(`cannot reach the API server at ${apiUrl}: ${error.message}`);
     });
     if (status === tolerated) return undefined;
@@ -36,8 +39,8 @@ export function apiOf(paths: MasterPaths): Api {
 }
 
 /** Reads the CA and the administrator's certificate. Errors: UsageError. */
-export function adminAccess({ pki }: MasterPaths): Access {
-  const read = (name: string): string => readPem(join(pki, name), '--data-dir');
+export function adminAccess({ pki, files }: MasterPaths): Access {
+  const read = (name: string): string => readPem(join(pki, name), '--data-dir', files);
   return { ca: read('ca.crt'), cert: read('admin.crt'), key: read('admin.key') };
 }
 
@@ -62,4 +65,14 @@ export async function editConfigMap(api: Api, key: string, edit: (data: Data) =>
     if ((await api('PUT', path, { body, tolerated: CONFLICT })) !== undefined) return;
   }
   throw createFailure(`cannot update ${key}, because another program keeps changing it`);
+}
+
+/** Asks an API server who uses it. */
+export function askUsageOf(
+  { send }: Host,
+  access: Access,
+  request: Parameters<typeof askUsage>[1],
+): ReturnType<typeof askUsage> {
+  const parse = ({ status, text }: HttpResponse) => ({ status, body: parseJson(text) });
+  return askUsage({ sendTo: (sent) => send(access, sent).then(parse, (error: NoResponse) => error) }, request);
 }

@@ -1,16 +1,9 @@
 /** The state of an adoption in the store. It begins in etcd, and moves with the other data. */
 
-import { prefixEnd, utf8Text } from '../../../base/bytes.ts';
+import { UsageError } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
-import {
-  decodeKeyValue,
-  EMPTY_DELETE_RANGE_REQUEST,
-  EMPTY_RANGE_REQUEST,
-  type RequestOp,
-} from '../../../proto/gen/etcd.ts';
-import { CALL } from '../../membership/steps.ts';
-import { MASTERS_PREFIX, RECORDS } from './records.ts';
-import { put, unchangedSince } from './store.ts';
+import { MASTERS_PREFIX } from './records.ts';
+import { commit, deletionOf, fetchRecords, StoreRecord, unchangedSince } from './store.ts';
 
 /** The step that all masters are to take. */
 export type Step =
@@ -48,29 +41,18 @@ export interface Progress {
   readonly reports: readonly Confirmation[];
 }
 
-const PREFIX = RECORDS.adoption.key;
-const STEP = `${PREFIX}step`;
-const REPORTS = `${PREFIX}masters/`;
-
-const under = (key: string) => ({ key, rangeEnd: prefixEnd(key) });
-const deleteUnder = (prefix: string): RequestOp => ({
-  request: { case: 'requestDeleteRange', requestDeleteRange: { ...EMPTY_DELETE_RANGE_REQUEST, ...under(prefix) } },
-});
+export const ADOPTION = new StoreRecord<Step>('adoption');
+/** By peer URL. */
+export const ADOPTION_REPORTS = new StoreRecord<Confirmation>('adoptionReports');
 
 /** Reports whether etcd is the store at a step. */
 export const isOnEtcd = (step: Step | undefined): boolean => step?.stage === 'following' || step?.stage === 'abandoned';
 
 /** Reads the step and the masters' reports. Errors: StoreError. */
 export async function readProgress(kv: KvClient, { serializable = false } = {}): Promise<Progress> {
-  const rows = (await kv.range({ ...EMPTY_RANGE_REQUEST, ...under(PREFIX), serializable }, CALL)).kvs.map(
-    decodeKeyValue,
-  );
-  const found = rows.find(({ key }) => key === STEP);
-  return {
-    step: found && (JSON.parse(utf8Text(found.value)) as Step),
-    revision: found?.modRevision ?? 0,
-    reports: rows.filter((row) => row !== found).map(({ value }) => JSON.parse(utf8Text(value)) as Confirmation),
-  };
+  const records = await fetchRecords(kv, [ADOPTION, ADOPTION_REPORTS], { serializable });
+  const reports = [...ADOPTION_REPORTS.allIn(records).values()];
+  return { step: ADOPTION.in(records), revision: ADOPTION.revisionIn(records), reports };
 }
 
 /**
@@ -78,19 +60,11 @@ export async function readProgress(kv: KvClient, { serializable = false } = {}):
  * and its deletion, also delete the keys of earlier masters. Errors: StoreError.
  */
 export async function writeStep(kv: KvClient, step: Step | undefined, revision: number): Promise<number | undefined> {
-  const outdated = step === undefined || step.stage === 'following' ? [REPORTS, MASTERS_PREFIX] : [];
-  const success = [...outdated.map(deleteUnder), step ? put(STEP, JSON.stringify(step)) : deleteUnder(STEP)];
-  const { succeeded, header } = await kv.txn({ compare: [unchangedSince(STEP, revision)], success, failure: [] }, CALL);
-  return succeeded ? header?.revision : undefined;
+  const outdated = step === undefined || step.stage === 'following' ? [ADOPTION_REPORTS.key, MASTERS_PREFIX] : [];
+  const writes = [...outdated.map(deletionOf), step ? ADOPTION.put(step) : ADOPTION.delete()];
+  return commit(kv, writes, { when: [unchangedSince(ADOPTION.key, revision)] });
 }
 
-/** Stores a report if its step is still the current one. Errors: StoreError. */
-export async function writeReport(kv: KvClient, report: Confirmation): Promise<void> {
-  const success = [put(REPORTS + report.peerUrl, JSON.stringify(report))];
-  await kv.txn({ compare: [unchangedSince(STEP, report.revision)], success, failure: [] }, CALL);
-}
-
-/** Deletes the report of a master that has gone back. Errors: StoreError. */
-export async function deleteReport(kv: KvClient, peerUrl: string): Promise<void> {
-  await kv.deleteRange({ ...EMPTY_DELETE_RANGE_REQUEST, key: REPORTS + peerUrl }, CALL);
-}
+/** Returns the error for an action that kube-apiservers on the same data could not follow. */
+export const createAdoptionError = (action: string): UsageError =>
+  new UsageError(`${action} is possible only after keelson adopt --finish`);

@@ -4,6 +4,7 @@ import { isLoopback } from '../../../config/member/exposure.ts';
 import { Settings, type SettingValues, settingNames } from '../../../config/settings.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import { formatAddress } from '../../../io/node/address.ts';
+import { hostOf } from '../../host/url.ts';
 import type { MasterPaths, MasterRecord } from './directory.ts';
 import { secondaryAddress } from './ip-families.ts';
 import { MEMBER_NAME } from './keys/credentials.ts';
@@ -86,13 +87,13 @@ export function listenFlags(
 /** Returns the settings of the master's member. */
 export function deriveMemberSettings(
   settings: Settings,
-  { paths, record }: { readonly paths: MasterPaths; readonly record: MasterRecord },
+  { machine, record }: { readonly machine: MasterPaths; readonly record: MasterRecord },
 ): Settings {
-  const file = (name: string): string => join(paths.pki, name);
+  const file = (name: string): string => join(machine.pki, name);
   return settings.with({
     ...listenFlags(settings, record),
     name: record.name,
-    'data-dir': paths.store,
+    'data-dir': machine.store,
     'advertise-client-urls': settings.given('advertise-client-urls') ?? [record.clientUrl],
     'initial-advertise-peer-urls': [record.peerUrl],
     ...(record.peers ? { 'initial-cluster': record.peers } : {}),
@@ -116,7 +117,7 @@ export function deriveMemberSettings(
 /** Returns the settings of the master's API server. */
 export function deriveApiServerSettings(
   settings: Settings,
-  { paths, record }: { readonly paths: MasterPaths; readonly record: Addresses & Pick<MasterRecord, 'shared'> },
+  { machine, record }: { readonly machine: MasterPaths; readonly record: Addresses & Pick<MasterRecord, 'shared'> },
 ): Settings {
   const { address, apiUrl, shared } = record;
   const secondary = settings.get('dual-stack') ? secondaryAddress(address) : undefined;
@@ -130,16 +131,13 @@ export function deriveApiServerSettings(
     'advertise-address': address,
     'bind-address': isLoopback(address) ? address : everywhere,
     'secure-port': portOf(apiUrl),
-    'cert-dir': paths.pki,
+    'cert-dir': machine.pki,
     // For the stores of --etcd-servers-overrides.
-    'etcd-cafile': join(paths.pki, 'store-ca.crt'),
-    'etcd-certfile': join(paths.pki, 'store-client.crt'),
-    'etcd-keyfile': join(paths.pki, 'store-client.key'),
+    'etcd-cafile': join(machine.pki, 'store-ca.crt'),
+    'etcd-certfile': join(machine.pki, 'store-client.crt'),
+    'etcd-keyfile': join(machine.pki, 'store-client.key'),
   });
 }
-
-/** Returns the host of a URL, without brackets. */
-export const hostOf = (url: string): string => new URL(url).hostname.replace(/^\[|\]$/g, '');
 
 const portOf = (url: string): number => Number(/:(\d+)\/?$/.exec(url)?.[1]);
 

@@ -1,13 +1,21 @@
-import { randomUUID } from 'node:crypto';
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { readBytes } from '../../../config/files.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import type { KvClientOptions } from '../../../etcd-client/grpc-client.ts';
-import { nodeDisk } from '../../../io/node/disk.ts';
+import type { FileReader } from '../../../io/interfaces.ts';
+import { nodeFiles } from '../../../io/node/files.ts';
+import type { Host } from '../../host/host.ts';
+import { lockedDirectory } from '../../process/locked-directory.ts';
 import type { Step } from './adoption.ts';
-import { createDamageError, loadText, parseChecked, readTextIfAny, writeChecked } from './checked-files.ts';
-import type { Lineage } from './generation.ts';
+import {
+  type Advice,
+  createDamageError,
+  loadText,
+  parseChecked,
+  readTextIfAny,
+  writeChecked,
+} from './checked-files.ts';
+import type { Lineage } from './generation/generation.ts';
 
 /** The state that a master persists in DIR/master.json. */
 export interface MasterRecord {
@@ -52,8 +60,9 @@ export interface KubeadmRecord {
   readonly etcdUrls: readonly string[];
 }
 
-/** The paths in a master's data directory. */
+/** The paths in a master's data directory, and the means to read them. */
 export interface MasterPaths {
+  readonly files: FileReader;
   readonly root: string;
   readonly record: string;
   readonly pki: string;
@@ -63,7 +72,8 @@ export interface MasterPaths {
 }
 
 /** Returns the paths in the absolute directory `root`. */
-export const pathsOf = (root: string): MasterPaths => ({
+export const pathsOf = (root: string, files = nodeFiles): MasterPaths => ({
+  files,
   root,
   record: join(root, 'master.json'),
   pki: join(root, 'pki'),
@@ -72,6 +82,15 @@ export const pathsOf = (root: string): MasterPaths => ({
   token: join(root, 'token'),
 });
 
+/** A machine with a master's directory. Every procedure does all its I/O through one. */
+export type MasterMachine = Host & MasterPaths;
+
+/** Returns the machine whose master has the absolute directory `root`. */
+export const machineAt = (host: Host, root: string): MasterMachine => ({ ...host, ...pathsOf(root, host.files) });
+
+/** A `pki/`, which may be a copy outside a master's directory. */
+export type PkiFolder = Pick<MasterPaths, 'pki' | 'files'>;
+
 /** A record as it is on disk. Releases up to 0.3.0 write no `stamp`, and keep one that they find. */
 interface StoredRecord extends MasterRecord {
   /** `id` is random for each directory, and `serial` counts the changes. */
@@ -79,11 +98,14 @@ interface StoredRecord extends MasterRecord {
 }
 
 /** The second copy of the record is among the member's data, so that it is moved and discarded with that. */
-const spareRecordOf = ({ store }: MasterPaths): string => join(store, 'master-spare.json');
+export const spareRecordOf = ({ store }: MasterPaths): string => join(store, 'master-spare.json');
 
 /** Returns the record, or undefined if there is none. Errors: UsageError; ExitError if no copy is usable. */
 export function readRecord(paths: MasterPaths): MasterRecord | undefined {
-  const stored = chooseRecord(paths, [readTextIfAny(paths.record), readTextIfAny(spareRecordOf(paths))]);
+  const stored = chooseRecord(
+    paths,
+    [paths.record, spareRecordOf(paths)].map((path) => readTextIfAny(path, paths.files)),
+  );
   return stored && withoutStamp(stored);
 }
 
@@ -96,13 +118,15 @@ function chooseRecord(paths: MasterPaths, texts: readonly (string | undefined)[]
   if (main.stamp.id === spare.stamp.id) return main.stamp.serial >= spare.stamp.serial ? main : spare;
   throw createDamageError(
     `${paths.record} describes the master ${main.name}, but ${spareRecordOf(paths)} describes ${spare.name}`,
-    'delete the file that is of another master',
+    { text: 'delete the file that is of another master' },
   );
 }
 
 /** The remedy for a master without a usable record. */
-export const REPLACE_MASTER =
-  'put it back from a backup of this master, or remove this master and join again with an empty directory';
+export const REPLACE_MASTER: Advice = {
+  action: 'rejoin',
+  text: 'put it back from a backup of this master, or remove this master and join again with an empty directory',
+};
 
 function parseRecord(paths: MasterPaths, text: string | undefined): StoredRecord | undefined {
   const record = parseChecked<StoredRecord>(text);
@@ -125,18 +149,19 @@ export function requireRecord(paths: MasterPaths): MasterRecord {
 }
 
 /** Replaces the record durably, and returns it. Errors: DiskError. */
-export async function writeRecord(paths: MasterPaths, record: MasterRecord, disk = nodeDisk): Promise<MasterRecord> {
-  await placeRecord(paths, record, disk);
+export async function writeRecord(paths: MasterMachine, record: MasterRecord): Promise<MasterRecord> {
+  await placeRecord(paths, record);
   return record;
 }
 
 /** Gives both copies the record, and returns those that differed. Errors: DiskError. */
-export async function placeRecord(paths: MasterPaths, record: MasterRecord, disk = nodeDisk): Promise<string[]> {
+export async function placeRecord(paths: MasterMachine, record: MasterRecord): Promise<string[]> {
+  const { disk, random } = paths;
   const files = [paths.record, ...((await disk.exists(join(paths.store, 'FORMAT'))) ? [spareRecordOf(paths)] : [])];
   const texts = await Promise.all(files.map((path) => loadText(path, disk)));
   const copies = texts.flatMap((text) => parseRecord(paths, text) ?? []);
   const isCurrent = (copy: StoredRecord): boolean => JSON.stringify(withoutStamp(copy)) === JSON.stringify(record);
-  const id = (copies.find(isCurrent) ?? copies.at(-1))?.stamp?.id ?? randomUUID();
+  const id = (copies.find(isCurrent) ?? copies.at(-1))?.stamp?.id ?? random.uuid();
   const serials = copies.map((copy) => (copy.stamp?.id === id ? copy.stamp.serial + Number(!isCurrent(copy)) : 0));
   const stored: StoredRecord = { ...record, stamp: { id, serial: Math.max(0, ...serials) } };
   const written: string[] = [];
@@ -145,7 +170,7 @@ export async function placeRecord(paths: MasterPaths, record: MasterRecord, disk
 }
 
 /** Reports whether a member has been started or restored in the directory. */
-export const hasStore = (paths: MasterPaths): boolean => existsSync(join(paths.store, 'FORMAT'));
+export const hasStore = (paths: MasterPaths): boolean => paths.files.exists(join(paths.store, 'FORMAT'));
 
 const FOREIGN: readonly (readonly [sign: string, owner: string])[] = [
   ['FORMAT', 'a member that was started without --init or --join'],
@@ -157,19 +182,33 @@ const FOREIGN: readonly (readonly [sign: string, owner: string])[] = [
  * Checks that the directory is usable.
  * Errors: UsageError if another kind of server keeps its data in the directory.
  */
-export function assertNotForeign({ root }: MasterPaths): void {
-  const [, owner] = FOREIGN.find(([sign]) => existsSync(join(root, sign))) ?? [];
+export function assertNotForeign({ root, files }: MasterPaths): void {
+  const [, owner] = FOREIGN.find(([sign]) => files.exists(join(root, sign))) ?? [];
   if (owner !== undefined) throw new UsageError(`--data-dir: ${root} holds the data of ${owner}; choose another`);
 }
 
 /** Returns how to reach the store: through this master, or else through the others. Errors: UsageError. */
 export function storeAccess(
-  { pki }: Pick<MasterPaths, 'pki'>,
+  { pki, files }: PkiFolder,
   { clientUrl, others }: Pick<MasterRecord, 'clientUrl' | 'others'>,
 ): KvClientOptions {
-  const read = (name: string): Buffer => readBytes(join(pki, name), '--data-dir');
+  const read = (name: string): Buffer => readBytes(join(pki, name), '--data-dir', files);
   return {
     endpoints: [clientUrl, ...others],
     tls: { ca: read('store-ca.crt'), cert: read('store-client.crt'), key: read('store-client.key') },
   };
+}
+
+/** Exists while `keelson snapshot restore` fills the directory. */
+export const restoringFileOf = ({ root }: MasterPaths): string => join(root, 'restoring');
+
+/** Runs a command's `work` on a stopped master, with its directory locked. Errors: UsageError; those of `work`. */
+export async function whileStopped<T>(paths: MasterMachine, work: (record: MasterRecord) => Promise<T>): Promise<T> {
+  requireRecord(paths);
+  const lock = await lockedDirectory(paths.root, 'stop this master first', paths.disk);
+  try {
+    return await work(requireRecord(paths));
+  } finally {
+    await lock.release();
+  }
 }

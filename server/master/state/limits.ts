@@ -1,5 +1,8 @@
+import { HOST_LIMITS } from '../../host/limits.ts';
+
 /** The limits for creating and joining a cluster. */
 export const MASTER_LIMITS = {
+  ...HOST_LIMITS,
   /** How long a token is valid unless --ttl is given. */
   tokenTtlMs: 24 * 3_600_000,
   /** How long an expired token is kept, so that its use is reported as expired rather than unknown. */
@@ -10,12 +13,6 @@ export const MASTER_LIMITS = {
   joinRequests: 16,
   /** The maximum size of a response from a master. */
   responseBytes: 16 * 1024 * 1024,
-  /** The timeout of one call to a master or to the store. */
-  callMs: 10_000,
-  /** The pause between attempts. */
-  retryMs: 250,
-  /** How long a joining master retries a cluster that is unreachable or temporarily rejects a membership change. */
-  reachMs: 30_000,
   /** How long a joining master waits for other joins, and how long it may take to catch up. */
   joinMs: 10 * 60_000,
   /** How often a blank machine asks the others for their state. */
@@ -24,16 +21,15 @@ export const MASTER_LIMITS = {
   discoveryReadMs: 3_000,
   /** How long a blank machine waits for the others. */
   formationMs: 24 * 3_600_000,
-  /** Maximum number of connections to a blank machine. Further ones are closed. */
-  blankConnections: 256,
   /** How long a moving master waits for a copy of itself to respond at its old address. */
   oldAddressMs: 3_000,
   /** How long the join lock outlives a master that died while it joined. */
   lockSeconds: 15,
   /** How much the masters' own records may add to a store that has reached its quota. */
   reserveBytes: 16 * 1024 * 1024,
-  /** How often a master looks for an abandoned join and for changed members. */
-  upkeepMs: 1_000,
+  /** How long a command waits for one master to respond, and how often it reads its own certificate again. */
+  respondMs: 5_000,
+  rereadMs: 500,
   /** How often a running master checks the files in its directory. */
   fileCheckMs: 10_000,
   /** How long a command tries to queue an audit event in the store, before it uses the directory. */

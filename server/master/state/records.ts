@@ -43,7 +43,9 @@ export const RECORDS = {
   // A proof names its timeline, so it does not count for the next one.
   proof: record('backup/proof', 'point'),
   base: record('backup/base', 'dropped'),
-  adoption: { key: '/keelson/adoption/', onRestore: 'detached' },
+  health: record('health/', 'dropped'),
+  adoption: { key: '/keelson/adoption/step', onRestore: 'detached' },
+  adoptionReports: { key: '/keelson/adoption/masters/', onRestore: 'detached' },
 } as const;
 
 /** The names of the records with a policy. */
@@ -54,6 +56,3 @@ export type RecordName<Policy extends RecordPolicy> = {
 /** Returns the keys and prefixes of the records with a policy. */
 export const keysWith = (policy: RecordPolicy): readonly string[] =>
   Object.values(RECORDS).flatMap(({ key, onRestore }) => (onRestore === policy ? [key] : []));
-
-/** Returns the prefix under which a record and its siblings are read together. */
-export const parentOf = (key: string): string => key.replace(/[^/]+$/, '');

@@ -1,12 +1,8 @@
-import { prefixEnd, utf8Bytes, utf8Text } from '../../../base/bytes.ts';
+import type { MasterAddress } from '../../../base/usage-report.ts';
 import type { CallOptions, KvClient } from '../../../etcd-client/kv-client.ts';
-import { decodeKeyValue, EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST, type KeyValue } from '../../../proto/gen/etcd.ts';
+import type { Member } from '../../../proto/gen/etcd.ts';
 import type { MasterRecord } from './directory.ts';
-import { MASTER_LIMITS } from './limits.ts';
-import { RECORDS } from './records.ts';
-
-/** Followed by a peer URL. The keys have no lease, so that the API server of a dead master stays known. */
-const PREFIX = RECORDS.apiServers.key;
+import { fetchRecords, type Records, StoreRecord } from './store.ts';
 
 /** The URL and the key prefix of a master's API server. */
 export interface Registration {
@@ -23,33 +19,65 @@ export const registrationOf = ({ apiUrl, clientUrl, shared }: MasterRecord): Reg
   storePrefix: (shared['etcd-prefix'] ?? '/registry').replace(/\/+$/, ''),
 });
 
-/** Records a master's API server, unless the store has it already. Errors: StoreError. */
-export async function registerApiServer(kv: KvClient, record: MasterRecord): Promise<void> {
-  const call = { timeoutMs: MASTER_LIMITS.callMs };
-  const text = JSON.stringify(registrationOf(record));
-  if (JSON.stringify((await readRegistrations(kv, call)).get(record.peerUrl)) === text) return;
-  await kv.put({ ...EMPTY_PUT_REQUEST, key: PREFIX + record.peerUrl, value: utf8Bytes(text) }, call);
-}
+/** By peer URL. The keys have no lease, so that the API server of a dead master stays known. */
+export const REGISTRATIONS = new StoreRecord<Registration>('apiServers');
 
 /** Returns the registrations by peer URL, including those of removed masters. Needs no quorum. Errors: StoreError. */
-export async function readRegistrations(kv: KvClient, call: CallOptions): Promise<ReadonlyMap<string, Registration>> {
-  const { kvs } = await kv.range(
-    { ...EMPTY_RANGE_REQUEST, key: PREFIX, rangeEnd: prefixEnd(PREFIX), serializable: true },
-    call,
-  );
-  return parseRegistrations(kvs.map(decodeKeyValue));
+export const readRegistrations = async (kv: KvClient, call: CallOptions): Promise<ReadonlyMap<string, Registration>> =>
+  registrationsIn(await fetchRecords(kv, [REGISTRATIONS], { ...call, serializable: true }));
+
+/** Returns the usable registrations among some records. */
+export const registrationsIn = (records: Records): ReadonlyMap<string, Registration> =>
+  new Map([...REGISTRATIONS.allIn(records)].filter(([, { apiUrl }]) => URL.canParse(apiUrl)));
+
+/** An API server. `isPortAssumed` is set if its master has not recorded its URL. */
+export interface LocatedServer {
+  readonly url: string;
+  readonly master?: string;
+  readonly isPortAssumed?: boolean;
 }
 
-/** Returns the registrations among some keys, by peer URL. */
-export function parseRegistrations(rows: readonly KeyValue[]): ReadonlyMap<string, Registration> {
-  const found = new Map<string, Registration>();
-  for (const { key, value } of rows.filter((row) => row.key.startsWith(PREFIX))) {
-    try {
-      const registration = JSON.parse(utf8Text(value)) as Registration;
-      if (URL.canParse(registration.apiUrl)) found.set(key.slice(PREFIX.length), registration);
-    } catch {
-      // Its master overwrites a damaged value.
-    }
-  }
-  return found;
+/**
+ * Returns the API server of each master. One that has not registered is assumed to use the port of another, unless they
+ * share a host: the probe would then reach the wrong server, so the master is `unknown`.
+ */
+export function locateApiServers(
+  members: readonly Member[],
+  registrations: ReadonlyMap<string, Registration>,
+): { readonly servers: readonly LocatedServer[]; readonly unknown: readonly string[] } {
+  const masters = members
+    .filter(({ name, isLearner }) => name !== '' && !isLearner)
+    .map(({ name, peerURLs: [peerUrl = ''] }) => ({
+      name,
+      host: peerUrl.replace(/^\w+:\/\/|:\d+$/g, ''),
+      url: registrations.get(peerUrl)?.apiUrl,
+    }));
+  const model = masters.find(({ url }) => url !== undefined)?.url;
+  if (model === undefined) return { servers: [], unknown: [] };
+  const servers = masters.flatMap(({ name: master, host, url }): readonly LocatedServer[] => {
+    if (url !== undefined) return [{ url, master }];
+    if (masters.filter((other) => other.host === host).length > 1) return [];
+    return [{ url: `https://${host}:${new URL(model).port || 443}`, master, isPortAssumed: true }];
+  });
+  return {
+    servers,
+    unknown: masters.map(({ name }) => name).filter((name) => !servers.some(({ master }) => master === name)),
+  };
+}
+
+/** Returns all masters with the URLs of their API servers. Needs no quorum. Errors: StoreError. */
+export async function listMasters(
+  kv: KvClient,
+  own: MasterRecord,
+  call: CallOptions,
+): Promise<readonly MasterAddress[]> {
+  const [{ members }, registrations] = await Promise.all([
+    kv.memberList({ linearizable: false }, call),
+    readRegistrations(kv, call),
+  ]);
+  const { servers, unknown } = locateApiServers(members, new Map(registrations).set(own.peerUrl, registrationOf(own)));
+  return [
+    ...servers.map(({ master: name = '', url }) => ({ name, url, ...(name === own.name && { isOwn: true }) })),
+    ...unknown.map((name) => ({ name })),
+  ];
 }

@@ -1,7 +1,7 @@
 import type { X509Certificate } from 'node:crypto';
 import { BACKDATE_MS } from '../../../pki/certificate.ts';
-import { REVOCATION_LIMITS } from '../revocation/limits.ts';
 import { parseChecked } from './checked-files.ts';
+import { StoreRecord } from './store.ts';
 
 /** A client certificate. */
 export interface ClientCertificate {
@@ -19,6 +19,9 @@ export type Revocation = { readonly user: string; readonly expiresMs: number } &
   | { readonly serial: string }
   | { readonly untilMs: number }
 );
+
+/** A revocation outlasts its certificate by this much, in case of a wrong clock. */
+const MARGIN_MS = 86_400_000;
 
 /** A master's copy of the revocations, in `pki/`. It exists once there has been one. */
 export const REVOKED_FILE = 'revoked.json';
@@ -66,5 +69,17 @@ export const idOf = ({ serial, user }: Pick<ClientCertificate, 'serial' | 'user'
 export function missingFrom(own: readonly Revocation[], others: readonly Revocation[], nowMs: number): Revocation[] {
   const keyOf = (one: Revocation): string => ('serial' in one ? idOf(one) : `@${one.untilMs}/${one.user}`);
   const known = new Set(own.map(keyOf));
-  return others.filter((one) => !known.has(keyOf(one)) && one.expiresMs + REVOCATION_LIMITS.marginMs > nowMs);
+  return others.filter((one) => !known.has(keyOf(one)) && one.expiresMs + MARGIN_MS > nowMs);
 }
+
+/** What a master's API server reports about itself. */
+export interface RevocationReport {
+  /** The revision of the revocations that it enforces. */
+  readonly revision: number;
+  /** The certificate with which the master's own commands call the API. */
+  readonly admin: ClientCertificate;
+}
+
+export const REVOCATIONS = new StoreRecord<readonly Revocation[]>('revocations');
+/** By peer URL. A master of release 0.3.0 has none. */
+export const REVOCATION_REPORTS = new StoreRecord<RevocationReport>('revocationReports');

@@ -1,25 +1,36 @@
-import { connectKvClient } from '../../../etcd-client/grpc-client.ts';
+import { isDeepStrictEqual } from 'node:util';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
-import { explainErrors } from '../../membership/steps.ts';
-import { SETTINGS_LIMITS } from '../settings/limits.ts';
-import type { MasterPaths } from './directory.ts';
-import { pathsOf, requireRecord, storeAccess } from './directory.ts';
+import { every } from '../../../io/timers.ts';
+import { isKeyPair } from '../../../pki/verify.ts';
+import { using } from '../../host/wait.ts';
+import { explainErrors } from '../../process/explain.ts';
+import { type MasterMachine, requireRecord, storeAccess } from './directory.ts';
+import { MASTER_LIMITS } from './limits.ts';
 
-/** Runs `work` and closes the client. */
-export const using = <T>(client: KvClient, work: (client: KvClient) => Promise<T>): Promise<T> =>
-  work(client).finally(() => client.close());
-
-/** Runs `work` on the store of the master in `root`. Errors: UsageError; ExitError that begins with `what`. */
-export async function onStore<T>(root: string, what: string, work: (kv: KvClient) => Promise<T>): Promise<T> {
-  const paths = pathsOf(root);
-  return explainErrors(using(connectKvClient(storeAccess(paths, requireRecord(paths))), work), what);
+/** Runs `work` on the master's store. Errors: UsageError; ExitError that begins with `what`. */
+export async function onStore<T>(machine: MasterMachine, what: string, work: (kv: KvClient) => Promise<T>): Promise<T> {
+  const record = requireRecord(machine);
+  const { endpoints, tls = {} } = storeAccess(machine, record);
+  // A rotation replaces the certificates, and the client reads this object for each new connection.
+  const stop = every(machine.clock, MASTER_LIMITS.rereadMs, () => {
+    try {
+      const next = storeAccess(machine, record).tls;
+      if (!isDeepStrictEqual(next, tls) && isKeyPair({ certificatePem: String(next?.cert), keyPem: String(next?.key) }))
+        Object.assign(tls, next);
+    } catch {
+      // The master repairs its files.
+    }
+  });
+  return explainErrors(using(machine.connect({ endpoints, tls }), work), what).finally(stop);
 }
 
+/** Connects to other members or stores with the master's certificate. Errors: UsageError. */
+export const connectTo = (machine: MasterMachine, endpoints: readonly string[]): KvClient =>
+  machine.connect({ ...storeAccess(machine, { clientUrl: '', others: [] }), endpoints });
+
 /** Reports whether a member responds at its client URLs. Errors: UsageError. */
-export function memberResponds(paths: MasterPaths, endpoints: readonly string[]): Promise<boolean> {
-  const member = connectKvClient({ ...storeAccess(paths, requireRecord(paths)), endpoints });
-  return using(member, (kv) => kv.status({ timeoutMs: SETTINGS_LIMITS.respondMs })).then(
-    () => true,
-    () => false,
-  );
+export async function memberResponds(machine: MasterMachine, endpoints: readonly string[]): Promise<boolean> {
+  if (endpoints.length === 0) return false;
+  const status = using(connectTo(machine, endpoints), (kv) => kv.status({ timeoutMs: MASTER_LIMITS.respondMs }));
+  return status.then(Boolean, () => false);
 }

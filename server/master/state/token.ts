@@ -1,15 +1,12 @@
-import { hash, randomBytes, timingSafeEqual, X509Certificate } from 'node:crypto';
-import { prefixEnd, utf8Bytes, utf8Text } from '../../../base/bytes.ts';
+import { hash, timingSafeEqual, X509Certificate } from 'node:crypto';
+import { utf8Text } from '../../../base/bytes.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
-import {
-  decodeKeyValue,
-  EMPTY_DELETE_RANGE_REQUEST,
-  EMPTY_PUT_REQUEST,
-  EMPTY_RANGE_REQUEST,
-} from '../../../proto/gen/etcd.ts';
+import { decodeKeyValue, EMPTY_DELETE_RANGE_REQUEST, EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
+import type { Host } from '../../host/host.ts';
+import { CALL } from '../../host/limits.ts';
 import { MASTER_LIMITS } from './limits.ts';
-import { RECORDS } from './records.ts';
+import { commit, fetchRecords, StoreRecord } from './store.ts';
 
 /** A token with which a master joins. */
 export interface JoinToken {
@@ -34,13 +31,14 @@ export interface StoredToken {
 export const NEVER_MS = Date.UTC(9999, 0);
 
 /** Outside the API servers' prefix, so that no permission in Kubernetes can read or create a master's token. */
-const PREFIX = RECORDS.tokens.key;
+export const TOKENS = new StoreRecord<StoredToken>('tokens');
+/** Marks each pre-shared id that was ever registered, so that a restart does not bring a deleted token back. */
+export const REGISTERED_TOKENS = new StoreRecord<string>('registeredTokens', { isText: true });
 const FORMAT = /^keelson1\.([0-9a-f]{64})\.([0-9a-f]{8})\.([0-9a-f]{32})$/;
 const NODE_TOKEN = /^[a-z0-9]{6}\.[a-z0-9]{16}$/;
-const CALL = { timeoutMs: MASTER_LIMITS.callMs };
 
 /** Returns the key of a token in the store. */
-export const tokenKey = (id: string): string => PREFIX + id;
+export const tokenKey = (id: string): string => TOKENS.key + id;
 
 /** Returns the token in the text form that users copy. */
 export const tokenText = ({ caHash, id, secret }: JoinToken): string => `keelson1.${caHash}.${id}.${secret}`;
@@ -69,21 +67,22 @@ export const caHashOf = (certificatePem: string): string =>
 /** Creates a token, and deletes those that expired long ago. Errors: StoreError. */
 export async function createToken(
   kv: KvClient,
-  { caPem, nowMs, ttlMs }: { readonly caPem: string; readonly nowMs: number; readonly ttlMs: number },
+  { clock, random }: Pick<Host, 'clock' | 'random'>,
+  { caPem, ttlMs }: { readonly caPem: string; readonly ttlMs: number },
 ): Promise<JoinToken> {
+  const nowMs = Math.floor(clock.wallMs());
   for (const { id, expiresMs } of await listTokens(kv))
     if (expiresMs + MASTER_LIMITS.expiredTokenMs < nowMs) await deleteToken(kv, id);
-  const [id, secret] = [randomBytes(4).toString('hex'), randomBytes(16).toString('hex')];
+  const [id, secret] = [random.hex(4), random.hex(16)];
   const caHash = caHashOf(caPem);
   const stored: StoredToken = { id, secretHash: hash('sha256', secret), expiresMs: nowMs + ttlMs, caHash };
-  await kv.put({ ...EMPTY_PUT_REQUEST, key: tokenKey(id), value: utf8Bytes(JSON.stringify(stored)) }, CALL);
+  await commit(kv, [TOKENS.put(stored, id)]);
   return { caHash, id, secret };
 }
 
 /** Returns all tokens, ordered by id. Errors: StoreError. */
 export async function listTokens(kv: KvClient): Promise<readonly StoredToken[]> {
-  const { kvs } = await kv.range({ ...EMPTY_RANGE_REQUEST, key: PREFIX, rangeEnd: prefixEnd(PREFIX) }, CALL);
-  return kvs.map(decodeToken);
+  return [...TOKENS.allIn(await fetchRecords(kv, [TOKENS])).values()];
 }
 
 /** Deletes a token and reports whether it existed. Errors: StoreError. */

@@ -4,27 +4,26 @@ import { readRouteReports } from '../../../apiserver/controller-runner/route-rep
 import { readReports } from '../../../apiserver/store/unreadable-report.ts';
 import { StoreError } from '../../../base/store-error.ts';
 import { EXIT, ExitError } from '../../../config/usage-error.ts';
-import { connectKvClient } from '../../../etcd-client/grpc-client.ts';
 import type { CallOptions, KvClient } from '../../../etcd-client/kv-client.ts';
 import { statusOf } from '../../../etcd-client/status.ts';
-import { nodeClock } from '../../../io/node/clock.ts';
-import { sleep } from '../../../io/timers.ts';
 import type { Access } from '../../../kube-client/access.ts';
 import { AlarmAction, AlarmType, type Member } from '../../../proto/gen/etcd.ts';
 import { type RecordedStore, recordedStores } from '../../apiserver/store-record.ts';
-import { readBackupRecord } from '../backup/records.ts';
+import { pollUntil, using } from '../../host/wait.ts';
+import { PROOF, readBackupRecord } from '../backup/records.ts';
 import { readGeneration, readNotices } from '../generation/records.ts';
-import { readSettingsStatus } from '../settings/report.ts';
-import { readProgress } from '../state/adoption.ts';
+import { awaitedIn, ROLLOUTS } from '../rollout/kinds.ts';
+import { problemsOf } from '../settings/report.ts';
+import { type ClusterState, readCluster } from '../state/cluster.ts';
 import type { MasterRecord } from '../state/directory.ts';
-import { describeGeneration } from '../state/generation.ts';
-import { readRegistrations, registrationOf } from '../state/registration.ts';
-import { using } from '../state/store-client.ts';
-import { locateApiServers, observeApiServer } from './api-servers.ts';
+import { describeGeneration } from '../state/generation/generation.ts';
+import { stepOf, stopReasonOf } from '../state/keys/rotation.ts';
+import { locateApiServers, readRegistrations, registrationOf } from '../state/registration.ts';
+import { releaseStateOf } from '../state/settings/release.ts';
+import { observeApiServer } from './api-servers.ts';
 import { findUnshared } from './backup.ts';
 import { STATUS_LIMITS } from './limits.ts';
 import { listMembers, probeMember, type StoreTarget } from './members.ts';
-import { readRotationStep } from './metrics.ts';
 import {
   type ApiServerStatus,
   type BackupStatus,
@@ -93,7 +92,7 @@ export async function observeStore(
   const leader = leaderOf(members);
   const notChecked = [...members.flatMap(gapsOf), ...members.flatMap(backupGapsOf)];
   const endpoints = bestEndpoints(members) ?? target.connection.endpoints;
-  return using(connectKvClient({ ...target.connection, endpoints }), async (kv) => {
+  return using(target.host.connect({ ...target.connection, endpoints }), async (kv) => {
     const read: Survey['read'] = (subject, work) =>
       work(kv, { timeoutMs: target.timeoutMs }).catch((error: Error) => {
         const cause = error instanceof StoreError ? statusOf(error).text : error.message;
@@ -120,11 +119,12 @@ export async function observeStore(
 
 /** Probes the members, and again for a short time while one has not found the leader's uploads. */
 async function probeMembers(target: StoreTarget, listed: readonly Member[]): Promise<readonly MemberStatus[]> {
-  const { sharedWaitMs, sharedRetryMs } = STATUS_LIMITS;
-  for (const untilMs = nodeClock.nowMs() + sharedWaitMs; ; await sleep(nodeClock, sharedRetryMs)) {
+  const times = { timeoutMs: STATUS_LIMITS.sharedWaitMs, pauseMs: STATUS_LIMITS.sharedRetryMs };
+  const probe = async (isLast: boolean): Promise<readonly MemberStatus[] | undefined> => {
     const members = await Promise.all(listed.map((member) => probeMember(target, member)));
-    if (findUnshared(members, leaderOf(members)?.backup).length === 0 || nodeClock.nowMs() >= untilMs) return members;
-  }
+    return isLast || findUnshared(members, leaderOf(members)?.backup).length === 0 ? members : undefined;
+  };
+  return (await pollUntil(target.host.clock, times, probe)) ?? [];
 }
 
 function leaderOf(members: readonly MemberStatus[]): MemberStatus | undefined {
@@ -135,7 +135,7 @@ function leaderOf(members: readonly MemberStatus[]): MemberStatus | undefined {
 /** Adds the details of the proof. They name objects, so the metrics lack them. */
 async function addProof(backup: BackupStatus | undefined, read: Survey['read']): Promise<BackupStatus | undefined> {
   if (backup?.proof === undefined) return backup;
-  const record = await read('the proof of the backup', (kv, call) => readBackupRecord(kv, 'proof', call));
+  const record = await read('the proof of the backup', (kv, call) => readBackupRecord(kv, PROOF, call));
   const { subject: _, ...details } = record?.value ?? {};
   return { ...backup, proof: { ...details, ...backup.proof } };
 }
@@ -175,7 +175,7 @@ async function observeControlPlane(
   target: StatusTarget,
   { listed, notChecked, read }: Survey,
 ): Promise<Partial<Observation>> {
-  const { master, timeoutMs, apiAccess: access = { isInsecure: true } } = target;
+  const { host, master, timeoutMs, apiAccess: access = { isInsecure: true } } = target;
   const registrations = new Map(await read('the list of API servers', readRegistrations));
   if (master !== undefined) registrations.set(master.peerUrl, registrationOf(master));
   const { servers: ofMasters, unknown } = locateApiServers(listed, registrations);
@@ -189,17 +189,14 @@ async function observeControlPlane(
   const hasMasters = servers === ofMasters;
   const prefix =
     listed.map(({ peerURLs: [url = ''] }) => registrations.get(url)).find(Boolean)?.storePrefix ?? '/registry';
-  const [apiServers, controllers, routes = [], step, settings, generations, progress] = await Promise.all([
-    Promise.all(servers.map((server) => observeApiServer(server, { access, timeoutMs, notChecked }))),
+  const [apiServers, controllers, routes = [], state, generations] = await Promise.all([
+    Promise.all(servers.map((server) => observeApiServer(server, { host, access, timeoutMs, notChecked }))),
     read('controllers', (kv, call) => readControllers(kv, prefix, call)),
     read('routes to Pods', readRouteReports),
-    hasMasters ? read('the rotation of the CAs', readRotationStep) : undefined,
-    hasMasters ? read('settings', readSettingsStatus) : undefined,
+    hasMasters ? read('rollouts', (kv, call) => readCluster(kv, { ...call, serializable: true })) : undefined,
     hasMasters ? read('generations', readGenerations) : undefined,
-    master?.adoption && read('the adoption', (kv) => readProgress(kv, { serializable: true })),
   ]);
-  const { hasUncheckedArchive, ...ofSettings } = settings ?? {};
-  if (hasUncheckedArchive) notChecked.push(UNCHECKED_ARCHIVE);
+  if (state?.settings.record?.hasUnchecked) notChecked.push(UNCHECKED_ARCHIVE);
   return {
     apiServers,
     controllers: controllers && nameServers(controllers, apiServers),
@@ -208,10 +205,24 @@ async function observeControlPlane(
         report.missing.map((route) => ({ ...route, server: serverOf(report, apiServers) })),
       ),
     }),
-    rotationStep: step || undefined,
-    adoption: progress?.step?.stage,
-    ...ofSettings,
+    ...(state && describeRollouts(state)),
     ...generations,
+  };
+}
+
+function describeRollouts(state: ClusterState): Partial<Observation> {
+  const { rotation, adoption, settings, masters } = state;
+  const failing = masters
+    .map(({ name, health }) => [name, health?.failing ?? {}] as const)
+    .filter(([, errors]) => Object.keys(errors).length > 0);
+  return {
+    rotationStep: stepOf(rotation) || undefined,
+    rotationStopped: rotation && stopReasonOf(rotation),
+    rotationAwaits: ROLLOUTS.keys.isUnderway(state) ? awaitedIn(state, 'keys').map(({ name }) => name) : undefined,
+    adoption: adoption?.stage,
+    kubernetes: releaseStateOf(settings.record),
+    settingsProblems: problemsOf(settings),
+    ...(failing.length > 0 && { reconcilerErrors: Object.fromEntries(failing) }),
   };
 }
 
@@ -246,8 +257,11 @@ function nameServers(
 const serverOf = ({ identity, address }: Candidate, servers: readonly ApiServerStatus[]): string =>
   servers.find(({ url }) => url === `https://${address}`)?.master ?? address ?? identity;
 
-const observeOtherStore = ({ connection, timeoutMs }: StoreTarget, store: RecordedStore): Promise<OtherStoreStatus> =>
-  observeStore({ connection: { ...connection, endpoints: store.endpoints }, timeoutMs }).then(
+const observeOtherStore = (
+  { connection, host, timeoutMs }: StoreTarget,
+  store: RecordedStore,
+): Promise<OtherStoreStatus> =>
+  observeStore({ connection: { ...connection, endpoints: store.endpoints }, host, timeoutMs }).then(
     (status) => ({ ...store, status }),
     (error: Error) => ({ ...store, error: error.message }),
   );

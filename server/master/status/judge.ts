@@ -1,17 +1,22 @@
 import { describeEndedNode } from '../../../base/node-life.ts';
 import { mergeShortages } from '../../../kube-client/usage/merge.ts';
 import { describeShortage } from '../../../kube-client/usage/text.ts';
-import { describeGeneration } from '../state/generation.ts';
+import { describeGeneration } from '../state/generation/generation.ts';
 import { describeProof, findUnshared } from './backup.ts';
 import { STATUS_LIMITS } from './limits.ts';
 import { type MemberStatus, nameOf, type Observation } from './observation.ts';
-import { PROBLEMS, type Problem, type ProblemKind } from './problems.ts';
+import { PROBLEMS, type Problem, type ProblemKind, type Remedy } from './problems.ts';
 
 /** Returns the problems of a cluster, those of the store first. It returns none only if no check has failed. */
 export function findProblems(cluster: Observation, nowMs: number): readonly Problem[] {
   const problems = [
     ...judgeStore(cluster),
-    ...cluster.members.flatMap((member) => [...judgeMember(member, cluster), ...judgeMaster(member, nowMs)]),
+    ...cluster.members.flatMap((member) =>
+      [...judgeMember(member, cluster), ...judgeMaster(member, cluster, nowMs)].map((found) => ({
+        ...found,
+        master: nameOf(member),
+      })),
+    ),
     ...judgeBackup(cluster),
     ...judgeApiServers(cluster),
     ...judgeChanges(cluster),
@@ -36,31 +41,41 @@ export function findNotes({ members }: Observation, nowMs: number): readonly str
   );
 }
 
-const problemOf = (kind: ProblemKind, problem: string, remedy: string = PROBLEMS[kind].remedy): Problem => ({
-  kind,
-  problem,
-  remedy,
-});
+function problemOf(kind: ProblemKind, problem: string, given: Remedy | string = PROBLEMS[kind]): Problem {
+  const { remedy, actions }: Remedy = typeof given === 'string' ? { remedy: given } : given;
+  return { kind, problem, remedy, ...(actions && { actions }) };
+}
 
 /** The usual remedies would give a replaced cluster its majority back, and both would accept writes. */
-const remedyIfReplaced = ({ members }: Observation): string | undefined =>
+const remedyIfReplaced = ({ members }: Observation): Remedy | undefined =>
   members.some(({ isDisplaced }) => isDisplaced)
-    ? 'if the cluster was restored, start no old member: stop each, move its data away and join again; otherwise correct the addresses, and start the missing members'
+    ? {
+        actions: ['rejoin'],
+        remedy:
+          'if the cluster was restored, start no old member: stop each, move its data away and join again; otherwise correct the addresses, and start the missing members',
+      }
     : undefined;
 
-function remedyForDown({ isUntrusted }: MemberStatus, cluster: Observation): string | undefined {
+function remedyForDown({ isUntrusted }: MemberStatus, cluster: Observation): Remedy | undefined {
   if (!isUntrusted) return remedyIfReplaced(cluster);
-  return 'it has another CA; if it lost its data and founded a new cluster, run keelson cluster remove here, move its data away and join again; after keelson cluster resume, instead stop all masters and repeat that command on each';
+  return {
+    actions: ['remove', 'rejoin', 'resume'],
+    remedy:
+      'it has another CA; if it lost its data and founded a new cluster, run keelson cluster remove here, move its data away and join again; after keelson cluster resume, instead stop all masters and repeat that command on each',
+  };
 }
 
 function* judgeStore(cluster: Observation): Iterable<Problem> {
   const { leader, alarms, unlistedMaster } = cluster;
   if (unlistedMaster !== undefined)
-    yield problemOf(
-      'member-down',
-      `${unlistedMaster}, the master of this directory, is not a member of the cluster`,
-      'if it was removed, or the cluster was restored or recovered, stop it, move its data away and join again',
-    );
+    yield {
+      master: unlistedMaster,
+      ...problemOf('member-down', `${unlistedMaster}, the master of this directory, is not a member of the cluster`, {
+        actions: ['rejoin'],
+        remedy:
+          'if it was removed, or the cluster was restored or recovered, stop it, move its data away and join again',
+      }),
+    };
   for (const { url, ...other } of cluster.otherGenerations ?? [])
     yield problemOf(
       'two-generations',
@@ -113,7 +128,16 @@ function commonClockOffset({ members }: Observation): number {
   return offsets.sort((a, b) => a - b)[offsets.length >> 1] ?? 0;
 }
 
-function* judgeMaster({ name, restarts = [], certificate }: MemberStatus, nowMs: number): Iterable<Problem> {
+function* judgeMaster(
+  { name, restarts = [], certificate, failingReconcilers = [] }: MemberStatus,
+  { reconcilerErrors }: Observation,
+  nowMs: number,
+): Iterable<Problem> {
+  for (const reconciler of failingReconcilers)
+    yield problemOf(
+      'reconciler-failing',
+      `the reconciler ${reconciler} of ${name} keeps failing: ${reconcilerErrors?.[name]?.[reconciler] ?? 'see its log'}`,
+    );
   for (const { part, count, secondsAgo } of restarts)
     if (secondsAgo < STATUS_LIMITS.recentExitSeconds)
       yield problemOf(
@@ -183,17 +207,29 @@ function* judgeApiServers({ apiServers, controllers, unreadable, missingRoutes =
 }
 
 /** Finds unfinished changes of the version, the CAs and the settings. */
-function* judgeChanges({ members, rotationStep, settingsProblems = [] }: Observation): Iterable<Problem> {
+function* judgeChanges(cluster: Observation): Iterable<Problem> {
+  const { members, rotationStep, settingsProblems = [] } = cluster;
   const versions = new Set(members.flatMap(({ keelsonVersion }) => keelsonVersion ?? []));
   if (versions.size > 1)
     yield problemOf('mixed-versions', `the members run the versions ${[...versions].join(' and ')}`);
-  if (rotationStep !== undefined)
-    yield problemOf(
-      'ca-rotation',
-      'the rotation of the CAs is unfinished',
-      rotationStep === 1 ? 'run keelson certs rotate --ca again' : undefined,
-    );
-  for (const { problem, remedy } of settingsProblems) yield problemOf('settings', problem, remedy);
+  if (rotationStep !== undefined) yield judgeRotation(cluster);
+  for (const found of settingsProblems) yield problemOf('settings', found.problem, found);
+}
+
+function judgeRotation({ rotationStep: step, rotationStopped: reason, rotationAwaits: awaited }: Observation): Problem {
+  const problem = 'the rotation of the CAs is unfinished';
+  if (reason !== undefined)
+    return problemOf('ca-rotation', `${problem}, and has stopped at step ${step} of 3: ${reason}`, {
+      remedy: `fix that, and run keelson certs rotate --ca${step === 3 ? ' --finish' : ''} again`,
+      actions: [step === 3 ? 'finish-rotation' : 'rotate-cas'],
+    });
+  if (step === 2 && awaited === undefined) return problemOf('ca-rotation', problem);
+  const waiting = awaited?.length ? `, and waits for ${awaited.join(', ')}` : '';
+  return problemOf(
+    'ca-rotation',
+    `${problem}: it is at step ${step} of 3${waiting}`,
+    'start or remove masters that are down; the masters then continue by themselves',
+  );
 }
 
 function* judgeOtherStores({ otherStores = [] }: Observation, nowMs: number): Iterable<Problem> {

@@ -1,24 +1,25 @@
 import { classOf } from '../../../config/error-class.ts';
 import { EXIT, ExitError } from '../../../config/usage-error.ts';
-import { connectKvClient, type KvClientOptions } from '../../../etcd-client/grpc-client.ts';
+import type { KvClientOptions } from '../../../etcd-client/grpc-client.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
-import { knock } from '../../../kube-client/ready.ts';
 import type { Member, MemberListResponse, StatusResponse } from '../../../proto/gen/etcd.ts';
-import { CallError, diagnose } from '../../process/connection.ts';
-import { using } from '../state/store-client.ts';
+import type { Host } from '../../host/host.ts';
+import { using } from '../../host/wait.ts';
+import { CallError } from '../../process/connection.ts';
 import type { MemberStatus } from './observation.ts';
 import { scrapeMember } from './scrape.ts';
 
 /** A store, and the timeout of each response. */
 export interface StoreTarget {
+  readonly host: Host;
   readonly connection: KvClientOptions;
   readonly timeoutMs: number;
 }
 
 /** Calls one member. Errors: CallError. */
-const callAt = <T>({ connection }: StoreTarget, url: string, call: (kv: KvClient) => Promise<T>): Promise<T> =>
-  using(connectKvClient({ ...connection, endpoints: [url] }), call).catch(async (error: unknown) => {
-    throw await diagnose(error, connection, url);
+const callAt = <T>({ connection, host }: StoreTarget, url: string, call: (kv: KvClient) => Promise<T>): Promise<T> =>
+  using(host.connect({ ...connection, endpoints: [url] }), call).catch(async (error: unknown) => {
+    throw await host.diagnose(error, connection, url);
   });
 
 /** Returns the member list of the first endpoint that responds, which needs no leader. Errors: ExitError. */
@@ -63,8 +64,14 @@ export async function probeMember(target: StoreTarget, member: Member): Promise<
     error,
     ...(isDisplaced && { isDisplaced }),
     ...(kind === 'untrusted' && { isUntrusted: true }),
-    isFrozen: kind === 'timeout' && published !== undefined && (await knock(published)) === '',
+    isFrozen: kind === 'timeout' && published !== undefined && (await acceptsConnections(target, published)),
   };
+}
+
+async function acceptsConnections({ host, timeoutMs }: StoreTarget, url: string): Promise<boolean> {
+  const connection = await host.network.connect(new URL(url).host, { timeoutMs }).catch(() => undefined);
+  connection?.close();
+  return connection !== undefined;
 }
 
 async function measure(target: StoreTarget, url: string, status: StatusResponse): Promise<Partial<MemberStatus>> {
@@ -77,7 +84,7 @@ async function measure(target: StoreTarget, url: string, status: StatusResponse)
       (error: Error) => error.message,
     );
   const [metrics, readError] = await Promise.all([
-    scrapeMember(url, { tls: connection.tls, timeoutMs }),
+    scrapeMember(url, { host: target.host, tls: connection.tls, timeoutMs }),
     leader === 0n || isLearner ? undefined : tryRead(),
   ]);
   return {

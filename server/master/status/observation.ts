@@ -7,6 +7,7 @@ import type { RecordedStore } from '../../apiserver/store-record.ts';
 import type { ProofRecord } from '../backup/records.ts';
 import type { SettingsProblem } from '../settings/report.ts';
 import type { Step } from '../state/adoption.ts';
+import type { Health } from '../state/cluster.ts';
 import type { ReleaseState } from '../state/settings/release.ts';
 
 /** The observed state of a cluster. With its problems, it is the JSON of `keelson status`. */
@@ -29,6 +30,12 @@ export interface Observation {
   readonly missingRoutes?: readonly (MissingRoute & { readonly server: string })[];
   /** The step, from 1, of an unfinished rotation of the CAs. */
   readonly rotationStep?: number | undefined;
+  /** Why the masters have stopped that rotation. */
+  readonly rotationStopped?: string | undefined;
+  /** The masters for which they are waiting, while they continue it by themselves. */
+  readonly rotationAwaits?: readonly string[] | undefined;
+  /** The last errors of the reconcilers that keep failing, by master and name. Absent if there are none. */
+  readonly reconcilerErrors?: Readonly<Record<string, Health['failing']>>;
   /** The number of the masters' generation, which each restore and recovery raises. */
   readonly generation?: number | undefined;
   /** Other generations that are running, or that claim in the archive to replace this one. Absent if there are none. */
@@ -117,6 +124,8 @@ export interface MemberMetrics {
   readonly clockOffsetSeconds?: number | undefined;
   /** The certificate of a master that expires first, with an ISO 8601 time. */
   readonly certificate?: { readonly name: string; readonly expires: string } | undefined;
+  /** The reconcilers of a master that keep failing. Absent if there are none. */
+  readonly failingReconcilers?: readonly string[];
   /** The parts of a master that have exited unexpectedly. */
   readonly restarts?: readonly { readonly part: string; readonly count: number; readonly secondsAgo: number }[];
 }

@@ -1,18 +1,27 @@
+import type { OperatorAction } from '../../../config/error-class.ts';
+
 /** Every kind of problem, with its alert in docs/operating/prometheus-rules.yml and its usual remedy. */
 export const PROBLEMS = {
   'member-down': {
     alert: 'EtcdMemberDown',
+    actions: ['start', 'remove'],
     remedy:
       'start it, read its log (a full disk, a wrong date), or open its client port; if it is gone for good, run keelson cluster remove',
   },
-  'member-frozen': { alert: 'EtcdMemberDown', remedy: "check its machine's memory, CPU and disk, and restart it" },
+  'member-frozen': {
+    alert: 'EtcdMemberDown',
+    actions: ['restart'],
+    remedy: "check its machine's memory, CPU and disk, and restart it",
+  },
   'no-quorum': {
     alert: 'EtcdNoLeader',
+    actions: ['start', 'recover'],
     remedy:
       'run keelson status on another machine, in case this one is cut off; then start and connect a majority of the members, unless the cluster has been restored or recovered elsewhere; if most masters are lost for good, run keelson cluster recover',
   },
   'two-generations': {
     alert: 'KeelsonTwoGenerations',
+    actions: ['stop-other-generation'],
     remedy:
       'decide which one is the real cluster, stop all masters of the other, and move their data away; remove the timeline of a trial with keelson backup remove; if you abandon a later generation that served clients, stop the remaining masters and run keelson cluster resume on each (docs/backup/generations.md)',
   },
@@ -23,16 +32,25 @@ export const PROBLEMS = {
   },
   'member-lagging': {
     alert: 'KeelsonMemberLagging',
+    actions: ['restart'],
     remedy: 'check its disk, network and log; restart it if it does not catch up',
   },
   'slow-disk': { alert: 'EtcdSlowDisk', remedy: 'stop other users of the disk, or use a faster one' },
-  learner: { alert: 'KeelsonLearnerLeft', remedy: 'finish its join, or run keelson cluster remove' },
+  learner: {
+    alert: 'KeelsonLearnerLeft',
+    actions: ['start', 'remove'],
+    remedy: 'finish its join, or run keelson cluster remove',
+  },
   'no-space': {
     alert: 'KeelsonNoSpace',
     remedy:
       'free disk space or memory, delete data, or raise --quota-backend-bytes; on etcd, then run etcdctl alarm disarm',
   },
-  corrupt: { alert: 'KeelsonMemberFenced', remedy: 'read its log, and restart it to repair it from the other members' },
+  corrupt: {
+    alert: 'KeelsonMemberFenced',
+    actions: ['restart'],
+    remedy: 'read its log, and restart it to repair it from the other members',
+  },
   quota: { alert: 'EtcdQuotaLow', remedy: 'delete data, or raise --quota-backend-bytes' },
   'clock-skew': { alert: 'KeelsonClockSkew', remedy: 'synchronize the clocks' },
   'mixed-versions': { alert: 'KeelsonMixedVersions', remedy: 'finish the upgrade, one member at a time' },
@@ -47,6 +65,7 @@ export const PROBLEMS = {
   },
   'backup-unproven': {
     alert: 'KeelsonBackupUnproven',
+    actions: ['back-up'],
     remedy: 'wait for the first proof; after a failure, fix its cause and run keelson backup now',
   },
   'backup-unshared': {
@@ -90,21 +109,34 @@ export const PROBLEMS = {
   },
   certificate: {
     alert: 'KeelsonCertificateExpiring',
+    actions: ['rotate-certificates', 'rotate-cas'],
     remedy: 'run keelson certs rotate on that master; add --ca if keelson certs list shows that a CA expires',
   },
   'ca-rotation': {
     alert: 'KeelsonRotationUnfinished',
+    actions: ['finish-rotation'],
     remedy: 'when all clients have new credentials, run keelson certs rotate --ca --finish',
   },
   settings: { alert: 'KeelsonSettingsDiffer', remedy: 'run keelson config diff' },
+  'reconciler-failing': {
+    alert: 'KeelsonReconcilerFailing',
+    remedy: 'fix that cause, which its log has too; the master keeps trying',
+  },
   'check-failed': { alert: 'KeelsonMetricsMissing', remedy: 'check the credentials, or raise --timeout' },
-} as const satisfies Record<string, { readonly alert: string; readonly remedy: string }>;
+} as const satisfies Record<string, Remedy & { readonly alert: string }>;
 
 export type ProblemKind = keyof typeof PROBLEMS;
 
 /** One finding. `kind` is stable for scripts; the texts are not. */
-export interface Problem {
+export interface Problem extends Remedy {
   readonly kind: ProblemKind;
   readonly problem: string;
+  /** The member that the actions concern. */
+  readonly master?: string | undefined;
+}
+
+export interface Remedy {
   readonly remedy: string;
+  /** Those of its steps that are Keelson's procedures. A later one is for when the earlier do not help. */
+  readonly actions?: readonly OperatorAction[] | undefined;
 }

@@ -1,7 +1,8 @@
-import { TLSSocket } from 'node:tls';
+import type { TLSSocket } from 'node:tls';
 import { METRIC_PREFIX } from '../../../backup/write/status.ts';
 import type { ClientTls } from '../../../etcd-client/channel.ts';
-import { sendOnce } from '../../../kube-client/connections.ts';
+import type { Host } from '../../host/host.ts';
+import { FAILING_METRIC } from '../reconciler/reconciler.ts';
 import { MEMBER_NAME } from '../state/keys/credentials.ts';
 import { STATUS_LIMITS } from './limits.ts';
 import type { BackupStatus, MemberMetrics } from './observation.ts';
@@ -12,17 +13,17 @@ export const UNREPORTED_VERSION = '<=0.2.0';
 /** Reads the metrics of the member at `url`, and the clock and certificate that the response reveals. */
 export async function scrapeMember(
   url: string,
-  { tls, timeoutMs }: { readonly tls: ClientTls | undefined; readonly timeoutMs: number },
+  { host, tls, timeoutMs }: { readonly host: Host; readonly tls: ClientTls | undefined; readonly timeoutMs: number },
 ): Promise<MemberMetrics> {
   const [ca, cert, key] = [tls?.ca, tls?.cert, tls?.key].map((pem) => pem && Buffer.from(pem).toString());
   const served: Sample[] = [];
-  const onResponse = (socket: unknown): void => {
-    const shown = socket instanceof TLSSocket ? socket.getPeerCertificate() : undefined;
+  const onResponse = (socket: object): void => {
+    const shown = (socket as Partial<TLSSocket>).getPeerCertificate?.();
     if (shown?.subject?.CN === MEMBER_NAME) served.push(['store-server.crt', Date.parse(shown.valid_to) / 1000]);
   };
-  const sentMs = Date.now();
+  const sentMs = host.clock.wallMs();
   try {
-    const { status, headers, text } = await sendOnce(
+    const { status, headers, text } = await host.send(
       { ca, cert, key, isInsecure: tls?.insecureSkipVerify },
       {
         url: new URL('/metrics', url).href,
@@ -35,7 +36,7 @@ export async function scrapeMember(
     if (status !== 200) return { metricsError: `/metrics returned ${status}` };
     const clockMs = Date.parse(headers.date ?? '');
     // The clock was read at some time during the request, and rounded down to a second.
-    const offsetMs = Math.max(0, clockMs - Date.now()) + Math.min(0, clockMs + 1000 - sentMs);
+    const offsetMs = Math.max(0, clockMs - host.clock.wallMs()) + Math.min(0, clockMs + 1000 - sentMs);
     const expiries = [...served, ...samplesOf(text, 'keelson_master_certificate_expiry_timestamp_seconds')];
     const [first] = expiries.sort((a, b) => a[1] - b[1]);
     return {
@@ -52,6 +53,7 @@ function parseMetrics(text: string, clockMs: number): MemberMetrics {
   const quotaBytes = numberOf(text, 'etcd_server_quota_backend_bytes') ?? 0;
   const liveBytes = numberOf(text, 'keelson_quota_used_bytes');
   const usedBytes = liveBytes ?? numberOf(text, 'etcd_mvcc_db_total_size_in_bytes') ?? 0;
+  const failingReconcilers = samplesOf(text, FAILING_METRIC.name).flatMap(([name, value]) => (value === 1 ? name : []));
   const exits = new Map(samplesOf(text, 'keelson_master_part_last_exit_timestamp_seconds'));
   return {
     keelsonVersion:
@@ -66,6 +68,7 @@ function parseMetrics(text: string, clockMs: number): MemberMetrics {
     isDiskSlow: numberOf(text, 'keelson_disk_slow') === 1,
     followerLag: Object.fromEntries(samplesOf(text, 'keelson_follower_lag_entries')),
     backup: parseBackup(text),
+    ...(failingReconcilers.length > 0 && { failingReconcilers }),
     restarts: samplesOf(text, 'keelson_master_part_restarts_total')
       .filter(([, count]) => count > 0)
       .map(([part, count]) => ({

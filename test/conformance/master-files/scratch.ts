@@ -6,13 +6,13 @@ import { nodeClock } from '../../../io/node/clock.ts';
 import { initialSettings } from '../../../server/master/settings/convert.ts';
 import { LocalSettings } from '../../../server/master/settings/local.ts';
 import { fetchSettings } from '../../../server/master/settings/start-check.ts';
-import { checkFiles, confirmFiles, repairKeys } from '../../../server/master/start/file-check.ts';
+import { confirmFiles, repairKeys } from '../../../server/master/start/file-check.ts';
+import { readState } from '../../../server/master/state/cluster.ts';
 import { type MasterPaths, pathsOf, requireRecord, writeRecord } from '../../../server/master/state/directory.ts';
 import { readSealKey } from '../../../server/master/state/keys/authorities.ts';
 import { masterLeaves, writeAdminKubeconfig } from '../../../server/master/state/keys/credentials.ts';
 import { ensureLeaves } from '../../../server/master/state/keys/leaves.ts';
 import { readStartCopy } from '../../../server/master/state/settings/copy.ts';
-import { readState } from '../../../server/master/state/settings/record.ts';
 import { createLogger } from '../../../server/process/log.ts';
 import { type Contents, putFile, readDirectory } from './cluster.ts';
 

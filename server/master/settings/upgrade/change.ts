@@ -1,8 +1,15 @@
 /** The steps of a change of the release. Each can be repeated. */
+
 import type { Release } from '../../../../apiserver/scheme/releases.ts';
-import { createFailure } from '../../../membership/steps.ts';
+import { createFailure } from '../../../../config/usage-error.ts';
+import { pollUntil } from '../../../host/wait.ts';
+import { awaitTurn } from '../../rollout/command.ts';
+import { findConflict } from '../../rollout/kinds.ts';
+import { ROLLOUT_LIMITS } from '../../rollout/limits.ts';
+import { nextVersion } from '../../state/settings/record.ts';
 import { releaseIn, requireRelease, withRelease } from '../../state/settings/release.ts';
-import { amend, propose, readSettled, type Settled, waitForChange } from '../change.ts';
+import type { ClusterSettings } from '../../state/settings/values.ts';
+import { propose, readSettled, type Settled, storeVersions, waitForChange, waitForCopies } from '../change.ts';
 import { checkUpgrade, objectsOf, type UpgradeIo } from './check.ts';
 import { blockersOf, type Finding } from './finding.ts';
 import { removeLeftovers, summarizeLeftovers, surveyObjects } from './objects.ts';
@@ -19,8 +26,6 @@ export interface Upgrade {
 
 export interface UpgradeOptions {
   readonly isDryRun: boolean;
-  /** Brings the objects that only the API can change up to date. */
-  readonly publish: (release: Release) => Promise<void>;
 }
 
 /**
@@ -29,13 +34,13 @@ export interface UpgradeOptions {
  */
 export async function changeRelease(io: UpgradeIo, to: Release, options: UpgradeOptions): Promise<Upgrade> {
   const { isDryRun } = options;
-  let settled = await readSettled(io);
-  if (!isDryRun && settled.state.record?.changeVersion !== undefined) settled = await waitForChange(io);
+  if (!isDryRun) await awaitTurn(io, 'upgrade');
+  const settled = await readSettled(io);
   const { values, formerRelease } = settled.current;
   const served = requireRelease(values);
-  if (served === to && settled.state.record?.changeVersion === undefined) {
+  if (served === to && findConflict(settled.state, 'upgrade') === undefined) {
     if (formerRelease === undefined) return { from: to, to, outcome: 'unchanged', findings: [] };
-    if (!isDryRun) return finish(io, { from: formerRelease, to }, options);
+    if (!isDryRun) return finishUpgrade(io, { from: formerRelease, to });
     const { users, rest } = await survey(io, { from: formerRelease, to });
     return {
       from: formerRelease,
@@ -47,17 +52,26 @@ export async function changeRelease(io: UpgradeIo, to: Release, options: Upgrade
   const findings = await checkUpgrade(io, settled, to);
   const isBlocked = blockersOf(findings).length > 0;
   if (isBlocked || isDryRun) return { from: served, to, outcome: isBlocked ? 'blocked' : 'possible', findings };
-  await switchMasters(io, settled, to);
-  const result = await finish(io, { from: served, to }, options);
+  await switchMasters(io, settled, { to });
+  const result = await finishUpgrade(io, { from: served, to });
   return { ...result, findings: [...findings.filter(({ type }) => type === 'caller'), ...result.findings] };
 }
 
 type Step = Pick<Upgrade, 'from' | 'to'>;
 
-async function switchMasters(io: UpgradeIo, settled: Settled, to: Release): Promise<void> {
+async function switchMasters(
+  io: UpgradeIo,
+  settled: Settled,
+  { to, isReturning }: Pick<Step, 'to'> & Pick<ClusterSettings, 'isReturning'>,
+): Promise<void> {
   const { current } = settled;
-  io.say(`changing to Kubernetes ${to}, one master at a time; after an interruption, run this command again`);
-  const next = { ...current, values: withRelease(current.values, to), formerRelease: releaseIn(current.values) };
+  io.say(`changing to Kubernetes ${to}, one master at a time; they continue even if you interrupt the command`);
+  const next = {
+    ...current,
+    values: withRelease(current.values, to),
+    formerRelease: releaseIn(current.values),
+    isReturning,
+  };
   await propose(io, settled, next);
 }
 
@@ -65,23 +79,36 @@ async function switchMasters(io: UpgradeIo, settled: Settled, to: Release): Prom
  * Until its last master had changed, the cluster accepted objects that use the old release. Now it no longer does, so
  * this check is conclusive. Those objects are still intact, and the masters return to them.
  */
-async function finish(io: UpgradeIo, step: Step, options: UpgradeOptions): Promise<Upgrade> {
-  const findings = await settle(io, step, options);
+export async function finishUpgrade(io: UpgradeIo, step: Step): Promise<Upgrade> {
+  const findings = await settleUpgrade(io, step);
   if (blockersOf(findings).length === 0) return { ...step, outcome: 'changed', findings };
   io.say(`objects that need Kubernetes ${step.from} were written meanwhile`);
-  await switchMasters(io, await requireServed(io, step.to), step.from);
-  const others = await settle(io, { from: step.to, to: step.from }, options);
+  await switchMasters(io, await requireServed(io, step.to), { to: step.from, isReturning: true });
+  const others = await settleUpgrade(io, { from: step.to, to: step.from });
   return { ...step, outcome: 'returned', findings: [...findings, ...others] };
 }
 
 /** Tidies up and marks the change as finished, unless an object prevents that. Returns the blockers, or what it removed. */
-async function settle(io: UpgradeIo, step: Step, { publish }: UpgradeOptions): Promise<readonly Finding[]> {
+export async function settleUpgrade(io: UpgradeIo, step: Step): Promise<readonly Finding[]> {
   const { objects, users, rest, leftovers } = await survey(io, step);
   if (users.length > 0) return users;
   await removeLeftovers(objects, leftovers);
-  await publish(step.to);
-  const settled = await requireServed(io, step.to);
-  await amend(io, settled, { ...settled.current, formerRelease: undefined });
+  await io.publish(step.to);
+  // A master and the command may both get here. The new version has the same values, so no master has to try it.
+  const isMarked = await pollUntil(io.clock, { timeoutMs: ROLLOUT_LIMITS.checkMs }, async () => {
+    const {
+      state,
+      current: { formerRelease, isReturning: _, ...kept },
+    } = await requireServed(io, step.to);
+    const current = { ...kept, version: nextVersion(state.settings) };
+    return (
+      formerRelease !== step.from ||
+      (await storeVersions(io.kv, state, { current, sealKey: io.sealKey() })) ||
+      undefined
+    );
+  });
+  if (!isMarked) throw createFailure('the settings keep changing; see keelson status');
+  await waitForCopies(io);
   return rest;
 }
 

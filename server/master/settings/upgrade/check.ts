@@ -9,10 +9,13 @@ import { messageOf } from '../../../../base/error-message.ts';
 import type { UsageReport } from '../../../../base/usage-report.ts';
 import type { KvClient } from '../../../../etcd-client/kv-client.ts';
 import { isReport, type UsageGap } from '../../../../kube-client/usage/ask.ts';
+import type { RolloutIo } from '../../rollout/command.ts';
+import { findConflict, OPERATION_NAMES, ROLLOUTS } from '../../rollout/kinds.ts';
+import type { MasterMachine } from '../../state/directory.ts';
 import { openReport } from '../../state/settings/record.ts';
 import { releaseIn } from '../../state/settings/release.ts';
 import type { ClusterSettings } from '../../state/settings/values.ts';
-import type { ChangeIo, Settled } from '../change.ts';
+import type { Settled } from '../change.ts';
 import { transformersOf } from '../stored-secrets.ts';
 import { blocker, type Finding } from './finding.ts';
 import { goesAway, type Transition } from './losses.ts';
@@ -20,9 +23,11 @@ import { type Objects, summarizeLeftovers, surveyObjects } from './objects.ts';
 import { tryRelease } from './settings.ts';
 
 /** What a command needs to change the release. */
-export interface UpgradeIo extends ChangeIo {
+export interface UpgradeIo extends RolloutIo {
   /** A master's directory, in which settings can be tried. */
-  readonly root: string;
+  readonly machine: MasterMachine;
+  /** Brings the objects that only the API can change up to date. */
+  publish(release: Release): Promise<void>;
   /** Connects to a store of --etcd-servers-overrides. The client stays open until the command ends. */
   connect(endpoints: readonly string[]): KvClient;
   /** Asks each master's API server who uses it. */
@@ -59,8 +64,9 @@ function* checkStep({ state, current }: Settled, target: Release): Iterable<Find
     const next = RELEASES[RELEASES.indexOf(from) + Math.sign(distance)];
     yield blocker('cluster', 'release', `it changes by one at a time; go to ${next} first`);
   }
-  if (state.record?.changeVersion !== undefined)
-    yield blocker('cluster', 'settings', 'the masters are still applying a change');
+  const other = findConflict(state, 'upgrade');
+  if (other !== undefined)
+    yield blocker('cluster', 'settings', `the masters are still applying ${OPERATION_NAMES[other]}`);
   else if (current.formerRelease !== undefined && current.formerRelease !== target)
     yield blocker('cluster', 'release', `the last change is unfinished; run keelson upgrade --to ${from} first`);
 }
@@ -70,11 +76,13 @@ async function checkMasters(
   { state }: Settled,
   { target, usage }: { readonly target: Release; readonly usage: ReadonlyMap<string, UsageReport | UsageGap> },
 ): Promise<readonly Finding[]> {
-  const problems = state.masters.map(async ({ name, clientUrls, report }) => {
+  const problems = state.masters.map(async (master) => {
+    const { name, clientUrls, report } = master;
+    const obstacle = ROLLOUTS.upgrade.findObstacle?.(master, io.sealKey());
     const answer = usage.get(name);
     if (!(await io.responds(clientUrls))) return `it does not respond; start it, or run keelson cluster remove ${name}`;
-    if (report === undefined) return 'it is still starting, or its Keelson must be upgraded first';
-    if (!(report.releases ?? [DEFAULT_RELEASE]).includes(target))
+    if (obstacle !== undefined) return `it ${obstacle}`;
+    if (!(report?.releases ?? [DEFAULT_RELEASE]).includes(target))
       return `its Keelson cannot serve Kubernetes ${target}; install the version of this command`;
     if (answer === undefined || isReport(answer)) return undefined;
     return `its API server does not answer: ${answer.problem}`;
@@ -88,8 +96,8 @@ async function checkMasters(
 async function checkSettings(io: UpgradeIo, { state, current }: Settled, target: Release): Promise<readonly Finding[]> {
   const errorsOf = async (values: ClusterSettings['values']): Promise<readonly string[]> => {
     const [before, after] = [
-      await tryRelease(io.root, { ...current, values }, releaseIn(current.values)),
-      await tryRelease(io.root, { ...current, values }, target),
+      await tryRelease(io.machine, { ...current, values }, releaseIn(current.values)),
+      await tryRelease(io.machine, { ...current, values }, target),
     ].map(({ errors }) => errors.map((error) => messageOf(error.place === undefined ? error : error.cause)));
     // The others depend on a master's own flags, which are not known here.
     return (after ?? []).filter((message) => !before?.includes(message));
@@ -97,7 +105,7 @@ async function checkSettings(io: UpgradeIo, { state, current }: Settled, target:
   const shared = await errorsOf(current.values);
   const findings = shared.map((message) => blocker('setting', 'settings', message));
   for (const { name, report } of state.masters) {
-    const own = (await errorsOf(openReport(report, io.sealKey) ?? {})).filter((message) => !shared.includes(message));
+    const own = (await errorsOf(openReport(report, io.sealKey()) ?? {})).filter((message) => !shared.includes(message));
     findings.push(...own.map((message) => blocker('setting', `settings of ${name}`, message)));
   }
   return findings;
@@ -109,8 +117,8 @@ export async function objectsOf(
   cluster: ClusterSettings,
   releases: { readonly from: Release; readonly to: Release },
 ): Promise<Objects | undefined> {
-  const { settings: before } = await tryRelease(io.root, cluster, releases.from);
-  const { settings: after } = await tryRelease(io.root, cluster, releases.to);
+  const { settings: before } = await tryRelease(io.machine, cluster, releases.from);
+  const { settings: after } = await tryRelease(io.machine, cluster, releases.to);
   if (before === undefined || after === undefined) return undefined;
   const others = before.overrides.stores.map(({ endpoints, kinds }) => ({ kinds, kv: io.connect(endpoints) }));
   return {

@@ -7,6 +7,8 @@ export const UPGRADE_LIMITS = {
   writeBatch: 16,
   /** How often an object that others keep changing is read and rewritten. */
   writeAttempts: 10,
+  /** The longest pause between a master's attempts to finish an upgrade. Each reads all objects. */
+  retryMs: 60_000,
   /** A finding names this many fields of an object. */
   namedFields: 5,
 } as const;

@@ -17,6 +17,7 @@ import {
   unreadableText,
 } from '../../../../apiserver/store-check/stored-resources.ts';
 import { bytesOf, utf8Text } from '../../../../base/bytes.ts';
+import { createFailure } from '../../../../config/usage-error.ts';
 import type { KvClient } from '../../../../etcd-client/kv-client.ts';
 import {
   decodeKeyValue,
@@ -26,7 +27,7 @@ import {
   type KeyValue,
   type RequestOp,
 } from '../../../../proto/gen/etcd.ts';
-import { CALL, createFailure } from '../../../membership/steps.ts';
+import { CALL } from '../../../host/limits.ts';
 import { unchangedSince } from '../../state/store.ts';
 import { blocker, type Finding } from './finding.ts';
 import { UPGRADE_LIMITS } from './limits.ts';

@@ -4,6 +4,7 @@ import type { Release } from '../../../../apiserver/scheme/releases.ts';
 import { type ApiServerSettings, apiServerSettings } from '../../../../config/apiserver/options.ts';
 import { Settings } from '../../../../config/settings.ts';
 import { UsageError } from '../../../../config/usage-error.ts';
+import type { MasterMachine } from '../../state/directory.ts';
 import { withRelease } from '../../state/settings/release.ts';
 import { applyChanges, type ClusterSettings, textIn } from '../../state/settings/values.ts';
 import { trySettings } from '../convert.ts';
@@ -15,14 +16,17 @@ export interface Trial {
   readonly errors: readonly UsageError[];
 }
 
-/** Reads the settings as an API server of `release` would. `root` is a master's directory. Errors: DiskError. */
-export async function tryRelease(root: string, cluster: ClusterSettings, release: Release): Promise<Trial> {
+/** Reads the settings as an API server of `release` would. Errors: DiskError. */
+export async function tryRelease(machine: MasterMachine, cluster: ClusterSettings, release: Release): Promise<Trial> {
   const errors: UsageError[] = [];
   // A server reports only its first error, so each round omits the cause of the last one.
   for (let values = withRelease(cluster.values, release); ; ) {
     try {
       const given = Settings.of('master');
-      return { settings: await trySettings({ ...cluster, values }, { root, given, read: apiServerSettings }), errors };
+      return {
+        settings: await trySettings({ ...cluster, values }, { machine, given, read: apiServerSettings }),
+        errors,
+      };
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
       errors.push(error);

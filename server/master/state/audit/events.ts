@@ -1,8 +1,8 @@
-import { randomUUID } from 'node:crypto';
 import type { AuditLog, AuditSettings } from '../../../../apiserver/audit/audit-log.ts';
 import type { AuditEvent } from '../../../../apiserver/audit/event.ts';
-import { microTime, type RequestFacts } from '../../../../apiserver/audit/record.ts';
+import type { RequestFacts } from '../../../../apiserver/audit/record.ts';
 import { parseRequest } from '../../../../apiserver/filters/request-info.ts';
+import type { Host } from '../../../host/host.ts';
 import { MASTER_LIMITS } from '../limits.ts';
 
 /** The annotations of an event, without their prefix. */
@@ -20,9 +20,12 @@ const ANNOTATION_PREFIX = 'masters.keelson/';
 const SECRETS = /(?<=\b[0-9a-f]{8}\.)[0-9a-f]{32}\b|(?<=\b[a-z0-9]{6}\.)[a-z0-9]{16}\b/gi;
 
 /** Returns the id and the time of an operation that begins now. */
-export const stamp = (): Pick<Operation, 'auditId' | 'receivedAt'> => ({
-  auditId: randomUUID(),
-  receivedAt: microTime(),
+export const stamp = ({
+  random,
+  clock,
+}: Pick<Host, 'random' | 'clock'>): Pick<Operation, 'auditId' | 'receivedAt'> => ({
+  auditId: random.uuid(),
+  receivedAt: new Date(clock.wallMs()).toISOString().replace('Z', '000Z'),
 });
 
 /** Shortens a text from outside, and removes the secrets of tokens from it. */

@@ -1,4 +1,3 @@
-import { lchown, readdir, rm, stat } from 'node:fs/promises';
 import { hostname, userInfo } from 'node:os';
 import { join } from 'node:path';
 import type { AuditLog } from '../../../../apiserver/audit/audit-log.ts';
@@ -7,9 +6,10 @@ import { prefixEnd, utf8Text } from '../../../../base/bytes.ts';
 import { messageOf } from '../../../../base/error-message.ts';
 import type { KvClient } from '../../../../etcd-client/kv-client.ts';
 import { decodeKeyValue, EMPTY_DELETE_RANGE_REQUEST, EMPTY_RANGE_REQUEST } from '../../../../proto/gen/etcd.ts';
+import type { Host } from '../../../host/host.ts';
 import type { Logger } from '../../../process/log.ts';
 import { loadText, parseChecked, writeChecked } from '../checked-files.ts';
-import { type MasterPaths, type MasterRecord, pathsOf, requireRecord } from '../directory.ts';
+import { type MasterMachine, type MasterRecord, requireRecord } from '../directory.ts';
 import { MASTER_LIMITS } from '../limits.ts';
 import { RECORDS } from '../records.ts';
 import { put, unchangedSince } from '../store.ts';
@@ -27,7 +27,7 @@ export interface Action {
 }
 
 interface Origin {
-  readonly paths: MasterPaths;
+  readonly machine: MasterMachine;
   readonly record: MasterRecord;
 }
 
@@ -42,23 +42,20 @@ const PREFIX = RECORDS.audit.key;
 const FILE = /^audit-\d{20}-[\w-]+\.json$/;
 const CALL = { timeoutMs: MASTER_LIMITS.auditCallMs };
 
-/** Runs a command on the master in `root`, and queues its start and its result. Errors: UsageError; those of `work`. */
+/** Runs a command on a master, and queues its start and its result. Errors: UsageError; those of `work`. */
 export async function runAudited<T>(
-  root: string,
+  machine: MasterMachine,
   action: Action & { readonly detailsOf?: (value: T) => Details },
   work: () => Promise<T>,
 ): Promise<T> {
-  const paths = pathsOf(root);
-  const origin = { paths, record: requireRecord(paths) };
-  const operation = operationOf(origin, action, localUser());
+  const origin = { machine, record: requireRecord(machine) };
+  const operation = operationOf(origin, action, localUser(machine));
   let usesStore = true;
   const enqueue = async (change: Partial<Operation>): Promise<void> => {
     const entry = entryOf(origin, { ...operation, ...change });
-    usesStore &&= await onStore(root, '', (kv) => store(kv, entry, 0)).catch(() => false);
+    usesStore &&= await onStore(machine, '', (kv) => store(kv, entry, 0)).catch(() => false);
     if (!usesStore)
-      await spool(paths, entry).catch((error: Error) =>
-        process.stderr.write(`keelson: warning: an audit event is lost: ${error.message}\n`),
-      );
+      await spool(machine, entry).catch((error: Error) => machine.warn(`an audit event is lost: ${error.message}`));
   };
   await enqueue({});
   const value = await work().catch(async (error: unknown) => {
@@ -72,29 +69,29 @@ export async function runAudited<T>(
 /** Queues something that a running master has done or observed. */
 export async function auditOwn(master: Origin & { readonly logger: Logger }, action: Action): Promise<void> {
   const operation = operationOf(master, action, { name: `keelson:master:${master.record.name}`, extra: {} });
-  await spool(master.paths, entryOf(master, { ...operation, result: { code: 200 } })).catch((err: unknown) =>
+  await spool(master.machine, entryOf(master, { ...operation, result: { code: 200 } })).catch((err: unknown) =>
     master.logger.error({ err }, 'audit events are lost'),
   );
 }
 
 /**
  * Records the queued operations, at least once each. Without an audit log, it leaves them to other masters for a
- * bounded time. Errors: StoreError, file system errors.
+ * bounded time. Errors: StoreError, DiskError.
  */
 export async function recordQueued(origin: Origin, kv: KvClient, auditOf: () => AuditLog | undefined): Promise<void> {
-  const { paths, record } = origin;
-  for (const name of await spooledIn(paths)) {
-    const file = join(paths.root, name);
-    const operation = parseChecked<Partial<Queued>>(await loadText(file))?.operation;
+  const { machine, record } = origin;
+  for (const name of await spooledIn(machine)) {
+    const file = join(machine.root, name);
+    const operation = parseChecked<Partial<Queued>>(await loadText(file, machine.disk))?.operation;
     if (operation !== undefined) await store(kv, entryOf(origin, operation), 0);
-    await rm(file);
+    await machine.disk.remove(file);
     if (operation === undefined) throw new Error(`${file} was damaged, so its audit event is lost`);
   }
   const range = { key: PREFIX, rangeEnd: prefixEnd(PREFIX), serializable: true, limit: MASTER_LIMITS.auditEvents };
   const { kvs, count } = await kv.range({ ...EMPTY_RANGE_REQUEST, ...range }, CALL);
   for (const [i, { key, value, modRevision }] of kvs.map(decodeKeyValue).entries()) {
     const { operation, owner, sinceMs } = JSON.parse(utf8Text(value)) as Queued;
-    const ageMs = Math.abs(Date.now() - sinceMs);
+    const ageMs = Math.abs(machine.clock.wallMs() - sinceMs);
     const mayWait = count - i <= MASTER_LIMITS.auditEvents;
     if (auditOf() === undefined) {
       if (mayWait && ageMs < MASTER_LIMITS.auditKeepMs) return;
@@ -112,10 +109,10 @@ export async function recordQueued(origin: Origin, kv: KvClient, auditOf: () => 
 
 type User = Pick<UserInfo, 'name' | 'extra'>;
 
-function operationOf({ record }: Origin, { verb, path, details = {} }: Action, user: User): Operation {
+function operationOf({ machine, record }: Origin, { verb, path, details = {} }: Action, user: User): Operation {
   const texts = Object.entries({ ...details, master: record.name });
   return {
-    ...stamp(),
+    ...stamp(machine),
     verb,
     requestUri: `/keelson/v1/${path}`,
     user: { ...user, uid: '', groups: ['system:masters', 'system:authenticated'] },
@@ -125,8 +122,8 @@ function operationOf({ record }: Origin, { verb, path, details = {} }: Action, u
   };
 }
 
-function localUser(): User {
-  const sudoUser = process.env['SUDO_USER'];
+function localUser({ environment }: Host): User {
+  const sudoUser = environment['SUDO_USER'];
   const extra = { host: [hostname()], ...(sudoUser ? { 'sudo-user': [sudoUser] } : {}) };
   try {
     return { name: `keelson:local:${userInfo().username}`, extra };
@@ -136,10 +133,10 @@ function localUser(): User {
   }
 }
 
-const entryOf = ({ record }: Origin, operation: Operation): Queued => ({
+const entryOf = ({ machine, record }: Origin, operation: Operation): Queued => ({
   operation,
   owner: record.peerUrl,
-  sinceMs: Date.now(),
+  sinceMs: machine.clock.wallMs(),
 });
 
 /** Names sort by time, and a start sorts before its result. */
@@ -153,14 +150,14 @@ async function store(kv: KvClient, entry: Queued, revision: number): Promise<boo
   return (await kv.txn({ compare: [unchangedSince(key, revision)], success, failure: [] }, CALL)).succeeded;
 }
 
-async function spool(paths: MasterPaths, entry: Queued): Promise<void> {
-  if ((await spooledIn(paths)).length >= MASTER_LIMITS.auditEvents) throw new Error(`too many wait in ${paths.root}`);
-  const file = join(paths.root, `audit-${nameOf(entry)}.json`);
-  await writeChecked(file, entry);
+async function spool(machine: MasterMachine, entry: Queued): Promise<void> {
+  if ((await spooledIn(machine)).length >= MASTER_LIMITS.auditEvents)
+    throw new Error(`too many wait in ${machine.root}`);
+  const file = join(machine.root, `audit-${nameOf(entry)}.json`);
+  await writeChecked(file, entry, machine.disk);
   // The master must be able to read what a command under sudo wrote.
-  const { uid, gid } = await stat(paths.record).catch(() => stat(paths.root));
-  if (process.getuid?.() === 0 && uid !== 0) await lchown(file, uid, gid);
+  await machine.copyOwner(file, machine.files.exists(machine.record) ? machine.record : machine.root);
 }
 
-const spooledIn = async ({ root }: MasterPaths): Promise<readonly string[]> =>
-  (await readdir(root)).filter((name) => FILE.test(name)).sort();
+const spooledIn = async ({ root, disk }: MasterMachine): Promise<readonly string[]> =>
+  (await disk.list(root)).filter((name) => FILE.test(name));

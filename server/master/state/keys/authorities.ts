@@ -1,13 +1,18 @@
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
-import type { Disk } from '../../../../io/interfaces.ts';
-import { nodeDisk } from '../../../../io/node/disk.ts';
 import { createCa, crossSign, type KeyPair } from '../../../../pki/certificate.ts';
 import { type KeyType, keyTypeOf } from '../../../../pki/keys.ts';
 import { createServiceAccountKey } from '../../../../pki/store.ts';
 import { isKeyOfBundle, isKeyPair, isSignedWithin } from '../../../../pki/verify.ts';
-import { createDamageError, loadText, parseChecked, readTextIfAny, writeChecked, writeText } from '../checked-files.ts';
-import type { MasterPaths } from '../directory.ts';
+import {
+  type Advice,
+  createDamageError,
+  parseChecked,
+  readTextIfAny,
+  writeChecked,
+  writeText,
+} from '../checked-files.ts';
+import type { MasterMachine, PkiFolder } from '../directory.ts';
 import { createSealKey } from './sealing.ts';
 
 /** The store has its own CA, so that no Kubernetes user can access it. */
@@ -109,7 +114,10 @@ const KEY_FILES = [...SHARED_FILES, SPARE_FILE, PENDING_FILE];
 const MAX_DIFFERING = 2;
 
 /** The remedy for shared files that a master cannot repair. */
-export const REPLACE_PKI = 'replace the whole folder with pki/ of another master, or with your newest copy';
+export const REPLACE_PKI: Advice = {
+  action: 'replace-pki',
+  text: 'replace the whole folder with pki/ of another master, or with your newest copy',
+};
 
 /** The keys in a directory. */
 export interface StoredKeys {
@@ -121,24 +129,17 @@ export interface StoredKeys {
 /** Returns the text of a file in `pki/`, or undefined if it is missing. */
 export type ReadKeyFile = (name: string) => string | undefined;
 
-type Pki = Pick<MasterPaths, 'pki'>;
+type WritablePki = PkiFolder & Pick<MasterMachine, 'disk'>;
 
 /** Reads the shared files, and takes damaged ones from the spare. Errors: UsageError; ExitError that names a file. */
-export const readAuthorities = (paths: Pki): Authorities => readKeys(paths).authorities;
+export const readAuthorities = (folder: PkiFolder): Authorities => readKeys(folder).authorities;
 
 /** Like `readAuthorities`. `hasSpare` reports whether they are those of the spare. */
-export function readKeys({ pki }: Pki): StoredKeys & { readonly hasSpare: boolean } {
-  const texts = new Map(KEY_FILES.map((name) => [name, readTextIfAny(join(pki, name))]));
-  return chooseKeys(pki, (name) => texts.get(name));
-}
+export const readKeys = (folder: PkiFolder): StoredKeys & { readonly hasSpare: boolean } =>
+  chooseKeys(folder.pki, readFolder(folder));
 
-/** Like `readAuthorities`, on a `Disk`. Errors: DiskError; ExitError. */
-export const loadAuthorities = async (paths: Pki, disk: Disk): Promise<Authorities> =>
-  chooseKeys(paths.pki, await loadKeyFiles(paths, disk)).authorities;
-
-async function loadKeyFiles({ pki }: Pki, disk: Disk): Promise<ReadKeyFile> {
-  const loaded = KEY_FILES.map(async (name) => [name, await loadText(join(pki, name), disk)] as const);
-  const texts = new Map(await Promise.all(loaded));
+function readFolder({ pki, files }: PkiFolder): ReadKeyFile {
+  const texts = new Map(KEY_FILES.map((name) => [name, readTextIfAny(join(pki, name), files)]));
   return (name) => texts.get(name);
 }
 
@@ -180,42 +181,42 @@ export function findCaFaults(name: string, text: (name: string) => string): read
 }
 
 /** Reports whether a directory has any of the shared files. Errors: UsageError. */
-export const hasAuthorities = ({ pki }: Pki): boolean =>
-  KEY_FILES.some((name) => readTextIfAny(join(pki, name)) !== undefined);
+export const hasAuthorities = ({ pki, files }: PkiFolder): boolean =>
+  KEY_FILES.some((name) => readTextIfAny(join(pki, name), files) !== undefined);
 
 /** Writes all shared files, unless the directory has some already. Errors: DiskError. */
-export async function placeAuthorities(paths: Pki, make: () => Authorities, disk = nodeDisk): Promise<void> {
-  await disk.makeDirectory(paths.pki);
-  const read = await loadKeyFiles(paths, disk);
-  if (KEY_FILES.every((name) => read(name) === undefined)) await replaceAuthorities(paths, make(), disk);
+export async function placeAuthorities(folder: WritablePki, make: () => Authorities): Promise<void> {
+  await folder.disk.makeDirectory(folder.pki);
+  if (!hasAuthorities(folder)) await replaceAuthorities(folder, make());
 }
 
 /** Replaces the shared files. If this is interrupted, `finishReplacing` completes it. Errors: DiskError. */
-export async function replaceAuthorities(paths: Pki, authorities: Authorities, disk = nodeDisk): Promise<void> {
-  await writeChecked(join(paths.pki, PENDING_FILE), authorities, disk);
-  await finishReplacing(paths, disk);
+export async function replaceAuthorities(folder: WritablePki, authorities: Authorities): Promise<void> {
+  await writeChecked(join(folder.pki, PENDING_FILE), authorities, folder.disk);
+  await finishReplacing(folder);
 }
 
 /**
  * Completes a replacement of the shared files, if one has begun, and repairs them from the spare. Returns the files that
  * it has written. Errors: DiskError; ExitError that names a file.
  */
-export async function finishReplacing(paths: Pki, disk = nodeDisk): Promise<readonly string[]> {
-  const read = await loadKeyFiles(paths, disk);
-  const keys = chooseKeys(paths.pki, read);
+export async function finishReplacing(folder: WritablePki): Promise<readonly string[]> {
+  const { disk } = folder;
+  const read = readFolder(folder);
+  const keys = chooseKeys(folder.pki, read);
   const differing = SHARED_FILES.filter((name) => read(name) !== keys.authorities[name]);
-  await Promise.all(differing.map((name) => writeText(join(paths.pki, name), keys.authorities[name], disk)));
-  if (parseChecked(read(PENDING_FILE)) !== undefined) await writeSpare(paths, keys, disk);
+  await Promise.all(differing.map((name) => writeText(join(folder.pki, name), keys.authorities[name], disk)));
+  if (parseChecked(read(PENDING_FILE)) !== undefined) await writeSpare(folder, keys);
   if (read(PENDING_FILE) !== undefined) {
-    await disk.remove(join(paths.pki, PENDING_FILE));
-    await disk.syncDirectory(paths.pki);
+    await disk.remove(join(folder.pki, PENDING_FILE));
+    await disk.syncDirectory(folder.pki);
   }
-  return differing.map((name) => join(paths.pki, name));
+  return differing.map((name) => join(folder.pki, name));
 }
 
 /** Writes the spare, and reports whether it differed. Errors: DiskError. */
-export const writeSpare = ({ pki }: Pki, { origin, authorities }: StoredKeys, disk = nodeDisk): Promise<boolean> =>
+export const writeSpare = ({ pki, disk }: WritablePki, { origin, authorities }: StoredKeys): Promise<boolean> =>
   writeChecked(join(pki, SPARE_FILE), { origin, authorities }, disk);
 
 /** Reads `seal.key`. Errors: as for `readAuthorities`. */
-export const readSealKey = (paths: Pki): string => readAuthorities(paths)['seal.key'];
+export const readSealKey = (folder: PkiFolder): string => readAuthorities(folder)['seal.key'];

@@ -1,13 +1,12 @@
 import { createPublicKey } from 'node:crypto';
 import { join } from 'node:path';
-import { nodeDisk } from '../../../../io/node/disk.ts';
 import { keptKubeconfig } from '../../../../kube-client/kubeconfig-kept.ts';
 import { kubeconfig } from '../../../../kube-client/kubeconfig-writer.ts';
 import { frontProxyOf } from '../../../../pki/front-proxy.ts';
 import { ADMIN, SERVING_HOSTS } from '../../../../pki/store.ts';
 import type { ClusterKeys } from '../../../apiserver/credentials.ts';
 import { loadText, writeText } from '../checked-files.ts';
-import type { MasterPaths } from '../directory.ts';
+import type { MasterMachine, MasterPaths } from '../directory.ts';
 import { REVOKED_FILE } from '../revocations.ts';
 import { readAuthorities } from './authorities.ts';
 import { type Leaf, readPair } from './leaves.ts';
@@ -41,11 +40,11 @@ export function masterLeaves(
 }
 
 /** Returns the keys of the master's API server. */
-export async function clusterKeys(paths: MasterPaths): Promise<ClusterKeys> {
+export async function clusterKeys(paths: MasterMachine): Promise<ClusterKeys> {
   const files = readAuthorities(paths);
   const ca = { certificatePem: files['ca.crt'], keyPem: files['ca.key'] };
   const frontProxy = { certificatePem: files['front-proxy-ca.crt'], keyPem: files['front-proxy-ca.key'] };
-  const [admin, serviceAccountKeyPem] = [await readPair(join(paths.pki, 'admin')), files['sa.key']];
+  const [admin, serviceAccountKeyPem] = [await readPair(join(paths.pki, 'admin'), paths.disk), files['sa.key']];
   const publicPem = createPublicKey(serviceAccountKeyPem).export({ type: 'spki', format: 'pem' }).toString();
   return {
     pki: { ca, admin, serviceAccountKeyPem, serviceAccountPublicPem: publicPem },
@@ -55,10 +54,10 @@ export async function clusterKeys(paths: MasterPaths): Promise<ClusterKeys> {
 
 /** Writes the administrator's kubeconfig, and keeps what its user has added. Errors: DiskError. */
 export async function writeAdminKubeconfig(
-  paths: Pick<MasterPaths, 'pki' | 'kubeconfig'>,
+  paths: Pick<MasterMachine, 'pki' | 'kubeconfig' | 'disk'>,
   server: string,
-  disk = nodeDisk,
 ): Promise<void> {
+  const { disk } = paths;
   const [ca, admin] = [await readPair(join(paths.pki, 'ca'), disk), await readPair(join(paths.pki, 'admin'), disk)];
   const fresh = kubeconfig(server, ca.certificatePem, admin);
   const old = (await loadText(paths.kubeconfig, disk)) ?? fresh;

@@ -1,15 +1,13 @@
 /** Decides from what a store has recorded whether shared files are those of its cluster. */
 
 import { hash, type X509Certificate } from 'node:crypto';
-import { utf8Bytes, utf8Text } from '../../../../base/bytes.ts';
 import type { KvClient } from '../../../../etcd-client/kv-client.ts';
 import { certificatesIn } from '../../../../pki/root-ca.ts';
-import { decodeKeyValue, EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST, type KeyValue } from '../../../../proto/gen/etcd.ts';
-import { MASTER_LIMITS } from '../limits.ts';
-import { RECORDS } from '../records.ts';
-import { RECORD_KEY, type SettingsRecord } from '../settings/record.ts';
+import { readCluster } from '../cluster.ts';
+import { SETTINGS_RECORD, type SettingsRecord } from '../settings/record.ts';
+import { commit, fetchRecords, type Records, StoreRecord } from '../store.ts';
 import { type Authorities, digestOf, ROTATED_SUBJECT, SHARED_FILES, type StoredKeys } from './authorities.ts';
-import { ROTATION_KEY, type Rotation, readRotation, reportInUse } from './rotation.ts';
+import { KEYS_IN_USE, ROTATION, type Rotation } from './rotation.ts';
 import { unseal } from './sealing.ts';
 
 /** The cluster's keys outside a rotation. It reveals none of them. */
@@ -29,35 +27,18 @@ export interface KeyEvidence {
   readonly settings: SettingsRecord | undefined;
 }
 
-const FINGERPRINTS_KEY = RECORDS.fingerprints.key;
-const CALL = { timeoutMs: MASTER_LIMITS.callMs };
+export const FINGERPRINTS = new StoreRecord<Fingerprints>('fingerprints');
 
-/** Reads the evidence from the member's memory, at one revision. Errors: StoreError. */
-export async function readEvidence(kv: KvClient): Promise<KeyEvidence> {
-  const success = [FINGERPRINTS_KEY, ROTATION_KEY, RECORD_KEY].map((key) => ({
-    request: { case: 'requestRange', requestRange: { ...EMPTY_RANGE_REQUEST, key, serializable: true } } as const,
-  }));
-  const { responses } = await kv.txn({ compare: [], success, failure: [] }, CALL);
-  const rows = responses.flatMap(({ response }) =>
-    response?.case === 'responseRange' ? response.responseRange.kvs : [],
-  );
-  return evidenceIn(rows.map(decodeKeyValue));
-}
+/** Reads the evidence, by default from the member's memory. Errors: StoreError. */
+export const readEvidence = async (kv: KvClient, { serializable = true } = {}): Promise<KeyEvidence> =>
+  evidenceIn(await fetchRecords(kv, [FINGERPRINTS, ROTATION, SETTINGS_RECORD], { serializable }));
 
-/** Returns the evidence in a restored store. Errors: those of `under`. */
-export async function collectEvidence(under: (prefix: string) => AsyncIterable<KeyValue>): Promise<KeyEvidence> {
-  const rows: KeyValue[] = [];
-  for (const key of [FINGERPRINTS_KEY, ROTATION_KEY, RECORD_KEY]) for await (const row of under(key)) rows.push(row);
-  return evidenceIn(rows);
-}
-
-function evidenceIn(rows: readonly KeyValue[]): KeyEvidence {
-  const parse = <T>(wanted: string): T | undefined => {
-    const row = rows.find(({ key }) => key === wanted);
-    return row && (JSON.parse(utf8Text(row.value)) as T);
-  };
-  return { fingerprints: parse(FINGERPRINTS_KEY), rotation: parse(ROTATION_KEY), settings: parse(RECORD_KEY) };
-}
+/** Returns the evidence among some records. */
+export const evidenceIn = (records: Records): KeyEvidence => ({
+  fingerprints: FINGERPRINTS.in(records),
+  rotation: ROTATION.in(records),
+  settings: SETTINGS_RECORD.in(records),
+});
 
 /**
  * Returns the shared files that are not the cluster's: damaged, of another cluster, or replaced by a rotation. Unless
@@ -92,7 +73,7 @@ export const newestMs = (certificates: readonly X509Certificate[]): number =>
 /** Makes the keys the cluster's, and returns their origin. Errors: StoreError. */
 export async function writeFingerprints(kv: KvClient, keys: StoredKeys): Promise<string> {
   const fingerprints = fingerprintsOf(keys);
-  await kv.put({ ...EMPTY_PUT_REQUEST, key: FINGERPRINTS_KEY, value: utf8Bytes(JSON.stringify(fingerprints)) }, CALL);
+  await commit(kv, [FINGERPRINTS.put(fingerprints)]);
   return fingerprints.origin;
 }
 
@@ -114,13 +95,11 @@ export async function proposeFingerprints(
 ): Promise<void> {
   if (SHARED_FILES.every((name) => fingerprints?.files[name] === hash('sha256', authorities[name]))) return;
   const digest = digestOf(authorities);
-  const { rotation, inUse } = await readRotation(kv);
-  // During and after a rotation, `followRotation` reports.
+  const { rotation, masters, records } = await readCluster(kv);
+  // During and after a rotation, its reconciler reports.
   if (rotation !== undefined && rotation.digests.at(-1) !== digest) return;
-  if (rotation === undefined && inUse.get(peerUrl) !== digest) await reportInUse(kv, peerUrl, digest);
-  const voters = (await kv.memberList({ linearizable: false }, CALL)).members.filter(({ isLearner }) => !isLearner);
-  const agreeing = voters.filter(({ peerURLs }) =>
-    peerURLs.some((url) => url === peerUrl || inUse.get(url) === digest),
-  );
-  if (2 * agreeing.length > voters.length) await writeFingerprints(kv, { authorities, origin: fingerprints?.origin });
+  if (rotation === undefined && KEYS_IN_USE.in(records, peerUrl) !== digest)
+    await commit(kv, [KEYS_IN_USE.put(digest, peerUrl)]);
+  const agreeing = masters.filter(({ isOwn, keysInUse }) => isOwn || keysInUse === digest);
+  if (2 * agreeing.length > masters.length) await writeFingerprints(kv, { authorities, origin: fingerprints?.origin });
 }

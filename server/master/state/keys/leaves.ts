@@ -3,8 +3,9 @@ import { isIP } from 'node:net';
 import { basename, dirname } from 'node:path';
 import { utf8Text } from '../../../../base/bytes.ts';
 import { pemBlocks } from '../../../../base/pem.ts';
-import type { Disk } from '../../../../io/interfaces.ts';
-import { nodeDisk } from '../../../../io/node/disk.ts';
+import { readPem } from '../../../../config/files.ts';
+import { UsageError } from '../../../../config/usage-error.ts';
+import type { Clock, Disk, FileReader } from '../../../../io/interfaces.ts';
 import { issueClient, issueServing, type KeyPair, LEAF_VALIDITY_MS } from '../../../../pki/certificate.ts';
 import { createKeysInBackground, keyTypeOf } from '../../../../pki/keys.ts';
 import type { Subject } from '../../../../pki/subject.ts';
@@ -42,8 +43,10 @@ export interface Ensured {
  */
 export async function ensureLeaves(
   leaves: readonly Leaf[],
-  { nowMs = Date.now(), isForced = false, ignoresDates = false, disk = nodeDisk } = {},
+  { clock, disk }: { readonly clock: Pick<Clock, 'wallMs'>; readonly disk: Disk },
+  { isForced = false, ignoresDates = false } = {},
 ): Promise<Ensured> {
+  const nowMs = clock.wallMs();
   const results = await Promise.all(
     leaves.map(async (leaf) => {
       const ca = await readPair(leaf.caPath, disk);
@@ -75,14 +78,13 @@ export async function ensureLeaves(
 export function assertCanSign(path: string, { certificatePem, keyPem }: KeyPair): void {
   const [fault] = findCaFaults(basename(path), (name) => (name.endsWith('.key') ? keyPem : certificatePem));
   if (fault !== undefined)
-    throw createDamageError(
-      `${dirname(path)}/${fault}`,
-      'a running master repairs it; otherwise restore it from a copy',
-    );
+    throw createDamageError(`${dirname(path)}/${fault}`, {
+      text: 'a running master repairs it; otherwise restore it from a copy',
+    });
 }
 
 /** Reads `path.crt` and `path.key`. Errors: DiskError. */
-export async function readPair(path: string, disk = nodeDisk): Promise<KeyPair> {
+export async function readPair(path: string, disk: Disk): Promise<KeyPair> {
   const [certificatePem, keyPem] = await Promise.all([
     disk.readFile(`${path}.crt`).then(utf8Text),
     disk.readFile(`${path}.key`).then(utf8Text),
@@ -91,7 +93,7 @@ export async function readPair(path: string, disk = nodeDisk): Promise<KeyPair> 
 }
 
 /** Writes both files. Between the two writes they do not match, and servers keep using the previous pair. */
-export async function writePair(path: string, { certificatePem, keyPem }: KeyPair, disk = nodeDisk): Promise<void> {
+export async function writePair(path: string, { certificatePem, keyPem }: KeyPair, disk: Disk): Promise<void> {
   await writeText(`${path}.key`, keyPem, disk);
   await writeText(`${path}.crt`, certificatePem, disk);
 }
@@ -130,4 +132,14 @@ function periodOf({ validFrom, validTo }: X509Certificate, ca: KeyPair): Pick<En
     fromMs: Date.parse(validFrom),
     dueMs: endsWithCa ? Number.POSITIVE_INFINITY : endMs - LEAF_VALIDITY_MS / 10,
   };
+}
+
+/** Returns the certificate in `path.crt`. Errors: UsageError. */
+export function certificateAt(path: string, files: FileReader): X509Certificate {
+  const pem = readPem(`${path}.crt`, '--data-dir', files);
+  try {
+    return new X509Certificate(pem);
+  } catch {
+    throw new UsageError(`--data-dir: ${path}.crt is not a certificate`);
+  }
 }

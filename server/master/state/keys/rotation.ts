@@ -1,14 +1,4 @@
-import { prefixEnd, utf8Bytes, utf8Text } from '../../../../base/bytes.ts';
-import type { KvClient } from '../../../../etcd-client/kv-client.ts';
-import {
-  decodeKeyValue,
-  EMPTY_DELETE_RANGE_REQUEST,
-  EMPTY_PUT_REQUEST,
-  EMPTY_RANGE_REQUEST,
-} from '../../../../proto/gen/etcd.ts';
-import { MASTER_LIMITS } from '../limits.ts';
-import { parentOf, RECORDS } from '../records.ts';
-import { put, unchangedSince } from '../store.ts';
+import { StoreRecord } from '../store.ts';
 import { type Authorities, digestOf, type RotationTarget, rotationStages } from './authorities.ts';
 import { createSealKey, type Envelope, openEnvelope, type Recipient, seal, sealFor, unseal } from './sealing.ts';
 
@@ -27,64 +17,29 @@ export interface Rotation {
   readonly envelopes?: Readonly<Record<string, Envelope>>;
   /** Set when the tokens have been deleted after the last stage. */
   readonly isComplete?: boolean;
+  /** Why the masters have stopped it; null once a command has resumed it. Release 0.4.0 ignores this. */
+  readonly stopped?: string | null;
 }
 
-/** The rotation as it is in the store. */
-export interface RotationState {
-  readonly rotation: Rotation | undefined;
-  /** The revision of `rotation`; 0 if there is none. */
-  readonly revision: number;
-  /** The digest that each master's API server runs with, by peer URL. */
-  readonly inUse: ReadonlyMap<string, string>;
-  /** The public key of each master's latest process, by peer URL. */
-  readonly recipients: ReadonlyMap<string, string>;
+export const ROTATION = new StoreRecord<Rotation>('rotation');
+/** The digest that each master's API server runs with, by peer URL. */
+export const KEYS_IN_USE = new StoreRecord<string>('keysInUse', { isText: true });
+/** The public key of each master's latest process, by peer URL. */
+export const RECIPIENTS = new StoreRecord<string>('recipients', { isText: true });
+/** Exists while the objects that publish the CAs may be outdated. */
+export const UNPUBLISHED_CAS = new StoreRecord<object>('unpublishedCas');
+
+/** Returns why the masters do not continue a rotation by themselves, if they do not. */
+export function stopReasonOf({ stopped, envelopes, stage, isComplete }: Rotation): string | undefined {
+  if (isComplete === true) return undefined;
+  // That version recorded no completion, so the tokens may be newer than the rotation.
+  const isOld = stopped === undefined && envelopes === undefined && stage === FINISHED;
+  return isOld ? 'an older version began it' : (stopped ?? undefined);
 }
 
-const PREFIX = parentOf(RECORDS.rotation.key);
-export const ROTATION_KEY = RECORDS.rotation.key;
-const IN_USE = RECORDS.keysInUse.key;
-const RECIPIENT = RECORDS.recipients.key;
-const ALL = { key: PREFIX, rangeEnd: prefixEnd(PREFIX) };
-const CALL = { timeoutMs: MASTER_LIMITS.callMs };
-
-/** Reads the rotation state. Errors: StoreError. */
-export async function readRotation(kv: KvClient, { serializable = false } = {}): Promise<RotationState> {
-  const rows = (await kv.range({ ...EMPTY_RANGE_REQUEST, ...ALL, serializable }, CALL)).kvs.map(decodeKeyValue);
-  const found = rows.find(({ key }) => key === ROTATION_KEY);
-  const reports = (prefix: string): ReadonlyMap<string, string> =>
-    new Map(
-      rows
-        .filter(({ key }) => key.startsWith(prefix))
-        .map(({ key, value }) => [key.slice(prefix.length), utf8Text(value)]),
-    );
-  return {
-    rotation: found && (JSON.parse(utf8Text(found.value)) as Rotation),
-    revision: found?.modRevision ?? 0,
-    inUse: reports(IN_USE),
-    recipients: reports(RECIPIENT),
-  };
-}
-
-/** Stores the rotation unless it has changed since `revision`. Errors: StoreError. */
-export async function writeRotation(kv: KvClient, rotation: Rotation, revision: number): Promise<void> {
-  const success = [put(ROTATION_KEY, JSON.stringify(rotation))];
-  await kv.txn({ compare: [unchangedSince(ROTATION_KEY, revision)], success, failure: [] }, CALL);
-}
-
-/** Reports which keys a master runs with. Errors: StoreError. */
-export async function reportInUse(kv: KvClient, peerUrl: string, digest: string): Promise<void> {
-  await kv.put({ ...EMPTY_PUT_REQUEST, key: IN_USE + peerUrl, value: utf8Bytes(digest) }, CALL);
-}
-
-/** Deletes what an earlier master at this address has reported. Errors: StoreError. */
-export async function forgetInUse(kv: KvClient, peerUrl: string): Promise<void> {
-  await kv.deleteRange({ ...EMPTY_DELETE_RANGE_REQUEST, key: IN_USE + peerUrl }, CALL);
-}
-
-/** Publishes the key to which a rotation's key is sent. Errors: StoreError. */
-export async function reportRecipient(kv: KvClient, peerUrl: string, publicKey: string): Promise<void> {
-  await kv.put({ ...EMPTY_PUT_REQUEST, key: RECIPIENT + peerUrl, value: utf8Bytes(publicKey) }, CALL);
-}
+/** Returns the step, from 1, of an unfinished rotation, or 0. */
+export const stepOf = (rotation: Rotation | undefined): number =>
+  rotation === undefined || rotation.isComplete === true ? 0 : rotation.stage + 1;
 
 /** Returns a rotation from `old` to new authorities, at its first stage, which only `recipients` can open. */
 export function newRotation(
@@ -117,19 +72,14 @@ export function readdress(rotation: Rotation, recipients: readonly string[], own
   return { ...rotation, envelopes: envelopesOf(key, recipients) };
 }
 
-/** Returns the authorities of the current stage. Errors: Error if neither `own` nor `recipient` opens the rotation. */
+/** Returns the authorities of a stage, or undefined if neither `own` nor `recipient` opens the rotation. */
 export function currentStage(
   { stage, sealed, envelopes }: Rotation,
   own: Authorities,
   recipient: Recipient,
-): Authorities {
+): Authorities | undefined {
   const envelope = envelopes?.[recipient.publicKey];
-  const stages = openStages({ sealed }, (envelope && openEnvelope(envelope, recipient)) ?? own['seal.key']);
-  if (stages === undefined)
-    throw new Error('this master has not been sent the new keys; run keelson certs rotate --ca again');
-  const found = stages[stage];
-  if (found === undefined) throw new Error(`the rotation has no stage ${stage}`);
-  return found;
+  return openStages({ sealed }, (envelope && openEnvelope(envelope, recipient)) ?? own['seal.key'])?.[stage];
 }
 
 const envelopesOf = (key: string, recipients: readonly string[]): Record<string, Envelope> =>

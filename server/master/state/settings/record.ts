@@ -1,10 +1,6 @@
-import { prefixEnd, utf8Bytes, utf8Text } from '../../../../base/bytes.ts';
 import type { KvClient } from '../../../../etcd-client/kv-client.ts';
-import { decodeKeyValue, EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../../../proto/gen/etcd.ts';
 import { seal, unseal } from '../keys/sealing.ts';
-import { MASTER_LIMITS } from '../limits.ts';
-import { parentOf, RECORDS } from '../records.ts';
-import { put, unchangedSince } from '../store.ts';
+import { commit, StoreRecord, unchangedSince } from '../store.ts';
 import { type ReleaseState, releaseIn } from './release.ts';
 import type { ClusterSettings, Overrides, Values } from './values.ts';
 
@@ -62,36 +58,9 @@ export interface SettingsState {
   readonly masters: readonly ReportingMaster[];
 }
 
-const PREFIX = parentOf(RECORDS.settings.key);
-export const RECORD_KEY = RECORDS.settings.key;
-const reportKey = (memberId: bigint): string => RECORDS.settingsReports.key + memberId.toString(16);
-const CALL = { timeoutMs: MASTER_LIMITS.callMs };
-
-/** Reads the record and the reports. Errors: StoreError. */
-export async function readState(
-  kv: KvClient,
-  { serializable = false, timeoutMs = CALL.timeoutMs }: { serializable?: boolean; timeoutMs?: number } = {},
-): Promise<SettingsState> {
-  const range = { ...EMPTY_RANGE_REQUEST, key: PREFIX, rangeEnd: prefixEnd(PREFIX), serializable };
-  const rows = (await kv.range(range, { timeoutMs })).kvs.map(decodeKeyValue);
-  const { header, members } = await kv.memberList({ linearizable: !serializable }, { timeoutMs });
-  const parse = <T>(wanted: string): T | undefined => {
-    const row = rows.find(({ key }) => key === wanted);
-    return row && (JSON.parse(utf8Text(row.value)) as T);
-  };
-  return {
-    record: parse(RECORD_KEY),
-    revision: rows.find(({ key }) => key === RECORD_KEY)?.modRevision ?? 0,
-    masters: members
-      .filter(({ isLearner }) => !isLearner)
-      .map(({ ID, name, clientURLs }) => ({
-        name,
-        isOwn: ID === header?.memberId,
-        clientUrls: clientURLs,
-        report: parse(reportKey(ID)),
-      })),
-  };
-}
+export const SETTINGS_RECORD = new StoreRecord<SettingsRecord>('settings');
+/** By the member's ID in hexadecimal. */
+export const SETTINGS_REPORTS = new StoreRecord<Report>('settingsReports');
 
 /** Returns the versions in a record, or undefined if another key sealed them. */
 export const openRecord = (record: SettingsRecord | undefined, sealKey: string): Versions | undefined =>
@@ -124,8 +93,8 @@ export async function writeVersions(
   update: RecordUpdate,
   { seen, sealKey }: { readonly seen: SettingsState; readonly sealKey: string },
 ): Promise<boolean> {
-  const success = [put(RECORD_KEY, JSON.stringify(sealRecord(update, { seen: seen.record, sealKey })))];
-  return (await kv.txn({ compare: [unchangedSince(RECORD_KEY, seen.revision)], success, failure: [] }, CALL)).succeeded;
+  const write = SETTINGS_RECORD.put(sealRecord(update, { seen: seen.record, sealKey }));
+  return (await commit(kv, [write], { when: [unchangedSince(SETTINGS_RECORD.key, seen.revision)] })) !== undefined;
 }
 
 /** Returns the record that follows the one that was `seen`. */
@@ -144,11 +113,4 @@ export function sealRecord(
     hasUnchecked: current.unchecked && true,
     sealed: seal(JSON.stringify({ current, change }), sealKey),
   };
-}
-
-/** Stores the report of the member that `kv` is connected to. Errors: StoreError. */
-export async function writeReport(kv: KvClient, report: Report): Promise<void> {
-  const { header } = await kv.memberList({ linearizable: false }, CALL);
-  const key = reportKey(header?.memberId ?? 0n);
-  await kv.put({ ...EMPTY_PUT_REQUEST, key, value: utf8Bytes(JSON.stringify(report)) }, CALL);
 }

@@ -36,6 +36,8 @@ export interface ClusterSettings {
   readonly keys: SecretKeys;
   /** The release that `keelson upgrade` has left, until it has also brought the objects up to date. */
   readonly formerRelease?: Release | undefined;
+  /** Set with `formerRelease` if the masters are undoing an upgrade, which they do only once. */
+  readonly isReturning?: true | undefined;
   /** The archives that could not be read when this generation began. They are here because their keys are secret. */
   readonly unchecked?: readonly UncheckedArchive[] | undefined;
 }

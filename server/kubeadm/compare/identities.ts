@@ -1,12 +1,12 @@
 /** The credentials with which both servers are tried. They stay in memory. */
-import { tokensIn } from '../../../../apiserver/authn/token-file.ts';
-import { readPem, readText } from '../../../../config/files.ts';
-import type { Identity } from '../../../../kube-client/access.ts';
-import { createCa, issueClient, type KeyPair } from '../../../../pki/certificate.ts';
-import type { Subject } from '../../../../pki/subject.ts';
-import type { Manifest } from '../../../kubeadm/manifests.ts';
-import type { KubeadmPki } from '../kubeadm-pki.ts';
+import { tokensIn } from '../../../apiserver/authn/token-file.ts';
+import { readPem, readText } from '../../../config/files.ts';
+import type { Identity } from '../../../kube-client/access.ts';
+import { createCa, issueClient, type KeyPair } from '../../../pki/certificate.ts';
+import type { Subject } from '../../../pki/subject.ts';
+import type { KubeadmPki } from '../../master/adopt/kubeadm-pki.ts';
 import { ADOPT_LIMITS } from '../limits.ts';
+import type { Manifest } from '../manifests.ts';
 import type { Report } from './report.ts';
 import { CHECKER, describeAnswer, isSuccess, onBoth, type Pair, type Server } from './servers.ts';
 

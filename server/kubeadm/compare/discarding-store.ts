@@ -1,7 +1,7 @@
-import { StoreError } from '../../../../base/store-error.ts';
-import type { KvClient } from '../../../../etcd-client/kv-client.ts';
-import { sealCommand } from '../../../../proto/command.ts';
-import type { ResponseHeader, TxnRequest } from '../../../../proto/gen/etcd.ts';
+import { StoreError } from '../../../base/store-error.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
+import { sealCommand } from '../../../proto/command.ts';
+import type { ResponseHeader, TxnRequest } from '../../../proto/gen/etcd.ts';
 
 /** The limits of a master's store. */
 export interface StoreLimits {

@@ -1,7 +1,7 @@
-import { pagesUnder } from '../../../apiserver/store/pages.ts';
-import type { KvClient } from '../../../etcd-client/kv-client.ts';
-import type { KeyValue } from '../../../proto/gen/etcd.ts';
-import { CALL } from '../../membership/steps.ts';
+import { pagesUnder } from '../../apiserver/store/pages.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
+import type { KeyValue } from '../../proto/gen/etcd.ts';
+import { CALL } from '../host/limits.ts';
 import { ADOPT_LIMITS } from './limits.ts';
 
 /** Returns a reader of the keys with a prefix, in small pages and as of one revision. Its errors: StoreError. */

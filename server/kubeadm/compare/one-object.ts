@@ -1,5 +1,5 @@
-import { changesBetween } from '../../../../kube-client/objects/changes.ts';
-import type { StoredObject } from '../../../../kube-client/objects/stored-object.ts';
+import { changesBetween } from '../../../kube-client/objects/changes.ts';
+import type { StoredObject } from '../../../kube-client/objects/stored-object.ts';
 import { ADOPT_LIMITS } from '../limits.ts';
 import {
   type Answer,

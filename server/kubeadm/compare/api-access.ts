@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Identity } from '../../../../kube-client/access.ts';
+import type { Identity } from '../../../kube-client/access.ts';
 import { FRONT_PROXY, type Identities } from './identities.ts';
 import type { Report } from './report.ts';
 import { type Answer, describeAnswer, isDefinite, listSome, onBoth, type Pair, Server } from './servers.ts';

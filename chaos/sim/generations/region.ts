@@ -1,17 +1,17 @@
-import { Archive } from '../../../../backup/archive.ts';
-import { ArchiveError } from '../../../../backup/archive-error.ts';
-import { INLINE_CODEC } from '../../../../backup/format/codec.ts';
-import type { ObjectStore } from '../../../../backup/object-store.ts';
-import { MemoryStore } from '../../../../backup/stores/memory-store.ts';
-import { Prng } from '../../../../base/prng.ts';
-import { StoreError } from '../../../../base/store-error.ts';
-import type { KvClient } from '../../../../etcd-client/kv-client.ts';
-import { sleep } from '../../../../io/timers.ts';
-import { GENERATION_LIMITS } from '../../../../server/master/generation/limits.ts';
-import type { GenerationEvent } from '../../../checkers/generations.ts';
-import { SimStore } from '../../archive/store.ts';
-import type { SimProcess } from '../../sim-member.ts';
-import type { World } from '../../world.ts';
+import { Archive } from '../../../backup/archive.ts';
+import { ArchiveError } from '../../../backup/archive-error.ts';
+import { INLINE_CODEC } from '../../../backup/format/codec.ts';
+import type { ObjectStore } from '../../../backup/object-store.ts';
+import { MemoryStore } from '../../../backup/stores/memory-store.ts';
+import { Prng } from '../../../base/prng.ts';
+import { StoreError } from '../../../base/store-error.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
+import { sleep } from '../../../io/timers.ts';
+import { GENERATION_LIMITS } from '../../../server/master/state/generation/limits.ts';
+import type { GenerationEvent } from '../../checkers/generations.ts';
+import { SimStore } from '../archive/store.ts';
+import type { SimProcess } from '../sim-member.ts';
+import type { World } from '../world.ts';
 
 /** The archive's name in the network. */
 export const ARCHIVE = 'archive';

@@ -1,5 +1,5 @@
-import type { TimelineWriter } from '../../../backup/archive.ts';
-import type { Random } from '../../../base/random.ts';
+import type { TimelineWriter } from '../../../../backup/archive.ts';
+import type { Random } from '../../../../base/random.ts';
 import { GENERATION_LIMITS } from '../generation/limits.ts';
 
 /** One life of a cluster, from its founding, a restore or a recovery. */

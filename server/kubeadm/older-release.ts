@@ -1,25 +1,26 @@
 /** The stored objects as kubeadm's release reads them on the way back, if that is older than the cluster's. */
-import { type ControllerRevision, controllerRevisions } from '../../../apiserver/api/apps/controller-revision.ts';
-import { statefulSet } from '../../../apiserver/api/apps/stateful-set.ts';
-import { findFields, shapeSearch } from '../../../apiserver/api/gates/fields.ts';
-import type { ResourceDefinition } from '../../../apiserver/registry/definition.ts';
-import { groupResource } from '../../../apiserver/registry/object-meta.ts';
-import { bytesForStore } from '../../../apiserver/registry/stored-form.ts';
-import { readStoredObject } from '../../../apiserver/registry/stored-object.ts';
-import { isEnvelope } from '../../../apiserver/scheme/envelope.ts';
-import { type Features, featuresOf, isAvailable } from '../../../apiserver/scheme/features.ts';
-import { isObject, type JsonObject, type KubeObject } from '../../../apiserver/scheme/json.ts';
-import { minorOf, RELEASES } from '../../../apiserver/scheme/releases.ts';
-import type { Schema } from '../../../apiserver/scheme/schema.ts';
-import { type UnservedField, unservedFields } from '../../../apiserver/scheme/served-shapes.ts';
-import { resourcePrefix } from '../../../apiserver/store/keys.ts';
-import { ObjectStore } from '../../../apiserver/store/object-store.ts';
-import { checkStore } from '../../../apiserver/store-check/check-store.ts';
-import { type CheckOptions, decrypted, unreadableText } from '../../../apiserver/store-check/stored-resources.ts';
-import type { KvClient } from '../../../etcd-client/kv-client.ts';
-import { nodeClock } from '../../../io/node/clock.ts';
-import type { KeyValue } from '../../../proto/gen/etcd.ts';
-import { createFailure } from '../../membership/steps.ts';
+
+import { type ControllerRevision, controllerRevisions } from '../../apiserver/api/apps/controller-revision.ts';
+import { statefulSet } from '../../apiserver/api/apps/stateful-set.ts';
+import { findFields, shapeSearch } from '../../apiserver/api/gates/fields.ts';
+import type { ResourceDefinition } from '../../apiserver/registry/definition.ts';
+import { groupResource } from '../../apiserver/registry/object-meta.ts';
+import { bytesForStore } from '../../apiserver/registry/stored-form.ts';
+import { readStoredObject } from '../../apiserver/registry/stored-object.ts';
+import { isEnvelope } from '../../apiserver/scheme/envelope.ts';
+import { type Features, featuresOf, isAvailable } from '../../apiserver/scheme/features.ts';
+import { isObject, type JsonObject, type KubeObject } from '../../apiserver/scheme/json.ts';
+import { minorOf, RELEASES } from '../../apiserver/scheme/releases.ts';
+import type { Schema } from '../../apiserver/scheme/schema.ts';
+import { type UnservedField, unservedFields } from '../../apiserver/scheme/served-shapes.ts';
+import { resourcePrefix } from '../../apiserver/store/keys.ts';
+import { ObjectStore } from '../../apiserver/store/object-store.ts';
+import { checkStore } from '../../apiserver/store-check/check-store.ts';
+import { type CheckOptions, decrypted, unreadableText } from '../../apiserver/store-check/stored-resources.ts';
+import { createFailure } from '../../config/usage-error.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
+import { nodeClock } from '../../io/node/clock.ts';
+import type { KeyValue } from '../../proto/gen/etcd.ts';
 import { ADOPT_LIMITS } from './limits.ts';
 import { valuesIn } from './stored-values.ts';
 

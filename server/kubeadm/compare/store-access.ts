@@ -1,10 +1,10 @@
-import { rangeOf } from '../../../../apiserver/store/range-request.ts';
-import { StoreError } from '../../../../base/store-error.ts';
-import { connectKvClient, type KvClientOptions } from '../../../../etcd-client/grpc-client.ts';
-import type { Identity } from '../../../../kube-client/access.ts';
-import { CALL } from '../../../membership/steps.ts';
-import { tryConnection } from '../../../process/connection.ts';
-import { using } from '../../state/store-client.ts';
+import { rangeOf } from '../../../apiserver/store/range-request.ts';
+import { StoreError } from '../../../base/store-error.ts';
+import { connectKvClient, type KvClientOptions } from '../../../etcd-client/grpc-client.ts';
+import type { Identity } from '../../../kube-client/access.ts';
+import { CALL } from '../../host/limits.ts';
+import { using } from '../../host/wait.ts';
+import { tryConnection } from '../../process/connection.ts';
 import type { Identities } from './identities.ts';
 import type { Report } from './report.ts';
 import { onBoth, type Pair } from './servers.ts';

@@ -1,4 +1,4 @@
-import type { Findings } from '../../../kubeadm/findings.ts';
+import type { Findings } from '../findings.ts';
 
 /** Records the results of a comparison as findings. */
 export class Report {

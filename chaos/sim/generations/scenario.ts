@@ -1,12 +1,12 @@
-import { planRestore } from '../../../../backup/read/plan.ts';
-import { utf8Bytes } from '../../../../base/bytes.ts';
-import type { StoreError } from '../../../../base/store-error.ts';
-import { EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../../../proto/gen/etcd.ts';
-import { archiveGeneration, readArchived } from '../../../../server/master/generation/archived.ts';
-import { GENERATION_LIMITS } from '../../../../server/master/generation/limits.ts';
-import { beginGeneration } from '../../../../server/master/state/generation.ts';
-import { checkCoexistence, checkYielding, type GenerationsOutcome } from '../../../checkers/generations.ts';
-import type { World } from '../../world.ts';
+import { planRestore } from '../../../backup/read/plan.ts';
+import { utf8Bytes } from '../../../base/bytes.ts';
+import type { StoreError } from '../../../base/store-error.ts';
+import { EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
+import { archiveGeneration, readArchived } from '../../../server/master/generation/archived.ts';
+import { beginGeneration } from '../../../server/master/state/generation/generation.ts';
+import { GENERATION_LIMITS } from '../../../server/master/state/generation/limits.ts';
+import { checkCoexistence, checkYielding, type GenerationsOutcome } from '../../checkers/generations.ts';
+import type { World } from '../world.ts';
 import { SEAL_KEY, SimMaster } from './master.ts';
 import { ARCHIVE, Region } from './region.ts';
 

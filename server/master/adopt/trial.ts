@@ -1,31 +1,33 @@
 /** Runs a master's servers beside the real ones, on loopback and without any effect. */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { ApiError } from '../../../../apiserver/errors.ts';
-import type { Filter } from '../../../../apiserver/filters/exchange.ts';
-import { pemBlocks } from '../../../../base/pem.ts';
-import { type ApiServerSettings, apiServerSettings } from '../../../../config/apiserver/options.ts';
-import { type MemberOptions, memberOptions } from '../../../../config/member/options.ts';
-import type { Settings } from '../../../../config/settings.ts';
-import type { KvClientOptions } from '../../../../etcd-client/grpc-client.ts';
-import type { KvClient } from '../../../../etcd-client/kv-client.ts';
-import { runApiServer } from '../../../apiserver/run.ts';
-import { runMember } from '../../../member/run.ts';
-import type { Parts } from '../../../parts.ts';
-import type { Logger } from '../../../process/log.ts';
-import { captureOverrides, resolveSettings } from '../../settings/convert.ts';
-import { deriveApiServerSettings, deriveMemberSettings, URL_SETTINGS } from '../../state/derived-settings.ts';
-import { type MasterRecord, pathsOf, storeAccess } from '../../state/directory.ts';
-import { type Authorities, placeAuthorities } from '../../state/keys/authorities.ts';
-import { clusterKeys } from '../../state/keys/credentials.ts';
-import { ensureLeaves } from '../../state/keys/leaves.ts';
-import { leavesOf, type Placed } from '../../state/keys/own-leaves.ts';
-import type { ClusterSettings } from '../../state/settings/values.ts';
-import { ADOPT_LIMITS } from '../limits.ts';
-import { type DiscardingStore, discardWrites } from './discarding-store.ts';
-import { CHECKER } from './servers.ts';
+import { ApiError } from '../../../apiserver/errors.ts';
+import type { Filter } from '../../../apiserver/filters/exchange.ts';
+import { pemBlocks } from '../../../base/pem.ts';
+import { type ApiServerSettings, apiServerSettings } from '../../../config/apiserver/options.ts';
+import { type MemberOptions, memberOptions } from '../../../config/member/options.ts';
+import type { Settings } from '../../../config/settings.ts';
+import type { KvClientOptions } from '../../../etcd-client/grpc-client.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
+import { runApiServer } from '../../apiserver/run.ts';
+import { nodeHost } from '../../host/node.ts';
+import { type DiscardingStore, discardWrites } from '../../kubeadm/compare/discarding-store.ts';
+import { CHECKER } from '../../kubeadm/compare/servers.ts';
+import { ADOPT_LIMITS } from '../../kubeadm/limits.ts';
+import { runMember } from '../../member/run.ts';
+import type { Parts } from '../../parts.ts';
+import type { Logger } from '../../process/log.ts';
+import { captureOverrides, resolveSettings } from '../settings/convert.ts';
+import { deriveApiServerSettings, deriveMemberSettings, URL_SETTINGS } from '../state/derived-settings.ts';
+import { type MasterRecord, machineAt, storeAccess } from '../state/directory.ts';
+import { type Authorities, placeAuthorities } from '../state/keys/authorities.ts';
+import { clusterKeys } from '../state/keys/credentials.ts';
+import { ensureLeaves } from '../state/keys/leaves.ts';
+import { leavesOf, type Placed } from '../state/keys/own-leaves.ts';
+import type { ClusterSettings } from '../state/settings/values.ts';
 
 /** Everything from which a master starts. */
 export interface PlannedMaster {
@@ -65,7 +67,7 @@ export async function startTrial(
   const { quotaBytes = 0, limits: { maxRequestBytes = 0 } = {} } = options.config;
   const store = discardWrites(etcd, { maxRequestBytes, quotaBytes });
   const settings = trialApiSettings(placed, master.authorities);
-  const keys = await clusterKeys(placed.paths);
+  const keys = await clusterKeys(placed.machine);
   const server = await parts.start(
     () => runApiServer(settings, store.kv, SILENT, { keys, interceptor, isEmbedded: true, isTrial: true }),
     (running) => running.close(),
@@ -77,7 +79,7 @@ export async function startTrial(
     port: Number(new URL(server.url).port),
     caPem: master.authorities['ca.crt'],
     settings,
-    member: { ...storeAccess(placed.paths, placed.record), endpoints: member.clientUrls },
+    member: { ...storeAccess(placed.machine, placed.record), endpoints: member.clientUrls },
     quotaBytes,
     store,
   };
@@ -87,29 +89,29 @@ async function placeFiles(
   { settings: own, cluster, record, authorities }: PlannedMaster,
   parts: Parts,
 ): Promise<Placed> {
-  const paths = pathsOf(mkdtempSync(join(tmpdir(), 'keelson-comparison-')));
+  const machine = machineAt(nodeHost, mkdtempSync(join(tmpdir(), 'keelson-comparison-')));
   // The directory has the cluster's keys, so it must also go if the process is interrupted.
-  const remove = (): void => rmSync(paths.root, { recursive: true, force: true });
+  const remove = (): void => rmSync(machine.root, { recursive: true, force: true });
   process.once('exit', remove);
   parts.defer(() => {
     process.off('exit', remove);
     remove();
   });
-  await placeAuthorities(paths, () => authorities);
-  const directory = join(paths.root, 'settings');
-  const settings = await resolveSettings(own, cluster, { overrides: captureOverrides(own), directory });
-  const placed = { paths, record, settings };
-  await ensureLeaves(leavesOf(placed));
+  await placeAuthorities(machine, () => authorities);
+  const directory = join(machine.root, 'settings');
+  const settings = await resolveSettings(own, cluster, { overrides: captureOverrides(own), directory, host: machine });
+  const placed = { machine, record, settings };
+  await ensureLeaves(leavesOf(placed), machine);
   return placed;
 }
 
 /** The member is alone, has no port that a master uses, and writes only to the temporary directory. */
-function trialMemberOptions({ paths, record, settings }: Placed): MemberOptions {
+function trialMemberOptions({ machine, record, settings }: Placed): MemberOptions {
   const anyPort = [`https://${LOOPBACK}:0`];
   const hidden = settings
     .without([...URL_SETTINGS, 'listen-metrics-urls', 'wal-dir'])
     .with({ 'listen-client-urls': anyPort, 'listen-peer-urls': anyPort });
-  const options = memberOptions(deriveMemberSettings(hidden, { paths, record: { ...record, state: 'founding' } }));
+  const options = memberOptions(deriveMemberSettings(hidden, { machine, record: { ...record, state: 'founding' } }));
   const config = { ...options.config, limits: { ...options.config.limits, foundingListenMs: 0 } };
   return { ...options, config, backup: undefined, takeover: undefined, withoutFsync: true };
 }

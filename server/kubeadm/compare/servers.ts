@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { formatAddress } from '../../../../io/node/address.ts';
-import type { Identity, Trust } from '../../../../kube-client/access.ts';
-import { type ApiRequest, KubeClient } from '../../../../kube-client/client.ts';
+import { formatAddress } from '../../../io/node/address.ts';
+import type { Identity, Trust } from '../../../kube-client/access.ts';
+import { type ApiRequest, KubeClient } from '../../../kube-client/client.ts';
 import { ADOPT_LIMITS } from '../limits.ts';
 
 /** The user of the comparison, as the kube-apiserver's audit log shows it. */

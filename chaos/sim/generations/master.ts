@@ -1,36 +1,40 @@
-import { planRestore } from '../../../../backup/read/plan.ts';
-import { fromAnyBase, restoreInto } from '../../../../backup/read/restore.ts';
-import { Archiver } from '../../../../backup/write/archiver.ts';
-import { utf8Bytes, utf8Text } from '../../../../base/bytes.ts';
-import { StoreError } from '../../../../base/store-error.ts';
-import { EXIT, ExitError } from '../../../../config/usage-error.ts';
-import { sleep } from '../../../../io/timers.ts';
-import { raiseRevision } from '../../../../member/clients/raise-revision.ts';
-import type { MemberConfig } from '../../../../member/config.ts';
-import type { MemberFact } from '../../../../member/observer.ts';
-import { MemberRemovedError } from '../../../../member/start/removed.ts';
-import { foundWithRows } from '../../../../member/start/restore-etcd-file.ts';
-import { followGeneration } from '../../../../server/archive/archiver.ts';
-import { GenerationGuard } from '../../../../server/master/generation/guard.ts';
-import { readGeneration } from '../../../../server/master/generation/records.ts';
-import { Scout } from '../../../../server/master/generation/scout.ts';
-import { checkStart, type GenerationHost, synchronize } from '../../../../server/master/generation/start.ts';
-import { readArchiveEvidence } from '../../../../server/master/recovery/archive-evidence.ts';
-import { commitPlan } from '../../../../server/master/recovery/commit.ts';
-import { combine } from '../../../../server/master/recovery/evidence.ts';
-import { RECOVERY_LIMITS } from '../../../../server/master/recovery/limits.ts';
-import { planGeneration, type Source, storedGeneration } from '../../../../server/master/recovery/plan.ts';
-import { readRecords, viewOf } from '../../../../server/master/recovery/point.ts';
-import { firstRevision } from '../../../../server/master/recovery/revision.ts';
-import { initialSettings } from '../../../../server/master/settings/convert.ts';
-import type { MasterRecord } from '../../../../server/master/state/directory.ts';
-import { FIRST, type Generation, hasBegun, resumeGeneration } from '../../../../server/master/state/generation.ts';
-import { createAuthorities } from '../../../../server/master/state/keys/authorities.ts';
-import { registerApiServer } from '../../../../server/master/state/registration.ts';
-import { retry } from '../../../../server/membership/changes.ts';
-import type { Side } from '../../../checkers/generations.ts';
-import { SimMember, type SimProcess } from '../../sim-member.ts';
-import { PATHS } from '../site.ts';
+import { planRestore } from '../../../backup/read/plan.ts';
+import { fromAnyBase, restoreInto } from '../../../backup/read/restore.ts';
+import { Archiver } from '../../../backup/write/archiver.ts';
+import { utf8Bytes, utf8Text } from '../../../base/bytes.ts';
+import { StoreError } from '../../../base/store-error.ts';
+import { EXIT, ExitError } from '../../../config/usage-error.ts';
+import { sleep } from '../../../io/timers.ts';
+import { raiseRevision } from '../../../member/clients/raise-revision.ts';
+import type { MemberConfig } from '../../../member/config.ts';
+import type { MemberFact } from '../../../member/observer.ts';
+import { MemberRemovedError } from '../../../member/start/removed.ts';
+import { foundWithRows } from '../../../member/start/restore-etcd-file.ts';
+import { followGeneration } from '../../../server/archive/archiver.ts';
+import { retry } from '../../../server/host/wait.ts';
+import { GenerationGuard } from '../../../server/master/generation/guard.ts';
+import { readGeneration } from '../../../server/master/generation/records.ts';
+import { Scout } from '../../../server/master/generation/scout.ts';
+import { checkStart, type GenerationHost, synchronize } from '../../../server/master/generation/start.ts';
+import { readArchiveEvidence } from '../../../server/master/recovery/archive-evidence.ts';
+import { commitPlan } from '../../../server/master/recovery/commit.ts';
+import { combine } from '../../../server/master/recovery/evidence.ts';
+import { RECOVERY_LIMITS } from '../../../server/master/recovery/limits.ts';
+import { planGeneration, type Source, storedGeneration } from '../../../server/master/recovery/plan.ts';
+import { readRecords, viewOf } from '../../../server/master/recovery/point.ts';
+import { firstRevision } from '../../../server/master/recovery/revision.ts';
+import { initialSettings } from '../../../server/master/settings/convert.ts';
+import type { MasterRecord } from '../../../server/master/state/directory.ts';
+import {
+  FIRST,
+  type Generation,
+  hasBegun,
+  resumeGeneration,
+} from '../../../server/master/state/generation/generation.ts';
+import { createAuthorities } from '../../../server/master/state/keys/authorities.ts';
+import type { Side } from '../../checkers/generations.ts';
+import { PATHS } from '../masters/site.ts';
+import { SimMember, type SimProcess } from '../sim-member.ts';
 import type { Region } from './region.ts';
 
 export const SEAL_KEY = '1'.repeat(64);

@@ -1,0 +1,136 @@
+/** A command's side of a rollout: it checks, stores a target, and waits. The masters do the rest. */
+
+import { createFailure } from '../../../config/usage-error.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
+import type { Clock } from '../../../io/interfaces.ts';
+import { sleep } from '../../../io/timers.ts';
+import type { RequestOp } from '../../../proto/gen/etcd.ts';
+import { createIdleTimer } from '../../host/wait.ts';
+import { type ClusterState, readCluster } from '../state/cluster.ts';
+import type { MasterMachine } from '../state/directory.ts';
+import { readSealKey } from '../state/keys/authorities.ts';
+import { MASTER_LIMITS } from '../state/limits.ts';
+import { commit } from '../state/store.ts';
+import { memberResponds, onStore } from '../state/store-client.ts';
+import { awaitedIn, exclusionsOf, findConflict, OPERATION_NAMES, ROLLOUTS, type RolloutKind } from './kinds.ts';
+import { ROLLOUT_LIMITS } from './limits.ts';
+
+/** The cluster as a command reaches it. */
+export interface RolloutIo {
+  readonly kv: KvClient;
+  readonly clock: Clock;
+  /** Reads the machine's `seal.key`, which a rotation replaces. */
+  sealKey(): string;
+  /** Reports whether the member at these client URLs responds. */
+  responds(urls: readonly string[]): Promise<boolean>;
+  say(line: string): void;
+  /** How long it waits without progress. */
+  readonly timeoutMs?: number;
+}
+
+type Output = Pick<RolloutIo, 'say' | 'timeoutMs'>;
+
+/** Runs a command through a master. Errors: UsageError; ExitError, which begins with `what` if the store has failed. */
+export const withRolloutIo = <T>(
+  machine: MasterMachine,
+  options: Output & { readonly what: string },
+  work: (io: RolloutIo) => Promise<T>,
+): Promise<T> => onStore(machine, options.what, (kv) => work(rolloutIoOf(machine, kv, options)));
+
+/** Returns the `RolloutIo` of a process that has a client. */
+export const rolloutIoOf = (machine: MasterMachine, kv: KvClient, output: Output): RolloutIo => ({
+  ...{ ...output, kv, clock: machine.clock },
+  sealKey: () => readSealKey(machine),
+  responds: (urls) => memberResponds(machine, urls),
+});
+
+/**
+ * Waits for the operations that a rollout may not overlap, checks that every master can take part, and returns the
+ * state for `storeTarget`. Errors: UsageError; ExitError; StoreError.
+ */
+export async function checkRollout(io: RolloutIo, kind: RolloutKind): Promise<ClusterState> {
+  const { findObstacle } = ROLLOUTS[kind];
+  const state = await awaitTurn(io, kind);
+  if (findObstacle === undefined) return state;
+  await assertAllRespond(io, state);
+  return awaitCluster(
+    { ...io, say: () => undefined, timeoutMs: ROLLOUT_LIMITS.checkMs },
+    {
+      findAwaited: ({ masters }) => {
+        const sealKey = io.sealKey();
+        const unable = masters.find((master) => findObstacle(master, sealKey));
+        return unable && `the master ${unable.name} ${findObstacle(unable, sealKey)}`;
+      },
+      explain: (obstacle) => `${obstacle}. Nothing was changed`,
+    },
+  );
+}
+
+/** Waits for the operations that a rollout may not overlap. Errors: as for `checkRollout`. */
+export async function awaitTurn(io: RolloutIo, kind: RolloutKind): Promise<ClusterState> {
+  const state = await readCluster(io.kv);
+  if (findConflict(state, kind) === undefined) return state;
+  // The other operation would wait for that master too.
+  await assertAllRespond(io, state);
+  return awaitCluster(io, {
+    findAwaited: (now) => {
+      const other = findConflict(now, kind);
+      return other && `waiting for ${OPERATION_NAMES[other]}, which began earlier`;
+    },
+    explain: (awaited) => `gave up ${awaited}; see keelson status. Nothing was changed`,
+  });
+}
+
+async function assertAllRespond({ responds }: RolloutIo, { masters }: ClusterState): Promise<void> {
+  const responses = await Promise.all(masters.map(({ clientUrls }) => responds(clientUrls)));
+  const name = masters[responses.indexOf(false)]?.name;
+  if (name !== undefined)
+    throw createFailure(
+      `the master ${name} does not respond; start it, or run keelson cluster remove ${name}. Nothing was changed`,
+    );
+}
+
+/**
+ * Begins a rollout with the `writes`, and returns their revision. Returns undefined if its target, or that of a rollout
+ * that it may not overlap, has changed since `state` was read. Errors: UsageError; StoreError.
+ */
+export async function storeTarget(
+  kv: KvClient,
+  state: ClusterState,
+  { kind, writes }: { readonly kind: RolloutKind; readonly writes: readonly RequestOp[] },
+): Promise<number | undefined> {
+  if (findConflict(state, kind) !== undefined) return undefined;
+  const targets = new Set(
+    [kind, ...exclusionsOf(kind)].flatMap((each) => (each === 'join' ? [] : ROLLOUTS[each].target)),
+  );
+  return commit(kv, writes, { when: [...targets].map((target) => target.unchangedIn(state.records)) });
+}
+
+interface Wait {
+  /** Returns what the command is waiting for, or undefined when the wait is over. It may end the wait with an error. */
+  findAwaited(state: ClusterState): string | undefined | Promise<string | undefined>;
+  /** Returns the message for a timeout. */
+  explain(awaited: string): string;
+}
+
+/** Prints the progress of a wait, which outlasts an outage of the store. Errors: ExitError; those of `findAwaited`. */
+export async function awaitCluster(io: RolloutIo, { findAwaited, explain }: Wait): Promise<ClusterState> {
+  const { kv, clock, timeoutMs = ROLLOUT_LIMITS.commandMs } = io;
+  // Only a new line counts as progress, so a master that keeps restarting does not extend the wait.
+  const shown = new Set(['']);
+  for (const idleMsOf = createIdleTimer(clock); ; await sleep(clock, MASTER_LIMITS.retryMs)) {
+    const state = await readCluster(kv).catch(() => undefined);
+    const awaited = state && (await findAwaited(state));
+    if (state !== undefined && awaited === undefined) return state;
+    if (awaited !== undefined && !shown.has(awaited)) io.say(awaited);
+    shown.add(awaited ?? '');
+    if (idleMsOf(shown.size) >= timeoutMs)
+      throw createFailure(explain(awaited ?? 'waiting for a majority of the masters'));
+  }
+}
+
+/** Names the masters for which a rollout waits, or returns undefined if there are none. */
+export function describeAwaited(state: ClusterState, kind: RolloutKind): string | undefined {
+  const names = awaitedIn(state, kind).map(({ name }) => name);
+  return names.length === 0 ? undefined : `waiting for ${names.join(', ')}`;
+}

@@ -1,0 +1,145 @@
+/** What distinguishes the rollouts, and which operations may overlap. */
+
+import { ADOPTION, createAdoptionError } from '../state/adoption.ts';
+import type { ClusterState, MasterState } from '../state/cluster.ts';
+import { ROTATION, stopReasonOf, TRUSTED } from '../state/keys/rotation.ts';
+import { REVOCATIONS } from '../state/revocations.ts';
+import { openReport, SETTINGS_RECORD } from '../state/settings/record.ts';
+import type { StoreRecord } from '../state/store.ts';
+
+export type RolloutKind = 'settings' | 'upgrade' | 'keys' | 'revocation' | 'adoption';
+
+interface RolloutRules {
+  /** The record with its target. */
+  readonly target: Pick<StoreRecord<never>, 'unchangedIn'>;
+  isUnderway(state: ClusterState): boolean;
+  /** Reports whether a master has reported the current target. */
+  hasApplied(master: MasterState, state: ClusterState): boolean;
+  /** What a master's API server must be afterwards. */
+  readonly readiness: 'ready' | 'no worse' | 'any';
+  /** Returns why a master that responds cannot take part. Absent if the rollout begins even while masters are down. */
+  findObstacle?(master: MasterState, sealKey: string): string | undefined;
+}
+
+const UNREPORTED = 'is still starting, or must be upgraded first';
+
+/** An API server need not be ready for a change, which may be the one that repairs it. */
+const ofSettings = ({ isUpgrade }: { readonly isUpgrade: boolean }): RolloutRules => ({
+  target: SETTINGS_RECORD,
+  isUnderway: ({ settings: { record } }) =>
+    record?.changeVersion !== undefined && (record.release?.next !== undefined) === isUpgrade,
+  hasApplied: ({ report }, { settings: { record } }) => report?.version === (record?.changeVersion ?? record?.version),
+  readiness: 'no worse',
+  findObstacle: ({ report }, sealKey) => {
+    if (report === undefined) return UNREPORTED;
+    return openReport(report, sealKey)
+      ? undefined
+      : 'is at another step of the rotation of the CAs; see keelson status';
+  },
+});
+
+export const ROLLOUTS: Readonly<Record<RolloutKind, RolloutRules>> = {
+  settings: ofSettings({ isUpgrade: false }),
+  upgrade: ofSettings({ isUpgrade: true }),
+  keys: {
+    target: ROTATION,
+    // Between its two commands, a rotation is at rest.
+    isUnderway: (state) => {
+      const { rotation, masters } = state;
+      if (rotation === undefined || rotation.isComplete === true || stopReasonOf(rotation) !== undefined) return false;
+      return rotation.stage === TRUSTED || !masters.every((master) => ROLLOUTS.keys.hasApplied(master, state));
+    },
+    hasApplied: ({ keysInUse }, { rotation }) =>
+      rotation === undefined || keysInUse === rotation.digests[rotation.stage],
+    readiness: 'ready',
+    findObstacle: ({ recipient, health }) =>
+      recipient === undefined ? UNREPORTED : health?.problem && `has no ready API server: ${health.problem}`,
+  },
+  revocation: {
+    target: REVOCATIONS,
+    isUnderway: (state) => awaitedIn(state, 'revocation').length > 0,
+    hasApplied: ({ revocation }, { records }) => (revocation?.revision ?? 0) >= REVOCATIONS.revisionIn(records),
+    readiness: 'any',
+  },
+  adoption: {
+    target: ADOPTION,
+    isUnderway: ({ adoption }) => adoption !== undefined && adoption.stage !== 'adopted',
+    hasApplied: ({ adoption }, { records }) => adoption?.revision === ADOPTION.revisionIn(records),
+    readiness: 'any',
+    findObstacle: () => undefined,
+  },
+};
+
+/** Returns the masters that have not applied a rollout's target, or that it has left unready. */
+export const awaitedIn = (state: ClusterState, kind: RolloutKind): readonly MasterState[] =>
+  state.masters.filter((master) => !ROLLOUTS[kind].hasApplied(master, state) || isUnfit(master, kind));
+
+/** Returns a master that has applied the target and is unready. No other master follows it. */
+export const findHarmed = (state: ClusterState, kind: RolloutKind): MasterState | undefined =>
+  awaitedIn(state, kind).find((master) => ROLLOUTS[kind].hasApplied(master, state));
+
+const isUnfit = ({ health }: MasterState, kind: RolloutKind): boolean =>
+  ({ ready: health?.problem !== undefined, 'no worse': health?.isWorse === true, any: false })[
+    ROLLOUTS[kind].readiness
+  ];
+
+/** An operation that lasts. A removal, also that of a rebuild, is one entry in the log. */
+export type Lasting = RolloutKind | 'join';
+
+type Row<Rule = 'allow' | 'wait' | 'reject'> = Readonly<Record<Lasting, Rule>>;
+
+/**
+ * What the operation of a row does while that of a column is under way. Operations that overlap still restart or add
+ * only one master at a time, under the masters' lock. Nothing may delay a revocation, or the ways out of a rollout
+ * that waits for a lost master, and the types of their rows say so.
+ */
+export const OVERLAPS: Readonly<Record<Lasting, Row> & Record<'revocation' | 'remove' | 'rebuild', Row<'allow'>>> = {
+  // A rotation replaces the key that seals the settings.
+  settings: { settings: 'wait', upgrade: 'wait', keys: 'wait', revocation: 'allow', adoption: 'reject', join: 'allow' },
+  upgrade: { settings: 'wait', upgrade: 'wait', keys: 'wait', revocation: 'allow', adoption: 'reject', join: 'allow' },
+  keys: { settings: 'wait', upgrade: 'wait', keys: 'wait', revocation: 'allow', adoption: 'reject', join: 'wait' },
+  adoption: { settings: 'wait', upgrade: 'wait', keys: 'wait', revocation: 'allow', adoption: 'allow', join: 'wait' },
+  // A joining master has its keys already, and they would be outdated after a wait.
+  join: { settings: 'allow', upgrade: 'allow', keys: 'allow', revocation: 'allow', adoption: 'reject', join: 'allow' },
+  revocation: {
+    settings: 'allow',
+    upgrade: 'allow',
+    keys: 'allow',
+    revocation: 'allow',
+    adoption: 'allow',
+    join: 'allow',
+  },
+  remove: { settings: 'allow', upgrade: 'allow', keys: 'allow', revocation: 'allow', adoption: 'allow', join: 'allow' },
+  rebuild: {
+    settings: 'allow',
+    upgrade: 'allow',
+    keys: 'allow',
+    revocation: 'allow',
+    adoption: 'allow',
+    join: 'allow',
+  },
+};
+
+/** The operations in messages. */
+export const OPERATION_NAMES: Readonly<Record<Lasting, string>> = {
+  settings: "a change of the cluster's settings",
+  upgrade: 'a change of the Kubernetes release',
+  keys: 'a rotation of the CAs',
+  revocation: 'a revocation',
+  adoption: 'the adoption',
+  join: 'the join of a master',
+};
+
+/** Returns the operations that `wanted` may not overlap. */
+export const exclusionsOf = (wanted: Lasting): readonly Lasting[] =>
+  (Object.keys(OVERLAPS[wanted]) as Lasting[]).filter((other) => OVERLAPS[wanted][other] !== 'allow');
+
+/** Returns an operation under way for which `wanted` must wait. Errors: UsageError if one rules it out. */
+export function findConflict(state: ClusterState, wanted: Lasting): Lasting | undefined {
+  const underway = exclusionsOf(wanted).filter((other) =>
+    other === 'join' ? state.hasLearner : ROLLOUTS[other].isUnderway(state),
+  );
+  if (underway.some((other) => OVERLAPS[wanted][other] === 'reject'))
+    throw createAdoptionError(wanted === 'join' ? '--join' : OPERATION_NAMES[wanted]);
+  return underway[0];
+}

@@ -1,0 +1,110 @@
+/** What a master adds to its API server, in that server's process. */
+
+import { type CertificateGuard, GuardedSockets } from '../../../apiserver/http/guarded-sockets.ts';
+import type { ApiServer } from '../../../apiserver/server.ts';
+import { pemBlocks } from '../../../base/pem.ts';
+import { type ApiServerSettings, apiServerSettings } from '../../../config/apiserver/options.ts';
+import { archiveSettings } from '../../../config/backup-options.ts';
+import { Settings } from '../../../config/settings.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
+import type { ClusterKeys } from '../../apiserver/credentials.ts';
+import type { RunOptions } from '../../apiserver/run.ts';
+import type { Host } from '../../host/host.ts';
+import type { Parts } from '../../parts.ts';
+import type { Logger } from '../../process/log.ts';
+import { portTakerOf } from '../adopt/local.ts';
+import { joinRoutes } from '../membership/routes.ts';
+import { RECONCILER_LIMITS } from '../reconciler/limits.ts';
+import { AGAIN, type Reconciler, Reconcilers } from '../reconciler/reconciler.ts';
+import { MasterGuard } from '../revocation/guard.ts';
+import { ROLLOUT_LIMITS } from '../rollout/limits.ts';
+import { upgradeReconciler } from '../settings/upgrade/command.ts';
+import { withoutNodeTokens } from '../state/audit/events.ts';
+import { recordQueued } from '../state/audit/queue.ts';
+import { machineAt } from '../state/directory.ts';
+import { digestOf, readAuthorities } from '../state/keys/authorities.ts';
+import { clusterKeys } from '../state/keys/credentials.ts';
+import { listMasters } from '../state/registration.ts';
+import { readCopy } from '../state/settings/copy.ts';
+import { STATUS_LIMITS } from '../status/limits.ts';
+import type { Assignment, ServerReport } from './runtime.ts';
+
+/** The server's process. */
+export interface ServingProcess {
+  readonly host: Host;
+  /** A client of the master's member. */
+  readonly kv: KvClient;
+  readonly logger: Logger;
+  readonly parts: Parts;
+  report(message: ServerReport): void;
+  /** Starts the server, and resolves when it listens. */
+  start(
+    settings: ApiServerSettings,
+    options: RunOptions & { readonly keys: ClusterKeys; readonly guard: CertificateGuard },
+  ): Promise<StartedServer>;
+}
+
+export type StartedServer = Pick<ApiServer, 'url' | 'ready' | 'audit' | 'followSigned' | 'findProblem' | 'close'>;
+
+/** Runs the API server as one of the process's parts, and resolves when it has completed its start. */
+export async function serveAssignment(assignment: Assignment, process: ServingProcess): Promise<void> {
+  const [{ record }, { host, kv, logger, parts, report }] = [assignment, process];
+  const { peerUrl, shared } = record;
+  const machine = machineAt(host, assignment.root);
+  const given = Settings.fromJSON(assignment.settings).on(host.files);
+  const settings = apiServerSettings(given);
+  const authorities = readAuthorities(machine);
+  const readSettings = () => readCopy(machine) ?? { shared, encrypts: settings.encryption !== undefined };
+  const serviceAccountKeys = [
+    ...pemBlocks(authorities['sa.pub']).map(({ pem }) => pem),
+    ...(settings.serviceAccountKeys ?? []),
+  ];
+  const guard = new MasterGuard({ kv, machine, peerUrl, logger });
+  const guarded = new GuardedSockets(guard);
+  const reconcilers = new Reconcilers({ clock: host.clock, logger, kv });
+  parts.defer(() => reconcilers.stop());
+  void reconcilers.start(...guard.reconcilers(() => guarded.dropRevoked()));
+  const options = {
+    ...{ guard, guarded, keys: await clusterKeys(machine) },
+    ownRoutes: joinRoutes({ ...host, kv, authorities, peerUrl, readSettings, logger }),
+    listMasters: () => listMasters(kv, record, { timeoutMs: STATUS_LIMITS.listMastersMs }).catch(() => undefined),
+    archive: archiveSettings(given, host.environment),
+    takePort: portTakerOf(record, host),
+    wrapAudit: withoutNodeTokens,
+    onControllersExit: (reason: string) => report({ type: 'controllersExited', reason }),
+  };
+  const server = await parts.start(
+    () => process.start({ ...settings, serviceAccountKeys }, options),
+    (running) => running.close(),
+  );
+  report({ type: 'listening', port: Number(new URL(server.url).port || 443), digest: digestOf(authorities) });
+  await server.ready;
+  let { audit } = server;
+  parts.defer(() => {
+    audit = undefined;
+  });
+  parts.add(() => server.followSigned((pem) => guard.noteSigned(pem)));
+  report({ type: 'ready' });
+  void reconcilers.start(
+    healthReconciler(server, { reconcilers, report }),
+    {
+      name: 'audit',
+      inputs: { everyMs: RECONCILER_LIMITS.tickMs },
+      reconcile: () => recordQueued({ machine, record }, kv, () => audit),
+    },
+    upgradeReconciler({ machine, kv, logger }),
+  );
+}
+
+/** Runs the checks of /readyz directly, because the master's own credentials may be what a change has broken. */
+function healthReconciler(
+  server: StartedServer,
+  { reconcilers, report }: Pick<ServingProcess, 'report'> & { readonly reconcilers: Reconcilers },
+): Reconciler {
+  const reconcile = async (): Promise<unknown> => {
+    const problem = (await server.findProblem())?.slice(0, RECONCILER_LIMITS.errorChars);
+    report({ type: 'health', problem, reconcilers: reconcilers.status() });
+    return problem !== undefined && AGAIN;
+  };
+  return { name: 'readiness', inputs: { everyMs: ROLLOUT_LIMITS.probeMs }, reconcile };
+}
