@@ -16,6 +16,7 @@ import { downCommand } from './commands/down.ts';
 import { envtestCommand } from './commands/envtest.ts';
 import { forkCommand } from './commands/fork.ts';
 import { kubeconfigCommand } from './commands/kubeconfig.ts';
+import { leafCommand } from './commands/leaf.ts';
 import { memberHelp } from './commands/member-help.ts';
 import { diffCommand, historyCommand, revertCommand, undeleteCommand } from './commands/past.ts';
 import { secretsCommand } from './commands/secrets.ts';
@@ -108,7 +109,7 @@ const GROUPS: Readonly<Record<string, string>> = {
  * parses its arguments as etcd does.
  */
 function memberCommand(): Command {
-  const command = new Command('member').summary(
+  const command = leafCommand('member').summary(
     "run a store member (takes etcd's flags, ETCD_* variables and YAML file)",
   );
   command.helpInformation = () => memberHelp('keelson member');

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { printable } from '../../base/printable.ts';
 import type { Given } from '../../config/flag.ts';
 import { MASTER_DIRECTORY_FLAG, masterDirectory } from '../../config/master-flags.ts';
@@ -8,6 +8,7 @@ import { MASTER_SETTINGS } from '../../config/table/master.ts';
 import { EXIT, UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
 import { addSettings } from '../flags/add-flags.ts';
+import { leafCommand } from './leaf.ts';
 import { localMachine } from './machine.ts';
 import { addOutput, say } from './output.ts';
 
@@ -29,7 +30,7 @@ const FLAGS = { ...ACTIONS, ...SERVER_FLAGS, ...MASTER_DIRECTORY_FLAG };
 
 /** `keelson adopt`: the steps before and after `keelson server --adopt`. */
 export function adoptCommand(exit: (code: number) => void): Command {
-  const command = new Command('adopt')
+  const command = leafCommand('adopt')
     .summary('move a running kubeadm cluster to Keelson, or back')
     .description(
       'Checks, finishes or undoes the adoption of a kubeadm cluster. Every step can be repeated after an interruption. --check exits with 1 if it finds a blocker.',

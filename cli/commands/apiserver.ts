@@ -1,11 +1,12 @@
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { Settings, tableOf } from '../../config/settings.ts';
 import { runRetriable } from '../../server/process/transient.ts';
 import { addSettings } from '../flags/add-flags.ts';
+import { leafCommand } from './leaf.ts';
 
 /** `keelson apiserver`: one stateless API server. The caller provides `run`, and so decides when the server is loaded. */
 export function apiServerCommand(exit: (code: number) => void, run: (settings: Settings) => Promise<number>): Command {
-  const command = new Command('apiserver')
+  const command = leafCommand('apiserver')
     .summary("run an API server (takes kube-apiserver's flags)")
     .description(
       "Runs one API server. It is stateless: any number can share one store, either a Keelson or an etcd cluster.\nIt takes kube-apiserver's flags.",

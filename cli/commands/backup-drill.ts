@@ -1,10 +1,11 @@
-import { Command, Option } from 'commander';
+import { type Command, Option } from 'commander';
 import { addSettings } from '../flags/add-flags.ts';
 import { DRILL_FLAGS } from '../flags/drill-flags.ts';
+import { leafCommand } from './leaf.ts';
 
 /** `keelson backup drill`: tries a restore, and may serve its result. */
 export function drillCommand(exit: (code: number) => void): Command {
-  const command = new Command('drill')
+  const command = leafCommand('backup drill')
     .summary('try a restore in a temporary place, and optionally browse it with kubectl')
     .description(
       'Restores a point into a temporary directory, checks the state hash and the archived keys, and reads every Kubernetes object. It only reads the archive, and never contacts the cluster. The exit code is 1 if the restore would not work.',

@@ -1,9 +1,10 @@
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { pointText } from '../../backup/format/names.ts';
 import { MASTER_DIRECTORY_FLAG, masterDirectory } from '../../config/master-flags.ts';
 import { parseFlags } from '../../config/values.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { addSettings } from '../flags/add-flags.ts';
+import { leafCommand } from './leaf.ts';
 import { localMachine } from './machine.ts';
 import { addOutput } from './output.ts';
 
@@ -14,7 +15,7 @@ const FLAGS = {
 
 /** `keelson backup now`: has the leader of the masters upload a base. */
 export function nowCommand(): Command {
-  const command = new Command('now')
+  const command = leafCommand('backup now')
     .summary('archive a base of running masters')
     .description('Asks the leader to upload the whole state, and waits for it. The masters then prove the new base.');
   const given = addSettings(command, FLAGS);

@@ -8,6 +8,7 @@ import {
   BACKUP_RESTORE_FLAGS,
   BACKUP_VERIFY_FLAGS,
 } from '../../config/backup-flags.ts';
+import type { CommandName } from '../../config/command-names.ts';
 import type { Given } from '../../config/flag.ts';
 import type { Table } from '../../config/setting.ts';
 import { ARCHIVE_SETTINGS } from '../../config/table/backup.ts';
@@ -18,10 +19,11 @@ import { addSettings } from '../flags/add-flags.ts';
 import { DRILL_FLAGS } from '../flags/drill-flags.ts';
 import { drillCommand } from './backup-drill.ts';
 import { nowCommand } from './backup-now.ts';
+import { leafCommand } from './leaf.ts';
 import { localHost } from './machine.ts';
 
 interface Subcommand {
-  readonly name: string;
+  readonly name: CommandName;
   readonly summary: string;
   readonly description: string;
   readonly examples: readonly string[];
@@ -37,7 +39,7 @@ const reports = () => import('../../server/archive/reports.ts');
 
 const SUBCOMMANDS: readonly Subcommand[] = [
   {
-    name: 'list',
+    name: 'backup list',
     summary: 'show the times and revisions that can be restored',
     description:
       'Lists the timelines of an archive and the ranges that can be restored, from the names of its objects.',
@@ -47,7 +49,7 @@ const SUBCOMMANDS: readonly Subcommand[] = [
     run: async (archive) => (await reports()).listReport(archive),
   },
   {
-    name: 'restore',
+    name: 'backup restore',
     summary: 'create a data directory or an etcd snapshot file from any point',
     description:
       'Restores keys, leases and users as they were at a time or revision, into the data directory of a member of a new cluster or into an etcd snapshot file. The revision is raised above all in the archive. An encrypted archive of `keelson server` also restores its certificates and keys. The archive is only read.',
@@ -62,7 +64,7 @@ const SUBCOMMANDS: readonly Subcommand[] = [
     },
   },
   {
-    name: 'verify',
+    name: 'backup verify',
     summary: 'replay the archive and check the state hashes',
     description:
       'Reads every object and replays the log. The replay must reproduce the state hashes that the members agreed on, and each following base. The exit code is 1 if there is a problem.',
@@ -73,7 +75,7 @@ const SUBCOMMANDS: readonly Subcommand[] = [
       (await reports()).verifyReport(archive, parseFlags(DRILL_FLAGS, given).get('timeline')),
   },
   {
-    name: 'repair',
+    name: 'backup repair',
     summary: 'separate the histories of a timeline that two clusters wrote',
     description:
       'Follows the state hashes, and gives each history its own timeline. The one that was written last stays in place with the common past. No restorable point is lost, and the command can be repeated after an interruption. It rejects a timeline to which a cluster is seen to write.',
@@ -86,7 +88,7 @@ const SUBCOMMANDS: readonly Subcommand[] = [
     },
   },
   {
-    name: 'prune',
+    name: 'backup prune',
     summary: 'delete old objects, keeping fewer points with age',
     description:
       'Deletes the log before the retained period and thins out the older bases. It never deletes an object that a retained point needs, and may run while the cluster writes.',
@@ -100,7 +102,7 @@ const SUBCOMMANDS: readonly Subcommand[] = [
     },
   },
   {
-    name: 'remove',
+    name: 'backup remove',
     summary: 'delete a timeline',
     description:
       'Deletes a timeline with all its points, such as that of a copy that was started by mistake. It rejects the only timeline that can be restored, and one to which a cluster is seen to write.',
@@ -128,7 +130,7 @@ export function backupCommand(exit: (code: number) => void): Command {
 }
 
 function followCommand(exit: (code: number) => void): Command {
-  const command = new Command('follow')
+  const command = leafCommand('backup follow')
     .summary('back up a real etcd continuously, by a watch')
     .description(
       'Writes the same archive for any etcd v3 cluster, from a snapshot and a watch, until it is stopped. It compares its copy with the store before it continues, and starts a new timeline after a rollback or a restore. A watch does not report changes of users and roles, leases without keys, or compactions. Members of Keelson take --backup-url instead.',
@@ -149,7 +151,7 @@ function commandOf(
   { name, summary, description, examples, flags, takesMaster, run }: Subcommand,
   exit: (code: number) => void,
 ): Command {
-  const command = new Command(name).summary(summary).description(description);
+  const command = leafCommand(name).summary(summary).description(description);
   const given = addSettings(command, takesMaster ? { ...flags, 'data-dir': DRILL_FLAGS['data-dir'] } : flags);
   command.addOption(new Option('-o, --output <FORMAT>', 'text or json').choices(['text', 'json']).default('text'));
   command.addHelpText('after', `\nExamples:${examples.map((line) => `\n  keelson backup ${line}`).join('')}`);

@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { logLevelOf } from '../../config/log-level.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
@@ -8,6 +8,7 @@ import type { KubeContext } from '../../kube-client/kubeconfig.ts';
 import { assertCanListen } from '../../server/process/preflight.ts';
 import { runRetriable } from '../../server/process/transient.ts';
 import { addSettings } from '../flags/add-flags.ts';
+import { leafCommand } from './leaf.ts';
 
 const BALANCE_FLAGS = {
   listen: {
@@ -27,7 +28,7 @@ const BALANCE_FLAGS = {
 
 /** `keelson balance`: one address for all API servers. */
 export function balanceCommand(exit: (code: number) => void): Command {
-  const command = new Command('balance')
+  const command = leafCommand('balance')
     .summary('serve one address for all API servers')
     .description('Forwards each connection to a ready API server. TLS passes through unchanged.');
   const given = addSettings(command, BALANCE_FLAGS);

@@ -5,6 +5,7 @@ import { parseFlags } from '../../config/values.ts';
 import { KEY_TYPES } from '../../pki/keys.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { columns } from '../run/columns.ts';
+import { leafCommand } from './leaf.ts';
 import { localMachine } from './machine.ts';
 import { addOutput, say } from './output.ts';
 
@@ -22,7 +23,7 @@ const LIST_FLAGS = {
 } as const;
 
 function listCommand(): Command {
-  const command = new Command('list').summary('list the certificates and when they expire');
+  const command = leafCommand('certs list').summary('list the certificates and when they expire');
   const given = addSettings(command, LIST_FLAGS);
   const print = addOutput(command);
   return command.allowExcessArguments(false).action(async () => {
@@ -74,7 +75,7 @@ const REVOKE_FLAGS = {
 } as const;
 
 function revokeCommand(): Command {
-  const command = new Command('revoke')
+  const command = leafCommand('certs revoke')
     .summary('make all masters reject a client certificate')
     .description('Revokes one certificate or all of a user, and closes their connections. This cannot be undone.')
     .argument('[certificate]', 'a kubeconfig, a PEM file, or a serial number from keelson certs list --clients');
@@ -117,7 +118,7 @@ const ROTATE_FLAGS = {
 } as const;
 
 function rotateCommand(): Command {
-  const command = new Command('rotate')
+  const command = leafCommand('certs rotate')
     .summary('issue the certificates again, or replace the CAs')
     .description(
       'Issues the certificates in a data directory again, with new keys, and updates its kubeconfig. Running servers use them within five seconds. Without --ca, the CAs stay, so the previous certificates are valid until they expire. If --ca is interrupted, the masters continue.',

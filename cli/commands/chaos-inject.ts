@@ -11,6 +11,7 @@ import type { ActiveFault, Fault, RecordedRequest } from '../../fault-injection/
 import { addSettings } from '../flags/add-flags.ts';
 import { FAULT_FLAGS, faultField } from '../flags/fault-flags.ts';
 import { columns } from '../run/columns.ts';
+import { leafCommand } from './leaf.ts';
 import { addOutput } from './output.ts';
 
 const DATA_DIR: NamedSetting = {
@@ -42,7 +43,7 @@ Examples:
     );
   for (const [kind, { summary, fields }] of Object.entries(FAULT_KINDS)) {
     const group = fields.includes('user') ? 'Faults aimed at one user:' : 'Faults of the control plane:';
-    command.addCommand(faultCommand(kind, summary, fields).helpGroup(group));
+    command.addCommand(faultCommand(kind as Fault['kind'], summary, fields).helpGroup(group));
   }
   for (const other of [healCommand(), listCommand(), leaderCommand(), requestsCommand(), endpointsCommand()])
     command.addCommand(other.helpGroup('Other:'));
@@ -81,10 +82,10 @@ function subcommand(
   });
 }
 
-function faultCommand(kind: string, summary: string, fields: readonly Field[]): Command {
+function faultCommand(kind: Fault['kind'], summary: string, fields: readonly Field[]): Command {
   const hasHook = kind === 'after-write';
   const own = [...fields.map((field) => FAULT_FLAGS[field]), ...(hasHook ? [RUN] : [])];
-  return subcommand(new Command(kind).description(summary), own, async (flags, ask) => {
+  return subcommand(leafCommand(`chaos inject ${kind}`).description(summary), own, async (flags, ask) => {
     const fault = checked({ kind, ...Object.fromEntries(fields.map((field) => [field, faultField(flags, field)])) });
     if (hasHook && !flags.has('run')) throw new UsageError('--run is required');
     const onProgress = hasHook ? (progress: Progress) => runHook(flags.textOf('run'), progress) : undefined;
@@ -108,7 +109,7 @@ async function runHook(line: string, progress: Progress): Promise<void> {
 }
 
 function healCommand(): Command {
-  const command = new Command('heal')
+  const command = leafCommand('chaos inject heal')
     .description('heal one fault, or heal all and wait until the cluster serves')
     .argument('[id]', 'the ID that `list` shows');
   return subcommand(command, [], async (_, ask) => {
@@ -120,7 +121,7 @@ function healCommand(): Command {
 }
 
 function listCommand(): Command {
-  return subcommand(new Command('list').description('list the active faults'), [], async (_, ask) => {
+  return subcommand(leafCommand('chaos inject list').description('list the active faults'), [], async (_, ask) => {
     const active = await ask({ name: 'list' });
     const row = ({ id, fired, text }: ActiveFault): string[] => [String(id), String(fired), text];
     return [
@@ -131,19 +132,27 @@ function listCommand(): Command {
 }
 
 function leaderCommand(): Command {
-  return subcommand(new Command('leader').description("print the name of the store's leader"), [], async (_, ask) => {
-    const index = await ask({ name: 'leader' });
-    return [{ index, name: `m${index + 1}` }, `m${index + 1}`];
-  });
+  return subcommand(
+    leafCommand('chaos inject leader').description("print the name of the store's leader"),
+    [],
+    async (_, ask) => {
+      const index = await ask({ name: 'leader' });
+      return [{ index, name: `m${index + 1}` }, `m${index + 1}`];
+    },
+  );
 }
 
 function requestsCommand(): Command {
   const user = { ...FAULT_FLAGS.user, help: 'only the requests of this user' };
-  return subcommand(new Command('requests').description('list the recorded requests'), [user], async (flags, ask) => {
-    const requests = await ask({ name: 'requests', user: flags.has('user') ? flags.textOf('user') : undefined });
-    const head = ['TIME', 'USER', 'VERB', 'RESOURCE', 'NAME', 'CODE', 'REVISION', 'FAULTS'];
-    return [requests, columns([head, ...requests.map(requestRow)])];
-  });
+  return subcommand(
+    leafCommand('chaos inject requests').description('list the recorded requests'),
+    [user],
+    async (flags, ask) => {
+      const requests = await ask({ name: 'requests', user: flags.has('user') ? flags.textOf('user') : undefined });
+      const head = ['TIME', 'USER', 'VERB', 'RESOURCE', 'NAME', 'CODE', 'REVISION', 'FAULTS'];
+      return [requests, columns([head, ...requests.map(requestRow)])];
+    },
+  );
 }
 
 function requestRow(request: RecordedRequest): string[] {
@@ -157,7 +166,9 @@ function requestRow(request: RecordedRequest): string[] {
 }
 
 function endpointsCommand(): Command {
-  const command = new Command('etcd-endpoints').description("print etcd endpoints whose requests get a user's faults");
+  const command = leafCommand('chaos inject etcd-endpoints').description(
+    "print etcd endpoints whose requests get a user's faults",
+  );
   return subcommand(command, [FAULT_FLAGS.user], async (flags, ask) => {
     if (!flags.has('user')) throw new UsageError('--user is required');
     const urls = await ask({ name: 'etcd-endpoints', user: flags.textOf('user') });

@@ -1,10 +1,11 @@
 import { existsSync } from 'node:fs';
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { EXIT, UsageError } from '../../config/usage-error.ts';
 import { CHAOS_SEARCH_FLAGS, CHAOS_SESSION_FLAGS, CHAOS_TEST_FLAGS, TEST_FILE } from '../../fault-search/flags.ts';
 import { CHAOS_INIT_FLAGS } from '../../fault-search/init/flags.ts';
 import type { SearchReport } from '../../fault-search/report/files.ts';
 import { addSettings } from '../flags/add-flags.ts';
+import { leafCommand } from './leaf.ts';
 import { addOutput } from './output.ts';
 
 type Exit = (code: number) => void;
@@ -19,7 +20,7 @@ const EXIT_CODES: Readonly<Record<SearchReport['outcome'], number>> = {
 
 /** `keelson chaos init`: writes the test file of an operator's project. */
 export function chaosInitCommand(exit: Exit): Command {
-  const command = new Command('init')
+  const command = leafCommand('chaos init')
     .summary('write a test for the operator in this directory')
     .usage('[options] [-- PROGRAM [ARGUMENT...]]')
     .argument('[PROGRAM...]')
@@ -36,7 +37,7 @@ export function chaosInitCommand(exit: Exit): Command {
 
 /** `keelson chaos run`: tests a program under faults. */
 export function chaosRunCommand(exit: Exit): Command {
-  const command = new Command('run')
+  const command = leafCommand('chaos run')
     .summary('test an operator or an etcd client under faults')
     .usage('[options] [-- PROGRAM [ARGUMENT...]]')
     .argument('[PROGRAM...]')
@@ -84,7 +85,7 @@ Examples:
 
 /** `keelson chaos replay`: runs the faults of a failure again. */
 export function chaosReplayCommand(exit: Exit): Command {
-  const command = new Command('replay')
+  const command = leafCommand('chaos replay')
     .summary('run the faults of a failure again')
     .usage('[options] FILE [-- PROGRAM [ARGUMENT...]]')
     .argument('<FILE>')

@@ -1,11 +1,12 @@
-import { Command, Option } from 'commander';
+import { type Command, Option } from 'commander';
 import { EXIT } from '../../config/usage-error.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { CHECK_STORE_FLAGS } from '../flags/check-store-flags.ts';
+import { leafCommand } from './leaf.ts';
 
 /** `keelson check-store`: lists the objects that Keelson could not read or would not write back unchanged. */
 export function checkStoreCommand(exit: (code: number) => void): Command {
-  const command = new Command('check-store')
+  const command = leafCommand('check-store')
     .summary('list the objects of a store that Keelson could not read or write back unchanged')
     .description(
       "Checks the Kubernetes objects in a running store or a snapshot file, and writes nothing. Run it before you start Keelson's API server on data that a kube-apiserver wrote. The exit code is 0 if there are no findings, and 1 if there are findings or the store is unreachable.",

@@ -1,10 +1,11 @@
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { MASTER_DIRECTORY_FLAG, masterDirectory } from '../../config/master-flags.ts';
 import { CREDENTIAL_FLAGS } from '../../config/snapshot-flags.ts';
 import { tlsOf, userOf } from '../../config/snapshot-options.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
 import { addSettings } from '../flags/add-flags.ts';
+import { leafCommand } from './leaf.ts';
 import { localHost, localMachine } from './machine.ts';
 import { say } from './output.ts';
 import { addPlanOutput } from './plan-output.ts';
@@ -20,7 +21,7 @@ const REMOVE_FLAGS = {
 
 /** `keelson cluster remove`. */
 export function removeCommand(): Command {
-  const command = new Command('remove')
+  const command = leafCommand('cluster remove')
     .summary('remove a master or a member, dead or alive')
     .description(
       'Removes a master from its cluster, unless the others would have no quorum. Run it on any master. A removed master that is running exits with code 3.',
@@ -53,7 +54,7 @@ export function removeCommand(): Command {
 
 /** `keelson cluster recover`. */
 export function recoverCommand(): Command {
-  const command = new Command('recover')
+  const command = leafCommand('cluster recover')
     .summary('make a stopped master the only one, after a majority is lost')
     .description(
       'Makes the stopped master on this machine the only member of its cluster, with its data and credentials. Use it only when a majority of the masters is lost for good: writes that had not reached this master are lost.',
@@ -69,7 +70,7 @@ export function recoverCommand(): Command {
 
 /** `keelson cluster resume`. */
 export function resumeCommand(): Command {
-  const command = new Command('resume')
+  const command = leafCommand('cluster resume')
     .summary('let a master serve again that a restore or recovery has replaced')
     .description(
       'Lets the stopped master on this machine serve again, although a later generation of its cluster exists. Use it only if that generation was a trial or a mistake: its writes are not carried over. Stop its masters first; any that keep running remain a second cluster.',

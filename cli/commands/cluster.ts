@@ -9,6 +9,7 @@ import {
   replaceSettings,
 } from '../flags/cluster-flags.ts';
 import { recoverCommand, removeCommand, resumeCommand } from './cluster-masters.ts';
+import { leafCommand } from './leaf.ts';
 import { localMachine } from './machine.ts';
 import { say } from './output.ts';
 
@@ -24,7 +25,7 @@ export function clusterCommand(): Command {
 }
 
 function replaceCommand(): Command {
-  const command = new Command('replace')
+  const command = leafCommand('cluster replace')
     .summary('replace a failed or retiring member')
     .description(
       'Replaces a member with a new one, step by step, so that the cluster always keeps its quorum. The command checks that all other members are healthy, removes the old member if it is dead, adds the new one as a learner, waits until you have started it and it has caught up, and promotes it to a voter. A member that is still running is removed last, after its replacement has become a voter. If the command is interrupted, run it again: it continues where it stopped.',
@@ -59,7 +60,7 @@ Example:
 }
 
 function rebuildCommand(): Command {
-  const command = new Command('rebuild')
+  const command = leafCommand('cluster rebuild')
     .summary('rebuild a member with a damaged log from the other members')
     .description(
       'Run this on the machine of a member that does not start because its log is damaged. The command checks that all other members are healthy, removes the member, moves its data directory aside (nothing is deleted), adds the member again under a new id as a learner, waits until you have started it with its usual flags and it has caught up, and promotes it to a voter. If the command is interrupted, run it again: it continues where it stopped.',

@@ -1,10 +1,11 @@
-import { Argument, Command } from 'commander';
+import { Argument, type Command } from 'commander';
 import { completionScript, SHELLS, type Shell } from '../completion/script.ts';
 import { wordsOf } from '../completion/words.ts';
+import { leafCommand } from './leaf.ts';
 
 /** `keelson completion SHELL`: a script that completes the commands and flags of `program`. */
 export function completionCommand(program: () => Command): Command {
-  return new Command('completion')
+  return leafCommand('completion')
     .summary('print a shell completion script')
     .description('Prints a shell script for Tab completion of commands, flags and file names.')
     .addArgument(new Argument('<shell>', 'name of the shell').choices(SHELLS))

@@ -5,6 +5,7 @@ import { parseFlags } from '../../config/values.ts';
 import type { Listing } from '../../server/master/settings/listing.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { columns } from '../run/columns.ts';
+import { leafCommand } from './leaf.ts';
 import { localMachine } from './machine.ts';
 import { addOutput, say } from './output.ts';
 
@@ -23,7 +24,7 @@ const loadCommands = () => import('../../server/master/settings/commands.ts');
 
 /** `keelson config`: the settings that all masters of a cluster share. */
 export function configCommand(exit: (code: number) => void): Command {
-  const set = new Command('set')
+  const set = leafCommand('config set')
     .summary('change settings on all masters, one master at a time')
     .description(
       'Changes settings on all masters, one at a time, and reverts them if a master does not become ready.\nA file is read on this machine, and its content is sent to all masters.',
@@ -33,7 +34,7 @@ export function configCommand(exit: (code: number) => void): Command {
       'after',
       '\nExample:\n  keelson config set audit-policy-file=policy.yaml audit-log-path=/var/log/keelson/audit.log',
     );
-  const unset = new Command('unset')
+  const unset = leafCommand('config unset')
     .summary('return settings to their defaults on all masters')
     .argument('<NAME...>', 'a setting');
   return new Command('config')
@@ -45,7 +46,7 @@ export function configCommand(exit: (code: number) => void): Command {
 }
 
 function getCommand(): Command {
-  const command = new Command('get')
+  const command = leafCommand('config get')
     .summary('show each value with its source')
     .argument('[NAME...]', 'the settings to show');
   const given = addSettings(command, GET_FLAGS);
@@ -62,7 +63,9 @@ function getCommand(): Command {
 }
 
 function diffCommand(exit: (code: number) => void): Command {
-  const command = new Command('diff').summary('show where masters differ from the cluster; exit code 1 if any does');
+  const command = leafCommand('config diff').summary(
+    'show where masters differ from the cluster; exit code 1 if any does',
+  );
   const given = addSettings(command, MASTER_DIRECTORY_FLAG);
   const print = addOutput(command);
   return command.allowExcessArguments(false).action(async () => {

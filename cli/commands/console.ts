@@ -1,4 +1,4 @@
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import type { StoreSettings } from '../../config/apiserver/options.ts';
 import { logLevelOf } from '../../config/log-level.ts';
 import { PORT } from '../../config/setting.ts';
@@ -9,6 +9,7 @@ import { type Flags, parseFlags } from '../../config/values.ts';
 import type { KvClientOptions } from '../../etcd-client/grpc-client.ts';
 import { type MasterPaths, readRecord, storeAccess } from '../../server/master/state/directory.ts';
 import { addSettings } from '../flags/add-flags.ts';
+import { leafCommand } from './leaf.ts';
 
 const CONSOLE_FLAGS = {
   kubeconfig: {
@@ -28,7 +29,7 @@ const CONSOLE_FLAGS = {
 
 /** `keelson console`: the web console for a cluster that was not started by `keelson up`. */
 export function consoleCommand(exit: (code: number) => void): Command {
-  const command = new Command('console')
+  const command = leafCommand('console')
     .summary('serve the web console for a cluster (included in `keelson up`)')
     .description(
       'Serves a web page on 127.0.0.1 that shows the objects of a cluster, their events and their history, and the members of its store with --etcd-servers or a master directory.\nOn a terminal it prints a link that signs one browser in.',

@@ -1,12 +1,13 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { FORK_MARKER } from '../../config/fork-flags.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { UP_LIMITS } from '../up/limits.ts';
+import { leafCommand } from './leaf.ts';
 
 const DOWN_FLAGS = {
   'data-dir': { type: 'directory', help: 'the directory of `keelson up` or `keelson fork`', default: './keelson-data' },
@@ -14,7 +15,7 @@ const DOWN_FLAGS = {
 
 /** `keelson down`: stops a local cluster. */
 export function downCommand(): Command {
-  const command = new Command('down')
+  const command = leafCommand('down')
     .summary('stop the cluster of `keelson up` or `keelson fork`')
     .description('Stops a local cluster and waits until its processes have exited. Its data is kept.');
   const given = addSettings(command, DOWN_FLAGS);

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { mkdir, readlink, realpath, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { DEFAULT_RELEASE, NEWEST_RELEASE } from '../../apiserver/scheme/releases.ts';
 import type { Given } from '../../config/flag.ts';
 import { RELEASE_ROW } from '../../config/table/release.ts';
@@ -12,6 +12,7 @@ import type { WorkloadController } from '../../workloads/names.ts';
 import { MAX_NODES } from '../../workloads/nodes/limits.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { flagsFileIn } from '../flags-file.ts';
+import { leafCommand } from './leaf.ts';
 
 const ENVTEST_FLAGS = {
   'emulated-version': RELEASE_ROW,
@@ -32,7 +33,7 @@ const FINALIZING: readonly WorkloadController[] = ['pv-protection', 'pvc-protect
 
 /** `keelson envtest`: prints a folder in which `etcd` and `kube-apiserver` are links to this program. */
 export function envtestCommand(): Command {
-  const command = new Command('envtest');
+  const command = leafCommand('envtest');
   const given = addSettings(command, ENVTEST_FLAGS);
   return command
     .summary("print a folder for KUBEBUILDER_ASSETS, for controller-runtime's envtest")

@@ -1,8 +1,9 @@
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { givenDirectory, INSTALLATION_FLAG } from '../../config/master-flags.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
 import { addSettings } from '../flags/add-flags.ts';
+import { leafCommand } from './leaf.ts';
 
 const FLAGS = {
   ...INSTALLATION_FLAG,
@@ -13,7 +14,7 @@ const FLAGS = {
 
 /** `keelson kubeconfig`: credentials for a user. */
 export function kubeconfigCommand(): Command {
-  const command = new Command('kubeconfig')
+  const command = leafCommand('kubeconfig')
     .summary('print a kubeconfig for the administrator or another user')
     .description(
       'Prints a kubeconfig with a new client certificate, which is valid for a year; masters can revoke it with keelson certs revoke. A user has only the permissions that RBAC gives to the name and the groups.',

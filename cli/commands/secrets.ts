@@ -1,12 +1,13 @@
 import { Command } from 'commander';
 import { MASTER_DIRECTORY_FLAG, masterDirectory } from '../../config/master-flags.ts';
 import { addSettings } from '../flags/add-flags.ts';
+import { leafCommand } from './leaf.ts';
 import { localMachine } from './machine.ts';
 import { say } from './output.ts';
 
 /** `keelson secrets`: the key of --secrets-encryption. */
 export function secretsCommand(): Command {
-  const rotate = new Command('rotate')
+  const rotate = leafCommand('secrets rotate')
     .summary('encrypt all Secrets with a new key')
     .description(
       'Gives all masters a new key, and rewrites every Secret with it. The masters finish even if this command ends.',

@@ -1,14 +1,15 @@
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { NEWEST_RELEASE } from '../../apiserver/scheme/releases.ts';
 import { loadServerSettings, serverTable } from '../../config/server-sources.ts';
 import { startAndRun } from '../../server/process/shutdown.ts';
 import { runRetriable } from '../../server/process/transient.ts';
 import { startParts } from '../../server/start.ts';
 import { addSettings } from '../flags/add-flags.ts';
+import { leafCommand } from './leaf.ts';
 
 /** `keelson server`: a member and an API server on it. */
 export function serverCommand(exit: (code: number) => void): Command {
-  const command = new Command('server')
+  const command = leafCommand('server')
     .summary('run a master, or a plain member with an API server')
     .description(
       'Runs one store member and one API server on it. Takes the flags of `keelson member` and of `keelson apiserver`.\nWith --init, --join or --adopt it is a master of a highly available cluster: it manages its own certificates and membership in --data-dir, and runs the workload controllers and the scheduler.\nEach flag is also a key of --config-file and a variable, such as KEELSON_DATA_DIR.',

@@ -1,12 +1,13 @@
-import { Command, Option } from 'commander';
+import { type Command, Option } from 'commander';
 import { parseFlags } from '../../config/values.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { STORED_DATA_FLAGS } from '../flags/check-store-flags.ts';
 import type { InspectOptions } from '../past/inspect.ts';
+import { leafCommand } from './leaf.ts';
 
 /** `keelson snapshot inspect`: the Kubernetes objects in a snapshot file. */
 export function inspectCommand(): Command {
-  const command = new Command('inspect')
+  const command = leafCommand('snapshot inspect')
     .summary('print the Kubernetes objects in a snapshot file')
     .description(
       'Reads Kubernetes objects from a snapshot of etcd or Keelson, without a server. It decodes JSON and protobuf, and decrypts with --encryption-provider-config. The exit code is 1 if an object is missing or cannot be read.',

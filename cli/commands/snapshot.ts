@@ -9,6 +9,7 @@ import { UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
 import type { Outcome } from '../../server/master/recovery/describe.ts';
 import { addSettings } from '../flags/add-flags.ts';
+import { leafCommand } from './leaf.ts';
 import { localHost } from './machine.ts';
 import { addPlanOutput } from './plan-output.ts';
 import { inspectCommand } from './snapshot-inspect.ts';
@@ -29,7 +30,7 @@ export function snapshotCommand(): Command {
 }
 
 function saveCommand(): Command {
-  const command = new Command('save')
+  const command = leafCommand('snapshot save')
     .summary('save a snapshot of a running member to a file')
     .description('Saves a snapshot of one running Keelson or etcd member to a file.')
     .argument('[file]', 'file to write; must not exist');
@@ -47,7 +48,7 @@ function saveCommand(): Command {
 
 function statusCommand(): Command {
   const formats = ['simple', 'json', 'table', 'fields'] as const;
-  return new Command('status')
+  return leafCommand('snapshot status')
     .summary('verify a snapshot file and print a summary')
     .description(
       'Verifies the SHA-256, pages and rows of a snapshot file. Prints the content hash, the revision, the number of keys and the database size.',
@@ -67,7 +68,7 @@ function statusCommand(): Command {
 }
 
 function restoreCommand(): Command {
-  const command = new Command('restore')
+  const command = leafCommand('snapshot restore')
     .summary("create a new member's data directory from a snapshot file")
     .description(
       'Creates the data directory for a member of a new cluster from a snapshot file. Run it for every member, with the same file.\nThe revision is increased and all earlier history is compacted, so that clients of the old cluster cannot resume from a revision that now refers to different data.',
@@ -121,7 +122,7 @@ async function restoreAsMaster(file: string, given: Given): Promise<Outcome> {
 }
 
 function importCommand(): Command {
-  const command = new Command('import')
+  const command = leafCommand('snapshot import')
     .summary("create a new member's data directory from an etcd data directory")
     .description(
       "Creates the data directory for a member of a new cluster from the data directory of a stopped etcd, which is not modified. Keys, history, revisions, leases, users and roles are preserved, so clients can resume where they stopped. The import fails if etcd's log has entries that are missing from its database.",

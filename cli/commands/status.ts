@@ -1,13 +1,14 @@
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { EXIT } from '../../config/usage-error.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { STATUS_FLAGS, statusSettings } from '../flags/status-options.ts';
+import { leafCommand } from './leaf.ts';
 import { localHost } from './machine.ts';
 import { addOutput } from './output.ts';
 
 /** `keelson status`: a one-screen summary of a cluster. */
 export function statusCommand(exit: (code: number) => void): Command {
-  const command = new Command('status')
+  const command = leafCommand('status')
     .summary('show the control plane, and each problem with its remedy')
     .description(
       'Queries every member of a Keelson or etcd cluster, and the API servers of masters or of a local cluster. Without --check, the exit code is 1 only if no member is reachable. Connection flags can come from the environment as for etcdctl (ETCDCTL_ENDPOINTS, ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY, ETCDCTL_USER).',

@@ -1,8 +1,10 @@
 import { Command } from 'commander';
+import type { CommandName } from '../../config/command-names.ts';
 import { CREDENTIAL_FLAGS } from '../../config/snapshot-flags.ts';
 import { parseFlags } from '../../config/values.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { connectionOf, REPLACE_FLAGS } from '../flags/cluster-flags.ts';
+import { leafCommand } from './leaf.ts';
 import { addOutput } from './output.ts';
 
 const FLAGS = {
@@ -17,14 +19,18 @@ export function takeoverCommand(): Command {
     .description(
       'Members that are started with --takeover-endpoints copy a running etcd and forward writes to it. Move all clients to the members, then switch. Every command can be interrupted and repeated.',
     )
-    .addCommand(subcommand('status', 'takeoverStatus').description('show which store commits writes'))
-    .addCommand(subcommand('switch', 'switchTakeover').description('fence etcd, and let the members commit writes'))
-    .addCommand(subcommand('abandon', 'abandonTakeover').description('stay on etcd permanently, and lift its fence'))
+    .addCommand(subcommand('takeover status', 'takeoverStatus').description('show which store commits writes'))
+    .addCommand(
+      subcommand('takeover switch', 'switchTakeover').description('fence etcd, and let the members commit writes'),
+    )
+    .addCommand(
+      subcommand('takeover abandon', 'abandonTakeover').description('stay on etcd permanently, and lift its fence'),
+    )
     .addCommand(freezeCommand());
 }
 
-function subcommand(name: string, action: 'takeoverStatus' | 'switchTakeover' | 'abandonTakeover'): Command {
-  const command = new Command(name).allowExcessArguments(false);
+function subcommand(name: CommandName, action: 'takeoverStatus' | 'switchTakeover' | 'abandonTakeover'): Command {
+  const command = leafCommand(name).allowExcessArguments(false);
   const given = addSettings(command, FLAGS);
   const print = addOutput(command);
   return command.action(async () => {
@@ -36,7 +42,9 @@ function subcommand(name: string, action: 'takeoverStatus' | 'switchTakeover' | 
 }
 
 function freezeCommand(): Command {
-  const command = new Command('freeze').description('stop all writes to the members, for the way back to etcd');
+  const command = leafCommand('takeover freeze').description(
+    'stop all writes to the members, for the way back to etcd',
+  );
   const given = addSettings(command.allowExcessArguments(false), FLAGS);
   const print = addOutput(command);
   return command.action(async () => {

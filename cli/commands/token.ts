@@ -4,6 +4,7 @@ import { UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { columns } from '../run/columns.ts';
+import { leafCommand } from './leaf.ts';
 import { localHost, localMachine } from './machine.ts';
 import { addOutput, say } from './output.ts';
 
@@ -33,7 +34,7 @@ export function tokenCommand(): Command {
 }
 
 function createCommand(): Command {
-  const command = new Command('create')
+  const command = leafCommand('token create')
     .summary('create a token and print the join command')
     .description(
       'Creates a token and prints the command that joins another master, or a node. Until it expires or is deleted, the token of a master gives full control of the cluster.',
@@ -58,7 +59,7 @@ function createCommand(): Command {
 }
 
 function generateCommand(): Command {
-  const command = new Command('generate')
+  const command = leafCommand('token generate')
     .summary('print a token for masters that do not exist yet')
     .description(
       'Prints a random pre-shared token, without contacting a cluster. A master that starts with it makes it valid, until it is deleted.',
@@ -70,7 +71,7 @@ function generateCommand(): Command {
 }
 
 function listCommand(): Command {
-  const command = new Command('list').summary('list the tokens, without their secrets');
+  const command = leafCommand('token list').summary('list the tokens, without their secrets');
   const given = addSettings(command, MASTER_DIRECTORY_FLAG);
   const print = addOutput(command);
   return command.allowExcessArguments(false).action(async () => {
@@ -87,7 +88,7 @@ function listCommand(): Command {
 }
 
 function deleteCommand(): Command {
-  const command = new Command('delete').summary('delete a token').argument('<id>', 'the token or its id');
+  const command = leafCommand('token delete').summary('delete a token').argument('<id>', 'the token or its id');
   const given = addSettings(command, MASTER_DIRECTORY_FLAG);
   return command.allowExcessArguments(false).action(async (which: string) => {
     const { deleteFor } = await import('../../server/master/membership/token-commands.ts');

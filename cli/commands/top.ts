@@ -1,7 +1,8 @@
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { invalidValue } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
 import { addSettings } from '../flags/add-flags.ts';
+import { leafCommand } from './leaf.ts';
 import { addOutput } from './output.ts';
 
 const TOP_FLAGS = {
@@ -39,7 +40,7 @@ const [MIN_MS, MAX_MS] = [100, 3_600_000];
 
 /** `keelson top`: who is loading the control plane. */
 export function topCommand(): Command {
-  const command = new Command('top')
+  const command = leafCommand('top')
     .summary('show who is loading the control plane')
     .description(
       'Shows CPU time, memory, stored bytes, writes, watches and requests by user, namespace and resource, summed over all API servers. On a terminal it refreshes until Ctrl-C. It needs permission to get /keelson/v1/usage, and exits with 1 if no server reports.',

@@ -3,7 +3,7 @@ import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { isatty } from 'node:tty';
 import { fileURLToPath } from 'node:url';
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import type { Release } from '../../apiserver/scheme/releases.ts';
 import { archiveSettings } from '../../config/backup-options.ts';
 import { logLevelOf } from '../../config/log-level.ts';
@@ -20,6 +20,7 @@ import type { LocalCluster } from '../up/cluster.ts';
 import { DETACHED, detach, detachedLine } from '../up/detach.ts';
 import { environmentOfChildren } from '../up/environment.ts';
 import { welcome } from '../up/welcome.ts';
+import { leafCommand } from './leaf.ts';
 
 const MAIN = fileURLToPath(new URL('../main.js', import.meta.url));
 const isDetached = process.env[DETACHED] !== undefined;
@@ -28,7 +29,7 @@ let logPath: string | undefined;
 
 /** `keelson up`: a local cluster. */
 export function upCommand(exit: (code: number) => void): Command {
-  const command = new Command('up')
+  const command = leafCommand('up')
     .summary('run a local highly available cluster')
     .description(
       'Starts a local cluster with one process per member and one API server for each, and keeps it running.\nCtrl-C stops it. A restart on the same directory keeps the data and the ports.',

@@ -1,4 +1,4 @@
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { NEWEST_RELEASE, RELEASES } from '../../apiserver/scheme/releases.ts';
 import { printable } from '../../base/printable.ts';
 import { MASTER_DIRECTORY_FLAG, masterDirectory } from '../../config/master-flags.ts';
@@ -7,6 +7,7 @@ import { EXIT, UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
 import type { Upgrade } from '../../server/master/settings/upgrade/change.ts';
 import { addSettings } from '../flags/add-flags.ts';
+import { leafCommand } from './leaf.ts';
 import { localMachine } from './machine.ts';
 import { addOutput, say } from './output.ts';
 
@@ -24,7 +25,7 @@ const FLAGS = {
 
 /** `keelson upgrade`: the Kubernetes release that the masters serve. */
 export function upgradeCommand(exit: (code: number) => void): Command {
-  const command = new Command('upgrade')
+  const command = leafCommand('upgrade')
     .summary('change the Kubernetes release that the masters serve')
     .description(
       'Raises or lowers the Kubernetes release by one, on one master at a time. It can be repeated after an interruption, and exits with 1 if it finds a blocker.',

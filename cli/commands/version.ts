@@ -1,4 +1,4 @@
-import { Command, Option } from 'commander';
+import { type Command, Option } from 'commander';
 import { RELEASES } from '../../apiserver/scheme/releases.ts';
 import { gitVersionOf } from '../../apiserver/version.ts';
 import { VERSION } from '../../base/version.ts';
@@ -7,12 +7,13 @@ import { parseFlags } from '../../config/values.ts';
 import { ETCD_SERVER_VERSION } from '../../etcd-client/etcd-version.ts';
 import { DIRECTORY_FORMAT } from '../../member/start/metadata.ts';
 import { addSettings } from '../flags/add-flags.ts';
+import { leafCommand } from './leaf.ts';
 
 const VERSION_FLAGS = { 'emulated-version': { ...RELEASE_ROW, help: 'Kubernetes release to print the version of' } };
 
 /** `keelson version`: the versions of this program and of the APIs that it serves. */
 export function versionCommand(): Command {
-  const command = new Command('version');
+  const command = leafCommand('version');
   const given = addSettings(command, VERSION_FLAGS);
   return command
     .summary('print the versions of Keelson and of the APIs it serves')
