@@ -104,7 +104,7 @@ export function fileReconcilers(
 ): readonly Reconciler[] {
   const { machine, server, kv } = master;
   const everyMs = MASTER_LIMITS.fileCheckMs;
-  let [isLost, repaired] = [false, ''];
+  let [isLost, intact] = [false, ''];
   // The member keeps writing to deleted files. A second look rules out a log that is being replaced.
   const checkLog = async (): Promise<unknown> => {
     const wasLost = isLost;
@@ -117,8 +117,10 @@ export function fileReconcilers(
       if (!(await hasLog(machine))) return;
       // Verifying the certificates costs far more than reading them.
       const digest = await digestFiles(machine);
-      if (digest !== repaired) await repairFiles(master, local);
-      repaired = digest;
+      if (digest !== intact) {
+        await repairFiles(master, local);
+        if (digest === (await digestFiles(machine))) intact = digest;
+      }
       await compareKeys(master, kv);
     } catch (error) {
       if (!(error instanceof ExitError && error.code === EXIT.corrupt)) throw error;
