@@ -26,6 +26,7 @@ import {
   TRUSTED,
   UNPUBLISHED_CAS,
 } from '../state/keys/rotation.ts';
+import { commit } from '../state/store.ts';
 import { listTokens, TOKENS } from '../state/token.ts';
 import { isUnused, recipientsIn } from './decide.ts';
 import { PUBLISHING_RECONCILER } from './published-cas.ts';
@@ -62,6 +63,11 @@ async function rotate(machine: MasterMachine, io: RolloutIo, options: RotateOpti
     findTarget(state, options) !== 'begin'
   )
     say('a rotation has begun already, and keeps the type of its keys');
+  // In release 0.4.0 the command publishes the CAs, so one that was interrupted has left that undone.
+  if (findTarget(state, options) === undefined) {
+    assertHasDriver(state);
+    await commit(io.kv, [UNPUBLISHED_CAS.put({})]);
+  }
   // Another command may finish this rotation or begin the next, which this one must then leave alone.
   const first = state.rotation?.sealed;
   const isReached = ({ rotation }: ClusterState): boolean =>
@@ -95,8 +101,7 @@ async function storeNext(
   const state = await checkRollout(io, 'keys');
   const [{ rotation }, target] = [state, findTarget(state, options)];
   if (target === undefined || rotation?.sealed !== options.first) return true;
-  if (state.masters.every(({ health }) => health === undefined))
-    throw createFailure(`${WHAT}: restart a master with this version of Keelson first. Nothing was changed`);
+  assertHasDriver(state);
   const next: Rotation =
     target === 'begin' || rotation === undefined
       ? await createRotation(machine, io, { ...options, state })
@@ -109,6 +114,12 @@ async function storeNext(
   for (const action of [...tokens.map(({ id }) => tokenAction('master', id)), stageAction(next.stage)])
     await runAudited(machine, action, async () => undefined);
   return true;
+}
+
+/** Masters of release 0.4.0 follow a rotation, but do not advance it. */
+function assertHasDriver({ masters }: ClusterState): void {
+  if (masters.every(({ health }) => health === undefined))
+    throw createFailure(`${WHAT}: restart a master with this version of Keelson first. Nothing was changed`);
 }
 
 async function createRotation(
