@@ -19,3 +19,34 @@ test('the layer check sees dynamic imports, and cycles of files and of modules',
     'cycle: base -> io -> base',
   ]);
 });
+
+for (const [file, source, expected] of [
+  ['keys/a.ts', '../state/b.ts', /^$/],
+  ['keys/a.ts', './b.ts', /^$/],
+  ['keys/a.ts', '../settings/b.ts', /is not on a lower level$/],
+  ['state/a.ts', '../run/b.ts', /is not on a lower level$/],
+  ['other/a.ts', '', /no level of server\/master names it/],
+  ['run/a.ts', 'node:fs/promises', /use the Host/],
+  ['run/a.ts', '../../host/node.ts', /use the Host/],
+  ['run/a.ts', '../../master-process/b.ts', /use the Host/],
+  ['run/a.ts', '../../../io/node/disk.ts', /use the interfaces/],
+  ['run/a.ts', 'connectKvClient(options);', /bypasses the Host/],
+  ['../membership/a.ts', 'process.stdout.write(line);', /bypasses the Host/],
+  ['adopt/steps.ts', 'Date.now();', /bypasses the injected Clock/],
+  ['adopt/kubeadm.ts', 'node:fs', /^$/],
+] as const)
+  test(`the layer check of server/master/${file}: ${source}`, async (t) => {
+    const { checkLayers } = await import(new URL('../../../tools/layers.mjs', import.meta.url).href);
+    const folder = await temporaryFolder();
+    t.after(() => folder.remove());
+    const path = join(folder.path, 'server/master', file);
+    await mkdir(dirname(path), { recursive: true });
+    const imports = /^(?:\.|node:)/.test(source);
+    await writeFile(path, imports ? `import { b } from '${source}';` : source);
+    if (source.startsWith('.')) {
+      const target = join(dirname(path), source);
+      await mkdir(dirname(target), { recursive: true });
+      await writeFile(target, '');
+    }
+    assert.match(checkLayers(folder.path).join('\n'), expected);
+  });
