@@ -126,6 +126,11 @@ groups:
         for: 30m
         labels: { severity: warning }
         annotations: { summary: '{{ $labels.instance }} reports masters with different settings' }
+      - alert: KeelsonReconcilerFailing
+        expr: keelson_master_reconciler_failing > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: 'the reconciler {{ $labels.reconciler }} of {{ $labels.instance }} keeps failing' }
   - name: controllers
     rules:
       - alert: KeelsonNoControllers

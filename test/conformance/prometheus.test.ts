@@ -99,11 +99,33 @@ test('the alert of a shortage names its authors', async () => {
     ],
     alert_rule_test: [{ eval_time: '1m', alertname: 'KeelsonShortage', exp_alerts: [alert] }],
   };
+  await assertRules(only);
+});
+
+test('a reconciler that fails for five minutes is named in an alert', () => {
+  const series = 'keelson_master_reconciler_failing{instance="m1",reconciler="files"}';
+  const alert = {
+    exp_labels: { instance: 'm1', reconciler: 'files', severity: 'warning' },
+    exp_annotations: { summary: 'the reconciler files of m1 keeps failing' },
+  };
+  const expected = Object.entries({ '4m': [], '6m': [alert], '8m': [] });
+  return assertRules({
+    input_series: [{ series, values: '1+0x6 0 0' }],
+    alert_rule_test: expected.map(([at, alerts]) => ({
+      eval_time: at,
+      alertname: 'KeelsonReconcilerFailing',
+      exp_alerts: alerts,
+    })),
+  });
+});
+
+/** Runs one of promtool's test cases. */
+async function assertRules(only: object): Promise<void> {
   const file = join(folder.path, 'rules-test.yml');
   await writeFile(file, JSON.stringify({ rule_files: ['prometheus-rules.yml'], tests: [only] }));
   const { code, stdout, stderr } = await run(clientAt('prometheus/usr/bin/promtool'), ['test', 'rules', file]);
   assert.equal(code, 0, stdout + stderr);
-});
+}
 
 test('every alerting rule is evaluated, and reads metrics that exist', async () => {
   type Rule = { readonly name: string; readonly query: string; readonly health: string };

@@ -8,11 +8,13 @@ import { NO_ARCHIVER, SOURCE_METRIC } from '../../cli/backup/follow-status.ts';
 import type { Cluster } from '../../embed/keelson.d.ts';
 import { startCluster } from '../../embed/start-cluster.ts';
 import { connectKvClient } from '../../etcd-client/grpc-client.ts';
+import { nodeHost } from '../../server/host/node.ts';
 import { proofMetrics } from '../../server/master/backup/reconcilers.ts';
+import { reconcilerMetrics } from '../../server/master/reconciler/reconciler.ts';
 import { CONFLICTS_METRIC } from '../../server/master/run/generation.ts';
 import { partMetrics } from '../../server/master/run/part-metrics.ts';
 import { PROBLEMS_METRIC } from '../../server/master/settings/reconcilers.ts';
-import { pathsOf } from '../../server/master/state/directory.ts';
+import { machineAt } from '../../server/master/state/directory.ts';
 import { collectMasterMetrics } from '../../server/master/status/metrics.ts';
 import { metricsText } from '../../server/member/metrics.ts';
 import { MemoryMonitor } from '../../server/process/memory-monitor.ts';
@@ -77,14 +79,15 @@ async function exercise(cluster: Cluster): Promise<void> {
 }
 
 async function collectOfMaster(cluster: Cluster, directory: string): Promise<string> {
-  const paths = pathsOf(directory);
-  await mkdir(paths.pki);
-  await writeFile(join(paths.pki, 'ca.crt'), cluster.ca);
+  const machine = machineAt(nodeHost, directory);
+  await mkdir(machine.pki);
+  await writeFile(join(machine.pki, 'ca.crt'), cluster.ca);
   const kv = connectKvClient({ endpoints: cluster.etcdEndpoints });
   const none = { count: 0, lastMs: 0, reason: '' };
   return metricsText([
-    ...(await collectMasterMetrics(kv, { paths, apiUrl: cluster.url }).finally(() => kv.close())),
+    ...(await collectMasterMetrics(kv, { machine, apiUrl: cluster.url }).finally(() => kv.close())),
     ...partMetrics({ isUp: true, exits: { apiserver: none, controllers: none } }),
+    ...reconcilerMetrics([{ name: 'files', failures: 0 }]),
     ...proofMetrics({ isProven: true, last: { ageMs: 0, tookMs: 0 } }),
     { ...PROBLEMS_METRIC, value: 0 },
     { ...CONFLICTS_METRIC, value: 0 },

@@ -34,6 +34,7 @@ const HEALTHY: Observation = {
 const member = (change: Partial<MemberStatus>, name = 'm2'): Partial<Observation> => ({
   members: HEALTHY.members.map((each) => (each.name === name ? { ...each, ...change } : each)),
 });
+const failing = member({ failingReconcilers: ['files'] });
 const controllers = (change: object): Partial<Observation> => ({
   controllers: { leader: 'm1', failures: [{ ...failure, ...change }] },
 });
@@ -91,6 +92,10 @@ const CASES: readonly (readonly [Partial<Observation>, ProblemKind, string])[] =
   [{ unreadable: { count: 2, objects: [] } }, 'unreadable-objects', 'unreadable: 2'],
   [member({ certificate: { name: 'a', expires: '2030-01-30' } }), 'certificate', 'm2 is valid only until 2030-01-30'],
   [{ rotationStep: 2 }, 'ca-rotation', 'unfinished'],
+  [{ rotationStep: 2, rotationAwaits: ['m3'] }, 'ca-rotation', 'at step 2 of 3, and waits for m3'],
+  [{ rotationStep: 3, rotationStopped: 'm2 is not ready' }, 'ca-rotation', 'stopped at step 3 of 3: m2 is not ready'],
+  [failing, 'reconciler-failing', 'files of m2 keeps failing: see its log'],
+  [{ ...failing, reconcilerErrors: { m2: { files: 'EIO' } } }, 'reconciler-failing', 'files of m2 keeps failing: EIO'],
   [{ settingsProblems: [{ problem: 'it differs', remedy: 'undo it' }] }, 'settings', 'it differs'],
   [{ otherStores: [{ endpoints: [], resources: ['events'], error: 'gone' }] }, 'member-down', 'store for events: gone'],
   [{ notChecked: [gap] }, 'check-failed', 'cannot check alarms: permission denied'],
