@@ -37,7 +37,6 @@ const READS_MESSAGES = {
   'io/node/tls/source.ts': 'omits repeated messages',
   'server/balance/monitor.ts': 'omits repeated messages',
   'server/master/settings/upgrade/check.ts': 'omits repeated messages',
-  'server/master/reconciler/reconciler.ts': 'omits repeated messages',
   'server/process/ending.ts': 'prints one line, without tokens',
   'workloads/controllers/storage/node-disks.ts': 'omits repeated messages',
   'workloads/nodes/pod-events.ts': 'omits repeated messages',

@@ -10,8 +10,8 @@ import { preloadApiServer } from './apiserver-child.ts';
 import { runDrill } from './proof-child.ts';
 
 /** Runs a master's member in this process, and its API server and its drills in child processes. */
-const runtime: MasterRuntime = { createLogger, memberOptions, runMember, preloadApiServer, runDrill };
+export const nodeRuntime: MasterRuntime = { createLogger, memberOptions, runMember, preloadApiServer, runDrill };
 
 /** Returns the placement of a master on this machine. */
 export const nodeMasterPlacement = (notices: Invocation['notices']): Placement<Service> =>
-  masterPlacement({ host: nodeHost, runtime, notices });
+  masterPlacement({ host: nodeHost, runtime: nodeRuntime, notices });

@@ -15,6 +15,7 @@ import { Archiver } from '../../backup/write/archiver.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { raiseRevision } from '../../member/clients/raise-revision.ts';
 import { MemberBackup } from '../../server/archive/archiver.ts';
+import { nodeHost } from '../../server/host/node.ts';
 import { STATE_HASH_FORMAT } from '../../storage/machine/commands/cluster-format.ts';
 import { putOf } from '../kit/writers.ts';
 import { destroyClusters, type RealCluster, runningCluster, until } from '../member/kit.ts';
@@ -250,7 +251,7 @@ test('an idle master uploads within the time for which a restore watches', async
   const path = `${member.config.dataDir}-archive`;
   const logger = { debug: quiet, info: quiet, warn: quiet, error: quiet, fatal: quiet };
   const settings = { target: { type: 'file', path }, keys: [], certificates: { layout: 'master', path } } as const;
-  const backup = new MemberBackup(member, settings, logger);
+  const backup = new MemberBackup(member, settings, { logger, host: nodeHost });
   t.after(() => backup.close());
   await until(() => backup.status()?.revision === member.machine.revision);
   let skippedMs = 0;

@@ -13,8 +13,10 @@ import { Settings } from '../../config/settings.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { removeReport } from '../../server/archive/deletions.ts';
+import { nodeHost } from '../../server/host/node.ts';
 import { restoreMaster } from '../../server/master/recovery/restore.ts';
-import { pathsOf } from '../../server/master/state/directory.ts';
+import { planMaster } from '../../server/master/start/plan.ts';
+import { machineAt } from '../../server/master/state/directory.ts';
 import { archiveOn, FIXTURE_KEY, fixtureStore } from '../backup/kit.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { run } from '../kit/process.ts';
@@ -123,11 +125,10 @@ test('a master is restored only from an archive that has its keys, and otherwise
         'advertise-address': '127.0.0.1',
         'secure-port': String(api),
       }),
-      paths: pathsOf(join(path, 'master')),
-      environment: {},
+      machine: machineAt({ ...nodeHost, environment: {} }, join(path, 'master')),
     };
     await assert.rejects(
-      restoreMaster(command, assert.fail),
+      restoreMaster(command, () => planMaster(command, assert.fail)),
       (error) => error instanceof UsageError && message.test(error.message),
     );
   }

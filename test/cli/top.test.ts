@@ -9,6 +9,7 @@ import type { Cluster } from '../../embed/keelson.d.ts';
 import { startCluster } from '../../embed/start-cluster.ts';
 import { sendOnce } from '../../kube-client/connections.ts';
 import type { ClusterUsage } from '../../kube-client/usage/merge.ts';
+import { nodeHost } from '../../server/host/node.ts';
 import { observeApiServer } from '../../server/master/status/api-servers.ts';
 import type { NotChecked } from '../../server/master/status/observation.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
@@ -77,7 +78,7 @@ describe('keelson top', { timeout: 120_000 }, () => {
   it('is no failed check of `keelson status` for such a user', async () => {
     const notChecked: NotChecked[] = [];
     const access = { ...readKubeconfig(cluster).apiServers, token: 'janes-token' };
-    await observeApiServer({ url, master: 'm1' }, { access, timeoutMs: 30_000, notChecked });
+    await observeApiServer({ url, master: 'm1' }, { host: nodeHost, access, timeoutMs: 30_000, notChecked });
     assert.deepEqual(
       notChecked.map(({ subject, failed }) => [subject, failed]),
       [['shortages of m1', false]],

@@ -51,7 +51,7 @@ test("an operator's commands work on a full store, also with a master down", asy
   await m2.server?.stop('SIGKILL');
   await m2.start();
   await expect(
-    ['certs revoke leaked', /stored, but not confirmed by m3\./, 1],
+    ['certs revoke leaked', /stored, but not confirmed: waiting for m3\./, 1],
     ['certs list --clients', / ci /],
     [`token delete ${await createToken()}`, /deleted/],
     [`token delete ${nodeToken}`, /deleted/],

@@ -6,6 +6,8 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
+import { nodeHost } from '../../server/host/node.ts';
+import { machineAt } from '../../server/master/state/directory.ts';
 import { onStore } from '../../server/master/state/store-client.ts';
 import { client, temporaryFolder } from '../kit/cluster.ts';
 import { type Host, LOOPBACK } from '../kit/hosts.ts';
@@ -56,7 +58,9 @@ describe('the parts of a master', { timeout: 600_000 }, () => {
 
   /** Asserts that the store takes a write in its first term, and archives it. */
   async function assertStoreUnaffected(): Promise<void> {
-    const { header } = await onStore(master.dataDir, 'put', (kv) => kv.put({ ...EMPTY_PUT_REQUEST, key: 'probe' }));
+    const { header } = await onStore(machineAt(nodeHost, master.dataDir), 'put', (kv) =>
+      kv.put({ ...EMPTY_PUT_REQUEST, key: 'probe' }),
+    );
     term ||= Number(header?.raftTerm);
     assert.equal(header?.raftTerm, term);
     const isArchived = async (): Promise<true | undefined> =>

@@ -12,15 +12,18 @@ import { SimDisk } from '../../chaos/sim/disk.ts';
 import { saveSnapshot } from '../../cli/run/snapshot-save.ts';
 import { restoreSettings } from '../../config/snapshot-options.ts';
 import type { Disk } from '../../io/interfaces.ts';
+import { nodeFiles } from '../../io/node/files.ts';
 import { checkCertificates, writeCertificates } from '../../server/archive/certificates.ts';
-import { restoreIo } from '../../server/archive/snapshot-restore.ts';
+import { nodeHost } from '../../server/host/node.ts';
 import { restoreMasterSnapshot } from '../../server/master/recovery/restore-snapshot.ts';
 import { repairKeys } from '../../server/master/start/file-check.ts';
 import { loadText, parseChecked, writeChecked } from '../../server/master/state/checked-files.ts';
 import {
   hasStore,
+  type MasterMachine,
   type MasterPaths,
   type MasterRecord,
+  machineAt,
   pathsOf,
   readRecord,
   restoringFileOf,
@@ -62,8 +65,8 @@ const RECORD: MasterRecord = {
 const QUIET = { info: () => undefined, warn: () => undefined, error: () => undefined };
 
 interface Procedure {
-  readonly prepare?: (disk: Disk) => Promise<unknown>;
-  readonly run: (disk: Disk) => Promise<unknown>;
+  readonly prepare?: (machine: MasterMachine) => Promise<unknown>;
+  readonly run: (machine: MasterMachine) => Promise<unknown>;
   /** Checks the disk after a cut. `isDone` is set if the procedure had returned. */
   readonly check: (disk: SimDisk, isDone: boolean) => Promise<void>;
 }
@@ -71,7 +74,7 @@ interface Procedure {
 /** After each cut, the procedure must succeed when it is repeated, and its result must survive another cut. */
 async function cutEverywhere({ prepare, run, check }: Procedure): Promise<void> {
   const prepared = new SimDisk({ prng: new Prng(0) });
-  await prepare?.(prepared);
+  await prepare?.(machineOn(prepared));
   for (let step = 1, isCut = true; isCut; step++) {
     const disk = new SimDisk({ prng: new Prng(step) });
     for (const { path } of prepared.files()) {
@@ -83,16 +86,28 @@ async function cutEverywhere({ prepare, run, check }: Procedure): Promise<void> 
       isCut = true;
       disk.crash();
     });
-    await run(disk.mount()).catch((error: unknown) => assert.ok(isCut, error as Error));
+    await run(machineOn(disk)).catch((error: unknown) => assert.ok(isCut, error as Error));
     disk.heal();
     assert.ok(isCut || step > 1, 'the procedure does not use the disk');
     if (isCut) {
       await check(disk, false);
-      await run(disk.mount());
+      await run(machineOn(disk));
     }
     disk.crash('none');
     await check(disk, true);
   }
+}
+
+/** Returns the machine of a process that lasts until the disk's next crash. */
+function machineOn(disk: SimDisk): MasterMachine {
+  const read = (path: string): Buffer => {
+    const content = disk.contentOf(path);
+    if (content === undefined) throw Object.assign(new Error(`no such file: ${path}`), { code: 'ENOENT' });
+    return Buffer.from(content);
+  };
+  const exists = (path: string): boolean => disk.files().some((file) => `${file.path}/`.startsWith(`${path}/`));
+  const host = { ...nodeHost, disk: disk.mount(), files: { read, exists } };
+  return machineAt({ ...host, withScratch: (work) => work('/scratch') }, PATHS.root);
 }
 
 /** Copies the disk's files to a real directory, for the readers that commands use. */
@@ -106,14 +121,14 @@ function exported(disk: SimDisk): MasterPaths {
   return pathsOf(root + PATHS.root);
 }
 
-async function placeKeys(disk: Disk, keys = KEYS): Promise<void> {
-  await placeAuthorities(PATHS, () => keys, disk);
-  await repairKeys(PATHS, QUIET, disk);
+async function placeKeys(machine: MasterMachine, keys = KEYS): Promise<void> {
+  await placeAuthorities(machine, () => keys);
+  await repairKeys(machine, QUIET);
 }
 
 /** Starts as a master does, and asserts that the files then hold one of the `allowed` sets. */
-async function assertKeys(disk: Disk, allowed: readonly Authorities[]): Promise<void> {
-  await repairKeys(PATHS, QUIET, disk);
+async function assertKeys(disk: SimDisk, allowed: readonly Authorities[]): Promise<void> {
+  await repairKeys(machineOn(disk), QUIET);
   const texts = await Promise.all(SHARED_FILES.map((name) => loadText(join(PATHS.pki, name), disk)));
   assert.ok(allowed.some((keys) => SHARED_FILES.every((name, i) => keys[name] === texts[i])));
   assert.deepEqual(
@@ -124,7 +139,7 @@ async function assertKeys(disk: Disk, allowed: readonly Authorities[]): Promise<
 
 test('the first start or a join', () =>
   cutEverywhere({
-    run: (disk) => placeKeys(disk).then(() => writeRecord(PATHS, RECORD, disk)),
+    run: (machine) => placeKeys(machine).then(() => writeRecord(machine, RECORD)),
     check: async (disk, isDone) => {
       const record = readRecord(exported(disk));
       if (!isDone && record === undefined) return;
@@ -135,12 +150,13 @@ test('the first start or a join', () =>
 
 test('a change of the record, which has two copies', () =>
   cutEverywhere({
-    prepare: async (disk) => {
+    prepare: async (machine) => {
+      const { disk } = machine;
       await disk.makeDirectory(PATHS.store);
       await disk.writeFileAtomically(join(PATHS.store, 'FORMAT'), new Uint8Array());
-      await writeRecord(PATHS, RECORD, disk);
+      await writeRecord(machine, RECORD);
     },
-    run: (disk) => writeRecord(PATHS, { ...RECORD, state: 'promoting', name: 'n' }, disk),
+    run: (machine) => writeRecord(machine, { ...RECORD, state: 'promoting', name: 'n' }),
     check: async (disk, isDone) => {
       const paths = exported(disk);
       if (isDone) rmSync(paths.record);
@@ -150,8 +166,8 @@ test('a change of the record, which has two copies', () =>
 
 test('a change of the settings, or a queued audit event', () =>
   cutEverywhere({
-    prepare: (disk) => writeChecked('/record', { version: 1 }, disk),
-    run: (disk) => writeChecked('/record', { version: 2 }, disk),
+    prepare: ({ disk }) => writeChecked('/record', { version: 1 }, disk),
+    run: ({ disk }) => writeChecked('/record', { version: 2 }, disk),
     check: async (disk, isDone) => {
       const version = parseChecked<{ version: number }>(await loadText('/record', disk))?.version;
       assert.ok(version === 2 || (version === 1 && !isDone));
@@ -163,30 +179,31 @@ for (const [i, next] of STAGES.slice(1).entries()) {
   const old = STAGES[i] ?? KEYS;
   test(`step ${i + 1} of a rotation of the CAs`, () =>
     cutEverywhere({
-      prepare: (disk) => placeKeys(disk, old),
-      run: (disk) => replaceAuthorities(PATHS, next, disk),
+      prepare: (machine) => placeKeys(machine, old),
+      run: (machine) => replaceAuthorities(machine, next),
       check: (disk, isDone) => assertKeys(disk, isDone ? [next] : [old, next]),
     }));
 }
 
 test('a repair of the keys', () =>
   cutEverywhere({
-    prepare: async (disk) => {
-      await placeKeys(disk);
+    prepare: async (machine) => {
+      const { disk } = machine;
+      await placeKeys(machine);
       await disk.remove(join(PATHS.pki, 'ca.key'));
       await disk.writeFileAtomically(join(PATHS.pki, 'seal.key'), Buffer.from(createSealKey()));
     },
-    run: (disk) => repairKeys(PATHS, QUIET, disk),
-    check: async (disk) => assert.deepEqual(await loadAuthorities(PATHS, disk), KEYS),
+    run: (machine) => repairKeys(machine, QUIET),
+    check: async (disk) => assert.deepEqual(readAuthorities(machineOn(disk)), KEYS),
   }));
 
 test('a renewal of the certificates and the kubeconfig', () =>
   cutEverywhere({
-    prepare: (disk) => placeKeys(disk).then(() => ensureLeaves(LEAVES, { disk })),
-    run: (disk) =>
-      ensureLeaves(LEAVES, { disk, isForced: true }).then(() => writeAdminKubeconfig(PATHS, URLS.apiUrl, disk)),
+    prepare: (machine) => placeKeys(machine).then(() => ensureLeaves(LEAVES, machine)),
+    run: (machine) =>
+      ensureLeaves(LEAVES, machine, { isForced: true }).then(() => writeAdminKubeconfig(machine, URLS.apiUrl)),
     check: async (disk, isDone) => {
-      const { issued } = await ensureLeaves(LEAVES, { disk });
+      const { issued } = await ensureLeaves(LEAVES, machineOn(disk));
       if (!isDone) return;
       assert.deepEqual(issued, []);
       const certificate = Buffer.from(await disk.readFile(join(PATHS.pki, 'admin.crt'))).toString('base64');
@@ -197,8 +214,9 @@ test('a renewal of the certificates and the kubeconfig', () =>
 test('the keys of a restore from the archive', () => {
   const files = new Map(SHARED_FILES.map((name) => [`master/${name}`, Buffer.from(KEYS[name])]));
   return cutEverywhere({
-    run: (disk) => writeCertificates(files, PATHS.pki, disk),
-    check: async (disk, isDone) => (isDone ? assertKeys(disk, [KEYS]) : checkCertificates(files, exported(disk).pki)),
+    run: ({ disk }) => writeCertificates(files, PATHS.pki, disk),
+    check: async (disk, isDone) =>
+      isDone ? assertKeys(disk, [KEYS]) : checkCertificates(files, exported(disk).pki, nodeFiles),
   });
 });
 
@@ -221,23 +239,26 @@ test('snapshot save, and snapshot restore --pki', async (t) => {
   await saveSnapshot('/backup.db', source, whole);
   const snapshot = await whole.readFile('/backup.db');
   await cutEverywhere({
-    run: async (disk) => (await disk.exists('/backup.db')) || saveSnapshot('/backup.db', source, disk),
+    run: async ({ disk }) => (await disk.exists('/backup.db')) || saveSnapshot('/backup.db', source, disk),
     check: async (disk, isDone) => {
       if (isDone || (await disk.exists('/backup.db')))
         assertDigest(await digestOf(await disk.open('/backup.db', 'read')));
     },
   });
 
-  const pki = join(folder.path, 'saved');
-  await placeAuthorities({ pki }, () => KEYS);
+  const pki = '/saved';
   const settings = { ...restoreSettings(new Map([['data-dir', PATHS.root]])), pki };
   const isComplete = async (disk: Disk): Promise<boolean> =>
     (await disk.exists(join(PATHS.store, 'FORMAT'))) && !(await disk.exists(restoringFileOf(PATHS)));
   await cutEverywhere({
-    prepare: (disk) => disk.writeFileAtomically('/backup.db', snapshot),
-    run: async (disk) => {
+    prepare: async (machine) => {
+      await placeAuthorities({ ...machine, pki }, () => KEYS);
+      await machine.disk.writeFileAtomically('/backup.db', snapshot);
+    },
+    run: async (machine) => {
+      const { disk } = machine;
       const io = {
-        ...restoreIo(),
+        ...(await machine.openStorage()),
         disk: withMoves(disk),
         backends: new MemoryBackends(),
         freeDiskBytes: async () => undefined,
@@ -245,7 +266,7 @@ test('snapshot save, and snapshot restore --pki', async (t) => {
       // A cut during the last sync leaves a complete directory, which a second restore must not discard.
       await ((await isComplete(disk))
         ? disk.syncDirectory(PATHS.root)
-        : restoreMasterSnapshot('/backup.db', settings, io));
+        : restoreMasterSnapshot('/backup.db', settings, { ...machine, disk: io.disk, openStorage: async () => io }));
     },
     check: async (disk, isDone) => {
       if (!isDone && !(await isComplete(disk))) return;

@@ -3,9 +3,10 @@ import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { createMemoryDisk } from '../../io/memory/disk.ts';
+import { nodeHost } from '../../server/host/node.ts';
 import { assertNotPartial } from '../../server/master/start/file-check.ts';
 import { loadText, parseChecked, writeChecked } from '../../server/master/state/checked-files.ts';
-import { type MasterRecord, pathsOf, readRecord, writeRecord } from '../../server/master/state/directory.ts';
+import { type MasterRecord, machineAt, readRecord, writeRecord } from '../../server/master/state/directory.ts';
 import {
   type Authorities,
   createAuthorities,
@@ -33,7 +34,7 @@ test('no flipped bit changes what a record says', async () => {
 });
 
 test('a record of 0.3.0 opens, also after that release has rewritten a newer one', async () => {
-  const paths = pathsOf(join(folder.path, 'downgraded'));
+  const paths = machineAt(nodeHost, join(folder.path, 'downgraded'));
   const urls = { apiUrl: 'https://m:1', clientUrl: 'https://m:2', peerUrl: 'https://m:3' };
   const record: MasterRecord = {
     formatVersion: 1,

@@ -13,6 +13,7 @@ import { readObjects } from '../../server/archive/drill-objects.ts';
 import { initialSettings } from '../../server/master/settings/convert.ts';
 import { type Authorities, createAuthorities, rotationStages } from '../../server/master/state/keys/authorities.ts';
 import { fingerprintsOf } from '../../server/master/state/keys/fingerprints.ts';
+import { SETTINGS_RECORD } from '../../server/master/state/settings/record.ts';
 import { addKey, encryptionConfigOf } from '../../server/master/state/settings/secret-keys.ts';
 import { archiveOn, fixtureKeys, fixtureStore } from '../backup/kit.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
@@ -91,8 +92,8 @@ test('a drill finds the release of the data without a key, and one that this Kee
   ] as const) {
     const value = Buffer.from(JSON.stringify({ version: 1, release, sealed: '' }));
     async function* under(prefix: string) {
-      if (RECORD_KEY.startsWith(prefix))
-        yield { key: RECORD_KEY, value, createRevision: 2, modRevision: 2, version: 1, lease: 0n };
+      if (SETTINGS_RECORD.key.startsWith(prefix))
+        yield { key: SETTINGS_RECORD.key, value, createRevision: 2, modRevision: 2, version: 1, lease: 0n };
     }
     const read = await readObjects({ under }, { files: new Map() });
     assert.deepEqual([read.release, read.problems.join()], [expected, problems]);

@@ -6,9 +6,11 @@ import { join } from 'node:path';
 import { after, it } from 'node:test';
 import { apiServerSettings } from '../../config/apiserver/options.ts';
 import { Settings } from '../../config/settings.ts';
+import { nodeHost } from '../../server/host/node.ts';
 import { masterPlacement } from '../../server/master/run/run.ts';
 import { addressesOf, defaultShared, deriveApiServerSettings } from '../../server/master/state/derived-settings.ts';
 import { pathsOf } from '../../server/master/state/directory.ts';
+import { nodeRuntime } from '../../server/master-process/runtime.ts';
 import { startParts } from '../../server/start.ts';
 
 const folder = await mkdtemp(join(tmpdir(), 'keelson-master-'));
@@ -44,7 +46,11 @@ it('a wrong command line is a usage error, and nothing is written', async () => 
     ['init election-timeout=1', /--election-timeout/],
     ['init advertise-address=127.0.0.1 authorization-mode=x', /"x" is not a valid mode/],
   ] as const;
-  const placement = masterPlacement({ environment: {}, notices: [], print: assert.fail });
+  const placement = masterPlacement({
+    host: { ...nodeHost, environment: {}, print: assert.fail },
+    runtime: nodeRuntime,
+    notices: [],
+  });
   for (const [flags, message] of rows) {
     const start = async () => startParts(settingsOf(flags).with({ 'data-dir': paths.root }), { placement });
     await assert.rejects(start, { name: 'UsageError', message }, flags);
@@ -73,7 +79,7 @@ it('a master restricts nodes, also when other admission plugins are enabled', ()
   const none = settingsOf('');
   const record = { ...addressesOf(none, '10.0.0.1'), shared: defaultShared() };
   const settings = apiServerSettings(
-    deriveApiServerSettings(settingsOf('enable-admission-plugins=AlwaysPullImages'), { paths, record }),
+    deriveApiServerSettings(settingsOf('enable-admission-plugins=AlwaysPullImages'), { machine: paths, record }),
   );
   assert.deepEqual(settings.authorizationModes, ['Node', 'RBAC']);
   assert.deepEqual(settings.admission.enable, ['NodeRestriction', 'AlwaysPullImages']);

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { Settings } from '../../config/settings.ts';
 import { nodeClock } from '../../io/node/clock.ts';
+import { nodeHost } from '../../server/host/node.ts';
 import { answerChallenge, createChallenge, verifyAnswer } from '../../server/master/membership/discovery.ts';
 import { decideFormation, type Sighting } from '../../server/master/membership/formation.ts';
 import { readJoinInput } from '../../server/master/membership/input.ts';
@@ -91,7 +92,10 @@ it('a state is given only for a proof of the token, and is believed only with on
 
 it('--init ignores a KEELSON_TOKEN without the prefix, and --join takes names and addresses', () => {
   const read = (flags: Readonly<Record<string, string>>, KEELSON_TOKEN = '') =>
-    readJoinInput(Settings.of('master', flags), { environment: { KEELSON_TOKEN }, hasStarted: false });
+    readJoinInput(Settings.of('master', flags), {
+      host: { ...nodeHost, environment: { KEELSON_TOKEN } },
+      hasStarted: false,
+    });
   for (const text of ['x', '0123456789abcdef'.repeat(2), `keelson1.${'a'.repeat(64)}.0a1b2c3d.${'b'.repeat(32)}`])
     assert.deepEqual(read({ init: 'true' }, text), { urls: [] });
   assert.deepEqual(read({ join: 'm1,fd00::1,[fd00::2]:1,https://m1:6443/' }).urls, [
@@ -105,12 +109,18 @@ it('--init ignores a KEELSON_TOKEN without the prefix, and --join takes names an
 it('a token needs no prefix, except where it may be a placeholder', () => {
   const settings = Settings.of('master', { join: 'm1', token: '0123456789abcdef'.repeat(2) });
   const isPreshared = (hasStarted: boolean): boolean =>
-    'preshared' in readJoinInput(settings, { environment: {}, hasStarted });
+    'preshared' in readJoinInput(settings, { host: { ...nodeHost, environment: {} }, hasStarted });
   assert.deepEqual([false, true].map(isPreshared), [true, false]);
 });
 
 it('a weak token is rejected, and a strong one has the same id in every version', () => {
   for (const weak of ['0123456789abcdef', 'ab'.repeat(32), 'correct horse battery staple and more'])
-    assert.throws(() => parsePresharedToken(`keelson2.${weak}`, '--token'), /--token must have at least 32 random/);
-  assert.equal(parsePresharedToken(`keelson2.${'0123456789abcdef'.repeat(2)}\r\n`, '--token')?.id, '4e320311');
+    assert.throws(
+      () => parsePresharedToken(`keelson2.${weak}`, '--token', nodeHost),
+      /--token must have at least 32 random/,
+    );
+  assert.equal(
+    parsePresharedToken(`keelson2.${'0123456789abcdef'.repeat(2)}\r\n`, '--token', nodeHost)?.id,
+    '4e320311',
+  );
 });

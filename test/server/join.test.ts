@@ -16,6 +16,7 @@ import { freePorts } from '../../io/node/free-ports.ts';
 import { createCa, issueServing, type KeyPair } from '../../pki/certificate.ts';
 import { decodeKeyValue } from '../../proto/gen/etcd.ts';
 import { compareCredentials } from '../../server/apiserver/compare-credentials.ts';
+import { nodeHost } from '../../server/host/node.ts';
 import { controlPlaneUrl } from '../../server/kubeadm/objects.ts';
 import { findCluster, requestGrant } from '../../server/master/membership/client.ts';
 import { joinStore } from '../../server/master/membership/join-store.ts';
@@ -62,7 +63,7 @@ describe('obtaining the credentials', () => {
   const ca = { certificatePem: authorities['ca.crt'], keyPem: authorities['ca.key'] };
   const shared = { 'service-cluster-ip-range': '10.96.0.0/16' };
   const newToken = (ttlMs = 3_600_000): Promise<JoinToken> =>
-    createToken(kv, { caPem: ca.certificatePem, nowMs: Date.now(), ttlMs });
+    createToken(kv, nodeHost, { caPem: ca.certificatePem, ttlMs });
   const servingAs = (commonName: string, issuer: KeyPair): KeyPair =>
     issueServing(issuer, { commonName }, ['127.0.0.1'], Date.now());
 
@@ -78,11 +79,11 @@ describe('obtaining the credentials', () => {
   /** Returns the grant or the error message, and whether the server received a token. */
   async function attempt(how: Attempt): Promise<readonly [outcome: JoinGrant | string, wasSent: boolean]> {
     const { serving = servingAs('kube-apiserver', ca), caPem = ca.certificatePem, skewMs = 0 } = how;
-    const host = { kv, peerUrl: firstPeer, readSettings: () => ({ shared, encrypts: false }), logger };
+    const host = { ...nodeHost, kv, peerUrl: firstPeer, readSettings: () => ({ shared, encrypts: false }), logger };
     const routes = joinRoutes({
       ...host,
       authorities: { ...authorities, 'ca.crt': caPem },
-      wallMs: () => Date.now() + skewMs,
+      clock: { ...nodeClock, wallMs: () => Date.now() + skewMs },
     });
     let wasSent = false;
     const server = await serveApi({
@@ -99,6 +100,7 @@ describe('obtaining the credentials', () => {
     });
     const target = {
       urls: [secondClient.replace('http', 'https'), `https://127.0.0.1:${server.port}`],
+      host: nodeHost,
       reachMs: 0,
       token: await (how.token ?? newToken)(),
       onWaiting: () => undefined,
@@ -123,7 +125,7 @@ describe('obtaining the credentials', () => {
     return token;
   };
   const ofReplacedCa = async (): Promise<JoinToken> => ({
-    ...(await createToken(kv, { caPem: other.certificatePem, nowMs: Date.now(), ttlMs: 3_600_000 })),
+    ...(await createToken(kv, nodeHost, { caPem: other.certificatePem, ttlMs: 3_600_000 })),
     caHash: (await newToken()).caHash,
   });
   const preshared = (sealKey: string) => async (): Promise<JoinToken> => {

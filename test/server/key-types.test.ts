@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { keyTypeOf } from '../../pki/keys.ts';
+import { nodeHost } from '../../server/host/node.ts';
 import {
   createAuthorities,
   placeAuthorities,
@@ -16,16 +17,19 @@ test('renewal and rotation keep the type of each key, unless another is named', 
   t.after(remove);
   const nowMs = Date.now();
   const first = createAuthorities(nowMs, { typeOf: (file) => (file === 'ca.key' ? 'RSA-2048' : 'ECDSA-P256') });
-  await placeAuthorities({ pki }, () => first);
+  await placeAuthorities({ ...nodeHost, pki }, () => first);
   const leaf = { path: join(pki, 'server'), caPath: join(pki, 'ca'), subject: { commonName: 's' }, hosts: ['a'] };
   const issue = async (): Promise<string> => {
-    await ensureLeaves([leaf], { isForced: true });
-    return keyTypeOf((await readPair(leaf.path)).keyPem);
+    await ensureLeaves([leaf], nodeHost, { isForced: true });
+    return keyTypeOf((await readPair(leaf.path, nodeHost.disk)).keyPem);
   };
   assert.deepEqual([await issue(), await issue()], ['RSA-2048', 'RSA-2048']);
   const kept = rotationStages(first, { nowMs, sealKey: '' })[2] ?? first;
   assert.notEqual(kept['ca.key'], first['ca.key']);
   assert.deepEqual([kept['ca.key'], kept['sa.key']].map(keyTypeOf), ['RSA-2048', 'ECDSA-P256']);
-  await replaceAuthorities({ pki }, rotationStages(first, { nowMs, sealKey: '', keyType: 'ECDSA-P256' })[2] ?? first);
+  await replaceAuthorities(
+    { ...nodeHost, pki },
+    rotationStages(first, { nowMs, sealKey: '', keyType: 'ECDSA-P256' })[2] ?? first,
+  );
   assert.equal(await issue(), 'ECDSA-P256');
 });

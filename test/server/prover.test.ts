@@ -5,7 +5,7 @@ import { nodeClock } from '../../io/node/clock.ts';
 import { requestBase, serveBases } from '../../server/master/backup/bases.ts';
 import { PROOF_TIMES } from '../../server/master/backup/limits.ts';
 import { type OwnBackup, Prover } from '../../server/master/backup/prover.ts';
-import { readBackupRecord, type Verdict } from '../../server/master/backup/records.ts';
+import { PROOF, readBackupRecord, type Verdict } from '../../server/master/backup/records.ts';
 import { judgeDrill } from '../../server/master/backup/verdict.ts';
 import { destroyClusters, runningCluster, until } from '../member/kit.ts';
 
@@ -35,7 +35,10 @@ async function createMasters() {
     });
   };
   const provers = new Map(['m1', 'm2', 'm3'].map((name) => [name, create(name)]));
-  const serve = serveBases(kv, { isLeader: true, takeBase: async () => ({ ...POINT, timeline: ++state.bases }) });
+  const { reconcile: serve } = serveBases(kv, {
+    isLeader: true,
+    takeBase: async () => ({ ...POINT, timeline: ++state.bases }),
+  });
   /** Lets time pass and the masters settle. Returns those that tried a restore, and the leader's status. */
   const advance = async (byMs: number): Promise<string> => {
     state.nowMs += byMs;
@@ -70,7 +73,7 @@ test('masters that cannot run a proof leave it to the others, and the last proof
   assert.equal(await advance(HOUR_MS), 'm2 m3 proven');
   state.drills['m1'] = isFull;
   assert.equal(await advance(HOUR_MS + 1), 'm1 m2 m3 unproven');
-  assert.equal((await readBackupRecord(kv, 'proof')).value.obstacle, 'm3: the disk is full');
+  assert.equal((await readBackupRecord(kv, PROOF)).value.obstacle, 'm3: the disk is full');
 });
 
 test('a long proof keeps its claim, that of a dead master is taken over, and damage causes a base', async () => {

@@ -7,6 +7,7 @@ import fc from 'fast-check';
 import { MemoryStore } from '../../backup/stores/memory-store.ts';
 import { utf8Bytes } from '../../base/bytes.ts';
 import { Prng } from '../../base/prng.ts';
+import { nodeHost } from '../../server/host/node.ts';
 import { nextRotationStep } from '../../server/master/recovery/catch-up.ts';
 import { summarizePlan } from '../../server/master/recovery/describe.ts';
 import { combine, type Evidence, type KeyFiles } from '../../server/master/recovery/evidence.ts';
@@ -150,7 +151,7 @@ test('an archive of release 0.2.0, which has keys but no settings, gets the defa
   const archive = archiveOn(new MemoryStore());
   const timeline = await archive.claim({ number: 1, cluster: 'c', createdMs: 0, parent: 0 });
   const files = new Map(Object.entries(FOUNDING).map(([name, text]) => [`master/${name}`, utf8Bytes(text)]));
-  const planner = { archive, timeline, files, scratch: folder.path };
+  const planner = { archive, timeline, files, host: nodeHost, scratch: folder.path };
   const plan = await planForArchive({ revision: 1, storeRevision: 1, under: async function* () {} }, planner);
   assert.equal(await findSettingsFault(plan ?? assert.fail(), planner), undefined);
   assert.deepEqual(readdirSync(folder.path), [], 'the files of an interrupted plan are gone too');
@@ -214,7 +215,8 @@ function planSettings(
   const sealKey = FOUNDING['seal.key'];
   const records = recordsOf({ [RECORDS.settings.key]: sealRecord({ current: point }, { seen: undefined, sealKey }) });
   const keys = { place: '', authorities: FOUNDING };
-  const findFault: FindFault = (settings) => findSettingsFault({ settings, keys }, { scratch: tmpdir() });
+  const findFault: FindFault = (settings) =>
+    findSettingsFault({ settings, keys }, { host: nodeHost, scratch: tmpdir() });
   return planOf({ ...how, settings: newest }, records, { sealKeys: how.isSealed ? [] : [sealKey] }, findFault);
 }
 
@@ -277,7 +279,7 @@ test('every record of the masters is defined in the table that says what a resto
   const defining = readdirSync(root, { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.ts'))
     .filter((name) => /['`]\/keelson\/(?!v1\/)|MASTERS_PREFIX(?: \+|\})/.test(readFileSync(join(root, name), 'utf8')));
-  assert.deepEqual(defining, ['master/records.ts']);
+  assert.deepEqual(defining, ['master/state/records.ts']);
 });
 
 test('a cluster that has continued beside its successor can still be resumed', async () => {

@@ -6,15 +6,19 @@ import { test } from 'node:test';
 import { StoreError } from '../../base/store-error.ts';
 import { kubeconfig } from '../../kube-client/kubeconfig-writer.ts';
 import { createCa, issueClient } from '../../pki/certificate.ts';
+import { nodeHost } from '../../server/host/node.ts';
 import { readCertificateFile } from '../../server/master/revocation/certificate-file.ts';
 import { MasterGuard } from '../../server/master/revocation/guard.ts';
+import { machineAt } from '../../server/master/state/directory.ts';
 import {
   describeCertificate,
   indexRevocations,
   missingFrom,
+  REVOCATIONS,
   REVOKED_FILE,
   serialOf,
 } from '../../server/master/state/revocations.ts';
+import { commit } from '../../server/master/state/store.ts';
 import { MemoryKv } from '../apiserver/kit/memory-kv.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 
@@ -56,7 +60,7 @@ test('a certificate is found in every form of file, and an ambiguous one is reje
   const config = kubeconfig('https://127.0.0.1:1', ca.certificatePem, pair);
   const read = async (name: string, content: string | Buffer): Promise<string> => {
     await writeFile(join(folder.path, name), content);
-    return readCertificateFile(join(folder.path, name), ca.certificatePem).user;
+    return readCertificateFile(join(folder.path, name), ca.certificatePem, nodeHost.files).user;
   };
   const data = Buffer.from(pair.certificatePem).toString('base64');
   const users = (...fields: readonly string[]): string =>
@@ -87,11 +91,14 @@ test('a revocation reaches the file although the report cannot be written', asyn
   t.after(remove);
   await writeFile(join(pki, 'admin.crt'), issueClient(ca, { commonName: 'admin' }, NOW_MS).certificatePem);
   const kv = new MemoryKv();
-  await writeRevocations(kv, { revocations: [{ serial: '1', user: 'alice', expiresMs: 1e15 }], revision: 0 });
-  const put = t.mock.method(kv, 'put', () => Promise.reject(new StoreError('NO_SPACE')));
+  await commit(kv, [REVOCATIONS.put([{ serial: '1', user: 'alice', expiresMs: 1e15 }])]);
+  const put = t.mock.fn(() => Promise.reject(new StoreError('NO_SPACE')));
+  const txn = kv.txn.bind(kv);
+  kv.txn = (asked) => (asked.success.some(({ request }) => request?.case === 'requestPut') ? put() : txn(asked));
+  const machine = { ...machineAt(nodeHost, pki), pki };
   const quiet = (): void => undefined;
-  const guard = new MasterGuard({ kv, pki, peerUrl: 'peer', logger: { info: quiet, warn: quiet, error: quiet } });
-  for (const task of guard.tasks(quiet)) await task.run().catch(quiet);
+  const guard = new MasterGuard({ kv, machine, peerUrl: 'peer', logger: { info: quiet, warn: quiet, error: quiet } });
+  for (const { reconcile } of guard.reconcilers(quiet)) await reconcile().catch(quiet);
   assert.equal(put.mock.callCount(), 1);
   assert.match(await readFile(join(pki, REVOKED_FILE), 'utf8'), /alice/);
 });

@@ -12,13 +12,15 @@ const rotation = newRotation(old, [master.publicKey], Date.now());
 test('an old directory opens no stage of a rotation, even with a public key from the store', () => {
   for (const stage of [0, 1, 2])
     for (const recipient of [restarted, { ...restarted, publicKey: master.publicKey }])
-      assert.throws(() => currentStage({ ...rotation, stage }, old, recipient), /has not been sent the new keys/);
+      assert.equal(currentStage({ ...rotation, stage }, old, recipient), undefined);
   assert.equal(readdress(rotation, [restarted.publicKey], old), undefined);
 });
 
 test('a master that has stored the first stage opens the others after a restart, and passes the key on', () => {
-  const own = currentStage(rotation, old, master);
-  const digests = [0, 1, 2].map((stage) => digestOf(currentStage({ ...rotation, stage }, own, restarted)));
+  const own = currentStage(rotation, old, master) ?? assert.fail();
+  const digests = [0, 1, 2].map((stage) =>
+    digestOf(currentStage({ ...rotation, stage }, own, restarted) ?? assert.fail()),
+  );
   assert.deepEqual(digests, rotation.digests);
   assert.deepEqual(currentStage(readdress(rotation, [restarted.publicKey], own) ?? rotation, old, restarted), own);
 });

@@ -7,11 +7,12 @@ import { TOPICS } from '../../config/setting.ts';
 import { Settings } from '../../config/settings.ts';
 import { createPki } from '../../pki/store.ts';
 import { checkReloads } from '../../server/apiserver/encryption.ts';
+import { nodeHost } from '../../server/host/node.ts';
 import { captureOverrides, initialSettings } from '../../server/master/settings/convert.ts';
 import { findHarm } from '../../server/master/settings/harm.ts';
 import { LocalSettings } from '../../server/master/settings/local.ts';
 import { defaultShared } from '../../server/master/state/derived-settings.ts';
-import { pathsOf } from '../../server/master/state/directory.ts';
+import { machineAt } from '../../server/master/state/directory.ts';
 import { sharesTopicOf } from '../../server/master/state/settings/topics.ts';
 import { applyChanges, type ClusterSettings, type Values } from '../../server/master/state/settings/values.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
@@ -79,7 +80,7 @@ test('masters agree whatever the order of their plugins, and whether or not they
 test('the API, the controllers and the trust in kubelets are the same on a master that has no flags', async (t) => {
   const folder = await temporaryFolder();
   t.after(folder.remove);
-  const [first, second] = [pathsOf(join(folder.path, 'm1')), pathsOf(join(folder.path, 'm2'))];
+  const [first, second] = [machineAt(nodeHost, join(folder.path, 'm1')), machineAt(nodeHost, join(folder.path, 'm2'))];
   for (const { pki, record } of [first, second]) {
     await mkdir(pki, { recursive: true });
     await writeFile(record, '{}');
@@ -93,7 +94,7 @@ test('the API, the controllers and the trust in kubelets are the same on a maste
   } as const;
   const given = { ...flags, 'kubelet-certificate-authority': join(first.pki, 'ca.crt') };
   const copy = clusterWith(applyChanges({}, captureOverrides(Settings.of('master', given)).values));
-  const settings = await new LocalSettings(Settings.of('master'), { paths: second, copy }).resolve(copy);
+  const settings = await new LocalSettings(Settings.of('master'), { machine: second, copy }).resolve(copy);
   for (const [name, text] of Object.entries(flags)) assert.equal(settings.textOf(name as keyof typeof flags), text);
   assert.equal(settings.get('kubelet-certificate-authority'), join(second.pki, 'ca.crt'));
 });
@@ -127,7 +128,7 @@ test('a file reaches another machine with the files that it names', async (t) =>
   await rm(origin, { recursive: true });
   const copy = clusterWith(applyChanges({}, values));
   const settings = await new LocalSettings(Settings.of('master'), {
-    paths: pathsOf(join(folder.path, 'a "$&')),
+    machine: machineAt(nodeHost, join(folder.path, 'a "$&')),
     copy,
   }).resolve(copy);
   const { plugins } = JSON.parse(await readFile(settings.get('admission-control-config-file'), 'utf8'));
@@ -141,7 +142,7 @@ test('reloaded keys reach the API server only if the other masters can read what
   await writeFile(path, configOf('a'));
   const copy = clusterWith(keys('a'));
   const given = Settings.of('master', { [FILE]: path, [`${FILE}-automatic-reload`]: 'true' });
-  const local = new LocalSettings(given, { paths: pathsOf(folder.path), copy });
+  const local = new LocalSettings(given, { machine: machineAt(nodeHost, folder.path), copy });
   const used = (await local.resolve(copy)).get(FILE);
   await writeFile(path, configOf('ba'));
   await assert.rejects(local.reloadFiles(copy, { isAlone: false }), /first add that key in second place/);
@@ -154,7 +155,10 @@ test('reloaded keys reach the API server only if the other masters can read what
 test("an API server reloads its keys only as the master's settings have them", async (t) => {
   const folder = await temporaryFolder();
   t.after(folder.remove);
-  const local = new LocalSettings(Settings.of('master'), { paths: pathsOf(folder.path), copy: clusterWith(keys('a')) });
+  const local = new LocalSettings(Settings.of('master'), {
+    machine: machineAt(nodeHost, folder.path),
+    copy: clusterWith(keys('a')),
+  });
   const settings = await local.resolve(local.copy);
   const { read } = checkReloads(encryptionSettings(settings).encryption ?? assert.fail(), () =>
     local.digestEncryption(),

@@ -10,19 +10,23 @@ import type { Release } from '../../apiserver/scheme/releases.ts';
 import { utf8Text } from '../../base/bytes.ts';
 import { memberOptions } from '../../config/member/options.ts';
 import { Settings } from '../../config/settings.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { decodeKeyValue, EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';
+import { nodeHost } from '../../server/host/node.ts';
 import { combine } from '../../server/master/recovery/evidence.ts';
 import { findSettings } from '../../server/master/recovery/settings.ts';
 import { initialSettings, trySettings } from '../../server/master/settings/convert.ts';
 import { SettingsFollower } from '../../server/master/settings/follower.ts';
+import { problemsOf } from '../../server/master/settings/report.ts';
 import { foundSettings } from '../../server/master/settings/start-check.ts';
 import { changeRelease, type Upgrade } from '../../server/master/settings/upgrade/change.ts';
 import { readState } from '../../server/master/state/cluster.ts';
 import { defaultShared } from '../../server/master/state/derived-settings.ts';
+import { machineAt } from '../../server/master/state/directory.ts';
 import { writeVersions } from '../../server/master/state/settings/record.ts';
-import { releaseIn, withRelease } from '../../server/master/state/settings/release.ts';
+import { releaseIn, releaseStateOf, withRelease } from '../../server/master/state/settings/release.ts';
 import type { ClusterSettings, Values } from '../../server/master/state/settings/values.ts';
 import { runMember } from '../../server/member/run.ts';
 import { createLogger } from '../../server/process/log.ts';
@@ -65,13 +69,15 @@ async function startMaster(t: TestContext, current: ClusterSettings) {
     void follower.follow().then(fire);
     return () => {};
   };
+  const machine = machineAt(nodeHost, folder.path);
   const io = {
-    ...{ kv, sealKey, clock: { ...nodeClock, after }, root: folder.path, say: () => {}, connect: () => kv },
+    ...{ kv, machine, clock: { ...nodeClock, after }, say: () => {}, connect: () => kv },
+    sealKey: () => sealKey,
+    publish: () => hooks.publish(),
     responds: async () => true,
     askServers: async () => new Map(),
   };
-  const upgrade = (to: Release, isDryRun = false): Promise<Upgrade> =>
-    changeRelease(io, to, { isDryRun, publish: () => hooks.publish() });
+  const upgrade = (to: Release, isDryRun = false): Promise<Upgrade> => changeRelease(io, to, { isDryRun });
   const put = async (kind: string, name: string, content: JsonObject): Promise<string> => {
     const definition =
       SERVED.find((one) => one.kind === kind && one.version === one.storageVersion) ?? assert.fail(kind);
@@ -84,7 +90,12 @@ async function startMaster(t: TestContext, current: ClusterSettings) {
   };
   const get = async (key: string): Promise<string> =>
     (await kv.range({ ...EMPTY_RANGE_REQUEST, key })).kvs.map((row) => utf8Text(decodeKeyValue(row).value)).join();
-  return { kv, root: folder.path, hooks, served, upgrade, put, get };
+  return { kv, machine, hooks, served, upgrade, put, get };
+}
+
+async function readSettingsStatus(kv: KvClient) {
+  const state = await readState(kv);
+  return { kubernetes: releaseStateOf(state.record), settingsProblems: problemsOf(state) };
 }
 
 const linesOf = ({ outcome, findings }: Upgrade): readonly string[] => [
@@ -193,7 +204,7 @@ test('an interrupted change is a problem until it is repeated, and a failed one 
 });
 
 test('restored data gets the release that wrote it, whatever the keys and the flags say', async (t) => {
-  const { kv, root } = await startMaster(t, settingsOf('1.36'));
+  const { kv, machine } = await startMaster(t, settingsOf('1.36'));
   for (const [stored, next, kept, isAdopting, expected] of [
     ['1.36', undefined, '1.37', false, '1.36'],
     ['1.37', undefined, '1.36', false, '1.37'],
@@ -205,11 +216,11 @@ test('restored data gets the release that wrote it, whatever the keys and the fl
     await writeVersions(kv, versions, { seen: await readState(kv), sealKey: randomBytes(32).toString('hex') });
     const copy = { ...settingsOf(kept), version: 9 };
     const running = isAdopting
-      ? (await foundSettings({ kv, clock: nodeClock, sealKey, copy, overrides }, root)).running
+      ? (await foundSettings({ kv, clock: nodeClock, sealKey, copy, overrides }, machine.root)).running
       : findSettings((await readState(kv)).record, { local: copy, evidence: combine([]) }).point;
     const given = Settings.of('master', { 'emulated-version': '1.34' });
-    assert.equal(await trySettings(running, { root, given, read: (all) => all.get('emulated-version') }), expected);
+    assert.equal(await trySettings(running, { machine, given, read: (all) => all.get('emulated-version') }), expected);
   }
-  const later = { root, given: Settings.of('master'), read: () => {} };
+  const later = { machine, given: Settings.of('master'), read: () => {} };
   await assert.rejects(trySettings(settingsOf('1.99' as Release), later), /the cluster serves Kubernetes 1\.99, but/);
 });

@@ -94,13 +94,14 @@ export class ProvingMaster {
 
   async #keepTending(): Promise<void> {
     const { client, clock, member } = this.#parts.run;
-    const serve = serveBases(client, {
+    const bases = serveBases(client, {
       get isLeader() {
         return member.isLeader;
       },
       takeBase: () => this.#current.archiver.takeBase(),
     });
-    for (; !this.#isStopped; await sleep(clock, TEND_MS)) await Promise.allSettled([serve(), this.#prover.tend()]);
+    for (; !this.#isStopped; await sleep(clock, TEND_MS))
+      await Promise.allSettled([bases.reconcile(), this.#prover.tend()]);
   }
 }
 

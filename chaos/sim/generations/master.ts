@@ -4,6 +4,7 @@ import { Archiver } from '../../../backup/write/archiver.ts';
 import { utf8Bytes, utf8Text } from '../../../base/bytes.ts';
 import { StoreError } from '../../../base/store-error.ts';
 import { EXIT, ExitError } from '../../../config/usage-error.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { sleep } from '../../../io/timers.ts';
 import { raiseRevision } from '../../../member/clients/raise-revision.ts';
 import type { MemberConfig } from '../../../member/config.ts';
@@ -11,11 +12,13 @@ import type { MemberFact } from '../../../member/observer.ts';
 import { MemberRemovedError } from '../../../member/start/removed.ts';
 import { foundWithRows } from '../../../member/start/restore-etcd-file.ts';
 import { followGeneration } from '../../../server/archive/archiver.ts';
+import { CALL } from '../../../server/host/limits.ts';
 import { retry } from '../../../server/host/wait.ts';
 import { GenerationGuard } from '../../../server/master/generation/guard.ts';
 import { readGeneration } from '../../../server/master/generation/records.ts';
 import { Scout } from '../../../server/master/generation/scout.ts';
 import { checkStart, type GenerationHost, synchronize } from '../../../server/master/generation/start.ts';
+import { Reconcilers } from '../../../server/master/reconciler/reconciler.ts';
 import { readArchiveEvidence } from '../../../server/master/recovery/archive-evidence.ts';
 import { commitPlan } from '../../../server/master/recovery/commit.ts';
 import { combine } from '../../../server/master/recovery/evidence.ts';
@@ -25,6 +28,7 @@ import { readRecords, viewOf } from '../../../server/master/recovery/point.ts';
 import { firstRevision } from '../../../server/master/recovery/revision.ts';
 import { initialSettings } from '../../../server/master/settings/convert.ts';
 import type { MasterRecord } from '../../../server/master/state/directory.ts';
+import { pathsOf } from '../../../server/master/state/directory.ts';
 import {
   FIRST,
   type Generation,
@@ -32,14 +36,16 @@ import {
   resumeGeneration,
 } from '../../../server/master/state/generation/generation.ts';
 import { createAuthorities } from '../../../server/master/state/keys/authorities.ts';
+import { REGISTRATIONS, readRegistrations, registrationOf } from '../../../server/master/state/registration.ts';
+import { commit } from '../../../server/master/state/store.ts';
 import type { Side } from '../../checkers/generations.ts';
-import { PATHS } from '../masters/site.ts';
 import { SimMember, type SimProcess } from '../sim-member.ts';
 import type { Region } from './region.ts';
 
 export const SEAL_KEY = '1'.repeat(64);
 /** Nothing of them reaches the store, so they do not make a run differ. */
 const KEYS = { place: 'pki', authorities: createAuthorities(Date.UTC(2026, 0)) };
+const PATHS = pathsOf('/master');
 const RESTART_MS = 2000;
 const UNREACHABLE = { listenPeerAddresses: [] };
 
@@ -178,6 +184,7 @@ export class SimMaster {
     await synchronize(host, kv, { mayWrite: false }).catch(() => undefined);
     const timeline = (): number => (member.isLeader ? (archiver?.status().timeline ?? 0) : 0);
     this.guard = new GenerationGuard(host, { kv, timeline, hasLeader: () => member.leader !== 0n }, survey);
+    void new Reconcilers({ clock, logger: host.logger, kv }).start(...this.guard.reconcilers);
     await host.updateRecord({ state: 'member' });
     const register = async (): Promise<void> => {
       while (await registerApiServer(kv, host.record()).then(() => false, Boolean)) await sleep(clock, 1000);
@@ -260,11 +267,16 @@ export class SimMaster {
     };
     return {
       ...{ root: PATHS.root, clock, scout },
-      logger: { debug: () => undefined, info: log, warn: log, error: log },
+      logger: { info: log, warn: log, error: log },
       record: () => record,
       updateRecord: (change) => (written = written.then(() => update(change))),
     };
   }
+}
+
+async function registerApiServer(kv: KvClient, record: MasterRecord): Promise<void> {
+  if (!(await readRegistrations(kv, CALL)).has(record.peerUrl))
+    await commit(kv, [REGISTRATIONS.put(registrationOf(record), record.peerUrl)]);
 }
 
 const urlOf = (name: string, port: number): string => `http://${name}:${port}`;

@@ -2,6 +2,7 @@
  * Damages every file of a real master's directory in every way. All cases run in this process, and a seeded sample on
  * real masters. `KEELSON_DAMAGE=all` runs all of them there.
  */
+
 import assert from 'node:assert/strict';
 import { createPrivateKey, sign, verify, X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
@@ -14,6 +15,7 @@ import { connectKvClient } from '../../../etcd-client/grpc-client.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { kubeconfig } from '../../../kube-client/kubeconfig-writer.ts';
 import { readCertificates } from '../../../server/archive/certificates.ts';
+import { nodeHost } from '../../../server/host/node.ts';
 import { restoreMasterSnapshot } from '../../../server/master/recovery/restore-snapshot.ts';
 import { parseChecked } from '../../../server/master/state/checked-files.ts';
 import { pathsOf, readRecord, requireRecord, storeAccess } from '../../../server/master/state/directory.ts';
@@ -132,7 +134,7 @@ test('a running master repairs each file, and archives no damaged one meanwhile'
   for (const { name, harm, content } of allCases()) {
     scratch.reset();
     scratch.put(name, content);
-    const archived = await readCertificates({ layout: 'master', path: scratch.paths.pki });
+    const archived = await readCertificates({ layout: 'master', path: scratch.paths.pki }, nodeHost);
     const text = (path: string): string => Buffer.from(archived.get(path.replace('pki', 'master')) ?? []).toString();
     const [leaf, what] = [LEAF.exec(name)?.[1], `${name}: ${harm}`];
     // An older copy of the settings is intact, and a restore prefers the newer ones in the store.
@@ -176,9 +178,9 @@ test('a copy of the settings without a checksum never provides a damaged key', a
 test('a restore rejects a damaged snapshot, and keys that are foreign or replaced', async () => {
   await output(first.keelson('snapshot', 'save', 'after.db', `--data-dir=${first.dataDir}`));
   const restore = (file: string, pki: string, dataDir = at('restored')) =>
-    restoreMasterSnapshot(at(file), { ...restoreSettings(new Map([['data-dir', dataDir]])), pki: at(pki) });
+    restoreMasterSnapshot(at(file), { ...restoreSettings(new Map([['data-dir', dataDir]])), pki: at(pki) }, nodeHost);
   new ScratchMaster(at('old'), new Map([...older].filter(([name]) => !name.endsWith('pending.json')))).reset();
-  await placeAuthorities({ pki: at('other') }, () => createAuthorities(Date.now()));
+  await placeAuthorities({ ...nodeHost, pki: at('other') }, () => createAuthorities(Date.now()));
   await assert.rejects(restore('after.db', 'old/pki'), /ca\.crt does not belong to this snapshot/);
   await assert.rejects(restore('before.db', 'other'), /ca\.crt does not belong to this snapshot/);
   const snapshot = readFileSync(at('after.db'));

@@ -3,12 +3,13 @@ import { Settings } from '../../../config/settings.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Clock } from '../../../io/interfaces.ts';
 import { nodeClock } from '../../../io/node/clock.ts';
+import { nodeHost } from '../../../server/host/node.ts';
 import { initialSettings } from '../../../server/master/settings/convert.ts';
 import { LocalSettings } from '../../../server/master/settings/local.ts';
 import { fetchSettings } from '../../../server/master/settings/start-check.ts';
-import { confirmFiles, repairKeys } from '../../../server/master/start/file-check.ts';
+import { compareKeys, confirmFiles, repairFiles, repairKeys } from '../../../server/master/start/file-check.ts';
 import { readState } from '../../../server/master/state/cluster.ts';
-import { type MasterPaths, pathsOf, requireRecord, writeRecord } from '../../../server/master/state/directory.ts';
+import { type MasterMachine, machineAt, requireRecord, writeRecord } from '../../../server/master/state/directory.ts';
 import { readSealKey } from '../../../server/master/state/keys/authorities.ts';
 import { masterLeaves, writeAdminKubeconfig } from '../../../server/master/state/keys/credentials.ts';
 import { ensureLeaves } from '../../../server/master/state/keys/leaves.ts';
@@ -20,11 +21,11 @@ const logger = createLogger({ level: 'error', format: 'json', outputs: ['stderr'
 
 /** A copy of a master's directory, on which this process takes the steps of server/master/run/run.ts that concern files. */
 export class ScratchMaster {
-  readonly paths: MasterPaths;
+  readonly paths: MasterMachine;
   readonly #contents: Contents;
 
   constructor(root: string, contents: Contents) {
-    this.paths = pathsOf(root);
+    this.paths = machineAt(nodeHost, root);
     this.#contents = contents;
     this.put('store/FORMAT', Buffer.alloc(0));
   }
@@ -46,10 +47,16 @@ export class ScratchMaster {
     const record = requireRecord(paths);
     await repairKeys(paths, logger);
     const copy = readStartCopy(paths, record)?.settings ?? initialSettings(record.shared);
-    const local = new LocalSettings(Settings.of('master'), { paths, copy });
-    const master = { paths, logger, settings: await local.resolve(copy), record: await writeRecord(paths, record) };
-    const leaves = () => masterLeaves(paths, { apiHosts: [], storeHosts: [] });
-    await ensureLeaves(leaves());
+    const local = new LocalSettings(Settings.of('master'), { machine: paths, copy });
+    const leaves = masterLeaves(paths, { apiHosts: [], storeHosts: [] });
+    const master = {
+      machine: paths,
+      leaves,
+      logger,
+      settings: await local.resolve(copy),
+      record: await writeRecord(paths, record),
+    };
+    await ensureLeaves(leaves, paths);
     const start = await fetchSettings({
       kv,
       clock: hasty(),
@@ -63,7 +70,10 @@ export class ScratchMaster {
     await writeAdminKubeconfig(paths, record.apiUrl);
     const follow = async (): Promise<void> => local.noteCommon(await readState(kv, { serializable: true }));
     await follow();
-    return () => checkFiles(master, { kv, local, leaves }).then(follow);
+    return () =>
+      repairFiles(master, local)
+        .then(() => compareKeys(master, kv))
+        .then(follow);
   }
 }
 
