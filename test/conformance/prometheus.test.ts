@@ -110,6 +110,7 @@ test('a reconciler that fails for five minutes is named in an alert', () => {
   };
   const expected = Object.entries({ '4m': [], '6m': [alert], '8m': [] });
   return assertRules({
+    interval: '1m',
     input_series: [{ series, values: '1+0x6 0 0' }],
     alert_rule_test: expected.map(([at, alerts]) => ({
       eval_time: at,
