@@ -1,5 +1,7 @@
 /** Bounds of the workload controllers and the scheduler. */
 export const WORKLOAD_LIMITS = {
+  /** The labels of one object that are indexed. An object with more is compared with every selector. */
+  indexedLabels: 64,
   /**
    * Maximum number of Pods that a controller creates or deletes per call. Source: pkg/controller/replicaset
    * BurstReplicas.

@@ -17,10 +17,10 @@ export interface Change<T> {
 }
 
 /**
- * Returns the value by which an object is found, if any. The function identifies the index, so it must be a constant.
+ * Returns the values by which an object is found, if any. The function identifies the index, so it must be a constant.
  * An index is built on first use, and then kept up to date.
  */
-export type Index<T> = (object: T) => string | undefined;
+export type Index<T> = (object: T) => string | readonly string[] | undefined;
 
 /** The informers that all controllers of a server share. */
 export interface Informers {

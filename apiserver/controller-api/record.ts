@@ -42,6 +42,8 @@ export interface Tools {
   controlledBy<T extends Stored>(shape: Shape<T>, owner: Stored): readonly T[];
   /** Returns the objects of all namespaces for which `index` returns `value`. */
   indexed<T extends Stored>(shape: Shape<T>, index: Index<T>, value: string): readonly T[];
+  /** Returns the number of those objects, in constant time. */
+  count<T extends Stored>(shape: Shape<T>, index: Index<T>, value: string): number;
   /** Returns the objects of a namespace that have no controlling owner. */
   orphans<T extends Stored>(shape: Shape<T>, namespace: string): readonly T[];
   /** Waits until the caches of these kinds contain everything that was committed before the call. */

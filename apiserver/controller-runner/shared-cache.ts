@@ -74,15 +74,23 @@ export class SharedCache<T extends Stored> implements Informer<T> {
   }
 
   indexed(index: Index<T>, value: string): readonly T[] {
+    return [...(this.#group(index, value) ?? [])].map((object) => as<T>(object));
+  }
+
+  count(index: Index<T>, value: string): number {
+    return this.#group(index, value)?.size ?? 0;
+  }
+
+  #group(index: Index<T>, value: string): ReadonlySet<EncodedObject> | undefined {
     let groups = this.#indexes.get(index);
     if (groups === undefined) {
       // A cache's initial state produces no events, so an index that was built before it would stay incomplete.
-      if (this.cache.revision === 0) return [];
+      if (this.cache.revision === 0) return undefined;
       groups = new Map();
       for (const object of this.cache.listReadable()) join(groups, index(as<T>(object)), object);
       this.#indexes.set(index, groups);
     }
-    return [...(groups.get(value) ?? [])].map((object) => as<T>(object));
+    return groups.get(value);
   }
 
   /** Calls the listener after each change is in the cache. Returns a function that unsubscribes. */
@@ -92,15 +100,20 @@ export class SharedCache<T extends Stored> implements Informer<T> {
   }
 }
 
-function join(groups: Map<string, Set<EncodedObject>>, value: string | undefined, object: EncodedObject): void {
-  if (value !== undefined) groups.set(value, (groups.get(value) ?? new Set<EncodedObject>()).add(object));
+type Values = ReturnType<Index<never>>;
+
+const listOf = (values: Values = []): readonly string[] => (typeof values === 'string' ? [values] : values);
+
+function join(groups: Map<string, Set<EncodedObject>>, values: Values, object: EncodedObject): void {
+  for (const value of listOf(values)) groups.set(value, (groups.get(value) ?? new Set<EncodedObject>()).add(object));
 }
 
-function leave(groups: Map<string, Set<EncodedObject>>, value: string | undefined, object: EncodedObject): void {
-  if (value === undefined) return;
-  const group = groups.get(value);
-  group?.delete(object);
-  if (group?.size === 0) groups.delete(value);
+function leave(groups: Map<string, Set<EncodedObject>>, values: Values, object: EncodedObject): void {
+  for (const value of listOf(values)) {
+    const group = groups.get(value);
+    group?.delete(object);
+    if (group?.size === 0) groups.delete(value);
+  }
 }
 
 /** Built-in kinds are decoded by their shape before they are stored, so the cast is safe. */

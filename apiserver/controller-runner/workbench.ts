@@ -77,6 +77,10 @@ export class Workbench implements Tools {
     return this.#complete(shape).indexed(index, value);
   }
 
+  count<T extends Stored>(shape: Shape<T>, index: Index<T>, value: string): number {
+    return this.#complete(shape).count(index, value);
+  }
+
   orphans<T extends Stored>(shape: Shape<T>, namespace: string): readonly T[] {
     return this.#complete(shape, namespace).orphans(namespace);
   }

@@ -14,6 +14,7 @@ export const FORK_HELP = `keelson bench fork: how the start of a fork grows with
   npm run bench -- fork [--pods 5000]
 
 Starts saved forks with PODS running Pods and with twice as many, 50 on each Node and 10 in each ReplicaSet.
+Each ReplicaSet has a Service and a PodDisruptionBudget.
 `;
 
 const PODS_PER_NODE = 50;
@@ -81,6 +82,18 @@ function objectsOf(pods: number): readonly object[] {
           selector: { matchLabels: labels },
           template: { metadata: { labels }, spec: specOf(set) },
         },
+      },
+      {
+        apiVersion: 'v1',
+        kind: 'Service',
+        metadata: metadata(`service-${set}`),
+        spec: { clusterIP: 'None', selector: labels },
+      },
+      {
+        apiVersion: 'policy/v1',
+        kind: 'PodDisruptionBudget',
+        metadata: metadata(`budget-${set}`),
+        spec: { maxUnavailable: 1, selector: { matchLabels: labels } },
       },
       ...times(REPLICAS, (i) => ({
         ...{ apiVersion: 'v1', kind: 'Pod', metadata: { ...metadata(`${name}-${i}`), labels, ownerReferences } },

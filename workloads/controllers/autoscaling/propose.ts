@@ -3,10 +3,15 @@ import type { Scale } from '../../../apiserver/api/autoscaling/scale.ts';
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { forEachBounded } from '../../../apiserver/controller-api/calls.ts';
 import { keyOf } from '../../../apiserver/controller-api/watches.ts';
-import { type LabelSelector, parseLabelSelector } from '../../../apiserver/selectors/label-selector.ts';
+import {
+  type LabelSelector,
+  labelRequirements,
+  parseLabelSelector,
+} from '../../../apiserver/selectors/label-selector.ts';
 import { messageOf } from '../../../base/error-message.ts';
 import { Pacer } from '../../../io/pacer.ts';
 import type { AutoscalingSettings } from '../../controller-settings.ts';
+import { candidatesFor } from '../selection.ts';
 import { type Measured, type Measurement, measure } from './metric-sources.ts';
 import { type MetricsAccess, MetricsClient, type PodUsage } from './metrics-client.ts';
 import { MetricError, milliOf } from './replicas.ts';
@@ -62,14 +67,16 @@ async function workloadOf(sync: Sync, target: Scale, sources: Sources): Promise<
   const selector = parseSelector(text);
   if (typeof selector === 'string') return deactivate(sync, 'InvalidSelector', selector);
   selectors.set(key, selector);
-  const all = tools.list(podShape, key.namespace);
-  const pods = all.filter(({ metadata }) => selector.matches(metadata.labels ?? {}));
+  const choices = labelRequirements(text).filter(({ operator }) => operator === 'in');
+  const pods = candidatesFor(tools, podShape, key.namespace, choices).filter(({ metadata }) =>
+    selector.matches(metadata.labels ?? {}),
+  );
   const rival = await selectors.findRival(key, pods, new Pacer(tools.clock));
   if (rival !== undefined) {
     const message = `pods by selector ${text} are controlled by multiple HPAs: ${key.name}, ${rival}`;
     return deactivate(sync, 'AmbiguousSelector', message);
   }
-  const simulated = simulatedUsage && (() => usagesOf(pods, (pod) => simulatedUsage(pod, all)));
+  const simulated = simulatedUsage && (() => usagesOf(pods, (pod) => simulatedUsage(pod, pods)));
   const scope = { namespace: key.namespace, selector: text, untilMs: tools.clock.nowMs() + EVALUATION_MS, simulated };
   const { behavior } = autoscaler.spec;
   return {

@@ -19,6 +19,7 @@ import { sortedJson } from '../../../apiserver/scheme/exact-json.ts';
 import type { Json } from '../../../apiserver/scheme/json.ts';
 import { groupBy } from '../../../apiserver/scheme/lists.ts';
 import { controllerReference } from '../claim.ts';
+import { selectedBy } from '../selection.ts';
 import { MANAGED_BY, SERVICE } from './endpoint-slices.ts';
 import { repackSubsets } from './repack-subsets.ts';
 import { TRIGGER_TIME } from './trigger-times.ts';
@@ -61,9 +62,7 @@ export const endpointSliceMirroringController = defineController({
     }),
   ],
   async reconcile({ namespace, name }, tools) {
-    const slices = tools
-      .list(sliceShape, namespace)
-      .filter(({ metadata: { labels } }) => labels?.[MANAGED_BY] === MIRROR && labels[SERVICE] === name);
+    const slices = selectedBy(tools, sliceShape, namespace, { matchLabels: { [MANAGED_BY]: MIRROR, [SERVICE]: name } });
     const service = tools.get(serviceShape, namespace, name);
     const endpoints = tools.get(endpointsShape, namespace, name);
     const isMirrored = service !== undefined && service.spec.selector === undefined;

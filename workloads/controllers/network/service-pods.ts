@@ -5,6 +5,7 @@ import type { Tools } from '../../../apiserver/controller-api/record.ts';
 import { changesOf, keyOf, type Watch } from '../../../apiserver/controller-api/watches.ts';
 import { groupBy } from '../../../apiserver/scheme/lists.ts';
 import { hasEnded, isReady } from '../core/pod-state.ts';
+import { selectedBy } from '../selection.ts';
 
 /** Code shared by Endpoints and EndpointSlices. Source: staging/src/k8s.io/endpointslice. */
 
@@ -29,8 +30,8 @@ const factsOf = (pod: Pod): string =>
   JSON.stringify([pod.metadata.labels, pod.metadata.deletionTimestamp, isReady(pod), hasEnded(pod), pod.status.podIPs]);
 
 /** Returns all Pods that the Service selects. */
-export const selectedPods = (tools: Tools, service: Service): readonly Pod[] =>
-  tools.list(podShape, service.metadata.namespace ?? '').filter((pod) => selectsPod(service, pod));
+export const selectedPods = (tools: Tools, { metadata, spec: { selector } }: Service): readonly Pod[] =>
+  selectedBy(tools, podShape, metadata.namespace ?? '', selector && { matchLabels: selector });
 
 /** Returns the Pods that have an address and run. `terminating`: those that are being deleted, too. */
 export const reachablePods = (

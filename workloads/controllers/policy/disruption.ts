@@ -13,6 +13,7 @@ import { changesOf, each, keyOf } from '../../../apiserver/controller-api/watche
 import { ApiError } from '../../../apiserver/errors.ts';
 import { scaled } from '../apps/deployment-sizes.ts';
 import { isReady } from '../core/pod-state.ts';
+import { selectedBy } from '../selection.ts';
 import { expectedPods } from './expected-pods.ts';
 
 /**
@@ -37,9 +38,7 @@ export const disruptionController = (client: Pick<ApiClient, 'discovery' | 'scal
     async reconcile({ namespace, name }, tools) {
       const budget = tools.get(budgetShape, namespace, name);
       if (budget === undefined) return;
-      const pods = tools
-        .list(podShape, namespace)
-        .filter(({ metadata }) => selects(budget.spec.selector, metadata.labels));
+      const pods = selectedBy(tools, podShape, namespace, budget.spec.selector);
       if (pods.length === 0)
         tools.event(budget, { type: 'Normal', reason: 'NoPods', message: 'No matching pods found' });
       const nowMs = tools.clock.wallMs();

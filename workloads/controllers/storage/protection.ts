@@ -6,7 +6,7 @@ import {
 import { type Pod, pod } from '../../../apiserver/api/core/pod.ts';
 import { volumeAttributesClass } from '../../../apiserver/api/storage/volume-attributes-class.ts';
 import { timestamp } from '../../../apiserver/controller-api/calls.ts';
-import type { Stored } from '../../../apiserver/controller-api/informer.ts';
+import type { Index, Stored } from '../../../apiserver/controller-api/informer.ts';
 import { defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
 import { changesOf, each, type Key, related } from '../../../apiserver/controller-api/watches.ts';
 import { isAvailable } from '../../../apiserver/scheme/features.ts';
@@ -17,6 +17,8 @@ import { claimsOf, isCreatedFor } from './pod-claims.ts';
 
 /** A Pod uses its claims until it is deleted, even when it has ended. An ephemeral one is free once the Pod is stopped. */
 const uses = (one: Pod, name: string): boolean => Boolean(one.spec.nodeName) && heldClaimsOf(one).has(name);
+
+const byUsedClaim: Index<Pod> = (one) => claimsOf(one).map(({ name }) => `${one.metadata.namespace}/${name}`);
 
 const heldClaimsOf = memoize((one: Pod): ReadonlySet<string> => {
   const isStopped = one.metadata.deletionGracePeriodSeconds === 0;
@@ -43,7 +45,7 @@ export const claimProtectionController = defineController({
     // A Pod may have been scheduled just before the deletion.
     await tools.fresh(pod);
     await release(tools, persistentVolumeClaim, { namespace, name }, 'kubernetes.io/pvc-protection', () =>
-      tools.list(pod, namespace).some((one) => uses(one, name)),
+      tools.indexed(pod, byUsedClaim, `${namespace}/${name}`).some((one) => uses(one, name)),
     );
   },
 });
@@ -79,7 +81,7 @@ async function reportUse(tools: Tools, claim: PersistentVolumeClaim): Promise<vo
     const isEphemeral = neededClaimsOf(one).get(name);
     return isEphemeral !== undefined && (!isEphemeral || isCreatedFor(claim, one));
   };
-  const observe = () => (tools.list(pod, namespace).some(needs) ? USED : UNUSED);
+  const observe = () => (tools.indexed(pod, byUsedClaim, `${namespace}/${name}`).some(needs) ? USED : UNUSED);
   if (observe().status === reported) return;
   // Users delete claims on the strength of this condition, so it does not rest on a stale cache.
   await tools.fresh(pod);
