@@ -59,7 +59,8 @@ export class Sessions {
   }
 
   clientOf(identity: Identity): KubeClient {
-    return new KubeClient(this.#servers, identity);
+    // The page polls, and must show an outage at once.
+    return new KubeClient(this.#servers, identity, { retries: 0 });
   }
 
   open(user: string, api: KubeClient): Credentials {

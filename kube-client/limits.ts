@@ -5,10 +5,16 @@ export const KUBE_CLIENT_LIMITS = {
   attemptMs: 3_000,
   /** The delay before a persistent request is retried after all servers failed. */
   pauseMs: 50,
+  /** Repetitions of a request that a busy server rejects, and the usual and the longest delay before one. */
+  retries: 10,
+  retryMs: 1_000,
+  maxRetryMs: 60_000,
   /** The timeout of a request for deleted objects or an undelete: a little more than the API server's own. */
   pastMs: 610_000,
   /** Attempts of a revert's write while controllers keep changing the object. */
   revertAttempts: 10,
+  /** The pause between a revert's last write and its second comparison. */
+  revertSettleMs: 250,
   /** Maximum number of a KubeClient's connections to one server. Further requests wait, within their timeout. */
   maxSockets: 16,
   /** The default limit of a response, or of one line of a stream. */
@@ -30,4 +36,6 @@ export const KUBE_CLIENT_LIMITS = {
   balancerProbes: 8,
   /** Values in a list of changes are shortened to this many characters. */
   maxValueLength: 120,
+  /** The changed lines that are shown of a longer value. The others are counted. */
+  maxChangedLines: 200,
 } as const;

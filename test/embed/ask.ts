@@ -23,6 +23,7 @@ export async function send(kubeconfig: string, request: ApiRequest, at?: string)
   const { apiServers, identity } = loadKubeconfig({ kubeconfig });
   const api = new KubeClient({ ...apiServers, ...(at !== undefined && { urls: [at] }) }, identity, {
     timeoutMs: 30_000,
+    retries: 0,
   });
   return (await api.send(request).finally(() => api.close())) as Answer;
 }

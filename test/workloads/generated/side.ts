@@ -24,7 +24,7 @@ export class Side {
 
   constructor(kubeconfig: string) {
     const { apiServers, identity } = loadKubeconfig({ kubeconfig });
-    this.#client = new KubeClient(apiServers, identity, { timeoutMs: REQUEST_MS });
+    this.#client = new KubeClient(apiServers, identity, { timeoutMs: REQUEST_MS, retries: 0 });
     this.#watches = new Connections({ ...apiServers, ...identity });
     this.#url = apiServers.urls[0] ?? '';
   }
