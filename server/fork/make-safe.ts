@@ -3,6 +3,8 @@ import type { Node } from '../../apiserver/api/core/node.ts';
 import type { Secret } from '../../apiserver/api/core/secret.ts';
 import { LOCAL_PORT } from '../../apiserver/api/simulation.ts';
 import { at, type Json, type KubeObject, textAt } from '../../apiserver/scheme/json.ts';
+import { isCopy, isHelmRecord, isSecret } from '../../kube-client/objects/secrets.ts';
+import type { StoredObject } from '../../kube-client/objects/stored-object.ts';
 import { isSilent } from '../../workloads/nodes/fork.ts';
 import { POWER } from '../../workloads/nodes/simulation.ts';
 import { FORK_LIMITS } from './limits.ts';
@@ -16,33 +18,31 @@ export function makeSafe(object: KubeObject, { keepsSecrets }: { readonly keepsS
   // Only the fork's user opens a way out.
   if (kind === 'Service') delete metadata.annotations?.[LOCAL_PORT];
   if (kind === 'Node' && isSilent(object as Node)) metadata.annotations = { ...metadata.annotations, [POWER]: 'off' };
-  if (kind !== 'Secret') return true;
+  if (!isSecret(object as StoredObject)) return true;
   const secret = object as Secret;
   const hasMasterKeys = metadata.namespace === 'kube-system' && metadata.name === 'kubeadm-certs';
   if (hasMasterKeys || secret.type === 'bootstrap.kubernetes.io/token') return false;
   const isToken = secret.type === 'kubernetes.io/service-account-token';
   if (keepsSecrets && !isToken) return true;
   for (const [name, text] of Object.entries(metadata.annotations ?? {}))
-    if (COPIES.test(name) || text.trimStart().startsWith('{')) delete metadata.annotations?.[name];
+    if (isCopy(name, text)) delete metadata.annotations?.[name];
+  const encoding = kind === 'Secret' ? 'base64' : 'utf8';
+  const replaced = (key: string, value: string): string =>
+    Buffer.from(replace(object as StoredObject, key, Buffer.from(value, encoding).toString())).toString(encoding);
   // The fork's controller issues a token of its own.
   if (isToken) delete secret.data;
   else if (secret.data !== undefined)
     secret.data = Object.fromEntries(
-      Object.entries(secret.data).map(([key, value]) => [key, value && toBase64(replace(secret, key, value))]),
+      Object.entries(secret.data).map(([key, value]) => [key, value && replaced(key, value)]),
     );
   return true;
 }
 
-/** Matches the annotations in which kubectl, kapp, Rancher and OpenShift keep a copy of a Secret. */
-const COPIES = /applied|original|token-secret\.value/;
-
-const toBase64 = (data: string | Buffer): string => Buffer.from(data).toString('base64');
-
 /** Returns a value that is valid for the Secret's type. */
-function replace({ type }: Secret, key: string, value: string): string {
+function replace(object: StoredObject, key: string, value: string): string {
   if (key === '.dockerconfigjson') return '{"auths":{}}';
   if (key === '.dockercfg') return '{}';
-  return (type === 'helm.sh/release.v1' && key === 'release' && reduceRelease(value)) || 'replaced';
+  return (isHelmRecord(object) && key === 'release' && reduceRelease(value)) || 'replaced';
 }
 
 /**
@@ -51,7 +51,7 @@ function replace({ type }: Secret, key: string, value: string): string {
  */
 function reduceRelease(value: string): string | undefined {
   try {
-    const packed = Buffer.from(Buffer.from(value, 'base64').toString(), 'base64');
+    const packed = Buffer.from(value, 'base64');
     const release = JSON.parse(
       gunzipSync(packed, { maxOutputLength: FORK_LIMITS.helmReleaseBytes }).toString(),
     ) as Json;
@@ -64,7 +64,7 @@ function reduceRelease(value: string): string | undefined {
       chart: pick(at(release, 'chart'), ['metadata']),
       manifest: documents.filter((text) => !/\bkind["']?\s*:\s*["']?Secret/.test(text)).join(''),
     };
-    return toBase64(gzipSync(JSON.stringify(reduced)));
+    return gzipSync(JSON.stringify(reduced)).toString('base64');
   } catch {
     return undefined;
   }
