@@ -242,8 +242,10 @@ export interface ForkSource {
 }
 
 export interface Fork {
-  /** The store's revision with the copied objects and nothing else, for `keelson diff --since`. */
+  /** The store's revision at the end of the start, for `keelson diff --since`. */
   readonly revision: number;
+  /** The revision with the copied objects and nothing else, before the controllers adapted them to the fork. */
+  readonly copyRevision: number;
   /** What the fork lacks or does not call, one sentence each. */
   readonly notes: readonly string[];
 }

@@ -17,7 +17,7 @@ import { type ClusterKeys, keysIn } from '../server/apiserver/credentials.ts';
 import { type Balancer, startBalancer } from '../server/balance/balancer.ts';
 import { Servers } from '../server/balance/servers.ts';
 import type { ForkImage } from '../server/fork/image.ts';
-import { checkForkFlags, defaultFlagsOf, loadImage } from '../server/fork/load.ts';
+import { checkForkFlags, defaultFlagsOf, loadImage, settledRevision } from '../server/fork/load.ts';
 import { readFork } from '../server/fork/sources.ts';
 import type { Logger } from '../server/process/log.ts';
 import { machinesWithFaults } from './faults/instances.ts';
@@ -124,10 +124,7 @@ class EmbeddedCluster implements Cluster {
     this.#directory = directory;
     this.#world = worldOf(options.seed, {
       connections: async () => sum(await Promise.all(this.#machines.map((machine) => machine.connections()))),
-      revision: async () => {
-        const found = await Promise.all(this.#machines.map((machine) => machine.revision()));
-        return Math.max(...found.map((one) => one ?? 0));
-      },
+      revision: () => this.#revision(),
     });
   }
 
@@ -210,6 +207,14 @@ class EmbeddedCluster implements Cluster {
     // A failed start removes the directory, so wait until nothing writes to it.
     await Promise.allSettled([writing, starting]);
     await Promise.all([writing, starting]);
+    if (this.#fork === undefined) return;
+    const revision = await settledRevision(() => this.#world.activity.idle().then(() => this.#revision()));
+    this.#fork = { ...this.#fork, revision };
+  }
+
+  async #revision(): Promise<number> {
+    const found = await Promise.all(this.#machines.map((machine) => machine.revision()));
+    return Math.max(...found.map((one) => one ?? 0));
   }
 
   /** The first member that runs loads the objects, and all API servers wait for that. */
@@ -220,7 +225,7 @@ class EmbeddedCluster implements Cluster {
       settings: { caPem: ca.certificatePem, nodes, held },
       fill: (kv) => {
         loading ??= loadImage(image, kv, ca.certificatePem).then((revision) => {
-          this.#fork = { revision, notes };
+          this.#fork = { revision, copyRevision: revision, notes };
         });
         return loading;
       },

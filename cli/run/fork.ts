@@ -69,7 +69,8 @@ export async function runFork(source: Given, flags: Flags<typeof FORK_FLAGS>): P
       'No container runs, and so no operator. CronJobs start no Jobs.',
       '',
       `  export KUBECONFIG=${shellWord(kubeconfig)}`,
-      `  keelson diff --since ${cluster.fork?.revision}    # all changes since the copy`,
+      `  keelson diff --since ${cluster.fork?.revision}    # the changes from now on`,
+      `  keelson diff --since ${cluster.fork?.copyRevision}    # also what the start has changed in the copy`,
       '',
     ];
     say(lines.join('\n'));

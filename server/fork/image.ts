@@ -2,6 +2,7 @@ import type { CustomResourceDefinition } from '../../apiserver/api/apiextensions
 import { storageDefinitionOf } from '../../apiserver/crd/definitions-of.ts';
 import type { ResourceDefinition } from '../../apiserver/registry/definition.ts';
 import { decodeUnconverted } from '../../apiserver/registry/stored-form.ts';
+import { writeJson } from '../../apiserver/scheme/exact-json.ts';
 import type { KubeObject } from '../../apiserver/scheme/json.ts';
 import type { Release } from '../../apiserver/scheme/releases.ts';
 import { objectKey } from '../../apiserver/store/keys.ts';
@@ -13,6 +14,7 @@ import { UsageError } from '../../config/usage-error.ts';
 import type { ForkSettings } from '../../workloads/nodes/fork.ts';
 import { IGNORE_MISSING } from '../../workloads/nodes/simulation.ts';
 import { counted } from '../archive/reports.ts';
+import { impliedBy } from './derive.ts';
 import { FORK_LIMITS } from './limits.ts';
 import { DROPPED_KINDS, makeSafe } from './make-safe.ts';
 import { listNames, Survey } from './survey.ts';
@@ -62,6 +64,8 @@ export class ImageBuilder {
   readonly #skipped = new Map<string, readonly string[]>();
   /** The kinds of which objects are missing. */
   readonly #incomplete = new Set<string | undefined>();
+  /** The objects that others imply, by their keys. */
+  readonly #implied = new Map<string, { readonly definition: ResourceDefinition; readonly object: KubeObject }>();
   #sizeBytes = 0;
 
   constructor({ keepsSecrets }: { readonly keepsSecrets: boolean }) {
@@ -105,10 +109,10 @@ export class ImageBuilder {
   finish(): ForkImage {
     const problems = [...this.#problems].map(([text, count]) => `${counted(count, 'object')} ${text}.`);
     const skipped = [...this.#skipped].map(
-      ([which, names]) => `Resources that ${which} are left out: ${listNames(names)}.`,
+      ([which, names]) => `Resources that ${which} are left out: ${names.toSorted().join(', ')}.`,
     );
     const lost = this.#incomplete.has('PersistentVolume') ? [LOST_CLAIMS] : [];
-    const gaps = [...this.gaps, ...lost, ...skipped, ...problems];
+    const gaps = [...this.gaps, ...lost, ...this.#derive(), ...skipped, ...problems];
     if (this.#entries.size === 0)
       throw new UsageError(
         printable(['the source has no Kubernetes objects; check --etcd-prefix.', ...gaps].join(' ')),
@@ -140,12 +144,39 @@ export class ImageBuilder {
     if (definition.builtIn) {
       if (!makeSafe(object, { keepsSecrets: this.#keepsSecrets })) return;
       this.#survey.see(object);
+      for (const implied of impliedBy(object)) this.#imply(implied, object);
       if (object.kind === 'CustomResourceDefinition') this.#define(object as CustomResourceDefinition);
     }
     if (unknown.length > 0) this.#count(`of ${definition.plural} without the fields that Keelson does not know`);
     const json = encodeStored(object);
     this.#sizeBytes += json.length;
     this.#entries.set(objectKey('/registry', definition, namespace, name), { definition, json });
+  }
+
+  #imply(implied: KubeObject, { metadata: { uid, creationTimestamp } = {} }: KubeObject): void {
+    const { apiVersion = '', kind = '', metadata = {} } = implied;
+    const definition = this.find(apiVersion.split('/').at(-2) ?? '', kind);
+    if (definition === undefined) return;
+    const object = { ...implied, metadata: { ...metadata, uid: `${definition.plural}-of-${uid}`, creationTimestamp } };
+    this.#implied.set(objectKey('/registry', definition, metadata.namespace ?? '', metadata.name ?? ''), {
+      definition,
+      object,
+    });
+  }
+
+  /** Adds the implied objects of incomplete kinds, and returns a note. Of other kinds, the source lacks them too. */
+  #derive(): readonly string[] {
+    const names: string[] = [];
+    for (const [key, { definition, object }] of this.#implied) {
+      if (this.#entries.has(key) || !this.#incomplete.has(definition.kind)) continue;
+      this.add(definition, Buffer.from(`${writeJson(object)}\n`));
+      names.push(`${definition.kind} ${object.metadata?.name}`);
+    }
+    return names.length === 0
+      ? []
+      : [
+          `Objects that are derived from their Pods and claims, and may lack settings: ${listNames([...new Set(names)])}.`,
+        ];
   }
 
   #define(crd: CustomResourceDefinition): void {

@@ -60,6 +60,20 @@ export async function loadImage({ entries }: ForkImage, kv: KvClient, caPem: str
   return write(batch, kv);
 }
 
+/**
+ * Returns the store's revision once the controllers have adapted the copy to the fork's release, CA and address.
+ * `idleRevision` reads it when they have no work in hand, but some of their work follows a short delay.
+ */
+export async function settledRevision(idleRevision: () => Promise<number>): Promise<number> {
+  const untilMs = Date.now() + FORK_LIMITS.settleMs;
+  for (let last = await idleRevision(); ; ) {
+    await pause(FORK_LIMITS.quietMs);
+    const revision = await idleRevision();
+    if (revision === last || Date.now() >= untilMs) return revision;
+    last = revision;
+  }
+}
+
 const ROOT_CA = /^\/registry\/configmaps\/[^/]+\/kube-root-ca\.crt$/;
 
 /** A controller would do this after the load, and fill `keelson diff` with one change for each namespace. */

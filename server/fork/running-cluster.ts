@@ -1,4 +1,3 @@
-import { setTimeout as pause } from 'node:timers/promises';
 import { olderVersionsOf } from '../../apiserver/api/stored-versions/older-versions.ts';
 import type { ResourceDefinition } from '../../apiserver/registry/definition.ts';
 import { apiVersionOf } from '../../apiserver/scheme/decode.ts';
@@ -7,7 +6,6 @@ import { at, isArray, isObject, type Json, textAt } from '../../apiserver/scheme
 import { printable } from '../../base/printable.ts';
 import { EXIT, ExitError } from '../../config/usage-error.ts';
 import { KubeClient } from '../../kube-client/client.ts';
-import { Connections, NoResponse } from '../../kube-client/connections.ts';
 import { readKinds } from '../../kube-client/kinds.ts';
 import type { KubeContext } from '../../kube-client/kubeconfig.ts';
 import { StatusError } from '../../kube-client/status-error.ts';
@@ -17,11 +15,10 @@ import { listNames } from './survey.ts';
 
 /** Adds the objects of a running cluster. It sends only GET requests, one at a time. Errors: ExitError. */
 export async function readRunningCluster({ apiServers, identity }: KubeContext, builder: ImageBuilder): Promise<void> {
-  const connections = new Connections({ ...apiServers, ...identity });
   const api = new KubeClient(apiServers, identity, { timeoutMs: FORK_LIMITS.pageMs });
-  const lister = new Lister(connections, apiServers.urls[0] ?? '');
+  const lister = new Lister(api);
   try {
-    builder.release = textAt(await lister.get('/version'), 'gitVersion');
+    builder.release = releaseIn(await lister.get('/version'));
     // The first list sets the revision of all, and every cluster stores Namespaces in its main store.
     const builtIn = builder
       .resources()
@@ -42,15 +39,20 @@ export async function readRunningCluster({ apiServers, identity }: KubeContext, 
     if (!lister.isConsistent)
       builder.gaps.push('The source did not list all objects at one revision, so they may disagree.');
   } catch (error) {
-    if (!(error instanceof StatusError || error instanceof NoResponse)) throw error;
+    if (!(error instanceof StatusError)) throw error;
     throw new ExitError(EXIT.failure, printable(`cannot list the cluster at ${apiServers.urls[0]}: ${error.message}`));
   } finally {
-    connections.close();
     api.close();
   }
 }
 
-/** Adds the objects of the first version that the source serves. Errors: StatusError, NoResponse. */
+/** With --emulated-version, a server serves an older release than that of its program. */
+function releaseIn(version: Json): string {
+  const minor = textAt(version, 'emulationMinor');
+  return minor === '' ? textAt(version, 'gitVersion') : `1.${minor}`;
+}
+
+/** Adds the objects of the first version that the source serves. Errors: StatusError. */
 async function copy(
   definition: ResourceDefinition,
   apiVersions: readonly string[],
@@ -62,14 +64,12 @@ async function copy(
       for (const value of await lister.list(apiVersion, definition)) builder.add(definition, value);
       return;
     } catch (error) {
-      if (!(error instanceof StatusError) || error.status === 401) throw error;
+      if (!(error instanceof StatusError)) throw error;
+      if (error.status !== 403 && error.status !== 404)
+        throw new StatusError(error.status, `${definition.plural}: ${error.message}`);
       // Without these, the fork's controllers would replace or delete Pods.
       if (builtIn && (group === 'apps' || ['Namespace', 'Node', 'Pod'].includes(kind))) throw error;
-      if (error.status !== 404)
-        return builder.skipAll(
-          definition,
-          error.status === 403 ? 'may not be listed' : `fail with status ${error.status}`,
-        );
+      if (error.status === 403) return builder.skipAll(definition, 'may not be listed');
     }
   }
   if (!builtIn) builder.skipAll(definition, 'the source does not serve');
@@ -78,22 +78,20 @@ async function copy(
 /** Lists resources as of one revision, as long as the source has it. */
 class Lister {
   isConsistent = true;
-  readonly #connections: Connections;
-  readonly #url: string;
+  readonly #api: KubeClient;
   #revision = '';
 
-  constructor(connections: Connections, url: string) {
-    this.#connections = connections;
-    this.#url = url;
+  constructor(api: KubeClient) {
+    this.#api = api;
   }
 
-  /** Returns the objects as a kube-apiserver stores JSON. Errors: StatusError, NoResponse. */
+  /** Returns the objects as a kube-apiserver stores JSON. Errors: StatusError. */
   async list(apiVersion: string, definition: ResourceDefinition): Promise<readonly Buffer[]> {
     const exact = this.#revision && `&resourceVersion=${encodeURIComponent(this.#revision)}&resourceVersionMatch=Exact`;
     try {
       return await this.#pages(apiVersion, definition, exact);
     } catch (error) {
-      if (!(error instanceof StatusError) || [401, 403, 404].includes(error.status)) throw error;
+      if (!(error instanceof StatusError) || [401, 403, 404, 429].includes(error.status)) throw error;
       const values = await this.#pages(apiVersion, definition, '');
       this.isConsistent = false;
       return values;
@@ -118,17 +116,16 @@ class Lister {
     }
   }
 
-  /** Errors: StatusError, NoResponse. */
+  /** Errors: StatusError. */
   async get(path: string): Promise<Json> {
-    const request = { url: this.#url + path, timeoutMs: FORK_LIMITS.pageMs, maxBytes: FORK_LIMITS.pageBytes };
-    for (let attempt = 1; ; attempt++) {
-      const { status, text } = await this.#connections.send(request);
-      const body = parseOrNull(text);
-      if (status === 200 && isObject(body)) return body;
-      if (status !== 429 || attempt === FORK_LIMITS.pageAttempts)
-        throw new StatusError(status, textAt(body, 'message') || `unexpected response with status ${status}`);
-      await pause(attempt * FORK_LIMITS.retryMs);
-    }
+    const { status, text } = await this.#api.sendForText({
+      path,
+      timeoutMs: FORK_LIMITS.busyPageMs,
+      maxBytes: FORK_LIMITS.pageBytes,
+    });
+    const body = parseOrNull(text);
+    if (status === 200 && isObject(body)) return body;
+    throw new StatusError(status, textAt(body, 'message') || `unexpected response with status ${status}`);
   }
 }
 

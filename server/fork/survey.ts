@@ -14,6 +14,7 @@ const ABSENT = {
   apis: 'Aggregated APIs that are not called',
   conversions: 'Custom resources that cannot be converted between versions',
   schedulers: 'Schedulers that do not run, so that their new Pods stay pending',
+  gates: 'Readiness gates that open as soon as the containers of a new Pod are ready',
 } as const;
 
 /** Derives the settings of a fork, and what it lacks, from the built-in objects of its source. */
@@ -43,6 +44,8 @@ export class Survey {
     else if (textAt(object, 'spec', 'conversion', 'strategy') === 'Webhook') this.#miss('conversions', name);
     const [webhooks, scheduler] = [object['webhooks'], textAt(object, 'spec', 'schedulerName')];
     for (const webhook of isArray(webhooks) ? webhooks : []) this.#miss('webhooks', textAt(webhook, 'name'));
+    const gates = at(object, 'spec', 'readinessGates');
+    for (const gate of isArray(gates) ? gates : []) this.#miss('gates', textAt(gate, 'conditionType'));
     if (scheduler !== '' && scheduler !== 'default-scheduler') this.#miss('schedulers', scheduler);
   }
 

@@ -1,9 +1,14 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { at, type Json } from '../../apiserver/scheme/json.ts';
+import { masked } from '../../kube-client/objects/secrets.ts';
+import type { StoredObject } from '../../kube-client/objects/stored-object.ts';
 import type { ForkImage } from '../../server/fork/image.ts';
 import { checkForkFlags } from '../../server/fork/load.ts';
 import { encodeFork } from '../../server/fork/saved-file.ts';
@@ -182,4 +187,48 @@ test('bad sources and flags are rejected', async () => {
     'backup-url',
   ])
     assert.throws(() => checkForkFlags({ [name]: 'a' }), /a fork cannot have/);
+});
+
+test("Helm's records in ConfigMaps are reduced and masked like those in Secrets", async () => {
+  const data = { release: base64(gzipSync(JSON.stringify(release))) };
+  const record = core('ConfigMap', 'sh.helm.release.v1.web.v1', { data }, { annotations });
+  const copy = objectAt(await read(savedFork([record])), 'configmaps/default/sh.helm.release.v1.web.v1');
+  const reduced = String(gunzipSync(Buffer.from(String(at(copy, 'data', 'release')), 'base64')));
+  const shown = JSON.stringify([reduced, copy, masked(record as StoredObject)]);
+  assert.ok(reduced.includes('Service') && !shown.includes(HIDDEN) && !shown.includes(data.release));
+});
+
+test('a class is derived from its Pods only if the source may have it', async () => {
+  const pod = core('Pod', 'a', { spec: { priorityClassName: 'shop', priority: 7 } });
+  const unreadable = { apiVersion: 'scheduling.k8s.io/v1', kind: 'PriorityClass', metadata: {} };
+  assert.equal(objectAt(await read(savedFork([pod])), 'priorityclasses/shop'), null);
+  assert.equal(at(objectAt(await read(savedFork([pod, unreadable])), 'priorityclasses/shop'), 'value'), 7);
+});
+
+test('a fork waits for a busy source, and fails if a kind stays unreadable', async (t) => {
+  let failures: number[] = [];
+  const server = createServer(({ url = '' }, response) => {
+    const status = (url.includes('poddisruptionbudgets') && failures.shift()) || 200;
+    const items = url.includes('/namespaces?') ? [core('Namespace', 'default')] : [];
+    response.writeHead(status, { 'retry-after': '0' }).end(JSON.stringify({ items, emulationMinor: '35' }));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => server.close());
+  const file = join(folder.path, 'kubeconfig');
+  const clusters = [{ name: 'a', cluster: { server: `http://127.0.0.1:${(server.address() as AddressInfo).port}` } }];
+  const contexts = [{ name: 'a', context: { cluster: 'a', user: 'a' } }];
+  await writeFile(
+    file,
+    JSON.stringify({ 'current-context': 'a', clusters, contexts, users: [{ name: 'a', user: {} }] }),
+  );
+  const forkAfter = (count: number, status: number): Promise<ForkImage> => {
+    failures = Array(count).fill(status);
+    return readFork(new Map([['kubeconfig', file]]));
+  };
+  for (const status of [429, 503]) {
+    const { gaps, release } = await forkAfter(10, status);
+    assert.deepEqual([gaps, release], [[], '1.35']);
+    await assert.rejects(forkAfter(99, status), /poddisruptionbudgets: /);
+  }
+  assert.match(String((await forkAfter(1, 403)).gaps), /may not be listed are left out: poddisruptionbudgets/);
 });

@@ -1,14 +1,14 @@
 import type { Simulation } from '../../apiserver/api/cluster-objects.ts';
 import { type Node, node as nodeShape } from '../../apiserver/api/core/node.ts';
 import { persistentVolumeClaim as claimShape } from '../../apiserver/api/core/persistent-volume-claim.ts';
-import type { Pod } from '../../apiserver/api/core/pod.ts';
+import { type Pod, pod as podShape } from '../../apiserver/api/core/pod.ts';
 import { type Service, service as serviceShape } from '../../apiserver/api/core/service.ts';
 import { ingress as ingressShape } from '../../apiserver/api/networking/ingress.ts';
 import { LOCAL_PORT } from '../../apiserver/api/simulation.ts';
 import { isNotFound, timestamp, unless } from '../../apiserver/controller-api/calls.ts';
 import type { Stored } from '../../apiserver/controller-api/informer.ts';
 import { type ControllerRecord, defineController } from '../../apiserver/controller-api/record.ts';
-import { each } from '../../apiserver/controller-api/watches.ts';
+import { each, keyOf, related } from '../../apiserver/controller-api/watches.ts';
 import type { KubeObject } from '../../apiserver/scheme/json.ts';
 import type { Shape } from '../../apiserver/scheme/shapes.ts';
 import { readyCondition } from '../controllers/core/node-state.ts';
@@ -69,6 +69,7 @@ export function forkSimulators({ held }: ForkSettings): readonly ControllerRecor
   });
   return [
     nodePower,
+    readinessGates(held),
     exceptHeld(claimShape, anyProvisioner),
     exceptHeld(serviceShape, serviceAddresses()),
     exceptHeld(ingressShape, ingressAddresses),
@@ -92,6 +93,34 @@ const nodePower = defineController({
     await unless(tools.update<Node>(nodeShape, node, report, { subresource: 'status' }), isNotFound);
   },
 });
+
+/** Returns the readiness gates on which no program has reported, once a Pod's containers are ready. */
+function waitingGatesOf(pod: Pod): readonly string[] {
+  if (pod.spec.readinessGates === undefined || podCondition(pod, 'ContainersReady')?.status !== 'True') return [];
+  const reported = new Set(pod.status.conditions?.map(({ type }) => type));
+  return [...new Set(pod.spec.readinessGates.map(({ conditionType }) => conditionType))].filter(
+    (type) => !reported.has(type),
+  );
+}
+
+/** Opens the readiness gates of new Pods, as the controller of a load balancer would. */
+const readinessGates = (held: ForkSettings['held']): ControllerRecord =>
+  defineController({
+    name: 'simulated-readiness-gates',
+    component: 'kubelet',
+    fieldManager: 'kubelet',
+    watches: [related(podShape, (pod) => (waitingGatesOf(pod).length > 0 ? [keyOf(pod)] : []))],
+    async reconcile({ namespace, name }, tools) {
+      const pod = tools.get(podShape, namespace, name);
+      if (pod === undefined || held.has(pod.metadata.uid) || waitingGatesOf(pod).length === 0) return;
+      const times = { lastProbeTime: null, lastTransitionTime: timestamp(tools.clock.wallMs()) };
+      const open = (draft: Pod): void => {
+        const opened = waitingGatesOf(draft).map((type) => ({ type, status: 'True', ...times }));
+        draft.status.conditions = [...(draft.status.conditions ?? []), ...opened];
+      };
+      await unless(tools.update<Pod>(podShape, pod, open, { subresource: 'status' }), isNotFound);
+    },
+  });
 
 /** Provisions the claims of all storage classes. */
 const anyProvisioner = defineController({

@@ -7,7 +7,7 @@ const OWN = /^(?:ConfigMap\/kube-system\/extension-apiserver-authentication|Endp
 
 /** Returns the other objects that have changed since the copy, by `KIND/NAMESPACE/NAME`. */
 export async function changesIn({ kubeconfig, fork }: Cluster): Promise<Record<string, DiffReport['objects'][number]>> {
-  const { status, body } = await ask(kubeconfig, 'GET', `/keelson/v1/diff?since=${fork?.revision}`);
+  const { status, body } = await ask(kubeconfig, 'GET', `/keelson/v1/diff?since=${fork?.copyRevision}`);
   if (status !== 200) throw new Error(String(body['message']));
   const all = (body as unknown as DiffReport).objects.map(
     (one) => [`${one.kind}/${one.namespace}/${one.name}`, one] as const,

@@ -88,6 +88,15 @@ test('a fork of a running cluster lists what it lacks, and Helm upgrades a chart
   );
 });
 
+test('a fork of an older release starts without differences, and opens the readiness gates of new Pods', async (t) => {
+  const copy = await fork(t, { fork: { file: snapshot, encryptionProviderConfig }, emulatedVersion: '1.37' });
+  await copy.advance(30_000);
+  assert.match(await read(copy, `/keelson/v1/diff?since=${copy.fork?.revision}`), /"objects":\[\]/);
+  const spec = { readinessGates: [{ conditionType: 'example.com/up' }], containers: [{ name: 'a', image: 'a' }] };
+  await copy.apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'gated', namespace: 'default' }, spec });
+  await kubectlOf(copy).ok(['wait', 'pod/gated', '--for=condition=Ready', '--timeout=55s']);
+});
+
 test('a fork reports the resources that it may not list or cannot decrypt', async (t) => {
   const copy = await fork(t, { fork: snapshot });
   assert.match(
