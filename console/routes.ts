@@ -7,6 +7,7 @@ import { lineDiff } from '../kube-client/objects/line-diff.ts';
 import { isSecret, masked } from '../kube-client/objects/secrets.ts';
 import type { StoredObject } from '../kube-client/objects/stored-object.ts';
 import { askPast } from '../kube-client/past.ts';
+import { undeleteWithNotes } from '../kube-client/revert.ts';
 import { StatusError } from '../kube-client/status-error.ts';
 import { UsageReader } from '../kube-client/usage/reader.ts';
 import { isAllowed, type Right } from './cluster/access.ts';
@@ -170,10 +171,15 @@ function objectRoutes(app: FastifyInstance, sessionOf: (request: FastifyRequest)
 
   app.get<ObjectQuery>('/api/revert', async (request): Promise<Reversion> => {
     const { path, version } = request.query;
-    const { current, wanted, notes } = await planUpdate(sessionOf(request).api, objectPath(path), version);
+    const {
+      current,
+      wanted,
+      notes,
+      isWithheld = false,
+    } = await planUpdate(sessionOf(request).api, objectPath(path), version);
     const [now, next] = reveals(request) ? [current, wanted] : [masked(current), masked(wanted, current)];
     const lines = lineDiff(comparable(now, false), comparable(next, false));
-    return { lines, notes, seen: current.metadata.resourceVersion ?? '' };
+    return { lines, notes, isWithheld, seen: current.metadata.resourceVersion ?? '' };
   });
 
   app.post('/api/restore', async (request) => {
@@ -196,7 +202,7 @@ function deletedRoutes(app: FastifyInstance, sessionOf: (request: FastifyRequest
       dryRun: body['dryRun'] === true ? 'All' : undefined,
       skipExisting: body['skipExisting'] === true ? 'true' : undefined,
     };
-    return (await askPast(sessionOf(request).api, 'undelete', parameters)) as Undeletion;
+    return undeleteWithNotes(sessionOf(request).api, parameters);
   });
 }
 

@@ -12,6 +12,7 @@ export class StoreClock implements Clock {
   readonly #timers = new Timers();
   #nowMs = 0;
   #isPassing = false;
+  #calls = 0;
 
   /** `isNeeded` reports whether a call is waiting. `startMs` is the initial wall-clock time. */
   constructor(isNeeded: () => boolean, startMs: number) {
@@ -37,6 +38,14 @@ export class StoreClock implements Clock {
     return cancel;
   }
 
+  /** Lets time pass in its usual steps until a call has ended, which may wait for timers of any length. */
+  holdFor(call: Promise<unknown>): void {
+    const ended = (): void => void this.#calls--;
+    this.#calls++;
+    call.then(ended, ended);
+    this.go();
+  }
+
   /** Advances time for as long as a call is waiting or a short timer of the work in progress is pending. */
   go(): void {
     if (this.#isPassing || !this.#mayPass()) return;
@@ -52,6 +61,6 @@ export class StoreClock implements Clock {
 
   #mayPass(): boolean {
     const { firstMs = Number.POSITIVE_INFINITY } = this.#timers;
-    return this.#isNeeded() || firstMs - this.#nowMs <= EMBED_LIMITS.storeShortMs;
+    return this.#calls > 0 || this.#isNeeded() || firstMs - this.#nowMs <= EMBED_LIMITS.storeShortMs;
   }
 }

@@ -12,12 +12,14 @@ import { reportReply } from '../handlers/report-reply.ts';
 import { Access } from '../past/access.ts';
 import { deletedSince } from '../past/deleted.ts';
 import { diffSince } from '../past/diff.ts';
+import { ALLOWABLE } from '../past/harms.ts';
 import { PAST_LIMITS } from '../past/limits.ts';
 import { openLiveSpan } from '../past/live-span.ts';
 import { objectHistory } from '../past/object-history.ts';
 import { PastObjects } from '../past/objects.ts';
 import { type Moment, Past } from '../past/past.ts';
 import type { PastQuery } from '../past/query.ts';
+import type { Harm } from '../past/reports.ts';
 import { planRevert } from '../past/revert/plan.ts';
 import type { PastArchive } from '../past/span.ts';
 import type { Selection } from '../past/undelete/select.ts';
@@ -50,9 +52,12 @@ export function pastRequests(services: PastServices): (exchange: Exchange, opera
     const signals = operation === 'undelete' ? [stopping] : [stopping, exchange.signal];
     for (const signal of signals) signal.addEventListener('abort', end);
     try {
-      const report = await withQuery({ services, turns, exchange, signal: ending.signal }, (query) =>
+      const working = withQuery({ services, turns, exchange, signal: ending.signal }, (query) =>
         run(operation, { query, exchange, services, signal: ending.signal }),
       );
+      // The work pauses, and the store's clock of a seeded cluster stands still between calls.
+      clock.holdFor?.(working);
+      const report = await working;
       if (operation !== 'undelete') return await reportReply(report as JsonObject, clock);
       const body = Buffer.from(writeJson(report as JsonObject));
       // Only the report of an undelete goes to the audit log: the others may hold Secrets of any age.
@@ -126,6 +131,7 @@ function run(operation: PastOperation, call: Call & { readonly query: PastQuery 
         release: parameters.get('release') ?? undefined,
         manager: parameters.get('manager') ?? undefined,
         to: momentOf(parameters, 'to'),
+        allowed: allowedOf(parameters),
         deleteCreated: isSet(parameters, 'deleteCreated', 'true'),
       });
     case 'undelete': {
@@ -137,6 +143,7 @@ function run(operation: PastOperation, call: Call & { readonly query: PastQuery 
         context: { info, user, query: parameters, userAgent, auditId, signal, audit, warn },
         at: momentOf(parameters, 'at'),
         dryRun: isSet(parameters, 'dryRun', 'All'),
+        allowed: allowedOf(parameters),
         skipExisting: isSet(parameters, 'skipExisting', 'true'),
         skipAdmission: isSet(parameters, 'skipAdmission', 'true'),
       };
@@ -162,6 +169,13 @@ function momentOf(parameters: URLSearchParams, name: string): Moment | undefined
   const timeMs = /^\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d)$/.test(text) ? Date.parse(text) : Number.NaN;
   if (Number.isNaN(timeMs)) throw badRequest(`the parameter ${name} must be a revision or a time in RFC 3339`);
   return { timeMs };
+}
+
+function allowedOf(parameters: URLSearchParams): readonly Harm[] {
+  const words = new Set(parameters.get('allow')?.split(','));
+  const allowed = ALLOWABLE.filter((harm) => words.has(harm));
+  if (allowed.length < words.size) throw badRequest(`the parameter allow must list some of ${ALLOWABLE.join(',')}`);
+  return allowed;
 }
 
 function timelineOf(parameters: URLSearchParams): number | undefined {

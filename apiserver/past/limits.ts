@@ -30,6 +30,12 @@ export const PAST_LIMITS = {
   examinedDeletions: 10_000,
   listedDeletions: 500,
 
+  /** Objects that a forecast reads. With more, the request is rejected. It does not keep longer annotations. */
+  forecastObjects: 500_000,
+  forecastAnnotationLength: 1_024,
+  /** Generated objects that one line of consequences names. The others are counted. */
+  listedNames: 20,
+
   /** Deletions in the period of a selection. More are rejected. */
   selectedDeletions: 100_000,
   /** Objects in one undelete, and their stored size. More is rejected before anything is written. */

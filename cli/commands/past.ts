@@ -7,6 +7,12 @@ import { addOutput } from './output.ts';
 const TIME = '2026-03-01T14:30:00Z, "2026-03-01 14:30" (local time), "10m ago" or a revision';
 const OF_OBJECT = "namespace of the object (default: that of the kubeconfig's context)";
 const SECRETS = ['--show-secrets', 'print the values of Secrets instead of masks'] as const;
+const DATA_LOSS = ['--allow-data-loss', "also write what makes controllers destroy a volume's data"] as const;
+const CASCADE = ['--allow-cascade', 'also write what makes controllers delete objects outside the selection'] as const;
+const RERUN = [
+  '--allow-rerun',
+  'also bring back Jobs and Pods that have finished since, which then run again',
+] as const;
 
 const clusterCommand = (name: string): Command =>
   new Command(name)
@@ -64,7 +70,7 @@ export function undeleteCommand(exit: (code: number) => void): Command {
   const command = clusterCommand('undelete')
     .summary('bring back deleted objects by name, label or time, with their dependents')
     .description(
-      'Restores a deleted object and everything that was deleted with it, with the same UIDs, owners and status. Without a name, it restores what --selector and --since select, except what controllers delete routinely. It never changes an existing object, and can be repeated after an interruption.\nIt needs the verbs "undelete" and "create" for every object. The exit code is 1 if a name is taken, an object is rejected or nothing is selected.',
+      'Restores a deleted object and everything that was deleted with it, with the same UIDs, owners and status. Without a name, it restores what --selector and --since select, except what controllers delete routinely. It never changes an existing object, and can be repeated after an interruption.\nIt needs the verbs "undelete" and "create" for every object. The exit code is 1 if a name is taken, an object is rejected or would do harm, or nothing is selected.',
     )
     .argument('[object...]', 'KIND/NAME, with any name of the kind that kubectl accepts')
     .option('-n, --namespace <NAME>', `${OF_OBJECT}, or of a selection (default: the whole cluster)`)
@@ -75,6 +81,9 @@ export function undeleteCommand(exit: (code: number) => void): Command {
     .option('--dry-run', 'report what would be restored, and write nothing')
     .option('--skip-existing', 'restore the other objects although some names are taken')
     .option('--skip-admission', 'do not run admission; needs all permissions in the cluster')
+    .option(...DATA_LOSS)
+    .option(...CASCADE)
+    .option(...RERUN)
     .option('--list', 'list the deleted objects of --namespace, or of the whole cluster')
     .addHelpText(
       'after',
@@ -99,7 +108,7 @@ export function revertCommand(exit: (code: number) => void): Command {
   const command = clusterCommand('revert')
     .summary('undo the changes of an object, a namespace, a Helm release or a field manager')
     .description(
-      'Returns objects to their state at a time. It shows the diff, asks for confirmation, and writes with your own permissions. Status, generated objects and the fields of controllers stay. Deleted objects come back as with undelete.\nThe exit code is 1 if an object is rejected, cannot be reverted, or has changed since the diff.',
+      'Returns objects to their state at a time. It shows the diff and what controllers will delete, skips what cannot be taken back, asks for confirmation, and writes with your own permissions. Status, generated objects and the fields of controllers stay. Deleted objects come back as with undelete.\nAfterwards it lists what still differs. The exit code is 1 unless all of that is marked "keep".',
     )
     .argument('[object...]', 'KIND/NAME; namespace/NAME includes the objects in it')
     .requiredOption('--to <TIME>', `the time to return to: ${TIME}`)
@@ -110,6 +119,9 @@ export function revertCommand(exit: (code: number) => void): Command {
     .option('--manager <NAME>', 'revert only the changes of this field manager, as history names it')
     .option('--release <NAME>', 'revert this Helm release, with its objects outside its namespace')
     .option('--delete-created', 'also delete the objects that were created since')
+    .option(...DATA_LOSS)
+    .option(...CASCADE)
+    .option(...RERUN)
     .option('--dry-run', 'show the diff and what would be rejected, and write nothing')
     .option('-y, --yes', 'do not ask for confirmation')
     .option(...SECRETS)

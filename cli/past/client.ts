@@ -99,3 +99,14 @@ function parsedTime(flag: string, text: string, nowMs: number): number | undefin
     throw new UsageError(`invalid value "${text}" for --${flag}: ${error.message}`);
   }
 }
+
+/** The flags that allow effects that cannot be taken back. */
+export interface AllowOptions {
+  readonly allowDataLoss?: boolean;
+  readonly allowCascade?: boolean;
+  readonly allowRerun?: boolean;
+}
+
+/** Converts those flags to the parameter `allow`. */
+export const allowParameter = ({ allowDataLoss, allowCascade, allowRerun }: AllowOptions): string | undefined =>
+  [allowDataLoss && 'data-loss', allowCascade && 'cascade', allowRerun && 'rerun'].filter(Boolean).join() || undefined;

@@ -2,7 +2,7 @@ import { PAST_LIMITS } from '../../apiserver/past/limits.ts';
 import type { DeletedReport, DiffReport, HistoryReport, UndeleteReport } from '../../apiserver/past/reports.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { parseInteger } from '../../config/value-types.ts';
-import { type ClusterOptions, momentParameter, withCluster } from './client.ts';
+import { type AllowOptions, allowParameter, type ClusterOptions, momentParameter, withCluster } from './client.ts';
 import { deletedOutput, diffOutput, historyOutput, type Output, undeleteOutput } from './output.ts';
 
 export interface ReadOptions extends ClusterOptions {
@@ -11,7 +11,7 @@ export interface ReadOptions extends ClusterOptions {
   readonly status?: boolean;
 }
 
-export interface UndeleteOptions extends ClusterOptions {
+export interface UndeleteOptions extends ClusterOptions, AllowOptions {
   readonly at?: string;
   readonly dryRun?: boolean;
   readonly skipExisting?: boolean;
@@ -45,7 +45,7 @@ export function diff(options: ReadOptions): Promise<Output> {
   );
 }
 
-/** Runs `keelson undelete`. `isComplete` is false if an object is in conflict or has failed, or none is selected. */
+/** Runs `keelson undelete`. `isComplete` is false if an object is in conflict, harmful or failed, or none is selected. */
 export async function undelete(
   words: readonly string[],
   options: UndeleteOptions,
@@ -53,8 +53,9 @@ export async function undelete(
   const at = momentParameter('at', options.at);
   const selection = selectionOf(options);
   const { list, dryRun, skipExisting, skipAdmission } = options;
+  const allow = allowParameter(options);
   const isNamed = words.length > 0;
-  if (list && (isNamed || at !== undefined || dryRun || skipExisting || skipAdmission))
+  if (list && (isNamed || at !== undefined || dryRun || skipExisting || skipAdmission || allow))
     throw new UsageError('--list takes no object, and only --namespace, --selector, --since, --until and --timeline');
   if (isNamed && (selection.since ?? selection.until ?? selection.labelSelector) !== undefined)
     throw new UsageError('--selector, --since and --until take no object; to restore a certain state of one, use --at');
@@ -66,12 +67,14 @@ export async function undelete(
     const report = (await ask('undelete', {
       ...(isNamed ? await resolve(words) : selection),
       at,
+      allow,
       dryRun: dryRun ? 'All' : undefined,
       skipExisting: skipExisting ? 'true' : undefined,
       skipAdmission: skipAdmission ? 'true' : undefined,
     })) as UndeleteReport;
     const isBad = report.objects.some(
-      ({ outcome }) => outcome === 'failed' || (outcome === 'conflict' && !skipExisting),
+      ({ outcome, harms = [] }) =>
+        harms.length > 0 || outcome === 'failed' || (outcome === 'conflict' && !skipExisting),
     );
     return { ...undeleteOutput(report, { isNamed }), isComplete: !isBad && report.objects.length > 0 };
   });

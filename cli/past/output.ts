@@ -1,3 +1,4 @@
+import { consequenceLines } from '../../apiserver/past/harms.ts';
 import {
   type DeletedReport,
   type DiffReport,
@@ -55,7 +56,7 @@ export function historyOutput(report: HistoryReport, showing: Showing & { readon
   });
   const rows = versions.flatMap(({ revision, time = '-', event, managers, changes }) => {
     const more = changes.length - CHANGES_OF_VERSION;
-    const [first = '', ...rest] = changes.slice(0, CHANGES_OF_VERSION).map(changeText);
+    const [first = '', ...rest] = changes.slice(0, CHANGES_OF_VERSION).flatMap(changeLines);
     return [
       [String(revision), time, event, managers.join(',') || '-', first],
       ...[...rest, ...(more > 0 ? [`and ${more} more`] : [])].map((line) => ['', '', '', '', line]),
@@ -77,7 +78,7 @@ export function diffOutput(report: DiffReport, showing: Showing): Output {
   });
   const lines = objects.flatMap((object) => [
     `${object.event.padEnd(8)} ${titleOf(object)}${object.namespace === '' ? '' : ` in ${object.namespace}`}`,
-    ...object.changes.map((change) => `           ${changeText(change)}`),
+    ...object.changes.flatMap(changeLines).map((line) => `           ${line}`),
   ]);
   const summary = `${countText(objects.length)} ${objects.length === 1 ? 'differs' : 'differ'} since ${pointText(report.since)}.`;
   return {
@@ -110,7 +111,7 @@ export function undeleteOutput(report: UndeleteReport, { isNamed }: { readonly i
     isPlan && object.outcome === 'restored' ? 'to restore' : object.outcome,
     object.namespace || '-',
     titleOf(object),
-    object.notes.join('; '),
+    [...object.notes, ...consequenceLines(object)].join('; '),
   ]);
   const count = (outcome: Outcome): number => objects.filter((object) => object.outcome === outcome).length;
   const others = (['exists', 'conflict', 'skipped', 'failed'] as const)
@@ -132,7 +133,8 @@ function table(head: readonly string[], rows: readonly (readonly string[])[], no
 export const titleOf = (object: ObjectName): string => `${resourceText(object)}/${object.name}`;
 export const noteText = (note: string): string => `Note: ${note}.`;
 export const countText = (count: number): string => `${count} object${count === 1 ? '' : 's'}`;
-export const changeText = ({ path, before = '(none)', after = '(none)' }: Change): string =>
-  `${path}: ${before} -> ${after}`;
+/** Returns a change as one line, or as its path and the changed lines of a long value. */
+export const changeLines = ({ path, before = '(none)', after = '(none)', lines }: Change): readonly string[] =>
+  lines === undefined ? [`${path}: ${before} -> ${after}`] : [`${path}:`, ...lines.map((line) => `  ${line}`)];
 export const pointText = ({ revision, time, source }: PointReport): string =>
   `revision ${revision} (${time === undefined ? '' : `${time}, `}${source === 'live' ? 'live history' : 'archive'})`;

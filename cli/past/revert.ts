@@ -1,14 +1,31 @@
 import { createInterface } from 'node:readline/promises';
-import type { RevertAction, RevertPlan, RevertStep } from '../../apiserver/past/reports.ts';
+import { consequenceLines } from '../../apiserver/past/harms.ts';
+import { isWrite, type RevertPlan, type RevertStep } from '../../apiserver/past/reports.ts';
 import { printable } from '../../base/printable.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
 import { type Change, changesBetween } from '../../kube-client/objects/changes.ts';
 import { masked } from '../../kube-client/objects/secrets.ts';
-import { objectsOf, performStep, planRevert, type StepResult } from '../../kube-client/revert.ts';
-import { type ClusterOptions, momentParameter, type PastClient, withCluster } from './client.ts';
-import { changeText, countText, noteText, type Output, pointText, titleOf } from './output.ts';
+import {
+  CHANGED,
+  compareAgain,
+  idOf,
+  isCovered,
+  objectsOf,
+  performStep,
+  planRevert,
+  type StepResult,
+} from '../../kube-client/revert.ts';
+import {
+  type AllowOptions,
+  allowParameter,
+  type ClusterOptions,
+  momentParameter,
+  type PastClient,
+  withCluster,
+} from './client.ts';
+import { changeLines, countText, noteText, type Output, pointText, titleOf } from './output.ts';
 
-export interface RevertOptions extends ClusterOptions {
+export interface RevertOptions extends ClusterOptions, AllowOptions {
   readonly to: string;
   readonly until?: string;
   readonly selector?: string;
@@ -31,9 +48,8 @@ export interface Dialog {
 /** A step without its objects, which may hold Secrets. */
 type Row = Omit<RevertStep, 'current' | 'wanted'> & { readonly changes: readonly Change[] } & Partial<StepResult>;
 
-const isWrite = ({ action }: { readonly action: RevertAction }): boolean =>
-  action === 'update' || action === 'undelete' || action === 'delete';
-const isBad = ({ action, result = 'done' }: Row): boolean => action === 'blocked' || result !== 'done';
+const isBad = ({ action, result = 'done' }: Row): boolean =>
+  action === 'blocked' || action === 'skip' || result !== 'done';
 
 /** Runs `keelson revert`. `isComplete` is false if an object was not reverted. Errors: UsageError, ExitError. */
 export function revert(
@@ -47,25 +63,52 @@ export function revert(
     const { api } = client;
     const scope = await scopeOf(client, words, options);
     const { manager, timeline } = options;
-    const asked = { ...scope, until, manager, timeline, deleteCreated: options.deleteCreated ? 'true' : undefined };
+    const asked = {
+      ...scope,
+      until,
+      manager,
+      timeline,
+      allow: allowParameter(options),
+      deleteCreated: options.deleteCreated ? 'true' : undefined,
+    };
     const plan = await planRevert(api, { ...asked, to });
     const parameters = { ...asked, to: String(plan.to.revision) };
-    const perform = async (dryRun: boolean): Promise<readonly Row[]> => {
+    if (plan.allowed === undefined && !options.allowDataLoss && !options.dryRun)
+      throw new ExitError(
+        EXIT.failure,
+        'this API server is too old to predict what a revert destroys: upgrade it, or add --allow-data-loss',
+      );
+    const perform = async (
+      { steps }: RevertPlan,
+      { dryRun }: { readonly dryRun: boolean },
+    ): Promise<readonly Row[]> => {
+      const latest = new Map(steps.map((step) => [idOf(step), step]));
+      const resultOf = async (step: RevertStep): Promise<StepResult> =>
+        isCovered(step, latest.get(idOf(step))) ? performStep(api, step, { parameters, dryRun }) : CHANGED;
       const rows: Row[] = [];
-      for (const step of plan.steps)
-        rows.push(rowOf(step, isWrite(step) ? await performStep(api, step, { parameters, dryRun }) : {}, options));
+      for (const step of plan.steps) rows.push(rowOf(step, isWrite(step) ? await resultOf(step) : {}, options));
       return rows;
     };
-    const report = (rows: readonly Row[], lines: readonly string[], undo?: string) => ({
-      data: { to: plan.to, dryRun: options.dryRun === true, objects: rows, notes: plan.notes, undo },
+    const report = (
+      rows: readonly Row[],
+      lines: readonly string[],
+      end: { readonly undo?: string; readonly remaining?: readonly Row[] } = {},
+    ) => ({
+      data: { to: plan.to, dryRun: options.dryRun === true, objects: rows, notes: plan.notes, ...end },
       text: lines.map(printable).join('\n'),
-      isComplete: !rows.some(isBad),
+      isComplete: !rows.some(isBad) && !end.remaining?.some(({ action }) => action !== 'keep'),
     });
-    const preview = await perform(true);
+    const preview = await perform(plan, { dryRun: true });
     const count = preview.filter(isWrite).length;
     const goal = `to ${pointText(plan.to)}`;
     const diff = diffLines(preview, plan);
-    if (count === 0) return report(preview, [...diff, `Nothing to revert ${goal}.`]);
+    if (count === 0) {
+      const remaining = remainingOf(plan, options);
+      const summary = preview.some(isBad)
+        ? `Cannot revert ${goal}: ${differText(remaining)}.`
+        : `Nothing to revert ${goal}.`;
+      return report(preview, [...diff, summary], { remaining });
+    }
     const repeat = commandText(words, { ...options, to: parameters.to, ...(until && { until }) });
     const share = (rows: readonly Row[]): string => {
       const done = rows.filter(({ result }) => result === 'done').length;
@@ -76,19 +119,29 @@ export function revert(
     dialog.show(diff.map(printable).join('\n'));
     if (!options.yes && !(await dialog.confirm(`Revert ${countText(count)} ${goal}?`)))
       throw new ExitError(EXIT.failure, 'cancelled; nothing was written');
-    const revision = async (): Promise<string> => String((await planRevert(api, scope)).now.revision);
-    const start = await revision();
+    // A write's precondition covers its own object, but not those that it takes along.
+    const confirmed = await planRevert(api, parameters);
+    const start = String(confirmed.now.revision);
     dialog.show(printable(`Starting at revision ${start}. If interrupted, repeat with: ${repeat}`));
-    const rows = await perform(false);
-    const undo = commandText(words, undoOptions(words, options, { to: start, until: await revision() }, rows));
+    const rows = await perform(confirmed, { dryRun: false });
+    const end = String((await planRevert(api, scope)).now.revision);
+    const remaining = remainingOf(await compareAgain(api, parameters), options);
+    const undo = commandText(words, undoOptions(words, options, { to: start, until: end }, rows));
     const lines = [
       ...rows.filter((row) => isWrite(row) && isBad(row)).flatMap((row) => rowLines({ ...row, changes: [] })),
       `Reverted ${share(rows)}.`,
+      ...(remaining.length === 0 ? [] : [`${differText(remaining)}:`, ...remaining.flatMap(rowLines)]),
       `To undo this: ${undo}`,
     ];
-    return report(rows, lines, undo);
+    return report(rows, lines, { undo, remaining });
   });
 }
+
+const remainingOf = ({ steps }: Pick<RevertPlan, 'steps'>, options: RevertOptions): readonly Row[] =>
+  steps.filter(({ action }) => action !== 'none').map((step) => rowOf(step, {}, options));
+
+const differText = ({ length }: readonly Row[]): string =>
+  `${countText(length)} still differ${length === 1 ? 's' : ''}`;
 
 function checkSelection(words: readonly string[], options: RevertOptions): void {
   const { namespace, selector, manager, release, allNamespaces } = options;
@@ -130,7 +183,7 @@ const diffLines = (rows: readonly Row[], { notes }: RevertPlan): readonly string
 function rowLines(row: Row): readonly string[] {
   const { action, result = 'done', namespace, changes, notes } = row;
   const word = result === 'done' ? (action === 'none' ? 'keep' : action) : result === 'failed' ? 'rejected' : result;
-  const details = [...changes.map(changeText), ...notes.map((note) => `(${note})`)];
+  const details = [...changes.flatMap(changeLines), ...notes.map((note) => `(${note})`), ...consequenceLines(row)];
   return [
     `${word.padEnd(8)} ${titleOf(row)}${namespace === '' ? '' : ` in ${namespace}`}`,
     ...details.map((line) => `           ${line}`),
@@ -145,12 +198,20 @@ function undoOptions(
   rows: readonly Row[],
 ): RevertOptions {
   const allNamespaces = (words[0] ?? options.namespace ?? options.selector ?? options.release) === undefined;
-  return { ...options, ...period, allNamespaces, deleteCreated: rows.some(({ action }) => action === 'undelete') };
+  return {
+    ...options,
+    ...period,
+    allowDataLoss: false,
+    allowCascade: false,
+    allowRerun: false,
+    allNamespaces,
+    deleteCreated: rows.some(({ action }) => action === 'undelete'),
+  };
 }
 
 const REPEATED = [
   ...(['namespace', 'allNamespaces', 'selector', 'release', 'manager', 'to', 'until', 'deleteCreated'] as const),
-  ...(['timeline', 'kubeconfig', 'context', 'dataDir'] as const),
+  ...(['allowDataLoss', 'allowCascade', 'allowRerun', 'timeline', 'kubeconfig', 'context', 'dataDir'] as const),
 ];
 
 function commandText(words: readonly string[], options: RevertOptions): string {

@@ -1,6 +1,6 @@
 import { type KubeClient, successOf } from '../../kube-client/client.ts';
 import type { ObjectMetadata, StoredObject } from '../../kube-client/objects/stored-object.ts';
-import { objectsOf, planRevert, revertQuery } from '../../kube-client/revert.ts';
+import { notesOf, objectsOf, planRevert, revertQuery } from '../../kube-client/revert.ts';
 import { StatusError } from '../../kube-client/status-error.ts';
 import { currentObject, versionAt } from './history.ts';
 import type { ObjectPath } from './object-path.ts';
@@ -12,6 +12,8 @@ interface Update {
   readonly current: StoredObject;
   readonly wanted: StoredObject;
   readonly notes: readonly string[];
+  /** Whether there is a change that must not or cannot be reverted. */
+  readonly isWithheld?: boolean;
   /** The request; undefined if there is nothing to revert. */
   readonly put?: { readonly path: string; readonly body: unknown };
 }
@@ -26,11 +28,17 @@ export async function planUpdate(api: KubeClient, path: ObjectPath, version: unk
   });
   if (plan === undefined) {
     const wanted = restored(old, current, current.metadata.resourceVersion ?? '');
-    return { current, wanted, notes: [], put: { path: `${path.path}?fieldManager=${MANAGER}`, body: wanted } };
+    return {
+      current,
+      wanted,
+      notes: ['this API server does not predict what controllers delete as a result'],
+      put: { path: `${path.path}?fieldManager=${MANAGER}`, body: wanted },
+    };
   }
   const [step] = plan.steps;
-  const notes = [...(step?.notes ?? []), ...plan.notes];
-  if (step?.wanted === undefined) return { current, wanted: current, notes };
+  const notes = [...(step ? notesOf(step) : []), ...plan.notes];
+  if (step?.wanted === undefined)
+    return { current, wanted: current, notes, isWithheld: step?.action === 'skip' || step?.action === 'blocked' };
   const [now, wanted] = objectsOf(step);
   // The plan has the object in its stored version.
   const stored = path.path.replace(/^\/apis\/[^/]+\/[^/]+/, `/apis/${now.apiVersion}`);
@@ -42,8 +50,9 @@ export async function planUpdate(api: KubeClient, path: ObjectPath, version: unk
  * Errors: StatusError with the API server's message; 409 if the object has changed.
  */
 export async function restore(api: KubeClient, path: ObjectPath, version: unknown, seen: unknown): Promise<string> {
-  const { current, put } = await planUpdate(api, path, version);
+  const { current, put, notes, isWithheld } = await planUpdate(api, path, version);
   if (current.metadata.resourceVersion !== seen) throw new StatusError(409, 'the object has changed since the diff');
+  if (isWithheld) throw new StatusError(409, notes.join('; '));
   const written = put === undefined ? current : successOf(await api.send({ method: 'PUT', ...put }));
   return (written as StoredObject).metadata.resourceVersion ?? '';
 }

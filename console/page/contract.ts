@@ -175,6 +175,8 @@ export interface DiffLine {
 export interface Reversion {
   readonly lines: readonly DiffLine[];
   readonly notes: readonly string[];
+  /** Whether the change must not or cannot be reverted. The notes say why. */
+  readonly isWithheld: boolean;
   readonly seen: string;
 }
 

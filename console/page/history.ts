@@ -242,8 +242,9 @@ class HistoryPanel {
   async #askToRestore(version: string): Promise<void> {
     const current = this.#current;
     if (current === undefined) return;
-    const { lines, notes, seen } = await get<Reversion>('/api/revert', { ...this.query, version });
+    const { lines, notes, seen, isWithheld } = await get<Reversion>('/api/revert', { ...this.query, version });
     const hasChanges = lines.some(({ kind }) => kind === 'added' || kind === 'removed');
+    const otherwise = isWithheld ? 'This cannot be reverted here.' : 'Nothing to revert.';
     const dialog = h('dialog', { 'aria-labelledby': 'restore-title' });
     const restore = async (): Promise<void> => {
       dialog.close();
@@ -254,7 +255,7 @@ class HistoryPanel {
     };
     dialog.append(
       h('h2', { id: 'restore-title' }, `Revert ${current.kind} ${current.name} to version ${version}?`),
-      h('p', {}, hasChanges ? 'This updates the object as your user, with these changes:' : 'Nothing to revert.'),
+      h('p', {}, hasChanges ? 'This updates the object as your user, with these changes:' : otherwise),
       ...(hasChanges ? [diffElement(lines)] : []),
       ...notes.map((note) => h('p', { class: 'hint' }, `Note: ${note}.`)),
       h(

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { diffHunks } from '../../base/line-diff.ts';
 import { KUBE_CLIENT_LIMITS } from '../limits.ts';
 import type { StoredObject } from './stored-object.ts';
 import { isRecord } from './writers.ts';
@@ -11,6 +12,8 @@ export interface Change {
   readonly path: string;
   readonly before?: string;
   readonly after?: string;
+  /** If a changed value is shortened: its removed and added lines, which begin with `-` and `+`. */
+  readonly lines?: readonly string[];
 }
 
 /** Returns every field that differs, in the order of the newer object. */
@@ -33,10 +36,14 @@ function compare(before: unknown, after: unknown, path: string, changes: Change[
       compare(old.get(label), now.get(label), `${path}[${label}]`, changes);
     return;
   }
+  const [oldText = '', text = ''] = [before, after].map((value): string | undefined => JSON.stringify(value));
+  const isLong =
+    oldText !== '' && text !== '' && Math.max(oldText.length, text.length) > KUBE_CLIENT_LIMITS.maxValueLength;
   changes.push({
     path,
-    ...(before !== undefined && { before: shortened(before) }),
-    ...(after !== undefined && { after: shortened(after) }),
+    ...(before !== undefined && { before: excerpt(oldText, text) }),
+    ...(after !== undefined && { after: excerpt(text, oldText) }),
+    ...(isLong && { lines: changedLines(before, after) }),
   });
 }
 
@@ -55,9 +62,30 @@ function byLabel(list: unknown): ReadonlyMap<string, unknown> | undefined {
   return new Map(list.map((item: unknown, i) => [String(labels[i]), item]));
 }
 
-function shortened(value: unknown): string {
-  const text = JSON.stringify(value);
-  return text.length > KUBE_CLIENT_LIMITS.maxValueLength
-    ? `${text.slice(0, KUBE_CLIENT_LIMITS.maxValueLength)}…`
-    : text;
+function changedLines(before: unknown, after: unknown): readonly string[] {
+  const linesOf = (value: unknown): readonly string[] =>
+    (typeof value === 'string' ? value : JSON.stringify(value, null, 1)).split('\n');
+  const [old, now] = [linesOf(before), linesOf(after)];
+  const lines = diffHunks(old, now)
+    .flat()
+    .flatMap(({ isEqual, a, b }) => {
+      if (isEqual) return [];
+      const [removed, added] = [old.slice(...a), now.slice(...b)];
+      return [
+        ...removed.map((line, i) => `- ${excerpt(line, added[i])}`),
+        ...added.map((line, i) => `+ ${excerpt(line, removed[i])}`),
+      ];
+    });
+  const more = lines.length - KUBE_CLIENT_LIMITS.maxChangedLines;
+  return more > 0 ? [...lines.slice(0, -more), `and ${more} more`] : lines;
+}
+
+/** Shortens a text to the part in which it first differs from another. */
+function excerpt(text: string, other = ''): string {
+  const { maxValueLength: length } = KUBE_CLIENT_LIMITS;
+  if (text.length <= length) return text;
+  let same = 0;
+  while (same < text.length && text[same] === other[same]) same++;
+  const start = Math.max(0, same - length / 2);
+  return `${start > 0 ? '…' : ''}${text.slice(start, start + length)}${start + length < text.length ? '…' : ''}`;
 }

@@ -88,10 +88,10 @@ test('a namespace returns to its state, without conflicts for apply, and the rev
   const { text, isComplete } = await run(['ns/shop'], { to }, status);
   assert.ok(isComplete, text);
   assert.match(text, /keep +configmaps\/new/);
-  assert.match(text, /spec\.replicas stays/);
+  assert.match(text, /spec\.replicas: 3 -> 1.*may delete Pod web-.*1 object still differs/s);
   assert.doesNotMatch(text, /replicasets|pods/);
   const [config, web, back] = (await get('-n shop cm/settings deploy/web cm/old')).items;
-  assert.deepEqual([config.data, web.spec.replicas, back.metadata.uid], [{ colour: 'red' }, 3, old.uid]);
+  assert.deepEqual([config.data, web.spec.replicas, back.metadata.uid], [{ colour: 'red' }, 1, old.uid]);
   assert.notEqual(web.spec.template.spec.containers[0].image, 'broken');
   await k('apply -n shop --server-side --dry-run=server -f -', settings('green'));
   assert.match((await run(['ns/shop'], { to })).text, /Nothing to revert/);

@@ -173,3 +173,13 @@ it('writes are shown as succeeding only while they do', () => {
     ['good', 'bad', 'bad'],
   );
 });
+
+it('a change of a long value has its changed lines', () => {
+  const config = (word: string) => ({
+    metadata: { name: 'a' },
+    text: `${'same\n'.repeat(50)}${'x'.repeat(200)}${word}\nend`,
+  });
+  const [change] = changesBetween(config('old'), config('new'));
+  assert.match(String(change?.lines), /^- …x+old,\+ …x+new$/);
+  assert.match(`${change?.before} ${change?.after}`, /old.* .*new/);
+});

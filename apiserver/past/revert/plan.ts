@@ -1,20 +1,21 @@
 import { badRequest, notFound, tooLarge } from '../../errors.ts';
-import type { UndeleteRules } from '../../registry/definition.ts';
 import { writeJson } from '../../scheme/exact-json.ts';
 import type { KubeObject } from '../../scheme/json.ts';
 import type { LabelSelector } from '../../selectors/label-selector.ts';
 import { verbsToRead } from '../access.ts';
 import { type Pair, pairsOf } from '../diff.ts';
+import { NOT_PREDICTED } from '../harms.ts';
 import { PAST_LIMITS } from '../limits.ts';
-import { expires, type Located, type Named, objectName } from '../objects.ts';
+import { expires, isKind, type Located, type Named, objectName } from '../objects.ts';
 import { type Moment, pointReport } from '../past.ts';
 import { authorizedPlace, type PastQuery } from '../query.ts';
-import { type RevertPlan, type RevertStep, resourceText } from '../reports.ts';
+import { type Harm, isWrite, type RevertPlan, resourceText } from '../reports.ts';
 import { valueAt } from '../span.ts';
 import { Survey } from '../survey.ts';
-import { isRecord, releaseOf } from '../undelete/helm.ts';
+import { releaseOf } from '../undelete/helm.ts';
+import { arrange, type Entry, entryOf } from './arrange.ts';
 import { Autoscalers } from './autoscalers.ts';
-import { type Period, type States, type Step, stepFor } from './step.ts';
+import { type Period, type States, stepFor } from './step.ts';
 
 export interface RevertRequest {
   /** One object, or undefined for those that the other fields select. */
@@ -29,31 +30,22 @@ export interface RevertRequest {
   readonly to: Moment | undefined;
   readonly until: Moment | undefined;
   readonly deleteCreated: boolean;
-}
-
-/** A step, and the facts by which it is ordered and combined with others. */
-interface Entry {
-  readonly place: Located;
-  readonly report: RevertStep;
-  readonly uid: string | undefined;
-  readonly owners: readonly string[];
-  /** The release of which the object is a record. */
-  readonly recordOf: string | undefined;
+  readonly allowed: readonly Harm[];
 }
 
 /**
  * Returns the writes that reverse the changes since a moment, in their order. It writes nothing, and reveals only what
- * a diff would. Errors: ApiError.
+ * a diff would, and the number of other objects that they delete. Errors: ApiError.
  */
 export async function planRevert(query: PastQuery, request: RevertRequest): Promise<RevertPlan> {
   const { past } = query;
-  const { named, namespace, release, manager } = request;
+  const { named, namespace, release, manager, allowed } = request;
   if (release !== undefined && namespace === '') throw badRequest('the parameter release needs a namespace');
   const source = named === undefined ? await Survey.begin(query, namespace) : await authorizeNamed(query, named);
   const then = request.to === undefined ? past.now : await past.locate(request.to);
   const end = request.until === undefined ? past.now : await past.locate(request.until);
   if (end.revision < then.revision) throw badRequest('the end of the changes is before their start');
-  const period = { then, end, manager, autoscalers: new Autoscalers(query) };
+  const period = { then, end, manager, allowed, autoscalers: new Autoscalers(query, then) };
   const pairs = source instanceof Survey ? surveyed(query, source, request, period) : single(query, source, period);
   const entries: Entry[] = [];
   const notes = new Set<string>();
@@ -67,6 +59,8 @@ export async function planRevert(query: PastQuery, request: RevertRequest): Prom
     if (![states.before, states.after].some((one) => one && isSelected(request, pair.place, one))) continue;
     const step = await stepFor(query, period, states);
     if (step.action === 'none' && named === undefined) continue;
+    if (step.action === 'delete' && request.deleteCreated && isAutoscaler(pair.place))
+      period.autoscalers.deleted.add(pair.place.key);
     const entry = entryOf(states, step);
     sizeBytes += writeJson(entry.report).length;
     if (sizeBytes > PAST_LIMITS.responseBytes)
@@ -74,13 +68,18 @@ export async function planRevert(query: PastQuery, request: RevertRequest): Prom
     entries.push(entry);
   }
   if (entries.length === 0 && request.to !== undefined) await demandNamespace(query, namespace, period);
+  const steps = await arrange(query, entries, { ...request, since: then });
+  if (steps.some(isWrite)) notes.add(NOT_PREDICTED);
   return {
     to: pointReport(then),
     now: pointReport(past.now),
-    steps: arrange(query, entries, request),
+    allowed,
+    steps,
     notes: [...(source instanceof Survey ? source.notes() : []), ...notes, ...helmNotes(request, entries)],
   };
 }
+
+const isAutoscaler = (place: Pick<Located, 'definition'>): boolean => isKind(place, 'HorizontalPodAutoscaler');
 
 /** A mistyped name must not look like a namespace without changes. Errors: ApiError 404. */
 async function demandNamespace({ objects, past }: PastQuery, name: string, { then, end }: Period): Promise<void> {
@@ -123,7 +122,8 @@ async function* surveyed(
   { then, end }: Period,
 ): AsyncGenerator<Pair> {
   const { objects } = query;
-  for (const definition of await objects.resources(end, then)) {
+  const resources = (await objects.resources(end, then)).map((definition) => ({ definition }));
+  for (const { definition } of resources.sort((a, b) => Number(isAutoscaler(b)) - Number(isAutoscaler(a)))) {
     const isOutside = namespace !== '' && definition.scope === 'Cluster' && definition !== objects.namespaces;
     if ((isOutside && release === undefined) || !(await survey.mayRead(definition, then))) continue;
     if (!(await survey.reaches(definition, end))) continue;
@@ -152,52 +152,4 @@ async function statesOf({ past, objects }: PastQuery, { end }: Period, pair: Pai
   }
   const [before, after, current] = found;
   return { place, before, after, current };
-}
-
-function entryOf({ place, before, current }: States, { action, notes, wanted }: Step): Entry {
-  const object = current ?? before ?? {};
-  const { uid, ownerReferences = [] } = object.metadata ?? {};
-  const report = {
-    ...objectName(place),
-    action,
-    notes,
-    ...(current && (action === 'update' || action === 'delete') && { current }),
-    ...(wanted && { wanted: writeJson(wanted) }),
-  };
-  const recordOf = isRecord(place, object) ? releaseOf(place, object) : undefined;
-  return { place, report, uid, owners: ownerReferences.map((owner) => owner.uid), recordOf };
-}
-
-function arrange({ objects }: PastQuery, entries: readonly Entry[], request: RevertRequest): readonly RevertStep[] {
-  const actions = new Map(
-    entries.flatMap(({ place, uid, report }) => [place.key, uid].map((id) => [id, report.action])),
-  );
-  const isImplied = ({ place, owners, report: { action } }: Entry): boolean =>
-    (action === 'undelete' || action === 'delete') &&
-    [...objects.containersOf(place).map(({ key }) => key), ...owners].some((id) => actions.get(id) === action);
-  // Helm takes the newest record for the release's state. While that stays, the older ones must stay superseded.
-  const upgraded = new Set(entries.map(({ report, recordOf }) => report.action === 'delete' && recordOf));
-  return entries
-    .filter((entry) => !isImplied(entry))
-    .sort((a, b) => rankOf(a) - rankOf(b))
-    .map(({ report, place, recordOf }): RevertStep => {
-      const keep = (note: string): RevertStep => ({ ...objectName(place), action: 'keep', notes: [note] });
-      if (request.deleteCreated) return report;
-      if (recordOf !== undefined && upgraded.has(recordOf))
-        return keep('Helm reports the newer release unless you add --delete-created');
-      return report.action === 'delete' ? keep('it was created since; --delete-created deletes it') : report;
-    });
-}
-
-const WAVES: readonly UndeleteRules['wave'][] = ['containers', 'prerequisites', 'data', 'services', undefined, 'last'];
-
-/**
- * Changes of webhooks, quotas and other restrictions come first, because they may reject the rest. Objects then follow
- * those that they need, deletions follow their last users, and Helm's records end the revert.
- */
-function rankOf({ place, report: { action }, recordOf }: Entry): number {
-  const wave = place.definition.undelete?.wave;
-  if (recordOf !== undefined) return 2 * WAVES.length + (action === 'delete' ? 2 : 1);
-  if (wave === 'last' && action !== 'undelete') return -1;
-  return action === 'delete' ? 2 * WAVES.length - WAVES.indexOf(wave) : WAVES.indexOf(wave);
 }

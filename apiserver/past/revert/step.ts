@@ -1,16 +1,20 @@
 import { isEmpty, pathText } from '../../apply/field-set.ts';
 import { expired, tooLarge } from '../../errors.ts';
 import { sameJson } from '../../patch/json-patch.ts';
-import type { KubeObject } from '../../scheme/json.ts';
+import { at, type KubeObject } from '../../scheme/json.ts';
+import { finishedSince } from '../forecast/finished-work.ts';
+import { keepPolicyOf } from '../forecast/keep-policies.ts';
+import { harmText, RUNS_AGAIN } from '../harms.ts';
 import { PAST_LIMITS } from '../limits.ts';
 import { isKind, type Located } from '../objects.ts';
 import type { PastQuery } from '../query.ts';
-import type { RevertAction } from '../reports.ts';
+import type { Harm, RevertAction } from '../reports.ts';
 import type { Point } from '../span.ts';
 import { isRecord } from '../undelete/helm.ts';
-import { hasController, isContainer, isTerminating, isUnfinished } from '../undelete/item.ts';
+import { hasController, isTerminating, isUnfinished } from '../undelete/item.ts';
 import { isRoutine } from '../undelete/routine.ts';
-import type { Autoscalers } from './autoscalers.ts';
+import { type Autoscalers, REPLICAS, type Scaler } from './autoscalers.ts';
+import { isOfRunningSet, replacedClaim } from './claims.ts';
 import { isProvisioned, usersOf, writerOfVersion } from './owners.ts';
 import { contentOf, undoChange } from './undo.ts';
 
@@ -19,6 +23,7 @@ export interface Period {
   readonly then: Point;
   readonly end: Point;
   readonly manager: string | undefined;
+  readonly allowed: readonly Harm[];
   readonly autoscalers: Autoscalers;
 }
 
@@ -33,6 +38,7 @@ export interface States {
 export interface Step {
   readonly action: RevertAction;
   readonly notes: readonly string[];
+  readonly harms?: readonly Harm[];
   readonly wanted?: KubeObject;
 }
 
@@ -46,13 +52,22 @@ export async function stepFor(query: PastQuery, period: Period, states: States):
   const { place, current } = states;
   const [before, after] = [states.before, states.after].map((one) => (one && isTerminating(one) ? undefined : one));
   if (before === undefined) {
-    const isThere = after !== undefined && current !== undefined && uidOf(current) === uidOf(after);
-    return isThere && !isTerminating(current) ? undoCreation(query, period, place, after) : UNCHANGED;
+    const created = states.after;
+    const isNew = created !== undefined && uidOf(created) !== uidOf(states.before);
+    const isBack = created !== undefined && after !== undefined;
+    if (!(isNew || isBack) || current === undefined || uidOf(current) !== uidOf(created)) return UNCHANGED;
+    return undoCreation(query, period, { place, after: created, current });
   }
   const isDeleted = after === undefined || (current !== undefined && isUnfinished(current));
   const isHook = before.metadata?.annotations?.['helm.sh/hook'] !== undefined;
-  if (isDeleted ? isGenerated(place, before) : hasController(after) || isHook || isKind(place, 'Lease'))
-    return GENERATED;
+  const replaced = replacedClaim(states, period.manager);
+  if (replaced !== undefined) return step('blocked', replaced);
+  if (!isDeleted && hasController(after) && !hasController(before) && period.manager === undefined)
+    return step('keep', 'a controller has adopted it since');
+  const isManaged = isDeleted
+    ? isGenerated(place, before) && !(await isOfRunningSet(query, place, before))
+    : hasController(after) || isHook || isKind(place, 'Lease');
+  if (isManaged) return GENERATED;
   const planned = isDeleted
     ? undoDeletion(period, before, current)
     : await undoUpdates(query, period, { place, before, after, current });
@@ -68,13 +83,24 @@ export async function stepFor(query: PastQuery, period: Period, states: States):
     !(await objects.isSameNamespace(home, period.then))
   )
     return step('blocked', 'its namespace was deleted, and another one has that name now');
-  return planned;
+  const finished = current === undefined ? await finishedSince(query, place, before) : undefined;
+  if (finished === undefined) return planned;
+  if (period.allowed.includes('rerun')) return step('undelete', ...planned.notes, RUNS_AGAIN);
+  // The cleanup of finished work is not a change that a user wants reversed.
+  return {
+    ...step(isRoutine(place, finished) ? 'keep' : 'skip', `not undeleted: ${harmText('rerun')}`),
+    harms: ['rerun'],
+  };
 }
 
 const isGenerated = (place: Located, object: KubeObject): boolean =>
   isRoutine(place, object) && !isRecord(place, object);
 
-async function undoCreation(query: PastQuery, period: Period, place: Located, after: KubeObject): Promise<Step> {
+async function undoCreation(
+  query: PastQuery,
+  period: Period,
+  { place, after, current }: { readonly place: Located; readonly after: KubeObject; readonly current: KubeObject },
+): Promise<Step> {
   if (isGenerated(place, after) || isProvisioned(after)) return GENERATED;
   const { manager } = period;
   if (manager !== undefined) {
@@ -83,9 +109,9 @@ async function undoCreation(query: PastQuery, period: Period, place: Located, af
     if (writerOfVersion(place.definition, undefined, first)?.manager !== manager)
       return step('keep', 'another manager has created it since');
   }
-  if (isContainer(place)) return step('delete', 'all its objects are deleted with it');
-  if (isKind(place, 'PersistentVolumeClaim', 'PersistentVolume')) return step('delete', 'its data may be destroyed');
-  return step('delete');
+  if (isTerminating(current)) return step('keep', 'it is still being deleted');
+  const policy = keepPolicyOf(current);
+  return policy === undefined ? step('delete') : step('keep', `it asks to be kept, with ${policy}`);
 }
 
 function undoDeletion({ manager }: Period, before: KubeObject, current: KubeObject | undefined): Step {
@@ -112,14 +138,18 @@ async function undoUpdates(
     return step('blocked', `it was stored as ${before.apiVersion}, and is now stored as ${current.apiVersion}`);
   const versions = [before, ...(manager === undefined ? [after] : await versionsOf(query, period, place, after))];
   const notes = new Set<string>();
+  const scalers = new Set<Scaler | undefined>();
   let [wanted, isOverwritten, wasReverted] = [current, false, false];
   for (let i = versions.length - 1; i > 0; i--) {
     const change = { before: versions[i - 1] ?? before, after: versions[i] ?? after, current: wanted };
     const writer = manager === undefined ? undefined : writerOfVersion(definition, change.before, change.after);
     wasReverted ||= writer !== undefined && isEmpty(writer.fields);
-    if (writer?.manager !== manager) continue;
-    const scaled = await period.autoscalers.fieldsOf(place, change.before, change.after);
-    const { object, controlled, overwritten } = undoChange(definition, change, manager, scaled);
+    const scaler = await period.autoscalers.scalerOf(place, change.before, change.after);
+    // The writes of an autoscaler are reversed with its creation.
+    if (writer?.manager !== manager && scaler !== 'deleted') continue;
+    scalers.add(scaler);
+    const replicas = scaler && (scaler === 'old' || scaler === 'new' ? { scaled: REPLICAS } : { freed: REPLICAS });
+    const { object, controlled, overwritten } = undoChange(definition, change, manager, replicas);
     wanted = object;
     for (const path of controlled) notes.add(`${pathText(path).slice(1)} stays: a controller manages it`);
     for (const path of wasReverted ? [] : overwritten) {
@@ -128,8 +158,17 @@ async function undoUpdates(
     }
     await query.objects.yieldTurn();
   }
-  if (sameJson(contentOf(wanted), contentOf(current))) return step(isOverwritten ? 'keep' : 'none', ...notes);
+  if (scalers.has('new'))
+    notes.add('its autoscaler was created since; delete that, or select it with --delete-created');
+  if (sameJson(contentOf(wanted), contentOf(current)))
+    return step(scalers.has('new') ? 'blocked' : isOverwritten || scalers.has('old') ? 'keep' : 'none', ...notes);
   if (uidOf(before) !== uidOf(current)) notes.add('it was deleted and created again, and keeps its new UID');
+  if (
+    isKind(place, 'CronJob') &&
+    ['suspend', 'schedule'].some((name) => at(wanted, 'spec', name) !== at(current, 'spec', name)) &&
+    !at(wanted, 'spec', 'suspend')
+  )
+    notes.add('it may start a missed run at once');
   return { action: 'update', notes: [...notes], wanted };
 }
 

@@ -27,18 +27,20 @@ export interface Undone {
 
 /**
  * Reverses a change in the current object, field by field. Each restored field returns to its former managers, so that
- * their next apply has no conflict. `manager` does not count as a controller. `scaled` has the fields of an autoscaler.
+ * their next apply has no conflict. `manager` does not count as a controller.
+ * `scaled` has the fields of an autoscaler that stays, and `freed` those of one that does not.
  */
 export function undoChange(
   definition: ResourceDefinition,
   { before, after, current }: Versions<KubeObject>,
   manager: string | undefined,
-  scaled: FieldSet = NO_FIELDS,
+  { scaled = NO_FIELDS, freed = NO_FIELDS }: { readonly scaled?: FieldSet; readonly freed?: FieldSet } = {},
 ): Undone {
   const assigned = assignedFields(definition, current);
+  const controlled = unionOf([assigned, scaled, controlledFields(after, manager), controlledFields(current, manager)]);
   const walk = new Walk({
     assigned,
-    controlled: unionOf([assigned, scaled, controlledFields(after, manager), controlledFields(current, manager)]),
+    controlled: difference(controlled, freed),
     controlledBefore: controlledFields(before, manager),
   });
   const values = { before: contentOf(before), after: contentOf(after), current: contentOf(current) };

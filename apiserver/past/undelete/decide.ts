@@ -8,6 +8,8 @@ import type { OwnerReference } from '../../scheme/meta-v1.ts';
 import { PAST_LIMITS } from '../limits.ts';
 import { isKind, type Located } from '../objects.ts';
 import type { PastQuery } from '../query.ts';
+import type { Harm } from '../reports.ts';
+import { skipFinished, skipHarmful } from './harmful.ts';
 import { accountOf, type Item, isContainer, isRoot, isTerminating, isUnfinished, settle } from './item.ts';
 import { skipDeletedAgain } from './repeat.ts';
 import { isEarly } from './waves.ts';
@@ -18,6 +20,7 @@ export interface DecideOptions {
   readonly named: Item | undefined;
   /** Whether the client named the point. */
   readonly isExplicit: boolean;
+  readonly allowed: readonly Harm[];
   /** Runs admission as a dry run. Errors: ApiError. */
   readonly tryAdmission: (item: Item) => Promise<unknown>;
 }
@@ -39,7 +42,12 @@ export async function decide(query: PastQuery, items: Items, options: DecideOpti
     if (isKind(item, 'PersistentVolume')) noteVolume(item, await present.of(item));
   }
   if (named === undefined) await checkAdmission({ query, present, items }, options);
-  await checkOwners(items, (item, owner) => present.has(catalog, item, owner));
+  const skipOrphans = (): Promise<void> => checkOwners(items, (item, owner) => present.has(catalog, item, owner));
+  await skipOrphans();
+  if (options.isExplicit) await skipFinished(query, all, options.allowed);
+  // A skipped owner leaves its claim behind, without which the claim's volume would be destroyed.
+  do await skipOrphans();
+  while (await skipHarmful(query, all, options.allowed));
   for (const item of all) if (item.todo === 'create') await checkAccount({ query, present, items }, item);
 }
 

@@ -3,7 +3,7 @@ import type { Secret } from '../../api/core/secret.ts';
 import type { KubeObject } from '../../scheme/json.ts';
 import type { OwnerReference } from '../../scheme/meta-v1.ts';
 import { isKind, type Located } from '../objects.ts';
-import type { Outcome } from '../reports.ts';
+import type { Consequences, Outcome } from '../reports.ts';
 
 /**
  * The annotation of an object whose undelete is not finished: a dependent that waits for its owner references, or a
@@ -35,6 +35,7 @@ export interface Item extends Located {
   /** The work that is left: `finish` applies to an object that is stored with the annotation. */
   todo: 'create' | 'finish' | 'nothing';
   outcome: Outcome;
+  verdict?: Consequences;
   readonly notes: string[];
 }
 

@@ -4,11 +4,12 @@ import { admitValidation, nothingToUndo, type Undo } from '../../registry/admit.
 import type { Catalog } from '../../registry/catalog.ts';
 import { copyObject } from '../../registry/object-meta.ts';
 import type { RequestContext } from '../../request.ts';
+import { consequenceLines } from '../harms.ts';
 import { PAST_LIMITS } from '../limits.ts';
 import { expires, type Named, objectName } from '../objects.ts';
 import { type Moment, pointReport } from '../past.ts';
 import { authorizedPlace, type PastQuery } from '../query.ts';
-import { type PointReport, resourceText, type UndeleteReport } from '../reports.ts';
+import { type Harm, type PointReport, resourceText, type UndeleteReport } from '../reports.ts';
 import { conflictAdvice } from './advice.ts';
 import { Allocations, type Pools } from './allocations.ts';
 import { Collection, type Root } from './collect.ts';
@@ -24,6 +25,7 @@ export interface UndeleteOptions {
   /** Restores the other objects although some names are taken. */
   readonly skipExisting: boolean;
   readonly skipAdmission: boolean;
+  readonly allowed: readonly Harm[];
 }
 
 export interface UndeleteParts extends Pick<WriterParts, 'store' | 'clock' | 'signal'> {
@@ -56,7 +58,11 @@ export async function undelete(
   const root = collection.items.get(place.key);
   await decide(query, collection.items, decideOptions(root, options));
   if (root?.outcome === 'skipped' || root?.outcome === 'failed')
-    throw new ApiError(409, 'Conflict', `cannot undelete ${titleOf(root)}: ${root.notes.join('; ')}`);
+    throw new ApiError(
+      409,
+      'Conflict',
+      `cannot undelete ${titleOf(root)}: ${[...root.notes, ...consequenceLines(root.verdict ?? {})].join('; ')}`,
+    );
   // The root is usually written last, so a rejection must be known now.
   if (root?.todo === 'create') await admit(root, { ...options, dryRun: true });
   return restore(
@@ -106,6 +112,7 @@ export async function undeleteSelection(
 const decideOptions = (named: Item | undefined, options: UndeleteOptions & UndeleteParts): DecideOptions => ({
   catalog: options.catalog,
   named,
+  allowed: options.allowed,
   isExplicit: options.at !== undefined,
   tryAdmission: (item) => admit(item, { ...options, dryRun: true }),
 });
@@ -140,7 +147,13 @@ async function restore(
     point,
     dryRun,
     blocked,
-    objects: items.map((item) => ({ ...objectName(item), uid: item.uid, outcome: item.outcome, notes: item.notes })),
+    objects: items.map((item) => ({
+      ...objectName(item),
+      uid: item.uid,
+      outcome: item.outcome,
+      notes: item.notes,
+      ...item.verdict,
+    })),
     notes: [...plan.notes, ...advice],
   };
 }

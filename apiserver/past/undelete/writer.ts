@@ -4,6 +4,7 @@ import type { Undo } from '../../registry/admit.ts';
 import { groupBy } from '../../scheme/lists.ts';
 import { encodeStored } from '../../store/served-bytes.ts';
 import { PAST_LIMITS } from '../limits.ts';
+import { isKind } from '../objects.ts';
 import type { Allocations } from './allocations.ts';
 import { type BatchParts, type Write, writeBatch } from './batch.ts';
 import { type Item, isContainer, isRoot, settle } from './item.ts';
@@ -76,6 +77,11 @@ export class Writer {
     const admitted: Item[] = [];
     const undo = new Map<Item, Undo[]>();
     for (const item of group) {
+      // A volume follows its claim in the group. Without the claim, it would be reclaimed.
+      if (isKind(item, 'PersistentVolume') && item !== group[0] && admitted.length === 0) {
+        settle(item, 'skipped', 'its claim is not restored');
+        continue;
+      }
       const steps = await this.#prepare(item, { isAdmitted: admitted.some(isContainer) });
       if (steps === undefined) continue;
       admitted.push(item);

@@ -1,0 +1,45 @@
+import type { CronJob } from '../../api/batch/cron-job.ts';
+import { finishedSince, lastStateOf } from '../forecast/finished-work.ts';
+import { Forecast } from '../forecast/forecast.ts';
+import { harmText, RUNS_AGAIN } from '../harms.ts';
+import { PAST_LIMITS } from '../limits.ts';
+import { isKind } from '../objects.ts';
+import type { PastQuery } from '../query.ts';
+import type { Harm } from '../reports.ts';
+import { type Item, settle } from './item.ts';
+
+/** Skips the Jobs and Pods that have finished after the restored point, and keeps CronJobs from repeating a run. */
+export async function skipFinished(query: PastQuery, items: readonly Item[], allowed: readonly Harm[]): Promise<void> {
+  for (const item of items) {
+    if (item.todo !== 'create') continue;
+    if (isKind(item, 'CronJob')) {
+      const time = ((await lastStateOf(query, item, item.object)) as CronJob | undefined)?.status.lastScheduleTime;
+      if (time) (item.object as CronJob).status.lastScheduleTime = time;
+    }
+    if ((await finishedSince(query, item, item.object)) === undefined) continue;
+    if (allowed.includes('rerun')) item.notes.push(RUNS_AGAIN);
+    else {
+      item.verdict = { harms: ['rerun'] };
+      settle(item, 'skipped', harmText('rerun'));
+    }
+  }
+}
+
+/** Records the consequences of each item, and skips those that do harm. Reports whether it has skipped any. */
+export async function skipHarmful(
+  query: PastQuery,
+  items: readonly Item[],
+  allowed: readonly Harm[],
+): Promise<boolean> {
+  const restored = items.filter(({ todo }) => todo === 'create');
+  const selected = new Set(restored.map(({ key }) => key));
+  const forecast = new Forecast(query, { allowed, selected, since: query.past.now });
+  for (const item of restored) forecast.restore(item, item.object);
+  for (const [i, item] of restored.entries()) {
+    const verdict = await forecast.judge(item, item.object);
+    item.verdict = verdict.consequences.length + verdict.hidden > 0 ? verdict : {};
+    for (const harm of verdict.harms) settle(item, 'skipped', harmText(harm));
+    if (i % PAST_LIMITS.objectsPerTurn === 0) await query.objects.yieldTurn();
+  }
+  return restored.some(({ todo }) => todo !== 'create');
+}
