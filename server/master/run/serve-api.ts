@@ -10,6 +10,7 @@ import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { ClusterKeys } from '../../apiserver/credentials.ts';
 import type { RunOptions } from '../../apiserver/run.ts';
 import type { Host } from '../../host/host.ts';
+import { withTimeout } from '../../host/wait.ts';
 import type { Parts } from '../../parts.ts';
 import type { Logger } from '../../process/log.ts';
 import { portTakerOf } from '../adopt/local.ts';
@@ -63,7 +64,9 @@ export async function serveAssignment(assignment: Assignment, process: ServingPr
   const guarded = new GuardedSockets(guard);
   const reconcilers = new Reconcilers({ clock: host.clock, logger, kv });
   parts.defer(() => reconcilers.stop());
-  void reconcilers.start(...guard.reconcilers(() => guarded.dropRevoked()));
+  // The file of a master that has joined or was away lacks revocations. Without a quorum, the server must listen anyway.
+  const following = reconcilers.start(...guard.reconcilers(() => guarded.dropRevoked()));
+  await withTimeout(host.clock, RECONCILER_LIMITS.tickMs, following, () => undefined);
   const options = {
     ...{ guard, guarded, keys: await clusterKeys(machine) },
     ownRoutes: joinRoutes({ ...host, kv, authorities, peerUrl, readSettings, logger }),
