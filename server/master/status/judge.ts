@@ -162,7 +162,7 @@ export function* judgeBackup({
       yield problemOf(
         'backup-failing',
         `${name} shares its archive with another cluster`,
-        'if this master was replaced by a restore or has lost its data, stop it and join again; otherwise give each cluster its own --backup-url; keelson backup remove deletes the timeline of a copy',
+        'if this master was replaced by a restore or has lost its data, stop it and join again; otherwise give each cluster its own --backup-url; keelson backup remove deletes the timeline of a copy. An earlier cluster counts for ten minutes after its last write',
       );
     else if (backup?.failing) yield problemOf('backup-failing', `${name} cannot use the archive`);
     else if (backup === undefined && keelsonVersion !== undefined)
@@ -228,7 +228,7 @@ function judgeRotation({ rotationStep: step, rotationStopped: reason, rotationAw
   return problemOf(
     'ca-rotation',
     `${problem}: it is at step ${step} of 3${waiting}`,
-    'start or remove masters that are down; the masters then continue by themselves',
+    'the masters restart their API servers in turn, and continue by themselves; start or remove masters that stay down. With masters of 0.4.0, repeat the command',
   );
 }
 
