@@ -9,7 +9,7 @@ export const SLOW = [
   'apiserver/webhooks/misbehaving',
   'backup/histories',
   'chaos/sim-archive',
-  'chaos/sim-masters',
+  'chaos/sim-life',
   'chaos/sim-runs',
   'chaos/sim-sick',
   'cli/bundle',

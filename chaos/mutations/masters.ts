@@ -1,7 +1,7 @@
 import { type Edit, type Mutation, planted } from './mutation.ts';
 
 const plant = (name: string, bug: { readonly story: string } & Edit): Mutation =>
-  planted(`masters-${name}`, { ...bug, profile: 'masters' });
+  planted(`masters-${name}`, { ...bug, profile: 'life' });
 
 /** Planted bugs in the protocols between masters. */
 export const MASTER_MUTATIONS: readonly Mutation[] = [
@@ -26,7 +26,7 @@ export const MASTER_MUTATIONS: readonly Mutation[] = [
   plant('join-ignores-late-learner', {
     story: 'a delayed request adds a learner after its announcement was cleared, and no master removes it',
     file: 'server/master/rollout/lock.js',
-    find: 'writes.push(put(OVERDUE + announced, announced, lease));',
+    find: 'writes.push(OVERDUE.put(announced, announced, lease));',
     replace: '',
   }),
   plant('remove-promoted-learner', {
@@ -37,8 +37,8 @@ export const MASTER_MUTATIONS: readonly Mutation[] = [
   }),
   plant('remove-no-abandoned-learner', {
     story: 'the masters do not remove the learner of a join that stopped',
-    file: 'server/master/reconciler/reconciler.js',
-    find: 'await settleAbandonedJoin(kv, peerUrl, clock)',
+    file: 'server/master/membership/reconcilers.js',
+    find: 'await settleAbandonedJoin(kv, peerUrl, machine.clock)',
     replace: 'undefined',
   }),
   plant('remove-failure-counts', {
@@ -55,34 +55,22 @@ export const MASTER_MUTATIONS: readonly Mutation[] = [
   }),
   plant('rotate-overtakes-joiner', {
     story: 'the masters do not wait for one that joined while the rotation advanced',
-    file: 'server/master/keys/reconciler.js',
-    find: 'stageOf(inUse.get(url)) >= previous',
+    file: 'server/master/keys/decide.js',
+    find: 'stageOf(keysInUse) >= previous',
     replace: 'true',
-  }),
-  plant('rotate-without-lock', {
-    story: 'a master releases the lock before its API server restarts',
-    file: 'server/master/keys/reconciler.js',
-    find: 'await switchKeys(master, recipient).finally(lock.release);',
-    replace: 'await lock.release(); await switchKeys(master, recipient);',
   }),
   plant('rotate-torn-files', {
     story: 'a crash leaves key files of two stages, and the next start does not complete them',
     file: 'server/master/state/keys/authorities.js',
-    find: 'await writeChecked(join(paths.pki, PENDING_FILE), authorities, disk);',
+    find: 'await writeChecked(join(folder.pki, PENDING_FILE), authorities, folder.disk);',
     replace:
-      'for (const name of SHARED_FILES) await writeText(join(paths.pki, name), authorities[name], disk); await writeSpare(paths, { authorities }, disk);',
+      'for (const name of SHARED_FILES) await writeText(join(folder.pki, name), authorities[name], folder.disk); await writeSpare(folder, { authorities });',
   }),
   plant('settings-first-master-decides', {
     story: 'a change is final as soon as one master runs with it',
     file: 'server/master/settings/decide.js',
     find: 'awaited.length === 0',
     replace: 'awaited.length < state.masters.length',
-  }),
-  plant('settings-without-lock', {
-    story: 'a master applies a change while another one restarts',
-    file: 'server/master/settings/follower.js',
-    find: 'if ("holder" in lock)',
-    replace: "if ('holder' in lock) return work(); if (false)",
   }),
   plant('secrets-key-encrypts-at-once', {
     story: 'a new key encrypts Secrets before every master has it',
@@ -95,5 +83,75 @@ export const MASTER_MUTATIONS: readonly Mutation[] = [
     file: 'server/master/state/settings/secret-keys.js',
     find: 'isRewritten: false',
     replace: 'isRewritten: true',
+  }),
+  plant('step-without-lock', {
+    story: 'a master releases the lock before its API server restarts',
+    file: 'server/master/rollout/step.js',
+    find: 'if (!state.hasLearner)',
+    replace: 'await lock.release(); if (!state.hasLearner)',
+  }),
+  plant('rollout-begins-without-all', {
+    story: 'a rollout begins while a master is down',
+    file: 'server/master/rollout/command.js',
+    find: 'responses.indexOf(false)',
+    replace: '-1',
+  }),
+  {
+    name: 'masters-rotate-ignores-readiness',
+    story: 'a rotation continues although it leaves API servers unready',
+    profile: 'life',
+    edits: [
+      { file: 'server/master/keys/reconciler.js', find: 'authorities === next', replace: 'false' },
+      { file: 'server/master/rollout/kinds.js', find: 'readiness: "ready"', replace: 'readiness: "any"' },
+    ],
+  },
+  plant('join-with-replaced-keys', {
+    story: 'a master that was rebuilt during a rotation becomes a voter that cannot start',
+    file: 'server/master/start/voter.js',
+    find: '{ isFresh: true }).length > 0',
+    replace: '{ isFresh: true }).length < 0',
+  }),
+  plant('generation-keeps-revisions', {
+    story: 'informers resume their watches across a recovery',
+    file: 'server/master/recovery/commit.js',
+    find: 'Math.ceil((point.storeRevision + revision) / 2)',
+    replace: '0',
+  }),
+  plant('generation-forgets-revocations', {
+    story: 'a certificate that was revoked after the point works again',
+    file: 'server/master/recovery/trust.js',
+    find: 'return found;',
+    replace: 'return [];',
+  }),
+  plant('generation-forgets-retention', {
+    story: 'a restore takes all settings from its point',
+    file: 'server/master/recovery/settings.js',
+    find: 'policyOf(name) === "newest"',
+    replace: 'false',
+  }),
+  plant('generation-mixes-releases', {
+    story: 'a point from before an upgrade gets the newest settings, even if they do not fit',
+    file: 'server/master/recovery/settings.js',
+    find: 'const merged = take(point, newest, isTaken);',
+    replace:
+      'const merged = take(point, newest, (name) => name !== "kubernetes-release"); return { settings: merged, warnings };',
+  }),
+  plant('generation-publishes-old-cas', {
+    story: 'a restored cluster publishes the CAs of its point',
+    file: 'server/master/recovery/commit.js',
+    find: 'isRotated ? {} : void 0',
+    replace: 'void 0',
+  }),
+  plant('generation-shares-timeline', {
+    story: 'a generation continues the timeline of its predecessor',
+    file: 'backup/write/locator.js',
+    find: 'return generation === this.#parts.writer?.()?.id;',
+    replace: 'return true;',
+  }),
+  plant('generation-forgets-rotation', {
+    story: 'a restored cluster trusts the old CAs, and reports no rotation',
+    file: 'server/master/recovery/commit.js',
+    find: 'rotation ?? null',
+    replace: 'null',
   }),
 ];

@@ -23,8 +23,8 @@ this design can have. It omits bugs that two independent checks prevent, such as
 |---|---|---|
 ${rows.join('\n')}
 
-*members* means that a member stopped, failed an assertion, could not start or made no progress. *guest* stands for the
-checkers of API servers and the backup, and *outcome* for the masters' state after healing.
+*members* means that a member stopped, failed an assertion, could not start or made no progress, or that a life failed.
+*guest* stands for the checkers of API servers and the backup.
 `;
 }
 

@@ -9,7 +9,7 @@ import { farApart } from './far-apart.ts';
 import { figureEight } from './figure-eight.ts';
 import { generations } from './generations.ts';
 import { leases } from './leases.ts';
-import { masters } from './masters.ts';
+import { life } from './life.ts';
 import { members } from './members.ts';
 import { minority } from './minority.ts';
 import type { ProfileName } from './names.ts';
@@ -39,7 +39,7 @@ export const PROFILES = {
   'figure-eight': figureEight,
   generations,
   leases,
-  masters,
+  life,
   members,
   minority,
   reconfigured,

@@ -20,7 +20,7 @@ export const PROFILE_NAMES = [
   'archive',
   'archive-leaders',
   'workloads',
-  'masters',
+  'life',
   'sick-master',
   'sick-masters',
   'archive-lifecycle',

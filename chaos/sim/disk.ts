@@ -90,7 +90,26 @@ export class SimDisk implements Disk {
   }
 
   async exists(path: string): Promise<boolean> {
-    return await this.#act('read', () => this.#names.has(path) || this.#directories.has(path));
+    return await this.#act('read', () => this.has(path));
+  }
+
+  has(path: string): boolean {
+    return this.#names.has(path) || this.#directories.has(path);
+  }
+
+  /** Durably creates a file and its directories at once, as from outside the machine. */
+  place(path: string, content: Uint8Array): void {
+    for (let at = dirname(path); !this.#directories.has(at); at = dirname(at)) this.#directories.add(at);
+    const inode = new SimInode();
+    inode.write(0, content);
+    inode.sync();
+    this.#change([{ path, inode }]);
+    this.settleNames();
+  }
+
+  /** Makes all changes of names durable. */
+  settleNames(): void {
+    for (const change of this.#pendingNames.splice(0)) this.#applyDurably(change);
   }
 
   async open(path: string, mode: 'read' | 'create' | 'write'): Promise<DiskFile> {

@@ -8,7 +8,7 @@ import { sizeText } from '../../base/size-text.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { nodeClock } from '../../io/node/clock.ts';
-import { progressOf, whileWaiting } from './progress.ts';
+import { progressOf, TERMINAL, whileWaiting } from './progress.ts';
 import { bytesOf, counted, pointData, type Report } from './reports.ts';
 
 /** The flags of a command that changes an archive. */
@@ -22,10 +22,11 @@ export async function pruneReport(
   archive: Archive,
   retention: Retention,
   { timeline: only, isDryRun }: Scope,
+  host = TERMINAL,
 ): Promise<Report> {
-  const planned = planPruning(archive, retention, { nowMs: nodeClock.wallMs(), timeline: only });
-  const prunings = await whileWaiting('Checking what must be kept', planned);
-  if (!isDryRun) for (const pruning of prunings) await prune(archive, pruning, progressOf('Deleting'));
+  const planned = planPruning(archive, retention, { nowMs: host.clock.wallMs(), timeline: only });
+  const prunings = await whileWaiting('Checking what must be kept', planned, host);
+  if (!isDryRun) for (const pruning of prunings) await prune(archive, pruning, progressOf('Deleting', host));
   const lines = prunings.map(
     ({ timeline, anchor, objects }) =>
       `Timeline ${timeline.number}: ${isDryRun ? 'would delete' : 'deleted'} ${counted(objects.length, 'object')} (${sizeText(bytesOf(objects))}); the log is kept from ${pointText(anchor)}.`,

@@ -9,7 +9,8 @@ const WAITING_MS = 5000;
 /** Prints a line on standard error. */
 export const printProgress = (line: string): void => void process.stderr.write(`${line}\n`);
 
-const TERMINAL = { clock: nodeClock, printProgress };
+/** Where progress goes unless the caller has a `Host`. */
+export const TERMINAL = { clock: nodeClock, printProgress };
 
 /** Returns a reporter that prints a line to standard error every few seconds. Short work prints nothing. */
 export function progressOf(activity: string, { clock, printProgress } = TERMINAL): OnProgress {

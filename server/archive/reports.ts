@@ -8,7 +8,7 @@ import { verifyArchive } from '../../backup/read/verify.ts';
 import { planRepairs } from '../../backup/repair/plan.ts';
 import { isSplit } from '../../backup/split.ts';
 import { sizeText } from '../../base/size-text.ts';
-import { progressOf, whileWaiting } from './progress.ts';
+import { progressOf, TERMINAL, whileWaiting } from './progress.ts';
 
 /** The result of a command, for `-o json` and as text. */
 export interface Report {
@@ -72,9 +72,9 @@ export function rangeLines(objects: Omit<Objects, 'gaps'>): readonly string[] {
   );
 }
 
-export async function verifyReport(archive: Archive, timeline: number | undefined): Promise<Report> {
-  const listings = await whileWaiting('Listing the archive', listArchive(archive));
-  const verified = await verifyArchive(archive, { timeline, listings, onProgress: progressOf('Verifying') });
+export async function verifyReport(archive: Archive, timeline: number | undefined, host = TERMINAL): Promise<Report> {
+  const listings = await whileWaiting('Listing the archive', listArchive(archive), host);
+  const verified = await verifyArchive(archive, { timeline, listings, onProgress: progressOf('Verifying', host) });
   const { latest, bases, entries, agreedHashes } = verified;
   const chosen = listings.filter((listing) => timeline === undefined || listing.timeline.number === timeline);
   // A replay can succeed by following one history throughout.

@@ -10,7 +10,14 @@ import { preloadApiServer } from './apiserver-child.ts';
 import { runDrill } from './proof-child.ts';
 
 /** Runs a master's member in this process, and its API server and its drills in child processes. */
-export const nodeRuntime: MasterRuntime = { createLogger, memberOptions, runMember, preloadApiServer, runDrill };
+export const nodeRuntime: MasterRuntime = {
+  createLogger,
+  memberOptions,
+  runMember,
+  preloadApiServer,
+  runDrill,
+  restoreMaster: async (...args) => (await import('../master/recovery/restore.ts')).restoreMaster(...args),
+};
 
 /** Returns the placement of a master on this machine. */
 export const nodeMasterPlacement = (notices: Invocation['notices']): Placement<Service> =>

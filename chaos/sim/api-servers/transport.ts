@@ -9,8 +9,13 @@ import type { SimApiServer } from './server.ts';
 
 /** The state of the API server at an address. `server` is undefined while it is not running. */
 export interface Station {
-  readonly member: SimMember;
-  readonly server: SimApiServer | undefined;
+  readonly member: Pick<SimMember, 'awake'>;
+  readonly server: Reached | undefined;
+}
+
+interface Reached {
+  readonly run: Pick<SimApiServer['run'], 'isOver' | 'died'>;
+  readonly core: Pick<SimApiServer['core'], 'handle'>;
 }
 
 type StationAt = (address: string) => Station | undefined;
@@ -85,9 +90,7 @@ export class SimTransport implements Transport {
   async #ask(
     call: HttpCall,
     gone: CancelSignal,
-  ): Promise<
-    { readonly reply: Reply | undefined; readonly station: Station; readonly server: SimApiServer } | undefined
-  > {
+  ): Promise<{ readonly reply: Reply | undefined; readonly station: Station; readonly server: Reached } | undefined> {
     const { host, pathname, search } = new URL(call.url);
     const station = this.#at(host);
     const server = station?.server;
@@ -125,7 +128,12 @@ export class SimTransport implements Transport {
   }
 }
 
-const requestOf = ({ method, body = '', contentType }: HttpCall, url: string, signal: CancelSignal): ApiRequest => ({
+/** Returns a call as the administrator's request. */
+export const requestOf = (
+  { method, body = '', contentType }: HttpCall,
+  url: string,
+  signal: CancelSignal,
+): ApiRequest => ({
   method,
   url,
   headers: { accept: 'application/json', 'content-type': contentType ?? 'application/json', 'user-agent': 'sim' },
@@ -138,7 +146,8 @@ const requestOf = ({ method, body = '', contentType }: HttpCall, url: string, si
   body: async () => Buffer.from(body),
 });
 
-function textOf(reply: Reply): string {
+/** Returns the body of a reply that is no stream. */
+export function textOf(reply: Reply): string {
   switch (reply.type) {
     case 'bytes':
       return reply.body.toString('utf8');

@@ -4,7 +4,6 @@ import { readPem, readText } from '../../../config/files.ts';
 import type { Identity } from '../../../kube-client/access.ts';
 import { createCa, issueClient, type KeyPair } from '../../../pki/certificate.ts';
 import type { Subject } from '../../../pki/subject.ts';
-import type { KubeadmPki } from '../../master/adopt/kubeadm-pki.ts';
 import { ADOPT_LIMITS } from '../limits.ts';
 import type { Manifest } from '../manifests.ts';
 import type { Report } from './report.ts';
@@ -18,7 +17,12 @@ export type Identities = ReadonlyMap<string, Identity>;
 /** The identity of an authenticating proxy. */
 export const FRONT_PROXY = 'front-proxy';
 
-const caOf = ({ authorities }: KubeadmPki, name: 'ca' | 'store-ca'): KeyPair => ({
+/** The certificates and keys of kubeadm's CAs. */
+interface CaFiles {
+  readonly authorities: Partial<Record<`${'ca' | 'store-ca'}.${'crt' | 'key'}`, string>>;
+}
+
+const caOf = ({ authorities }: CaFiles, name: 'ca' | 'store-ca'): KeyPair => ({
   certificatePem: authorities[`${name}.crt`] ?? '',
   keyPem: authorities[`${name}.key`] ?? '',
 });
@@ -29,13 +33,13 @@ const issue = (ca: KeyPair, subject: Subject): Identity => {
 };
 
 /** Returns the administrator's certificate with which the comparison reads and updates. */
-export const issueChecker = (pki: KubeadmPki): Identity =>
+export const issueChecker = (pki: CaFiles): Identity =>
   issue(caOf(pki, 'ca'), { commonName: CHECKER, organizations: ['system:masters'] });
 
 /** Returns no credentials, and a certificate of each CA that is at hand. Errors: UsageError. */
 export function listCertificates(
   flags: Flags,
-  { pki, node }: { readonly pki: KubeadmPki; readonly node: string },
+  { pki, node }: { readonly pki: CaFiles; readonly node: string },
 ): Identities {
   const ca = caOf(pki, 'ca');
   const user = { commonName: `${CHECKER}:user` };

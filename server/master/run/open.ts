@@ -15,6 +15,7 @@ import { leavesOf } from '../state/keys/own-leaves.ts';
 import type { Master } from '../state/master.ts';
 import { readStartCopy } from '../state/settings/copy.ts';
 import { withoutDetached } from '../state/settings/topics.ts';
+import type { MasterRuntime } from './runtime.ts';
 
 /** A master whose member has not started yet. */
 export interface OpenDirectory extends Pick<MasterPlan, 'preshared'> {
@@ -22,20 +23,23 @@ export interface OpenDirectory extends Pick<MasterPlan, 'preshared'> {
   readonly local: LocalSettings;
 }
 
+interface Opening {
+  readonly parts: Parts;
+  readonly runtime: MasterRuntime;
+  loggerOf(base: Readonly<Record<string, string>>): Master['logger'];
+}
+
 /** Plans the start, locks the directory, and writes the record, the keys and the certificates. */
 export async function openDirectory(
   command: MasterCommand,
-  {
-    parts,
-    loggerOf,
-  }: { readonly parts: Parts; readonly loggerOf: (base: Readonly<Record<string, string>>) => Master['logger'] },
+  { parts, loggerOf, runtime }: Opening,
 ): Promise<OpenDirectory> {
   const { machine } = command;
   assertNotForeign(machine);
   machine.checkDirectory('data-dir', machine.root);
   const known = readRecord(machine);
   const say = (line: string): void => loggerOf({}).info({}, line);
-  const plan = await planStart(command, known, say);
+  const plan = await planStart(command, known, { say, runtime });
   const settings = withKubeadmSettings(command.settings, plan.record.kubeadm);
   const logger = loggerOf({ server: plan.record.address });
   await parts.start(
@@ -69,13 +73,13 @@ export async function openDirectory(
 async function planStart(
   command: MasterCommand,
   known: MasterRecord | undefined,
-  say: (line: string) => void,
+  { say, runtime }: Pick<Opening, 'runtime'> & { say(line: string): void },
 ): Promise<MasterPlan> {
   const { settings, machine } = command;
   assertNotRetired(machine);
   if (known === undefined && settings.has('adopt'))
     return (await import('../adopt/plan.ts')).planAdoption(command, say);
   if (settings.has('restore') || settings.has('restore-timeline'))
-    await (await import('../recovery/restore.ts')).restoreMaster(command, () => planMaster(command, say));
+    await runtime.restoreMaster(command, () => planMaster(command, say));
   return planMaster({ ...command, settings: withKubeadmSettings(settings, known?.kubeadm) }, say);
 }

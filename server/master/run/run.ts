@@ -53,7 +53,7 @@ export function masterPlacement({ host, runtime, notices }: Invocation): Placeme
     const machine = machineAt(host, settings.get('data-dir'));
     const opened = await openDirectory(
       { settings, machine },
-      { parts, loggerOf: (base) => runtime.createLogger(log, base) },
+      { parts, runtime, loggerOf: (base) => runtime.createLogger(log, base) },
     );
     logNotices(opened.master.logger, notices);
     const preloaded = runtime.preloadApiServer();

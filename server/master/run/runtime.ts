@@ -6,6 +6,7 @@ import type { Logger } from '../../process/log.ts';
 import type { ChildExit } from '../../process/supervisor.ts';
 import type { RunDrill } from '../backup/reconcilers.ts';
 import type { ReconcilerStatus } from '../reconciler/reconciler.ts';
+import type { restoreMaster } from '../recovery/restore.ts';
 import type { MemberRuntime } from '../start/voter.ts';
 import type { MasterRecord } from '../state/directory.ts';
 
@@ -14,6 +15,8 @@ export interface MasterRuntime extends MemberRuntime {
   createLogger(options: LogOptions, base: Readonly<Record<string, string>>): Logger;
   preloadApiServer(): PreloadedApiServer;
   readonly runDrill: RunDrill;
+  /** A real process loads this code only when it restores. */
+  readonly restoreMaster: typeof restoreMaster;
 }
 
 /** An API server's process that waits for its assignment. */

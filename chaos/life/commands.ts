@@ -1,0 +1,73 @@
+/** Accounts for every command, so that a new one does not compile until a life draws it or this says why not. */
+
+import type { CommandName } from '../../config/command-names.ts';
+
+const DRAWN = true;
+const READS = 'it changes nothing';
+const NO_MASTER = 'it does not concern masters';
+const CLIENT = 'it writes only objects, as any client does';
+const NEEDS_ETCD = 'it needs a running etcd';
+
+/** `keelson chaos` acts only on test clusters of its own. */
+export const COMMANDS = {
+  server: DRAWN,
+  status: DRAWN,
+  kubeconfig: DRAWN,
+  upgrade: DRAWN,
+  'token create': DRAWN,
+  'token delete': DRAWN,
+  'cluster remove': DRAWN,
+  'cluster rebuild': DRAWN,
+  'cluster recover': DRAWN,
+  'cluster resume': DRAWN,
+  'config set': DRAWN,
+  'config unset': DRAWN,
+  'secrets rotate': DRAWN,
+  'certs rotate': DRAWN,
+  'certs revoke': DRAWN,
+  'backup now': DRAWN,
+  'backup prune': DRAWN,
+  'backup restore': DRAWN,
+  'backup verify': DRAWN,
+  'backup drill': READS,
+  'backup list': READS,
+  'certs list': READS,
+  'check-store': READS,
+  completion: READS,
+  'config diff': READS,
+  'config get': READS,
+  diff: READS,
+  history: READS,
+  'snapshot inspect': READS,
+  'snapshot save': READS,
+  'snapshot status': READS,
+  'token generate': READS,
+  'token list': READS,
+  top: READS,
+  version: READS,
+  apiserver: NO_MASTER,
+  'backup follow': NO_MASTER,
+  balance: NO_MASTER,
+  'cluster replace': NO_MASTER,
+  down: NO_MASTER,
+  envtest: NO_MASTER,
+  fork: NO_MASTER,
+  member: NO_MASTER,
+  'snapshot import': NO_MASTER,
+  'snapshot restore': NO_MASTER,
+  up: NO_MASTER,
+  console: CLIENT,
+  revert: CLIENT,
+  undelete: CLIENT,
+  adopt: NEEDS_ETCD,
+  'takeover abandon': NEEDS_ETCD,
+  'takeover freeze': NEEDS_ETCD,
+  'takeover status': NEEDS_ETCD,
+  'takeover switch': NEEDS_ETCD,
+  'backup repair': 'it changes only the archive, which a life does not damage',
+  'backup remove': 'it deletes a timeline on purpose, and changes no master',
+} as const satisfies Record<Exclude<CommandName, `chaos ${string}`>, true | string>;
+
+export type DrawnCommand = {
+  [Name in keyof typeof COMMANDS]: (typeof COMMANDS)[Name] extends true ? Name : never;
+}[keyof typeof COMMANDS];

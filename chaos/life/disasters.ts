@@ -1,0 +1,129 @@
+/** The manual's procedures that begin a generation. */
+
+import { EXIT } from '../../config/usage-error.ts';
+import { sleep } from '../../io/timers.ts';
+import { hasStore } from '../../server/master/state/directory.ts';
+import type { Box } from './lab.ts';
+import type { Life } from './life.ts';
+import { reinstall, START_MS } from './membership.ts';
+
+/** Waits until the status shows that the archive has all promises so far, and reports whether it does. */
+export async function awaitArchive(life: Life): Promise<boolean> {
+  const { promises } = life;
+  let goal: number | undefined;
+  return life.until(20_000, async () => {
+    const { revision, backup } = (await life.status()) ?? {};
+    if (revision === undefined || backup === undefined) return false;
+    goal ??= revision;
+    if (backup.revision < goal || backup.failing) return false;
+    life.archived = { promises, ...backup };
+    return true;
+  });
+}
+
+/** Switches all masters off for good, and returns the writes that they had acknowledged. */
+async function loseCluster(life: Life): Promise<Life['writes']> {
+  life.lab.note('! all masters are switched off');
+  life.epoch++;
+  for (const box of life.wanted) box.history.isReplaced = true;
+  await Promise.all([...life.wanted].map((box) => box.powerOff()));
+  await sleep(life.lab.clock, 100);
+  const { withdrawn, retentions } = life.archived.promises;
+  life.promises = { withdrawn, retentions: [...retentions, ...life.promises.retentions] };
+  life.enforced = [];
+  life.images.clear();
+  return life.writes.splice(0);
+}
+
+/** Restores the newest or an earlier point on a box. */
+export async function restore(
+  life: Life,
+  { box, run }: { readonly box: Box; readonly run: Life['run'] },
+): Promise<Life['writes']> {
+  const { prng, archived } = life;
+  const writes = await loseCluster(life);
+  const earlier = prng.chance(0.5)
+    ? prng.pick(writes.filter(({ revision }) => revision <= archived.revision))
+    : undefined;
+  const attempt = async (point: number | undefined): Promise<boolean> => {
+    await reinstall(life, box);
+    const timeline = String(archived.timeline);
+    const isOffline =
+      point === undefined &&
+      prng.chance(0.3) &&
+      (await run(['backup restore', `--timeline=${timeline}`], { on: box })).code === 0;
+    box.flags = isOffline
+      ? { init: 'true' }
+      : point
+        ? { restore: String(point) }
+        : { restore: 'latest', 'restore-timeline': timeline };
+    return startSuccessor(life, [box]);
+  };
+  // An earlier point may have been pruned, or be in several timelines.
+  const isEarlier = earlier !== undefined && (await attempt(earlier.revision));
+  if (earlier && !isEarlier && (box.exit?.code !== EXIT.usage || hasStore(box.paths))) failToStart(life, [box]);
+  if (!isEarlier && !(await attempt(undefined))) failToStart(life, [box]);
+  keepUpTo(life, writes, isEarlier ? earlier.revision : archived.revision);
+  return writes;
+}
+
+/** Recovers one survivor, or restores the archive if that fails. */
+export async function recover(life: Life, run: Life['run']): Promise<unknown> {
+  const intact = life.masters.filter(({ history }) => !history.isDamaged && !history.isLeaving);
+  const box = intact.find(({ isActive }) => !isActive) ?? life.prng.pick(intact);
+  if (intact.length === 0) return restore(life, { box: life.prng.pick([...life.wanted]), run });
+  const writes = await loseCluster(life);
+  const first = await run(['cluster recover'], { on: box });
+  // Only the first plan names a point in the old revisions.
+  const point = Number(/Point: +revision (\d+)/.exec(first.output)?.[1] ?? 0);
+  const { code, message } = first.code === undefined ? await life.run(['cluster recover'], { on: box }) : first;
+  if (code !== 0) life.lab.fail(`${box.name} cannot be recovered: ${message}`);
+  if (!(await startSuccessor(life, [box]))) failToStart(life, [box]);
+  return keepUpTo(life, writes, Math.max(point, life.replicated));
+}
+
+/** Restores a copy, lets `meanwhile` change it, declares it a mistake, and resumes the original. */
+export async function resume(
+  life: Life,
+  { run, meanwhile }: { readonly run: Life['run']; readonly meanwhile: () => Promise<unknown> },
+): Promise<void> {
+  const { lab } = life;
+  const originals = life.masters;
+  const trial = lab.boxes.at(-1) as Box;
+  const { retentions } = life.promises;
+  const writes = await restore(life, { box: trial, run: life.run });
+  await meanwhile();
+  lab.heal({ disturbsSteps: false });
+  if (!(await awaitArchive(life))) lab.fail('the restored copy archives nothing');
+  await loseCluster(life);
+  life.wanted.delete(trial);
+  life.promises = { ...life.promises, retentions: [...retentions, ...life.promises.retentions] };
+  for (const on of originals) {
+    const first = await run(['cluster resume'], { on });
+    const { code, message } = first.code === undefined ? await life.run(['cluster resume'], { on }) : first;
+    if (code !== 0) lab.fail(`${on.name} cannot be resumed: ${message}`);
+  }
+  if (!(await startSuccessor(life, originals))) failToStart(life, originals);
+  keepUpTo(life, writes, Number.POSITIVE_INFINITY);
+}
+
+/** Starts masters, and reports whether one became ready, if need be after the faults have ended. */
+async function startSuccessor(life: Life, boxes: readonly Box[]): Promise<boolean> {
+  for (const box of boxes) {
+    box.history.isReplaced = false;
+    box.start();
+  }
+  const isDecided = (): boolean => boxes.some(({ isReady }) => isReady) || !boxes.some(({ isActive }) => isActive);
+  if (!(await life.until(30_000, isDecided))) life.lab.heal({ disturbsSteps: false });
+  await life.until(START_MS, isDecided);
+  return boxes.some(({ isReady }) => isReady);
+}
+
+const failToStart = ({ lab }: Life, boxes: readonly Box[]): void =>
+  lab.fail(
+    `the new generation does not start: ${boxes.map(({ name, exit }) => `${name}: ${exit?.message}`).join('; ')}`,
+  );
+
+function keepUpTo(life: Life, writes: Life['writes'], point: number): void {
+  life.writes.unshift(...writes.filter(({ revision }) => revision <= point));
+}

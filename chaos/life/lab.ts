@@ -1,0 +1,86 @@
+/** The machines on which a life runs. `chaos/sim/life` simulates them. */
+
+import type { OperatorAction } from '../../config/error-class.ts';
+import type { Clock } from '../../io/interfaces.ts';
+import type { Host } from '../../server/host/host.ts';
+import type { MasterPaths } from '../../server/master/state/directory.ts';
+import type { Transport } from '../kubernetes/transport.ts';
+import type { DrawnCommand } from './commands.ts';
+
+export interface Lab {
+  readonly clock: Clock;
+  readonly boxes: readonly Box[];
+  /** The flags that every master has, which include the archive's. */
+  readonly flags: Readonly<Record<string, string>>;
+  /** The faults that only this lab can inject. Each lasts until `heal`, or ends earlier. */
+  readonly faults: Readonly<Record<string, (box: Box) => unknown>>;
+  /** Whether the archive has failed at any time. */
+  readonly hasArchiveFailed: boolean;
+  /** Carries the administrator's calls to the API servers of the boxes that are not `isReplaced`. */
+  readonly transport: Transport;
+  send: Host['send'];
+  /** Ends all faults, and starts or stops injecting some at the steps of the protocols. */
+  heal(options: { readonly disturbsSteps: boolean }): void;
+  /** Lets time pass in which nothing needs to happen. */
+  skip(durationMs: number): Promise<void>;
+  /** Returns the keys of the stored Secrets that are not encrypted with a box's current key. */
+  findStaleSecrets(box: Box): Promise<readonly string[]>;
+  note(line: string): void;
+  /** Reports a violation. */
+  fail(text: string): void;
+}
+
+/** One machine, whose service manager restarts `keelson server` as the packaged unit does. */
+export interface Box {
+  readonly name: string;
+  readonly address: string;
+  readonly paths: MasterPaths;
+  /** The flags of `keelson server` besides those of the lab, the name, the address and the directory. */
+  flags: Readonly<Record<string, string>>;
+  readonly history: BoxHistory;
+  /** Whether the service runs or is about to be restarted. */
+  readonly isActive: boolean;
+  /** Whether the current process has printed that it is ready. */
+  readonly isReady: boolean;
+  /** The standard output of all processes of the service since the last `erase`. */
+  readonly output: string;
+  /** How the service last exited, unless it has been started or has become ready since. */
+  readonly exit: Result | undefined;
+  start(): void;
+  /** Kills the service and all commands. */
+  powerOff(): Promise<void>;
+  /** Deletes a path in the directory. */
+  remove(path: string): Promise<void>;
+  /** Deletes the directory while the machine is off. */
+  erase(): Promise<void>;
+  /** Replaces `pki/` with that of another box while the machine is off. */
+  copyPki(from: Box): Promise<void>;
+  /** Copies the directory, and returns a function that puts the copy back while the machine is off. */
+  takeImage(): Promise<() => Promise<void>>;
+  /** Runs a command on the directory, or on the lab's archive. */
+  run(line: CommandLine, options?: { readonly killAfterMs?: number | undefined }): Promise<Result>;
+}
+
+/** What the life has done to a box since it was last erased or found healthy. */
+export interface BoxHistory {
+  /** A restore, a recovery or a resume has replaced its cluster. */
+  isReplaced: boolean;
+  /** It has lost files, or has an earlier image of its disk. */
+  isDamaged: boolean;
+  /** The removal of its member has been requested. */
+  isLeaving: boolean;
+}
+
+/** A command with its arguments, each flag as `--name` or `--name=value`. */
+export type CommandLine = readonly [name: Exclude<DrawnCommand, 'server'>, ...args: string[]];
+
+/** The end of a process. `code` is undefined if it was killed. */
+export interface Result {
+  readonly code: number | undefined;
+  readonly output: string;
+  readonly message: string;
+  /** What the message advises. */
+  readonly action?: OperatorAction | undefined;
+}
+
+export const apiUrlOf = ({ address }: Box): string => `https://${address}:6443`;

@@ -1,0 +1,124 @@
+/** The state of one life: what its operator knows, and what Keelson has promised. */
+
+import type { Prng } from '../../base/prng.ts';
+import { sleep } from '../../io/timers.ts';
+import type { Identity } from '../../kube-client/access.ts';
+import { pollUntil } from '../../server/host/wait.ts';
+import { type MasterRecord, readRecord } from '../../server/master/state/directory.ts';
+import type { Observation } from '../../server/master/status/observation.ts';
+import type { Problem } from '../../server/master/status/problems.ts';
+import type { Box, CommandLine, Lab, Result } from './lab.ts';
+
+/** The JSON of `keelson status`. */
+export type Status = Observation & { readonly problems: readonly Problem[] };
+
+/** The promises that a restore must keep once they are in the archive. */
+export interface Promises {
+  /** Credentials that were revoked, or whose CA was replaced. */
+  readonly withdrawn: readonly Credential[];
+  /** The values that `RETENTION` may have. */
+  readonly retentions: readonly string[];
+}
+
+export interface Credential extends Identity {
+  readonly user: string;
+}
+
+/** A setting whose newest value outlasts a restore. */
+export const RETENTION = 'backup-keep-all';
+
+/** Thrown into a procedure whose cluster has been switched off. */
+export class Abandoned extends Error {
+  override readonly name = 'Abandoned';
+}
+
+export class Life {
+  readonly lab: Lab;
+  readonly prng: Prng;
+  /** The boxes that the operator wants to be masters. */
+  readonly wanted = new Set<Box>();
+  /** Counts the times that all masters were switched off for good. */
+  epoch = 0;
+  promises: Promises = { withdrawn: [], retentions: [''] };
+  /** The last state that the status has shown to be in the archive. */
+  archived = { promises: this.promises, timeline: 0, revision: 0 };
+  /** The revision that all masters had when they were last healthy. */
+  replicated = 0;
+  /** Credentials that all masters have confirmed to reject. */
+  enforced: readonly Credential[] = [];
+  /** The acknowledged writes that no plan has declared lost. */
+  writes: { readonly name: string; readonly revision: number }[] = [];
+  /** Puts back each box's directory from when the masters were last healthy. */
+  readonly images = new Map<Box, () => Promise<void>>();
+  #names = 0;
+
+  constructor(lab: Lab, prng: Prng) {
+    this.lab = lab;
+    this.prng = prng;
+  }
+
+  /** The boxes that have joined the current generation. */
+  get masters(): readonly Box[] {
+    return [...this.wanted].filter((box) => !box.history.isReplaced && recordOf(box)?.state === 'member');
+  }
+
+  /** Returns the masters on which an operator would run a command: the best that there are. */
+  get hosts(): readonly Box[] {
+    const ready = this.masters.filter(({ isReady }) => isReady);
+    const sound = ready.filter(({ history }) => !history.isLeaving && !history.isDamaged);
+    return [sound, ready, this.masters].find((boxes) => boxes.length > 0) ?? [...this.wanted];
+  }
+
+  nextNumber(): number {
+    return ++this.#names;
+  }
+
+  /** Errors of this and the following methods: Abandoned. */
+  async unlessAbandoned<T>(work: Promise<T>): Promise<T> {
+    const { epoch } = this;
+    const result = await work;
+    if (epoch !== this.epoch) throw new Abandoned();
+    return result;
+  }
+
+  /** Waits for a random time. Short waits are more likely. */
+  pause(maxMs: number): Promise<void> {
+    return this.unlessAbandoned(sleep(this.lab.clock, maxMs * this.prng.unit() ** 2));
+  }
+
+  /** Reports whether the condition held in time. */
+  async until(timeoutMs: number, holds: () => boolean | Promise<boolean>): Promise<boolean> {
+    const check = async () => (await holds()) || undefined;
+    return (await this.unlessAbandoned(pollUntil(this.lab.clock, { timeoutMs, pauseMs: 1000 }, check))) === true;
+  }
+
+  readonly run = async (
+    line: CommandLine,
+    { on = this.prng.pick(this.hosts), killAfterMs }: { on?: Box | undefined; killAfterMs?: number | undefined } = {},
+  ): Promise<Result> => {
+    const prompt = `${on.name}$ keelson ${line.join(' ')}`;
+    this.lab.note(prompt);
+    const result = await this.unlessAbandoned(on.run(line, { killAfterMs }));
+    this.lab.note(`${prompt}: ${result.code === undefined ? 'killed' : `exit code ${result.code}`} ${result.message}`);
+    return result;
+  };
+
+  /** Returns undefined if no member responds. */
+  async status(on?: Box): Promise<Status | undefined> {
+    const { code, output } = await this.run(['status', '--json'], { on });
+    return code === 0 ? JSON.parse(output) : undefined;
+  }
+}
+
+/** Returns a box's record, or undefined if it has no usable one. */
+export function recordOf({ paths }: Box): MasterRecord | undefined {
+  try {
+    return readRecord(paths);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Awaits a procedure, which may be abandoned. */
+export const settle = (work: Promise<unknown>): Promise<unknown> =>
+  work.catch((error: unknown) => error instanceof Abandoned || Promise.reject(error));

@@ -1,0 +1,170 @@
+/** The operator who repairs a cluster, and does only what `keelson status` and the masters' last messages advise. */
+
+import type { OperatorAction } from '../../config/error-class.ts';
+import { sleep } from '../../io/timers.ts';
+import { STATUS_LIMITS } from '../../server/master/status/limits.ts';
+import { recover, restore } from './disasters.ts';
+import type { Box, Result } from './lab.ts';
+import type { Life, Status } from './life.ts';
+import { joinBox, rebuild } from './membership.ts';
+
+/** How long a problem may last before the operator acts, and before the next remedy is tried. */
+const PATIENCE_MS = { first: 4000, next: 25_000 };
+const GIVE_UP_MS = 240_000;
+
+interface Remedy {
+  /** What an advice must say for a person to take this action. */
+  readonly words: RegExp;
+  /** `box` is the master that the advice concerns, or else the one that has printed it. */
+  perform(life: Life, box: Box, status: Status | undefined): Promise<unknown>;
+}
+
+export const REMEDIES: Readonly<Record<OperatorAction, Remedy>> = {
+  remove: {
+    words: /keelson cluster remove/,
+    perform: (life, box) => {
+      box.history.isLeaving = true;
+      return life.run(['cluster remove', box.name]);
+    },
+  },
+  rebuild: {
+    words: /keelson cluster rebuild/,
+    perform: async (life, box) => follow(life, box, await rebuild(box, life.run)),
+  },
+  rejoin: { words: /away and|join again|token create|new token|another directory/, perform: joinBox },
+  'replace-pki': {
+    words: /pki\/ of another master|copy it from another master/,
+    perform: async (life, box) => {
+      const other = life.masters.find((each) => each !== box && !each.history.isDamaged && !each.history.isLeaving);
+      if (other === undefined) return REMEDIES.restore.perform(life, box, undefined);
+      await box.powerOff();
+      await box.copyPki(other);
+      return box.start();
+    },
+  },
+  recover: { words: /keelson cluster recover/, perform: (life) => recover(life, life.run) },
+  restore: { words: /restore a backup/, perform: (life, box) => restore(life, { box, run: life.run }) },
+  resume: {
+    words: /keelson cluster resume/,
+    perform: async (life) => {
+      const { masters } = life;
+      for (const box of masters) await box.powerOff();
+      for (const on of masters) await life.run(['cluster resume'], { on });
+      for (const box of masters) box.start();
+    },
+  },
+  'stop-other-generation': {
+    words: /stop all masters of the other/,
+    perform: ({ lab }) =>
+      Promise.all(lab.boxes.filter(({ history }) => history.isReplaced).map((box) => box.powerOff())),
+  },
+  'rotate-certificates': {
+    words: /keelson certs rotate on/,
+    perform: (life, on) => life.run(['certs rotate'], { on }),
+  },
+  'rotate-cas': { words: /--ca (?:if|again)/, perform: (life) => life.run(['certs rotate', '--ca', '--timeout=45s']) },
+  'finish-rotation': {
+    words: /--ca --finish/,
+    perform: (life) => life.run(['certs rotate', '--ca', '--finish', '--timeout=45s']),
+  },
+  'finish-upgrade': {
+    words: /keelson upgrade --to/,
+    perform: (life, _, status) => life.run(['upgrade', `--to=${status?.kubernetes?.current}`]),
+  },
+  'back-up': { words: /keelson backup now/, perform: (life) => life.run(['backup now', '--timeout=45s']) },
+  restart: { words: /restart it/, perform: (_, box) => box.powerOff().then(() => box.start()) },
+  start: {
+    words: /start it|start and connect|finish its join/,
+    perform: async (_, box) => box.isActive || box.start(),
+  },
+};
+
+/** Ends the faults, and follows advice until the status is clean and lists all wanted masters. Returns that status. */
+export async function repair(life: Life): Promise<Status | undefined> {
+  const { lab } = life;
+  lab.heal({ disturbsSteps: false });
+  const seen = new Map<string, { atMs: number; attempts: number }>();
+  let advice: readonly Advised[] = [];
+  for (const untilMs = lab.clock.nowMs() + GIVE_UP_MS; lab.clock.nowMs() < untilMs; await sleep(lab.clock, 2000)) {
+    // A restore and a recovery end with the advice to join the other masters.
+    for (const box of life.wanted) {
+      if (box.history.isReplaced) await joinBox(life, box);
+      else if (!box.isActive && box.exit?.action === undefined) box.start();
+    }
+    await life.until(5000, () => [...life.wanted].every(({ isReady, exit }) => isReady || exit?.action));
+    const host = life.prng.pick(life.hosts);
+    const status = await life.status(host);
+    if (status !== undefined && isClean(life, status)) return status;
+    advice = collectAdvice(life, { host, status });
+    lab.note(`problems: ${advice.map(({ text }) => text).join(' | ')}`);
+    // An exit of a part, and another cluster's write to the archive, count for ten minutes.
+    if (status?.problems.some(({ kind }) => kind === 'part-restarting' || kind === 'backup-failing'))
+      await lab.skip(STATUS_LIMITS.recentExitSeconds * 1000);
+    for (const key of seen.keys()) if (!advice.some((each) => each.key === key)) seen.delete(key);
+    for (const { key, box, text, actions } of advice) {
+      const known = seen.get(key) ?? { atMs: lab.clock.nowMs() + PATIENCE_MS.first, attempts: 0 };
+      seen.set(key, known);
+      if (lab.clock.nowMs() < known.atMs || actions.length === 0) continue;
+      await follow(
+        life,
+        box,
+        { message: text, action: actions[Math.min(known.attempts++, actions.length - 1)] },
+        status,
+      );
+      known.atMs = lab.clock.nowMs() + PATIENCE_MS.next;
+      break;
+    }
+  }
+  return void lab.fail(`there is no way out: ${advice.map(({ text }) => text).join(' | ') || 'nothing is advised'}`);
+}
+
+interface Advised {
+  readonly key: string;
+  readonly box: Box;
+  readonly text: string;
+  readonly actions: readonly OperatorAction[];
+}
+
+/** A master's own message says more than the status, so it comes first. */
+function collectAdvice(
+  life: Life,
+  { host, status }: { readonly host: Box; readonly status: Status | undefined },
+): readonly Advised[] {
+  const ofExits = [...life.wanted].flatMap((box) => {
+    const { message, action } = box.exit ?? {};
+    return message === undefined
+      ? []
+      : { key: `${box.name} ${action}`, box, text: `${box.name} exits: ${message}`, actions: action ? [action] : [] };
+  });
+  const ofStatus = (status?.problems ?? []).flatMap(({ kind, master, problem, remedy, actions = [] }) => {
+    const box = master === undefined ? host : life.lab.boxes.find(({ name }) => name === master);
+    return {
+      key: `${kind} ${master} ${actions}`,
+      box: box ?? host,
+      text: `${problem}: ${remedy}`,
+      actions: box ? actions : [],
+    };
+  });
+  // A master that is cut off does not learn of its removal, but the operator has requested it.
+  const ofRemovals = life.masters
+    .filter(({ name, history }) => history.isLeaving && status?.members.every((member) => member.name !== name))
+    .map((box): Advised => ({ key: box.name, box, text: `${box.name} must join again`, actions: ['rejoin'] }));
+  return [...ofExits, ...ofRemovals, ...ofStatus];
+}
+
+async function follow(
+  life: Life,
+  box: Box,
+  { message, action }: Pick<Result, 'message' | 'action'>,
+  status?: Status,
+): Promise<void> {
+  if (action === undefined) return;
+  life.lab.note(`the operator follows the advice "${action}" for ${box.name}`);
+  if (!REMEDIES[action].words.test(message)) life.lab.fail(`the action ${action} is not what this says: ${message}`);
+  await REMEDIES[action].perform(life, box, status);
+}
+
+const isClean = ({ wanted }: Life, { problems, notChecked, members }: Status): boolean =>
+  problems.length === 0 &&
+  notChecked.length === 0 &&
+  [...wanted].every(({ name, history }) => !history.isReplaced && members.some((member) => member.name === name));

@@ -1,0 +1,157 @@
+/** What an operator does in a life. */
+
+import { ALL_GATES } from '../../apiserver/scheme/gates.ts';
+import { RELEASES, type Release } from '../../apiserver/scheme/releases.ts';
+import { gateProblems } from '../../config/apiserver/kube-gates.ts';
+import { EXIT } from '../../config/usage-error.ts';
+import { readIntactCopy } from '../../server/master/state/settings/copy.ts';
+import { releaseIn } from '../../server/master/state/settings/release.ts';
+import { recover, restore, resume } from './disasters.ts';
+import type { Box, Result } from './lab.ts';
+import { type Credential, type Life, type Promises, RETENTION } from './life.ts';
+import { joinBox, rebuild } from './membership.ts';
+
+/** `run` runs the procedure's main command, which it may interrupt or run twice. */
+type Procedure = (life: Life, run: Life['run']) => Promise<unknown>;
+
+/** The procedures that may overlap each other. */
+export const CHANGES = {
+  join: async (life) => {
+    const spare = life.lab.boxes.slice(0, -1).find((box) => !life.wanted.has(box) || box.history.isReplaced);
+    const box = spare ?? life.prng.pick([...life.wanted]);
+    if (spare === undefined && (await remove(life, box, life.run)).code !== 0) return;
+    await joinBox(life, box);
+    await life.until(20_000, () => box.isReady);
+  },
+  remove: (life, run) => remove(life, life.prng.pick(life.hosts), run),
+  rebuild: async (life, run) => {
+    const box = life.masters.find(({ isActive }) => !isActive) ?? life.prng.pick(life.hosts);
+    await rebuild(box, run);
+    await life.until(20_000, () => box.isReady);
+  },
+  settings: (life, run) => life.prng.pick([setRetention, setRetention, setUnusable, setGate])(life, run),
+  upgrade: (life, run) => changeRelease(life, run, +1),
+  downgrade: (life, run) => changeRelease(life, run, -1),
+  'rotate certificates': (_, run) => run(['certs rotate']),
+  'rotate CAs': rotateCas,
+  'finish rotation': async (life, run) => {
+    const old = (await life.status())?.rotationStep === undefined ? await issue(life) : undefined;
+    const isBegun = old !== undefined && (await rotateCas(life, life.run));
+    const { code } = await run(['certs rotate', '--ca', '--finish', TIMEOUT]);
+    if (code === 0 && isBegun) withdraw(life, old);
+  },
+  'rotate Secrets': async (_, run) =>
+    (await run(['secrets rotate'])).code !== EXIT.usage || run(['config set', 'secrets-encryption=true']),
+  revoke: async (life, run) => {
+    const credential = await issue(life);
+    if (credential === undefined) return;
+    const { output } = await run(['certs revoke', `--user=${credential.user}`, '--unlisted']);
+    if (output.includes('revoked all')) withdraw(life, credential);
+    if (output.includes('All masters enforce')) life.enforced = [...life.enforced, credential];
+    const id = /\.([0-9a-f]{8})\./.exec(life.prng.pick(life.hosts).flags['token'] ?? '')?.[1];
+    if (id !== undefined) await life.run(['token delete', id]);
+  },
+  prune: async (life, run) => {
+    await life.run(['backup now', TIMEOUT]);
+    await run(['backup prune', '--keep-all=1s', '--keep-daily=0', '--keep-monthly=0']);
+  },
+} satisfies Record<string, Procedure>;
+
+/** The procedures that switch all masters off, and so interrupt all others. */
+export const DISASTERS = {
+  restore: (life, run) => restore(life, { box: life.prng.pick(life.lab.boxes.slice(0, life.wanted.size)), run }),
+  recover,
+  resume: (life, run) => {
+    const change: Procedure = life.prng.pick([
+      CHANGES.revoke,
+      CHANGES['finish rotation'],
+      CHANGES['rotate CAs'],
+      CHANGES['rotate Secrets'],
+      setRetention,
+    ]);
+    return resume(life, { run, meanwhile: () => change(life, life.run) });
+  },
+} satisfies Record<string, Procedure>;
+
+export const PROCEDURES: Readonly<Record<ProcedureName, Procedure>> = { ...CHANGES, ...DISASTERS };
+export type ProcedureName = keyof typeof CHANGES | keyof typeof DISASTERS;
+
+/** In the simulator, the API server of the box whose name follows cannot start with this value of `UNUSABLE.setting`. */
+export const UNUSABLE = { setting: 'coredns-image', prefix: 'fails-on-' } as const;
+
+const TIMEOUT = '--timeout=45s';
+
+async function remove(life: Life, box: Box, run: Life['run']): Promise<Result> {
+  const wasLeaving = box.history.isLeaving;
+  box.history.isLeaving = life.masters.length > 1 || wasLeaving;
+  const findId = async () => (await life.status())?.members.find(({ name }) => name === box.name)?.id;
+  const id = await findId();
+  const result = await run(['cluster remove', box.name]);
+  if (result.code === 0 && id !== undefined && !(await life.until(40_000, async () => (await findId()) !== id)))
+    life.lab.fail(`${box.name} was reported as removed, but is a member`);
+  return result;
+}
+
+async function setRetention(life: Life, run: Life['run']): Promise<void> {
+  const value = life.prng.chance(0.8) ? `${life.nextNumber()}h` : '';
+  const earlier = life.promises.retentions;
+  const add = (promises: Promises): Promises => ({ ...promises, retentions: [...promises.retentions, value] });
+  [life.promises, life.archived.promises] = [add(life.promises), add(life.archived.promises)];
+  const isAlone = changing.get(life) !== true;
+  changing.set(life, true);
+  const { code } = await run(value === '' ? ['config unset', RETENTION] : ['config set', `${RETENTION}=${value}`]);
+  const { retentions } = life.promises;
+  if (!isAlone || retentions.length > earlier.length + 1) return;
+  changing.delete(life);
+  if (code === 0) life.promises = { ...life.promises, retentions: [value] };
+}
+
+/** The lives in which another change of the retention may still take effect. */
+const changing = new WeakMap<Life, true>();
+
+const setUnusable: Procedure = (life, run) =>
+  run(['config set', `${UNUSABLE.setting}=${UNUSABLE.prefix}${life.prng.pick(life.hosts).name}`]);
+
+/** Sets a gate that the previous release does not know, so that it fits neither a downgrade nor an earlier point. */
+async function setGate(life: Life, run: Life['run']): Promise<unknown> {
+  const release = releaseOf(life);
+  const fits = (name: string, at: Release | undefined): boolean =>
+    at !== undefined && gateProblems(at, new Map([[name, false]])).length === 0;
+  const gate = [...ALL_GATES.keys()].find(
+    (name) => fits(name, release) && !fits(name, RELEASES[RELEASES.indexOf(release) - 1]),
+  );
+  return run(['config set', `feature-gates=${gate}=false`]);
+}
+
+const releaseOf = ({ hosts, prng }: Life): Release =>
+  releaseIn(readIntactCopy(prng.pick(hosts).paths)?.settings?.values ?? {});
+
+async function changeRelease(life: Life, run: Life['run'], distance: number): Promise<void> {
+  const to = RELEASES[RELEASES.indexOf(releaseOf(life)) + distance] ?? releaseOf(life);
+  const { code } = await run(['upgrade', `--to=${to}`]);
+  if (code === 0 && distance > 0 && life.prng.chance(0.3)) await setGate(life, life.run);
+}
+
+/** Reports whether this command has begun a rotation, and has succeeded. */
+async function rotateCas(life: Life, run: Life['run']): Promise<boolean> {
+  const isAway = ({ isActive, history }: Box): boolean => !isActive && !history.isLeaving && !history.isDamaged;
+  const away = life.masters.filter(isAway).map((box) => ({ box, before: box.output }));
+  const { code, output } = await run(['certs rotate', '--ca', TIMEOUT]);
+  const hasBegun = output.includes('the masters continue');
+  for (const { box, before } of away)
+    if (hasBegun && isAway(box) && box.output === before) life.lab.fail(`a rotation began while ${box.name} was down`);
+  return code === 0 && hasBegun;
+}
+
+async function issue(life: Life): Promise<Credential | undefined> {
+  const user = `user-${life.nextNumber()}`;
+  const { code, output } = await life.run(['kubeconfig', `--user=${user}`, '--group=system:masters']);
+  const [cert, key] = ['certificate', 'key'].map((name) =>
+    atob(new RegExp(`client-${name}-data: (\\S+)`).exec(output)?.[1] ?? ''),
+  );
+  return code === 0 ? { user, cert, key } : undefined;
+}
+
+function withdraw(life: Life, credential: Credential): void {
+  life.promises = { ...life.promises, withdrawn: [...life.promises.withdrawn, credential] };
+}

@@ -1,0 +1,109 @@
+/** Draws a life from a seed, and plays it. */
+
+import { Prng } from '../../base/prng.ts';
+import { sleep } from '../../io/timers.ts';
+import { withTimeout } from '../../server/host/wait.ts';
+import { checkHealthy } from './checks.ts';
+import { startClients } from './clients.ts';
+import { awaitArchive } from './disasters.ts';
+import { FAULTS } from './faults.ts';
+import type { Lab } from './lab.ts';
+import { Life, settle } from './life.ts';
+import { found } from './membership.ts';
+import { repair } from './operator.ts';
+import { DISASTERS, PROCEDURES, type ProcedureName } from './procedures.ts';
+
+const NAMES = Object.keys(PROCEDURES) as ProcedureName[];
+const STEPS = 4;
+
+/** Returns the procedures of a life. Any `NAMES.length ** 2` consecutive seeds begin with every ordered pair. */
+export function drawProcedures(seed: number): readonly ProcedureName[] {
+  const prng = new Prng(seed ^ 0x11fe);
+  const pair = [seed, seed + Math.floor(seed / NAMES.length) * 7 + 5].map(
+    (i) => NAMES[i % NAMES.length] as ProcedureName,
+  );
+  return [...pair, ...Array.from({ length: STEPS - 2 }, () => prng.pick(NAMES))];
+}
+
+/** Returns the number of masters. A lab needs two more boxes: a spare, and one for a trial restore. */
+export const sizeOf = (seed: number): number => (seed % 8 === 0 ? 5 : 3);
+
+/** Plays the life of a seed, and reports violations to the lab. */
+export async function playLife(lab: Lab, seed: number): Promise<void> {
+  const life = new Life(lab, new Prng(seed ^ 0x57047));
+  const stopping = new AbortController();
+  await found(life, sizeOf(seed));
+  const informers = startClients(life, stopping.signal);
+  const running: Promise<unknown>[] = [];
+  const recuperate = async (): Promise<void> => {
+    lab.heal({ disturbsSteps: false });
+    await withTimeout(lab.clock, 30_000, Promise.all(running), () => []);
+    // A command that is left waits for a master, and may go on once that is repaired.
+    for (const box of life.masters) if (!box.isActive && box.exit === undefined) box.start();
+    if (!(await withTimeout(lab.clock, 30_000, Promise.all(running).then(Boolean), () => false))) await repair(life);
+    await Promise.all(running.splice(0));
+    if (await repair(life)) await checkHealthy(life, informers);
+    await noteHealthy(life);
+  };
+  try {
+    await noteHealthy(life);
+    for (const name of drawProcedures(seed)) {
+      const isDisaster = name in DISASTERS;
+      // A resume needs a majority of the original masters.
+      const isWhole = [...life.wanted].every(
+        (box) =>
+          box.history.isReplaced || (life.masters.includes(box) && !box.history.isLeaving && !box.history.isDamaged),
+      );
+      if ((name === 'resume' && !isWhole) || life.prng.chance(0.08) || (isDisaster && !(await awaitArchive(life))))
+        await recuperate();
+      lab.note(`== ${name}`);
+      lab.heal({ disturbsSteps: life.prng.chance(0.3) });
+      running.push(settle(injectFault(life)));
+      await life.pause(1000);
+      const done = settle(PROCEDURES[name](life, drawManner(life)));
+      running.push(done);
+      if (isDisaster) await done.then(() => startReplaced(life));
+      else await Promise.race([done, sleep(lab.clock, life.prng.chance(0.4) ? 6000 * life.prng.unit() ** 2 : 50_000)]);
+    }
+    await recuperate();
+  } finally {
+    stopping.abort();
+  }
+}
+
+async function noteHealthy(life: Life): Promise<void> {
+  life.replicated = life.writes.at(-3)?.revision ?? 0;
+  if (!(await awaitArchive(life))) life.lab.fail('healthy masters archive nothing');
+  for (const box of life.wanted) {
+    Object.assign(box.history, { isDamaged: false, isLeaving: false });
+    life.images.set(box, await box.takeImage());
+  }
+}
+
+/** Returns how a procedure runs its command: once, interrupted, or twice at once, if possible on two machines. */
+function drawManner(life: Life): Life['run'] {
+  const { prng } = life;
+  const interrupted: Life['run'] = (line, options) =>
+    life.run(line, { ...options, killAfterMs: 8000 * prng.unit() ** 4 });
+  const twice: Life['run'] = async (...args) => {
+    const results = await Promise.all([life.run(...args), life.pause(2000).then(() => life.run(...args))]);
+    return results.find(({ code }) => code === 0) ?? results[0];
+  };
+  return prng.pick([life.run, life.run, interrupted, twice]);
+}
+
+async function injectFault(life: Life): Promise<void> {
+  const { lab, prng } = life;
+  if (prng.chance(0.35)) return;
+  if (prng.chance(0.6)) await life.pause(8000);
+  const boxes = [...life.wanted].filter(({ history }) => !history.isReplaced);
+  const [box, name] = [prng.pick(boxes), prng.pick(Object.keys({ ...FAULTS, ...lab.faults }))];
+  if (boxes.length === 0) return;
+  lab.note(`! ${name} ${box.name}`);
+  await (FAULTS[name]?.(life, box) ?? lab.faults[name]?.(box));
+}
+
+/** Sometimes lets the old masters return. */
+function startReplaced({ wanted, prng }: Life): void {
+  if (prng.chance(0.4)) for (const box of wanted) if (box.history.isReplaced) box.start();
+}

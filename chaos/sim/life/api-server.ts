@@ -1,0 +1,187 @@
+/** The real API server of a simulated master. Requests enter at its handler chain. */
+
+import { buildServerCore, type ServerCore } from '../../../apiserver/composition/server-core.ts';
+import type { CertificateGuard } from '../../../apiserver/http/guarded-sockets.ts';
+import { unencrypted } from '../../../apiserver/store/encryption/encryption.ts';
+import type { ValueTransformer } from '../../../apiserver/store/encryption/transformer.ts';
+import { Cancellation } from '../../../base/cancel.ts';
+import { Settings } from '../../../config/settings.ts';
+import { UsageError } from '../../../config/usage-error.ts';
+import type { Clock } from '../../../io/interfaces.ts';
+import { sleep } from '../../../io/timers.ts';
+import type { Access } from '../../../kube-client/access.ts';
+import { localClient } from '../../../member/clients/local-client.ts';
+import type { Member } from '../../../member/member.ts';
+import { plainOptions } from '../../../server/apiserver/run.ts';
+import { withTimeout } from '../../../server/host/wait.ts';
+import type { ApiServerChild, ApiServerParent, ServerReport } from '../../../server/master/run/runtime.ts';
+import { type ServingProcess, type StartedServer, serveAssignment } from '../../../server/master/run/serve-api.ts';
+import { pathsOf } from '../../../server/master/state/directory.ts';
+import { type Authorities, readAuthorities } from '../../../server/master/state/keys/authorities.ts';
+import { describeCertificate } from '../../../server/master/state/revocations.ts';
+import { Parts } from '../../../server/parts.ts';
+import { causeOf } from '../../../server/process/ending.ts';
+import type { Logger } from '../../../server/process/log.ts';
+import { serviceAccounts } from '../api-servers/server.ts';
+import { requestOf, textOf } from '../api-servers/transport.ts';
+import { createHost, followPki, type Placed, ROOT } from './host.ts';
+import { Process } from './process.ts';
+import type { Listener, Site } from './site.ts';
+
+/** An API server that listens. */
+export interface Serving {
+  readonly run: Process;
+  readonly core: ServerCore;
+  readonly authorities: Authorities;
+  /** The transformer of its Secrets. */
+  readonly secrets: ValueTransformer;
+}
+
+/** The box, as it watches its API server. */
+export interface ApiObserver {
+  /** Reports whether the server cannot start with its settings. */
+  isUnusable(settings: Settings): boolean;
+  onListening(serving: Serving): void;
+  /** Called when the master stops the server. */
+  onStopping(): void;
+}
+
+interface Supervised {
+  readonly parent: ApiServerParent;
+  readonly member: Member;
+  readonly logger: Logger;
+  readonly observer: ApiObserver;
+}
+
+const [LOAD_MS, RESTART_MS] = [600, 2000];
+
+/** Implements `PreloadedApiServer.supervise`. */
+export function superviseApiServer(master: Placed, supervised: Supervised): ApiServerChild {
+  const { clock } = master.process;
+  let child: { readonly process: Process; readonly parts: Parts } | undefined;
+  let cancelRestart = (): void => undefined;
+  const start = (): void => {
+    cancelRestart();
+    if (child !== undefined) return;
+    const own = { process: new Process(clock), parts: new Parts() };
+    child = own;
+    own.process.onExit(master.process.onExit(() => own.process.kill()));
+    own.process.onExit(() => {
+      if (child !== own) return;
+      child = undefined;
+      cancelRestart = clock.after(RESTART_MS, start);
+      clock.after(0, () => supervised.parent.onExit({ how: 'SIGKILL', againMs: RESTART_MS }));
+    });
+    void runChild({ ...master, process: own.process }, { ...supervised, parts: own.parts });
+  };
+  const stop = async (graceMs: number): Promise<void> => {
+    const own = child;
+    child = undefined;
+    cancelRestart();
+    if (own === undefined) return;
+    supervised.observer.onStopping();
+    await withTimeout(clock, graceMs, own.parts.stop(), () => undefined).finally(() => own.process.kill());
+  };
+  return { start, stop, kill: () => child?.process.kill() };
+}
+
+async function runChild(
+  placed: Placed,
+  { parent, member, logger, observer, parts }: Supervised & { readonly parts: Parts },
+): Promise<void> {
+  const { process, site } = placed;
+  const host = createHost(placed);
+  const kv = localClient(member);
+  process.onExit(() => kv.close());
+  let [handled, isStopping]: [Promise<unknown>, boolean] = [Promise.resolve(), false];
+  parts.defer(() => {
+    isStopping = true;
+  });
+  const report = (message: ServerReport): void => {
+    handled = handled.then(process.clock.turn).then(() => isStopping || parent.onReport(message));
+  };
+  try {
+    const assignment = await parent.assign();
+    await sleep(process.clock, LOAD_MS * site.prng.unit());
+    if (observer.isUnusable(Settings.fromJSON(assignment.settings)))
+      throw new UsageError('a setting is unusable on this machine');
+    const start: ServingProcess['start'] = async (...args) =>
+      startCore(placed, { host, kv, logger, observer }, ...args);
+    await serveAssignment(assignment, { host, kv, logger, parts, report, start });
+  } catch (error) {
+    if (!process.isOver) logger.error({ err: error }, 'the API server cannot start');
+    report({ type: 'failed', ...causeOf(error) });
+  }
+}
+
+function startCore(
+  placed: Placed,
+  { host, kv, logger, observer }: Pick<ServingProcess, 'host' | 'kv' | 'logger'> & Pick<Supervised, 'observer'>,
+  ...[settings, options]: Parameters<ServingProcess['start']>
+): StartedServer {
+  const { site, process, address } = placed;
+  const pki = followPki(placed);
+  const ca = options.keys.pki.ca.certificatePem;
+  // With this method, requests share the thread by their users' accounts.
+  const clock: Clock = { ...host.clock, afterMicrotasks: (fire) => void host.clock.after(0, fire) };
+  const transformerOf = settings.encryption?.read().transformerOf ?? unencrypted;
+  const isAccepted = (): boolean =>
+    site.otherStoreCa === undefined || site.verifier.isTrusted(pki('store-client.crt'), site.otherStoreCa);
+  const core = buildServerCore({
+    ...plainOptions(settings, { ...options, clock, storeClock: clock, random: host.random }),
+    ...{ kv, transformerOf, logger: { ...logger, info: () => undefined }, identity: address },
+    ...{ clientCaPem: ca, rootCaPem: ca, serviceAccounts: serviceAccounts() },
+  });
+  const respond: Listener['respond'] = async (access, { method = 'GET', body, ...call }) => {
+    const { pathname, search } = new URL(call.url);
+    const sent = {
+      url: call.url,
+      timeoutMs: call.timeoutMs,
+      method,
+      body: JSON.stringify(body),
+      contentType: call.contentType ?? 'application/json',
+    };
+    const plain = requestOf(sent, pathname + search, new Cancellation());
+    const headers = {
+      ...plain.headers,
+      ...access.headers,
+      ...(access.token && { authorization: `Bearer ${access.token}` }),
+    };
+    const request = { ...plain, headers, ...identify(site, access, { ca, guard: options.guard }) };
+    const reply = await (options.ownRoutes?.(request, undefined) ?? core.handle(request));
+    return { status: reply.status, text: textOf(reply) };
+  };
+  const unlisten = site.listen(`${address}:${settings.port}`, {
+    process,
+    tls: () => ({ cert: pki('apiserver.crt'), ca }),
+    respond,
+  });
+  const secrets = transformerOf({ group: '', resource: 'secrets' });
+  observer.onListening({ run: process, core, secrets, authorities: readAuthorities(pathsOf(ROOT, host.files)) });
+  const ready = core.start(settings.port);
+  ready.catch(() => undefined);
+  return {
+    ...{ ...core, ready, url: `https://${address}:${settings.port}` },
+    findProblem: async () => (isAccepted() ? core.findProblem() : 'another store rejects its certificate'),
+    close: () => {
+      core.retire();
+      unlisten();
+      core.stop();
+      return core.close();
+    },
+  };
+}
+
+/** Does what the API server's socket does with a client's certificate. */
+function identify(
+  { verifier }: Site,
+  { cert }: Access,
+  { ca, guard }: { readonly ca: string; readonly guard: CertificateGuard },
+) {
+  const [leaf] = verifier.parse(cert ?? '');
+  if (cert === undefined || leaf === undefined) return { clientCertificate: undefined, badCertificate: false };
+  if (verifier.findFault(cert, ca) !== undefined || guard.admit(leaf.raw)())
+    return { clientCertificate: undefined, badCertificate: true };
+  const { user: commonName, groups: organizations } = describeCertificate(leaf);
+  return { clientCertificate: { commonName, organizations, raw: leaf.raw }, badCertificate: false };
+}

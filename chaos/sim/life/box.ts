@@ -1,0 +1,170 @@
+import { utf8Bytes } from '../../../base/bytes.ts';
+import { Settings } from '../../../config/settings.ts';
+import { createFailure, EXIT, ExitError } from '../../../config/usage-error.ts';
+import { sleep } from '../../../io/timers.ts';
+import type { Host } from '../../../server/host/host.ts';
+import { withTimeout } from '../../../server/host/wait.ts';
+import { masterPlacement } from '../../../server/master/run/run.ts';
+import { type MasterPaths, machineAt, pathsOf } from '../../../server/master/state/directory.ts';
+import { endingOf } from '../../../server/process/ending.ts';
+import { PROCESS_LIMITS } from '../../../server/process/limits.ts';
+import type { Ending } from '../../../server/process/shutdown.ts';
+import { startParts } from '../../../server/start.ts';
+import type { Box, CommandLine, Result } from '../../life/lab.ts';
+import type { ApiObserver } from './api-server.ts';
+import { createHost, type Placed, ROOT } from './host.ts';
+import { Process } from './process.ts';
+import { PROGRAMS } from './programs.ts';
+import { createRuntime, isBug } from './runtime.ts';
+import type { Site } from './site.ts';
+import { Volume } from './storage.ts';
+
+/** The flags of every master. Long ticks and few controllers make a life cheaper, and change no protocol. */
+export const FLAGS = {
+  'backup-url': 'file:///archive',
+  'backup-key-file': '/etc/backup.key',
+  'heartbeat-interval': '400',
+  'election-timeout': '2000',
+  controllers: 'namespace-defaults',
+};
+
+/** As in packaging/keelson-server.service. */
+const UNIT = { restartMs: 2000, finalCodes: [EXIT.usage, EXIT.removed, EXIT.corrupt] as readonly unknown[] };
+const KILLED: Result = { code: undefined, output: '', message: '' };
+
+/** What the lab checks while a box runs. */
+export interface BoxObserver {
+  of(box: SimBox): ApiObserver;
+  onExit(box: SimBox, exit: Result): void;
+}
+
+/** A simulated machine. */
+export class SimBox implements Box {
+  readonly name: string;
+  readonly address: string;
+  readonly paths: MasterPaths;
+  readonly volume: Volume;
+  readonly history = { isReplaced: false, isDamaged: false, isLeaving: false };
+  flags: Box['flags'] = {};
+  isActive = false;
+  isReady = false;
+  output = '';
+  exit: Result | undefined;
+  readonly #site: Site;
+  readonly #observer: BoxObserver;
+  /** The kernel, which is the parent of all its processes. */
+  #system: Process;
+
+  constructor(site: Site, { number, observer }: { readonly number: number; readonly observer: BoxObserver }) {
+    [this.name, this.address] = [`m${number}`, `192.0.2.${number}`];
+    [this.#site, this.#observer, this.#system] = [site, observer, new Process(site.clock)];
+    this.volume = new Volume(site.clock, site.prng);
+    this.volume.disk.place(FLAGS['backup-key-file'], utf8Bytes('ab'.repeat(32)));
+    this.paths = pathsOf(ROOT, this.volume.files);
+  }
+
+  start(): void {
+    if (this.isActive) return;
+    [this.isActive, this.exit] = [true, undefined];
+    void this.#supervise(this.#system);
+  }
+
+  async powerOff(): Promise<void> {
+    if (this.isActive) this.#site.disturbedMs = this.#site.clock.nowMs();
+    [this.isActive, this.isReady] = [false, false];
+    this.#system.kill();
+    this.#system = new Process(this.#site.clock);
+    this.volume.cutPower();
+  }
+
+  remove(path: string): Promise<void> {
+    return this.volume.removeTree(`${ROOT}/${path}`);
+  }
+
+  erase(): Promise<void> {
+    [this.output, this.exit] = ['', undefined];
+    return this.volume.removeTree(ROOT);
+  }
+
+  copyPki(from: Box): Promise<void> {
+    return (from as SimBox).volume.copy(this.paths.pki)(this.volume);
+  }
+
+  async takeImage(): Promise<() => Promise<void>> {
+    const putBack = this.volume.copy(ROOT);
+    return () => putBack(this.volume);
+  }
+
+  async run([name, ...args]: CommandLine, { killAfterMs }: Parameters<Box['run']>[1] = {}): Promise<Result> {
+    let output = '';
+    const say = (line: string): void => {
+      output += `${line}\n`;
+      if (name !== 'status' && name !== 'kubeconfig') this.#site.note(() => `${this.name} ${name}: ${line}`);
+    };
+    const flag = (wanted: string) => args.find((arg) => `${arg}=`.startsWith(`--${wanted}=`))?.slice(wanted.length + 3);
+    const result = await this.#spawn(say, async ({ process }, host) => {
+      if (killAfterMs !== undefined) process.clock.after(killAfterMs, () => process.kill());
+      await PROGRAMS[name]({
+        machine: machineAt(host, ROOT),
+        first: args[0] ?? '',
+        flag,
+        say,
+        settings: this.#settings,
+      });
+    });
+    return { ...result, output };
+  }
+
+  get #settings(): Settings {
+    const own = { name: this.name, 'advertise-address': this.address, 'data-dir': ROOT };
+    return Settings.of('master', { ...FLAGS, ...own, ...this.flags }).on(this.volume.files);
+  }
+
+  async #supervise(system: Process): Promise<void> {
+    const print = (text: string): void => {
+      this.output += `${text}\n`;
+      this.#site.note(() => `${this.name}: ${text.split('\n\n')[0]}`);
+      if (text.includes(' is ready at ')) [this.isReady, this.exit] = [true, undefined];
+    };
+    for (; ; await sleep(system.clock, UNIT.restartMs)) {
+      const exit = await this.#spawn(print, (...args) => this.#serve(...args));
+      if (system.isOver) return;
+      this.#site.note(() => `${this.name} exits with ${exit.code}: ${exit.message}`);
+      [this.isReady, this.exit, this.isActive] = [false, exit, !UNIT.finalCodes.includes(exit.code)];
+      this.#observer.onExit(this, exit);
+      if (!this.isActive) return;
+    }
+  }
+
+  async #serve(placed: Placed, host: Host): Promise<never> {
+    placed.process.onExit(() => this.#site.world.network.crash(this.address));
+    const runtime = createRuntime(placed, { host, observer: this.#observer.of(this) });
+    const service = await startParts(this.#settings, {
+      placement: masterPlacement({ host, runtime, notices: [] }),
+    }).catch((error: unknown) => {
+      const { code, isTransient, message, action } = endingOf(error);
+      throw code === EXIT.usage && isTransient ? createFailure(message, { action }) : error;
+    });
+    const { code, reason, action } = await (service.ended as Promise<Ending>);
+    [this.isReady, this.#site.disturbedMs] = [false, host.clock.nowMs()];
+    await withTimeout(host.clock, PROCESS_LIMITS.stopMs, service.stop(), () => undefined);
+    throw new ExitError(code, reason, { action });
+  }
+
+  async #spawn(print: Placed['print'], main: (placed: Placed, host: Host) => Promise<unknown>): Promise<Result> {
+    const site = this.#site;
+    const process = new Process(site.clock);
+    process.onExit(this.#system.onExit(() => process.kill()));
+    const placed = { site, process, print, volume: this.volume, address: this.address, label: this.name };
+    const ended = sleep(process.clock, 1)
+      .then(() => main(placed, createHost(placed)))
+      .then(
+        (): Result => ({ ...KILLED, code: 0 }),
+        (error: unknown) => {
+          if (isBug(error) && !process.isOver) site.world.violations.push(`${this.name}: ${error.stack}`);
+          return { ...KILLED, ...endingOf(error) };
+        },
+      );
+    return (await Promise.race([process.died, ended]).finally(() => process.kill())) ?? KILLED;
+  }
+}

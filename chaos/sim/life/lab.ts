@@ -1,0 +1,84 @@
+import type { Lab } from '../../life/lab.ts';
+import { playLife, sizeOf } from '../../life/story.ts';
+import { SimTransport, type Station } from '../api-servers/transport.ts';
+import type { World } from '../world.ts';
+import { FLAGS, SimBox } from './box.ts';
+import { Invariants } from './invariants.ts';
+import { Process } from './process.ts';
+import { Site } from './site.ts';
+
+const LONGEST_LIFE_MS = 3_600_000;
+const DAY_MS = 86_400_000;
+
+/** Plays the life of the world's seed on simulated machines. */
+export async function simulateLife(world: World): Promise<void> {
+  let isDone = false;
+  playLife(createLab(new Site(world)), world.plan.seed).then(
+    () => {
+      isDone = true;
+    },
+    (error: Error) => world.violations.push(`the run broke: ${error.stack}`),
+  );
+  if (!(await world.until(() => isDone, LONGEST_LIFE_MS))) world.violations.push('the life did not end');
+}
+
+function createLab(site: Site): Lab {
+  const { world, clock, prng } = site;
+  const observer = new Invariants(site);
+  const boxes = Array.from(
+    { length: sizeOf(world.plan.seed) + 2 },
+    (_, i) => new SimBox(site, { number: i + 1, observer }),
+  );
+  const user = { address: 'user', process: new Process(clock) };
+  const stationAt = (host: string): Station => {
+    const box = boxes.find(({ address, history }) => host.startsWith(`${address}:`) && !history.isReplaced);
+    return {
+      member: { awake: async () => undefined },
+      server: box && site.listeners.has(host) ? observer.servers.get(box) : undefined,
+    };
+  };
+  const lab: Lab & { hasArchiveFailed: boolean } = {
+    ...{ clock, boxes, flags: FLAGS, hasArchiveFailed: false },
+    transport: new SimTransport(world.clock, prng, stationAt),
+    faults: {
+      isolate: ({ address }) => {
+        site.disturbedMs = clock.nowMs() + 30_000;
+        world.network.partition(
+          [address],
+          boxes.map((box) => box.address).filter((other) => other !== address),
+        );
+        clock.after(30_000 * prng.unit(), () => world.network.reconnect(address));
+      },
+      'soon cut the power of': (box) =>
+        (box as SimBox).volume.disk.tripIn(
+          prng.between(1, 400),
+          () => box.isActive && box.powerOff().then(() => box.start()),
+        ),
+      'kill the API server of': (box) => observer.servers.get(box)?.run.kill(),
+      'fail the archive of all and': () => {
+        lab.hasArchiveFailed = true;
+        site.archiveFaults.failed = prng.pick([0.1, 1]);
+      },
+      'let another store accept only the CAs of': (box) => {
+        site.otherStoreCa = observer.servers.get(box)?.authorities['store-ca.crt'];
+      },
+      // Certificates are renewed after 329 days, and expire after 365.
+      'let months pass for all and': () => {
+        site.wallOffsetMs += prng.pick([40, 340, 400, 800]) * DAY_MS;
+      },
+    },
+    send: (access, request) => site.send(user, access, request),
+    heal: ({ disturbsSteps }) => {
+      world.network.heal();
+      for (const { volume } of boxes) volume.disk.heal();
+      [site.disturbsSteps, site.otherStoreCa, site.archiveFaults.failed] = [disturbsSteps, undefined, 0];
+    },
+    skip: async (durationMs) => {
+      site.wallOffsetMs += durationMs;
+    },
+    findStaleSecrets: (box) => observer.findStaleSecrets(box),
+    note: (line) => site.note(() => line),
+    fail: (text) => world.violations.push(text),
+  };
+  return lab;
+}

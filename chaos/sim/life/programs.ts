@@ -1,0 +1,130 @@
+/** Calls what each command calls once it has parsed its flags. */
+
+import type { Release } from '../../../apiserver/scheme/releases.ts';
+import type { Archive } from '../../../backup/archive.ts';
+import { requiredArchive } from '../../../config/backup-command-options.ts';
+import type { Settings } from '../../../config/settings.ts';
+import { restoreSettings } from '../../../config/snapshot-options.ts';
+import { createFailure } from '../../../config/usage-error.ts';
+import { kubeconfig } from '../../../kube-client/kubeconfig-writer.ts';
+import { issueClient } from '../../../pki/certificate.ts';
+import { pruneReport } from '../../../server/archive/deletions.ts';
+import { withArchive } from '../../../server/archive/open.ts';
+import { verifyReport } from '../../../server/archive/reports.ts';
+import { restoreReport } from '../../../server/archive/restore.ts';
+import { requestBase } from '../../../server/master/backup/bases.ts';
+import { reissueLeaves } from '../../../server/master/keys/renewal.ts';
+import { rotateAuthorities } from '../../../server/master/keys/rotate.ts';
+import { rebuildMaster, removeMaster } from '../../../server/master/membership/commands.ts';
+import { createFor, deleteFor } from '../../../server/master/membership/token-commands.ts';
+import { describePlan } from '../../../server/master/recovery/describe.ts';
+import { recoverMaster } from '../../../server/master/recovery/recover.ts';
+import { resumeMaster } from '../../../server/master/recovery/resume.ts';
+import { recordIssued, revoke } from '../../../server/master/revocation/commands.ts';
+import { requireClusterName, rotateSecrets, setSettings } from '../../../server/master/settings/commands.ts';
+import { upgrade } from '../../../server/master/settings/upgrade/command.ts';
+import { adminAccess } from '../../../server/master/state/admin-api.ts';
+import { type MasterMachine, requireRecord, storeAccess } from '../../../server/master/state/directory.ts';
+import { masterLeaves } from '../../../server/master/state/keys/credentials.ts';
+import { assertCanSign, readPair } from '../../../server/master/state/keys/leaves.ts';
+import { MASTER_LIMITS } from '../../../server/master/state/limits.ts';
+import { onStore } from '../../../server/master/state/store-client.ts';
+import { observeCluster } from '../../../server/master/status/gather.ts';
+import { findProblems } from '../../../server/master/status/judge.ts';
+import type { DrawnCommand } from '../../life/commands.ts';
+
+interface Invoked {
+  readonly machine: MasterMachine;
+  /** The first argument. */
+  readonly first: string;
+  /** Returns the value of a flag, which is empty for a switch. */
+  flag(name: string): string | undefined;
+  say(line: string): void;
+  /** The flags of the master. */
+  readonly settings: Settings;
+}
+
+const TIMEOUT_MS = 45_000;
+const FOR_REAL = { isDryRun: false };
+
+export const PROGRAMS: Readonly<Record<Exclude<DrawnCommand, 'server'>, (invoked: Invoked) => Promise<unknown>>> = {
+  status: async ({ machine, say }) => {
+    const master = requireRecord(machine);
+    const access = { connection: storeAccess(machine, master), apiAccess: adminAccess(machine) };
+    const cluster = await observeCluster({ host: machine, master, ...access, timeoutMs: 3000 });
+    say(JSON.stringify({ ...cluster, problems: findProblems(cluster, machine.clock.wallMs()) }));
+  },
+  kubeconfig: async ({ machine, flag, say }) => {
+    const ca = await readPair(`${machine.pki}/ca`, machine.disk);
+    assertCanSign(`${machine.pki}/ca`, ca);
+    const client = issueClient(
+      ca,
+      { commonName: flag('user') ?? '', organizations: [flag('group') ?? ''] },
+      machine.clock.wallMs(),
+    );
+    await recordIssued(machine, client.certificatePem).catch(() => undefined);
+    say(kubeconfig('', ca.certificatePem, client));
+  },
+  upgrade: async ({ machine, flag, say }) => {
+    const { outcome, findings } = await upgrade(machine, { ...FOR_REAL, to: flag('to') as Release, say });
+    if (outcome === 'blocked' || outcome === 'returned')
+      throw createFailure(findings.map(({ message }) => message).join('; '));
+  },
+  'token create': async ({ machine, say }) =>
+    say((await createFor(machine, { ttlMs: MASTER_LIMITS.tokenTtlMs, isForNode: false, server: undefined })).command),
+  'token delete': ({ machine, first }) => deleteFor(machine, first),
+  'cluster remove': ({ machine, first, say }) => removeMaster(machine, { ...FOR_REAL, which: first, say }),
+  'cluster rebuild': ({ machine, say }) => rebuildMaster(machine, { say }),
+  'cluster recover': async ({ machine, say }) =>
+    describePlan((await recoverMaster(machine, FOR_REAL)).summary).forEach(say),
+  'cluster resume': async ({ machine, say }) =>
+    describePlan((await resumeMaster(machine, FOR_REAL)).summary).forEach(say),
+  'config set': configure,
+  'config unset': configure,
+  'secrets rotate': ({ machine, say }) => rotateSecrets(machine, say),
+  'certs rotate': async ({ machine, flag, say }) =>
+    flag('ca') === undefined
+      ? reissueLeaves(machine, {
+          ...requireRecord(machine),
+          leaves: masterLeaves(machine, { apiHosts: [], storeHosts: [] }),
+        })
+      : rotateAuthorities(machine, { isFinal: flag('finish') !== undefined, timeoutMs: TIMEOUT_MS, say }),
+  'certs revoke': ({ machine, flag, say }) =>
+    revoke(machine, { users: [flag('user') ?? ''], untilMs: machine.clock.wallMs(), allowsUnlisted: true }, say),
+  'backup now': ({ machine }) =>
+    onStore(machine, 'cannot request a base', (kv) => requestBase(kv, { ...machine, timeoutMs: TIMEOUT_MS })),
+  'backup prune': (invoked) =>
+    report(invoked, (archive) =>
+      pruneReport(
+        archive,
+        { allMs: 1000, daily: 0, monthly: 0 },
+        { ...FOR_REAL, timeline: undefined },
+        invoked.machine,
+      ),
+    ),
+  'backup restore': (invoked) => {
+    const { machine, flag } = invoked;
+    const to = {
+      member: restoreSettings(new Map([['data-dir', machine.root]])),
+      snapshotFile: undefined,
+      certDir: undefined,
+    };
+    return report(invoked, (archive) =>
+      restoreReport(archive, { ...to, target: { type: 'latest' }, timeline: Number(flag('timeline')) }, machine),
+    );
+  },
+  'backup verify': (invoked) => report(invoked, (archive) => verifyReport(archive, undefined, invoked.machine)),
+};
+
+function configure({ machine, first, say }: Invoked): Promise<void> {
+  const [name = '', value] = first.split(/=(.*)/);
+  return setSettings(machine, new Map([[requireClusterName(name), value]]), { say });
+}
+
+async function report(
+  { machine, settings }: Invoked,
+  work: (archive: Archive) => ReturnType<typeof verifyReport>,
+): Promise<void> {
+  const { lines, isFailure } = await withArchive(requiredArchive(settings), work, machine);
+  if (isFailure) throw createFailure(lines.join(' '));
+}
