@@ -86,12 +86,23 @@ async function waitForLock(joiner: Joiner): Promise<JoinLock> {
   const { cluster, clock, peerUrl, say } = joiner;
   let awaited = '';
   for (const untilMs = clock.nowMs() + MASTER_LIMITS.joinMs; ; await sleep(clock, MASTER_LIMITS.retryMs)) {
-    const lock = await retryStep(joiner, "cannot reach the masters' store", () => tryJoinLock(cluster, peerUrl, clock));
+    const lock = await retryStep(joiner, "cannot reach the masters' store", () =>
+      tryJoinLock(cluster, peerUrl, clock),
+    ).catch((error: unknown) => adviseRejoining(joiner, error));
     if (!('holder' in lock)) return lock;
     if (clock.nowMs() > untilMs) throw createFailure(`cannot join: ${lock.holder} is still busy; try again later`);
     if (lock.holder !== awaited) say(`waiting for ${lock.holder}, which is joining or restarting`);
     awaited = lock.holder;
   }
+}
+
+/** A master that may vote must keep its data. */
+function adviseRejoining({ mayVote }: Joiner, cause: unknown): never {
+  if (mayVote || !(cause instanceof ExitError)) throw cause;
+  throw createFailure(
+    `${cause.message}. If the CAs or all masters were replaced since the join began, move this master's directory away and join with a new token`,
+    { cause, action: 'rejoin' },
+  );
 }
 
 async function addSelf(joiner: Joiner, lock: JoinLock): Promise<{ readonly ID: bigint; readonly cluster: string }> {
