@@ -15,6 +15,7 @@ import { Survey } from '../survey.ts';
 import { releaseOf } from '../undelete/helm.ts';
 import { arrange, type Entry, entryOf } from './arrange.ts';
 import { Autoscalers } from './autoscalers.ts';
+import { guardPublishedCas } from './published-cas.ts';
 import { type Period, type States, stepFor } from './step.ts';
 
 export interface RevertRequest {
@@ -57,7 +58,7 @@ export async function planRevert(query: PastQuery, request: RevertRequest): Prom
       continue;
     }
     if (![states.before, states.after].some((one) => one && isSelected(request, pair.place, one))) continue;
-    const step = await stepFor(query, period, states);
+    const step = guardPublishedCas(pair.place, await stepFor(query, period, states), { isNamed: named !== undefined });
     if (step.action === 'none' && named === undefined) continue;
     if (step.action === 'delete' && request.deleteCreated && isAutoscaler(pair.place))
       period.autoscalers.deleted.add(pair.place.key);
