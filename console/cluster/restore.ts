@@ -35,8 +35,12 @@ export async function planUpdate(api: KubeClient, path: ObjectPath, version: unk
       put: { path: `${path.path}?fieldManager=${MANAGER}`, body: wanted },
     };
   }
-  const [step] = plan.steps;
-  const notes = [...(step ? notesOf(step) : []), ...plan.notes];
+  const [step, ...claims] = plan.steps;
+  const notes = [
+    ...(step ? notesOf(step) : []),
+    ...claims.map((claim) => `${claim.kind} ${claim.name}: ${claim.notes.join('; ')}`),
+    ...plan.notes,
+  ];
   if (step?.wanted === undefined)
     return { current, wanted: current, notes, isWithheld: step?.action === 'skip' || step?.action === 'blocked' };
   const [now, wanted] = objectsOf(step);

@@ -15,6 +15,7 @@ import { Survey } from '../survey.ts';
 import { releaseOf } from '../undelete/helm.ts';
 import { arrange, type Entry, entryOf } from './arrange.ts';
 import { Autoscalers } from './autoscalers.ts';
+import { replacedMounts } from './mounted-claims.ts';
 import { guardPublishedCas } from './published-cas.ts';
 import { type Period, type States, stepFor } from './step.ts';
 
@@ -70,12 +71,18 @@ export async function planRevert(query: PastQuery, request: RevertRequest): Prom
   }
   if (entries.length === 0 && request.to !== undefined) await demandNamespace(query, namespace, period);
   const steps = await arrange(query, entries, { ...request, since: then });
+  const only = source instanceof Survey ? undefined : source;
+  const mounts = await replacedMounts(query, period, {
+    namespace: only?.namespace ?? namespace,
+    named: only,
+    includes: (place, object) => (only ? place.key === only.key : isSelected(request, place, object)),
+  });
   if (steps.some(isWrite)) notes.add(NOT_PREDICTED);
   return {
     to: pointReport(then),
     now: pointReport(past.now),
     allowed,
-    steps,
+    steps: [...steps, ...mounts],
     notes: [...(source instanceof Survey ? source.notes() : []), ...notes, ...helmNotes(request, entries)],
   };
 }

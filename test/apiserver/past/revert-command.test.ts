@@ -29,3 +29,48 @@ test('the published CAs are reverted only by name', async () => {
   await run(['cm/cluster-info'], { to, namespace: 'kube-public' });
   assert.equal((await site.get(info)).data.ca, 'retired');
 });
+
+test('a replaced claim is reported with its workload, to users who may list claims', async () => {
+  const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
+  const claim: Ref = ['PersistentVolumeClaim', 'default', 'disk-db-0'];
+  const workload = (app: string, volumes: readonly object[] = []) => ({
+    replicas: 0,
+    selector: { matchLabels: { app } },
+    template: { metadata: { labels: { app } }, spec: { containers: [{ name: app, image: app }], volumes } },
+  });
+  for (const name of ['db', 'other']) {
+    const annotations = { 'meta.helm.sh/release-name': name, 'meta.helm.sh/release-namespace': 'default' };
+    const volumeClaimTemplates = [{ metadata: { name: 'disk' }, spec }];
+    await site.create(
+      ['StatefulSet', 'default', name],
+      { spec: { ...workload(name), volumeClaimTemplates } },
+      { annotations },
+    );
+  }
+  const volume = { name: 'disk', persistentVolumeClaim: { claimName: 'disk-db-0' } };
+  await site.create(['Deployment', 'default', 'web'], { spec: workload('web', [volume]) });
+  await site.create(claim, { spec });
+  const to = await settle();
+  await site.remove(claim);
+  await settle();
+  await site.create(claim, { spec });
+  const rbac = { apiVersion: 'rbac.authorization.k8s.io/v1', metadata: { name: 'ann', namespace: 'default' } };
+  await site.cluster.apply([
+    { ...rbac, kind: 'Role', rules: [{ apiGroups: ['apps'], resources: ['*'], verbs: ['*'] }] },
+    { ...rbac, kind: 'RoleBinding', roleRef: { kind: 'Role', name: 'ann' }, subjects: [{ kind: 'User', name: 'ann' }] },
+  ]);
+  await settle();
+  const kubeconfig = await site.cluster.kubeconfigOf({ name: 'ann' });
+  for (const [words, options, count] of [
+    [['sts/db'], {}, 1],
+    [['deploy/web'], {}, 1],
+    [['ns/default'], {}, 1],
+    [[], { release: 'db' }, 1],
+    [['sts/other'], {}, 0],
+    [[], { release: 'other' }, 0],
+    [['sts/db'], { kubeconfig }, 0],
+  ] as const) {
+    const { text, isComplete } = await run(words, { to, ...options });
+    assert.deepEqual([text.match(/disk-db-0/g)?.length ?? 0, isComplete], [count, count === 0], text);
+  }
+});
