@@ -55,6 +55,8 @@ class Search {
   readonly #uninstalls = new Map<string, Selected & { readonly isSelected: boolean }>();
   /** The releases to which selected objects belong. */
   readonly #releases = new Set<string | undefined>();
+  /** The release of each selected record, by key. */
+  readonly #records = new Map<string, string | undefined>();
   /** The revision at which each selected Namespace or CRD was gone. */
   readonly #goneAt = new Map<string, number>();
   #untilRevision = Number.POSITIVE_INFINITY;
@@ -164,6 +166,7 @@ class Search {
     }
     this.roots.set(place.key, { place, revision });
     this.#releases.add(release);
+    if (isRecord(place, object)) this.#records.set(place.key, release);
     if (isContainer(place)) this.#goneAt.set(place.key, last.revision + 1);
   }
 
@@ -202,6 +205,9 @@ class Search {
       }
     }
     if (isWhole || record.isSelected) {
+      // A record that was deleted earlier, as by a revert, describes other objects than those that come back.
+      for (const [key, root] of this.roots)
+        if (this.#records.get(key) === release && root.revision < revision) this.roots.delete(key);
       for (const place of members) if (!this.roots.has(place.key)) this.roots.set(place.key, { place, revision });
       return;
     }

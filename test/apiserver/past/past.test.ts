@@ -439,6 +439,8 @@ describe('undelete of a selection', () => {
       metadata: { name: `sh.helm.release.v1.r.v${version}`, labels: { owner: 'helm', name: 'r', status } },
     });
     await createAndRemove(secrets, record(1, 'superseded'));
+    // The record of an upgrade that was reverted.
+    await createAndRemove(secrets, record(3, 'deployed'));
     await cluster.ok('POST', secrets, record(2, 'deployed'));
     await cluster.ok('POST', maps, { metadata: { name: 'r', annotations, labels: { part: 'map' } } });
     await cluster.ok('POST', roles, { metadata: { name: 'r', annotations, labels: { part: 'role' } } });
