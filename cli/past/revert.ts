@@ -107,7 +107,10 @@ export function revert(
       const summary = preview.some(isBad)
         ? `Cannot revert ${goal}: ${differText(remaining)}.`
         : `Nothing to revert ${goal}.`;
-      return report(preview, [...diff, summary], { remaining });
+      const hint = `No change by the manager "${manager}" was found; keelson history names an object's managers.`;
+      return report(preview, [...diff, summary, ...(manager !== undefined && remaining.length === 0 ? [hint] : [])], {
+        remaining,
+      });
     }
     const repeat = commandText(words, { ...options, to: parameters.to, ...(until && { until }) });
     const share = (rows: readonly Row[]): string => {
@@ -125,7 +128,7 @@ export function revert(
     dialog.show(printable(`Starting at revision ${start}. If interrupted, repeat with: ${repeat}`));
     const rows = await perform(confirmed, { dryRun: false });
     const end = String((await planRevert(api, scope)).now.revision);
-    const remaining = remainingOf(await compareAgain(api, parameters), options);
+    const remaining = withRejections(remainingOf(await compareAgain(api, parameters), options), rows);
     const undo = commandText(words, undoOptions(words, options, { to: start, until: end }, rows));
     const lines = [
       ...rows.filter((row) => isWrite(row) && isBad(row)).flatMap((row) => rowLines({ ...row, changes: [] })),
@@ -139,6 +142,12 @@ export function revert(
 
 const remainingOf = ({ steps }: Pick<RevertPlan, 'steps'>, options: RevertOptions): readonly Row[] =>
   steps.filter(({ action }) => action !== 'none').map((step) => rowOf(step, {}, options));
+
+/** A new plan proposes a rejected write again, which must not read as if it had been performed. */
+function withRejections(remaining: readonly Row[], performed: readonly Row[]): readonly Row[] {
+  const rejected = new Set(performed.filter(({ result }) => result === 'failed').map(idOf));
+  return remaining.map((row): Row => (isWrite(row) && rejected.has(idOf(row)) ? { ...row, result: 'failed' } : row));
+}
 
 const differText = ({ length }: readonly Row[]): string =>
   `${countText(length)} still differ${length === 1 ? 's' : ''}`;
@@ -164,7 +173,10 @@ async function scopeOf(
   if (words.length === 0)
     return { namespace: release === undefined ? namespace : client.namespace, labelSelector: selector, release };
   const named = await client.resolve(words);
-  return named['group'] === '' && named['resource'] === 'namespaces' ? { namespace: named['name'] } : named;
+  if (named['group'] !== '' || named['resource'] !== 'namespaces') return named;
+  if (namespace !== undefined && namespace !== named['name'])
+    throw new UsageError(`namespace/${named['name']} and --namespace ${namespace} select different namespaces`);
+  return { namespace: named['name'] };
 }
 
 function rowOf(step: RevertStep, outcome: Partial<StepResult>, { showSecrets }: RevertOptions): Row {

@@ -74,3 +74,17 @@ test('a replaced claim is reported with its workload, to users who may list clai
     assert.deepEqual([text.match(/disk-db-0/g)?.length ?? 0, isComplete], [count, count === 0], text);
   }
 });
+
+test('a rejected write is still marked as rejected in the final comparison', async () => {
+  const frozen: Ref = ['ConfigMap', 'default', 'frozen'];
+  await site.create(frozen);
+  const to = await settle();
+  await site.patch(frozen, { immutable: true });
+  assert.match((await run(['cm/frozen'], { to })).text, /still differs:\nrejected configmaps\/frozen/);
+});
+
+test('two different namespaces and a mistyped manager are reported', async () => {
+  const to = await settle();
+  await assert.rejects(run(['ns/default'], { to, namespace: 'shop' }), /select different namespaces/);
+  assert.match((await run([], { to, manager: 'kubctl' })).text, /No change by the manager "kubctl"/);
+});
