@@ -90,7 +90,9 @@ export class Past {
     }
     if (revision !== undefined && isTime && archived.some(({ from, to }) => from <= revision && revision <= to))
       return this.locate({ revision });
-    throw expired(`${momentText(moment)} is not in the history: ${this.#rangeText(archived)}`);
+    // The times are lost when an API server restarts, but the revisions are not.
+    const advice = isTime && revision === undefined ? '; try a revision from keelson history' : '';
+    throw expired(`${momentText(moment)} is not in the history: ${this.#rangeText(archived)}${advice}`);
   }
 
   /** Errors: ApiError 400. */

@@ -88,3 +88,7 @@ test('two different namespaces and a mistyped manager are reported', async () =>
   await assert.rejects(run(['ns/default'], { to, namespace: 'shop' }), /select different namespaces/);
   assert.match((await run([], { to, manager: 'kubctl' })).text, /No change by the manager "kubctl"/);
 });
+
+test('the error for a time before the start of the API server suggests a revision', async () => {
+  await assert.rejects(run(['ns/default'], { to: '1999-01-01T00:00:00Z' }), /try a revision from keelson history/);
+});
