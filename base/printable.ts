@@ -4,6 +4,9 @@ const CONTROLS = /[\p{Cc}\p{Bidi_Control}\p{Zl}\p{Zp}]/gu;
 /** Returns a user's text as one line that is safe for a terminal. Control characters are percent-encoded. */
 export const printable = (line: string): string => line.replace(CONTROLS, (found) => encodeURIComponent(found));
 
+/** Like `printable`, but for prose, whose line breaks become spaces. */
+export const printableProse = (text: string): string => printable(text.replaceAll('\n', ' '));
+
 /** Returns indented JSON in which all control characters of strings are escaped, not only those that JSON forbids. */
 export const printableJson = (value: unknown): string =>
   JSON.stringify(value, undefined, 2).replace(CONTROLS, (found) =>

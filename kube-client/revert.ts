@@ -68,7 +68,7 @@ export async function performStep(api: KubeClient, step: RevertStep, options: St
     return await (step.action === 'undelete' ? undelete(api, step, options) : write(api, step, options));
   } catch (error) {
     if (!(error instanceof StatusError) || error.status === 502 || error.status === 401) throw error;
-    return { result: 'failed', notes: [error.message.replaceAll('\n', ' ')] };
+    return { result: 'failed', notes: [error.message] };
   }
 }
 

@@ -50,9 +50,6 @@ const READS_MESSAGES = {
   'apiserver/scheme/decode.ts': "drops the decoder's prefix",
   'apiserver/scheme/yaml-text.ts': "drops the decoder's prefix; errors of the YAML package",
   'apiserver/webhooks/answer-status.ts': "Go's connection reset",
-  // Temporary, until revert and undelete are rewritten.
-  'cli/past/client.ts': 'prints one line',
-  'kube-client/revert.ts': 'prints one line',
 };
 
 const CALL = String.raw`messageOf\([^()]*\)|String\((?:error|err|cause)\)`;

@@ -1,6 +1,6 @@
 import type { DeletedReport, HistoryReport } from '../../apiserver/past/reports.ts';
 import { parseDuration, parseTime } from '../../backup/parse-time.ts';
-import { printable } from '../../base/printable.ts';
+import { printableProse } from '../../base/printable.ts';
 import { isRevisionText } from '../../base/revision-text.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
 import { parseInteger } from '../../config/value-types.ts';
@@ -56,7 +56,7 @@ export async function withCluster<T>(options: ClusterOptions, work: (client: Pas
     });
   } catch (error) {
     if (!(error instanceof StatusError)) throw error;
-    const message = printable(error.message.replaceAll('\n', ' '));
+    const message = printableProse(error.message);
     throw error.status === 400 || error.status === 410 ? new UsageError(message) : new ExitError(EXIT.failure, message);
   } finally {
     api.close();

@@ -1,7 +1,7 @@
 import { createInterface } from 'node:readline/promises';
 import { consequenceLines } from '../../apiserver/past/harms.ts';
 import { isWrite, type RevertPlan, type RevertStep } from '../../apiserver/past/reports.ts';
-import { printable } from '../../base/printable.ts';
+import { printable, printableProse } from '../../base/printable.ts';
 import { EXIT, ExitError, UsageError } from '../../config/usage-error.ts';
 import { type Change, changesBetween } from '../../kube-client/objects/changes.ts';
 import { masked } from '../../kube-client/objects/secrets.ts';
@@ -195,7 +195,11 @@ const diffLines = (rows: readonly Row[], { notes }: RevertPlan): readonly string
 function rowLines(row: Row): readonly string[] {
   const { action, result = 'done', namespace, changes, notes } = row;
   const word = result === 'done' ? (action === 'none' ? 'keep' : action) : result === 'failed' ? 'rejected' : result;
-  const details = [...changes.flatMap(changeLines), ...notes.map((note) => `(${note})`), ...consequenceLines(row)];
+  const details = [
+    ...changes.flatMap(changeLines),
+    ...notes.map((note) => `(${printableProse(note)})`),
+    ...consequenceLines(row),
+  ];
   return [
     `${word.padEnd(8)} ${titleOf(row)}${namespace === '' ? '' : ` in ${namespace}`}`,
     ...details.map((line) => `           ${line}`),
