@@ -69,7 +69,7 @@ async function readFile(flags: SourceFlags, builder: ImageBuilder): Promise<void
   } catch (error) {
     if (error instanceof EtcdFileError)
       throw new UsageError(`neither a saved fork nor a snapshot: ${error.in(path).message}`);
-    throw error instanceof DiskError ? new UsageError(error.message) : error;
+    throw error instanceof DiskError ? new UsageError(error.message, { cause: error }) : error;
   }
 }
 
