@@ -7,6 +7,7 @@ import { pemBlocks } from '../../base/pem.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { Machine, startMasters, WAIT } from '../kit/masters.ts';
 import { eventually, output } from '../kit/process.ts';
+import { variants } from '../kit/variants.ts';
 import { buildCommit } from './old-version.ts';
 
 const OLD_COMMIT = 'd13e4f8e';
@@ -17,7 +18,7 @@ const folder = await temporaryFolder();
 after(() => folder.remove());
 const program = await buildCommit(OLD_COMMIT, join(folder.path, 'old'));
 
-for (const step of [undefined, 1, 2, 3])
+for (const step of variants([1, 2, 3, undefined]))
   test(`masters are upgraded ${step ? `after the command was killed in step ${step}` : 'between the commands'}`, async (t) => {
     const create = (name: string): Promise<Machine> =>
       Machine.onLoopback(join(folder.path, `${name}-${step ?? 0}`), { program, flags: [`--name=${name}`] });
