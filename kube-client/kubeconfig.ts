@@ -78,7 +78,7 @@ function readBytes(path: string): Buffer {
   try {
     return readFileSync(path);
   } catch (error) {
-    throw new KubeconfigError(`cannot read ${path}: ${(error as Error).message.split(', ')[0]}`);
+    throw new KubeconfigError(`cannot read ${path}: ${(error as Error).message.split(', ')[0]}`, { cause: error });
   }
 }
 

@@ -32,7 +32,7 @@ export function readKubeconfig(choice: ClusterChoice): KubeContext {
     return loadKubeconfig({ kubeconfig: inDirectory ?? choice.kubeconfig, context: choice.context });
   } catch (error) {
     throw error instanceof KubeconfigError
-      ? new UsageError(`${inDirectory ? '--data-dir' : '--kubeconfig'}: ${error.message}`)
+      ? new UsageError(`${inDirectory ? '--data-dir' : '--kubeconfig'}: ${error.message}`, { cause: error })
       : error;
   }
 }
