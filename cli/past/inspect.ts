@@ -85,7 +85,7 @@ async function withValues<T>(path: string, work: (values: CurrentValues) => Prom
     }
   } catch (error) {
     if (error instanceof EtcdFileError) throw new UsageError(error.in(path).message);
-    throw error instanceof DiskError ? new UsageError(error.message) : error;
+    throw error instanceof DiskError ? new UsageError(error.message, { cause: error }) : error;
   }
 }
 

@@ -40,7 +40,7 @@ async function checkFile(path: string, settings: CheckStoreSettings): Promise<Om
     }
   } catch (error) {
     if (error instanceof EtcdFileError) throw new UsageError(`--snapshot: ${error.in(path).message}`);
-    throw error instanceof DiskError ? new UsageError(`--snapshot: ${error.message}`) : error;
+    throw error instanceof DiskError ? new UsageError(`--snapshot: ${error.message}`, { cause: error }) : error;
   }
 }
 
