@@ -9,7 +9,7 @@ import { checkKeyPair } from '../../pki/pem.ts';
 import { checkReloads } from '../apiserver/encryption.ts';
 import { runApiServer } from '../apiserver/run.ts';
 import { generationHeader } from '../balance/headers.ts';
-import { nodeHost } from '../host/node.ts';
+import { servingHost } from '../host/serving.ts';
 import type { Assignment, ServerReport } from '../master/run/runtime.ts';
 import { type ServingProcess, serveAssignment } from '../master/run/serve-api.ts';
 import { pathsOf } from '../master/state/directory.ts';
@@ -59,7 +59,7 @@ async function serve(assignment: Assignment, parts: Parts): Promise<void> {
       readinessHeaders: () => ({ ...silentMasters.headers, ...generationHeader(record.lineage?.generation) }),
     });
   };
-  await serveAssignment(assignment, { host: nodeHost, kv, logger, parts, report, start });
+  await serveAssignment(assignment, { host: servingHost, kv, logger, parts, report, start });
 }
 
 /** Follows the member's state, and returns a function that returns the latest. */
