@@ -1,3 +1,4 @@
+import { MUTATIONS } from './catalogue.ts';
 import type { MutationResult } from './run.ts';
 
 /** Returns the page of results. `maxSeeds` is the number of seeds that each bug was given. */
@@ -8,11 +9,13 @@ export function mutationPage(results: readonly MutationResult[], maxSeeds: numbe
     const bugs = results.filter(({ checker }) => checker === name);
     return `| ${name ?? '**not found**'} | ${bugs.length} | ${mostSeeds(bugs)} |`;
   });
+  const untried = MUTATIONS.length - results.length;
+  const remark = untried === 0 ? '' : ` Another ${untried} have not been tried since they were added or changed.`;
   return `# Planted bugs
 
 \`npm run mutations\` tests the simulator, and generates this page. It plants each known bug in a copy of the build, and
 runs up to ${maxSeeds} seeds until a checker reports a violation. A detection counts only if the same seed passes without the
-bug. **${found.length} of ${results.length} bugs are found, each within ${mostSeeds(found)} seeds.**
+bug. **${found.length} of ${results.length} bugs are found, each within ${mostSeeds(found)} seeds.**${remark}
 
 The catalogue in \`chaos/mutations\` describes each bug, and [mutations.json](mutations.json) records how it was found.
 It includes every bug from the
