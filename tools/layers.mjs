@@ -157,7 +157,7 @@ const ON_HOST = ['server/master/', 'server/membership/'];
 const BESIDE_KUBEADM = /^server\/master\/adopt\/(?!(?:commands|follower|local|plan|steps)\.ts)/;
 
 /** Matches the modules and functions that open files and connections. */
-const REAL_IO = /^node:(fs|dns|https?|child_process)|^server\/host\/node\.ts$|^server\/master-process\//;
+const REAL_IO = /^node:(fs|dns|https?|child_process)|^server\/host\/(node|serving)\.ts$|^server\/master-process\//;
 const REAL_CALL =
   /(?<![.\w])(?:connectKvClient|sendOnce|new Connections|new KubeClient|restoreIo|process\.std\w+\.write)\(/;
 
