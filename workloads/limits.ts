@@ -14,6 +14,10 @@ export const WORKLOAD_LIMITS = {
   /** In the three limits above, a Pod counts once for this many bytes of its template, and for this many claims. */
   podUnitBytes: 16 * 1024,
   podUnitClaims: 4,
+  /** Changes of a Job and its Pods are collected for this long. Its creator can meanwhile update it without a conflict. */
+  jobGatherMs: 25,
+  /** The recent failures of all Jobs. A Job whose record is evicted counts only the failed Pods that still exist. */
+  jobFailuresBytes: 8 * 1024 * 1024,
   /** Claims that are created for one Pod per call, so that other Pods get their turn. */
   claimBurst: 500,
   /** A Pod reports an error when its volumes take this long. Source: bindTimeoutSeconds of kube-scheduler. */
@@ -42,6 +46,10 @@ export const WORKLOAD_LIMITS = {
   deviceSearchMs: 2_000,
   /** Delay before a search that ran out of time is repeated. */
   deviceRetryMs: 60_000,
+  /** Devices whose binding conditions take this long are allocated again. Source: bindingTimeout of kube-scheduler. */
+  deviceBindingMs: 600_000,
+  /** Devices whose binding has failed stay allocated until this age, which paces the retries. */
+  failedBindingMs: 2_000,
   /** A Pod with more bytes of scheduling rules, volumes and requests, or with ResourceClaims, is demanding. */
   ordinaryRuleBytes: 16 * 1024,
   /** A demanding Pod is unschedulable if the bytes of its rules times the nodes and Pods to compare exceed this. */

@@ -84,7 +84,7 @@ const RECORDS: Readonly<Record<WorkloadController, CreateRecords>> = {
   'ephemeral-volume': () => ephemeralVolumeController,
   horizontalpodautoscaling: (client, { autoscaling, simulation }) =>
     autoscalingController(client, autoscaling, simulation && ((pod, pods) => simulatedUsage(pod, pods, simulation))),
-  job: () => [jobController, jobOrphansController],
+  job: () => [jobController(), jobOrphansController],
   'kube-apiserver-serving-clustertrustbundle-publisher': ({ credentials }) => servingBundleController(credentials),
   'node-ipam': (_, { nodes: { podNetworks } }) =>
     podNetworks.length > 0 ? nodeIpamController(podNetworks) : undefined,

@@ -38,6 +38,8 @@ export async function claim<O extends Stored, D extends Stored>(
     readonly mayChangeOwner?: (object: D) => boolean;
     /** A further condition besides the selector, for adopting and for keeping an object. */
     readonly isMember?: (object: D) => boolean;
+    /** Added to an object in the write that adopts it. */
+    readonly finalizer?: string;
   },
 ): Promise<D[]> {
   const { shape, selector, mayChangeOwner = () => true, isMember = () => true } = wanted;
@@ -66,7 +68,7 @@ export async function claim<O extends Stored, D extends Stored>(
   if (live === undefined || live.metadata.uid !== uid || live.metadata.deletionTimestamp) return claimed;
   await forEachBounded(orphans, WORKLOAD_LIMITS.podConcurrency, async (orphan) => {
     const adopted = await unless(
-      tools.update<D>(shape, orphan, (draft) => adopt(draft, controllerReference(ownerShape, owner))),
+      tools.update<D>(shape, orphan, (draft) => adopt(draft, controllerReference(ownerShape, owner), wanted.finalizer)),
       isNotFound,
     );
     if (adopted !== undefined && isControlledBy(adopted, owner)) claimed.push(adopted);
@@ -75,10 +77,12 @@ export async function claim<O extends Stored, D extends Stored>(
 }
 
 /** Adopts an object, provided that it still has no controller. */
-function adopt({ metadata }: Stored, reference: OwnerReference): void {
+function adopt({ metadata }: Stored, reference: OwnerReference, finalizer: string | undefined): void {
   const references = metadata.ownerReferences ?? [];
   if (references.some(({ controller }) => controller === true)) return;
-  metadata.ownerReferences = [...references, reference];
+  metadata.ownerReferences = [...references.filter(({ uid }) => uid !== reference.uid), reference];
+  if (finalizer !== undefined && !metadata.deletionTimestamp)
+    metadata.finalizers = [...new Set(metadata.finalizers).add(finalizer)];
 }
 
 function release({ metadata }: Stored, owner: Stored): void {

@@ -23,6 +23,15 @@ const RESOURCES = {
   driver: 'csidrivers.storage.k8s.io',
   csiNode: 'csinodes.storage.k8s.io',
   attachment: 'volumeattachments.storage.k8s.io',
+  service: 'services',
+  endpointSlice: 'endpointslices.discovery.k8s.io',
+  job: 'jobs.batch',
+  cronJob: 'cronjobs.batch',
+  replicaSet: 'replicasets.apps',
+  statefulSet: 'statefulsets.apps',
+  deviceClass: 'deviceclasses.resource.k8s.io',
+  resourceSlice: 'resourceslices.resource.k8s.io',
+  resourceClaim: 'resourceclaims.resource.k8s.io',
 };
 type Kind = keyof typeof RESOURCES;
 
@@ -40,8 +49,10 @@ export function storageCluster(t: TestContext, recordsOf: (clock: ManualClock) =
   const stops: (() => Promise<void>)[] = [];
   const stop = (): Promise<unknown> => Promise.all(stops.splice(0).map((one) => one()));
   t.after(() => stop().then(cluster.close));
-  const place = (kind: Kind) =>
-    [cluster.definition(RESOURCES[kind]), kind === 'pvc' || kind === 'pod' ? 'default' : ''] as const;
+  const place = (kind: Kind) => {
+    const definition = cluster.definition(RESOURCES[kind]);
+    return [definition, definition.scope === 'Namespaced' ? 'default' : ''] as const;
+  };
   const advance = async (ms = 0): Promise<void> => {
     await clock.advance(ms);
     for (let seen = -1; seen !== kv.revision; await clock.advance(200)) seen = kv.revision;

@@ -117,7 +117,9 @@ function sceneOf(
     current,
     update,
     isAvailable: (pod) =>
-      pod !== undefined && !pod.metadata.deletionTimestamp && isAvailable(pod, set.spec.minReadySeconds ?? 0, nowMs),
+      pod?.status.phase === 'Running' &&
+      !pod.metadata.deletionTimestamp &&
+      isAvailable(pod, set.spec.minReadySeconds ?? 0, nowMs),
   };
 }
 
@@ -213,7 +215,8 @@ async function writeStatus(tools: Tools, scene: Scene, pods: readonly Pod[]): Pr
   const ofRevision = (revision: ControllerRevision): number =>
     alive.filter((pod) => revisionOf(pod) === revision.metadata.name).length;
   const updated = ofRevision(update);
-  const ready = pods.filter(isReady).length;
+  const running = pods.filter(({ status }) => status.phase === 'Running');
+  const ready = running.filter(isReady).length;
   const wanted = set.spec.replicas ?? 1;
   // The update is complete: the new revision is the current one.
   const isDone = updated === wanted && ready === wanted && pods.length === wanted;
@@ -221,7 +224,7 @@ async function writeStatus(tools: Tools, scene: Scene, pods: readonly Pod[]): Pr
     ...set.status,
     observedGeneration: set.metadata.generation,
     replicas: pods.length,
-    availableReplicas: pods.filter((pod) => isAvailable(pod, set.spec.minReadySeconds ?? 0, nowMs)).length,
+    availableReplicas: running.filter((pod) => isAvailable(pod, set.spec.minReadySeconds ?? 0, nowMs)).length,
     currentRevision: (isDone ? update : current).metadata.name,
     updateRevision: update.metadata.name,
     collisionCount: set.status.collisionCount ?? 0,

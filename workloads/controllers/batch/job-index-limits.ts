@@ -1,6 +1,6 @@
 import type { Job } from '../../../apiserver/api/batch/job.ts';
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
-import { indexOf, settledIndexes } from './job-indexes.ts';
+import { hasNoIndex, indexOf, settledIndexes } from './job-indexes.ts';
 import { verdictOn } from './job-policies.ts';
 import { hasFailed, isTracked } from './job-tracking.ts';
 
@@ -55,7 +55,7 @@ export function awaitingSuccessor(job: Job, pods: readonly Pod[]): ReadonlyMap<n
   const settled = settledIndexes(job.status).with([...newlyFailedIndexes(job, pods), ...alive]);
   for (const pod of pods) {
     const index = indexOf(pod);
-    if (!isTracked(pod) || !hasFailed(job, pod) || index < 0 || settled.has(index)) continue;
+    if (!isTracked(pod) || !hasFailed(job, pod) || hasNoIndex(job, pod) || settled.has(index)) continue;
     const other = last.get(index);
     if (other === undefined || earlierFailures(other) <= earlierFailures(pod)) last.set(index, pod);
   }

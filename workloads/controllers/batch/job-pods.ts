@@ -3,11 +3,13 @@ import type { Pod } from '../../../apiserver/api/core/pod.ts';
 import type { Container } from '../../../apiserver/api/core/pod-spec/containers.ts';
 import { forEachBounded } from '../../../apiserver/controller-api/calls.ts';
 import type { New, Tools } from '../../../apiserver/controller-api/record.ts';
+import { groupBy } from '../../../apiserver/scheme/lists.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { podsToDelete } from '../core/deletion-order.ts';
 import { createPod, deletePod, podOf, slowStart } from '../core/pod-control.ts';
 import { pacePods } from '../core/pod-pace.ts';
-import { hasEnded, podCondition } from '../core/pod-state.ts';
+import { hasEnded } from '../core/pod-state.ts';
+import { endMsOf, retryTimeMs } from './job-backoff.ts';
 import { earlierFailures, failureCounts, hasIndexLimits } from './job-index-limits.ts';
 import { INDEX, indexOf, settledIndexes } from './job-indexes.ts';
 import { stopTracking, TRACKING, totals } from './job-tracking.ts';
@@ -26,14 +28,11 @@ function wantedPods(job: Job, status: JobStatus): number {
 /** Returns active Pods that the Job has no use for: too many, two of one index, or an index beyond its completions. */
 export function surplusOf(job: Job, status: JobStatus, active: readonly Pod[], nowMs: number): readonly Pod[] {
   const surplus = new Set<Pod>();
-  if (job.spec.completionMode === 'Indexed') {
-    const kept = new Set<number>();
-    for (const pod of active) {
-      const index = indexOf(pod);
-      if (index < 0 || index >= (job.spec.completions ?? 0) || kept.has(index)) surplus.add(pod);
-      kept.add(index);
+  if (job.spec.completionMode === 'Indexed')
+    for (const [index, twins] of groupBy(active, indexOf)) {
+      const count = twins.length - (index >= 0 && index < (job.spec.completions ?? 0) ? 1 : 0);
+      if (count > 0) for (const pod of podsToDelete(twins, count, { related: [], nowMs })) surplus.add(pod);
     }
-  }
   const left = active.filter((pod) => !surplus.has(pod));
   const tooMany = Math.max(0, left.length - wantedPods(job, status));
   return [...surplus, ...podsToDelete(left, tooMany, { related: [], nowMs })];
@@ -58,11 +57,13 @@ export async function createMissing(
     pods,
     active,
     replaced,
+    retryAtMs,
   }: {
     readonly status: JobStatus;
     readonly pods: readonly Pod[];
     readonly active: readonly Pod[];
     readonly replaced: ReadonlyMap<number, Pod>;
+    readonly retryAtMs: number;
   },
 ): Promise<number> {
   const wanted = wantedPods(job, status);
@@ -75,7 +76,7 @@ export async function createMissing(
     wanted === Number.POSITIVE_INFINITY ? 0 : pacePods(tools, job.spec, { missing: wanted - taken, pods });
   if (missing <= 0) return 0;
   const nowMs = tools.clock.wallMs();
-  const pauseMs = hasIndexLimits(job) ? 0 : pauseOf(pods, nowMs);
+  const pauseMs = hasIndexLimits(job) ? 0 : retryAtMs - nowMs;
   if (pauseMs > 0) {
     tools.again(pauseMs);
     return 0;
@@ -99,33 +100,11 @@ function ripe(
 ): readonly number[] {
   const pauses = indexes.map((index) => {
     const before = replaced.get(index);
-    return before === undefined ? 0 : pauseAfter(earlierFailures(before) + 1, endMsOf(before), nowMs);
+    return before === undefined ? 0 : Math.max(0, retryTimeMs(earlierFailures(before) + 1, endMsOf(before)) - nowMs);
   });
   const waits = pauses.filter((ms) => ms > 0);
   if (waits.length > 0) tools.again(Math.min(...waits));
   return indexes.filter((_, i) => pauses[i] === 0);
-}
-
-const FIRST_PAUSE_MS = 10_000;
-const LONGEST_PAUSE_MS = 600_000;
-
-/** Failures count from the last success on. Source: pkg/controller/job/backoff_utils.go. */
-function pauseOf(pods: readonly Pod[], nowMs: number): number {
-  const endsOf = (phase: string): readonly number[] => pods.filter(({ status }) => status.phase === phase).map(endMsOf);
-  const lastSuccessMs = Math.max(0, ...endsOf('Succeeded'));
-  const failures = endsOf('Failed').filter((ms) => ms > lastSuccessMs);
-  return failures.length === 0 ? 0 : pauseAfter(failures.length, Math.max(...failures), nowMs);
-}
-
-const pauseAfter = (failures: number, lastMs: number, nowMs: number): number =>
-  Math.max(0, lastMs + Math.min(FIRST_PAUSE_MS * 2 ** Math.min(failures - 1, 20), LONGEST_PAUSE_MS) - nowMs);
-
-/** Returns when a Pod finished, from its containers or else its conditions. */
-function endMsOf(pod: Pod): number {
-  const ends = (pod.status.containerStatuses ?? []).map(({ state }) => Date.parse(state.terminated?.finishedAt ?? ''));
-  const lastMs = Math.max(...ends);
-  if (ends.length > 0 && !Number.isNaN(lastMs)) return lastMs;
-  return Date.parse(podCondition(pod, 'Ready')?.lastTransitionTime ?? pod.metadata.creationTimestamp ?? '') || 0;
 }
 
 /** Returns the lowest indexes, at most `count`, that are not settled and that none of `pods` has. */
@@ -140,7 +119,7 @@ function freeIndexes(
 
 function podWith(job: Job): New<Pod> {
   const { metadata, spec } = podOf(jobShape, job, job.spec.template);
-  return { metadata: { ...metadata, finalizers: [...(metadata.finalizers ?? []), TRACKING] }, spec: spec ?? {} };
+  return { metadata: { ...metadata, finalizers: [...new Set(metadata.finalizers).add(TRACKING)] }, spec: spec ?? {} };
 }
 
 /** The name of a Pod may have this many characters before the random ones. */

@@ -32,7 +32,7 @@ function exitOf(
   { status }: Pod,
   { containerName, operator, values }: PodFailurePolicyOnExitCodesRequirement,
 ): { readonly name: string; readonly code: number } | undefined {
-  for (const { name, state } of [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])]) {
+  for (const { name, state } of [...(status.containerStatuses ?? []), ...(status.initContainerStatuses ?? [])]) {
     const code = state.terminated?.exitCode ?? 0;
     if (code === 0 || (containerName !== undefined && containerName !== name)) continue;
     if ((values ?? []).includes(code) === (operator === 'In')) return { name, code };

@@ -3,6 +3,7 @@ import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { forEachBounded, isNotFound, unless } from '../../../apiserver/controller-api/calls.ts';
 import type { Tools } from '../../../apiserver/controller-api/record.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
+import { isControlledBy } from '../claim.ts';
 import { clampInt32 } from '../int32.ts';
 import { addIndexes, countIndexes, indexOf } from './job-indexes.ts';
 
@@ -16,6 +17,13 @@ export const stopTracking = (tools: Tools, pods: readonly Pod[]): Promise<void> 
   forEachBounded(pods.filter(isTracked), WORKLOAD_LIMITS.podConcurrency, (pod) =>
     unless(
       tools.update<Pod>(podShape, pod, ({ metadata }) => {
+        // A Job that has adopted the Pod meanwhile has yet to count it.
+        if (
+          metadata.ownerReferences?.some(
+            ({ controller, uid }) => controller && !isControlledBy(pod, { metadata: { uid } }),
+          )
+        )
+          return;
         const left = (metadata.finalizers ?? []).filter((one) => one !== TRACKING);
         if (left.length > 0) metadata.finalizers = left;
         else delete metadata.finalizers;

@@ -2,80 +2,103 @@ import { type Job, type JobStatus, job as jobShape } from '../../../apiserver/ap
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
 import { failureOf, isNotFound, timestamp, unless } from '../../../apiserver/controller-api/calls.ts';
-import { defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
+import { type ControllerRecord, defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
 import { each, ownedBy } from '../../../apiserver/controller-api/watches.ts';
 import { isAvailable } from '../../../apiserver/scheme/features.ts';
 import { isAmong } from '../../../apiserver/scheme/lists.ts';
+import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { claim } from '../claim.ts';
 import { hasEnded, isActive, isReady, isTerminating } from '../core/pod-state.ts';
+import { JobBackoff } from './job-backoff.ts';
 import { addCondition, decidedEnd, type End, endOf, isFinished, isTrue } from './job-end.ts';
 import { awaitingSuccessor, hasIndexLimits, newlyFailedIndexes } from './job-index-limits.ts';
 import { addIndexes, hasNoIndex, indexOf } from './job-indexes.ts';
 import { createMissing, removePods, surplusOf } from './job-pods.ts';
 import { verdictOn } from './job-policies.ts';
-import { countEnded, hasFailed, isTracked, stopTracking } from './job-tracking.ts';
+import { countEnded, hasFailed, isTracked, stopTracking, TRACKING } from './job-tracking.ts';
 
 /** Runs Pods until enough of them have succeeded. Source: pkg/controller/job. */
-export const jobController = defineController({
-  name: 'job',
-  component: 'job-controller',
-  watches: [each(jobShape), ownedBy(jobShape, podShape, ({ spec }) => spec.selector)],
-  async reconcile({ namespace, name }, tools) {
-    const job = tools.get(jobShape, namespace, name);
-    if (job === undefined || (job.spec.managedBy ?? MANAGER) !== MANAGER) return;
-    const pods = await claim(tools, jobShape, job, { shape: podShape, selector: job.spec.selector });
-    if (isFinished(job) || job.metadata.deletionTimestamp) return stopTracking(tools, pods);
-    const nowMs = tools.clock.wallMs();
-    // Once the outcome is decided, no Pod is replaced, no further index fails, and suspension has no effect.
-    const decided = decidedEnd(job.status)?.last;
-    const replaced = decided === undefined ? awaitingSuccessor(job, pods) : new Map<number, Pod>();
-    const isReplaced = (pod: Pod): boolean => replaced.get(indexOf(pod)) === pod;
-    const isIgnored = (pod: Pod): boolean => verdictOn(job, pod).action === 'Ignore' || hasNoIndex(job, pod);
-    const isFailure = (pod: Pod): boolean =>
-      (decided === 'Failed' || hasFailed(job, pod)) && !isIgnored(pod) && !isReplaced(pod);
-    const status = countEnded(job, pods, isFailure);
-    if (hasIndexLimits(job) && decided === undefined)
-      status.failedIndexes = addIndexes(job, status.failedIndexes ?? '', newlyFailedIndexes(job, pods));
-    if (decided === undefined) pauseOrResume(tools, job, status);
-    const end = endOf(job, { status, pods, uncounted: replaced.size, nowMs });
-    if (end !== undefined) addCondition(status, end.target, nowMs);
-    const active = pods.filter((pod) => isActive(pod) && !hasFailed(job, pod));
-    const isStopped = end !== undefined || job.spec.suspend === true;
-    const surplus = isStopped ? active : surplusOf(job, status, active, nowMs);
-    await removePods(tools, job, { pods: surplus, isCounted: end?.last === 'Failed' });
-    const left = active.filter((pod) => !isAmong(surplus, pod));
-    let created = 0;
-    const create = async (): Promise<void> => {
-      created = await createMissing(tools, job, { status, pods, active: left, replaced });
-    };
-    const failure = isStopped ? undefined : await failureOf(create());
-    setCount(status, left.length + created);
-    status.ready = left.filter(isReady).length;
-    status.terminating = pods.filter(isTerminating).length + surplus.length;
-    const { succeeded = [], failed = [] } = status.uncountedTerminatedPods ?? {};
-    // The final condition is set once every Pod has finished and been counted.
-    const isOver =
-      succeeded.length + failed.length + replaced.size + status.terminating === 0 &&
-      pods.every((pod) => !isTracked(pod) || hasEnded(pod));
-    if (isOver && end !== undefined) finish(status, end, nowMs);
-    if (!same(status, job.status))
-      await unless(
-        tools.update<Job>(jobShape, job, (draft) => void (draft.status = status), { subresource: 'status' }),
-        isNotFound,
-      );
-    if (isOver && end !== undefined) recordEnd(tools, job, end);
-    const counted = new Set([...succeeded, ...failed]);
-    const isFree = (pod: Pod): boolean =>
-      decided !== undefined ||
-      counted.has(pod.metadata.uid ?? '') ||
-      (hasEnded(pod) && isIgnored(pod) && !isReplaced(pod));
-    await stopTracking(tools, pods.filter(isFree));
-    const { activeDeadlineSeconds, suspend } = job.spec;
-    if (end === undefined && activeDeadlineSeconds !== undefined && suspend !== true && status.startTime)
-      tools.again(Math.max(0, Date.parse(status.startTime) + Number(activeDeadlineSeconds) * 1000 - nowMs) + 10);
-    if (failure !== undefined) throw failure;
-  },
-});
+export function jobController(): ControllerRecord {
+  const backoff = new JobBackoff();
+  return defineController({
+    name: 'job',
+    component: 'job-controller',
+    gatherMs: WORKLOAD_LIMITS.jobGatherMs,
+    watches: [each(jobShape), ownedBy(jobShape, podShape, ({ spec }) => spec.selector)],
+    async reconcile({ namespace, name }, tools) {
+      const job = tools.get(jobShape, namespace, name);
+      if (job === undefined || (job.spec.managedBy ?? MANAGER) !== MANAGER) return;
+      if (isFinished(job) || job.metadata.deletionTimestamp) {
+        backoff.forget(job);
+        return stopTracking(tools, tools.controlledBy(podShape, job));
+      }
+      const pods = await claim(tools, jobShape, job, {
+        shape: podShape,
+        selector: job.spec.selector,
+        finalizer: TRACKING,
+      });
+      return advance(tools, job, { pods, retryAtMs: backoff.observe(job, pods) });
+    },
+  });
+}
+
+async function advance(
+  tools: Tools,
+  job: Job,
+  { pods, retryAtMs }: { readonly pods: readonly Pod[]; readonly retryAtMs: number },
+): Promise<void> {
+  const nowMs = tools.clock.wallMs();
+  // Once the outcome is decided, no Pod is replaced, no further index fails, and suspension has no effect.
+  const decided = decidedEnd(job.status)?.last;
+  const replaced = decided === undefined ? awaitingSuccessor(job, pods) : new Map<number, Pod>();
+  const isReplaced = (pod: Pod): boolean => replaced.get(indexOf(pod)) === pod;
+  const isIgnored = (pod: Pod): boolean => verdictOn(job, pod).action === 'Ignore' || hasNoIndex(job, pod);
+  const isFailure = (pod: Pod): boolean =>
+    (decided === 'Failed' || hasFailed(job, pod)) && !isIgnored(pod) && !isReplaced(pod);
+  const status = countEnded(job, pods, isFailure);
+  if (hasIndexLimits(job) && decided === undefined)
+    status.failedIndexes = addIndexes(job, status.failedIndexes ?? '', newlyFailedIndexes(job, pods));
+  if (decided === undefined && job.spec.suspend !== true) markRunning(tools, job, status);
+  const uncounted = [...replaced.values()].filter((pod) => !isIgnored(pod)).length;
+  const end = endOf(job, { status, pods, uncounted, nowMs });
+  if (end !== undefined) addCondition(status, end.target, nowMs);
+  else if (job.spec.suspend === true) markSuspended(tools, job, status);
+  const active = pods.filter((pod) => isActive(pod) && !hasFailed(job, pod));
+  const isStopped = end !== undefined || job.spec.suspend === true;
+  const surplus = isStopped ? active : surplusOf(job, status, active, nowMs);
+  await removePods(tools, job, { pods: surplus, isCounted: end?.last === 'Failed' });
+  const left = active.filter((pod) => !isAmong(surplus, pod));
+  let created = 0;
+  const create = async (): Promise<void> => {
+    created = await createMissing(tools, job, { status, pods, active: left, replaced, retryAtMs });
+  };
+  const failure = isStopped ? undefined : await failureOf(create());
+  setCount(status, left.length + created);
+  status.ready = left.filter(isReady).length;
+  status.terminating = pods.filter(isTerminating).length + surplus.length;
+  const { succeeded = [], failed = [] } = status.uncountedTerminatedPods ?? {};
+  // The final condition is set once every Pod has finished and been counted.
+  const isOver =
+    succeeded.length + failed.length + replaced.size + status.terminating === 0 &&
+    pods.every((pod) => !isTracked(pod) || hasEnded(pod));
+  if (isOver && end !== undefined) finish(status, end, nowMs);
+  if (!same(status, job.status))
+    await unless(
+      tools.update<Job>(jobShape, job, (draft) => void (draft.status = status), { subresource: 'status' }),
+      isNotFound,
+    );
+  if (isOver && end !== undefined) recordEnd(tools, job, end);
+  const counted = new Set([...succeeded, ...failed]);
+  const isFree = (pod: Pod): boolean =>
+    decided !== undefined ||
+    counted.has(pod.metadata.uid ?? '') ||
+    ((hasEnded(pod) || hasFailed(job, pod)) && isIgnored(pod) && !isReplaced(pod));
+  await stopTracking(tools, pods.filter(isFree));
+  const { activeDeadlineSeconds, suspend } = job.spec;
+  if (end === undefined && activeDeadlineSeconds !== undefined && suspend !== true && status.startTime)
+    tools.again(Math.max(0, Date.parse(status.startTime) + Number(activeDeadlineSeconds) * 1000 - nowMs) + 10);
+  if (failure !== undefined) throw failure;
+}
 
 const MANAGER = 'kubernetes.io/job-controller';
 
@@ -89,26 +112,22 @@ function recordEnd(tools: Tools, job: Job, { target: { reason, message }, last }
   else tools.event(job, { type: 'Warning', reason, message });
 }
 
-/** Handles suspension. A Job starts when it is first seen or resumed, and has no start time while it is suspended. */
-function pauseOrResume(tools: Tools, { spec, ...job }: Job, status: JobStatus): void {
-  const nowMs = tools.clock.wallMs();
+/** A Job starts when it is first seen or resumed. */
+function markRunning(tools: Tools, job: Job, status: JobStatus): void {
+  const [nowMs, message] = [tools.clock.wallMs(), 'Job resumed'];
   const wasSuspended = isTrue(status, 'Suspended');
-  const say = (reason: string, message: string): void => tools.event({ ...job }, { type: 'Normal', reason, message });
-  if (spec.suspend === true) {
-    if (isAvailable(tools.features, { gate: 'MutableSchedulingDirectivesForSuspendedJobs' })) delete status.startTime;
-    if (wasSuspended) return;
-    addCondition(
-      status,
-      { type: 'Suspended', status: 'True', reason: 'JobSuspended', message: 'Job suspended' },
-      nowMs,
-    );
-    say('Suspended', 'Job suspended');
-    return;
-  }
   if (wasSuspended || status.startTime === undefined) status.startTime = timestamp(nowMs);
   if (!wasSuspended) return;
-  addCondition(status, { type: 'Suspended', status: 'False', reason: 'JobResumed', message: 'Job resumed' }, nowMs);
-  say('Resumed', 'Job resumed');
+  addCondition(status, { type: 'Suspended', status: 'False', reason: 'JobResumed', message }, nowMs);
+  tools.event(job, { type: 'Normal', reason: 'Resumed', message });
+}
+
+function markSuspended(tools: Tools, job: Job, status: JobStatus): void {
+  if (isAvailable(tools.features, { gate: 'MutableSchedulingDirectivesForSuspendedJobs' })) delete status.startTime;
+  if (isTrue(status, 'Suspended')) return;
+  const message = 'Job suspended';
+  addCondition(status, { type: 'Suspended', status: 'True', reason: 'JobSuspended', message }, tools.clock.wallMs());
+  tools.event(job, { type: 'Normal', reason: 'Suspended', message });
 }
 
 function setCount(status: JobStatus, active: number): void {

@@ -1,0 +1,71 @@
+import type { Job } from '../../../apiserver/api/batch/job.ts';
+import type { Pod } from '../../../apiserver/api/core/pod.ts';
+import { BoundedMap } from '../../../base/bounded-map.ts';
+import { WORKLOAD_LIMITS } from '../../limits.ts';
+import { findNamed } from '../../lookups.ts';
+import { podCondition } from '../core/pod-state.ts';
+import { hasNoIndex } from './job-indexes.ts';
+import { hasFailed, isTracked } from './job-tracking.ts';
+
+const FIRST_PAUSE_MS = 10_000;
+const LONGEST_PAUSE_MS = 600_000;
+/** This many failures cause the longest pause. */
+const MOST_FAILURES = Math.ceil(Math.log2(LONGEST_PAUSE_MS / FIRST_PAUSE_MS)) + 1;
+
+/**
+ * The failures of each Job since its last success. They are kept in memory, because a failed Pod may be deleted at once.
+ * A new leader starts from the Pods that still exist. Source: pkg/controller/job/backoff_utils.go.
+ */
+export class JobBackoff {
+  readonly #byJob = new BoundedMap<{ successMs: number; failures: [uid: string, endMs: number][] }>(
+    WORKLOAD_LIMITS.jobFailuresBytes,
+  );
+
+  /** Records the Pods that have ended, each once. Returns the time from which the Job may create Pods. */
+  observe(job: Job, pods: readonly Pod[]): number {
+    const { uid = '' } = job.metadata;
+    const known = this.#byJob.get(uid);
+    const ends = new Map(known?.failures);
+    let successMs = known?.successMs ?? 0;
+    for (const pod of pods) {
+      const { uid: podUid = '', deletionTimestamp } = pod.metadata;
+      // A Pod that the Job no longer needs loses its finalizer before it is deleted.
+      if ((deletionTimestamp && !isTracked(pod)) || hasNoIndex(job, pod) || ends.has(podUid)) continue;
+      if (pod.status.phase === 'Succeeded') successMs = Math.max(successMs, endMsOf(pod));
+      else if (hasFailed(job, pod)) ends.set(podUid, endMsOf(pod));
+    }
+    if (ends.size === 0) return 0;
+    const failures = [...ends]
+      .filter(([, ms]) => ms > successMs)
+      .sort(([, a], [, b]) => b - a)
+      .slice(0, MOST_FAILURES);
+    this.#byJob.set(uid, { successMs, failures });
+    return failures[0] === undefined ? 0 : retryTimeMs(failures.length, failures[0][1]);
+  }
+
+  forget({ metadata: { uid = '' } }: Job): void {
+    this.#byJob.delete(uid);
+  }
+}
+
+/** Returns the end of the pause after a number of failures, of which the last was at `lastMs`. */
+export const retryTimeMs = (failures: number, lastMs: number): number =>
+  lastMs + Math.min(FIRST_PAUSE_MS * 2 ** (failures - 1), LONGEST_PAUSE_MS);
+
+/** Returns when a Pod finished: the first that is known of its containers' end, its unreadiness and its deletion. */
+export function endMsOf(pod: Pod): number {
+  const { metadata, spec } = pod;
+  const { containerStatuses = [], initContainerStatuses = [] } = pod.status;
+  const msOf = (time: string | null | undefined): number => Date.parse(time ?? '');
+  const sidecars = initContainerStatuses.filter(
+    ({ name }) => findNamed(spec.initContainers, name)?.restartPolicy === 'Always',
+  );
+  const ready = podCondition(pod, 'Ready');
+  return (
+    Math.max(0, ...[...containerStatuses, ...sidecars].map(({ state }) => msOf(state.terminated?.finishedAt))) ||
+    (ready?.status === 'False' && msOf(ready.lastTransitionTime)) ||
+    msOf(metadata.deletionTimestamp) - Number(metadata.deletionGracePeriodSeconds ?? 0) * 1000 ||
+    msOf(metadata.creationTimestamp) ||
+    0
+  );
+}
