@@ -10,6 +10,7 @@ import {
 import { same } from '../../../apiserver/api/meta/rules.ts';
 import { type ControllerRecord, defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
 import { each, related } from '../../../apiserver/controller-api/watches.ts';
+import { groupBy } from '../../../apiserver/scheme/lists.ts';
 import { controllerReference } from '../claim.ts';
 import { isReady } from '../core/pod-state.ts';
 import {
@@ -26,6 +27,7 @@ import {
   selectedPods,
 } from './service-pods.ts';
 import { TriggerTimes, withTriggerTime } from './trigger-times.ts';
+import { addZoneHints, hasTopologyMode, zoneChanges } from './zone-hints.ts';
 
 /** Labels of every EndpointSlice that a controller keeps: the Service, and the controller. */
 export const SERVICE = 'kubernetes.io/service-name';
@@ -51,6 +53,7 @@ export function endpointSliceController(): ControllerRecord {
     watches: [
       each(serviceShape),
       podsOfServices,
+      zoneChanges,
       related(sliceShape, ({ metadata }, _, { before }) => {
         const name = metadata.labels?.[MANAGED_BY] === MANAGER ? metadata.labels[SERVICE] : undefined;
         return name === undefined || before === undefined ? [] : [{ namespace: metadata.namespace ?? '', name }];
@@ -77,7 +80,13 @@ export function endpointSliceController(): ControllerRecord {
       const left = new Set(own);
       const pods = selectedPods(tools, service);
       const triggerTime = triggers.next(service, pods);
-      for (const group of groupsOf(tools, service, reachablePods(pods, { terminating: true }))) {
+      const groups = groupsOf(tools, service, reachablePods(pods, { terminating: true }));
+      if (hasTopologyMode(service))
+        for (const [family, some] of groupBy(groups, (group) => group.family)) {
+          const endpoints = some.flatMap((group) => [...group.endpoints.values()]);
+          addZoneHints(tools, service, { family, endpoints, slices: own });
+        }
+      for (const group of groups) {
         const slices = own.filter(
           (slice) => slice.addressType === group.family && same(slice.ports ?? [], group.ports),
         );
@@ -185,7 +194,7 @@ function endpointOf(
     targetRef: referenceTo(pod),
     ...(pod.spec.nodeName ? { nodeName: pod.spec.nodeName } : {}),
     ...(zone ? { zone } : {}),
-    ...(ready ? hintsOf(service, { zone, nodeName: pod.spec.nodeName }) : {}),
+    ...(ready && !hasTopologyMode(service) ? hintsOf(service, { zone, nodeName: pod.spec.nodeName }) : {}),
   };
 }
 
