@@ -59,10 +59,12 @@ export class Allocations {
   shortageOf(pod: Pod, { status: { allocatable = {} } }: Node): Rejection | undefined {
     const others = this.#others(pod);
     const requests = requestsOf(pod.spec);
+    const claimed = new Set(pod.status.extendedResourceClaimStatus?.requestMappings?.map((one) => one.resourceName));
     for (const name of new Set(['pods', 'cpu', 'memory', 'ephemeral-storage', ...requests.keys()])) {
       const requested = name === 'pods' ? 1000 : (requests.get(name) ?? 0);
       // An extended resource that the node does not advertise may be managed by the cluster.
       if (requested === 0 || (allocatable[name] === undefined && name.includes('/'))) continue;
+      if (claimed.has(name)) continue;
       const used = others.reduce((sum, one) => sum + (name === 'pods' ? 1000 : (one.requests.get(name) ?? 0)), 0);
       const capacity = amountOf(allocatable[name] ?? '0');
       if (requested + used <= capacity) continue;

@@ -205,7 +205,7 @@ function isAlike(one: Pod, other: Pod): boolean {
 /** Heartbeats change nothing for Pods. */
 function hasChanged(before: Node, now: Node): boolean {
   const facts = ({ metadata, spec, status }: Node): string =>
-    JSON.stringify([metadata.labels, spec.taints, spec.unschedulable, status.allocatable]);
+    JSON.stringify([metadata.labels, spec.taints, spec.unschedulable, status.allocatable, status.declaredFeatures]);
   return facts(before) !== facts(now);
 }
 

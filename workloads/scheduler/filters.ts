@@ -28,7 +28,7 @@ export interface PodRequirements {
   readonly volumes: ClaimedVolumes;
   /** The Pods that use one of its ReadWriteOncePod claims. */
   readonly rivals: readonly Pod[];
-  readonly devices: ClaimedDevices;
+  readonly devices?: ClaimedDevices | undefined;
   /** The filters that can reject a node for this Pod. */
   readonly filters: readonly Filter[];
 }
@@ -87,6 +87,12 @@ const refuse = (reason: string, { final }: { readonly final: boolean }): Refusal
 
 const CORDON = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' };
 const EXCLUSIVE_CLAIM = 'PersistentVolumeClaim with ReadWriteOncePod access mode';
+
+/** The only field of a new Pod that needs a declared feature. Source: component-helpers nodedeclaredfeatures. */
+const restartsAllContainers = ({ spec }: Pod): boolean =>
+  [spec.initContainers, spec.containers].some((containers) =>
+    containers?.some((one) => one.restartPolicyRules?.some(({ action }) => action === 'RestartAllContainers')),
+  );
 
 /** In kube-scheduler's order; the first rejection wins. Source: pkg/scheduler/framework/plugins. */
 const FILTERS: readonly FilterEntry[] = [
@@ -183,9 +189,16 @@ const FILTERS: readonly FilterEntry[] = [
         : undefined,
   },
   {
-    concerns: ({ devices }) => devices.claims.length > 0,
+    concerns: ({ pod }) => restartsAllContainers(pod),
+    refuses: (_, { node }) =>
+      node?.status.declaredFeatures?.includes('RestartAllContainersOnContainerExits')
+        ? undefined
+        : refuse("node(s) didn't match Pod's required features", { final: true }),
+  },
+  {
+    concerns: ({ devices }) => devices !== undefined,
     refuses: ({ devices }, { node }) => {
-      const found = node && devices.on(node);
+      const found = node && devices?.on(node);
       return typeof found === 'string' ? refuse(found, { final: true }) : undefined;
     },
   },
@@ -252,7 +265,7 @@ const goingFirst = ({ metadata, spec }: Pod, { nominated }: NodeInfo): readonly 
       );
 const NONE: readonly PlacedPod[] = [];
 
-function fitsIn({ pod, requests }: PodRequirements, nodeInfo: NodeInfo): Refusal | undefined {
+function fitsIn({ pod, requests, devices }: PodRequirements, nodeInfo: NodeInfo): Refusal | undefined {
   const { allocatable, pods } = nodeInfo;
   const first = goingFirst(pod, nodeInfo);
   const used =
@@ -265,7 +278,8 @@ function fitsIn({ pod, requests }: PodRequirements, nodeInfo: NodeInfo): Refusal
   refusal = withShortage(refusal, 'memory', requests.memory, used.memory, allocatable.memory);
   if (requests.others === undefined) return refusal;
   for (const [name, amount] of requests.others)
-    refusal = withShortage(refusal, name, amount, used.other(name), allocatable.other(name));
+    if (allocatable.other(name) > 0 || !devices?.providers.has(name))
+      refusal = withShortage(refusal, name, amount, used.other(name), allocatable.other(name));
   return refusal;
 }
 

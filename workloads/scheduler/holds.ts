@@ -1,7 +1,7 @@
 import type { Pod } from '../../apiserver/api/core/pod.ts';
 import type { ClusterView } from './cluster-view.ts';
 
-/** The node of a Pod that waits for its volumes. */
+/** The node of a Pod that waits for its volumes or devices. */
 export interface Hold {
   readonly nodeName: string;
   readonly sinceMs: number;

@@ -25,8 +25,9 @@ import type { Clock } from '../../io/interfaces.ts';
 import { hasEnded } from '../controllers/core/pod-state.ts';
 import { WORKLOAD_LIMITS } from '../limits.ts';
 import { ClusterView } from './cluster-view.ts';
-import { CLAIM_ELSEWHERE, claimedDevices, TIMED_OUT } from './devices/claims.ts';
-import { releaseDevices, reserveDevices } from './devices/reservation.ts';
+import { CLAIM_ELSEWHERE, type ClaimedDevices, claimedDevices, needsPreparation, TIMED_OUT } from './devices/claims.ts';
+import { providersOf } from './devices/extended.ts';
+import { discardClaims, isReservedFor, releaseDevices, reserveDevices, staleClaimsOf } from './devices/reservation.ts';
 import { Effort, isTooDemanding } from './effort.ts';
 import { filterNodes, type PodRequirements, requirementsOf } from './filters.ts';
 import { Holds } from './holds.ts';
@@ -47,16 +48,19 @@ export function schedulerController(clock: Clock): ControllerRecord {
   let queue = new SchedulingQueue(clock, () => undefined);
   let holds = new Holds(view, () => undefined);
   const assumed: AssumedVolumes = new Map();
-  /** The last attempt for a Pod with ResourceClaims. These run one at a time, so that no device is allocated twice. */
+  /** The last attempt for a Pod with devices. These run one at a time, so that no device is allocated twice. */
   let allocating: Promise<unknown> = Promise.resolve();
   const effort = new Effort();
+  let servesDevices = false;
+  const usesDevices = (pod: Pod, tools: Tools): boolean =>
+    pod.spec.resourceClaims !== undefined || (servesDevices && providersOf(pod, tools).size > 0);
   return defineController({
     name: 'scheduler',
     component: SCHEDULER,
     concurrency: WORKLOAD_LIMITS.bindingsAtOnce,
     watches: [
       followCluster(clock, (fresh) => {
-        ({ view, queue, holds } = fresh);
+        ({ view, queue, holds, servesDevices } = fresh);
       }),
       wakes(claimShape, ({ metadata }) => queue.wake(metadata.namespace)),
       ...AWAITED.map((shape) => wakes(shape, () => queue.wake())),
@@ -67,11 +71,12 @@ export function schedulerController(clock: Clock): ControllerRecord {
     ],
     reconcile(key, tools) {
       const own = queue;
-      const hasClaims = tools.get(podShape, key.namespace, key.name)?.spec.resourceClaims !== undefined;
-      const attempt = hasClaims
+      const pod = tools.get(podShape, key.namespace, key.name);
+      const isSerial = pod !== undefined && usesDevices(pod, tools);
+      const attempt = isSerial
         ? allocating.then(() => tools.fresh(resourceClaim)).then(() => schedule(key, tools))
         : schedule(key, tools);
-      if (hasClaims) allocating = Promise.allSettled([attempt]);
+      if (isSerial) allocating = Promise.allSettled([attempt]);
       return attempt.finally(() => own.finish(key));
     },
   });
@@ -92,18 +97,33 @@ export function schedulerController(clock: Clock): ControllerRecord {
       await postpone(tools, view, { pod, reason });
     };
     if (isTooDemanding(view, pod)) return wait('pod has too many scheduling rules for a cluster of this size');
+    const hasDevices = usesDevices(pod, tools);
     let volumes = claimedVolumes(pod, tools, assumed);
     if (typeof volumes === 'string') {
       // A claim that was created together with the Pod may not be in the cache yet.
-      await tools.fresh(claimShape);
+      await tools.fresh(claimShape, volumeShape);
       // A Pod that has changed meanwhile gets another attempt, and one that is gone must not be put on a node.
       const current = tools.get(podShape, pod.metadata.namespace ?? '', pod.metadata.name ?? '');
       if (current?.metadata.resourceVersion !== pod.metadata.resourceVersion) return;
+      if (hasDevices !== usesDevices(pod, tools)) return tools.again(0);
       volumes = claimedVolumes(pod, tools, assumed);
     }
     if (typeof volumes === 'string') return wait(volumes);
+    if (!hasDevices) return choose(pod, tools, { labelsOf, volumes });
+    const stale = staleClaimsOf(pod, tools);
+    if (stale.length > 0) {
+      await discardClaims(tools, stale);
+      return tools.again(WORKLOAD_LIMITS.waitingPodsMs);
+    }
     const devices = claimedDevices(pod, tools);
     if (typeof devices === 'string') return wait(devices);
+    if (devices.wait && devices.wait.leftMs <= 0 && devices.claims.some((claim) => isReservedFor(claim, pod))) {
+      queue.park(pod);
+      holds.release(pod);
+      await reportPreBind(tools, pod, { plugin: 'DynamicResources', why: devices.wait.failure });
+      await nominate(tools, pod, undefined);
+      return releaseDevices(tools, devices, pod);
+    }
     return choose(pod, tools, { labelsOf, volumes, devices });
   }
 
@@ -126,30 +146,53 @@ export function schedulerController(clock: Clock): ControllerRecord {
       queue.park(pod);
       await refuse(tools, view, { requirements, refusals });
       const has = (reason: string): boolean => [...refusals.values()].some(({ reasons }) => reasons.includes(reason));
-      if (has(CLAIM_ELSEWHERE)) await releaseDevices(tools, devices, pod);
+      if (devices && (has(CLAIM_ELSEWHERE) || devices.claims.some((claim) => isReservedFor(claim, pod))))
+        await releaseDevices(tools, devices, pod);
       if (has(TIMED_OUT)) tools.again(WORKLOAD_LIMITS.deviceRetryMs);
       return;
     }
-    if (volumes.delayed.length === 0) return bind(tools, { view, queue }, { requirements, nodeInfo });
-    return awaitVolumes(tools, requirements, { node: nodeInfo.node, sinceMs: kept?.sinceMs ?? clock.nowMs() });
+    const spot = { node: nodeInfo.node, sinceMs: kept?.sinceMs ?? clock.nowMs() };
+    if (volumes.delayed.length > 0) return awaitVolumes(tools, requirements, spot);
+    if (devices && needsPreparation(devices, spot.node)) return awaitDevices(tools, { pod, devices }, spot);
+    return bind(tools, { view, queue }, { requirements, nodeInfo });
   }
 
-  async function awaitVolumes(
+  async function awaitVolumes(tools: Tools, { pod, volumes }: PodRequirements, spot: Spot): Promise<void> {
+    const start = (): Promise<void> => bindOn(tools, volumes.delayed, { node: spot.node, assumed });
+    await hold(tools, pod, { ...spot, plugin: 'VolumeBinding', start });
+    const leftMs = spot.sinceMs + WORKLOAD_LIMITS.provisioningMs - clock.nowMs();
+    if (leftMs > 0) return tools.again(leftMs);
+    return reportPreBind(tools, pod, { plugin: 'VolumeBinding', why: 'binding volumes: context deadline exceeded' });
+  }
+
+  async function awaitDevices(
     tools: Tools,
-    { pod, volumes }: PodRequirements,
-    { node, sinceMs }: { readonly node: Node; readonly sinceMs: number },
+    { pod, devices }: { readonly pod: Pod; readonly devices: ClaimedDevices },
+    spot: Spot,
   ): Promise<void> {
-    const report = (why: string): Promise<void> =>
-      reportBindingFailure(tools, pod, `running PreBind plugin "VolumeBinding": ${why}`);
+    const start = (): Promise<void> => reserveDevices(tools, devices, { pod, node: spot.node });
+    await hold(tools, pod, { ...spot, plugin: 'DynamicResources', start });
+    tools.again(devices.wait?.leftMs ?? WORKLOAD_LIMITS.deviceBindingMs);
+    if (devices.wait && devices.claims.every((claim) => isReservedFor(claim, pod))) return;
+    const message = `waiting for binding conditions for device on node ${spot.node.metadata.name}`;
+    tools.event(pod, { type: 'Normal', reason: 'BindingConditionsPending', action: 'Scheduling', message });
+  }
+
+  /** Keeps a Pod's place on a node, and starts the work of other programs that must precede the binding. */
+  async function hold(
+    tools: Tools,
+    pod: Pod,
+    { node, sinceMs, plugin, start }: Spot & { readonly plugin: string; readonly start: () => Promise<void> },
+  ): Promise<void> {
     queue.park(pod);
     holds.add(pod, { nodeName: node.metadata.name ?? '', sinceMs });
     try {
-      await bindOn(tools, volumes.delayed, { node, assumed });
+      await start();
     } catch (error) {
       // The runner retries with a growing delay, which the wake-up for the freed place must not cut short.
       queue.unpark(keyOf(pod));
       holds.release(pod);
-      if (!isConflict(error)) await report(messageOf(error));
+      if (!isConflict(error)) await reportPreBind(tools, pod, { plugin, why: messageOf(error) });
       throw error;
     }
     // Without it, a cluster autoscaler takes the node for empty.
@@ -158,15 +201,24 @@ export function schedulerController(clock: Clock): ControllerRecord {
       pod.status.nominatedNodeName !== node.metadata.name
     )
       await nominate(tools, pod, node.metadata.name);
-    const leftMs = sinceMs + WORKLOAD_LIMITS.provisioningMs - clock.nowMs();
-    return leftMs > 0 ? tools.again(leftMs) : report('binding volumes: context deadline exceeded');
   }
 }
+
+/** The node that was chosen for a Pod, and the time of that choice. */
+interface Spot {
+  readonly node: Node;
+  readonly sinceMs: number;
+}
+
+const reportPreBind = (tools: Tools, pod: Pod, { plugin, why }: { readonly plugin: string; readonly why: string }) =>
+  reportBindingFailure(tools, pod, `running PreBind plugin "${plugin}": ${why}`);
+
+const DEVICE_KINDS: readonly Shape<Stored>[] = [resourceClaim, resourceSlice, deviceClass];
 
 /** Cluster-wide kinds whose changes can let a parked Pod fit. */
 const AWAITED: readonly Shape<Stored>[] = [
   ...[volumeShape, classShape, csiNode, csiDriver, csiStorageCapacity, volumeAttachment],
-  ...[resourceClaim, resourceSlice, deviceClass, deviceTaintRule],
+  ...[...DEVICE_KINDS, deviceTaintRule],
 ];
 
 /** Calls `wake` for each change of a kind. The keys reach the runner through the queue. */
@@ -181,7 +233,12 @@ const wakes = (shape: Shape<Stored>, wake: (object: Stored) => void): Watch =>
 /** Keeps the view up to date, queues new Pods, and wakes the parked ones shortly after capacity may have been freed. */
 function followCluster(
   clock: Clock,
-  use: (fresh: { readonly view: ClusterView; readonly queue: SchedulingQueue; readonly holds: Holds }) => void,
+  use: (fresh: {
+    readonly view: ClusterView;
+    readonly queue: SchedulingQueue;
+    readonly holds: Holds;
+    readonly servesDevices: boolean;
+  }) => void,
 ): Watch {
   return (caches) => {
     const [pods, nodes] = [caches.of(podShape), caches.of(nodeShape)];
@@ -201,7 +258,7 @@ function followCluster(
       start: (add: (key: Key) => void) => {
         const queue = new SchedulingQueue(clock, add);
         const holds = new Holds(view, () => queue.wakeSoon({ isFreed: true }));
-        use({ view, queue, holds });
+        use({ view, queue, holds, servesDevices: DEVICE_KINDS.every((shape) => caches.of(shape) !== undefined) });
         // The choices of the previous leader count before any new one is made.
         for (const pod of waiting()) {
           const nodeName = selectedNodeOf(pod, caches);
@@ -238,7 +295,7 @@ async function bind(
   // Count the capacity as used now, before the binding is stored.
   view.place(pod, nodeName);
   try {
-    if (devices.claims.length > 0 && node !== undefined) await reserveDevices(tools, devices, { pod, node });
+    if (devices !== undefined && node !== undefined) await reserveDevices(tools, devices, { pod, node });
     await tools.bind(pod, nodeName);
   } catch (error) {
     view.release(pod);

@@ -112,7 +112,7 @@ function podAffinityPoints(pod: Pod, nodeInfos: readonly NodeInfo[], { view, lab
 
 /** Prefers the nodes on which requests get the first of their alternatives. */
 function devicePoints({ devices }: PodRequirements, nodeInfos: readonly NodeInfo[], features: Features): Points {
-  if (devices.claims.length === 0 || !isAvailable(features, { since: '1.35', gate: 'DRAPrioritizedList' })) return [];
+  if (devices === undefined || !isAvailable(features, { since: '1.35', gate: 'DRAPrioritizedList' })) return [];
   return relative(nodeInfos.map(({ node }) => (node === undefined ? 0 : preferenceOf(devices, node))));
 }
 

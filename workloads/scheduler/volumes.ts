@@ -51,8 +51,8 @@ export type AssumedVolumes = Map<string | undefined, string | undefined>;
 const NONE: ClaimedVolumes = { bound: [], delayed: [], exclusive: [] };
 
 /**
- * Returns the node requirements of a Pod's claims, or a message if it cannot be scheduled anywhere. The message is ''
- * while claims are being bound for the chosen node. Source: pkg/scheduler volumebinding, podHasPVCs and PreFilter.
+ * Returns the node requirements of a Pod's claims, or a message if it cannot be scheduled anywhere.
+ * Source: pkg/scheduler volumebinding, podHasPVCs and PreFilter.
  */
 export function claimedVolumes(pod: Pod, tools: Tools, assumed: AssumedVolumes): ClaimedVolumes | string {
   const names = claimsOf(pod);
@@ -60,7 +60,7 @@ export function claimedVolumes(pod: Pod, tools: Tools, assumed: AssumedVolumes):
   const [bound, delayed]: [PersistentVolume[], DelayedClaim[]] = [[], []];
   const { namespace = '' } = pod.metadata;
   const exclusive: string[] = [];
-  let [isUnbound, isBinding] = [false, false];
+  let isUnbound = false;
   // Several volumes may name one claim.
   for (const { name, isEphemeral } of byName(names).values()) {
     const claim = tools.get(claimShape, namespace, name);
@@ -75,14 +75,15 @@ export function claimedVolumes(pod: Pod, tools: Tools, assumed: AssumedVolumes):
     if (isEphemeral && !isCreatedFor(claim, pod))
       return `PVC ${namespace}/${name} was not created for pod ${namespace}/${pod.metadata.name} (pod is not owner)`;
     if (claim.spec.accessModes?.includes('ReadWriteOncePod')) exclusive.push(name);
-    const volume = volumeName ? tools.get(volumeShape, '', volumeName) : undefined;
-    if (claim.status.phase === 'Bound' && volume !== undefined) bound.push(volume);
-    else if (isDelayed(tools, claim)) delayed.push(delayedClaim(tools, claim, assumed));
-    else if (wasBound(claim)) isBinding = true;
+    if (volumeName && (wasBound(claim) || claim.status.phase === 'Bound')) {
+      const volume = tools.get(volumeShape, '', volumeName);
+      if (volume === undefined) return `persistentvolume "${volumeName}" not found`;
+      bound.push(volume);
+    } else if (isDelayed(tools, claim)) delayed.push(delayedClaim(tools, claim, assumed));
     else isUnbound = true;
   }
   if (isUnbound) return 'pod has unbound immediate PersistentVolumeClaims';
-  return isBinding ? '' : { bound, delayed, exclusive, checkDrivers: driverCheckOf(pod, tools) };
+  return { bound, delayed, exclusive, checkDrivers: driverCheckOf(pod, tools) };
 }
 
 function delayedClaim(tools: Tools, claim: PersistentVolumeClaim, assumed: AssumedVolumes): DelayedClaim {

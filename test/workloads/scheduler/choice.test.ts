@@ -58,13 +58,12 @@ function viewOf(on: Layout): ClusterView {
 
 const labelsOf = (): undefined => undefined;
 const volumes = { bound: [], delayed: [], exclusive: [] };
-const NO_DEVICES: PodRequirements['devices'] = { claims: [], on: () => [] };
 
 /** Returns the best nodes for a Pod, given the Pods on each. */
 function choose(
   incoming: Pod,
   on: Layout | ClusterView,
-  { features = DEFAULT_FEATURES, devices = NO_DEVICES } = {},
+  { features = DEFAULT_FEATURES, devices = undefined as PodRequirements['devices'] } = {},
 ): string {
   const view = on instanceof ClusterView ? on : viewOf(on);
   const requirements = requirementsOf(view, incoming, { labelsOf, volumes, devices });
@@ -159,7 +158,7 @@ test('preemption takes the Pods that started last, as their kubelets report afte
     .flatMap(({ pods }) => [...pods.values()]))
     report({ before, now: { ...before, status: { startTime: `${years.shift()}-01-01T00:00:00Z` } } });
   const urgent = pod('', { ...asking({ cpu: '10' }), priority: 9 });
-  const requirements = requirementsOf(view, urgent, { labelsOf, volumes, devices: NO_DEVICES });
+  const requirements = requirementsOf(view, urgent, { labelsOf, volumes });
   assert.equal(
     leastEviction(view, requirements, { ...filterNodes(view, requirements), budgets: [] })?.nodeInfo.name,
     'b',

@@ -1,101 +1,74 @@
 import type { Node } from '../../../apiserver/api/core/node.ts';
-import type { DeviceTaint } from '../../../apiserver/api/resource/device-selectors.ts';
-import type { DeviceTaintRule } from '../../../apiserver/api/resource/device-taint-rule.ts';
 import type { ResourceClaim } from '../../../apiserver/api/resource/resource-claim.ts';
-import type { Device, ResourceSlice } from '../../../apiserver/api/resource/resource-slice.ts';
-import { taintsByRules } from '../../controllers/resource/device-taints.ts';
+import { groupBy } from '../../../apiserver/scheme/lists.ts';
 import { fitsSelector } from '../node-match.ts';
-import { amountOf } from '../requests.ts';
+import { nanosOf, type Share } from './capacity.ts';
+import type { Offer, Pool } from './pools.ts';
 
-/** A device that a driver publishes. */
-export interface Offer {
-  readonly driver: string;
-  readonly pool: string;
-  readonly device: Device;
-  /** Returns its own taints and those of DeviceTaintRules. */
-  readonly taints: () => readonly DeviceTaint[];
-  /** The nodes that can use it. */
-  readonly reach: Pick<Device, 'nodeName' | 'nodeSelector' | 'allNodes'>;
-  /** The amounts that it takes from the shared counters of its pool, by counter. */
-  readonly consumes: ReadonlyMap<string, number>;
+/** The allocations of one device. */
+interface Use {
+  count: number;
+  /** How many of them have the whole device. */
+  exclusive: number;
+  readonly consumed: Map<string, bigint>;
 }
 
-/** The published devices and their use, for one scheduling attempt. */
+/** The published devices and their use, for one scheduling attempt. An allocation without a share is exclusive. */
 export class Inventory {
-  readonly #local = new Map<string, Offer[]>();
-  readonly #shared: Offer[] = [];
-  readonly #taken = new Set<Offer>();
-  readonly #countersLeft = new Map<string, number>();
+  /** Devices that several nodes can reach have the key ''. */
+  readonly #byNode: ReadonlyMap<string, readonly { offer: Offer; flaw: Pool['flaw']; rank: number }[]>;
+  readonly #uses = new Map<Offer, Use>();
+  readonly #countersLeft: Map<string, number>;
 
-  constructor(slices: readonly ResourceSlice[], claims: readonly ResourceClaim[], rules: readonly DeviceTaintRule[]) {
-    const results = claims.flatMap(({ status }) => status.allocation?.devices.results ?? []);
-    const allocated = new Set(
-      results
-        .filter(({ adminAccess }) => !adminAccess)
-        .map(({ driver, pool, device }) => `${driver} ${pool} ${device}`),
+  constructor(pools: readonly Pool[], claims: readonly ResourceClaim[]) {
+    const entries = pools.flatMap(({ offers, flaw }, rank) => offers.map((offer) => ({ offer, flaw, rank })));
+    this.#byNode = groupBy(entries, ({ offer }) => offer.reach.nodeName ?? '');
+    this.#countersLeft = new Map(pools.flatMap(({ counters }) => [...counters]));
+    const results = groupBy(
+      claims.flatMap(({ status }) => status.allocation?.devices.results ?? []),
+      ({ driver, pool, device }) => `${driver} ${pool} ${device}`,
     );
-    for (const { spec } of currentSlices(slices)) {
-      const { driver, pool } = spec;
-      const amounts = (set: string, counters: Readonly<Record<string, { value: string }>> = {}) =>
-        Object.entries(counters).map(
-          ([name, { value }]) => [`${driver} ${pool.name} ${set} ${name}`, amountOf(value)] as const,
-        );
-      for (const { name, counters } of spec.sharedCounters ?? []) this.#add(amounts(name, counters), 1);
-      for (const device of spec.devices ?? []) {
-        const consumes = new Map(device.consumesCounters?.flatMap((one) => amounts(one.counterSet, one.counters)));
-        const id = { driver, pool: pool.name, device: device.name };
-        const taints = (): readonly DeviceTaint[] => [...(device.taints ?? []), ...taintsByRules(rules, id)];
-        const offer = { ...id, device, taints, reach: spec.perDeviceNodeSelection ? device : spec, consumes };
-        this.#listFor(offer.reach.nodeName).push(offer);
-        if (allocated.has(`${driver} ${pool.name} ${device.name}`)) this.take(offer);
-      }
-    }
+    for (const { offer } of entries)
+      for (const result of results.get(`${offer.driver} ${offer.pool} ${offer.device.name}`) ?? [])
+        if (!result.adminAccess) this.count(offer, result.shareID ? (result.consumedCapacity ?? {}) : undefined, 1);
   }
 
-  on(node: Node): readonly Offer[] {
-    const shared = this.#shared.filter(({ reach }) => fitsSelector(reach.nodeSelector, node));
-    return [...(this.#local.get(node.metadata.name ?? '') ?? []), ...shared];
+  /** Returns the devices that a node can use, and the flaws of the pools whose devices are left out. */
+  on(node: Node): { readonly offers: readonly Offer[]; readonly flaws: ReadonlySet<Pool['flaw']> } {
+    const remote = this.#byNode.get('')?.filter(({ offer }) => fitsSelector(offer.reach.nodeSelector, node)) ?? [];
+    const all = [...(this.#byNode.get(node.metadata.name ?? '') ?? []), ...remote].sort((a, b) => a.rank - b.rank);
+    return {
+      offers: all.filter(({ flaw }) => flaw === undefined).map(({ offer }) => offer),
+      flaws: new Set(all.flatMap(({ flaw }) => flaw ?? [])),
+    };
   }
 
-  isFree(offer: Offer): boolean {
-    return (
-      !this.#taken.has(offer) &&
-      [...offer.consumes].every(([counter, amount]) => amount <= (this.#countersLeft.get(counter) ?? 0))
+  isUsed(offer: Offer): boolean {
+    return this.#uses.has(offer);
+  }
+
+  isFree(offer: Offer, share: Share | undefined): boolean {
+    const use = this.#uses.get(offer);
+    if (use === undefined)
+      return [...offer.consumes].every(([counter, amount]) => amount <= (this.#countersLeft.get(counter) ?? 0));
+    if (share === undefined || use.exclusive > 0) return false;
+    return Object.entries(share).every(
+      ([name, amount]) =>
+        (use.consumed.get(name) ?? 0n) + nanosOf(amount) <= nanosOf(offer.device.capacity?.[name]?.value),
     );
   }
 
-  take(offer: Offer): void {
-    this.#taken.add(offer);
-    this.#add(offer.consumes, -1);
+  /** Adds or removes an allocation. A device takes from its pool's counters once, however many it has. */
+  count(offer: Offer, share: Share | undefined, change: 1 | -1): void {
+    const use: Use = this.#uses.get(offer) ?? { count: 0, exclusive: 0, consumed: new Map() };
+    if (use.count === 0 || use.count + change === 0)
+      for (const [counter, amount] of offer.consumes)
+        this.#countersLeft.set(counter, (this.#countersLeft.get(counter) ?? 0) - change * amount);
+    use.count += change;
+    if (share === undefined) use.exclusive += change;
+    for (const [name, amount] of Object.entries(share ?? {}))
+      use.consumed.set(name, (use.consumed.get(name) ?? 0n) + BigInt(change) * nanosOf(amount));
+    if (use.count > 0) this.#uses.set(offer, use);
+    else this.#uses.delete(offer);
   }
-
-  release(offer: Offer): void {
-    this.#taken.delete(offer);
-    this.#add(offer.consumes, 1);
-  }
-
-  #add(amounts: Iterable<readonly [string, number]>, sign: 1 | -1): void {
-    for (const [counter, amount] of amounts)
-      this.#countersLeft.set(counter, (this.#countersLeft.get(counter) ?? 0) + sign * amount);
-  }
-
-  #listFor(nodeName: string | undefined): Offer[] {
-    if (!nodeName) return this.#shared;
-    const offers = this.#local.get(nodeName) ?? [];
-    this.#local.set(nodeName, offers);
-    return offers;
-  }
-}
-
-/** Returns the newest generation of each pool, unless its driver is still publishing it. */
-function currentSlices(slices: readonly ResourceSlice[]): readonly ResourceSlice[] {
-  const pools = new Map<string, ResourceSlice[]>();
-  for (const slice of slices) {
-    const { driver, pool } = slice.spec;
-    const known = pools.get(`${driver} ${pool.name}`) ?? [];
-    const newest = known[0]?.spec.pool.generation;
-    if (newest === undefined || pool.generation > newest) pools.set(`${driver} ${pool.name}`, [slice]);
-    else if (pool.generation === newest) known.push(slice);
-  }
-  return [...pools.values()].filter((pool) => pool.length === pool[0]?.spec.pool.resourceSliceCount).flat();
 }

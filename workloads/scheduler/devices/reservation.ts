@@ -1,67 +1,113 @@
 import type { Node } from '../../../apiserver/api/core/node.ts';
-import type { Pod } from '../../../apiserver/api/core/pod.ts';
+import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
 import { deviceClass } from '../../../apiserver/api/resource/device-class.ts';
 import {
   type AllocationResult,
+  type DeviceRequestAllocationResult,
   type ResourceClaim,
   resourceClaim,
 } from '../../../apiserver/api/resource/resource-claim.ts';
+import { isNotFound, timestamp, unless } from '../../../apiserver/controller-api/calls.ts';
 import type { Tools } from '../../../apiserver/controller-api/record.ts';
 import { conflict } from '../../../apiserver/errors.ts';
+import { isAvailable } from '../../../apiserver/scheme/features.ts';
 import { groupBy } from '../../../apiserver/scheme/lists.ts';
 import { ALLOCATED_FINALIZER, removeConsumers } from '../../controllers/resource/pod-claims.ts';
-import type { ClaimedDevices } from './claims.ts';
+import { type ClaimedDevices, needsPreparation } from './claims.ts';
+import { extendedClaimsOf } from './extended.ts';
 import { type Choice, covers } from './search.ts';
 
 /** Allocates the claims that have no devices yet, and reserves all for the Pod. Errors: ApiError 409 after a change. */
 export async function reserveDevices(
   tools: Tools,
-  { claims, on }: ClaimedDevices,
+  devices: ClaimedDevices,
   { pod, node }: { readonly pod: Pod; readonly node: Node },
 ): Promise<void> {
-  const choices = on(node);
-  if (typeof choices === 'string') return;
+  const { claims, on } = devices;
+  const plan = on(node);
+  if (typeof plan === 'string') return;
+  const choicesOf = (claim: ResourceClaim) => plan.choices.filter(({ alternative }) => alternative.claim === claim);
+  for (const claim of claims)
+    if (!isReservedFor(claim, pod)) await reserveClaim(tools, claim, { pod, node, own: choicesOf(claim) });
+  if (plan.extended === undefined) return;
+  const { claim, requestMappings } = plan.extended;
+  const stored = claims.includes(claim)
+    ? claim
+    : await tools.create<ResourceClaim>(resourceClaim, structuredClone(claim));
+  if (stored !== claim) await reserveClaim(tools, stored, { pod, node, own: choicesOf(claim) });
+  // This field cannot be cleared, so it is set only when the binding follows.
+  if (needsPreparation(devices, node)) return;
+  const record = ({ status }: Pod): void => {
+    status.extendedResourceClaimStatus = { resourceClaimName: stored.metadata.name ?? '', requestMappings };
+  };
+  await tools.update(podShape, pod, record, { subresource: 'status', isBrief: true });
+}
+
+export const isReservedFor = ({ status }: ResourceClaim, { metadata }: Pod): boolean =>
+  status.reservedFor?.some(({ uid }) => uid === metadata.uid) === true;
+
+async function reserveClaim(
+  tools: Tools,
+  claim: ResourceClaim,
+  { pod, node, own }: { readonly pod: Pod; readonly node: Node; readonly own: readonly Choice[] },
+): Promise<void> {
   const { name = '', uid = '' } = pod.metadata;
-  for (const claim of claims) {
-    const own = choices.filter(({ alternative }) => alternative.claim === claim);
-    if (claim.status.allocation === undefined)
-      await tools.update<ResourceClaim>(resourceClaim, claim, ({ metadata }) => {
-        metadata.finalizers = [...new Set([...(metadata.finalizers ?? []), ALLOCATED_FINALIZER])];
-      });
-    const reserve = ({ metadata, status }: ResourceClaim): void => {
-      if (metadata.deletionTimestamp || !same(status.allocation, claim.status.allocation))
-        throw conflict(
-          { group: 'resource.k8s.io', resource: 'resourceclaims' },
-          metadata.name ?? '',
-          'the claim has changed',
-        );
-      status.allocation ??= {
-        devices: { results: own.map(resultOf), config: configOf(tools, claim, own) },
-        nodeSelector: selectorOf(own, node),
-      };
-      if (!status.reservedFor?.some((consumer) => consumer.uid === uid))
-        status.reservedFor = [...(status.reservedFor ?? []), { resource: 'pods', name, uid }];
+  const isTimed = isAvailable(tools.features, { gate: 'DRADeviceBindingConditions' });
+  if (claim.status.allocation === undefined)
+    await tools.update<ResourceClaim>(resourceClaim, claim, ({ metadata }) => {
+      metadata.finalizers = [...new Set([...(metadata.finalizers ?? []), ALLOCATED_FINALIZER])];
+    });
+  const reserve = ({ metadata, status }: ResourceClaim): void => {
+    if (metadata.deletionTimestamp || !same(status.allocation, claim.status.allocation))
+      throw conflict(
+        { group: 'resource.k8s.io', resource: 'resourceclaims' },
+        metadata.name ?? '',
+        'the claim has changed',
+      );
+    status.allocation ??= {
+      devices: { results: own.map((one) => resultOf(one, tools)), config: configOf(tools, claim, own) },
+      nodeSelector: selectorOf(own, node),
+      allocationTimestamp: isTimed ? timestamp(tools.clock.wallMs()) : undefined,
     };
-    await tools.update(resourceClaim, claim, reserve, { subresource: 'status' });
-  }
+    if (!status.reservedFor?.some((consumer) => consumer.uid === uid))
+      status.reservedFor = [...(status.reservedFor ?? []), { resource: 'pods', name, uid }];
+  };
+  await tools.update(resourceClaim, claim, reserve, { subresource: 'status' });
 }
 
 /** Withdraws the reservations of a Pod that fits no node, so that its claims can be allocated elsewhere. */
-export async function releaseDevices(tools: Tools, { claims }: ClaimedDevices, { metadata }: Pod): Promise<void> {
+export async function releaseDevices(tools: Tools, { claims }: ClaimedDevices, pod: Pod): Promise<void> {
   for (const claim of claims)
-    if (claim.status.reservedFor?.some(({ uid }) => uid === metadata.uid))
-      await removeConsumers(tools, claim, [metadata.uid ?? '']);
+    if (isReservedFor(claim, pod) || (claim.status.allocation !== undefined && !claim.status.reservedFor?.length))
+      await removeConsumers(tools, claim, [pod.metadata.uid ?? '']);
 }
 
-const resultOf = ({ alternative: { name, adminAccess, tolerations }, offer: { driver, pool, device } }: Choice) => ({
-  request: name,
-  driver,
-  pool,
-  device: device.name,
-  adminAccess,
-  tolerations,
-});
+/** Returns the claims for extended resources that an earlier attempt has released, or failed to allocate. */
+export const staleClaimsOf = (pod: Pod, tools: Tools): readonly ResourceClaim[] =>
+  extendedClaimsOf(pod, tools).filter((claim) => !isReservedFor(claim, pod));
+
+/** Deletes such claims. Their requests depend on the node, so they are not used again. */
+export async function discardClaims(tools: Tools, claims: readonly ResourceClaim[]): Promise<void> {
+  const unprotect = ({ metadata }: ResourceClaim): void => {
+    metadata.finalizers = (metadata.finalizers ?? []).filter((one) => one !== ALLOCATED_FINALIZER);
+  };
+  for (const claim of claims) {
+    await unless(tools.update(resourceClaim, claim, unprotect), isNotFound);
+    await tools.remove(resourceClaim, claim);
+  }
+}
+
+function resultOf({ alternative, offer }: Choice, { random }: Tools): DeviceRequestAllocationResult {
+  const { name: request, adminAccess, tolerations } = alternative;
+  const { name: device, bindingConditions, bindingFailureConditions } = offer.device;
+  const share = alternative.shareOf(offer);
+  return {
+    ...{ request, driver: offer.driver, pool: offer.pool, device, adminAccess, tolerations },
+    ...{ bindingConditions, bindingFailureConditions },
+    ...(share && { shareID: random.uuid(), consumedCapacity: { ...share } }),
+  };
+}
 
 /** The configuration of the classes comes first, so that the claim's overrides it. */
 function configOf(

@@ -2,14 +2,14 @@ import type { DeviceSubRequest, ResourceClaim } from '../../../apiserver/api/res
 import { sortedJson } from '../../../apiserver/scheme/exact-json.ts';
 import type { Json } from '../../../apiserver/scheme/json.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
-import type { Inventory, Offer } from './inventory.ts';
-import { lookUp } from './selection.ts';
+import type { Inventory } from './inventory.ts';
+import { lookUp, type Offer } from './pools.ts';
+import type { DeviceFilter } from './selection.ts';
 
 /** One way to satisfy a request of a claim. The name of a subrequest is `request/subrequest`. */
-export interface Alternative extends DeviceSubRequest {
+export interface Alternative extends DeviceSubRequest, DeviceFilter {
   readonly claim: ResourceClaim;
   readonly adminAccess?: boolean | undefined;
-  readonly accepts: (offer: Offer) => boolean;
 }
 
 export interface Choice {
@@ -18,7 +18,7 @@ export interface Choice {
 }
 
 /** Source: resource/v1 AllocationResultsMaxSize. */
-const MAX_DEVICES_PER_CLAIM = 32;
+export const MAX_DEVICES_PER_CLAIM = 32;
 
 /**
  * Chooses devices among `offers` for all requests, each given as its alternatives in order of preference. Returns
@@ -33,16 +33,23 @@ export function chooseDevices(
   const chosen: Choice[] = [];
   let steps = 0;
 
+  const isFree = ({ adminAccess, claim, shareOf }: Alternative, offer: Offer): boolean =>
+    adminAccess
+      ? shareOf(offer) !== undefined || !chosen.some((one) => one.offer === offer && one.alternative.claim === claim)
+      : inventory.isFree(offer, shareOf(offer));
+
   const satisfy = (index: number): readonly Choice[] | undefined => {
     const alternatives = requests[index];
     if (alternatives === undefined) return [...chosen];
     for (const alternative of alternatives) {
       checkTime();
-      const { allocationMode, adminAccess, accepts } = alternative;
-      const count = allocationMode === 'All' ? offers.filter(accepts).length : Number(alternative.count ?? 1);
+      const { allocationMode, accepts, toleratesTaints, shareOf } = alternative;
+      // A request for all devices leaves out shared ones that are full, but fails on one that is taken or tainted.
+      const isMeant = (offer: Offer): boolean => accepts(offer) && (!shareOf(offer) || isFree(alternative, offer));
+      const count = allocationMode === 'All' ? offers.filter(isMeant).length : Number(alternative.count ?? 1);
       // Selectors are costly, so the search for a single device evaluates them only until one matches.
       const usable = offers.filter(
-        (offer) => (adminAccess || inventory.isFree(offer)) && (count === 1 || accepts(offer)),
+        (offer) => isFree(alternative, offer) && toleratesTaints(offer) && (count === 1 || accepts(offer)),
       );
       const total = count + chosen.filter((one) => one.alternative.claim === alternative.claim).length;
       const found = count > 0 && total <= MAX_DEVICES_PER_CLAIM && pick(alternative, usable, count, index);
@@ -58,20 +65,20 @@ export function chooseDevices(
     index: number,
   ): readonly Choice[] | undefined => {
     if (count === 0) return satisfy(index + 1);
-    const isExclusive = !alternative.adminAccess;
+    const isCounted = !alternative.adminAccess;
     for (const [i, offer] of usable.entries()) {
       if (!alternative.accepts(offer)) continue;
       if (usable.length - i < count || ++steps > WORKLOAD_LIMITS.deviceSearchSteps) break;
       checkTime();
-      if ((isExclusive && !inventory.isFree(offer)) || !meetsConstraints({ alternative, offer }, chosen)) continue;
+      if (!isFree(alternative, offer) || !meetsConstraints({ alternative, offer }, chosen)) continue;
       chosen.push({ alternative, offer });
-      if (isExclusive) inventory.take(offer);
+      if (isCounted) inventory.count(offer, alternative.shareOf(offer), 1);
       try {
         const found = pick(alternative, usable.slice(i + 1), count - 1, index);
         if (found !== undefined) return found;
       } finally {
         chosen.pop();
-        if (isExclusive) inventory.release(offer);
+        if (isCounted) inventory.count(offer, alternative.shareOf(offer), -1);
       }
     }
     return undefined;

@@ -6,47 +6,48 @@ import { EvaluationError } from '../../../apiserver/cel/errors.ts';
 import { compileExpression, type Program } from '../../../apiserver/cel/program.ts';
 import { STRING } from '../../../apiserver/cel/types.ts';
 import { Table, type Value } from '../../../apiserver/cel/values.ts';
-import { ownOf } from '../../../apiserver/scheme/json.ts';
+import { type Features, isAvailable } from '../../../apiserver/scheme/features.ts';
+import { memoize } from '../../lookups.ts';
 import { tolerates } from '../node-match.ts';
-import { amountOf } from '../requests.ts';
-import type { Offer } from './inventory.ts';
+import { type Share, shareOf } from './capacity.ts';
+import type { Offer } from './pools.ts';
 
 /** Other effects, also those of later releases, do not prevent an allocation. */
 const REPELLING = ['NoSchedule', 'NoExecute'];
 
-/** Returns a function that reports whether a device suits a request. It throws the errors of CEL and `checkTime`. */
+/** How a request relates to each device. */
+export interface DeviceFilter {
+  /** Reports whether the device suits the request. Throws the errors of CEL and `checkTime`. */
+  readonly accepts: (offer: Offer) => boolean;
+  readonly toleratesTaints: (offer: Offer) => boolean;
+  /** Returns what the request consumes of a device that it accepts; undefined if the device is not shared. */
+  readonly shareOf: (offer: Offer) => Share | undefined;
+}
+
 export function deviceFilter(
   { selectors = [], tolerations, capacity }: Pick<DeviceSubRequest, 'selectors' | 'tolerations' | 'capacity'>,
   classSelectors: readonly DeviceSelector[],
-  checkTime: () => void,
-): (offer: Offer) => boolean {
+  { checkTime, features }: { readonly checkTime: () => void; readonly features: Features },
+): DeviceFilter {
   const expressions = [...classSelectors, ...selectors].flatMap(({ cel }) => cel?.expression ?? []);
   const programs: Program[] = [];
-  const suits = (offer: Offer): boolean =>
-    // Allocating such a device needs a wait for its driver, which this scheduler does not do.
-    offer.device.bindingConditions === undefined &&
-    offer.taints().every((taint) => !REPELLING.includes(taint.effect) || tolerates(tolerations, taint)) &&
-    Object.entries(capacity?.requests ?? {}).every(
-      ([name, amount]) =>
-        amountOf(amount) >= 0 &&
-        amountOf(amount) <= amountOf(lookUp(offer.device.capacity, offer.driver, name)?.value ?? '0'),
-    ) &&
+  const mayShare = isAvailable(features, { gate: 'DRAConsumableCapacity' });
+  const mayWait = isAvailable(features, { gate: 'DRADeviceBindingConditions' });
+  const consumed = memoize((offer: Offer) => shareOf(offer, capacity));
+  const accepts = (offer: Offer): boolean =>
+    (mayWait || !offer.device.bindingConditions?.length) &&
+    consumed(offer) !== undefined &&
     expressions.every((expression, i) => {
       checkTime();
       return selects((programs[i] ??= compileDeviceExpression(expression)), offer);
     });
-  const known = new Map<Offer, boolean>();
-  return (offer) => {
-    const result = known.get(offer) ?? suits(offer);
-    known.set(offer, result);
-    return result;
+  return {
+    accepts: memoize(accepts),
+    toleratesTaints: memoize((offer: Offer) =>
+      offer.taints().every((taint) => !REPELLING.includes(taint.effect) || tolerates(tolerations, taint)),
+    ),
+    shareOf: (offer) => (mayShare && offer.device.allowMultipleAllocations ? consumed(offer) : undefined),
   };
-}
-
-/** Returns an attribute or a capacity. A name without a domain is in the domain of the driver. */
-export function lookUp<T>(entries: Readonly<Record<string, T>> = {}, driver: string, name: string): T | undefined {
-  const short = name.startsWith(`${driver}/`) ? name.slice(driver.length + 1) : name;
-  return ownOf(entries, short) ?? ownOf(entries, `${driver}/${short}`);
 }
 
 function selects(program: Program, { driver, device }: Offer): boolean {
