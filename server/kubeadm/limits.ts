@@ -34,8 +34,9 @@ export const ADOPT_LIMITS = {
   askMs: 40_000,
   askAttempts: 3,
   askPauseMs: 200,
-  /** How often an object is compared before a difference counts. */
-  objectAttempts: 3,
+  /** How often something that differs is compared, and the time that the servers' caches get before an aspect's repetition. */
+  compareAttempts: 3,
+  comparePauseMs: 500,
   /** After so many objects without an answer, the rest of their resource is reported as not compared. */
   failedObjects: 10,
   /** How many tokens of --token-auth-file are tried, and the lifetime of a service account's, which is the shortest. */

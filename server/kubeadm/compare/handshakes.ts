@@ -38,18 +38,26 @@ export async function compareHandshakes(addresses: Pair<Address>, options: Hands
       ...(added.length > 0 && aspect !== 'names' ? [`only Keelson has ${listSome(added)}`] : []),
     ].join('; ');
     if (message === '') continue;
-    if (aspect === 'cipher-suites' && lost.length === 0 && !restrictsSuites) report.note(`tls/${aspect}`, message);
+    // A master's key has the type of the CA's, which every client verifies already.
+    const isHarmless =
+      aspect === 'key-type' ||
+      (aspect === 'cipher-suites' && without(lost.map(forAnyKey), own[aspect].map(forAnyKey)).length === 0);
+    if (isHarmless && !restrictsSuites) report.note(`tls/${aspect}`, message);
     else report.differ(`tls/${aspect}`, message);
   }
 }
 
+const forAnyKey = (suite: string): string => suite.replace(/-(?:RSA|ECDSA)-/, '-');
+
 async function probe(address: Address, serverNames: readonly string[]): Promise<Offer> {
   const usual = await shakeHands(address, {});
   if (usual?.certificate === undefined) throw new Error(`port ${address.port} rejects a usual handshake`);
-  const { publicKey, subjectAltName = '' } = usual.certificate;
+  const { publicKey, subjectAltName = '', fingerprint256 } = usual.certificate;
+  // If an offer does not fit its key, a kube-apiserver falls back to its loopback certificate, which no client trusts.
+  const isTrusted = (handshake?: Handshake): boolean => handshake?.certificate?.fingerprint256 === fingerprint256;
   const versions: string[] = [];
   for (const version of VERSIONS)
-    if (await shakeHands(address, { minVersion: version, maxVersion: version })) versions.push(version);
+    if (isTrusted(await shakeHands(address, { minVersion: version, maxVersion: version }))) versions.push(version);
   const sni: string[] = [];
   for (const name of serverNames) {
     const named = await shakeHands(address, { servername: name.replace('*', 'any') });
@@ -57,7 +65,7 @@ async function probe(address: Address, serverNames: readonly string[]): Promise<
   }
   return {
     versions,
-    'cipher-suites': await listSuites(address),
+    'cipher-suites': (await trySuites(address)).filter(isTrusted).map(({ suite }) => suite),
     protocols: [usual.protocol],
     'key-type': [
       `an ${publicKey.asymmetricKeyType === 'ec' ? 'ECDSA' : publicKey.asymmetricKeyType?.toUpperCase()} key`,
@@ -70,14 +78,15 @@ async function probe(address: Address, serverNames: readonly string[]): Promise<
   };
 }
 
-/** Lists the suites of TLS 1.2, by withdrawing each one that the server chooses. Those of TLS 1.3 are fixed. */
-async function listSuites(address: Address): Promise<readonly string[]> {
-  const suites: string[] = [];
+/** Tries all suites of TLS 1.2, by withdrawing each one that the server chooses. Those of TLS 1.3 are fixed. */
+async function trySuites(address: Address): Promise<readonly Handshake[]> {
+  const handshakes: Handshake[] = [];
   for (;;) {
+    const suites = handshakes.map(({ suite }) => suite);
     const ciphers = [ALL_SUITES, ...suites.map((suite) => `-${suite}`)].join(':');
     const chosen = await shakeHands(address, { ciphers, minVersion: 'TLSv1.2', maxVersion: 'TLSv1.2' });
-    if (chosen === undefined || suites.includes(chosen.suite)) return suites;
-    suites.push(chosen.suite);
+    if (chosen === undefined || suites.includes(chosen.suite)) return handshakes;
+    handshakes.push(chosen);
   }
 }
 

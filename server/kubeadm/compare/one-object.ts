@@ -24,16 +24,18 @@ export interface Verdict {
 
 type ObjectAnswer = Answer<StoredObject>;
 
-const CHANGING: Verdict = { type: 'changing', text: 'it changed during each attempt' };
+const CHANGING: Verdict = { type: 'changing', text: 'it kept changing' };
 
 /** Reads and updates an object on both servers. Returns undefined if they agree, or the object no longer exists. */
 export async function compareObject(servers: Pair, path: string): Promise<Verdict | undefined> {
-  for (let attempt = 1; ; attempt++) {
+  const differences: Verdict[] = [];
+  for (let attempt = 0; attempt < ADOPT_LIMITS.compareAttempts; attempt++) {
     const verdict = await compareOnce(servers, path);
-    // A difference may come from a concurrent change, also of another object that admission reads.
-    const isFinal = verdict === undefined || verdict.isUnanswered || verdict.type === 'added';
-    if (isFinal || attempt === ADOPT_LIMITS.objectAttempts) return verdict;
+    if (verdict === undefined || verdict.isUnanswered || verdict.type === 'added') return verdict;
+    if (verdict !== CHANGING) differences.push(verdict);
   }
+  // A single difference may come from a concurrent change, also of another object that admission reads.
+  return differences[1] ?? CHANGING;
 }
 
 /** Updates an object only on Keelson. A rejection says nothing then, unless it comes from the store's limit. */
@@ -83,6 +85,8 @@ function judge(
   const { real, own } = answers;
   if (!isDefinite(real))
     return { type: 'failed', text: `the kube-apiserver's ${type} gives ${describeAnswer(real)}`, isUnanswered: true };
+  // If two rules reject an update, it does not matter which one is first.
+  if (type === 'update' && !isSuccess(real) && !isSuccess(own) && isDefinite(own)) return undefined;
   if (real.status !== own.status) {
     const text = `the kube-apiserver gives ${describeAnswer(real)}, and Keelson ${describeAnswer(own)}`;
     return { type, text, isUnanswered: !isDefinite(own) };
@@ -93,16 +97,25 @@ function judge(
       changes.filter(({ before }) => (before === undefined) === isAdded).map(({ path }) => path),
       ignored,
     );
-  if (paths(false).length > 0) return { type, text: `Keelson changes or drops ${listSome(paths(false))}` };
+  const losesApplier = without(appliersOf(real), appliersOf(own)).length > 0;
+  const lost = [...paths(false), ...(losesApplier ? ['metadata.managedFields'] : [])];
+  if (lost.length > 0) return { type, text: `Keelson changes or drops ${listSome(lost)}` };
   return paths(true).length > 0 ? { type: 'added', text: `Keelson adds ${listSome(paths(true))}` } : undefined;
 }
 
 const changesOf = ({ real, own }: Pair<ObjectAnswer>): ReturnType<typeof changesBetween> =>
   changesBetween(normalize(real), normalize(own));
 
-/** Clients see null as an absent field. Of the managed fields only the managers count, not their times. */
-function normalize({ body }: ObjectAnswer): StoredObject {
-  const managers = body.metadata?.managedFields?.map(({ manager }) => manager).sort();
-  const object = { ...body, metadata: { ...body.metadata, managers } };
-  return JSON.parse(JSON.stringify(object, (_, value: unknown) => value ?? undefined)) as StoredObject;
-}
+/**
+ * Returns the managers whose next apply depends on their entry. No client can rely on the other entries: a
+ * kube-apiserver merges old ones, and drops those of a version that it cannot convert.
+ */
+const appliersOf = ({ body }: ObjectAnswer): readonly string[] =>
+  (body.metadata?.managedFields ?? []).flatMap(({ operation, manager = '' }) => (operation === 'Apply' ? manager : []));
+
+/** Removes the values that clients decode like an absent field. Other empty objects, such as selectors, have a meaning. */
+const normalize = ({ body }: ObjectAnswer): StoredObject =>
+  JSON.parse(JSON.stringify(body), (name, value: unknown) => {
+    const mayBeEmpty = Array.isArray(value) || (typeof value === 'object' && ['metadata', 'status'].includes(name));
+    return value === null || (mayBeEmpty && Object.keys(value).length === 0) ? undefined : value;
+  }) as StoredObject;

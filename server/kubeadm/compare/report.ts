@@ -1,4 +1,6 @@
-import type { Findings } from '../findings.ts';
+import { setTimeout as pause } from 'node:timers/promises';
+import { Findings } from '../findings.ts';
+import { ADOPT_LIMITS } from '../limits.ts';
 
 /** Records the results of a comparison as findings. */
 export class Report {
@@ -8,6 +10,26 @@ export class Report {
   constructor(findings: Findings, { isSameRelease }: { readonly isSameRelease: boolean }) {
     this.#findings = findings;
     this.#isSameRelease = isSameRelease;
+  }
+
+  /**
+   * Repeats a comparison until it finds no blocker, or the same ones twice, and records only its last run. The cluster
+   * is in use, so a CRD, role, token or certificate may change between the requests to the two servers.
+   */
+  async confirm<T>(compare: (report: Report) => Promise<T>, pauseMs: number = ADOPT_LIMITS.comparePauseMs): Promise<T> {
+    for (let attempt = 1, previous = ''; ; attempt++) {
+      const draft = new Findings();
+      const result = await compare(new Report(draft, { isSameRelease: this.#isSameRelease }));
+      const names = draft.blockers.map(({ name }) => name).join();
+      if (names === '' || names === previous || attempt === ADOPT_LIMITS.compareAttempts) {
+        for (const { name, subject, message } of draft.all)
+          if (name === undefined) this.note(subject, message);
+          else this.differ(name, message);
+        return result;
+      }
+      previous = names;
+      await pause(pauseMs);
+    }
   }
 
   /** Records a difference that the user must accept. */

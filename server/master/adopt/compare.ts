@@ -13,7 +13,7 @@ import { compareHandshakes } from '../../kubeadm/compare/handshakes.ts';
 import { type Identities, issueChecker, listCertificates, listTokens } from '../../kubeadm/compare/identities.ts';
 import { compareObjects, type Known } from '../../kubeadm/compare/objects.ts';
 import { Report } from '../../kubeadm/compare/report.ts';
-import { describeAnswer, isSuccess, Server } from '../../kubeadm/compare/servers.ts';
+import { describeAnswer, isSuccess, onBoth, Server } from '../../kubeadm/compare/servers.ts';
 import { compareStoreAccess } from '../../kubeadm/compare/store-access.ts';
 import type { Findings } from '../../kubeadm/findings.ts';
 import { ACTIVE } from '../../kubeadm/manifests.ts';
@@ -36,7 +36,7 @@ export interface Compared {
 }
 
 type Aspect = 'discovery' | 'tls' | 'api' | 'store';
-type Step = readonly [Aspect, compare: () => Promise<void>];
+type Step = readonly [Aspect, compare: (report: Report) => Promise<void>];
 
 /** What was compared, whether or not it differed. */
 export interface Coverage {
@@ -108,20 +108,24 @@ async function meet(
 }
 
 async function compareAll(comparison: Comparison): Promise<Coverage> {
-  const { kubeadm, pki, trial, store, real, report } = comparison;
+  const { kubeadm, pki, trial, store, real } = comparison;
   const nodes = await real?.server.ask<{ items: { metadata: { name: string } }[] }>({ path: '/api/v1/nodes?limit=1' });
   const node = nodes?.body.items?.[0]?.metadata.name ?? 'node';
   const identities = listCertificates(kubeadm.apiServer.flags, { pki, node });
   const steps: readonly Step[] = [
     ...(real === undefined ? [] : listApiSteps({ ...comparison, real }, { identities, node })),
-    ['store', () => compareStoreAccess({ real: store.access, own: trial.member }, { identities, report })],
+    ['store', (report) => compareStoreAccess({ real: store.access, own: trial.member }, { identities, report })],
   ];
   const aspects: Aspect[] = [];
-  for (const [aspect, compare] of steps)
-    await compare().then(
-      () => aspects.push(aspect),
-      (error: unknown) => report.fail(aspect, messageOf(error)),
+  for (const [aspect, compare] of steps) {
+    const isCompared = await comparison.report.confirm((report) =>
+      compare(report).then(
+        () => true,
+        (error: unknown) => report.fail(aspect, messageOf(error)),
+      ),
     );
+    if (isCompared) aspects.push(aspect);
+  }
   return { aspects, objects: await compareStored(comparison) };
 }
 
@@ -129,14 +133,14 @@ async function compareAll(comparison: Comparison): Promise<Coverage> {
 const EXTERNAL_TOKENS = ['oidc-issuer-url', 'authentication-config', 'authentication-token-webhook-config-file'];
 
 function listApiSteps(
-  { kubeadm, pki, trial, real, own, report }: Comparison & { readonly real: Known },
+  { kubeadm, pki, trial, real, own }: Comparison & { readonly real: Known },
   { identities: certificates, node }: { readonly identities: Identities; readonly node: string },
 ): readonly Step[] {
   const { flags } = kubeadm.apiServer;
   const servers = { real: real.server, own: own.server };
   const serverNames = trial.settings.named.flatMap(({ names }) => names);
-  const tls = { serverNames, restrictsSuites: flags.has('tls-cipher-suites'), report };
-  const compareAccess = async (): Promise<void> => {
+  const tls = { serverNames, restrictsSuites: flags.has('tls-cipher-suites') };
+  const compareAccess = async (report: Report): Promise<void> => {
     const identities = new Map([...certificates, ...(await listTokens(servers, flags, report))]);
     const dropsFrontProxy = pki.replaced.includes('requestheader-client-ca-file');
     await compareApiAccess(servers, { identities, node, dropsFrontProxy, report });
@@ -144,8 +148,8 @@ function listApiSteps(
       report.skip('api/external-tokens', 'no token of an OIDC issuer or of a webhook is at hand');
   };
   return [
-    ['discovery', async () => compareDiscovery({ real: real.discovered, own: own.discovered }, report)],
-    ['tls', () => compareHandshakes({ real: real.server.address, own: own.server.address }, tls)],
+    ['discovery', async (report) => compareDiscovery(await onBoth(servers, discover), report)],
+    ['tls', (report) => compareHandshakes({ real: real.server.address, own: own.server.address }, { ...tls, report })],
     ['api', compareAccess],
   ];
 }

@@ -9,6 +9,7 @@ import { eventually, output } from '../../kit/process.ts';
 import type { TrialNode } from '../trial-node.ts';
 import { ADOPT, assertRejected, startKeelson, Writer, workloadOf } from './adoption-kit.ts';
 import { joinNode, startKubeadmCluster, untilReady } from './cluster.ts';
+import { HISTORY } from './history.ts';
 
 const folder = await temporaryFolder();
 const network = await createNetwork(3);
@@ -65,6 +66,7 @@ async function assertUndisturbed(name: string): Promise<void> {
 before(async () => {
   node = await joinNode(network, m1);
   await deploy({ web: 'Deployment', db: 'StatefulSet', agent: 'DaemonSet' });
+  await output(m1.shell(HISTORY));
   workloads = await listWorkloads();
   token = (await kubectl('create token default')).trim();
 });
