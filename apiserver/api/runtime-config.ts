@@ -42,27 +42,37 @@ export function parseRuntimeConfig(flag: string): RuntimeConfig | string {
 }
 
 /**
- * The built-in kinds that are served. Versions that Kubernetes has dropped are only served when the flag asks for them.
+ * The built-in kinds that are served. Versions that Kubernetes has dropped are only served when the flag names them,
+ * because charts choose them if discovery lists them.
  */
 export function servedVersions(
   current: readonly ResourceDefinition[],
   config: RuntimeConfig,
 ): readonly ResourceDefinition[] {
   return [
-    ...current.filter((definition) => NEEDED.includes(definition.group) || isServed(definition, config, true)),
-    ...OLD_VERSIONS.filter((definition) => isServed(definition, config, false)),
+    ...current.filter((definition) => NEEDED.includes(definition.group) || isServed(definition, config)),
+    ...OLD_VERSIONS.filter((definition) => switchOf(definition, config) === true),
   ];
 }
 
 /** Reports whether clients may use a kind that the server has. */
 export const isExposed = (definition: ResourceDefinition, config: RuntimeConfig): boolean =>
-  !definition.builtIn || isServed(definition, config, true);
+  !definition.builtIn || isServed(definition, config);
 
-function isServed({ group, version, plural }: ResourceDefinition, config: RuntimeConfig, byDefault: boolean): boolean {
-  let served = byDefault;
-  for (const [key, form] of MATCHERS) if (form.test(version)) served = config.get(key) ?? served;
-  // A key that names only a group can only disable versions.
-  if (config.get(group) === false) served = false;
-  served = config.get(`${group}/${version}`) ?? served;
-  return config.get(`${group}/${version}/${plural}`) ?? served;
+/** Returns the keys that enable something which is not served. `current` has the kinds of the served release. */
+export function unservedKeys(current: readonly ResourceDefinition[], config: RuntimeConfig): readonly string[] {
+  const known = [...current, ...OLD_VERSIONS].map(({ group, version, plural }) => `${group}/${version}/${plural}/`);
+  return [...config.keys()].filter(
+    (key) => config.get(key) && key !== 'api/ga' && !known.some((path) => path.startsWith(`${key}/`)),
+  );
 }
+
+function isServed(definition: ResourceDefinition, config: RuntimeConfig): boolean {
+  let served = true;
+  for (const [key, form] of MATCHERS) if (form.test(definition.version)) served = config.get(key) ?? served;
+  // A key that names only a group can only disable versions.
+  return switchOf(definition, config) ?? (served && config.get(definition.group) !== false);
+}
+
+const switchOf = ({ group, version, plural }: ResourceDefinition, config: RuntimeConfig): boolean | undefined =>
+  config.get(`${group}/${version}/${plural}`) ?? config.get(`${group}/${version}`);

@@ -11,8 +11,9 @@ import { NodePorts } from '../allocation/node-ports.ts';
 import { serviceClaims } from '../allocation/service-claims.ts';
 import { DEFAULT_SERVICE_NETWORK } from '../allocation/service-network.ts';
 import { builtInResources } from '../api/built-ins.ts';
+import { withMissingWarnings } from '../api/gates/missing.ts';
 import { withoutFeatures } from '../api/gates/switch-off.ts';
-import { servedVersions } from '../api/runtime-config.ts';
+import { servedVersions, unservedKeys } from '../api/runtime-config.ts';
 import { AuditLog } from '../audit/audit-log.ts';
 import { buildAuthentication } from '../authn/build.ts';
 import { legacyTokenUse } from '../authn/legacy-token-use.ts';
@@ -38,7 +39,7 @@ import { clusterLookup, clusterNamespaces, createSecretLabelWriter, systemSecret
 import { collectorGuard } from '../past/collector-guard.ts';
 import { keepSampling } from '../past/sampling.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
-import { DEFAULT_FEATURES } from '../scheme/features.ts';
+import { DEFAULT_FEATURES, isAvailable } from '../scheme/features.ts';
 import { buildAggregation, exportAvailability } from './aggregation.ts';
 import { buildAuthorization } from './authorization.ts';
 import { healthChecks } from './health-checks.ts';
@@ -171,6 +172,9 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
     isRootCaFallback,
     tokenKey: serviceAccounts.signing,
   });
+  const released = kinds.filter(({ availability = {} }) => isAvailable(features, availability));
+  const versions = unservedKeys(released, settings.runtimeConfig ?? new Map());
+  if (versions.length > 0) logger.warn({ versions }, '--runtime-config enables versions that are not served');
   const addedKinds = settings.extension?.kinds(client) ?? [];
   catalog.replace(
     [],
@@ -178,7 +182,7 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
       ...withoutFeatures(
         servedVersions(withEventTtl(kinds, settings.tuning?.eventTtlSeconds), settings.runtimeConfig ?? new Map()),
         features,
-      ),
+      ).map((kind) => withMissingWarnings(kind, settings.controllers)),
       ...addedKinds,
     ],
   );

@@ -9,7 +9,7 @@ export interface GateFacts {
   /** One `GateState` for each of `RELEASES`. The last one also holds in all later releases. */
   readonly life: string;
   /**
-   * Absent if Keelson implements both values. `fixed`: only the release's default is accepted. `ignored`: both values
+   * Absent if the gate can be switched. `fixed`: only the release's default is accepted. `ignored`: both values
    * are accepted and have no effect.
    */
   readonly support?: 'fixed' | 'ignored';
@@ -125,8 +125,7 @@ const OTHER_GATES = {
     '.-': 'MutablePVNodeAffinity TaintTolerationComparisonOperators UserNamespacesHostNetworkSupport',
     '.--.': 'GangScheduling',
     '..+': 'ServiceCIDRStatusFieldWiping',
-    '..-': `DRAResourcePoolStatus DRAWorkloadResourceClaims NativeHistograms ShardedListAndWatch
-      TopologyAwareWorkloadScheduling`,
+    '..-': `DRAResourcePoolStatus DRAWorkloadResourceClaims ShardedListAndWatch TopologyAwareWorkloadScheduling`,
     '..-.': 'WorkloadAwarePreemption',
     '...-': `CompositePodGroup DRAFractionalCapacityRange InPlacePodVerticalScalingMemoryBackedVolumes
       NodeLifecycleConditions PodGroupPreemptionPolicy StatefulSetRecreateStrategy`,
@@ -186,7 +185,7 @@ const OTHER_GATES = {
       StaleControllerConsistencyStatefulSet UnlockWhileProcessingFIFO`,
     '..+T': 'PLEGOnDemandRelist',
     '..-': 'ControllerManagerReleaseLeaderElectionLockOnExit CRIListStreaming PodLevelResourceManagers',
-    '..-+': 'PodsAPI',
+    '..-+': 'NativeHistograms PodsAPI',
     '...+': `EtcdRangeStream HPAOptimizedSelectorStore HugepageAwareEviction KubeProxyIPVS NFTablesNetlink
       NodeControllerLeaseCircuitBreaker PodLevelResourcesFixKubeletQOSClass StaleControllerConsistencyHPA
       WebhookRoundTripLoadBalancing`,

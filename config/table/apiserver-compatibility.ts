@@ -67,7 +67,7 @@ export const KUBE_COMPATIBILITY: SettingsTable = settingsSection(
     ...only('kubelet-port', 'a kubelet is reached at the port in the status of its Node', '10250'),
     ...only('storage-backend', 'the store speaks etcd v3', 'etcd3'),
     ...only('insecure-port', 'the API is served only with TLS', '0'),
-    ...only('admission-control', 'use --enable-admission-plugins and --disable-admission-plugins'),
+    ...only('admission-control', 'use --enable-admission-plugins and --disable-admission-plugins', ''),
     ...only('authorization-policy-file', 'ABAC is not implemented; use RBAC'),
     ...only('egress-selector-config-file', 'nodes and webhooks are reached directly'),
     ...only('service-account-signing-endpoint', 'use --service-account-signing-key-file'),

@@ -1,6 +1,6 @@
 /** The feature gates and API versions that a cluster has switched on or off. */
 import { KINDS } from '../../apiserver/api/kinds.ts';
-import { parseRuntimeConfig, servedVersions } from '../../apiserver/api/runtime-config.ts';
+import { parseRuntimeConfig, unservedKeys } from '../../apiserver/api/runtime-config.ts';
 import { ALL_GATES, isOnByDefault } from '../../apiserver/scheme/gates.ts';
 import type { Release } from '../../apiserver/scheme/releases.ts';
 import { gateProblems, readGates } from '../../config/apiserver/kube-gates.ts';
@@ -49,10 +49,8 @@ export function checkApiVersions({ apiServer, findings }: Target): void {
   const config = parseRuntimeConfig(apiServer.flags.get('runtime-config') ?? '');
   // The check of the settings reports a malformed flag.
   if (typeof config === 'string') return;
-  const served = servedVersions(KINDS, config).map(({ group, version, plural }) => `${group}/${version}/${plural}/`);
-  for (const [key, isEnabled] of config) {
-    const isOptional = /^api\/(?:all|alpha|beta)$|\/v\d+(?:alpha|beta)\d/.test(key);
-    if (isEnabled && isOptional && !served.some((path) => path.startsWith(`${key}/`)))
+  for (const key of unservedKeys(KINDS, config)) {
+    if (/^api\/(?:all|alpha|beta)$|\/v\d+(?:alpha|beta)\d/.test(key))
       findings.differ(
         `kube-apiserver/${key}`,
         '--runtime-config enables versions that Keelson does not serve; move their clients and files to stable ones',

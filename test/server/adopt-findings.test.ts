@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { KINDS } from '../../apiserver/api/kinds.ts';
 import { describeFinding, Findings } from '../../server/kubeadm/findings.ts';
+import { MissingFeatureUsers } from '../../server/kubeadm/missing-features.ts';
 
 test('only a named finding can be accepted, and only by its whole name', () => {
   const findings = new Findings(['tls/versions', 'etcd', 'update', 'api/a_b_c']);
@@ -25,3 +27,16 @@ test("an accepted name that only resembles a blocker's is pointed out", () => {
   ]);
   assert.equal(findings.blockers.length, 3);
 });
+
+for (const [kept, expected] of [
+  ['kube-scheduler', /^feature\/VolumeRecycling: persistentvolumes\/v1 and 1 more: Keelson lacks [^,]*$/],
+  ['kube-controller-manager', /^$/],
+] as const)
+  test(`the blockers for a missing feature if ${kept} keeps running`, () => {
+    const [users, findings] = [new MissingFeatureUsers([kept]), new Findings()];
+    for (const kind of KINDS)
+      for (const [i, persistentVolumeReclaimPolicy] of ['Retain', 'Recycle', 'Recycle'].entries())
+        users.add(kind, () => ({ metadata: { name: `v${i}` }, spec: { persistentVolumeReclaimPolicy } }));
+    users.writeTo(findings);
+    assert.match(findings.blockers.map(({ name, message }) => `${name}: ${message}`).join(), expected);
+  });

@@ -14,6 +14,7 @@ import { using } from '../../host/wait.ts';
 import { Findings } from '../../kubeadm/findings.ts';
 import { ADOPT_LIMITS } from '../../kubeadm/limits.ts';
 import { isReplaced, isSetAside } from '../../kubeadm/manifests.ts';
+import { MissingFeatureUsers } from '../../kubeadm/missing-features.ts';
 import { valuesIn } from '../../kubeadm/stored-values.ts';
 import { reasonOf } from '../../process/connection.ts';
 import { readProgress } from '../state/adoption.ts';
@@ -87,7 +88,7 @@ async function checkData(etcd: KvClientOptions, check: Omit<Check, 'objects'>): 
 
 async function checkObjects(
   kv: KvClient,
-  { kubeadm: { settings, release }, findings }: Omit<Check, 'objects'>,
+  { kubeadm: { settings, release, kept }, findings }: Omit<Check, 'objects'>,
 ): Promise<number> {
   const options = findings.attempt('objects', () => ({
     prefix: storePrefix(settings['etcd-prefix'] ?? '/registry'),
@@ -95,12 +96,15 @@ async function checkObjects(
     transformerOf: readTransformers(settings['encryption-provider-config'] ?? ''),
   }));
   if (options === undefined) return 0;
+  const users = new MissingFeatureUsers(kept);
   const result = await checkStore(valuesIn(kv), options, (versions, value) => {
     const [stored] = versions;
-    if (stored.storagePath === 'minions')
-      checkKubelet(objectFromStore(stored, stored, value, 0) as unknown as Node, release, findings);
+    const read = () => objectFromStore(stored, stored, value, 0);
+    users.add(stored, read);
+    if (stored.storagePath === 'minions') checkKubelet(read() as unknown as Node, release, findings);
     return checkObject(versions, value);
   });
+  users.writeTo(findings);
   for (const { key, problem, reason, fields = [] } of result.findings) {
     const message = [problem, reason, ...fields].join(': ');
     if (problem === 'unreadable' || problem === 'unknown-fields') findings.block(key, message);

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { parseRuntimeConfig } from '../../../apiserver/api/runtime-config.ts';
+import { KINDS } from '../../../apiserver/api/kinds.ts';
+import { parseRuntimeConfig, servedVersions } from '../../../apiserver/api/runtime-config.ts';
 import { startWholeServer, type WholeServer } from '../kit/server.ts';
 
 const configOf = (flag: string) => {
@@ -20,6 +21,23 @@ describe('--runtime-config', () => {
         ['api/beta', false],
       ],
     );
+  });
+
+  it('brings back no removed version with a wildcard', () => {
+    assert.equal(servedVersions(KINDS, configOf('api/all=true,api/beta=true')).length, KINDS.length);
+  });
+
+  it('names the enabled versions that are not served at the start', async () => {
+    const versions = ['api/all', 'resource.k8s.io/v1beta1', 'storagemigration.k8s.io/v1', 'apps/v1/ships'];
+    const logged: unknown[] = [];
+    const logger = {
+      info: () => undefined,
+      error: () => undefined,
+      warn: (fields: unknown) => void logged.push(fields),
+    };
+    const runtimeConfig = configOf(`${versions},api/ga,v1,batch,batch/v1beta1,api/alpha=false`);
+    await (await startWholeServer({ runtimeConfig, logger })).close();
+    assert.deepEqual(logged[0], { versions });
   });
 
   describe('older versions', () => {

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { request } from 'node:https';
+import { text } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
 import { clientChains } from '../../../pki/client-chain.ts';
 import { Authority, type IssueOptions, NO_OPENSSL, pemOf } from '../../kit/authority.ts';
@@ -18,7 +20,12 @@ describe("a front proxy's certificate", { skip: NO_OPENSSL }, () => {
     const root = await Authority.create(folder.path, 'root');
     const intermediate = await root.intermediate(folder.path, 'intermediate');
     issuers = { root, intermediate, stranger: await Authority.create(folder.path, 'stranger') };
-    const headers = { usernameHeaders: ['X-Who'], uidHeaders: [], groupHeaders: ['X-Teams'], extraHeaderPrefixes: [] };
+    const headers = {
+      usernameHeaders: ['X-Who'],
+      uidHeaders: ['X-Id'],
+      groupHeaders: ['X-Teams'],
+      extraHeaderPrefixes: [],
+    };
     server = await startWholeServer({
       requestHeaders: { clientCaPem: await readFile(root.ca, 'utf8'), allowedNames: ['front'], ...headers },
       trustsFrontProxies: true,
@@ -51,6 +58,15 @@ describe("a front proxy's certificate", { skip: NO_OPENSSL }, () => {
       });
       assert.equal(status, code);
     });
+
+  it("vouches for the user's UID", async () => {
+    const { cert, key } = await pemOf(await issuers.root.issue('uid', { commonName: 'front' }));
+    const headers = { 'x-who': 'ada', 'x-id': '7', 'x-teams': 'system:masters', 'content-type': 'application/json' };
+    const options = { ca: server.tls.ca, key, cert, headers, method: 'POST', agent: false };
+    const sent = request(`${server.url}/apis/authentication.k8s.io/v1/selfsubjectreviews`, options).end('{}');
+    const [response] = await once(sent, 'response');
+    assert.match(await text(response), /"uid":"7"/);
+  });
 
   const read = async (path: string) => new X509Certificate(await readFile(path));
 

@@ -39,13 +39,13 @@ after(() => Promise.all([server.close(), adapter.close()]));
 let count = 0;
 
 /** Creates an autoscaler with a target of its own, and returns the result of its first evaluation. */
-async function evaluate(metrics: readonly object[], { replicas = 1, isKept = false } = {}) {
+async function evaluate(metrics: readonly object[], { replicas = 1, isKept = false, spec = {} } = {}) {
   const name = `web-${++count}`;
   const template = { metadata: { labels: { app: 'web' } }, spec: { containers: [{ name: 'main', image: 'x' }] } };
   await create('/api/v1/namespaces/default/replicationcontrollers', name, { replicas, template });
   const scaleTargetRef = { apiVersion: 'v1', kind: 'ReplicationController', name };
   asked.length = 0;
-  await create(AUTOSCALERS, name, { scaleTargetRef, maxReplicas: 9, metrics });
+  await create(AUTOSCALERS, name, { scaleTargetRef, maxReplicas: 9, metrics, ...spec });
   const status = await until(`${AUTOSCALERS}/${name}`, ({ body }) => body.status.conditions && body.status);
   if (!isKept) await server.send('DELETE', `${AUTOSCALERS}/${name}`);
   const { reason, message } = status.conditions.find(({ type }: { type: string }) => type === 'ScalingActive');
@@ -125,6 +125,13 @@ test('a bad response is reported, and never counts as zero', async () => {
     response = given;
     assert.match((await evaluate([external(TOTAL)])).active, message);
   }
+});
+
+test("an autoscaler's own tolerance replaces the cluster's", async () => {
+  response = listing({ value: '14' });
+  const spec = { behavior: { scaleUp: { tolerance: '0.5' } } };
+  assert.equal((await evaluate([external(TOTAL)])).desiredReplicas, 2);
+  assert.equal((await evaluate([external(TOTAL)], { spec })).desiredReplicas, 1);
 });
 
 test('a failed metric keeps its place in the status, and prevents only a scale-down', async () => {

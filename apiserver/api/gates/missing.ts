@@ -1,0 +1,100 @@
+import type { ResourceDefinition } from '../../registry/definition.ts';
+import type { Json, KubeObject } from '../../scheme/json.ts';
+import { findFields } from './fields.ts';
+
+/** A behaviour that Kubernetes has by default, and Keelson lacks. */
+export interface MissingFeature {
+  /** What happens instead. */
+  readonly effect: string;
+  /** Absent if no object asks for the feature. */
+  readonly use?: {
+    /** The built-in controller that lacks it. Where Kubernetes' own runs instead, nothing is missing. */
+    readonly controller: string;
+    readonly kind: string;
+    readonly isUsedBy: (object: KubeObject) => boolean;
+  };
+}
+
+const has =
+  (path: string, wanted?: Json) =>
+  (object: KubeObject): boolean =>
+    findFields(object, path).some(({ value }) => wanted === undefined || value === wanted);
+
+/** The missing features, by their gate if they have one. test/apiserver/release/gate-behavior.ts has all other gates. */
+export const MISSING_FEATURES: Readonly<Record<string, MissingFeature>> = {
+  AggregatedDiscoveryRemoveBetaType: { effect: 'aggregated discovery is still served as v2beta1 on request' },
+  APIServerIdentity: { effect: 'API servers keep no identity Leases in kube-system' },
+  APIServerTracing: { effect: 'requests are not traced' },
+  DRAConsumableCapacity: {
+    effect: 'a device with allowMultipleAllocations serves only one claim',
+    use: {
+      controller: 'scheduler',
+      kind: 'ResourceSlice',
+      isUsedBy: has('spec.devices.allowMultipleAllocations', true),
+    },
+  },
+  DRADeviceBindingConditions: {
+    effect: 'a device with bindingConditions is never allocated',
+    use: { controller: 'scheduler', kind: 'ResourceSlice', isUsedBy: has('spec.devices.bindingConditions') },
+  },
+  DRAExtendedResource: {
+    effect: 'a DeviceClass provides no extended resource',
+    use: { controller: 'scheduler', kind: 'DeviceClass', isUsedBy: has('spec.extendedResourceName') },
+  },
+  ExternalServiceAccountTokenSigner: { effect: 'tokens are signed only with a key file' },
+  NativeHistograms: { effect: 'histograms have fixed buckets only' },
+  NodeDeclaredFeatures: {
+    effect: 'a Pod may get a node that does not declare the features that it needs',
+    use: {
+      controller: 'scheduler',
+      kind: 'Pod',
+      isUsedBy: has('spec.containers|initContainers.restartPolicyRules.action', 'RestartAllContainers'),
+    },
+  },
+  StructuredAuthenticationConfigurationEgressSelector: { effect: 'an issuer with an egressSelectorType is rejected' },
+  StructuredAuthenticationConfigurationJWKSMetrics: { effect: "there are no metrics about fetching an issuer's keys" },
+  TopologyAwareHints: {
+    effect: 'the annotation topology-mode gives EndpointSlices no hints',
+    use: {
+      controller: 'endpointslice',
+      kind: 'Service',
+      isUsedBy: ({ metadata }) =>
+        ['mode', 'aware-hints'].some((name) =>
+          /^[Aa]uto$/.test(metadata?.annotations?.[`service.kubernetes.io/topology-${name}`] ?? ''),
+        ),
+    },
+  },
+  UnauthenticatedHTTP2DOSMitigation: { effect: 'the HTTP/2 connection of an anonymous client stays open' },
+  UnknownVersionInteroperabilityProxy: { effect: 'during an upgrade, a kind that only other servers have gives 404' },
+  VolumeRecycling: {
+    effect: 'a released volume with the policy Recycle becomes Failed and keeps its data',
+    use: {
+      controller: 'persistentvolume-state',
+      kind: 'PersistentVolume',
+      isUsedBy: has('spec.persistentVolumeReclaimPolicy', 'Recycle'),
+    },
+  },
+};
+
+/** One way in which an object asks for a missing feature. */
+export type MissingUse = NonNullable<MissingFeature['use']> & { readonly name: string; readonly text: string };
+
+const USES: readonly MissingUse[] = Object.entries(MISSING_FEATURES).flatMap(([name, { effect, use }]) =>
+  use === undefined ? [] : { ...use, name, text: `Keelson lacks the feature ${name}: ${effect}` },
+);
+
+/** Returns the missing features that objects of a kind can ask for. */
+export const missingUsesOf = ({ builtIn, kind }: ResourceDefinition): readonly MissingUse[] =>
+  USES.filter((use) => builtIn && use.kind === kind);
+
+/** Returns a kind that also warns about each write that needs something which one of these controllers lacks. */
+export function withMissingWarnings(kind: ResourceDefinition, controllers: readonly string[]): ResourceDefinition {
+  const uses = missingUsesOf(kind).filter(({ controller }) => controllers.includes(controller));
+  if (uses.length === 0) return kind;
+  const { strategy } = kind;
+  const warnings: typeof strategy.warnings = (object, old) => [
+    ...(strategy.warnings?.(object, old) ?? []),
+    ...uses.filter(({ isUsedBy }) => isUsedBy(object)).map(({ text }) => text),
+  ];
+  return { ...kind, strategy: { ...strategy, warnings } };
+}
