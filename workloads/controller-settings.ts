@@ -1,8 +1,11 @@
+import type { SchedulerProfile } from './scheduler/profile.ts';
+
 /** The settings of the controllers that do not manage nodes. */
 export interface ControllerSettings {
   /** The longest validity of a certificate that is signed for a request. */
   readonly signingMs: number;
   readonly autoscaling: AutoscalingSettings;
+  readonly scheduler: SchedulerProfile;
 }
 
 /** The settings of all HorizontalPodAutoscalers. An autoscaler's `behavior` overrides `tolerance` and `stableMs`. */
@@ -23,4 +26,5 @@ export interface AutoscalingSettings {
 export const DEFAULT_CONTROLLER_SETTINGS: ControllerSettings = {
   signingMs: 365 * 86_400_000,
   autoscaling: { syncMs: 15_000, tolerance: 0.1, stableMs: 300_000, startingMs: 300_000, firstReadyMs: 30_000 },
+  scheduler: {},
 };

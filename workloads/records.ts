@@ -102,7 +102,7 @@ const RECORDS: Readonly<Record<WorkloadController, CreateRecords>> = {
   replicationcontroller: () => replicationControllerController,
   resourceclaim: () => [claimTemplateController, claimReleaseController],
   resourcequota: resourceQuotaController,
-  scheduler: ({ clock }) => schedulerController(clock),
+  scheduler: ({ clock }, { scheduler }) => schedulerController(clock, scheduler),
   'service-cidr': () => serviceCidrController,
   'serviceaccount-token': ({ credentials }) => accountTokensController(credentials),
   statefulset: () => statefulSetController,

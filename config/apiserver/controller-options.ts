@@ -1,13 +1,16 @@
 import type { ControllerSettings } from '../../workloads/controller-settings.ts';
+import { parseProfile } from '../../workloads/scheduler/profile.ts';
+import { readConfig } from '../config-file.ts';
 import { SETTINGS, type SettingName, type Settings } from '../settings.ts';
 import { invalidValue } from '../usage-error.ts';
 import { formatValue } from '../value-types.ts';
 import { decimal } from './node-options.ts';
 
 const HPA = 'horizontal-pod-autoscaler';
+const PROFILE = 'scheduler-config-file';
 const DAY_MS = 86_400_000;
 
-/** Reads the settings of the signer and the autoscaler. Errors: UsageError. */
+/** Reads the settings of the signer, the autoscaler and the scheduler. Errors: UsageError. */
 export function controllerSettings(settings: Settings): ControllerSettings {
   const between = (name: SettingName<number>, leastMs: number, mostMs = DAY_MS): number => {
     if (settings.get(name) >= leastMs && settings.get(name) <= mostMs) return settings.get(name);
@@ -24,5 +27,6 @@ export function controllerSettings(settings: Settings): ControllerSettings {
       startingMs: between(`${HPA}-cpu-initialization-period`, 0),
       firstReadyMs: between(`${HPA}-initial-readiness-delay`, 0),
     },
+    scheduler: settings.has(PROFILE) ? readConfig(PROFILE, settings.get(PROFILE), parseProfile) : {},
   };
 }

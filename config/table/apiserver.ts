@@ -142,6 +142,10 @@ const OTHER = settingsSection(
       default: '*',
       defaults: inClusters(`*,${WORKLOADS}`),
     }),
+    'scheduler-config-file': cluster('controllers', {
+      type: 'file',
+      help: "KubeSchedulerConfiguration with the scheduler's scoring strategy and default spread constraints",
+    }),
     'simulated-nodes': cluster('controllers', {
       type: 'integer',
       help: 'number of nodes that exist only in the API, at most 10,000; their Pods change status as on real nodes, but no container runs',

@@ -245,7 +245,7 @@ const SCHEDULER: readonly Group[] = [
   ['noted', 'in a large cluster, another share of the nodes is compared', 'config.percentageOfNodesToScore=0'],
   [
     'reported',
-    "Keelson's scheduler has only the default profile",
+    "Keelson's scheduler has one profile, and takes over only its scoring strategy and default constraints",
     'config.profiles=[]|[{}]|[{"schedulerName":"default-scheduler"}] config.extenders=[]',
   ],
   [

@@ -1,11 +1,13 @@
 /** Applies `flag-table.ts` to one manifest. */
 import { X509Certificate } from 'node:crypto';
+import { ConfigFileError } from '../../apiserver/scheme/config-file.ts';
 import type { Release } from '../../apiserver/scheme/releases.ts';
 import { parseYamlDocuments, YamlError } from '../../apiserver/scheme/yaml-text.ts';
 import { readPem, readText } from '../../config/files.ts';
 import { boolOf } from '../../config/flag.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { certificatesOf } from '../../pki/pem.ts';
+import { parseProfile } from '../../workloads/scheduler/profile.ts';
 import { translateControllers } from './controller-names.ts';
 import { hasOwnGates } from './features.ts';
 import type { Findings } from './findings.ts';
@@ -24,6 +26,8 @@ export interface Translation {
   readonly carried: Readonly<Record<string, string>>;
   /** Whether the program must keep running. */
   readonly isKept: boolean;
+  /** The text for --scheduler-config-file, if a scheduler's profile is carried over. */
+  readonly profile: string | undefined;
 }
 
 type Option = readonly [name: string, text: string];
@@ -33,9 +37,13 @@ const UNKNOWN: Rule = { fate: 'reported', why: 'Keelson does not know it', unles
 /** Returns the settings that a program's options become, and records the findings about the others. */
 export function translate(program: Component, manifest: Manifest | undefined, context: Context): Translation {
   const { findings } = context;
-  const judged = (manifest === undefined ? [] : optionsOf(program, manifest, findings))
+  const given = (manifest === undefined ? [] : optionsOf(program, manifest, findings))
     .map(([name, text]) => ({ name, text, ...(ruleOf(program, name) ?? UNKNOWN) }))
-    .filter(({ text, unless }) => !unless.includes(text) && !unless.includes(String(boolOf(text))))
+    .filter(({ text, unless }) => !unless.includes(text) && !unless.includes(String(boolOf(text))));
+  const profiles = given.find(({ name }) => name === 'config.profiles');
+  const profile = profiles && supportedProfile(profiles.text);
+  const judged = given
+    .filter((option) => option !== profiles || profile === undefined)
     .filter(({ name, text, fate }) => fate !== 'reported' || !isEquivalent(program, [name, text], context));
   const having = (fate: Rule['fate']): typeof judged => judged.filter((each) => each.fate === fate);
   const describe = ({ name, why }: (typeof judged)[number]): string => `${labelOf(name)}: ${why}`;
@@ -51,7 +59,7 @@ export function translate(program: Component, manifest: Manifest | undefined, co
     if (text.includes('$(')) findings.block(program, `--${name} refers to a variable; write its value instead`);
     return !text.includes('$(');
   });
-  return { carried: Object.fromEntries(carried.map(({ name, text }) => [name, text])), isKept };
+  return { carried: Object.fromEntries(carried.map(({ name, text }) => [name, text])), isKept, profile };
 }
 
 function optionsOf(program: Component, { flags, variables, extras }: Manifest, findings: Findings): readonly Option[] {
@@ -79,6 +87,18 @@ function readSchedulerFile(path: string): readonly Option[] {
     return keysOf(document, 'config');
   } catch (error) {
     throw error instanceof YamlError ? new UsageError(`--config: ${path} is not YAML: ${error.reason}`) : error;
+  }
+}
+
+/** Returns a configuration with only these profiles, or undefined if Keelson's scheduler would reject it. */
+function supportedProfile(profilesJson: string): string | undefined {
+  const text = `{"apiVersion":"kubescheduler.config.k8s.io/v1","kind":"KubeSchedulerConfiguration","profiles":${profilesJson}}`;
+  try {
+    parseProfile(text);
+    return text;
+  } catch (error) {
+    if (error instanceof ConfigFileError) return undefined;
+    throw error;
   }
 }
 

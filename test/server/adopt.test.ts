@@ -231,6 +231,17 @@ for (const [installer, { manager, scheduler, schedulerFile = '', etcd = '--name=
     assert.deepEqual(kubeadm.settings, { ...kubeadm.settings, ...settings });
   });
 
+test("a scheduler's scoring strategy becomes a setting of the cluster", (t) => {
+  const plugin = '{name: NodeResourcesFit, args: {scoringStrategy: {type: MostAllocated}}}';
+  write('pki/packing.yaml', `{clientConnection: {qps: 99}, profiles: [{pluginConfig: [${plugin}]}]}`);
+  place('kube-scheduler', '--config=/certs/packing.yaml');
+  const kubeadm = read();
+  t.after(kubeadm.removeCopies);
+  assert.deepEqual(kubeadm.kept, []);
+  assert.doesNotMatch(kubeadm.findings, /^blocker/m);
+  assert.match(JSON.stringify(clusterValuesOf(kubeadm)['scheduler-config-file']), /MostAllocated/);
+});
+
 test("the files and sockets that Kubespray's hardened files name are found through the mounts", () => {
   for (const [name, text] of Object.entries(HARDENED_FILES)) write(name, text);
   const mounts = { '/etc/kubernetes': '/etc/kubernetes/admission-controls', '/kms': '/run/kms' };

@@ -1,4 +1,5 @@
 import type { Pod } from '../../apiserver/api/core/pod.ts';
+import type { TopologySpreadConstraint } from '../../apiserver/api/core/pod-spec/scheduling.ts';
 import { isAmong } from '../../apiserver/scheme/lists.ts';
 import { claimsOf } from '../controllers/storage/pod-claims.ts';
 import { WORKLOAD_LIMITS } from '../limits.ts';
@@ -20,6 +21,8 @@ export interface PodRequirements {
   /** The requests, with small defaults for containers that have none. */
   readonly modestRequests: Resources;
   readonly ports: readonly string[];
+  /** Its own spread constraints or the configured ones. Without either, the built-in ones apply. */
+  readonly constraints?: readonly TopologySpreadConstraint[] | undefined;
   readonly spreads: readonly Spread[];
   readonly near: readonly Neighbourhood[];
   readonly apart: readonly Neighbourhood[];
@@ -36,16 +39,17 @@ export interface PodRequirements {
 export function requirementsOf(
   view: ClusterView,
   pod: Pod,
-  { labelsOf, volumes, devices }: Pick<PodRequirements, 'volumes' | 'devices'> & { readonly labelsOf: NamespaceLabels },
+  needs: Pick<PodRequirements, 'volumes' | 'devices' | 'constraints'> & { readonly labelsOf: NamespaceLabels },
 ): PodRequirements {
-  const { topologySpreadConstraints = [] } = pod.spec;
+  const { labelsOf, volumes, devices, constraints = pod.spec.topologySpreadConstraints } = needs;
   const { near, apart } = neighbourhoodsOf(view, pod, labelsOf);
   const requirements = {
     pod,
     requests: resourcesOf(requestsOf(pod.spec)),
     modestRequests: resourcesOf(requestsOf(pod.spec, { modest: true })),
     ports: portsOf(pod),
-    spreads: topologySpreadConstraints
+    constraints,
+    spreads: (constraints ?? [])
       .filter(({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule')
       .map((constraint, _, all) => spreadOf(view, pod, constraint, all)),
     near,

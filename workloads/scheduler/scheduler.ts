@@ -25,6 +25,7 @@ import type { Clock } from '../../io/interfaces.ts';
 import { hasEnded } from '../controllers/core/pod-state.ts';
 import { WORKLOAD_LIMITS } from '../limits.ts';
 import { ClusterView } from './cluster-view.ts';
+import { configuredConstraints, SPREAD_OWNERS } from './default-constraints.ts';
 import { CLAIM_ELSEWHERE, type ClaimedDevices, claimedDevices, needsPreparation, TIMED_OUT } from './devices/claims.ts';
 import { providersOf } from './devices/extended.ts';
 import { discardClaims, isReservedFor, releaseDevices, reserveDevices, staleClaimsOf } from './devices/reservation.ts';
@@ -33,17 +34,21 @@ import { filterNodes, type PodRequirements, requirementsOf } from './filters.ts'
 import { Holds } from './holds.ts';
 import type { NodeInfo } from './node-info.ts';
 import { onlyNodeOf } from './node-match.ts';
+import { SCHEDULER, type SchedulerProfile } from './profile.ts';
 import { SchedulingQueue } from './queue.ts';
 import { bestOf } from './scores.ts';
 import type { NamespaceLabels } from './topology.ts';
-import { awaitsNode, nominate, postpone, refuse, reportBindingFailure, SCHEDULER } from './unschedulable.ts';
+import { awaitsNode, nominate, postpone, refuse, reportBindingFailure } from './unschedulable.ts';
 import { type AssumedVolumes, bindOn, claimedVolumes, selectedNodeOf } from './volumes.ts';
 
 /**
  * Assigns each new Pod to a node. Decisions are made synchronously on an in-memory view of the cluster, and the
  * bindings are written concurrently. Source: pkg/scheduler.
  */
-export function schedulerController(clock: Clock): ControllerRecord {
+export function schedulerController(
+  clock: Clock,
+  { scoring, defaultConstraints }: SchedulerProfile = {},
+): ControllerRecord {
   let view = new ClusterView();
   let queue = new SchedulingQueue(clock, () => undefined);
   let holds = new Holds(view, () => undefined);
@@ -66,7 +71,7 @@ export function schedulerController(clock: Clock): ControllerRecord {
       ...AWAITED.map((shape) => wakes(shape, () => queue.wake())),
       // Affinity terms select namespaces by their labels.
       wakes(namespaceShape, () => queue.wakeSoon({ isFreed: false })),
-      wakes(serviceShape, () => undefined),
+      ...[serviceShape, ...(defaultConstraints ? SPREAD_OWNERS : [])].map((shape) => wakes(shape, () => undefined)),
       related(budgetShape, () => []),
     ],
     reconcile(key, tools) {
@@ -109,7 +114,8 @@ export function schedulerController(clock: Clock): ControllerRecord {
       volumes = claimedVolumes(pod, tools, assumed);
     }
     if (typeof volumes === 'string') return wait(volumes);
-    if (!hasDevices) return choose(pod, tools, { labelsOf, volumes });
+    const constraints = defaultConstraints && configuredConstraints(pod, defaultConstraints, tools);
+    if (!hasDevices) return choose(pod, tools, { labelsOf, volumes, constraints });
     const stale = staleClaimsOf(pod, tools);
     if (stale.length > 0) {
       await discardClaims(tools, stale);
@@ -124,7 +130,7 @@ export function schedulerController(clock: Clock): ControllerRecord {
       await nominate(tools, pod, undefined);
       return releaseDevices(tools, devices, pod);
     }
-    return choose(pod, tools, { labelsOf, volumes, devices });
+    return choose(pod, tools, { labelsOf, volumes, constraints, devices });
   }
 
   /** Chooses a node and takes the place there in one synchronous step. */
@@ -139,7 +145,7 @@ export function schedulerController(clock: Clock): ControllerRecord {
     const meant = (held === undefined ? pod.status.nominatedNodeName : kept?.nodeName) ?? onlyNodeOf(pod.spec);
     const { free, refusals } = filterNodes(view, requirements, meant);
     const services = (): readonly Service[] => tools.list(serviceShape, pod.metadata.namespace);
-    const cluster = { view, labelsOf, services, features: tools.features };
+    const cluster = { view, labelsOf, services, scoring, features: tools.features };
     const nodeInfo = free.length === 0 ? undefined : tools.random.pick(bestOf(free, requirements, cluster));
     if (held !== undefined && held.nodeName !== nodeInfo?.name) queue.wakeSoon({ isFreed: true });
     if (nodeInfo?.node === undefined) {

@@ -7,13 +7,16 @@ import type { PodRequirements } from './filters.ts';
 import { attractionOf } from './neighbours.ts';
 import type { NodeInfo } from './node-info.ts';
 import { fitsTerm, tolerates } from './node-match.ts';
+import type { ScoringStrategy } from './profile.ts';
 import { spreadPoints } from './spreading.ts';
+import { strategyPoints } from './strategy.ts';
 import type { NamespaceLabels } from './topology.ts';
 import { freeStorageOn } from './volumes.ts';
 
 interface Cluster {
   readonly view: ClusterView;
   readonly features: Features;
+  readonly scoring?: ScoringStrategy | undefined;
   readonly labelsOf: NamespaceLabels;
   /** Returns the Services of the Pod's namespace. */
   readonly services: () => readonly Service[];
@@ -24,7 +27,7 @@ type Points = readonly number[];
 
 /**
  * Returns the highest-scoring nodes among those that fit a Pod. Each score is rounded as kube-scheduler rounds it. Of
- * nodes with the same total, only the emptiest are returned, so that small Pods are spread evenly too.
+ * nodes with the same total, only those are returned that suit the scoring strategy best before rounding.
  * Source: the default weights of pkg/scheduler/apis/config/v1/default_plugins.go.
  */
 export function bestOf(
@@ -34,11 +37,11 @@ export function bestOf(
 ): readonly NodeInfo[] {
   if (nodeInfos.length < 2) return nodeInfos;
   const { pod } = requirements;
-  const totals = resourceTotals(requirements, nodeInfos, cluster.features);
+  const totals = resourceTotals(requirements, nodeInfos, cluster);
   for (const [weight, points] of [
     [3, taintPoints(pod, nodeInfos)],
     [2, nodeAffinityPoints(pod, nodeInfos)],
-    [2, spreadPoints(pod, nodeInfos, cluster)],
+    [2, spreadPoints(requirements, nodeInfos, cluster)],
     [2, podAffinityPoints(pod, nodeInfos, cluster)],
     [2, devicePoints(requirements, nodeInfos, cluster.features)],
     [1, storagePoints(requirements, nodeInfos, cluster.features)],
@@ -50,28 +53,36 @@ export function bestOf(
   return nodeInfos.filter((_, i) => (totals[i] ?? 0) > top - 1e-11);
 }
 
-/** Returns each node's points for free and for balanced resources, and a fraction of a point that breaks ties. */
+/** Returns each node's points for the use and the balance of its resources, and a fraction of a point that breaks ties. */
 function resourceTotals(
-  { requests, modestRequests }: PodRequirements,
+  requirements: PodRequirements,
   nodeInfos: readonly NodeInfo[],
-  features: Features,
+  { features, scoring }: Cluster,
 ): Float64Array {
+  const { requests } = requirements;
   const isBalanced = requests.cpu + requests.memory > 0;
   const scoresChange = isAvailable(features, { since: '1.36' });
   const totals = new Float64Array(nodeInfos.length);
-  nodeInfos.forEach(({ allocatable, used, modestlyUsed }, i) => {
-    const cpu = percentFree(modestlyUsed.cpu + modestRequests.cpu, allocatable.cpu);
-    const memory = percentFree(modestlyUsed.memory + modestRequests.memory, allocatable.memory);
+  nodeInfos.forEach((nodeInfo, i) => {
+    const { allocatable, used } = nodeInfo;
     const hasBoth = allocatable.cpu > 0 && allocatable.memory > 0;
-    let total = Math.floor((Math.floor(cpu) + Math.floor(memory)) / (hasBoth ? 2 : 1));
+    let total = scoring ? strategyPoints(scoring, requirements, nodeInfo) : freePoints(requirements, nodeInfo);
     if (isBalanced) {
       const after = hasBoth ? balance(used.cpu + requests.cpu, used.memory + requests.memory, allocatable) : 100;
       const before = hasBoth && scoresChange ? balance(used.cpu, used.memory, allocatable) : 100;
       total += scoresChange ? 50 + Math.floor((50 + after - before) / 2) : after;
     }
-    totals[i] = total + (cpu + memory) / 1000;
+    totals[i] = total;
   });
   return totals;
+}
+
+/** The default strategy, `LeastAllocated` for CPU and memory, without the lookups by name of `strategyPoints`. */
+function freePoints({ modestRequests }: PodRequirements, { allocatable, modestlyUsed }: NodeInfo): number {
+  const cpu = percentFree(modestlyUsed.cpu + modestRequests.cpu, allocatable.cpu);
+  const memory = percentFree(modestlyUsed.memory + modestRequests.memory, allocatable.memory);
+  const count = allocatable.cpu > 0 && allocatable.memory > 0 ? 2 : 1;
+  return Math.floor((Math.floor(cpu) + Math.floor(memory)) / count) + (cpu + memory) / 1000;
 }
 
 const percentFree = (used: number, total: number): number => (used < total ? (100 * (total - used)) / total : 0);

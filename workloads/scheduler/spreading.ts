@@ -1,8 +1,9 @@
 import type { Pod } from '../../apiserver/api/core/pod.ts';
 import type { TopologySpreadConstraint } from '../../apiserver/api/core/pod-spec/scheduling.ts';
 import type { Service } from '../../apiserver/api/core/service.ts';
-import { hasLabels } from '../../apiserver/api/meta/label-selector.ts';
 import type { ClusterView } from './cluster-view.ts';
+import { withSelector } from './default-constraints.ts';
+import type { PodRequirements } from './filters.ts';
 import { HOST, type NodeInfo, ZONE } from './node-info.ts';
 import { workloadOf } from './siblings.ts';
 import { countOn, domainOf, matcherFor, spreadOf } from './topology.ts';
@@ -17,14 +18,14 @@ const DEFAULTS: readonly TopologySpreadConstraint[] = [
 
 /** Returns 0 to 100 points for each node, the most where the fewest matching Pods are; none without a preference. */
 export function spreadPoints(
-  pod: Pod,
+  { pod, constraints: own }: PodRequirements,
   nodeInfos: readonly NodeInfo[],
   { view, services }: { readonly view: ClusterView; readonly services: () => readonly Service[] },
 ): readonly number[] {
-  const own = pod.spec.topologySpreadConstraints ?? [];
-  const soft = own.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === 'ScheduleAnyway');
-  const workload = own.length === 0 ? workloadOf(pod) : undefined;
-  const constraints = workload !== undefined ? DEFAULTS : own.length > 0 ? soft : constraintsOf(pod, services());
+  const soft = (own ?? []).filter(({ whenUnsatisfiable }) => whenUnsatisfiable === 'ScheduleAnyway');
+  const workload = own === undefined ? workloadOf(pod) : undefined;
+  const constraints =
+    workload !== undefined ? DEFAULTS : own ? soft : withSelector(DEFAULTS, pod, { services: services() });
   if (constraints.length === 0) return [];
   const isRanked = (nodeInfo: NodeInfo): boolean =>
     soft.every(({ topologyKey }) => domainOn(nodeInfo, topologyKey) !== undefined);
@@ -81,11 +82,3 @@ function countDomains(nodeInfos: readonly NodeInfo[], key: string): number {
 
 const domainOn = (nodeInfo: NodeInfo, key: string): string | undefined =>
   key === HOST ? nodeInfo.host : key === ZONE ? nodeInfo.zone : domainOf(nodeInfo.node, key);
-
-function constraintsOf({ metadata }: Pod, services: readonly Service[]): readonly TopologySpreadConstraint[] {
-  const labels = services.flatMap(({ spec: { selector = {} } }) =>
-    hasLabels(metadata.labels, selector) ? Object.entries(selector) : [],
-  );
-  const labelSelector = { matchLabels: Object.fromEntries(labels) };
-  return labels.length === 0 ? [] : DEFAULTS.map((constraint) => ({ ...constraint, labelSelector }));
-}

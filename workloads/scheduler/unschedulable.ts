@@ -10,9 +10,7 @@ import type { ClusterView } from './cluster-view.ts';
 import type { PodRequirements, Refusal } from './filters.ts';
 import type { NodeInfo } from './node-info.ts';
 import { awaitsVictims, displacedBy, type Eviction, leastEviction, PREEMPTED } from './preemption.ts';
-
-/** Pods that name another scheduler are left alone. */
-export const SCHEDULER = 'default-scheduler';
+import { SCHEDULER } from './profile.ts';
 
 export const awaitsNode = ({ spec, metadata }: Pod): boolean =>
   !spec.nodeName &&

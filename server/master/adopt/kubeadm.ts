@@ -72,6 +72,7 @@ export function readKubeadm(directory: string, findings: Findings, named?: Relea
     ...findings.attempt('kube-apiserver', () => files.locate()),
     ...translateEtcd(etcd, context),
     ...(manager && managerSettings(manager, controllers, apiServer)),
+    ...(scheduler.profile && { 'scheduler-config-file': files.write(scheduler.profile) }),
     [RELEASE_FLAG]: release,
   };
   const parse = (texts: Texts): Settings | undefined =>

@@ -60,7 +60,7 @@ export class NamedFiles {
       isChanged ||= located !== (isSocket ? value : resolve(dirname(path), value));
       return located;
     });
-    return isChanged ? this.#write(json) : path;
+    return isChanged ? this.write(json) : path;
   }
 
   #parse(path: string, flag: string, depth: number): unknown {
@@ -73,7 +73,8 @@ export class NamedFiles {
     }
   }
 
-  #write(text: string): string {
+  /** Writes a temporary file, and returns its path. */
+  write(text: string): string {
     if (this.#directory === undefined) process.once('exit', this.remove);
     this.#directory ??= mkdtempSync(join(tmpdir(), 'keelson-adopt-'));
     const path = join(this.#directory, `${++this.#count}.json`);
