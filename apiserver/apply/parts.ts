@@ -1,4 +1,5 @@
 import { isArray, isObject, type Json, type JsonObject, ownOf } from '../scheme/json.ts';
+import { objectMeta } from '../scheme/meta-v1.ts';
 import { type Schema, shapeOf } from '../scheme/schema.ts';
 import { fieldElement, keyElement, type PathElement, valueElement } from './path-element.ts';
 
@@ -47,10 +48,20 @@ export function listKeys(schema: Schema): readonly string[] | undefined {
   return patchMergeKey === undefined ? SET : [patchMergeKey];
 }
 
+/** The fields of every embedded resource, whatever its schema says about them. */
+const OF_RESOURCES: Readonly<Record<string, Schema>> = {
+  apiVersion: { type: 'string' },
+  kind: { type: 'string' },
+  metadata: objectMeta,
+};
+
+function namedSchema({ properties, embeddedResource }: Schema, name: string): Schema | undefined {
+  return (embeddedResource ? ownOf(OF_RESOURCES, name) : undefined) ?? (properties && ownOf(properties, name));
+}
+
 /** Returns true for a field that the schema names, as opposed to a key of a map. */
 export function isNamed(schema: Schema, name: string): boolean {
-  const { properties } = shapeOf(schema);
-  return properties !== undefined && Object.hasOwn(properties, name);
+  return namedSchema(shapeOf(schema), name) !== undefined;
 }
 
 /** Returns the path element of a field. The keys of maps are data, and would only displace other cached elements. */
@@ -59,8 +70,10 @@ export const elementOfField = (schema: Schema, name: string): PathElement =>
 
 /** Returns the schema of a field or of a map's value, or undefined if there may be no such field. */
 export function fieldSchema(schema: Schema, name: string): Schema | undefined {
-  const { properties, additionalProperties, preserveUnknownFields } = shapeOf(schema);
-  if (properties !== undefined && Object.hasOwn(properties, name)) return properties[name] as Schema;
+  const shape = shapeOf(schema);
+  const named = namedSchema(shape, name);
+  if (named !== undefined) return named;
+  const { properties, additionalProperties, preserveUnknownFields } = shape;
   if (typeof additionalProperties === 'object') return additionalProperties;
   const isOpen = additionalProperties === true || preserveUnknownFields === true || properties === undefined;
   return isOpen && additionalProperties !== false ? UNKNOWN : undefined;
