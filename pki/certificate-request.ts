@@ -1,4 +1,4 @@
-import { type KeyObject, verify } from 'node:crypto';
+import { constants, type KeyObject, verify } from 'node:crypto';
 import { DerError, Tag } from '../base/der.ts';
 import { type AlternativeName, parseAlternativeNames } from './alternative-names.ts';
 import { parsePublicKey } from './client-keys.ts';
@@ -67,7 +67,15 @@ const EXTENSION_REQUEST = '2a864886f70d01090e';
 
 const RSA = { keyType: 'rsa', failure: 'crypto/rsa: verification error' };
 const ECDSA = { keyType: 'ec', failure: 'x509: ECDSA verification failure' };
+const RSA_PSS = '2a864886f70d01010a';
+const PSS = { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: constants.RSA_PSS_SALTLEN_DIGEST };
+/** The signature only shows that the requester has the key, so SHA-1 is enough, as in Go. */
 const SIGNATURES = new Map([
+  ['2a864886f70d010105', { ...RSA, hash: 'sha1' }],
+  ['2a8648ce3d0401', { ...ECDSA, hash: 'sha1' }],
+  [`${RSA_PSS} 608648016503040201`, { ...RSA, hash: 'sha256' }],
+  [`${RSA_PSS} 608648016503040202`, { ...RSA, hash: 'sha384' }],
+  [`${RSA_PSS} 608648016503040203`, { ...RSA, hash: 'sha512' }],
   ['2a864886f70d01010b', { ...RSA, hash: 'sha256' }],
   ['2a864886f70d01010c', { ...RSA, hash: 'sha384' }],
   ['2a864886f70d01010d', { ...RSA, hash: 'sha512' }],
@@ -81,11 +89,14 @@ function signatureProblem(
   key: KeyObject,
   { info, algorithm, signature }: Readonly<Record<'info' | 'algorithm' | 'signature', Element>>,
 ): string | undefined {
-  const method = SIGNATURES.get(typeOf(algorithm));
+  const pssHash = typeOf(algorithm) === RSA_PSS ? algorithm.children[1]?.children[0]?.children[0] : undefined;
+  const method = SIGNATURES.get(pssHash ? `${RSA_PSS} ${typeOf(pssHash)}` : typeOf(algorithm));
   if (method === undefined) return 'x509: cannot verify signature: algorithm unimplemented';
   if (method.keyType !== key.asymmetricKeyType) return 'x509: signature algorithm does not match the public key';
   try {
-    return verify(method.hash, info.whole, key, bytesOf(signature)) ? undefined : method.failure;
+    return verify(method.hash, info.whole, { key, ...(pssHash && PSS) }, bytesOf(signature))
+      ? undefined
+      : method.failure;
   } catch {
     return method.failure;
   }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { generateKeyPairSync, sign, X509Certificate } from 'node:crypto';
+import { constants, generateKeyPairSync, sign, X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
@@ -117,4 +117,23 @@ it('the key of a TLS Secret is not decrypted, because the key states the number 
 it('a request with a short RSA key is rejected', () => {
   const request = signRequest(generateKeyPairSync('rsa', { modulusLength: 512 }), sequence(USER));
   assert.deepEqual(parseCertificateRequest(request), { problem: 'crypto/rsa: 512-bit keys are insecure' });
+});
+
+it('verifies requests that are signed with SHA-1 or RSA-PSS', () => {
+  const rsa = generateKeyPairSync('rsa', { modulusLength: 1024 });
+  const sha256 = sequence(der(Tag.EXPLICIT_0, sequence(objectIdentifier('2.16.840.1.101.3.4.2.1'))));
+  const pss = { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: 32 };
+  for (const [pair, algorithm, hash, padding] of [
+    [keys, sequence(objectIdentifier('1.2.840.10045.4.1')), 'sha1', {}],
+    [rsa, sequence(objectIdentifier('1.2.840.113549.1.1.5')), 'sha1', {}],
+    [rsa, sequence(objectIdentifier('1.2.840.113549.1.1.10'), sha256), 'sha256', pss],
+  ] as const) {
+    const key = pair.publicKey.export({ type: 'spki', format: 'der' });
+    const info = sequence(der(Tag.INTEGER, Buffer.of(0)), sequence(USER), key, der(Tag.EXPLICIT_0, Buffer.of()));
+    for (const signed of [info, USER]) {
+      const signature = bitString(sign(hash, signed, { key: pair.privateKey, ...padding }));
+      const request = Buffer.from(pem('CERTIFICATE REQUEST', sequence(info, algorithm, signature)));
+      assert.equal('problem' in parseCertificateRequest(request), signed !== info);
+    }
+  }
 });
