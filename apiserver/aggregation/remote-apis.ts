@@ -1,6 +1,7 @@
 import type { Clock } from '../../io/interfaces.ts';
 import { every } from '../../io/timers.ts';
 import type { APIService } from '../api/apiregistration/api-service.ts';
+import { AUTOMANAGED, type Priority } from '../api/apiregistration/priorities.ts';
 import { same } from '../api/meta/rules.ts';
 import type { ResourceCache } from '../cache/types.ts';
 import { writeJson } from '../scheme/exact-json.ts';
@@ -31,6 +32,7 @@ export class RemoteApis {
   #apis = new Map<string, APIService>();
   readonly #documents = new Map<string, RemoteDocuments>();
   readonly #reading = new Set<string>();
+  #priorities = new Map<string, Priority>();
   #generation = 0;
   /** Called when an APIService becomes unavailable. */
   onUnavailable: (name: string, reason: string) => void = () => undefined;
@@ -48,6 +50,11 @@ export class RemoteApis {
   /** Increases whenever the discovery or OpenAPI documents change. */
   get generation(): number {
     return this.#generation;
+  }
+
+  /** See RemoteDocumentSource. */
+  get priorities(): ReadonlyMap<string, Priority> {
+    return this.#priorities;
   }
 
   /** Whether the APIServices have been loaded. Until then, none is known. */
@@ -114,7 +121,11 @@ export class RemoteApis {
     const before = this.#apis;
     const all = cache.listReadable().map((one) => [one.name, one.object() as APIService] as const);
     this.#apis = new Map(all.filter(([, api]) => isRemote(api) && !isSimulated(api)));
-    if (before.size === 0 && this.#apis.size === 0) return;
+    const ofUsers = all.filter(([, api]) => isRemote(api) || api.metadata.labels?.[AUTOMANAGED] === undefined);
+    if (ofUsers.length === 0 && this.#priorities.size === 0) return;
+    this.#priorities = new Map(
+      ofUsers.map(([name, { spec }]) => [name, { group: spec.groupPriorityMinimum, version: spec.versionPriority }]),
+    );
     this.#generation++;
     for (const [name, api] of this.#apis) {
       const old = before.get(name);

@@ -27,6 +27,7 @@ export interface RemoteRequest {
 
 export interface DocumentOptions extends Partial<Pick<RemoteRequest, 'method' | 'user'>> {
   readonly timeoutMs?: number;
+  readonly accept?: string | undefined;
 }
 
 export interface RemoteDocument {
@@ -77,7 +78,7 @@ export class RemoteClient {
     const { method = 'GET', user = AGGREGATOR, timeoutMs = AGGREGATION_LIMITS.documentTimeoutMs } = options;
     const { authority, peer } = await this.#locate(api);
     const url = `https://${authority}${path}`;
-    const headers = { accept: 'application/json', ...identityHeaders(user), host: authority };
+    const headers = { accept: options.accept ?? 'application/json', ...identityHeaders(user), host: authority };
     const request = { method, path, headers, timeoutMs, maxAnswerBytes: AGGREGATION_LIMITS.documentBytes };
     try {
       const { status, body } = await call(new URL(url), peer, request);

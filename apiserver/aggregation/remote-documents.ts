@@ -1,5 +1,5 @@
 import type { APIService } from '../api/apiregistration/api-service.ts';
-import { isArray, isObject, isString, type Json, type JsonObject, textAt } from '../scheme/json.ts';
+import { at, isArray, isObject, isString, type Json, type JsonObject, textAt } from '../scheme/json.ts';
 import { parseJson, TextError } from '../scheme/json-text.ts';
 import type { RemoteClient } from './remote-client.ts';
 
@@ -20,23 +20,64 @@ export interface RemoteDocuments {
 export async function readDocuments(client: RemoteClient, api: APIService): Promise<RemoteDocuments | undefined> {
   const { group = '', version = '' } = api.spec;
   const place = `/apis/${group}/${version}`;
-  const listed = await client.document(api, place);
-  if (listed.status !== 200) return undefined;
+  let resources = resourcesIn(await optional(client, api, '/apis', AGGREGATED), { group, version });
+  if (resources === undefined) {
+    const listed = await client.document(api, place);
+    if (listed.status !== 200) return undefined;
+    resources = discovered(parseJson(listed.text).value, { group, version });
+  }
   const [v3, v2] = await Promise.all([
     optional(client, api, `/openapi/v3${place}`),
     optional(client, api, '/openapi/v2'),
   ]);
   return {
-    resources: discovered(parseJson(listed.text).value, { group, version }),
+    resources,
     openApiV3: v3,
     openApiV2: v2 && onlyBelow(v2, `${place}/`),
   };
 }
 
-/** Tolerates a failure, because a server without OpenAPI is still served. */
-async function optional(client: RemoteClient, api: APIService, path: string): Promise<JsonObject | undefined> {
+const AGGREGATED = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
+
+/** Returns the resources of a version in an APIGroupDiscoveryList, with known fields only. Undefined if it has none. */
+function resourcesIn(
+  document: JsonObject | undefined,
+  place: { readonly group: string; readonly version: string },
+): readonly JsonObject[] | undefined {
+  const group = listAt(document, 'items').find((one) => textAt(one, 'metadata', 'name') === place.group);
+  const version = listAt(group, 'versions').find((one) => textAt(one, 'version') === place.version);
+  if (version === undefined) return undefined;
+  const texts = (entry: Json | undefined, ...names: string[]): JsonObject =>
+    Object.fromEntries(names.map((name) => [name, textAt(entry, name)]));
+  const endpoint = (entry: Json, ...names: string[]): JsonObject => ({
+    ...texts(entry, ...names),
+    responseKind: texts(at(entry, 'responseKind'), 'group', 'version', 'kind'),
+    verbs: listAt(entry, 'verbs').filter(isString),
+  });
+  return listAt(version, 'resources').map((entry) => {
+    const lists = Object.entries({
+      shortNames: listAt(entry, 'shortNames').filter(isString),
+      categories: listAt(entry, 'categories').filter(isString),
+      subresources: listAt(entry, 'subresources').map((one) => endpoint(one, 'subresource')),
+    }).filter(([, list]) => list.length > 0);
+    return { ...endpoint(entry, 'resource', 'scope', 'singularResource'), ...Object.fromEntries(lists) };
+  });
+}
+
+function listAt(value: Json | undefined, name: string): readonly Json[] {
+  const list = at(value, name);
+  return isArray(list) ? list : [];
+}
+
+/** Tolerates a failure, because a server without OpenAPI or aggregated discovery is still served. */
+async function optional(
+  client: RemoteClient,
+  api: APIService,
+  path: string,
+  accept?: string,
+): Promise<JsonObject | undefined> {
   try {
-    const { status, text } = await client.document(api, path);
+    const { status, text } = await client.document(api, path, { accept });
     const document = status === 200 ? parseJson(text).value : undefined;
     return isObject(document) ? document : undefined;
   } catch {

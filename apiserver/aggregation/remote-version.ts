@@ -1,3 +1,4 @@
+import type { Priority } from '../api/apiregistration/priorities.ts';
 import type { JsonObject } from '../scheme/json.ts';
 
 /** A version of a group that another API server serves. */
@@ -13,6 +14,8 @@ export interface RemoteVersion {
 /** The source of other servers' APIs for discovery and OpenAPI. `generation` increases with every change. */
 export interface RemoteDocumentSource {
   readonly generation: number;
+  /** The priorities that users have set in APIServices, also for local versions, by the APIService's name. */
+  readonly priorities?: ReadonlyMap<string, Priority>;
   versions(): readonly RemoteVersion[];
   openApiV3(): ReadonlyMap<string, JsonObject>;
   openApiV2(): readonly JsonObject[];

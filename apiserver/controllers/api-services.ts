@@ -1,13 +1,11 @@
 import { type APIService, type APIServiceSpec, apiService } from '../api/apiregistration/api-service.ts';
-import { builtInPriority, CUSTOM_PRIORITY } from '../api/apiregistration/priorities.ts';
+import { AUTOMANAGED, builtInPriority, CUSTOM_PRIORITY } from '../api/apiregistration/priorities.ts';
 import { same } from '../api/meta/rules.ts';
 import { forEachBounded, isAlreadyThere, isConflict, isNotFound, unless } from '../controller-api/calls.ts';
 import { type ControllerRecord, defineController, type New } from '../controller-api/record.ts';
 import { ALL, type Watch } from '../controller-api/watches.ts';
 import { CONTROLLER_LIMITS } from '../controller-runner/limits.ts';
 import type { Catalog } from '../registry/catalog.ts';
-
-const MANAGED = 'kube-aggregator.kubernetes.io/automanaged';
 
 /**
  * Keeps a local APIService for every group and version that is served. APIServices that others created, or whose label
@@ -57,7 +55,7 @@ const servedVersions =
 const isGoneOrChanged = (error: unknown): boolean => isNotFound(error) || isConflict(error);
 
 /** Returns the label's value: `onstart` for the server's own APIs, `true` for a CRD's, '' if it is not managed here. */
-const managed = ({ metadata }: APIService): string => metadata.labels?.[MANAGED] ?? '';
+const managed = ({ metadata }: APIService): string => metadata.labels?.[AUTOMANAGED] ?? '';
 
 type NewService = New<APIService> & { readonly spec: APIServiceSpec };
 
@@ -75,7 +73,7 @@ function wantedServices(catalog: Catalog): ReadonlyMap<string, NewService> {
       groupPriorityMinimum: priority.group,
       versionPriority: priority.version,
     };
-    const labels = { [MANAGED]: own ? 'onstart' : 'true' };
+    const labels = { [AUTOMANAGED]: own ? 'onstart' : 'true' };
     wanted.set(name, { metadata: { name, labels }, spec });
   }
   return wanted;

@@ -85,7 +85,7 @@ export class Discovery {
     const generation = `${this.#catalog.generation} ${this.#remotes?.generation}`;
     if (this.#generation === generation) return;
     this.#generation = generation;
-    this.#groups = servedGroups(this.#catalog.all(), this.#remotes?.versions());
+    this.#groups = servedGroups(this.#catalog.all(), this.#remotes?.versions(), this.#remotes?.priorities);
     this.#documents.clear();
   }
 

@@ -129,7 +129,9 @@ export const aggregated = (groups: readonly ServedGroup[], version: DiscoveryVer
     metadata: group === '' ? {} : { name: group },
     versions: versions.map(({ version: name, resources, remote }) => ({
       version: name,
-      resources: remote === undefined ? resources.map(resourceDiscovery) : [...remote.resources],
+      ...(remote?.resources.length !== 0 && {
+        resources: [...(remote?.resources ?? resources.map(resourceDiscovery))],
+      }),
       freshness: remote?.isStale === true ? 'Stale' : 'Current',
     })),
   })),

@@ -1,31 +1,7 @@
 import type { RemoteVersion } from '../aggregation/remote-version.ts';
+import { defaultPriority, type Priority } from '../api/apiregistration/priorities.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import { compareVersions } from '../scheme/version-order.ts';
-
-/** How kube-apiserver orders its own groups. Source: group priorities of its APIService registration. */
-const ORDER: readonly string[] = [
-  'apiregistration.k8s.io',
-  'apps',
-  'events.k8s.io',
-  'authentication.k8s.io',
-  'authorization.k8s.io',
-  'autoscaling',
-  'batch',
-  'certificates.k8s.io',
-  'networking.k8s.io',
-  'policy',
-  'rbac.authorization.k8s.io',
-  'storage.k8s.io',
-  'admissionregistration.k8s.io',
-  'apiextensions.k8s.io',
-  'scheduling.k8s.io',
-  'coordination.k8s.io',
-  'node.k8s.io',
-  'discovery.k8s.io',
-  'resource.k8s.io',
-  'flowcontrol.apiserver.k8s.io',
-  'storagemigration.k8s.io',
-];
 
 export interface ServedVersion {
   readonly version: string;
@@ -42,12 +18,13 @@ export interface ServedGroup {
 }
 
 /**
- * Definitions by group and version, in the order in which discovery shows them: our own groups first, then those of
- * CRDs by name.
+ * Definitions by group and version, in the order in which discovery shows them: by priority, then by name.
+ * `priorities` are those that APIServices set, by their name.
  */
 export function servedGroups(
   definitions: readonly ResourceDefinition[],
   remotes: readonly RemoteVersion[] = [],
+  priorities: ReadonlyMap<string, Priority> = new Map(),
 ): readonly ServedGroup[] {
   const groups = new Map<string, Map<string, ResourceDefinition[]>>();
   for (const definition of definitions) {
@@ -59,12 +36,19 @@ export function servedGroups(
   }
   for (const { group, version } of remotes)
     groups.set(group, (groups.get(group) ?? new Map<string, ResourceDefinition[]>()).set(version, []));
+  const priorityOf = (group: string, version: string): Priority =>
+    priorities.get(`${version}.${group}`) ?? defaultPriority(group, version);
+  const rankOf = (group: string): number =>
+    [...(groups.get(group)?.keys() ?? [])].reduce(
+      (rank, version) => Math.max(rank, priorityOf(group, version).group),
+      0,
+    );
   return [...groups]
-    .sort(([a], [b]) => rankOf(a) - rankOf(b) || (a < b ? -1 : 1))
+    .sort(([a], [b]) => rankOf(b) - rankOf(a) || (a < b ? -1 : 1))
     .map(([group, versions]) => ({
       group,
       versions: [...versions]
-        .sort(([a], [b]) => compareVersions(a, b))
+        .sort(([a], [b]) => priorityOf(group, b).version - priorityOf(group, a).version || compareVersions(a, b))
         .map(([version, resources]) => {
           const remote = remotes.find((one) => one.group === group && one.version === version);
           const sorted = resources.sort((a, b) => (a.plural < b.plural ? -1 : 1));
@@ -72,8 +56,3 @@ export function servedGroups(
         }),
     }));
 }
-
-const rankOf = (group: string): number => {
-  const rank = ORDER.indexOf(group);
-  return rank < 0 ? ORDER.length : rank;
-};

@@ -6,6 +6,8 @@ import type { VerifyingKey } from '../authn/token-keys.ts';
 import type { Discovery } from '../discovery/discovery.ts';
 import { methodNotAllowed } from '../errors.ts';
 import type { Endpoint, Exchange } from '../filters/exchange.ts';
+import { yamlOf } from '../handlers/encode.ts';
+import { negotiateOutput } from '../handlers/negotiation.ts';
 import { isPretty } from '../handlers/pretty.ts';
 import { bytesReply } from '../handlers/reply.ts';
 import type { OpenApi } from '../openapi/open-api.ts';
@@ -51,6 +53,14 @@ export const discovery =
   (documents: Discovery): Endpoint =>
   async (exchange) => {
     const found = documents.respond(documentRequest(exchange));
+    if (found?.headers['content-type'] === 'application/json') {
+      // Clients that ask for protobuf decode by the content type, and get JSON.
+      const { mediaType } = negotiateOutput(exchange.request.headers.accept, { forms: [], protobuf: true });
+      if (mediaType === 'application/yaml') {
+        const headers = { ...found.headers, 'content-type': mediaType };
+        return whole({ ...found, headers, body: Buffer.from(yamlOf(found.body.toString())) });
+      }
+    }
     const isShown = found?.status === 200 && isPretty(exchange.query, exchange.request.headers['user-agent']);
     return whole(isShown ? { ...found, body: indented(found.body) } : found);
   };

@@ -1,6 +1,7 @@
 import { Writer } from '../../proto/writer.ts';
 import { writeJson } from '../scheme/exact-json.ts';
 import { isArray, isObject, type Json, type JsonObject } from '../scheme/json.ts';
+import { writeYaml } from '../scheme/yaml-write.ts';
 
 /**
  * Combinators that write OpenAPI documents (JSON) as gnostic's protobuf messages. Source: google/gnostic-models
@@ -40,9 +41,11 @@ export const integer: FieldWriter = (number, json, writer) => {
 export const double: FieldWriter = (number, json, writer) => {
   if (typeof json === 'number' && json !== 0) writer.double(tag(number, FIXED64), json);
 };
-/** A value of any kind: gnostic keeps it as YAML, and JSON is YAML. */
+/** A value of any kind: gnostic keeps it as YAML. Scalars, and values that are nested very deeply, stay JSON. */
 export const any: FieldWriter = (number, json, writer) => {
-  inside(number, writer, () => writer.text(tag(2, DELIMITED), `${writeJson(json)}\n`));
+  const compact = `${writeJson(json)}\n`;
+  const yaml = typeof json === 'object' ? writeYaml(json, 4 * compact.length) : undefined;
+  inside(number, writer, () => writer.text(tag(2, DELIMITED), yaml ?? compact));
 };
 export const anys: FieldWriter = (number, json, writer) => {
   for (const one of isArray(json) ? json : []) any(number, one, writer);

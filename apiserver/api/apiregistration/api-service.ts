@@ -4,6 +4,7 @@ import { dns1035Label, dns1123Subdomain, pathSegment } from '../../scheme/names.
 import { bool, bytes, type Infer, int32, kind, list, message, shape, text, time } from '../../scheme/shapes.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { defineKind, ONLY_STATUS, statusOf } from '../define-kind.ts';
+import { AUTOMANAGED } from './priorities.ts';
 
 export const serviceReference = shape(
   'io.k8s.kube-aggregator.pkg.apis.apiregistration.v1.ServiceReference',
@@ -99,7 +100,7 @@ export const apiServices = defineKind(apiService, {
   olderVersions: { v1beta1: {} },
   undelete: {
     wave: 'last',
-    isRoutine: ({ metadata }) => metadata.labels?.['kube-aggregator.kubernetes.io/automanaged'] !== undefined,
+    isRoutine: ({ metadata }) => metadata.labels?.[AUTOMANAGED] !== undefined,
   },
   subresources: [
     statusOf(apiService, {

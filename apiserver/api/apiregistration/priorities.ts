@@ -1,4 +1,6 @@
-interface Priority {
+import { ownOf } from '../../scheme/json.ts';
+/** The rank of a version's group among groups, and of the version within it. Higher ones come first. */
+export interface Priority {
   readonly group: number;
   readonly version: number;
 }
@@ -42,3 +44,13 @@ export function builtInPriority(group: string, version: string): Priority | unde
 
 /** The priority of the versions of custom resources. */
 export const CUSTOM_PRIORITY: Priority = { group: 1000, version: 100 };
+
+/** Returns the priority of a version for which no APIService of a user sets one. */
+export function defaultPriority(group: string, version: string): Priority {
+  if (group === 'apiregistration.k8s.io') return { group: Number.MAX_SAFE_INTEGER, version: 0 };
+  const found = ownOf(PRIORITIES, group);
+  return found === undefined ? CUSTOM_PRIORITY : { group: found.group, version: ownOf(found.versions, version) ?? 0 };
+}
+
+/** The label of the APIServices that the server maintains for its own versions. */
+export const AUTOMANAGED = 'kube-aggregator.kubernetes.io/automanaged';

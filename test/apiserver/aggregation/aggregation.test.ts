@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { TLSSocket } from 'node:tls';
 import type { JsonObject } from '../../../apiserver/scheme/json.ts';
 import { createCa, issueClient } from '../../../pki/certificate.ts';
+import { eventually } from '../kit/cluster.ts';
 import { type ExtensionServer, startExtension } from '../kit/extension-server.ts';
 import { startWholeServer, type WholeServer } from '../kit/server.ts';
 
@@ -133,7 +134,7 @@ describe('an aggregated API server', () => {
     assert.deepEqual([refused.code, refused.body], [503, 'service unavailable\n']);
     const { body } = await api.send('GET', '/apis', undefined, AGGREGATED);
     const group = body.items.find((one: JsonObject) => (one['metadata'] as JsonObject)['name'] === 'metrics.k8s.io');
-    assert.deepEqual(group.versions, [{ version: 'v1beta1', resources: [], freshness: 'Stale' }]);
+    assert.deepEqual(group.versions, [{ version: 'v1beta1', freshness: 'Stale' }]);
   });
 
   it('is called once its Service exists', async () => {
@@ -253,10 +254,22 @@ describe('an aggregated API server', () => {
     for (let tries = 0; ; tries++) {
       const { items } = (await api.send('GET', '/apis', undefined, AGGREGATED)).body;
       const group = items.find((one: JsonObject) => (one['metadata'] as JsonObject)['name'] === 'metrics.k8s.io');
-      if (group.versions[0].resources.length === 0) break;
+      if (group.versions[0].resources === undefined) break;
       assert.notEqual(tries, 100);
       await sleep(25);
     }
+  });
+
+  it('is described by its own aggregated discovery, without malformed parts', async () => {
+    const versions = [{ version: 'v1beta1', resources: [{ resource: 'disks', verbs: ['get', 1], shortNames: 2 }] }];
+    documents['/apis'] = { items: [{ metadata: { name: 'metrics.k8s.io' }, versions }] };
+    const merge = { 'content-type': 'application/merge-patch+json' };
+    await api.send('PATCH', `${SERVICES}/v1beta1.metrics.k8s.io`, { spec: { versionPriority: 102 } }, merge);
+    const shown = async () =>
+      (await api.send('GET', '/apis', undefined, AGGREGATED)).body.items.at(-1).versions[0].resources;
+    await eventually(async () => (await shown()) !== undefined, 'read again');
+    const [{ resource, verbs, shortNames }] = await shown();
+    assert.deepEqual([resource, verbs, shortNames], ['disks', ['get'], undefined]);
   });
 
   it('is not available when it does not answer', async () => {

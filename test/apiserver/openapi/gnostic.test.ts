@@ -99,7 +99,7 @@ test('a v2 document as protobuf', () => {
               vendorExtension: [
                 {
                   name: 'x-kubernetes-group-version-kind',
-                  value: { yaml: '{"group":"","version":"v1","kind":"A"}\n' },
+                  value: { yaml: 'group: ""\nversion: v1\nkind: A\n' },
                 },
               ],
             },
@@ -125,7 +125,7 @@ test('a v2 document as protobuf', () => {
                   value: {
                     type: { value: ['array'] },
                     items: { schema: [{ ref: '#/definitions/B' }] },
-                    vendorExtension: [{ name: 'x-kubernetes-list-map-keys', value: { yaml: '["k"]\n' } }],
+                    vendorExtension: [{ name: 'x-kubernetes-list-map-keys', value: { yaml: '- k\n' } }],
                   },
                 },
               ],
