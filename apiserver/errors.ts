@@ -58,7 +58,7 @@ export class ApiError extends Error {
   /** For an expired continue token, a replacement token, which the Status carries in its metadata. */
   readonly listContinue: string | undefined;
   /** Identifies a condition that `reason` does not, for code in this process. It is not part of the Status. */
-  declare tag?: 'denied' | 'store-full' | 'simulated-node' | 'patch-test-failed';
+  declare tag?: 'denied' | 'store-full' | 'simulated-node' | 'patch-test-failed' | 'cache-unready' | 'deadline';
   constructor(code: number, reason: StatusReason, message: string, details?: StatusDetails, listContinue?: string) {
     super(message);
     this.listContinue = listContinue;
@@ -131,6 +131,10 @@ export const timeout = (message: string, retryAfterSeconds: number, causes?: rea
     ...(causes ? { causes } : {}),
     ...(retryAfterSeconds > 0 ? { retryAfterSeconds } : {}),
   });
+
+/** Returns the 504 for a request whose deadline has passed. */
+export const requestTimedOut = (): ApiError =>
+  timeout('request did not complete within the allotted timeout', 0).tagged('deadline');
 
 /** The reasons of field errors (`FieldValueInvalid` …) and how their messages begin (apimachinery field.Error). */
 export type FieldErrorType =

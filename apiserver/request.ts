@@ -55,6 +55,8 @@ export interface RequestContext {
   readonly auditId: string;
   /** Aborted when the client disconnects or the deadline passes. */
   readonly signal: CancelSignal;
+  /** The deadline, by `Clock.nowMs`. */
+  readonly deadlineMs?: number | undefined;
   /** Adds a `Warning: 299 - "text"` header; duplicates are dropped. */
   warn(text: string): void;
   /** Set for a controller inside this server. Never set for an HTTP request. */

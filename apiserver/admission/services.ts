@@ -8,7 +8,7 @@ import type { Registry } from '../registry/registry.ts';
 import type { Features } from '../scheme/features.ts';
 import type { PluginConfigurations, StaticManifests } from './configuration/settings.ts';
 import type { Namespaces } from './plugins/namespace-lifecycle.ts';
-import type { AdmissionTimers } from './timers.ts';
+import type { AdmissionTimers, PodSecurityCounters } from './timers.ts';
 
 /** Returns an object that must exist. Errors: ApiError 404. */
 export async function requireObject<T>(
@@ -56,4 +56,5 @@ export interface AdmissionServices {
   readonly clock: Clock;
   readonly random: Random;
   readonly timers?: AdmissionTimers;
+  readonly podSecurityCounters?: PodSecurityCounters;
 }

@@ -1,12 +1,14 @@
 import { endpointsKind } from '../api/core/endpoints-kind.ts';
 import type { Service } from '../api/core/service.ts';
-import { alignClusterIps, keepGivenValues } from '../api/core/service-intent.ts';
+import { alignClusterIps, completeStoredService, keepGivenValues } from '../api/core/service-intent.ts';
 import { isHeadless, needsClusterIp } from '../api/core/service-traits.ts';
+import { servedWith } from '../api/gates/serving.ts';
 import type { IpFamily } from '../api/meta/ip.ts';
 import { ApiError, fieldInvalid, internalError, invalid } from '../errors.ts';
 import type { Reservation, Strategy } from '../registry/definition.ts';
 import type { Registry } from '../registry/registry.ts';
 import { checkEarly } from '../registry/validation.ts';
+import type { Features } from '../scheme/features.ts';
 import { type ClusterIps, NoAddress, type Owner } from './cluster-ips.ts';
 import { chooseFamilies, staysPreferred } from './ip-families.ts';
 import { type NodePorts, NoPort } from './node-ports.ts';
@@ -22,6 +24,7 @@ export interface ServiceClaimsOptions {
   readonly ips: ClusterIps;
   readonly ports: NodePorts;
   readonly registry: Registry;
+  readonly features: Features;
   /** The families of --service-cluster-ip-range, in their order. */
   readonly families: readonly IpFamily[];
   /** Called when an allocation cannot be released. The repair loop releases it later. */
@@ -29,23 +32,25 @@ export interface ServiceClaimsOptions {
 }
 
 /** Allocates and releases the addresses and ports of Services. Source: Kubernetes registry/core/service/storage. */
-export function serviceClaims(options: ServiceClaimsOptions): Pick<Strategy, 'reserve' | 'released'> {
+export function serviceClaims(
+  options: ServiceClaimsOptions,
+): Pick<Strategy, 'reserve' | 'released' | 'completeStored'> {
   const { ips, ports, registry, onError } = options;
   const giveBack = async (owner: Owner, addresses: readonly string[], nodePorts: readonly number[]): Promise<void> => {
     const work = [...addresses.map((ip) => ips.release(ip, owner)), ports.release(nodePorts)];
     for (const result of await Promise.allSettled(work))
       if (result.status === 'rejected') onError(`releasing the allocations of ${ownerText(owner)}`, result.reason);
   };
+  const choose = servedWith(options.features, chooseFamilies);
   return {
+    completeStored: (object) => completeStoredService(object as Service, options.families[0]),
     reserve: async (object, before, { dryRun }) => {
       const next = object as Service;
       const old = before as Service | undefined;
       const owner = ownerOf(next);
       if (old !== undefined) keepGivenValues(next, old);
       alignClusterIps(next, old);
-      checkEarly({ group: '', kind: 'Service' }, next.metadata.name ?? '', () =>
-        chooseFamilies(next, old, options.families),
-      );
+      checkEarly({ group: '', kind: 'Service' }, next.metadata.name ?? '', () => choose(next, old, options.families));
       const addresses: string[] = [];
       let taken: readonly number[] = [];
       const undo = async (): Promise<void> => (dryRun ? undefined : giveBack(owner, addresses, taken));

@@ -57,6 +57,8 @@ export interface KindFacts<T> {
   readonly keepsStatusOnUpdate?: boolean;
   /** Defaults beyond those of the shape. Changes the object; runs on requests and on stored objects. */
   readonly defaults?: (object: T) => void;
+  /** Fills in what a stored object lacks because it is older than a field. */
+  readonly completeStored?: (object: T) => void;
   /** Changes a new object before it is validated. */
   readonly prepareForCreate?: (object: T, context: RequestContext | undefined, nowMs: number) => void;
   readonly prepareForUpdate?: (object: T, old: T, nowMs: number) => void;
@@ -174,6 +176,7 @@ function strategyOf<T>(shape: Shape<T>, facts: KindFacts<T>): Strategy {
   return {
     ...of.strategy,
     defaults: setDefaults,
+    ...(of.completeStored && { completeStored: of.completeStored }),
     ...(of.rules === undefined ? {} : { rules: of.rules }),
     ...(warnings === undefined ? {} : { warnings }),
     ...(generationOf === undefined ? {} : { generationOf: (object) => generationOf(object) as Json }),

@@ -29,7 +29,7 @@ export interface BuiltInServices {
   readonly reviewLocalAccess: ReviewHandler<LocalSubjectAccessReview>;
   readonly reviewSelfRules: ReviewHandler<SelfSubjectRulesReview>;
   /** Allocates the addresses and ports of Services. If absent, none are allocated. */
-  readonly serviceClaims?: Pick<Strategy, 'reserve' | 'released'>;
+  readonly serviceClaims?: Pick<Strategy, 'reserve' | 'released' | 'completeStored'>;
   /** The rules of CustomResourceDefinitions, beyond their defaults. */
   readonly customResourceDefinitions?: CustomResourceDefinitionRules;
 }

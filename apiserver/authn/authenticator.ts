@@ -21,8 +21,14 @@ export interface Credentials {
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
 }
 
+/** What the client and the audit log learn about outdated credentials. */
+export interface CredentialNotes {
+  readonly warning?: string;
+  readonly annotations?: Readonly<Record<string, string>>;
+}
+
 export type AuthenticationResult =
-  | { readonly type: 'user'; readonly user: UserInfo; readonly audiences: readonly string[] }
+  | ({ readonly type: 'user'; readonly user: UserInfo; readonly audiences: readonly string[] } & CredentialNotes)
   /** These credentials are not of this authenticator's kind: try the next one. */
   | { readonly type: 'none' }
   /** The credentials are of this kind and invalid. The result is 401 unless another authenticator accepts them. */

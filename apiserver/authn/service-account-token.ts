@@ -26,6 +26,8 @@ export interface TokenClaims {
   /** Milliseconds since the epoch; legacy tokens never expire. */
   readonly expiresMs: number;
   readonly notBeforeMs: number;
+  /** The requested expiry of an extended token. */
+  readonly warnAfterMs?: number;
   /**
    * A token of a Secret of type kubernetes.io/service-account-token, which has no expiry and must still be in that
    * Secret.
@@ -225,6 +227,7 @@ function boundClaims(payload: JsonObject): TokenClaims {
     id: typeof payload['jti'] === 'string' ? payload['jti'] : '',
     expiresMs: expiry * 1000,
     notBeforeMs: Math.max(...[payload['nbf'], payload['iat']].map((at) => (typeof at === 'number' ? at * 1000 : 0))),
+    ...(typeof kubernetes['warnafter'] === 'number' && { warnAfterMs: kubernetes['warnafter'] * 1000 }),
     legacy: false,
   };
 }

@@ -27,6 +27,14 @@ export interface AuthorizationWebhookOptions {
   readonly onError: (what: string, error: unknown) => void;
 }
 
+/** Records the work of a webhook authorizer for /metrics. */
+export interface WebhookObserver {
+  excluded(): void;
+  conditionFailed(): void;
+  /** Returns the outcome of a review that has just been sent. */
+  measure(review: Promise<JsonObject>, options: AuthorizationWebhookOptions): Promise<JsonObject>;
+}
+
 const LIMITS = {
   /** Maximum length of the client-controlled part of a cached request. */
   keptChars: 10_000,
@@ -34,8 +42,11 @@ const LIMITS = {
 } as const;
 
 /** Asks a webhook whether a request is allowed. Source: apiserver plugin/pkg/authorizer/webhook. */
-export function webhookAuthorizer(server: WebhookServer, options: AuthorizationWebhookOptions): Authorizer {
-  const { name, version, onFailure, onError } = options;
+export function webhookAuthorizer(
+  server: WebhookServer,
+  options: AuthorizationWebhookOptions & { readonly observer?: WebhookObserver },
+): Authorizer {
+  const { name, version, onFailure, onError, observer } = options;
   const conditions = options.matchConditions.map((source) => compileExpression(source, ABOUT_REVIEW));
   const answers = new AnswerCache<JsonObject>(({ allowed }) =>
     allowed === true ? options.authorizedTtlMs : options.unauthorizedTtlMs,
@@ -54,25 +65,30 @@ export function webhookAuthorizer(server: WebhookServer, options: AuthorizationW
         problem ??= error;
       }
     }
-    if (problem !== undefined) throw problem;
-    return true;
+    if (problem === undefined) return true;
+    observer?.conditionFailed();
+    throw problem;
   };
   const ask = (spec: JsonObject): Promise<JsonObject> => {
     const { groups, ...others } = spec;
     // v1beta1 has another name for the groups.
     const sent = version === 'v1' || groups === undefined ? spec : { ...others, group: groups };
     const review = { kind: 'SubjectAccessReview', apiVersion: `authorization.k8s.io/${version}`, metadata: {} };
-    return askReview(
+    const answer = askReview(
       server,
       { ...review, spec: sent, status: { allowed: false } },
       { ...options, status: subjectAccessReviewStatus },
     );
+    return observer?.measure(answer, options) ?? answer;
   };
   return {
     name,
     async authorize(attributes): Promise<AccessDecision> {
       try {
-        if (!isWanted(attributes)) return { decision: 'no-opinion', reason: '' };
+        if (!isWanted(attributes)) {
+          observer?.excluded();
+          return { decision: 'no-opinion', reason: '' };
+        }
         const spec = specOf(attributes, withoutEmpty);
         const key = JSON.stringify(spec);
         return decisionOf(

@@ -159,13 +159,13 @@ export class StoreFeed {
         await this.#follow();
       } catch (error) {
         if (this.#stop.signal.aborted) return;
-        if (error instanceof TransformError) {
+        if (error instanceof TransformError || error instanceof ApiError) {
           this.#target.stall(error);
-          // The value may have been deleted or rewritten by now, but its old event would be delivered again.
-          if (this.#next === 'compare') this.#next = 'fill';
+          // The value may have been deleted or rewritten by now, but its old event would be delivered again. A
+          // conversion is first retried, so that watches survive a short outage of its webhook.
+          const isLasting = error instanceof TransformError || backoffMs === CACHE_LIMITS.maxBackoffMs;
+          if (isLasting && this.#next === 'compare') this.#next = 'fill';
         }
-        // An object that cannot be converted is delivered again by the next watch.
-        if (error instanceof ApiError) this.#target.stall(error);
         failure = error;
       }
       this.#isSynchronized = false;

@@ -114,7 +114,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
     if (this.#refusal !== undefined) throw this.#refusal;
     if (this.#filled) return;
     const filled = await this.#wait(1, CACHE_LIMITS.readyTimeoutMs);
-    if (!filled) throw this.#refusal ?? serverTimeout({ verb: 'list', resource: this.#options.call.resource });
+    if (!filled) throw this.#unready();
   }
 
   preview(onObjects: (objects: readonly CachedObject[]) => void): () => number | undefined {
@@ -171,7 +171,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
     if (this.#revision >= target && this.#feed.isSynchronized) return;
     this.#askProgress();
     if (!(await this.#wait(target, CACHE_LIMITS.freshTimeoutMs))) {
-      throw this.#refusal ?? serverTimeout({ verb: 'list', resource: this.#options.call.resource });
+      throw this.#unready();
     }
   }
 
@@ -277,7 +277,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
   stall(error: TransformError | ApiError): void {
     const why =
       error instanceof TransformError ? error.message : `failed to list ${this.#options.kind}: ${error.message}`;
-    this.#refusal = reinitializing(why);
+    this.#refusal = reinitializing(why).tagged('cache-unready');
     for (const waiter of this.#waiters.splice(0)) waiter.fail();
   }
 
@@ -289,6 +289,12 @@ export class WatchCache implements ResourceCache, FeedTarget {
   /** Implements FeedTarget. */
   revisionAt(place: Place): number | undefined {
     return this.#state.revisionAt(place);
+  }
+
+  #unready(): ApiError {
+    return (
+      this.#refusal ?? serverTimeout({ verb: 'list', resource: this.#options.call.resource }).tagged('cache-unready')
+    );
   }
 
   #emit(events: readonly CacheEvent[]): void {

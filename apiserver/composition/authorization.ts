@@ -6,6 +6,7 @@ import { PolicyIndex } from '../authz/policy-index.ts';
 import { rbacAuthorizer } from '../authz/rbac.ts';
 import { type AuthorizationWebhookOptions, webhookAuthorizer } from '../authz/webhook.ts';
 import { isOwnController } from '../controller-runner/identities.ts';
+import type { AuthorizationMetrics } from '../filters/authorization-metrics.ts';
 import { builtInsOf } from '../lookup.ts';
 import type { Features } from '../scheme/features.ts';
 import type { WebhookTarget } from '../webhooks/kubeconfig-file.ts';
@@ -37,7 +38,15 @@ export interface Authorization {
 export function buildAuthorization(
   modes: readonly (AuthorizationMode | AuthorizationWebhook)[],
   storage: Storage,
-  { features, onError }: { readonly features: Features; readonly onError: (what: string, error: unknown) => void },
+  {
+    features,
+    metrics,
+    onError,
+  }: {
+    readonly metrics: AuthorizationMetrics;
+    readonly features: Features;
+    readonly onError: (what: string, error: unknown) => void;
+  },
 ): Authorization {
   // Roles are checked for escalation in every mode, and a reloaded configuration may turn RBAC on.
   const policies = policyIndex(storage);
@@ -52,14 +61,16 @@ export function buildAuthorization(
   const askedAt = (webhook: AuthorizationWebhook): Authorizer => {
     const server = new WebhookServer(webhook.target);
     servers.push(server);
-    return webhookAuthorizer(server, { ...webhook, onError });
+    return webhookAuthorizer(server, { ...webhook, onError, observer: metrics.observerOf(webhook.name) });
   };
   const choose: Authorization['choose'] = (chosen) => [
     mastersAuthorizer,
     ...chosen.map((mode) => {
       const authorizer = typeof mode === 'string' ? authorizerOf[mode] : askedAt(mode);
       if (authorizer === undefined) throw new Error(`the authorizer ${mode} can only be added by a restart`);
-      return authorizer;
+      const labels =
+        typeof mode === 'string' ? { name: mode.toLowerCase(), type: mode } : { name: mode.name, type: 'Webhook' };
+      return metrics.counted(authorizer, labels);
     }),
     ...(chosen.includes('RBAC') ? [] : [onlyForControllers(authorizerOf.RBAC ?? alwaysAllow)]),
   ];

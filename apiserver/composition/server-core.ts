@@ -19,7 +19,7 @@ import { buildAuthentication } from '../authn/build.ts';
 import { legacyTokenUse } from '../authn/legacy-token-use.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
 import { escalationCheck } from '../authz/escalation.ts';
-import { alwaysAllow, authorizerUnion } from '../authz/modes.ts';
+import { authorizerUnion } from '../authz/modes.ts';
 import { noPrivilegedContainers } from '../authz/privileged.ts';
 import { aggregatedReads } from '../controller-runner/aggregated-reads.ts';
 import { controllerRegistries } from '../controller-runner/controller-registry.ts';
@@ -33,6 +33,8 @@ import { localCaches } from '../controller-runner/shared-cache.ts';
 import { findUnready } from '../endpoints/health.ts';
 import { ApiError } from '../errors.ts';
 import { admissionTimers } from '../filters/admission-metrics.ts';
+import { authorizationMetrics } from '../filters/authorization-metrics.ts';
+import { podSecurityCounters } from '../filters/pod-security-metrics.ts';
 import type { ApiRequest } from '../handlers/api-request.ts';
 import type { Reply } from '../handlers/reply.ts';
 import { clusterLookup, clusterNamespaces, createSecretLabelWriter, systemSecrets } from '../lookup.ts';
@@ -42,6 +44,7 @@ import type { ResourceDefinition } from '../registry/definition.ts';
 import { DEFAULT_FEATURES, isAvailable } from '../scheme/features.ts';
 import { buildAggregation, exportAvailability } from './aggregation.ts';
 import { buildAuthorization } from './authorization.ts';
+import { withDurationMetrics } from './certificate-metrics.ts';
 import { healthChecks } from './health-checks.ts';
 import type { ServerSettings } from './options.ts';
 import { buildRemoteIdentity, type RemoteIdentity } from './remote-identity.ts';
@@ -119,10 +122,11 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
   const { apiAudiences } = serviceAccounts;
   const remote = buildRemoteIdentity(settings.remoteIdentity ?? {}, { apiAudiences, onError });
   const authorizers: Authorizer[] = [];
+  let allowsEveryone = false;
   const authentication = buildAuthentication({
     ...settings,
     // With AlwaysAllow an anonymous user would be an administrator. A list of paths limits that user, and stays.
-    anonymous: () => (settings.anonymous === true && authorizers.includes(alwaysAllow) ? false : settings.anonymous),
+    anonymous: () => (settings.anonymous === true && allowsEveryone ? false : settings.anonymous),
     remote: remote.authenticators,
     bootstrapSecretOf: settings.bootstrapTokens ? systemSecrets(catalog, registry) : undefined,
     serviceAccount: {
@@ -143,10 +147,11 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
   };
   const features = settings.tuning?.features ?? DEFAULT_FEATURES;
   const families = network.ranges.map(({ family }) => family);
-  const kinds = builtInResources({
+  const builtIns = builtInResources({
     ...reviewHandlers(settings, { tokens: authentication.tokens, authorizer, lookup }),
-    serviceClaims: serviceClaims({ ...pools, registry, families, onError }),
+    serviceClaims: serviceClaims({ ...pools, registry, features, families, onError }),
   });
+  const kinds = withDurationMetrics(builtIns, metrics);
   const audit = settings.audit === undefined ? undefined : new AuditLog(settings.audit, { metrics, logger });
   const registryOf = controllerRegistries({ registry, catalog, authorizer, audit, clock, random, accounts, features });
   const services: RecordServices = {
@@ -187,9 +192,15 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
     ],
   );
 
-  const authorization = buildAuthorization(settings.authorizationModes, storage, { features, onError });
-  const useAuthorizers: ServerCore['useAuthorizers'] = (modes) =>
-    void authorizers.splice(0, authorizers.length, ...authorization.choose(modes));
+  const authorization = buildAuthorization(settings.authorizationModes, storage, {
+    features,
+    metrics: authorizationMetrics(metrics, clock),
+    onError,
+  });
+  const useAuthorizers: ServerCore['useAuthorizers'] = (modes) => {
+    authorizers.splice(0, authorizers.length, ...authorization.choose(modes));
+    allowsEveryone = modes.includes('AlwaysAllow');
+  };
   useAuthorizers(settings.authorizationModes);
   // kube-apiserver makes these two checks before validating admission, so no webhook or quota sees the requests that
   // they reject.
@@ -201,6 +212,7 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
       features,
       authorizer,
       timers,
+      podSecurityCounters: podSecurityCounters(metrics),
       objects: aggregation.objects,
     }),
   );
@@ -282,7 +294,7 @@ function withEventTtl(
 function admissionPlugins(
   { admission: flags, clock, random }: ServerSettings,
   { catalog, registry }: Storage,
-  services: Pick<AdmissionServices, 'features' | 'authorizer' | 'timers' | 'objects'>,
+  services: Pick<AdmissionServices, 'features' | 'authorizer' | 'timers' | 'podSecurityCounters' | 'objects'>,
 ): readonly AdmissionPlugin[] {
   const namespaces = clusterNamespaces(catalog, registry);
   return buildPlugins(flags, {

@@ -62,10 +62,9 @@ export function crdServing(services: ControllerServices, objects: ClusterObjects
         (crd.spec.versions ?? []).map(({ name: version }) => version),
       ]);
       const converter = before?.conversion === conversion ? before.converter : webhookConverter(crd, objects);
-      const definitions = definitionsOf(crd, converter)
+      const definitions = definitionsOf(crd, converter, before && unchangedSchemas(crd, before))
         .filter(isFree)
-        .filter(({ version }) => objects !== undefined || converter === undefined || mayBeStored(crd, version))
-        .map((definition) => (before === undefined ? definition : withKnownSchema(definition, crd, before)));
+        .filter(({ version }) => objects !== undefined || converter === undefined || mayBeStored(crd, version));
       served.set(name, { crd, definitions, conversion, converter });
       const replaced = before?.definitions ?? [];
       if (replaced.length + definitions.length > 0) services.catalog.replace(replaced, definitions);
@@ -94,20 +93,12 @@ const mayBeStored = ({ spec, status }: CustomResourceDefinition, version: string
 const factsOf = (crd: CustomResourceDefinition): Json =>
   [crd.metadata.uid, acceptedNames(crd), isTrue(crd, 'Established'), isTrue(crd, 'Terminating'), crd.spec] as Json;
 
-/** Keeps an unchanged schema, because a change of names or conditions must not restart the objects' watch cache. */
-function withKnownSchema(
-  definition: ResourceDefinition,
-  crd: CustomResourceDefinition,
-  before: Served,
-): ResourceDefinition {
-  const inputsOf = (one: CustomResourceDefinition): Json =>
-    [
-      acceptedNames(one).kind,
-      one.spec.preserveUnknownFields,
-      one.spec.versions?.find(({ name }) => name === definition.version)?.schema,
-    ] as Json;
-  const old = before.definitions.find(({ version }) => version === definition.version);
-  return old !== undefined && sameJson(inputsOf(before.crd), inputsOf(crd))
-    ? { ...definition, schema: old.schema }
-    : definition;
+/** Returns the schemas to keep, because a change of names or conditions must not restart the objects' watch cache. */
+function unchangedSchemas(crd: CustomResourceDefinition, before: Served): ResourceDefinition['versionSchemas'] {
+  const inputsOf = (one: CustomResourceDefinition, apiVersion: string): Json => {
+    const version = one.spec.versions?.find(({ name }) => apiVersion === `${one.spec.group}/${name}`);
+    return [acceptedNames(one).kind, one.spec.preserveUnknownFields, version?.served, version?.schema] as Json;
+  };
+  const known = [...(before.definitions[0]?.versionSchemas ?? [])];
+  return new Map(known.filter(([apiVersion]) => sameJson(inputsOf(before.crd, apiVersion), inputsOf(crd, apiVersion))));
 }

@@ -95,7 +95,10 @@ function wantedOf(services: ControllerServices, plural: string, objects: readonl
 async function write({ registry }: ControllerServices, { definition, object }: Wanted): Promise<void> {
   const { name = '', namespace = '' } = object.metadata;
   if (registry.cache(definition).get(namespace, name) === undefined) {
-    const created = await unless(registry.create(definition, namespace, object), isAlreadyThere);
+    const origin =
+      name === SPLIT.name && isBinding(object) ? registry.cache(definition).get('', SPLIT.from) : undefined;
+    const first = origin === undefined ? object : splitOff(origin.object() as ClusterRoleBinding, object);
+    const created = await unless(registry.create(definition, namespace, first), isAlreadyThere);
     if (created !== undefined) return;
   }
   const current = await unless(registry.get(definition, namespace, name), isNotFound);
@@ -110,6 +113,16 @@ async function write({ registry }: ControllerServices, { definition, object }: W
     complete(draft, object);
   });
   await unless(registry.update(definition, namespace, name, change), (error) => isConflict(error) || isNotFound(error));
+}
+
+/** The binding that Kubernetes 1.14 split off another. It must not reopen what an administrator has closed there. */
+const SPLIT = { name: 'system:public-info-viewer', from: 'system:discovery' } as const;
+
+function splitOff(origin: ClusterRoleBinding, wanted: RbacObject): RbacObject {
+  const { labels = {}, annotations = {} } = origin.metadata;
+  const binding = { ...wanted, metadata: { name: SPLIT.name, labels, annotations }, subjects: origin.subjects ?? [] };
+  complete(binding, wanted);
+  return binding;
 }
 
 const isBinding = (object: RbacObject): object is ClusterRoleBinding | RoleBinding => 'roleRef' in object;

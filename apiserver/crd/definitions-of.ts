@@ -3,6 +3,7 @@ import { defineResource, type ResourceDefinition } from '../registry/definition.
 import { goText } from '../scheme/go-text.ts';
 import type { KubeObject } from '../scheme/json.ts';
 import { convertRemotely, type RemoteConverter } from '../scheme/remote-conversion.ts';
+import type { Schema } from '../scheme/schema.ts';
 import { compareVersions } from '../scheme/version-order.ts';
 import { columnsOf } from './columns.ts';
 import { isServed, isTrue } from './conditions.ts';
@@ -15,17 +16,20 @@ import { rootSchemaOf } from './schema-of.ts';
 /**
  * The versions of a CRD that are served: none before its names are accepted. A CRD that is being deleted takes no new
  * objects. `converter`: converts between the versions, when they differ in more than the apiVersion.
+ * `kept`: schemas to reuse, by apiVersion.
  */
 export function definitionsOf(
   crd: CustomResourceDefinition,
   converter?: RemoteConverter,
+  kept?: ReadonlyMap<string, Schema>,
 ): readonly ResourceDefinition[] {
   if (!isServed(crd)) return [];
   const served = (crd.spec.versions ?? []).filter((version) => version.served);
+  const schemas = schemasOf(crd, kept);
   // Put the storage version first: version-independent code uses the first one, and then needs no conversion.
   return served
     .sort((a, b) => Number(b.storage) - Number(a.storage))
-    .map((version) => definitionOf(crd, version, converter));
+    .map((version) => definitionOf(crd, version, schemas, converter));
 }
 
 /**
@@ -34,22 +38,43 @@ export function definitionsOf(
  */
 export function storageDefinitionOf(crd: CustomResourceDefinition): ResourceDefinition | undefined {
   const version = storageVersionOf(crd);
-  return version && definitionOf(crd, version);
+  return version && definitionOf(crd, version, schemasOf(crd));
 }
 
 const storageVersionOf = ({ spec }: CustomResourceDefinition): CustomResourceDefinitionVersion | undefined =>
   spec.versions?.find(({ storage }) => storage);
 
+function schemasOf(crd: CustomResourceDefinition, kept?: ReadonlyMap<string, Schema>): ReadonlyMap<string, Schema> {
+  const { group, versions, preserveUnknownFields } = crd.spec;
+  const { kind } = acceptedNames(crd);
+  const schemaOf = ({ name, schema, served }: CustomResourceDefinitionVersion): Schema => ({
+    name: `${group.split('.').reverse().join('.')}.${name}.${kind}`,
+    ...rootSchemaOf(schema?.openAPIV3Schema),
+    ...(preserveUnknownFields ? { keepsAllFields: true, preserveUnknownFields: true } : {}),
+    // Stored objects may have fields that only the served versions declare.
+    ...(served ? {} : { keepsAllFields: true }),
+    published: (dialect) => publishedSchema(schema?.openAPIV3Schema, dialect, crd.spec),
+    groupVersionKinds: [{ group, version: name, kind }],
+  });
+  return new Map(
+    versions?.map((version) => {
+      const apiVersion = `${group}/${version.name}`;
+      return [apiVersion, kept?.get(apiVersion) ?? schemaOf(version)];
+    }),
+  );
+}
+
 function definitionOf(
   crd: CustomResourceDefinition,
   version: CustomResourceDefinitionVersion,
+  versionSchemas: ReadonlyMap<string, Schema>,
   converter?: RemoteConverter,
 ): ResourceDefinition {
   const { group, scope } = crd.spec;
   const { plural } = crd.spec.names;
   const names = acceptedNames(crd);
   const singular = names.singular === '' ? names.kind.toLowerCase() : names.singular;
-  const { name, schema, additionalPrinterColumns = [] } = version;
+  const { name, additionalPrinterColumns = [] } = version;
   const warning = deprecation(crd, version, names.kind);
   return defineResource({
     group,
@@ -64,15 +89,9 @@ function definitionOf(
     verbs: isTrue(crd, 'Terminating')
       ? ['delete', 'deletecollection', 'get', 'list', 'watch']
       : ['delete', 'deletecollection', 'get', 'list', 'patch', 'create', 'update', 'watch'],
-    schema: {
-      name: `${group.split('.').reverse().join('.')}.${name}.${names.kind}`,
-      ...rootSchemaOf(schema?.openAPIV3Schema),
-      ...(crd.spec.preserveUnknownFields ? { keepsAllFields: true, preserveUnknownFields: true } : {}),
-      published: (dialect) => publishedSchema(schema?.openAPIV3Schema, dialect, crd.spec),
-      groupVersionKinds: [{ group, version: name, kind: names.kind }],
-    },
+    schema: versionSchemas.get(`${group}/${name}`) ?? {},
     storageVersion: storageVersionOf(crd)?.name ?? '',
-    knownVersions: (crd.spec.versions ?? []).map((known) => known.name),
+    versionSchemas,
     convert: (object, toVersion) => {
       const apiVersion = `${group}/${toVersion}`;
       if (converter !== undefined && !isEmptyObject(object)) return convertRemotely(converter, object, apiVersion);

@@ -3,8 +3,7 @@ import { CostExceeded, EvaluationError } from '../cel/errors.ts';
 import { CEL_LIMITS } from '../cel/limits.ts';
 import { Budget, type Program } from '../cel/program.ts';
 import { Optional, type Value, valueFrom } from '../cel/values.ts';
-import type { FieldError, FieldErrorType } from '../errors.ts';
-import { STATUS_LIMITS } from '../errors.ts';
+import { type FieldError, type FieldErrorType, fieldInvalid, STATUS_LIMITS } from '../errors.ts';
 import { sameJson } from '../patch/json-patch.ts';
 import { writeJson } from '../scheme/exact-json.ts';
 import { isArray, isObject, type Json, ownOf } from '../scheme/json.ts';
@@ -49,6 +48,11 @@ interface Place {
 function* visit(node: RuleNode, place: Place, run: Evaluation): Steps<void> {
   const { value, old, path } = place;
   if (value === null || run.over) return;
+  if (node.isUntyped) {
+    const why = 'rule compiler initialization error: failed to convert to declType for CEL validation rules';
+    run.errors.push(fieldInvalid(path, node.schema.type, why));
+    run.over = true;
+  }
   yield;
   for (const rule of node.rules) {
     const error = evaluate(rule, node, place, run);

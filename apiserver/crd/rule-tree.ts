@@ -27,6 +27,8 @@ export interface RuleNode {
   readonly properties: ReadonlyMap<string, RuleNode>;
   readonly items: RuleNode | undefined;
   readonly values: RuleNode | undefined;
+  /** The schema has rules that cannot be compiled for lack of a type, so no value passes. */
+  readonly isUntyped?: true;
 }
 
 /** Returns the rule tree, or undefined if there are no rules. `isResource` marks the schema of a whole object. */
@@ -54,7 +56,8 @@ function* treeOf(
     const node = yield* treeOf(child, childSchema, childType);
     if (node !== undefined) properties.set(name, node);
   }
-  const items = Array.isArray(props.items) ? undefined : yield* treeOf(props.items, schema.items ?? {}, type.element);
+  const item = Array.isArray(props.items) ? undefined : props.items;
+  const items = (yield* treeOf(item, schema.items ?? {}, type.element)) ?? strayItems(item, schema, type);
   const values = typeof props.additionalProperties === 'object' ? props.additionalProperties : undefined;
   const { additionalProperties: valueSchema } = schema;
   const below = typeof valueSchema === 'object' ? yield* treeOf(values, valueSchema, type.value) : undefined;
@@ -67,6 +70,20 @@ function* treeOf(
   }
   if (rules.length + properties.size === 0 && items === undefined && below === undefined) return undefined;
   return { schema, type, rules, properties, items, values: below };
+}
+
+/** The rules of `items` in a schema that is no list have no type. Only a value from an earlier schema reaches them. */
+function strayItems(item: JSONSchemaProps | undefined, schema: Schema, type: Type): RuleNode | undefined {
+  if (schema.type === 'array' || !item?.['x-kubernetes-validations']?.length) return undefined;
+  return {
+    schema: schema.items ?? {},
+    type,
+    rules: [],
+    properties: new Map(),
+    items: undefined,
+    values: undefined,
+    isUntyped: true,
+  };
 }
 
 function compileRule(source: ValidationRule, props: JSONSchemaProps, type: Type): Rule {

@@ -38,6 +38,7 @@ export const resources =
         audit,
         charge,
         excused,
+        deadlineMs: exchange.deadlineMs,
         warn: (text) => warnings.add(text),
       },
       method,

@@ -36,6 +36,7 @@ export const auditedRequests =
     if (audit === undefined) return next(exchange);
     const record = audit.begin(factsOf(exchange, exchange.user));
     exchange.audit = record;
+    for (const [name, value] of Object.entries(exchange.annotations ?? {})) record.annotate(name, value);
     await audit.receive(record);
     return next(exchange);
   };

@@ -46,6 +46,8 @@ export function authentication({
     const { expiresMs } = clientCertificate ?? {};
     if (expiresMs !== undefined) metrics.certificate((expiresMs - clock.wallMs()) / 1_000);
     exchange.user = result.user;
+    exchange.annotations = result.annotations;
+    if (result.warning !== undefined) exchange.warnings.add(result.warning);
   };
   return async (exchange, next) => {
     await authenticate(exchange);

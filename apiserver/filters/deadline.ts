@@ -1,7 +1,7 @@
 import { Cancellation, type CancelSignal } from '../../base/cancel.ts';
 import { goDurationMs } from '../../base/go-duration.ts';
 import type { Clock } from '../../io/interfaces.ts';
-import { badRequest, timeout } from '../errors.ts';
+import { badRequest, requestTimedOut } from '../errors.ts';
 import type { Filter } from './exchange.ts';
 import { FILTER_LIMITS } from './limits.ts';
 
@@ -16,6 +16,7 @@ export const deadline =
     const timeoutMs = timeoutOf(exchange.query, requestTimeoutMs);
     if (exchange.isLongRunning) return { timeLeftMs: timeoutMs, ...(await next(exchange)) };
     const endMs = clock.nowMs() + timeoutMs;
+    exchange.deadlineMs = endMs;
     const reply = await underDeadline(clock, timeoutMs, exchange.signal, (signal) => {
       exchange.signal = signal;
       return next(exchange);
@@ -48,7 +49,7 @@ function underDeadline<T>(
   return new Promise((resolve, reject) => {
     const cancel = clock.after(timeoutMs, () => {
       cancellation.abort();
-      reject(timeout('request did not complete within the allotted timeout', 0));
+      reject(requestTimedOut());
     });
     client.addEventListener('abort', gone, { once: true });
     const done = (): void => {

@@ -32,6 +32,10 @@ export class Exchange {
   readonly excused: ExcusedTime = { ms: 0 };
   /** When the request arrived, for the audit log. */
   receivedAt = '';
+  /** By `Clock.nowMs`. Absent for a long-running request. */
+  deadlineMs: number | undefined;
+  /** What authentication has to say in the audit log, whose record begins later. */
+  annotations: Readonly<Record<string, string>> | undefined;
   /** Absent until the request is known to be recorded. */
   audit: AuditRecord | undefined;
   /** Headers that filters add to every response. */

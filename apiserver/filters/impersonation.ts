@@ -2,7 +2,7 @@ import { extraIn, headerValues } from '../authn/header-text.ts';
 import { impersonate } from '../authn/impersonation.ts';
 import { attributesOf } from '../authz/authorize.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
-import { badRequest } from '../errors.ts';
+import { badRequest, goQuoted } from '../errors.ts';
 import type { UserInfo } from '../request.ts';
 import { DEFAULT_FEATURES, type Features, isAvailable } from '../scheme/features.ts';
 import type { Filter } from './exchange.ts';
@@ -39,7 +39,12 @@ function wantedUser(headers: ReadonlyMap<string, readonly string[]>): UserInfo |
   const count = groups.length + Object.values(extra).flat().length;
   if (name === '') {
     if (count === 0 && uid === '') return undefined;
-    throw badRequest('requested impersonation without an impersonated user: the Impersonate-User header is missing');
+    const list = (values: readonly string[]): string =>
+      `[]string${values.length === 0 ? '(nil)' : `{${values.map(goQuoted).join(', ')}}`}`;
+    const extras = Object.entries(extra).map(([key, values]) => `${goQuoted(key)}:${list(values)}`);
+    const map = `map[string][]string${extras.length === 0 ? '(nil)' : `{${extras.sort().join(', ')}}`}`;
+    const user = `&user.DefaultInfo{Name:"", UID:${goQuoted(uid)}, Groups:${list(groups)}, Extra:${map}}`;
+    throw badRequest(`requested ${user} without impersonating a user name`);
   }
   if (count > FILTER_LIMITS.maxImpersonatedValues) throw badRequest('too many impersonated groups and extra values');
   return { name, uid, groups, extra };

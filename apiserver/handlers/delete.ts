@@ -1,4 +1,4 @@
-import { ApiError, badRequest, forbidden, timeout } from '../errors.ts';
+import { ApiError, badRequest, forbidden, requestTimedOut } from '../errors.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import { REGISTRY_LIMITS } from '../registry/limits.ts';
 import { groupResource, metaOf } from '../registry/object-meta.ts';
@@ -94,7 +94,7 @@ export async function deleteCollection(call: ResourceCall): Promise<Reply> {
   const waiting = objects.values();
   const worker = async (): Promise<void> => {
     for (const next of waiting) {
-      if (context.signal.aborted) throw timeout('request did not complete within the allotted timeout', 0);
+      if (context.signal.aborted) throw requestTimedOut();
       await deps.registry.delete(definition, next.namespace, next.name, deletion).catch(ignoreGone);
     }
   };

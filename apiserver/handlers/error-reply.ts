@@ -11,13 +11,18 @@ import type { Headers, Reply } from './reply.ts';
 export function errorReply(error: ApiError, accept: string | undefined, { pretty = false } = {}): Reply {
   const retryAfter = error.details?.retryAfterSeconds;
   const headers: Headers = retryAfter === undefined ? {} : { 'retry-after': String(retryAfter) };
-  const { mediaType } = encodingFor(accept);
+  // kube-apiserver sends this one as JSON in plain text, which client-go reports in its own words.
+  const isPlain = error.tag === 'deadline';
+  const { mediaType } = isPlain ? PLAIN_JSON : encodingFor(accept);
   const reply = documentReply(error.code, JSON.stringify(error.toStatus()), {
     mediaType,
     pretty,
     schema: status,
   });
-  return { ...reply, headers: { ...reply.headers, ...headers } };
+  return {
+    ...reply,
+    headers: { ...reply.headers, ...headers, ...(isPlain && { 'content-type': 'text/plain; charset=utf-8' }) },
+  };
 }
 
 function encodingFor(accept: string | undefined): OutputForm {

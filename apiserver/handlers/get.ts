@@ -5,7 +5,7 @@ import type { View } from '../registry/subresource.ts';
 import { documentReply } from './encode.ts';
 import { formFor } from './forms.ts';
 import { HANDLER_LIMITS } from './limits.ts';
-import { freshen } from './list.ts';
+import { freshen, isCacheUnready } from './list.ts';
 import { objectReply } from './object-reply.ts';
 import { flag, revision, text } from './query.ts';
 import type { Reply } from './reply.ts';
@@ -46,7 +46,12 @@ async function read(call: ResourceCall): Promise<CachedObject> {
   const wanted = revision(text(context.query, 'resourceVersion'));
   if (wanted === undefined) return deps.registry.reads.getBytes(definition, namespace, name, context.signal);
   const cache = deps.registry.cache(definition);
-  await freshen(cache, wanted, deps.clock);
+  try {
+    await freshen(cache, wanted, deps.clock);
+  } catch (error) {
+    if (!isCacheUnready(error)) throw error;
+    return deps.registry.reads.getBytes(definition, namespace, name, context.signal);
+  }
   cache.checkReadable(namespace, name);
   const stale =
     call.staleRevision === undefined

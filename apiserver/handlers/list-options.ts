@@ -1,4 +1,5 @@
 import { badRequest, type FieldError, fieldForbidden, fieldNotSupported, invalid } from '../errors.ts';
+import { decodeContinue } from '../store/continue.ts';
 import { flag, integer, revision, text, watchRevision } from './query.ts';
 
 /** meta/v1 ListOptions of a list or a watch. */
@@ -113,14 +114,15 @@ export type ListSource =
   | { readonly from: 'cache'; readonly atLeast: number; readonly limit: number }
   /** The store, exactly as of this revision. */
   | { readonly from: 'store'; readonly exactly: number }
-  | { readonly from: 'continue'; readonly token: string };
+  | { readonly from: 'continue'; readonly start: string; readonly revision: number };
 
 /** The resourceVersion table of lists. Errors: ApiError 400. Source: KEP-2340; apiserver cacher and etcd3 store. */
 export function listSource({ resourceVersion, resourceVersionMatch, limit, continue: token }: ListOptions): ListSource {
   if (token !== '') {
+    const place = decodeContinue(token);
     if (resourceVersion !== '' && resourceVersion !== '0')
       throw badRequest('specifying resource version is not allowed when using continue');
-    return { from: 'continue', token };
+    return { from: 'continue', ...place };
   }
   const wanted = revision(resourceVersion);
   if (wanted === undefined) return { from: 'cache', atLeast: 'now', limit };

@@ -3,7 +3,7 @@ import { Pacer } from '../../io/pacer.ts';
 import type { CachedObject, ResourceCache } from '../cache/types.ts';
 import { ApiError } from '../errors.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
-import { decodeContinue, encodeContinue } from '../store/continue.ts';
+import { encodeContinue } from '../store/continue.ts';
 import { STORE_LIMITS } from '../store/limits.ts';
 import { INCONSISTENT_CONTINUE, tooLargeResourceVersion } from '../store/store-failure.ts';
 import { type Chosen, chosen, chosenAt, type PagePlace } from './chosen.ts';
@@ -52,15 +52,27 @@ export async function readPage(call: ResourceCall, options: ListOptions, selecti
   switch (source.from) {
     case 'cache': {
       const cache = call.deps.registry.cache(call.definition);
-      await freshen(cache, source.atLeast, call.deps.clock);
+      try {
+        await freshen(cache, source.atLeast, call.deps.clock);
+      } catch (error) {
+        // Whole lists wait for the cache, which protects the store, unless one tenant's object may be what stalls it.
+        const isOwnPart = call.definition.converter !== undefined && selection.namespace !== '';
+        if (!isCacheUnready(error) || (options.limit === 0 && !isOwnPart)) throw error;
+        const page = await pageAt(call, selection, { start: '', revision: 0, limit: options.limit });
+        if (source.atLeast !== 'now' && Number(page.meta.resourceVersion) < source.atLeast) throw error;
+        return page;
+      }
       return paged(await chosen(cache, selection, source.limit, call.deps.clock), selection);
     }
     case 'store':
       return pageAt(call, selection, { start: '', revision: source.exactly, limit: options.limit });
     case 'continue':
-      return continued(call, selection, source.token, options.limit);
+      return continued(call, selection, { ...source, limit: options.limit });
   }
 }
+
+/** Reports whether `freshen` failed because of the cache, so that the store may still answer. */
+export const isCacheUnready = (error: unknown): boolean => error instanceof ApiError && error.tag === 'cache-unready';
 
 /** Waits for the cache to reach a revision. Errors: ApiError 504 on a timeout; those of `rejectOtherGeneration`. */
 export async function freshen(cache: ResourceCache, atLeast: 'now' | number, clock: Clock): Promise<void> {
@@ -80,8 +92,11 @@ const listMeta = (revision: number, token: string, selection: Selection, remaini
   ...(selection.everything ? { remainingItemCount: remaining } : {}),
 });
 
-async function continued(call: ResourceCall, selection: Selection, token: string, limit: number): Promise<Page> {
-  const { start, revision } = decodeContinue(token);
+async function continued(
+  call: ResourceCall,
+  selection: Selection,
+  { start, revision, limit }: PagePlace,
+): Promise<Page> {
   try {
     return await pageAt(call, selection, { start, revision: Math.max(0, revision), limit });
   } catch (error) {

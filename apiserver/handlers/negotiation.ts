@@ -34,11 +34,13 @@ interface Clause {
  */
 export function negotiateOutput(accept: string | undefined, choice: OutputChoice): OutputForm {
   if (accept === undefined || accept.trim() === '') return PLAIN_JSON;
-  for (const clause of parseAccept(accept)) {
+  const clauses = parseAccept(accept);
+  for (const clause of clauses) {
     const form = formOf(clause, choice);
     if (form !== undefined) return form;
   }
-  const types = choice.stream
+  const isOnlyStreamMissing = clauses.some((clause) => formOf(clause, { ...choice, stream: false }) !== undefined);
+  const types = isOnlyStreamMissing
     ? 'application/json;stream=watch, application/vnd.kubernetes.protobuf;stream=watch'
     : 'application/json, application/yaml, application/vnd.kubernetes.protobuf';
   throw new ApiError(406, 'NotAcceptable', `only the following media types are accepted: ${types}`);
@@ -51,7 +53,7 @@ function formOf({ type, parameters }: Clause, choice: OutputChoice): OutputForm 
   const mediaType = mediaTypeOf(type, choice);
   if (mediaType === undefined) return undefined;
   const { as, g: group, v: version } = parameters;
-  if (as === undefined)
+  if (as === undefined && group === undefined && version === undefined)
     return mediaType === PROTOBUF && choice.protobuf !== true ? undefined : { ...PLAIN_JSON, mediaType };
   const form = choice.forms.find((known) => known === as);
   const isMeta = group === 'meta.k8s.io' && (version === 'v1' || version === 'v1beta1');

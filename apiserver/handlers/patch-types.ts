@@ -42,7 +42,9 @@ export function* readPatch(
   const mismatch = (found: Json, into: string): ApiError =>
     undecodable(`json: cannot unmarshal ${jsonTypeOf(found)} into Go ${into}`);
   if (type === JSON_PATCH) {
-    const all = isStrict ? [...faults, ...operationFaults(value, mismatch)] : [];
+    const all = isStrict
+      ? [...faults, ...operationFaults(value, mismatch)].sort((a, b) => operationOf(a) - operationOf(b))
+      : [];
     return {
       value,
       faults: all.map((fault) => `json patch ${fault}`),
@@ -68,6 +70,9 @@ export function* readPatch(
     checkIntegers: (schema) => parsed.source && checkIntegers(parsed.source, rootPlace(schema)),
   };
 }
+
+/** Returns the index of the JSON patch's operation that a fault names. */
+const operationOf = (fault: string): number => Number(/"\[(\d+)\]/.exec(fault)?.[1] ?? 0);
 
 function* parse(body: Buffer, maxValues: number, undecodable: (why: string) => ApiError): Steps<ParsedText> {
   try {

@@ -7,8 +7,9 @@ import { countValues, TooManyValues } from '../scheme/value-count.ts';
 import { placeOf, type ResourceCall } from './resource-call.ts';
 
 /**
- * Reads the body and decodes it in slices. The body of an update may have as many values as the stored object, so that
- * a client can always send back what it has read. Errors: ApiError 413, and those of `decode`.
+ * Reads the body and decodes it in slices. The body of an update may add the stored managed fields to the limit, or have
+ * as many values as the stored object, so that a client can always send back what it has read.
+ * Errors: ApiError 413, and those of `decode`.
  */
 export async function readBody<T>(
   call: ResourceCall,
@@ -22,7 +23,11 @@ export async function readBody<T>(
     return await paced(decode(body, SCHEME_LIMITS.maxValues), pacer, context.signal);
   } catch (error) {
     if (!(error instanceof TooManyValues) || (call.method !== 'PUT' && call.method !== 'PATCH')) throw error;
-    const maxValues = countValues(await storedObject(call)) + SCHEME_LIMITS.spareValues;
+    const stored = await storedObject(call);
+    const maxValues = Math.max(
+      SCHEME_LIMITS.maxValues + countValues(stored?.metadata?.managedFields),
+      countValues(stored) + SCHEME_LIMITS.spareValues,
+    );
     if (maxValues <= SCHEME_LIMITS.maxValues) throw error;
     await pacer.pause();
     return paced(decode(body, maxValues), pacer, context.signal);

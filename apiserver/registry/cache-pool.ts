@@ -32,11 +32,6 @@ interface Pooled {
   readonly schemas: readonly Schema[];
 }
 
-/**
- * A placeholder for the schema of a storage version that is not served. That of another version would prune its fields.
- */
-const ANY_FIELDS: Schema = { type: 'object', keepsAllFields: true };
-
 /** Returns a definition's cache key. All versions share a cache, unless another server converts between them. */
 const placeOf = ({ storagePath, converter, version }: ResourceDefinition): string =>
   converter === undefined ? storagePath : `${storagePath} ${version}`;
@@ -94,7 +89,9 @@ export class CachePool {
   get(definition: ResourceDefinition): ResourceCache {
     const pooled = this.#pooled.get(placeOf(definition));
     if (pooled !== undefined) return pooled.cache;
-    const cached = this.cachedAs(definition);
+    // Only the catalog's definition of a built-in kind has the defaults of this server's release and settings.
+    const served = definition.builtIn ? this.inVersion(definition, apiVersionOf(definition)) : undefined;
+    const cached = this.cachedAs(served?.builtIn ? served : definition);
     const writes = new OwnWrites(cached);
     const cache = this.#open(cached, writes);
     if (this.#closed) cache.close();
@@ -199,11 +196,12 @@ export class CachePool {
   storageOf(definition: ResourceDefinition): ResourceDefinition {
     if (storedApiVersion(definition) === apiVersionOf(definition)) return definition;
     const { storageGroup: group = definition.group, storageVersion: version, plural, builtIn } = definition;
+    const schema = definition.versionSchemas?.get(storedApiVersion(definition)) ?? definition.schema;
     const isStorage = (other: ResourceDefinition): boolean =>
       other.group === group && other.version === version && other.plural === plural;
     return (
       this.#catalog.lookup(group, version, plural) ??
-      (builtIn ? KINDS.find(isStorage) : undefined) ?? { ...definition, group, version, schema: ANY_FIELDS }
+      (builtIn ? KINDS.find(isStorage) : undefined) ?? { ...definition, group, version, schema }
     );
   }
 
@@ -242,8 +240,12 @@ export class CachePool {
 /** Returns the schemas of the custom resources, by the place of their caches. */
 function customSchemas(definitions: readonly ResourceDefinition[]): ReadonlyMap<string, readonly Schema[]> {
   const schemas = new Map<string, Schema[]>();
+  // An object may be stored in any version, and is read with that one's schema.
   for (const definition of definitions.filter(({ builtIn }) => !builtIn))
-    schemas.set(placeOf(definition), [...(schemas.get(placeOf(definition)) ?? []), definition.schema]);
+    schemas.set(placeOf(definition), [
+      ...(schemas.get(placeOf(definition)) ?? definition.versionSchemas?.values() ?? []),
+      definition.schema,
+    ]);
   return schemas;
 }
 

@@ -62,6 +62,10 @@ export interface Strategy {
   readonly released?: (object: KubeObject) => Promise<void>;
   /** Applies defaults beyond those of the schema, in place. Runs on requests and on reads of stored objects. */
   readonly defaults?: (object: KubeObject) => void;
+  /** Fills in what a stored object lacks because it is older than a field. Runs on reads only, after the defaults. */
+  readonly completeStored?: (object: KubeObject) => void;
+  /** Called after an update has been written, also through a subresource. Does not fail. */
+  readonly updated?: (object: KubeObject, old: KubeObject) => void;
   readonly validate?: (object: KubeObject) => readonly FieldError[];
   readonly validateUpdate?: (object: KubeObject, old: KubeObject) => readonly FieldError[];
   /**
@@ -162,8 +166,8 @@ export interface ResourceDefinition {
    * stable, and never rewrites an object on its own.
    */
   readonly olderVersions?: Readonly<Record<string, StoredVersion>>;
-  /** All versions that a custom resource's CRD names, served or not. */
-  readonly knownVersions?: readonly string[];
+  /** The schemas of all versions that a custom resource's CRD names, served or not, by apiVersion. */
+  readonly versionSchemas?: ReadonlyMap<string, Schema>;
   /**
    * The group of the stored form if it differs (events.k8s.io is stored as core v1); convert() then uses the object's
    * apiVersion.

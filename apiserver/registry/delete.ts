@@ -6,12 +6,18 @@ import type { StoredValue } from '../store/object-store.ts';
 import { admitMutation, admitValidation } from './admit.ts';
 import { countWrite } from './counted-write.ts';
 import { checkDeletePreconditions, planDeletion, validateDeleteOptions } from './deletion.ts';
-import { REGISTRY_LIMITS } from './limits.ts';
-import { groupResource, metaOf, staleConflict } from './object-meta.ts';
+import { groupResource, metaOf } from './object-meta.ts';
 import type { DeleteOptions } from './registry.ts';
 import { lossOnRewrite } from './rewrite.ts';
 import { bytesForStore } from './stored-form.ts';
-import { type Attempt, type RegistryParts, storeCallOf, type WriteTarget } from './write-target.ts';
+import {
+  type Attempt,
+  type RegistryParts,
+  readStored,
+  storeCallOf,
+  untilDone,
+  type WriteTarget,
+} from './write-target.ts';
 
 /** `gone` is true if the object was removed immediately. Otherwise it stays with a deletionTimestamp. */
 export interface Deleted {
@@ -27,14 +33,11 @@ export async function deleteObject(
 ): Promise<Deleted> {
   validateDeleteOptions(options);
   const target: WriteTarget = { definition, namespace, name, subresource: '', options };
-  let stored = await parts.reads.stored(definition, namespace, name, options.context?.signal);
-  for (let attempt = 1; ; attempt++) {
+  const attempt = (stored: StoredValue | undefined): Promise<Attempt<Deleted>> => {
     if (stored === undefined) throw notFound(groupResource(definition), name);
-    const deleted = await tryDelete(parts, target, stored, options);
-    if (deleted.done) return deleted;
-    if (attempt === REGISTRY_LIMITS.updateAttempts) throw staleConflict(definition, name);
-    stored = deleted.current;
-  }
+    return tryDelete(parts, target, stored, options);
+  };
+  return untilDone<Deleted>(parts, target, await attempt(await readStored(parts, target)), attempt);
 }
 
 async function tryDelete(

@@ -6,8 +6,12 @@ export const REGISTRY_LIMITS = {
   generateNameAttempts: 8,
   /** A generateName is cut to this before five characters are added. Source: apiserver storage/names. */
   generateNameBase: 58,
-  /** Maximum number of attempts for an update that loses to concurrent writers, before it fails with 409. */
+  /** Maximum number of attempts for a creation, or a controller's edit, that loses to concurrent writers. */
   updateAttempts: 20,
+  /** How long an update or deletion that loses to concurrent writers is repeated, before it fails with 504. */
+  contendedWriteMs: 60_000,
+  /** How long such a write keeps the next one for the same object waiting. */
+  writeTurnMs: 1_000,
   /** The writes that are remembered until a watch cache has them. */
   ownWriteBytes: 4 * 1024 * 1024,
   /** Objects deleted at the same time by one deletecollection. */

@@ -25,7 +25,7 @@ export interface ObjectPage {
 }
 
 /** A stored value that may come from the watch cache. */
-export type CachedValue = StoredValue & Partial<Pick<CachedObject, 'isOwn'>>;
+export type CachedValue = StoredValue & Partial<Pick<CachedObject, 'isOwn'>> & { readonly isCached?: true };
 
 /** Reads straight from the store: single objects linearizably, pages as of a revision. Errors are ApiError. */
 export class ObjectReads {
@@ -144,7 +144,14 @@ export class ObjectReads {
     const object = this.#caches.warm(definition)?.get(place, name);
     if (object === undefined || !object.isComplete) return undefined;
     const key = this.keyOf(definition, namespace, name);
-    return { key, value: object.bytes, revision: object.resourceVersion, isStale: false, isOwn: object.isOwn };
+    return {
+      key,
+      value: object.bytes,
+      revision: object.resourceVersion,
+      isStale: false,
+      isOwn: object.isOwn,
+      isCached: true,
+    };
   }
 
   /** Returns a stored value as an object of the definition's version. The caller owns it. */

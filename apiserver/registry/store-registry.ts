@@ -15,9 +15,10 @@ import { ObjectReads } from './object-reads.ts';
 import type { DeleteOptions, Registry, WriteOptions } from './registry.ts';
 import type { ActionSubresource, Subresource } from './subresource.ts';
 import { type Change, type UpdateOptions, updateObject } from './update.ts';
+import { WriteQueue } from './write-queue.ts';
 import { type AppliedWriteOptions, managedKindOf, type RegistryParts, type WriteTarget } from './write-target.ts';
 
-export interface StoreRegistryOptions extends Omit<RegistryParts, 'reads'> {
+export interface StoreRegistryOptions extends Omit<RegistryParts, 'reads' | 'queue'> {
   readonly store: ObjectStore;
 }
 
@@ -29,7 +30,7 @@ export class StoreRegistry implements Registry {
 
   constructor(options: StoreRegistryOptions) {
     this.reads = new ObjectReads(options.store, options.caches);
-    this.#parts = { ...options, reads: this.reads };
+    this.#parts = { ...options, reads: this.reads, queue: new WriteQueue(options.clock) };
   }
 
   cache(definition: ResourceDefinition): ResourceCache {

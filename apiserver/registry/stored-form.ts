@@ -1,6 +1,7 @@
 import type { CachedObject } from '../cache/types.ts';
 import { apiVersionOf, applySchemaDefaults } from '../scheme/decode.ts';
-import { applyDefaults, copyJson } from '../scheme/defaults.ts';
+import { applyDefaults, copyJson, dropNulls } from '../scheme/defaults.ts';
+import { repairEmbedded } from '../scheme/embedded.ts';
 import { envelopeAround } from '../scheme/envelope.ts';
 import { readJson } from '../scheme/exact-json.ts';
 import type { KubeObject } from '../scheme/json.ts';
@@ -8,6 +9,7 @@ import { findProperty } from '../scheme/json-bytes.ts';
 import { transcode } from '../scheme/protobuf-transcode.ts';
 import { prune } from '../scheme/prune.ts';
 import { withConversions } from '../scheme/remote-conversion.ts';
+import type { Schema } from '../scheme/schema.ts';
 import {
   encodeServed,
   encodeStored,
@@ -31,36 +33,62 @@ const cachedApiVersion = (definition: ResourceDefinition): string =>
 
 /**
  * Converts stored bytes to served bytes in the storage version. A built-in object in Keelson's own form is only
- * spliced. A custom resource is pruned and defaulted again, because its schema may have changed since it was written.
- * `storage` is the definition of the storage version. Errors: UnreadableValue.
+ * spliced, unless it may be incomplete. A custom resource is pruned and defaulted again, because its schema may have
+ * changed since it was written. `storage` is the definition of the storage version. Errors: UnreadableValue.
  */
 export function servedBytes(storage: ResourceDefinition, value: Buffer, revision: number): Buffer {
-  if (isCurrentForm(storage, value)) return spliceResourceVersion(value, revision);
-  const { object, unknown } = readInVersion(storage, storage, value);
+  if (storage.strategy.completeStored === undefined && isCurrentForm(storage, value))
+    return spliceResourceVersion(value, revision);
+  const { object, unknown } = readInVersion(storage, storage, { value });
   const served = spliceResourceVersion(encodeStored(object), revision);
   if (unknown.length > 0) markPartial(served);
   return served;
 }
 
+/** A value of the store, or of the watch cache, where it has its defaults already. */
+interface Encoded {
+  readonly value: Buffer;
+  readonly isOwn?: boolean;
+  readonly isCached?: boolean;
+}
+
 function readInVersion(
   definition: ResourceDefinition,
   storage: ResourceDefinition,
-  value: Buffer,
-  isOwn = false,
+  { value, isOwn, isCached }: Encoded,
 ): StoredObject {
   const { object: stored, unknown } = isOwn ? readOwnObject(storage, value) : readStoredObject(storage, value);
-  const { group, knownVersions } = definition;
-  const isKnown = knownVersions?.some((version) => stored.apiVersion === `${group}/${version}`) ?? true;
+  const { builtIn, versionSchemas } = definition;
+  const schema = versionSchemas === undefined ? storage.schema : versionSchemas.get(stored.apiVersion ?? '');
+  if (!builtIn && !isCached && schema !== undefined) refreshCustom(stored, schema);
+  if (!builtIn && stored.apiVersion === apiVersionOf(definition)) return { object: stored, unknown };
   const object = toVersion(definition, stored, apiVersionOf(definition));
   // A version that the CRD no longer lists has no schema that would allow pruning its fields.
-  const pruned = isKnown ? [] : prune(object, definition.schema);
-  return { object: refresh(definition, object), unknown: pruned.length === 0 ? unknown : [...unknown, ...pruned] };
+  const pruned = schema === undefined ? prune(object, definition.schema) : [];
+  return { object: present(definition, object), unknown: pruned.length === 0 ? unknown : [...unknown, ...pruned] };
 }
 
-/** Brings an object of `definition`'s version up to its present schema. Mutates and returns. */
-function refresh(definition: ResourceDefinition, object: KubeObject): KubeObject {
-  if (!definition.builtIn) prune(object, definition.schema);
-  return applyAllDefaults(definition, object);
+/** Brings a custom resource up to the present schema of the version in which it is stored. Mutates and returns it. */
+function refreshCustom(object: KubeObject, schema: Schema): KubeObject {
+  prune(object, schema);
+  applySchemaDefaults(object, { schema, builtIn: false });
+  repairEmbedded(object, schema);
+  return object;
+}
+
+/**
+ * Finishes a stored object that has been converted to `definition`'s version. A custom resource does not get the defaults
+ * of that version. Mutates and returns the object.
+ */
+function present(definition: ResourceDefinition, object: KubeObject): KubeObject {
+  if (definition.builtIn) {
+    applyAllDefaults(definition, object);
+    definition.strategy.completeStored?.(object);
+  } else {
+    prune(object, definition.schema);
+    dropNulls(object, definition.schema);
+  }
+  return object;
 }
 
 /** Applies the schema's defaults, then the strategy's. Mutates and returns the object. */
@@ -71,6 +99,7 @@ export function applyAllDefaults(
 ): KubeObject {
   if (isApplied) applyDefaults(object, definition.schema);
   else applySchemaDefaults(object, definition);
+  if (!definition.builtIn) repairEmbedded(object, definition.schema);
   definition.strategy.defaults?.(object);
   return object;
 }
@@ -82,10 +111,10 @@ export function applyAllDefaults(
 export function decodeStored(
   definition: ResourceDefinition,
   storage: ResourceDefinition,
-  { value, revision, isOwn }: { readonly value: Buffer; readonly revision: number; readonly isOwn?: boolean },
+  encoded: Encoded & { readonly revision: number },
 ): StoredObject {
-  const stored = readInVersion(definition, storage, value, isOwn);
-  metaOf(stored.object).resourceVersion = String(revision);
+  const stored = readInVersion(definition, storage, encoded);
+  metaOf(stored.object).resourceVersion = String(encoded.revision);
   return stored;
 }
 
@@ -95,7 +124,7 @@ export function decodeStored(
  */
 export function decodeUnconverted(storage: ResourceDefinition, value: Buffer): StoredObject {
   const stored = readStoredObject(storage, value);
-  if (storage.builtIn && !isCurrentForm(storage, value)) applyAllDefaults(storage, stored.object);
+  if (storage.builtIn && !isCurrentForm(storage, value)) present(storage, stored.object);
   return stored;
 }
 
@@ -110,7 +139,11 @@ export const objectFromStore = (
 /** Returns the bytes to store of an object in `definition`'s version, which is not changed. */
 export function bytesForStore(definition: ResourceDefinition, object: KubeObject): Buffer {
   const stored = storedApiVersion(definition);
-  return encodeStored(stored === apiVersionOf(definition) ? object : toVersion(definition, copyJson(object), stored));
+  if (stored === apiVersionOf(definition)) return encodeStored(object);
+  const converted = toVersion(definition, copyJson(object), stored);
+  const schema = definition.versionSchemas?.get(stored);
+  if (schema !== undefined) prune(converted, schema);
+  return encodeStored(converted);
 }
 
 /**
@@ -144,8 +177,8 @@ export async function asRead(
 ): Promise<KubeObject> {
   if (definition.builtIn || storage.version === definition.version) return object;
   return withConversions(() => {
-    const stored = refresh(storage, toVersion(storage, copyJson(object), apiVersionOf(storage)));
-    return refresh(definition, toVersion(definition, stored, apiVersionOf(definition)));
+    const stored = refreshCustom(toVersion(storage, copyJson(object), apiVersionOf(storage)), storage.schema);
+    return present(definition, toVersion(definition, stored, apiVersionOf(definition)));
   });
 }
 
@@ -205,7 +238,7 @@ export function convertBytes(
   if (cachedApiVersion(definition) === wanted) return served;
   if (definition.builtIn && definition.convert === undefined) return replaceApiVersion(served, wanted);
   const object = readJson(served.toString('utf8')) as KubeObject;
-  return encodeServed(refresh(definition, toVersion(definition, object, wanted)));
+  return encodeServed(present(definition, toVersion(definition, object, wanted)));
 }
 
 /** Returns the decoded form of a cached object in `definition`'s version. Frozen if it is the storage version. */

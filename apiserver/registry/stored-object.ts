@@ -2,6 +2,7 @@ import { isMislabelledCrd } from '../api/stored-versions/apiextensions.ts';
 import { olderVersionsOf } from '../api/stored-versions/older-versions.ts';
 import { apiVersionOf } from '../scheme/decode.ts';
 import { decodeTyped, TypeMismatch } from '../scheme/decode-typed.ts';
+import { repairMetadata } from '../scheme/embedded.ts';
 import { decodeEnvelope, isEnvelope } from '../scheme/envelope.ts';
 import { readJson } from '../scheme/exact-json.ts';
 import { isObject, type Json, type KubeObject } from '../scheme/json.ts';
@@ -109,10 +110,13 @@ function readProtobuf(storage: ResourceDefinition, value: Buffer): StoredObject 
 
 /** The CRD's schema decides which other fields a custom resource keeps, as it does in a kube-apiserver. */
 function readCustom({ group }: ResourceDefinition, object: KubeObject): StoredObject {
-  const { apiVersion, kind, metadata } = object;
+  const { apiVersion, kind } = object;
   if (typeof kind !== 'string' || typeof apiVersion !== 'string' || !apiVersion.startsWith(`${group}/`))
     throw new UnreadableValue(`the value is not an object of the group ${group}`);
-  return { object, unknown: takeUnknown(metadata ?? {}, objectMeta).map((path) => `metadata.${path}`) };
+  const metadata = metaOf(object);
+  const unknown = [...unknownFields(metadata, objectMeta), ...repairMetadata(metadata)];
+  metadata.generation ||= 1;
+  return { object, unknown: unknown.map((path) => `metadata.${path}`) };
 }
 
 /** Removes the unknown fields from a value and returns their paths. Errors: TypeMismatch. */

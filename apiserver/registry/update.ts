@@ -35,8 +35,10 @@ import { validateChanged } from './validation.ts';
 import {
   type AppliedWriteOptions,
   type RegistryParts,
+  readStored,
   storeCallOf,
   subresourceOf,
+  untilDone,
   type WriteAttempt,
   type WriteTarget,
 } from './write-target.ts';
@@ -55,36 +57,19 @@ export async function updateObject(
 ): Promise<{ readonly object: KubeObject; readonly created: boolean }> {
   const target: WriteTarget = { definition, namespace, name, subresource: options.subresource ?? '', options };
   const fromCache = options.dryRun === true ? undefined : parts.reads.cached(definition, namespace, name);
-  const first = fromCache && (await tryCached(parts, target, fromCache, change));
-  if (first?.done) return answered(parts, definition, first.object);
-  let stored = first === undefined ? await readStored(parts, target) : first.current;
-  for (let attempt = 1; ; attempt++) {
-    if (stored === undefined) {
-      if (options.allowCreate !== true) throw notFound(groupResource(definition), name);
-      const created = await createNamed(parts, target, await change(undefined)).catch(undefinedWhenTaken);
-      if (created !== undefined) return { object: created, created: true };
-      if (attempt === REGISTRY_LIMITS.updateAttempts) throw staleConflict(definition, name);
-      stored = await readStored(parts, target);
-      continue;
-    }
-    const written = await tryUpdate(parts, target, stored, change);
-    if (written.done) return answered(parts, definition, written.object);
-    if (attempt === REGISTRY_LIMITS.updateAttempts) throw staleConflict(definition, name);
-    stored = written.current;
-  }
-}
-
-const readStored = (
-  { reads }: RegistryParts,
-  { definition, namespace, name, options }: WriteTarget,
-): Promise<StoredValue | undefined> => reads.stored(definition, namespace, name, options.context?.signal);
-
-async function answered(
-  { caches }: RegistryParts,
-  definition: ResourceDefinition,
-  object: KubeObject,
-): Promise<{ readonly object: KubeObject; readonly created: false }> {
-  return { object: await asRead(definition, caches.storageOf(definition), object), created: false };
+  let creations = 0;
+  const attempt = async (stored: StoredValue | undefined): Promise<WriteAttempt> => {
+    if (stored !== undefined) return tryUpdate(parts, target, stored, change);
+    if (options.allowCreate !== true) throw notFound(groupResource(definition), name);
+    if (++creations > REGISTRY_LIMITS.updateAttempts) throw staleConflict(definition, name);
+    const object = await createNamed(parts, target, await change(undefined)).catch(undefinedWhenTaken);
+    return object ? { done: true, object, created: true } : { done: false, current: await readStored(parts, target) };
+  };
+  const first = await (fromCache
+    ? tryCached(parts, target, fromCache, change)
+    : attempt(await readStored(parts, target)));
+  const { object, created = false } = await untilDone(parts, target, first, attempt);
+  return { object: created ? object : await asRead(definition, parts.caches.storageOf(definition), object), created };
 }
 
 /**
@@ -94,11 +79,11 @@ async function answered(
 async function tryCached(
   parts: RegistryParts,
   target: WriteTarget,
-  cached: StoredValue,
+  cached: CachedValue,
   change: Change,
 ): Promise<WriteAttempt> {
   try {
-    return await tryUpdate(parts, target, { ...cached, isCached: true }, change);
+    return await tryUpdate(parts, target, cached, change);
   } catch (error) {
     // The store may have written the object; the outcome is unknown.
     if (error instanceof ApiError && error.code >= 500) throw error;
@@ -127,13 +112,10 @@ function undefinedWhenTaken(error: unknown): undefined {
   throw error;
 }
 
-/** The state that an update is computed from. */
-type BaseState = CachedValue & { readonly isCached?: boolean };
-
 function tryUpdate(
   parts: RegistryParts,
   target: WriteTarget,
-  stored: BaseState,
+  stored: CachedValue,
   change: Change,
 ): Promise<WriteAttempt> {
   const claim = new Claim(target.definition.strategy, target.options);
@@ -146,7 +128,7 @@ function tryUpdate(
 async function writeChanged(
   parts: RegistryParts,
   target: WriteTarget,
-  stored: BaseState,
+  stored: CachedValue,
   { change, claim }: { readonly change: Change; readonly claim: Claim },
 ): Promise<WriteAttempt> {
   const { definition, namespace, name, options } = target;
@@ -218,6 +200,7 @@ async function writeChanged(
   }
   metaOf(next).resourceVersion = String(result.revision);
   rememberWritten(definition, next, bytes, result.revision);
+  strategy.updated?.(next, old);
   return { done: true, object: next };
 }
 

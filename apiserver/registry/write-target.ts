@@ -13,10 +13,12 @@ import { groupResource } from './object-meta.ts';
 import type { ObjectReads } from './object-reads.ts';
 import type { WriteOptions } from './registry.ts';
 import type { Subresource } from './subresource.ts';
+import type { WriteQueue } from './write-queue.ts';
 
 /** The services that the verbs of the registry use. */
 export interface RegistryParts {
   readonly reads: ObjectReads;
+  readonly queue: WriteQueue;
   readonly caches: CachePool;
   readonly admission: Admission;
   readonly clock: Clock;
@@ -67,8 +69,33 @@ export type Attempt<T> =
   | ({ readonly done: true } & T)
   | { readonly done: false; readonly current: StoredValue | undefined };
 
+/** Reads the object of a write from the store. */
+export const readStored = (
+  { reads }: RegistryParts,
+  { definition, namespace, name, options }: WriteTarget,
+): Promise<StoredValue | undefined> => reads.stored(definition, namespace, name, options.context?.signal);
+
+/** Returns the result of `first`, or else repeats the write on newer states until it is done. Errors: ApiError. */
+export function untilDone<T>(
+  parts: RegistryParts,
+  target: WriteTarget,
+  first: Attempt<T>,
+  attempt: (stored: StoredValue | undefined) => Promise<Attempt<T>>,
+): T | Promise<T> {
+  if (first.done) return first;
+  let { current } = first;
+  const again = async (hasWaited: boolean): Promise<T | undefined> => {
+    const outcome = await attempt(hasWaited ? await readStored(parts, target) : current);
+    if (outcome.done) return outcome;
+    current = outcome.current;
+    return undefined;
+  };
+  const key = parts.reads.keyOf(target.definition, target.namespace, target.name);
+  return parts.queue.repeat(key, again, target.options.context?.signal);
+}
+
 /** An attempt that left this object. */
-export type WriteAttempt = Attempt<{ readonly object: KubeObject }>;
+export type WriteAttempt = Attempt<{ readonly object: KubeObject; readonly created?: true }>;
 
 export const subresourceOf = ({ definition, subresource }: WriteTarget): Subresource | undefined =>
   subresource === '' ? undefined : definition.subresources.find(({ name }) => name === subresource);

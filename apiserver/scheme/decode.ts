@@ -1,10 +1,10 @@
 import { utf8Text } from '../../base/bytes.ts';
-import { ApiError, badRequest } from '../errors.ts';
+import { ApiError, badRequest, fieldInvalid, invalid } from '../errors.ts';
 import { decodeTyped, TypeMismatch } from './decode-typed.ts';
 import { applyDefaults, dropNulls } from './defaults.ts';
 import { decodeEmbedded } from './embedded.ts';
 import { decodeEnvelope, isEnvelope } from './envelope.ts';
-import { isArray, isObject, type Json, type JsonObject, jsonTypeOf, type KubeObject } from './json.ts';
+import { isArray, isObject, type Json, type JsonObject, jsonTypeOf, type KubeObject, textAt } from './json.ts';
 import type { Source } from './json-source.ts';
 import { checkJsonValues, type ParsedText, parseJson, TextError } from './json-text.ts';
 import { isKnownKind } from './known-kinds.ts';
@@ -206,6 +206,8 @@ function withKind(value: Json, wanted: WantedKind): KubeObject {
   }
   const apiVersion = apiVersionOf(wanted);
   const object = value as KubeObject;
+  if (!wanted.builtIn && !object.kind && object.metadata === undefined)
+    throw badRequest(`the object provided is unrecognized (must be of type ${wanted.kind}): Object 'Kind' is missing`);
   for (const field of ['apiVersion', 'kind'] as const) {
     const found: Json | undefined = object[field];
     if (found === undefined || found === null || found === '')
@@ -216,6 +218,8 @@ function withKind(value: Json, wanted: WantedKind): KubeObject {
       );
     }
   }
+  // Programs that join a group and a version write the core group this way.
+  if (object.apiVersion === '/v1') object.apiVersion = 'v1';
   const found = object.apiVersion ?? '';
   if (wanted.builtIn && isKnownKind(apiVersion, wanted.kind) && !isKnownKind(found, object.kind ?? '')) {
     const version = found.slice(found.indexOf('/') + 1);
@@ -230,6 +234,10 @@ function withKind(value: Json, wanted: WantedKind): KubeObject {
     throw badRequest(
       `the API version in the data (${object.apiVersion}) does not match the expected API version (${apiVersion})`,
     );
+  }
+  if (object.kind !== wanted.kind && !wanted.builtIn) {
+    const cause = fieldInvalid('kind', object.kind, `must be ${wanted.kind}`);
+    throw invalid({ group: wanted.group, kind: object.kind ?? '' }, textAt(object, 'metadata', 'name'), [cause]);
   }
   if (object.kind !== wanted.kind) {
     const converting = `converting (${wanted.version}.${object.kind}) to (${wanted.group.split('.')[0] || 'core'}.${wanted.kind}): unknown conversion`;

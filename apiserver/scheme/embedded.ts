@@ -50,6 +50,31 @@ export function undecodableEmbedded(value: Json, schema: Schema, faults: string[
   return undefined;
 }
 
+/** Drops the unknown and ill-typed metadata of embedded objects, which a default or a stored value may have. */
+export function repairEmbedded(value: Json, schema: Schema): void {
+  for (const { object } of embeddedIn(value, schema, ''))
+    if (isObject(object['metadata'])) repairMetadata(object['metadata']);
+}
+
+/** Makes metadata conform to its shape, in place. Returns the fields that it has dropped because of their type. */
+export function repairMetadata(metadata: JsonObject): readonly string[] {
+  if (decodesAsMetadata(metadata)) return [];
+  const illTyped = Object.keys(metadata).filter((name) => !decodesAsMetadata({ [name]: metadata[name] }));
+  for (const name of illTyped) delete metadata[name];
+  decodeTyped(metadata, objectMeta, []);
+  return illTyped;
+}
+
+function decodesAsMetadata(metadata: JsonObject): boolean {
+  try {
+    decodeTyped(metadata, objectMeta, []);
+    return true;
+  } catch (error) {
+    if (error instanceof TypeMismatch) return false;
+    throw error;
+  }
+}
+
 /** Validates type and metadata of embedded objects. */
 export function embeddedErrors(value: Json, schema: Schema): readonly FieldError[] {
   return embeddedIn(value, schema, '').flatMap(({ object, prefix }) => [
@@ -90,7 +115,7 @@ function metadataErrors(object: JsonObject, prefix: string): readonly FieldError
 }
 
 function embeddedIn(value: Json, lazy: Schema, path: string, found: Embedded[] = []): readonly Embedded[] {
-  if (lazy.proto !== undefined) return found;
+  if (!mayEmbed(lazy)) return found;
   const schema = shapeOf(lazy);
   if (isArray(value)) {
     const { items } = schema;
@@ -107,4 +132,19 @@ function embeddedIn(value: Json, lazy: Schema, path: string, found: Embedded[] =
     else if (typeof values === 'object') embeddedIn(inner, values, `${path}[${name}]`, found);
   }
   return found;
+}
+
+const embedding = new WeakMap<Schema, boolean>();
+
+/** Reports whether a schema describes an embedded object, in itself or below. */
+function mayEmbed(schema: Schema): boolean {
+  if (schema.proto !== undefined) return false;
+  let known = embedding.get(schema);
+  if (known === undefined) {
+    const { embeddedResource = false, properties = {}, items, additionalProperties } = schema;
+    const inner = [...Object.values(properties), items, additionalProperties];
+    known = embeddedResource || inner.some((one) => typeof one === 'object' && mayEmbed(one));
+    embedding.set(schema, known);
+  }
+  return known;
 }

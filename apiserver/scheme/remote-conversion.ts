@@ -83,8 +83,11 @@ export async function pacedWithConversions<T>(start: () => Steps<T>, pacer: Pace
 
 const endless = (): Error => internalError('an object is converted from version to version without an end');
 
-/** Conversions that one function may request in sequence, and objects that are sent in one batch. */
-const LIMITS = { rounds: 100, batch: 500 } as const;
+/**
+ * Conversions that one function may request in sequence, and the objects and characters of one batch. The response to a
+ * batch must fit the limit for webhooks even if its objects grow.
+ */
+const LIMITS = { rounds: 100, batch: 500, batchCharacters: 1024 * 1024 } as const;
 
 /** Like `withConversions` and `withKeys`, for many items. Conversions of the same round are sent together. */
 export async function eachWithConversions<I, T>(
@@ -130,25 +133,25 @@ function runWith<T>(results: typeof conversions, work: () => T): T {
   }
 }
 
+interface Batch extends Pick<ConversionRequest, 'converter' | 'apiVersion'> {
+  readonly entries: (readonly [number, ConversionRequest])[];
+  characters: number;
+}
+
 async function convertBatches(
   requests: ReadonlyMap<number, ConversionRequest>,
   known: Map<string, KubeObject>[],
 ): Promise<void> {
-  const batches: (readonly [number, ConversionRequest])[][] = [];
+  const batches: Batch[] = [];
   for (const entry of requests) {
-    const fits = batches.find(
-      (batch) =>
-        batch.length < LIMITS.batch &&
-        batch[0]?.[1].converter === entry[1].converter &&
-        batch[0]?.[1].apiVersion === entry[1].apiVersion,
-    );
-    if (fits === undefined) batches.push([entry]);
-    else fits.push(entry);
+    const { converter, apiVersion, key } = entry[1];
+    const last = batches.findLast((one) => one.converter === converter && one.apiVersion === apiVersion);
+    if (last && last.entries.length < LIMITS.batch && last.characters + key.length <= LIMITS.batchCharacters) {
+      last.entries.push(entry);
+      last.characters += key.length;
+    } else batches.push({ converter, apiVersion, entries: [entry], characters: key.length });
   }
-  for (const batch of batches) {
-    const [first] = batch;
-    if (first === undefined) continue;
-    const { converter, apiVersion } = first[1];
+  for (const { converter, apiVersion, entries: batch } of batches) {
     const converted = await converter.convert(
       batch.map(([, { object }]) => object),
       apiVersion,

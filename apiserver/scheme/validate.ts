@@ -29,7 +29,8 @@ import { countWork } from './work.ts';
  */
 export function valueErrors(value: Json, schema: Schema, old?: Json): readonly FieldError[] {
   const findings = new Findings();
-  check({ value, schema, path: '', old }, findings);
+  // A whole resource never counts as unchanged.
+  (schema.groupVersionKinds === undefined ? check : validatePlace)({ value, schema, path: '', old }, findings);
   return findings.errors.slice(0, SCHEME_LIMITS.maxReportedFaults);
 }
 

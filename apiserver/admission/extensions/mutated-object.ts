@@ -50,6 +50,6 @@ function keepReadableManagers({ context }: AdmissionRequest, before: KubeObject,
   if (previous === undefined) delete metadata.managedFields;
   else metadata.managedFields = previous;
   context.warn(
-    '.metadata.managedFields was in an invalid state after admission; this could be caused by an outdated mutating admission controller; please fix your requests',
+    '.metadata.managedFields was in an invalid state after admission; this could be caused by an outdated mutating admission controller; please fix your requests: an entry cannot be decoded',
   );
 }

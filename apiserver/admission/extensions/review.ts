@@ -29,7 +29,8 @@ export async function requestFields(
     version,
     resource: plural,
   });
-  const name = request.name || (request.object?.metadata?.name ?? '');
+  // The request for a collection has no name; `oldObject` has that of each item.
+  const name = context.info.verb === 'deletecollection' ? '' : request.name || (request.object?.metadata?.name ?? '');
   return {
     uid: random.uuid(),
     kind: kindOf(seen),

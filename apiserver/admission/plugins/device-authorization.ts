@@ -21,12 +21,16 @@ type Needs = Pick<AdmissionServices, 'features' | 'namespaces' | 'authorizer'>;
 export function deviceAuthorization(services: Needs): AdmissionPlugin {
   return {
     name: 'DeviceAuthorization',
-    async validate(request) {
-      const errors = await problemsOf(request, services);
-      const own = request.object?.metadata?.name ?? '';
-      if (errors.length > 0) throw invalid(request.definition, request.name || own, errors);
-    },
+    endpoints: [`resourceclaims.${GROUP}`, `resourceclaims.${GROUP}/status`, `resourceclaimtemplates.${GROUP}`],
+    // A missing permission is reported before validation, and checked again on the final object.
+    mutate: async (request) => reject(request, await permissionProblems(request, services)),
+    validate: async (request) =>
+      reject(request, [...(await problemsOf(request, services)), ...(await permissionProblems(request, services))]),
   };
+}
+
+function reject({ definition, name, object }: AdmissionRequest, errors: readonly FieldError[]): void {
+  if (errors.length > 0) throw invalid(definition, name || (object?.metadata?.name ?? ''), errors);
 }
 
 async function problemsOf(request: AdmissionRequest, services: Needs): Promise<readonly FieldError[]> {
@@ -39,12 +43,15 @@ async function problemsOf(request: AdmissionRequest, services: Needs): Promise<r
     return asks < 0 ? [] : adminAccess(request, `spec.devices.requests[${asks}].adminAccess`, services);
   }
   const change = changeOf<ResourceClaim>(request, `resourceclaims.${GROUP}`, ['status']);
+  return change?.old === undefined ? [] : newAdminAccess(request, change.object.status, change.old.status, services);
+}
+
+async function permissionProblems(request: AdmissionRequest, services: Needs): Promise<readonly FieldError[]> {
+  const change = changeOf<ResourceClaim>(request, `resourceclaims.${GROUP}`, ['status']);
   if (change?.old === undefined) return [];
   const [next, old] = [change.object.status, change.old.status];
-  const admin = await newAdminAccess(request, next, old, services);
-  if (!isAvailable(services.features, { gate: 'DRAResourceClaimGranularStatusAuthorization' })) return admin;
+  if (!isAvailable(services.features, { gate: 'DRAResourceClaimGranularStatusAuthorization' })) return [];
   return [
-    ...admin,
     ...(await allocation(request, next, old, services)),
     ...(next.allocation === undefined ? [] : await deviceStatus(request, next, old, services)),
   ];

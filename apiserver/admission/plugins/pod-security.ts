@@ -39,7 +39,11 @@ export function podSecurity({
   objects,
   settings,
   features: { release },
-}: Pick<AdmissionServices, 'features' | 'namespaces' | 'objects' | 'settings'>): AdmissionPlugin {
+  podSecurityCounters: counters,
+}: Pick<
+  AdmissionServices,
+  'features' | 'namespaces' | 'objects' | 'settings' | 'podSecurityCounters'
+>): AdmissionPlugin {
   const { defaults = {}, exemptions = {} } = settings.plugins?.podSecurity ?? {};
   const usual = defaultPolicyOf(defaults).policy;
   const exemptionOf = ({ namespace, context }: AdmissionRequest, { spec }: PodTemplateSpec): string | undefined => {
@@ -57,22 +61,31 @@ export function podSecurity({
       const template = pod ?? templateOf(request);
       if (template === undefined) return;
       const exemption = exemptionOf(request, template);
-      if (exemption !== undefined) return context.audit?.annotate(`${PREFIX}exempt`, exemption);
+      if (exemption !== undefined) {
+        counters?.exempted(request);
+        return context.audit?.annotate(`${PREFIX}exempt`, exemption);
+      }
       const found = namespaces.cached(namespace) ?? (await namespaces.live(namespace));
       const { policy, errors } = policyOf(found.metadata?.labels, usual);
       if (errors.length > 0) {
+        counters?.misconfigured(request);
         const why = joined(errors.map(({ field, message }) => `${field}: ${message}`));
         context.audit?.annotate(`${PREFIX}error`, `Failed to parse policy: ${why}`);
       }
-      const describe = (standard: Standard): string | undefined => violationText(standard, template, release);
-      const audited = context.audit && describe(policy.audit);
+      const describe = (mode: 'enforce' | 'audit' | 'warn'): string | undefined => {
+        const text = violationText(policy[mode], template, release);
+        if (text !== undefined || mode === 'enforce')
+          counters?.evaluated(request, { decision: text ? 'deny' : 'allow', mode, ...labelsOf(policy[mode], release) });
+        return text;
+      };
+      const audited = describe('audit');
       if (audited !== undefined) context.audit?.annotate(`${PREFIX}audit-violations`, `would violate ${audited}`);
       if (pod !== undefined) {
         context.audit?.annotate(`${PREFIX}enforce-policy`, standardText(policy.enforce));
-        const enforced = describe(policy.enforce);
+        const enforced = describe('enforce');
         if (enforced !== undefined) throw refused(request, `violates ${enforced}`);
       }
-      const warned = describe(policy.warn);
+      const warned = describe('warn');
       if (warned !== undefined) context.warn(`would violate ${warned}`);
     },
   };
@@ -94,4 +107,12 @@ function templateOf({ definition: { group, plural }, subresource, object }: Admi
 function violationText(standard: Standard, pod: PodTemplateSpec, release: Release): string | undefined {
   const violations = violationsOf(standard, pod, release);
   return violations.length === 0 ? undefined : `PodSecurity "${standardText(standard)}": ${violationsText(violations)}`;
+}
+
+/** All versions after the served release share one label, so that namespaces cannot add rows without end. */
+function labelsOf(standard: Standard, release: Release): { readonly level: string; readonly version: string } {
+  const [level = '', version = ''] = standardText(standard).split(':');
+  const minorOf = (text: string): number => Number(text.split('.')[1]);
+  if (level === 'privileged' || version === 'latest') return { level, version: 'latest' };
+  return { level, version: minorOf(version) <= minorOf(release) ? version : 'future' };
 }

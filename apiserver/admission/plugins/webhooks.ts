@@ -2,7 +2,7 @@ import type { MutatingWebhook } from '../../api/admissionregistration/mutating-w
 import type { ValidatingWebhook } from '../../api/admissionregistration/validating-webhook-configuration.ts';
 import { FORK_TEXT, isUrlOfSource, simulatedServiceText } from '../../api/simulation.ts';
 import { EvaluationError } from '../../cel/errors.ts';
-import { badRequest, forbidden, internalError } from '../../errors.ts';
+import { badRequest, forbidden, internalError, requestTimedOut } from '../../errors.ts';
 import { applyJsonPatch, sameJson } from '../../patch/json-patch.ts';
 import type { ResourceDefinition } from '../../registry/definition.ts';
 import { excuse } from '../../request.ts';
@@ -86,6 +86,12 @@ interface Invocation {
   readonly services: AdmissionServices;
 }
 
+/** A call's timer may fire this much before the request's clock says that its time is over. */
+const TIMER_SLACK_MS = 50;
+
+const msLeft = ({ context }: AdmissionRequest, { clock }: AdmissionServices): number =>
+  (context.deadlineMs ?? Number.POSITIVE_INFINITY) - clock.nowMs();
+
 /** Calls a webhook and returns its patch, which is empty when it failed open or is simulated. Errors: ApiError. */
 async function invoke(webhook: Webhook, request: AdmissionRequest, invocation: Invocation): Promise<Json[]> {
   const { name, sideEffects = '', admissionReviewVersions, clientConfig, timeoutSeconds } = webhook;
@@ -107,7 +113,9 @@ async function invoke(webhook: Webhook, request: AdmissionRequest, invocation: I
   const version = (admissionReviewVersions ?? []).find((one) => one === 'v1' || one === 'v1beta1') ?? 'v1';
   const fields = await requestFields(request, seen, services.random);
   const review = { kind: 'AdmissionReview', apiVersion: `admission.k8s.io/${version}`, request: fields };
-  const timeoutMs = 1000 * Math.min(timeoutSeconds ?? EXTENSION_LIMITS.timeoutSeconds, 30);
+  const leftSeconds = Math.ceil(msLeft(request, services) / 1000);
+  const timeoutMs = 1000 * Math.min(timeoutSeconds ?? EXTENSION_LIMITS.timeoutSeconds, 30, leftSeconds);
+  if (timeoutMs <= 0) throw requestTimedOut();
   const { objects, settings } = services;
   const credentials = mutating ? settings.plugins?.mutatingCredentials : settings.plugins?.validatingCredentials;
   const { timers = NO_TIMERS } = services;
@@ -128,6 +136,8 @@ async function invoke(webhook: Webhook, request: AdmissionRequest, invocation: I
   } catch (error) {
     isRejected = !(error instanceof WebhookFailure) || webhook.failurePolicy !== 'Ignore';
     if (!(error instanceof WebhookFailure)) throw error;
+    // A client must not be able to make a webhook fail open by giving it too little time.
+    if (msLeft(request, services) <= TIMER_SLACK_MS) throw requestTimedOut();
     if (webhook.failurePolicy !== 'Ignore')
       throw internalError(`failed calling webhook ${JSON.stringify(name)}: ${error.message}`);
     noteFailedOpen(request, webhook, invocation);

@@ -12,6 +12,7 @@ import { accessModesText } from './access-modes.ts';
 import { type PersistentVolumeClaim, persistentVolumeClaim } from './persistent-volume-claim.ts';
 import { isNativeResource, quantityOf, validateCapacity, validateResourceAmount } from './resource-names.ts';
 import {
+  alignDataSources,
   claimWarnings,
   leniencyOf,
   prepareDataSources,
@@ -36,6 +37,7 @@ export const persistentVolumeClaims = defineKind(persistentVolumeClaim, {
     setClaimDefaults(spec);
     status.phase ??= 'Pending';
   },
+  completeStored: ({ spec }) => alignDataSources(spec),
   prepareForCreate: ({ spec, status }) => {
     prepareDataSources(spec);
     status.phase = 'Pending';

@@ -1,6 +1,9 @@
+import type { IpFamily } from '../meta/ip.ts';
+import { familyOf } from '../meta/ip-rules.ts';
 import type { Service } from './service.ts';
 import {
   getsNodePorts,
+  isHeadless,
   isReachedFromOutside,
   needsClusterIp,
   needsHealthCheck,
@@ -83,4 +86,22 @@ export function alignClusterIps({ spec }: Service, old: Service | undefined): vo
   if (before === clusterIP || !sameList(spec.clusterIPs, clusterIPs)) return;
   if (clusterIP === '') delete spec.clusterIPs;
   else spec.clusterIPs = [clusterIP];
+}
+
+/**
+ * Fills in the addresses and families of a Service that was stored before Kubernetes 1.20. A headless one has no address
+ * that shows its family, so it needs the cluster's `primary` one.
+ */
+export function completeStoredService(service: Service, primary?: IpFamily): void {
+  const { spec } = service;
+  alignClusterIps(service, undefined);
+  if (!needsClusterIp(service) || spec.ipFamilies?.length) return;
+  const families = (spec.clusterIPs ?? []).flatMap((ip) => familyOf(ip) ?? []);
+  if (isHeadless(service) && primary !== undefined) {
+    families.push(primary);
+    if (Object.keys(spec.selector ?? {}).length === 0) families.push(primary === 'IPv4' ? 'IPv6' : 'IPv4');
+  }
+  if (families.length === 0) return;
+  spec.ipFamilies = families;
+  spec.ipFamilyPolicy = families.length === 1 ? 'SingleStack' : 'RequireDualStack';
 }

@@ -4,7 +4,7 @@ import { defineKind, statusOf } from '../define-kind.ts';
 import { cidrWarnings, ipWarnings } from '../meta/ip-rules.ts';
 import { type Service, service } from './service.ts';
 import { serviceProxy } from './service-connect.ts';
-import { dropFieldsOfOldType } from './service-intent.ts';
+import { completeStoredService, dropFieldsOfOldType } from './service-intent.ts';
 import { validateService, validateServiceUpdate } from './service-rules.ts';
 import { validateServiceStatus } from './service-traffic-rules.ts';
 import { isReachedFromOutside, NO_CLUSTER_IP } from './service-traits.ts';
@@ -31,6 +31,7 @@ export const services = defineKind(service, {
     'spec.type': ({ spec }) => spec.type ?? '',
   },
   defaults: setServiceDefaults,
+  completeStored: completeStoredService,
   prepareForUpdate: dropFieldsOfOldType,
   validate: validateService,
   validateUpdate: validateServiceUpdate,
@@ -71,7 +72,8 @@ function setServiceDefaults(object: Service): void {
   if (isReachedFromOutside(object)) spec.externalTrafficPolicy ||= 'Cluster';
   if (spec.type !== 'ExternalName') spec.internalTrafficPolicy ??= 'Cluster';
   // An earlier version of kube-apiserver set it here, where it has no meaning.
-  else if (spec.internalTrafficPolicy === 'Cluster') delete spec.internalTrafficPolicy;
+  else if (spec.internalTrafficPolicy === 'Cluster' || spec.internalTrafficPolicy === 'Local')
+    delete spec.internalTrafficPolicy;
   if (spec.type !== 'LoadBalancer') return;
   spec.allocateLoadBalancerNodePorts ??= true;
   for (const point of status.loadBalancer.ingress ?? []) if (point.ip) point.ipMode ??= 'VIP';

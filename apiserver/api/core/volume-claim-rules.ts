@@ -96,6 +96,11 @@ export function prepareDataSources(spec: PersistentVolumeClaimSpec, old?: Persis
   // Sources in other namespaces need a feature gate that is off by default.
   if (spec.dataSourceRef?.namespace && old?.dataSourceRef === undefined) delete spec.dataSourceRef;
   if (!had && spec.dataSourceRef === undefined && !isClaimOrSnapshot(spec.dataSource)) delete spec.dataSource;
+  alignDataSources(spec);
+}
+
+/** Copies whichever of `dataSource` and `dataSourceRef` is set to the other. */
+export function alignDataSources(spec: PersistentVolumeClaimSpec): void {
   const { dataSource, dataSourceRef } = spec;
   if (dataSource !== undefined && dataSourceRef === undefined) spec.dataSourceRef = { ...dataSource };
   else if (dataSourceRef !== undefined && dataSource === undefined && !dataSourceRef.namespace) {

@@ -146,7 +146,7 @@ async function checkAccount({ query: { objects }, present, items }: Context, ite
 function fitsDefinition(catalog: Catalog, { definition, object }: Item): boolean {
   const [served] = definition.builtIn ? [] : catalog.versionsOf(definition.group, definition.plural);
   if (served === undefined) return true;
-  const isKnown = served.knownVersions?.some((version) => object.apiVersion === `${served.group}/${version}`) ?? true;
+  const isKnown = served.versionSchemas?.has(object.apiVersion ?? '') ?? true;
   return isKnown && served.scope === definition.scope && served.kind === object.kind;
 }
 

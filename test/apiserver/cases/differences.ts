@@ -3,7 +3,7 @@
  * docs/replacing/kubernetes-differences.md.
  */
 export const KNOWN_DIFFERENCES: Readonly<Record<string, readonly string[]>> = {
-  'apiextensions/custom-resource': ['create kind="Other"', 'create apiVersion="case-parts.io/v9"'],
+  'apiextensions/custom-resource': ['create apiVersion="case-parts.io/v9"'],
   'apiextensions/custom-resource-definition': [
     'base',
     'create metadata.name="gadgets.case-new.io" spec.group="case-new.io" without spec.versions',

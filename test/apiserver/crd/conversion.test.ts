@@ -289,7 +289,7 @@ describe('a CRD with a conversion webhook', () => {
     const gone = `${prefix} failed: Post "${url}": service "shops" not found`;
     const one = await api.send('GET', SHOPS('v2', '/one'));
     assert.deepEqual([one.code, one.body.message], [500, gone]);
-    const listed = await api.send('GET', SHOPS('v2'));
+    const listed = await api.send('GET', '/apis/acme.io/v2/shops');
     assert.equal(listed.code, 429);
     assert.equal(listed.body.message, `storage is (re)initializing: failed to list acme.io/v2, Kind=Shop: ${gone}`);
     const made = await api.send('POST', SHOPS('v2'), shop('v2', 'lost', { host: 'x', port: 1 }));

@@ -8,6 +8,9 @@ import {
   watchStart,
 } from '../../../apiserver/handlers/list-options.ts';
 import { negotiateBody, negotiateOutput } from '../../../apiserver/handlers/negotiation.ts';
+import { encodeContinue } from '../../../apiserver/store/continue.ts';
+
+const TOKEN = encodeContinue({ start: 'a', revision: 3 });
 
 const options = (query: string) => parseListOptions(new URLSearchParams(query));
 
@@ -22,13 +25,13 @@ describe('the source of a list', () => {
     ['resourceVersion=7&resourceVersionMatch=Exact', { from: 'store', exactly: 7 }],
     ['resourceVersion=7&resourceVersionMatch=NotOlderThan', { from: 'cache', atLeast: 7, limit: 0 }],
     ['resourceVersion=7&resourceVersionMatch=NotOlderThan&limit=5', { from: 'cache', atLeast: 7, limit: 5 }],
-    ['continue=abc', { from: 'continue', token: 'abc' }],
-    ['continue=abc&resourceVersion=0', { from: 'continue', token: 'abc' }],
+    [`continue=${TOKEN}`, { from: 'continue', start: 'a', revision: 3 }],
+    [`continue=${TOKEN}&resourceVersion=0`, { from: 'continue', start: 'a', revision: 3 }],
   ];
   for (const [query, source] of rows)
     it(JSON.stringify(query), () => assert.deepEqual(listSource(options(query)), source));
   it('a version and a token', () =>
-    assert.throws(() => listSource(options('continue=abc&resourceVersion=7')), { code: 400 }));
+    assert.throws(() => listSource(options(`continue=${TOKEN}&resourceVersion=7`)), { code: 400 }));
   it('a malformed version', () => assert.throws(() => listSource(options('resourceVersion=x')), { code: 400 }));
 });
 

@@ -275,3 +275,38 @@ describe('the garbage collector keeps the dependents of an owner', () => {
     assert.equal((await server.send('GET', `${maps('default')}/restored`)).code, 200);
   });
 });
+
+describe('an object that is older than some of its fields', () => {
+  const [ports, selector] = [[{ port: 80 }], { app: 'a' }];
+  const source = { apiGroup: 'snapshot.storage.k8s.io', kind: 'VolumeSnapshot', name: 'a' };
+  const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } }, dataSource: source };
+  const cases: readonly (readonly [kind: string, stored: JsonObject, added: JsonObject])[] = [
+    ['Service', { ports, clusterIP: '10.96.0.77' }, { clusterIPs: ['10.96.0.77'], ipFamilies: ['IPv4'] }],
+    ['Service', { selector, clusterIP: 'None' }, { ipFamilyPolicy: 'SingleStack', ipFamilies: ['IPv4'] }],
+    ['Service', { clusterIP: 'None' }, { ipFamilyPolicy: 'RequireDualStack', ipFamilies: ['IPv4', 'IPv6'] }],
+    ['PersistentVolumeClaim', claim, { dataSourceRef: source }],
+  ];
+  for (const [i, [kind, spec, added]] of cases.entries())
+    it(`is read with ${JSON.stringify(added)}, and can be changed`, async () => {
+      const [name, plural] = [`aged-${i}`, `${kind.toLowerCase()}s`];
+      const path = `/api/v1/namespaces/default/${plural}`;
+      const object = { kind, apiVersion: 'v1', metadata: { name, namespace: 'default', uid: name }, spec };
+      for (const end of ['\n', '']) {
+        put(`/registry/${kind === 'Service' ? 'services/specs' : plural}/default/${name}`, object, end);
+        for (const shown of [
+          (await server.send('GET', `${path}?fieldSelector=metadata.name=${name}`)).body.items[0],
+          (await server.send('GET', `${path}/${name}`)).body,
+          (await server.send('PUT', `${path}/${name}?dryRun=All`, object)).body,
+          (await server.send('PATCH', `${path}/${name}`, LABEL, MERGE)).body,
+        ])
+          assert.deepEqual(shown.spec, { ...shown.spec, ...added }, shown.message);
+      }
+    });
+
+  it('may be an Event in the form of its other group', async () => {
+    const metadata = { name: 'other', namespace: 'default' };
+    put('/registry/events/default/other', { kind: 'Event', apiVersion: 'events.k8s.io/v1', metadata, note: 'hi' });
+    assert.equal((await server.send('GET', '/api/v1/namespaces/default/events/other')).body.message, 'hi');
+    assert.equal((await server.send('GET', '/apis/events.k8s.io/v1/namespaces/default/events/other')).body.note, 'hi');
+  });
+});
