@@ -5,3 +5,13 @@ export const RESPONSE_LIMITS = {
   /** Informational (1xx) responses before the final one. */
   informational: 100,
 } as const;
+
+/** Limits of a SPDY connection. */
+export const SPDY_LIMITS = {
+  /** A longer control frame ends the connection. */
+  controlBytes: 64 * 1024,
+  /** Longer data is sent in several frames. */
+  dataBytes: 32 * 1024,
+  /** How often a client pings. It gives up at the first ping if the server has not accepted its streams. */
+  pingIntervalMs: 30_000,
+} as const;

@@ -17,6 +17,8 @@ export interface WebSocketOptions {
   readonly highWaterBytes: number;
   /** Pings the client at this interval, and drops a client that then sends nothing within the timeout. */
   readonly keepAlive?: { readonly intervalMs: number; readonly timeoutMs: number };
+  /** Replaces `CLOSE_TIMEOUT_MS`. */
+  readonly closeTimeoutMs?: number;
   readonly onMessage: (payload: Buffer) => void;
 }
 
@@ -41,7 +43,7 @@ export function acceptWebSocket(socket: Duplex, options: WebSocketOptions): WebS
     noServer: true,
     clientTracking: false,
     maxPayload: options.maxMessageBytes,
-    closeTimeout: CLOSE_TIMEOUT_MS,
+    closeTimeout: options.closeTimeoutMs ?? CLOSE_TIMEOUT_MS,
   };
   const server = new WebSocketServer(settings);
   server.on('headers', (lines) => lines.splice(1, lines.length, ...responseHeaders(options)));

@@ -31,6 +31,11 @@ export async function connect(call: ResourceCall, to: Connect, path: string): Pr
   if (destination === undefined) return { type: 'bytes', status: 204, headers: {}, body: Buffer.alloc(0) };
   if ('text' in destination) return writtenReply(call, destination);
   if (call.deps.isFork) throw badRequest(FORK_TEXT);
+  if (call.wantsUpgrade && to.type === 'stream' && !destination.translatesWebSockets) {
+    // Most servers never get such a request.
+    const { translate } = await import('./streams/translate.ts');
+    return translate(call, destination, admitted.query) ?? tunnel(call, destination);
+  }
   if (call.wantsUpgrade && to.type !== 'read') return tunnel(call, destination);
   if (to.type === 'stream') throw badRequest('Upgrade request required');
   if (to.type === 'proxy' && path === '' && (call.method === 'GET' || call.method === 'HEAD')) return toDirectory(call);

@@ -66,7 +66,8 @@ async function copy(answer: IncomingMessage, sink: Sink, body: AsyncIterable<Buf
   }
 }
 
-async function beginningOf(answer: IncomingMessage): Promise<string> {
+/** Returns the text of another server's error. Errors: ApiError 500. */
+export async function beginningOf(answer: IncomingMessage): Promise<string> {
   try {
     return (await readBeginning(answer, HANDLER_LIMITS.maxForeignErrorBytes)).toString();
   } catch (error) {

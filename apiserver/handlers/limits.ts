@@ -38,6 +38,11 @@ export const HANDLER_LIMITS = {
   maxYamlBytes: 1024 * 1024,
   /** How long one end of a tunnel may make no progress after the other has closed. */
   tunnelFlushIdleMs: 600_000,
+  /** A translated WebSocket is closed after a longer message or silence. Source: x/net/websocket, apiserver util/proxy. */
+  maxStreamMessageBytes: 32 * 1024 * 1024,
+  streamIdleMs: 4 * 3_600_000,
+  /** A longer status of `exec`, which may quote the command, is replaced with an error. */
+  maxCommandStatusBytes: 1024 * 1024,
   /** How long a kubelet or a Pod may take to accept a connection. */
   connectTimeoutMs: 30_000,
   /**

@@ -15,11 +15,15 @@ import type { ResourceCall } from './resource-call.ts';
  */
 export async function tunnel(call: ResourceCall, destination: Destination): Promise<Reply> {
   const answer = await sendOn(call, destination, upgradeHeaders(call.headers));
-  if (answer.upgraded !== undefined) return joined(answer.response, answer.upgraded);
-  const { statusCode = 0 } = answer.response;
-  if (statusCode >= 400) return passedOn(answer.response);
+  return answer.upgraded === undefined ? notUpgraded(answer.response) : joined(answer.response, answer.upgraded);
+}
+
+/** Passes on the error with which a server rejected an upgrade. Errors: ApiError 500 for any other response. */
+export function notUpgraded(response: IncomingMessage): Reply {
+  const { statusCode = 0 } = response;
+  if (statusCode >= 400) return passedOn(response);
   // A client that followed a node's redirect would run its command in a Pod of that node's choice.
-  answer.response.destroy();
+  response.destroy();
   throw internalError(`invalid upgrade response: status code ${statusCode}`);
 }
 

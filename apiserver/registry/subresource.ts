@@ -160,6 +160,8 @@ export interface Destination {
    * a host name resolves to it.
    */
   readonly isProxied?: boolean;
+  /** Whether the kubelet serves the WebSocket protocols that its container runtime lacks. */
+  readonly translatesWebSockets?: boolean;
 }
 
 /** A response that needs no other server. */

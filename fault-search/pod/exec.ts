@@ -3,7 +3,8 @@ import { finished } from 'node:stream/promises';
 import { isTrue } from '../../apiserver/api/core/pod-log-query.ts';
 import { ApiError, badRequest } from '../../apiserver/errors.ts';
 import type { Exchange, Filter } from '../../apiserver/filters/exchange.ts';
-import { isWebSocketRequest, protocolsOf } from '../../apiserver/http/websocket/handshake.ts';
+import { CHANNEL, streamsOf, V4, V5 } from '../../apiserver/handlers/streams/command.ts';
+import { isWebSocketRequest, protocolsOf } from '../../apiserver/handlers/streams/handshake.ts';
 import { acceptWebSocket } from '../../net/websocket.ts';
 import type { ProcessGroup, Streams } from '../process-group.ts';
 import { POD_LIMITS } from './limits.ts';
@@ -19,10 +20,6 @@ export type ExecScript = (call: {
 /** The channels of a connection. `finish` sends the command's Status, and closes the connection. */
 type Channels = Streams & { readonly finish: (status: string) => void };
 type Accept = (socket: Duplex, head: Buffer) => Promise<Channels | undefined>;
-
-const [V4, V5] = ['v4.channel.k8s.io', 'v5.channel.k8s.io'];
-/** The first byte of a WebSocket message. Source: apimachinery util/remotecommand. */
-const CHANNEL = { stdin: 0, stdout: 1, stderr: 2, error: 3, close: 255 } as const;
 
 /**
  * Returns the filter that serves `pods/exec` with a script. It takes over when the API server finds that the node is
@@ -104,9 +101,7 @@ function overWebSocket({ request: { headers }, query }: Exchange): Accept {
 }
 
 function overSpdy({ query }: Exchange): Accept {
-  // A terminal has no separate stream for errors.
-  const names = isTrue(query, 'tty') ? ['stdin', 'stdout'] : ['stdin', 'stdout', 'stderr'];
-  const wanted = ['error', ...names.filter((name) => isTrue(query, name)), ...(isTrue(query, 'tty') ? ['resize'] : [])];
+  const wanted = streamsOf(query);
   return (socket, head) =>
     new Promise((resolve, reject) => {
       const streams = new Map<string | undefined, SpdyStream>();

@@ -20,7 +20,7 @@ export async function kubeletOf(
   const { read, kubeletAddressTypes = ADDRESS_TYPES } = request;
   const node = (await readNode(nodeName, read, askedFor)) as Node;
   rejectSimulated(nodeName, request);
-  const { addresses = [], daemonEndpoints } = node.status;
+  const { addresses = [], daemonEndpoints, declaredFeatures = [] } = node.status;
   const known = kubeletAddressTypes.map((type) => addresses.find((address) => address.type === type));
   const host = known.find((address) => address !== undefined)?.address;
   if (host === undefined) {
@@ -28,7 +28,8 @@ export async function kubeletOf(
     throw new ApiError(500, '', `no preferred addresses found; known addresses: [${list}]`);
   }
   const port = daemonEndpoints.kubeletEndpoint.Port || KUBELET_PORT;
-  return { server: 'kubelet', scheme: 'https', host, port: String(port) };
+  const translatesWebSockets = declaredFeatures.includes('ExtendWebSocketsToKubelet');
+  return { server: 'kubelet', scheme: 'https', host, port: String(port), translatesWebSockets };
 }
 
 /** For a missing Node, kube-apiserver names the requested resource. */

@@ -67,10 +67,10 @@ export const GATE_BEHAVIOR: readonly Row[] = [
   ...testedIn('apiserver/handlers/list-watch.test.ts', {
     WatchList: 'end the initial state with an annotated bookmark',
   }),
-  ...testedIn('apiserver/handlers/connect.test.ts', {
-    ExtendWebSocketsToKubelet: 'are streams into containers',
-    PortForwardWebsockets: 'are streams into containers',
-    TranslateStreamCloseWebsocketRequests: 'are streams into containers',
+  ...testedIn('apiserver/handlers/streams.test.ts', {
+    ExtendWebSocketsToKubelet: 'all for a kubelet that translates by itself, are passed on',
+    PortForwardWebsockets: 'port forwarding carries SPDY in binary messages',
+    TranslateStreamCloseWebsocketRequests: 'a v5 client ends its input',
   }),
   ...testedIn('apiserver/admission/static-manifests.test.ts', {
     ManifestBasedAdmissionControlConfig: 'static webhooks and policies also guard',

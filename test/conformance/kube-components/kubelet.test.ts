@@ -3,8 +3,8 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { freePorts } from '../../../io/node/free-ports.ts';
-import { type Cluster, client, Kubectl, temporaryFolder } from '../../kit/cluster.ts';
-import { eventually } from '../../kit/process.ts';
+import { type Cluster, client, clientAt, Kubectl, temporaryFolder } from '../../kit/cluster.ts';
+import { eventually, output, run } from '../../kit/process.ts';
 import { KUBELET, type Kubelet, NODE, startJoinable, startKubelet } from './kubelet.ts';
 import { JOINING, MOUNTING } from './objects.ts';
 
@@ -115,6 +115,19 @@ describe('a kubelet', { skip: SKIP, concurrency: false }, () => {
     } finally {
       await forward.stop();
     }
+  });
+
+  test("gives JavaScript's client the output after the end of its input", { timeout: 90_000 }, async () => {
+    const pod = await field('pods -l app=web', '.items[0].metadata.name');
+    const library = clientAt('npm/node_modules/@kubernetes/client-node/dist/index.js');
+    const args = [
+      join(import.meta.dirname, '../kube-libraries/exec.js'),
+      library,
+      cluster.endpoints.kubeconfig,
+      pod,
+      'cat',
+    ];
+    assert.equal(await output(run(process.execPath, args, { input: 'typed', timeoutMs: 80_000 })), 'typed Success');
   });
 
   test('may access only its own objects', { timeout: 60_000 }, async () => {
