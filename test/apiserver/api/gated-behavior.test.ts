@@ -28,7 +28,7 @@ test('a write that needs a missing feature gets a warning, unless the controller
   ] as const) {
     const object = { metadata: { generateName: 'a' }, spec: { ...volume, persistentVolumeReclaimPolicy } };
     const { code, warnings } = await send('POST', '/api/v1/persistentvolumes', object);
-    assert.deepEqual([code, warnings.join().includes('Keelson lacks the feature VolumeRecycling')], [201, expected]);
+    assert.deepEqual([code, String(warnings).includes('Keelson lacks the feature VolumeRecycling')], [201, expected]);
   }
 });
 
