@@ -4,15 +4,19 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ConfigMap } from '../../apiserver/api/core/config-map.ts';
 import { messageOf } from '../../base/error-message.ts';
 import { pemBlocks } from '../../base/pem.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
+import { reveal, secretsPrefixOf, transformersOf } from '../../server/master/settings/stored-secrets.ts';
 import { adminAccess } from '../../server/master/state/admin-api.ts';
 import { readAuthorities } from '../../server/master/state/keys/authorities.ts';
 import { readCopy } from '../../server/master/state/settings/copy.ts';
 import { releaseIn } from '../../server/master/state/settings/release.ts';
-import { textIn } from '../../server/master/state/settings/values.ts';
+import { PROVIDER_CONFIG } from '../../server/master/state/settings/secret-keys.ts';
+import { type ClusterSettings, textIn } from '../../server/master/state/settings/values.ts';
+import { readPages } from '../../server/master/state/store.ts';
 import type { Informer } from '../kubernetes/informer.ts';
 import { cacheOf, checkRejected, SECRETS_PATH } from './clients.ts';
 import { apiUrlOf, type Box } from './lab.ts';
-import { type Life, RETENTION } from './life.ts';
+import { type Life, RETENTION, withStore } from './life.ts';
 
 interface Secret {
   readonly metadata: { readonly name: string; readonly resourceVersion: string };
@@ -66,7 +70,7 @@ async function checkMaster(life: Life, box: Box, informers: readonly Informer[])
     [`has lost ${lost.map(({ name, revision }) => `${name}@${revision}`)}`]: lost.length > 0,
     "differs from an informer's cache": informers.some((informer) => cacheOf(informer).join() !== listed.join()),
     'has other keys or settings than the first master': !isDeepStrictEqual(own, first),
-    'has Secrets under an old key': (await lab.findStaleSecrets(box)).length > 0,
+    'has Secrets under an old key': await withStore(lab, box, (kv) => hasStaleSecrets(kv, own?.settings)),
     'still trusts an old CA': pemBlocks(ca).length > 1,
     'publishes other CAs than it trusts': published.data?.['client-ca-file'] !== ca,
     [`has the retention "${retention}" instead of "${promises.retentions.at(-1)}"`]: !isRetentionKept,
@@ -74,4 +78,13 @@ async function checkMaster(life: Life, box: Box, informers: readonly Informer[])
       `1.${(await get<{ minor: string }>('/version')).minor}` !== releaseIn(values),
   };
   return Object.entries(faults).flatMap(([fault, isFound]) => (isFound ? `${box.name} ${fault}` : []));
+}
+
+/** With a file of keys, the operator rewrites the Secrets. */
+async function hasStaleSecrets(kv: KvClient, settings: ClusterSettings | undefined): Promise<boolean> {
+  if (settings === undefined || PROVIDER_CONFIG in settings.values) return false;
+  const transformer = transformersOf(settings)({ group: '', resource: 'secrets' });
+  for await (const page of readPages(kv, secretsPrefixOf(settings), { limit: 1000 }))
+    if (page.some(({ key, value }) => reveal(transformer, value, key)?.isStale !== false)) return true;
+  return false;
 }

@@ -3,6 +3,7 @@
 import { EXIT } from '../../config/usage-error.ts';
 import { sleep } from '../../io/timers.ts';
 import { hasStore } from '../../server/master/state/directory.ts';
+import { revokeAdmin } from './credentials.ts';
 import type { Box } from './lab.ts';
 import type { Life } from './life.ts';
 import { reinstall, START_MS } from './membership.ts';
@@ -67,17 +68,41 @@ export async function restore(
   return writes;
 }
 
-/** Recovers one survivor, or restores the archive if that fails. */
+/** Restores a snapshot with an earlier copy of `pki/`, or the archive if Keelson rejects that. */
+export async function restoreSnapshot(life: Life, run: Life['run']): Promise<unknown> {
+  const on = life.prng.pick(life.hosts);
+  const pki = await on.savePki();
+  const file = `${pki}-${life.nextNumber()}.db`;
+  if (life.prng.chance(0.6)) await revokeAdmin(life, life.run, on);
+  const isSaved = (await life.run(['snapshot save', file], { on })).code === 0;
+  if (!isSaved || on.history.isDamaged || on.history.isLeaving) return restore(life, { box: on, run });
+  const writes = await loseCluster(life);
+  await reinstall(life, on);
+  const line = ['snapshot restore', file, `--pki=${pki}`] as const;
+  const first = await run(line, { on });
+  if ((first.code ?? (await life.run(line, { on })).code) !== 0) {
+    life.writes = writes;
+    return restore(life, { box: on, run });
+  }
+  on.flags = { init: 'true' };
+  if (!(await startSuccessor(life, [on]))) failToStart(life, [on]);
+  return keepUpTo(life, writes, life.replicated);
+}
+
+/** Recovers a survivor, sometimes after another one by mistake. Without a survivor, it restores the archive. */
 export async function recover(life: Life, run: Life['run']): Promise<unknown> {
   const intact = life.masters.filter(({ history }) => !history.isDamaged && !history.isLeaving);
   const box = intact.find(({ isActive }) => !isActive) ?? life.prng.pick(intact);
   if (intact.length === 0) return restore(life, { box: life.prng.pick([...life.wanted]), run });
   const writes = await loseCluster(life);
+  const rival = life.prng.chance(0.3) ? intact.find((other) => other !== box) : undefined;
+  if (rival !== undefined) await life.run(['cluster recover'], { on: rival });
   const first = await run(['cluster recover'], { on: box });
   // Only the first plan names a point in the old revisions.
   const point = Number(/Point: +revision (\d+)/.exec(first.output)?.[1] ?? 0);
   const { code, message } = first.code === undefined ? await life.run(['cluster recover'], { on: box }) : first;
   if (code !== 0) life.lab.fail(`${box.name} cannot be recovered: ${message}`);
+  rival?.start();
   if (!(await startSuccessor(life, [box]))) failToStart(life, [box]);
   return keepUpTo(life, writes, Math.max(point, life.replicated));
 }
@@ -125,5 +150,6 @@ const failToStart = ({ lab }: Life, boxes: readonly Box[]): void =>
   );
 
 function keepUpTo(life: Life, writes: Life['writes'], point: number): void {
+  life.replicated = Math.min(life.replicated, point);
   life.writes.unshift(...writes.filter(({ revision }) => revision <= point));
 }

@@ -1,6 +1,9 @@
 import { sleep } from '../../io/timers.ts';
+import { AlarmAction, AlarmType } from '../../proto/gen/etcd.ts';
+import { CALL } from '../../server/host/limits.ts';
 import type { Box } from './lab.ts';
 import type { Life } from './life.ts';
+import { withStore } from './life.ts';
 import { PRESHARED_TOKEN } from './membership.ts';
 
 /** The faults that every lab has. Each returns when it has begun or ended. */
@@ -12,8 +15,23 @@ export const FAULTS: Readonly<Record<string, (life: Life, box: Box) => Promise<u
   'delete the log of': (life, box) => damage(life, box, () => box.remove('store/wal')),
   'delete the keys of': (life, box) => damage(life, box, () => box.remove('pki')),
   'put an old disk into': (life, box) => damage(life, box, async () => life.images.get(box)?.()),
+  'fill the store of all and': async (life) => {
+    await setFull(life, { isFull: true });
+    await life.pause(40_000);
+    await setFull(life, { isFull: false });
+  },
   reinstall: async (life, box) => box.flags['token'] === PRESHARED_TOKEN && damage(life, box, () => box.erase()),
 };
+
+/** Tries to raise or clear the alarm of a full store, which is much cheaper than filling it. */
+export function setFull(life: Life, { isFull }: { readonly isFull: boolean }): Promise<unknown> {
+  life.lab.note(`! the store is ${isFull ? 'full' : 'no longer full'}`);
+  const action = isFull ? AlarmAction.ACTIVATE : AlarmAction.DEACTIVATE;
+  const done = withStore(life.lab, life.prng.pick(life.hosts), (kv) =>
+    kv.alarm({ action, memberID: 1n, alarm: AlarmType.NOSPACE }, CALL),
+  );
+  return life.unlessAbandoned(done.catch(() => undefined));
+}
 
 /** The files that a master repairs by itself. */
 const REPAIRABLE = [

@@ -1,6 +1,7 @@
-/** The machines on which a life runs. `chaos/sim/life` simulates them. */
+/** The machines on which a life runs. `chaos/sim/life` simulates them, and `chaos/cluster/life` has real ones. */
 
 import type { OperatorAction } from '../../config/error-class.ts';
+import { EXIT } from '../../config/usage-error.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import type { Host } from '../../server/host/host.ts';
 import type { MasterPaths } from '../../server/master/state/directory.ts';
@@ -10,8 +11,6 @@ import type { DrawnCommand } from './commands.ts';
 export interface Lab {
   readonly clock: Clock;
   readonly boxes: readonly Box[];
-  /** The flags that every master has, which include the archive's. */
-  readonly flags: Readonly<Record<string, string>>;
   /** The faults that only this lab can inject. Each lasts until `heal`, or ends earlier. */
   readonly faults: Readonly<Record<string, (box: Box) => unknown>>;
   /** Whether the archive has failed at any time. */
@@ -19,12 +18,11 @@ export interface Lab {
   /** Carries the administrator's calls to the API servers of the boxes that are not `isReplaced`. */
   readonly transport: Transport;
   send: Host['send'];
+  connect: Host['connect'];
   /** Ends all faults, and starts or stops injecting some at the steps of the protocols. */
   heal(options: { readonly disturbsSteps: boolean }): void;
   /** Lets time pass in which nothing needs to happen. */
   skip(durationMs: number): Promise<void>;
-  /** Returns the keys of the stored Secrets that are not encrypted with a box's current key. */
-  findStaleSecrets(box: Box): Promise<readonly string[]>;
   note(line: string): void;
   /** Reports a violation. */
   fail(text: string): void;
@@ -55,6 +53,10 @@ export interface Box {
   erase(): Promise<void>;
   /** Replaces `pki/` with that of another box while the machine is off. */
   copyPki(from: Box): Promise<void>;
+  /** Writes a file outside the directory, and returns its path. */
+  writeFile(name: string, text: string): Promise<string>;
+  /** Copies `pki/` to a folder outside the directory, and returns its path. */
+  savePki(): Promise<string>;
   /** Copies the directory, and returns a function that puts the copy back while the machine is off. */
   takeImage(): Promise<() => Promise<void>>;
   /** Runs a command on the directory, or on the lab's archive. */
@@ -82,5 +84,10 @@ export interface Result {
   /** What the message advises. */
   readonly action?: OperatorAction | undefined;
 }
+
+/** As in packaging/keelson-server.service. */
+export const UNIT = { restartMs: 2000, finalCodes: [EXIT.usage, EXIT.removed, EXIT.corrupt] as readonly unknown[] };
+/** Part of what a master prints when it is ready. */
+export const READY = ' is ready at ';
 
 export const apiUrlOf = ({ address }: Box): string => `https://${address}:6443`;

@@ -1,10 +1,11 @@
 /** The state of one life: what its operator knows, and what Keelson has promised. */
 
 import type { Prng } from '../../base/prng.ts';
+import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { sleep } from '../../io/timers.ts';
 import type { Identity } from '../../kube-client/access.ts';
-import { pollUntil } from '../../server/host/wait.ts';
-import { type MasterRecord, readRecord } from '../../server/master/state/directory.ts';
+import { pollUntil, using } from '../../server/host/wait.ts';
+import { type MasterRecord, readRecord, requireRecord, storeAccess } from '../../server/master/state/directory.ts';
 import type { Observation } from '../../server/master/status/observation.ts';
 import type { Problem } from '../../server/master/status/problems.ts';
 import type { Box, CommandLine, Lab, Result } from './lab.ts';
@@ -50,6 +51,8 @@ export class Life {
   writes: { readonly name: string; readonly revision: number }[] = [];
   /** Puts back each box's directory from when the masters were last healthy. */
   readonly images = new Map<Box, () => Promise<void>>();
+  /** Whether a rotation of the CAs may have begun. */
+  hasRotated = false;
   #names = 0;
 
   constructor(lab: Lab, prng: Prng) {
@@ -118,6 +121,10 @@ export function recordOf({ paths }: Box): MasterRecord | undefined {
     return undefined;
   }
 }
+
+/** Runs `work` on the store, with a box's certificate. */
+export const withStore = async <T>(lab: Lab, { paths }: Box, work: (kv: KvClient) => Promise<T>): Promise<T> =>
+  using(lab.connect(storeAccess(paths, requireRecord(paths))), work);
 
 /** Awaits a procedure, which may be abandoned. */
 export const settle = (work: Promise<unknown>): Promise<unknown> =>

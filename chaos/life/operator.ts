@@ -4,6 +4,7 @@ import type { OperatorAction } from '../../config/error-class.ts';
 import { sleep } from '../../io/timers.ts';
 import { STATUS_LIMITS } from '../../server/master/status/limits.ts';
 import { recover, restore } from './disasters.ts';
+import { setFull } from './faults.ts';
 import type { Box, Result } from './lab.ts';
 import type { Life, Status } from './life.ts';
 import { joinBox, rebuild } from './membership.ts';
@@ -97,6 +98,7 @@ export async function repair(life: Life): Promise<Status | undefined> {
     if (status !== undefined && isClean(life, status)) return status;
     advice = collectAdvice(life, { host, status });
     lab.note(`problems: ${advice.map(({ text }) => text).join(' | ')}`);
+    if (status?.problems.some(({ kind }) => kind === 'no-space')) await setFull(life, { isFull: false });
     // An exit of a part, and another cluster's write to the archive, count for ten minutes.
     if (status?.problems.some(({ kind }) => kind === 'part-restarting' || kind === 'backup-failing'))
       await lab.skip(STATUS_LIMITS.recentExitSeconds * 1000);

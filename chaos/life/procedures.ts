@@ -3,12 +3,14 @@
 import { ALL_GATES } from '../../apiserver/scheme/gates.ts';
 import { RELEASES, type Release } from '../../apiserver/scheme/releases.ts';
 import { gateProblems } from '../../config/apiserver/kube-gates.ts';
-import { EXIT } from '../../config/usage-error.ts';
 import { readIntactCopy } from '../../server/master/state/settings/copy.ts';
 import { releaseIn } from '../../server/master/state/settings/release.ts';
-import { recover, restore, resume } from './disasters.ts';
+import { issue, revokeAdmin, revokeUser, withdraw } from './credentials.ts';
+import { recover, restore, restoreSnapshot, resume } from './disasters.ts';
+import { rotateSecrets } from './encryption.ts';
+import { setFull } from './faults.ts';
 import type { Box, Result } from './lab.ts';
-import { type Credential, type Life, type Promises, RETENTION } from './life.ts';
+import { type Life, type Promises, RETENTION } from './life.ts';
 import { joinBox, rebuild } from './membership.ts';
 
 /** `run` runs the procedure's main command, which it may interrupt or run twice. */
@@ -40,14 +42,12 @@ export const CHANGES = {
     const { code } = await run(['certs rotate', '--ca', '--finish', TIMEOUT]);
     if (code === 0 && isBegun) withdraw(life, old);
   },
-  'rotate Secrets': async (_, run) =>
-    (await run(['secrets rotate'])).code !== EXIT.usage || run(['config set', 'secrets-encryption=true']),
+  'rotate Secrets': rotateSecrets,
   revoke: async (life, run) => {
-    const credential = await issue(life);
-    if (credential === undefined) return;
-    const { output } = await run(['certs revoke', `--user=${credential.user}`, '--unlisted']);
-    if (output.includes('revoked all')) withdraw(life, credential);
-    if (output.includes('All masters enforce')) life.enforced = [...life.enforced, credential];
+    const isFull = life.prng.chance(0.25);
+    if (isFull) await setFull(life, { isFull });
+    await life.prng.pick([revokeUser, revokeUser, revokeAdmin])(life, run);
+    if (isFull) await setFull(life, { isFull: false });
     const id = /\.([0-9a-f]{8})\./.exec(life.prng.pick(life.hosts).flags['token'] ?? '')?.[1];
     if (id !== undefined) await life.run(['token delete', id]);
   },
@@ -59,7 +59,10 @@ export const CHANGES = {
 
 /** The procedures that switch all masters off, and so interrupt all others. */
 export const DISASTERS = {
-  restore: (life, run) => restore(life, { box: life.prng.pick(life.lab.boxes.slice(0, life.wanted.size)), run }),
+  restore: (life, run) =>
+    life.prng.chance(0.25)
+      ? restoreSnapshot(life, run)
+      : restore(life, { box: life.prng.pick(life.lab.boxes.slice(0, life.wanted.size)), run }),
   recover,
   resume: (life, run) => {
     const change: Procedure = life.prng.pick([
@@ -136,22 +139,10 @@ async function changeRelease(life: Life, run: Life['run'], distance: number): Pr
 async function rotateCas(life: Life, run: Life['run']): Promise<boolean> {
   const isAway = ({ isActive, history }: Box): boolean => !isActive && !history.isLeaving && !history.isDamaged;
   const away = life.masters.filter(isAway).map((box) => ({ box, before: box.output }));
+  life.hasRotated = true;
   const { code, output } = await run(['certs rotate', '--ca', TIMEOUT]);
   const hasBegun = output.includes('the masters continue');
   for (const { box, before } of away)
     if (hasBegun && isAway(box) && box.output === before) life.lab.fail(`a rotation began while ${box.name} was down`);
   return code === 0 && hasBegun;
-}
-
-async function issue(life: Life): Promise<Credential | undefined> {
-  const user = `user-${life.nextNumber()}`;
-  const { code, output } = await life.run(['kubeconfig', `--user=${user}`, '--group=system:masters']);
-  const [cert, key] = ['certificate', 'key'].map((name) =>
-    atob(new RegExp(`client-${name}-data: (\\S+)`).exec(output)?.[1] ?? ''),
-  );
-  return code === 0 ? { user, cert, key } : undefined;
-}
-
-function withdraw(life: Life, credential: Credential): void {
-  life.promises = { ...life.promises, withdrawn: [...life.promises.withdrawn, credential] };
 }

@@ -25,6 +25,14 @@ export function drawProcedures(seed: number): readonly ProcedureName[] {
   return [...pair, ...Array.from({ length: STEPS - 2 }, () => prng.pick(NAMES))];
 }
 
+/** Reports whether a life has these procedures in this order, perhaps with others between them. */
+export const draws = (seed: number, wanted: readonly string[]): boolean =>
+  drawProcedures(seed).reduce((found, name) => found + Number(name === wanted[found]), 0) === wanted.length;
+
+/** Reports whether some life has these procedures. */
+export const canDraw = (wanted: readonly string[]): boolean =>
+  wanted.length <= STEPS && wanted.every((name) => Object.hasOwn(PROCEDURES, name));
+
 /** Returns the number of masters. A lab needs two more boxes: a spare, and one for a trial restore. */
 export const sizeOf = (seed: number): number => (seed % 8 === 0 ? 5 : 3);
 

@@ -1,7 +1,9 @@
 import { type Edit, type Mutation, planted } from './mutation.ts';
 
-const plant = (name: string, bug: { readonly story: string } & Edit): Mutation =>
-  planted(`masters-${name}`, { ...bug, profile: 'life' });
+const plant = (name: string, bug: Pick<Mutation, 'story' | 'procedures'> & Edit): Mutation => ({
+  ...planted(`masters-${name}`, { ...bug, profile: 'life' }),
+  ...(bug.procedures && { procedures: bug.procedures }),
+});
 
 /** Planted bugs in the protocols between masters. */
 export const MASTER_MUTATIONS: readonly Mutation[] = [
@@ -68,18 +70,21 @@ export const MASTER_MUTATIONS: readonly Mutation[] = [
   }),
   plant('settings-first-master-decides', {
     story: 'a change is final as soon as one master runs with it',
+    procedures: ['settings'],
     file: 'server/master/settings/decide.js',
     find: 'awaited.length === 0',
     replace: 'awaited.length < state.masters.length',
   }),
   plant('secrets-key-encrypts-at-once', {
     story: 'a new key encrypts Secrets before every master has it',
+    procedures: ['rotate Secrets'],
     file: 'server/master/state/settings/secret-keys.js',
     find: '...keys, all: [',
     replace: "...keys, writing: 'key' + (keys.all.length + 1), all: [",
   }),
   plant('secrets-not-rewritten', {
     story: 'a rotation leaves Secrets encrypted with the old key',
+    procedures: ['rotate Secrets'],
     file: 'server/master/state/settings/secret-keys.js',
     find: 'isRewritten: false',
     replace: 'isRewritten: true',
@@ -92,6 +97,7 @@ export const MASTER_MUTATIONS: readonly Mutation[] = [
   }),
   plant('rollout-begins-without-all', {
     story: 'a rollout begins while a master is down',
+    procedures: ['rotate CAs'],
     file: 'server/master/rollout/command.js',
     find: 'responses.indexOf(false)',
     replace: '-1',
@@ -99,6 +105,7 @@ export const MASTER_MUTATIONS: readonly Mutation[] = [
   {
     name: 'masters-rotate-ignores-readiness',
     story: 'a rotation continues although it leaves API servers unready',
+    procedures: ['rotate CAs'],
     profile: 'life',
     edits: [
       { file: 'server/master/keys/reconciler.js', find: 'authorities === next', replace: 'false' },
@@ -107,49 +114,85 @@ export const MASTER_MUTATIONS: readonly Mutation[] = [
   },
   plant('join-with-replaced-keys', {
     story: 'a master that was rebuilt during a rotation becomes a voter that cannot start',
+    procedures: ['finish rotation', 'rebuild'],
     file: 'server/master/start/voter.js',
     find: '{ isFresh: true }).length > 0',
     replace: '{ isFresh: true }).length < 0',
   }),
   plant('generation-keeps-revisions', {
     story: 'informers resume their watches across a recovery',
+    procedures: ['resume'],
     file: 'server/master/recovery/commit.js',
     find: 'Math.ceil((point.storeRevision + revision) / 2)',
     replace: '0',
   }),
   plant('generation-forgets-revocations', {
     story: 'a certificate that was revoked after the point works again',
+    procedures: ['revoke', 'restore'],
     file: 'server/master/recovery/trust.js',
     find: 'return found;',
     replace: 'return [];',
   }),
   plant('generation-forgets-retention', {
     story: 'a restore takes all settings from its point',
+    procedures: ['settings', 'restore'],
     file: 'server/master/recovery/settings.js',
     find: 'policyOf(name) === "newest"',
     replace: 'false',
   }),
   plant('generation-mixes-releases', {
     story: 'a point from before an upgrade gets the newest settings, even if they do not fit',
+    procedures: ['upgrade', 'restore'],
     file: 'server/master/recovery/settings.js',
     find: 'const merged = take(point, newest, isTaken);',
     replace:
       'const merged = take(point, newest, (name) => name !== "kubernetes-release"); return { settings: merged, warnings };',
   }),
+  plant('generation-takes-newest-keys', {
+    story: 'a point from before a change of the encryption key gets only the newest key',
+    procedures: ['rotate Secrets', 'restore'],
+    file: 'server/master/recovery/settings.js',
+    find: 'policyOf(name) === "newest"',
+    replace: '(name === PROVIDER_CONFIG || policyOf(name) === "newest")',
+  }),
+  plant('generation-keeps-revoked-admin', {
+    story: 'a restored master uses a certificate that the cluster has revoked',
+    procedures: ['restore'],
+    file: 'server/master/state/keys/leaves.js',
+    find: '!isRevoked(describeCertificate(certificate))',
+    replace: 'true',
+  }),
+  plant('revoke-needs-space', {
+    story: 'a client that has filled the store cannot be locked out',
+    procedures: ['revoke'],
+    file: 'server/master/state/reserve.js',
+    find: 'key.startsWith(folder)',
+    replace: 'false',
+  }),
+  plant('revoke-scans-kubeconfig', {
+    story: 'a kubeconfig with a folded value seems to have no certificate',
+    procedures: ['revoke'],
+    file: 'server/master/revocation/certificate-file.js',
+    find: 'const text = pemText(bytes);',
+    replace: 'const text = atob(/client-certificate-data: ([\\w+/=]+)/.exec(bytes)?.[1] ?? "");',
+  }),
   plant('generation-publishes-old-cas', {
     story: 'a restored cluster publishes the CAs of its point',
+    procedures: ['finish rotation', 'restore'],
     file: 'server/master/recovery/commit.js',
     find: 'isRotated ? {} : void 0',
     replace: 'void 0',
   }),
   plant('generation-shares-timeline', {
     story: 'a generation continues the timeline of its predecessor',
+    procedures: ['recover'],
     file: 'backup/write/locator.js',
     find: 'return generation === this.#parts.writer?.()?.id;',
     replace: 'return true;',
   }),
   plant('generation-forgets-rotation', {
     story: 'a restored cluster trusts the old CAs, and reports no rotation',
+    procedures: ['rotate CAs', 'restore'],
     file: 'server/master/recovery/commit.js',
     find: 'rotation ?? null',
     replace: 'null',

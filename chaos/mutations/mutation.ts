@@ -1,3 +1,4 @@
+import type { ProcedureName } from '../life/procedures.ts';
 import type { ProfileName } from '../profiles/names.ts';
 
 /** One change of one compiled file. */
@@ -18,6 +19,8 @@ export interface Mutation {
   readonly edits: readonly Edit[];
   /** The profile in which the bug is hunted; `mixed` when no special one is needed. */
   readonly profile: ProfileName;
+  /** What a life must do, in this order, to reach the bug. Lives are slow, so the others are skipped. */
+  readonly procedures?: readonly ProcedureName[];
 }
 
 /** A mutation of one place. */

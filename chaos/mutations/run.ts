@@ -36,7 +36,7 @@ export async function hunt(tree: MutableTree, mutation: Mutation, limits: Limits
   let first = 1;
   while (first <= limits.maxSeeds && secondsSoFar() < limits.maxSeconds) {
     const maxSeconds = limits.maxSeconds - secondsSoFar();
-    const seeds = { first, last: limits.maxSeeds, maxSeconds, profile };
+    const seeds = { ...mutation, first, last: limits.maxSeeds, maxSeconds };
     const reports = await tree.with(mutation, (root) => simulate(root, seeds));
     const last = reports.at(-1);
     const found = last?.findings.find(({ checker }) => checker !== 'members') ?? last?.findings[0];
@@ -61,9 +61,13 @@ function notFound(mutation: Mutation, seeds: number, seconds: number): MutationR
 
 async function simulate(
   root: string,
-  of: { readonly first: number; readonly last: number; readonly maxSeconds: number; readonly profile: ProfileName },
+  of: { readonly first: number; readonly last: number; readonly maxSeconds: number } & Pick<
+    Mutation,
+    'profile' | 'procedures'
+  >,
 ): Promise<readonly SeedReport[]> {
   const args = ['--seeds', `${of.first}..${of.last}`, '--profile', of.profile, '--until-failure', '--json'];
+  if (of.procedures !== undefined) args.push('--with', of.procedures.join());
   const child = spawn(process.execPath, [join(root, 'chaos', 'sim', 'main.js'), ...args], {
     stdio: ['ignore', 'pipe', 'pipe'],
   });

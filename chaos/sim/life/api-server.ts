@@ -18,7 +18,7 @@ import type { ApiServerChild, ApiServerParent, ServerReport } from '../../../ser
 import { type ServingProcess, type StartedServer, serveAssignment } from '../../../server/master/run/serve-api.ts';
 import { pathsOf } from '../../../server/master/state/directory.ts';
 import { type Authorities, readAuthorities } from '../../../server/master/state/keys/authorities.ts';
-import { describeCertificate } from '../../../server/master/state/revocations.ts';
+import { type ClientCertificate, describeCertificate } from '../../../server/master/state/revocations.ts';
 import { Parts } from '../../../server/parts.ts';
 import { causeOf } from '../../../server/process/ending.ts';
 import type { Logger } from '../../../server/process/log.ts';
@@ -132,6 +132,7 @@ function startCore(
     ...{ kv, transformerOf, logger: { ...logger, info: () => undefined }, identity: address },
     ...{ clientCaPem: ca, rootCaPem: ca, serviceAccounts: serviceAccounts() },
   });
+  const identify = createIdentifier(site, ca, options.guard);
   const respond: Listener['respond'] = async (access, { method = 'GET', body, ...call }) => {
     const { pathname, search } = new URL(call.url);
     const sent = {
@@ -147,7 +148,7 @@ function startCore(
       ...access.headers,
       ...(access.token && { authorization: `Bearer ${access.token}` }),
     };
-    const request = { ...plain, headers, ...identify(site, access, { ca, guard: options.guard }) };
+    const request = { ...plain, headers, ...identify(access) };
     const reply = await (options.ownRoutes?.(request, undefined) ?? core.handle(request));
     return { status: reply.status, text: textOf(reply) };
   };
@@ -172,16 +173,17 @@ function startCore(
   };
 }
 
-/** Does what the API server's socket does with a client's certificate. */
-function identify(
-  { verifier }: Site,
-  { cert }: Access,
-  { ca, guard }: { readonly ca: string; readonly guard: CertificateGuard },
-) {
-  const [leaf] = verifier.parse(cert ?? '');
-  if (cert === undefined || leaf === undefined) return { clientCertificate: undefined, badCertificate: false };
-  if (verifier.findFault(cert, ca) !== undefined || guard.admit(leaf.raw)())
-    return { clientCertificate: undefined, badCertificate: true };
-  const { user: commonName, groups: organizations } = describeCertificate(leaf);
-  return { clientCertificate: { commonName, organizations, raw: leaf.raw }, badCertificate: false };
+/** Returns a function that does what the API server's sockets do. Each client keeps one connection. */
+function createIdentifier({ verifier }: Site, ca: string, guard: CertificateGuard) {
+  const admitted = new Map<string, ClientCertificate & { isRevoked(): boolean }>();
+  return ({ cert }: Access) => {
+    const [leaf] = verifier.parse(cert ?? '');
+    if (cert === undefined || leaf === undefined) return { clientCertificate: undefined, badCertificate: false };
+    const rejected = { clientCertificate: undefined, badCertificate: true };
+    if (verifier.findFault(cert, ca) !== undefined) return rejected;
+    const client = admitted.get(cert) ?? { ...describeCertificate(leaf), isRevoked: guard.admit(leaf.raw) };
+    admitted.set(cert, client);
+    const clientCertificate = { commonName: client.user, organizations: client.groups, raw: leaf.raw };
+    return client.isRevoked() ? rejected : { clientCertificate, badCertificate: false };
+  };
 }

@@ -10,7 +10,7 @@ import { endingOf } from '../../../server/process/ending.ts';
 import { PROCESS_LIMITS } from '../../../server/process/limits.ts';
 import type { Ending } from '../../../server/process/shutdown.ts';
 import { startParts } from '../../../server/start.ts';
-import type { Box, CommandLine, Result } from '../../life/lab.ts';
+import { type Box, type CommandLine, READY, type Result, UNIT } from '../../life/lab.ts';
 import type { ApiObserver } from './api-server.ts';
 import { createHost, type Placed, ROOT } from './host.ts';
 import { Process } from './process.ts';
@@ -20,7 +20,7 @@ import type { Site } from './site.ts';
 import { Volume } from './storage.ts';
 
 /** The flags of every master. Long ticks and few controllers make a life cheaper, and change no protocol. */
-export const FLAGS = {
+const FLAGS = {
   'backup-url': 'file:///archive',
   'backup-key-file': '/etc/backup.key',
   'heartbeat-interval': '400',
@@ -28,8 +28,6 @@ export const FLAGS = {
   controllers: 'namespace-defaults',
 };
 
-/** As in packaging/keelson-server.service. */
-const UNIT = { restartMs: 2000, finalCodes: [EXIT.usage, EXIT.removed, EXIT.corrupt] as readonly unknown[] };
 const KILLED: Result = { code: undefined, output: '', message: '' };
 
 /** What the lab checks while a box runs. */
@@ -90,6 +88,16 @@ export class SimBox implements Box {
     return (from as SimBox).volume.copy(this.paths.pki)(this.volume);
   }
 
+  async writeFile(name: string, text: string): Promise<string> {
+    this.volume.disk.place(`/home/${name}`, utf8Bytes(text));
+    return `/home/${name}`;
+  }
+
+  async savePki(): Promise<string> {
+    await this.volume.copy(this.paths.pki, '/home/pki')(this.volume);
+    return '/home/pki';
+  }
+
   async takeImage(): Promise<() => Promise<void>> {
     const putBack = this.volume.copy(ROOT);
     return () => putBack(this.volume);
@@ -124,7 +132,7 @@ export class SimBox implements Box {
     const print = (text: string): void => {
       this.output += `${text}\n`;
       this.#site.note(() => `${this.name}: ${text.split('\n\n')[0]}`);
-      if (text.includes(' is ready at ')) [this.isReady, this.exit] = [true, undefined];
+      if (text.includes(READY)) [this.isReady, this.exit] = [true, undefined];
     };
     for (; ; await sleep(system.clock, UNIT.restartMs)) {
       const exit = await this.#spawn(print, (...args) => this.#serve(...args));

@@ -1,9 +1,7 @@
 /** What must hold at every moment, and only the simulator can see. */
 
-import { prefixEnd } from '../../../base/bytes.ts';
 import { pemBlocks } from '../../../base/pem.ts';
 import { EXIT } from '../../../config/usage-error.ts';
-import { decodeKeyValue, EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
 import { reveal } from '../../../server/master/settings/stored-secrets.ts';
 import { BUNDLES } from '../../../server/master/state/keys/authorities.ts';
 import { readIntactCopy } from '../../../server/master/state/settings/copy.ts';
@@ -14,7 +12,6 @@ import type { ApiObserver, Serving } from './api-server.ts';
 import type { BoxObserver } from './box.ts';
 import type { Site } from './site.ts';
 
-const SECRETS = '/registry/secrets/';
 const SAMPLE = Buffer.from('{"kind":"Secret"}');
 /** A master may lose the lock for this long after a fault. */
 const CALM_MS = 45_000;
@@ -60,17 +57,6 @@ export class Invariants implements BoxObserver {
     const isFinal = code === EXIT.corrupt || action === 'rebuild' || (code === EXIT.removed && !isLeaving);
     const isRebuilt = isLeaving && action === 'rebuild';
     if (isFinal && !isDamaged && !isReplaced && !isRebuilt) this.#fail(`${box.name} exits without a cause: ${message}`);
-  }
-
-  /** Implements `Lab.findStaleSecrets`. */
-  async findStaleSecrets(box: Box): Promise<readonly string[]> {
-    const [store, server] = [this.#site.listeners.get(`${box.address}:2379`)?.store, this.servers.get(box)];
-    if (store === undefined || server === undefined) throw new Error('it does not serve');
-    const { kvs } = await store.kv.range({ ...EMPTY_RANGE_REQUEST, key: SECRETS, rangeEnd: prefixEnd(SECRETS) });
-    return kvs
-      .map(decodeKeyValue)
-      .filter(({ key, value }) => reveal(server.secrets, value, key)?.isStale !== false)
-      .map(({ key }) => key);
   }
 
   /** Masters that serve together accept each other's certificates, tokens and ciphertexts. */

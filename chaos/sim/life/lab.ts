@@ -2,10 +2,11 @@ import type { Lab } from '../../life/lab.ts';
 import { playLife, sizeOf } from '../../life/story.ts';
 import { SimTransport, type Station } from '../api-servers/transport.ts';
 import type { World } from '../world.ts';
-import { FLAGS, SimBox } from './box.ts';
+import { SimBox } from './box.ts';
 import { Invariants } from './invariants.ts';
 import { Process } from './process.ts';
 import { Site } from './site.ts';
+import { connectStore } from './store-client.ts';
 
 const LONGEST_LIFE_MS = 3_600_000;
 const DAY_MS = 86_400_000;
@@ -29,7 +30,7 @@ function createLab(site: Site): Lab {
     { length: sizeOf(world.plan.seed) + 2 },
     (_, i) => new SimBox(site, { number: i + 1, observer }),
   );
-  const user = { address: 'user', process: new Process(clock) };
+  const user = { address: 'user', process: new Process(clock), isSpared: true };
   const stationAt = (host: string): Station => {
     const box = boxes.find(({ address, history }) => host.startsWith(`${address}:`) && !history.isReplaced);
     return {
@@ -38,7 +39,7 @@ function createLab(site: Site): Lab {
     };
   };
   const lab: Lab & { hasArchiveFailed: boolean } = {
-    ...{ clock, boxes, flags: FLAGS, hasArchiveFailed: false },
+    ...{ clock, boxes, hasArchiveFailed: false },
     transport: new SimTransport(world.clock, prng, stationAt),
     faults: {
       isolate: ({ address }) => {
@@ -68,6 +69,7 @@ function createLab(site: Site): Lab {
       },
     },
     send: (access, request) => site.send(user, access, request),
+    connect: (options) => connectStore(site, user, options),
     heal: ({ disturbsSteps }) => {
       world.network.heal();
       for (const { volume } of boxes) volume.disk.heal();
@@ -76,7 +78,6 @@ function createLab(site: Site): Lab {
     skip: async (durationMs) => {
       site.wallOffsetMs += durationMs;
     },
-    findStaleSecrets: (box) => observer.findStaleSecrets(box),
     note: (line) => site.note(() => line),
     fail: (text) => world.violations.push(text),
   };

@@ -1,7 +1,7 @@
 /** Calls what each command calls once it has parsed its flags. */
 
 import type { Release } from '../../../apiserver/scheme/releases.ts';
-import type { Archive } from '../../../backup/archive.ts';
+import { type Archive, collect } from '../../../backup/archive.ts';
 import { requiredArchive } from '../../../config/backup-command-options.ts';
 import type { Settings } from '../../../config/settings.ts';
 import { restoreSettings } from '../../../config/snapshot-options.ts';
@@ -19,6 +19,7 @@ import { rebuildMaster, removeMaster } from '../../../server/master/membership/c
 import { createFor, deleteFor } from '../../../server/master/membership/token-commands.ts';
 import { describePlan } from '../../../server/master/recovery/describe.ts';
 import { recoverMaster } from '../../../server/master/recovery/recover.ts';
+import { restoreMasterSnapshot } from '../../../server/master/recovery/restore-snapshot.ts';
 import { resumeMaster } from '../../../server/master/recovery/resume.ts';
 import { recordIssued, revoke } from '../../../server/master/revocation/commands.ts';
 import { requireClusterName, rotateSecrets, setSettings } from '../../../server/master/settings/commands.ts';
@@ -89,8 +90,19 @@ export const PROGRAMS: Readonly<Record<Exclude<DrawnCommand, 'server'>, (invoked
           leaves: masterLeaves(machine, { apiHosts: [], storeHosts: [] }),
         })
       : rotateAuthorities(machine, { isFinal: flag('finish') !== undefined, timeoutMs: TIMEOUT_MS, say }),
-  'certs revoke': ({ machine, flag, say }) =>
-    revoke(machine, { users: [flag('user') ?? ''], untilMs: machine.clock.wallMs(), allowsUnlisted: true }, say),
+  'certs revoke': ({ machine, first, flag, say }) => {
+    const [user, untilMs] = [flag('user'), machine.clock.wallMs()];
+    return revoke(machine, user ? { users: [user], untilMs, allowsUnlisted: true } : { certificate: first }, say);
+  },
+  'snapshot save': ({ machine, first }) =>
+    onStore(machine, 'cannot save a snapshot', async (kv) => {
+      const pieces = await collect(kv.snapshot());
+      await machine.disk.writeFileAtomically(first, Buffer.concat(pieces.map(({ blob }) => blob)));
+    }),
+  'snapshot restore': async ({ machine, first, flag, say }) => {
+    const settings = { ...restoreSettings(new Map([['data-dir', machine.root]])), pki: flag('pki') ?? '' };
+    describePlan(await restoreMasterSnapshot(first, settings, machine)).forEach(say);
+  },
   'backup now': ({ machine }) =>
     onStore(machine, 'cannot request a base', (kv) => requestBase(kv, { ...machine, timeoutMs: TIMEOUT_MS })),
   'backup prune': (invoked) =>

@@ -26,6 +26,8 @@ export interface Listener {
 export interface Caller {
   readonly address: string;
   readonly process: Process;
+  /** Set if it is part of the test, so that no fault may kill it. */
+  readonly isSpared?: boolean;
 }
 
 const LATENCY_MS = 2;

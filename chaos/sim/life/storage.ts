@@ -71,17 +71,17 @@ export class Volume {
     this.disk.settleNames();
   }
 
-  /** Copies a folder, and returns a function that durably replaces that folder on a volume with the copy. */
-  copy(root: string): (to: Volume) => Promise<void> {
+  /** Copies a folder, and returns a function that durably replaces the folder `target` on a volume with the copy. */
+  copy(root: string, target = root): (to: Volume) => Promise<void> {
     const [backends, paths] = [new MemoryBackends(), this.#under(root)];
     if (paths.length > 0) backends.copyFrom(this.#backends);
     const files = this.disk
       .files()
       .filter(({ path }) => path.startsWith(`${root}/`))
-      .map(({ path }) => [path, Uint8Array.from(this.files.read(path))] as const);
+      .map(({ path }) => [target + path.slice(root.length), Uint8Array.from(this.files.read(path))] as const);
     return async (to) => {
-      await to.removeTree(root);
-      to.#backends.copyFrom(backends);
+      await to.removeTree(target);
+      if (paths.length > 0) to.#backends.copyFrom(backends);
       for (const path of paths) to.#paths.add(path);
       for (const [path, content] of files) to.disk.place(path, content);
     };

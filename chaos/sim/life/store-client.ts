@@ -1,5 +1,6 @@
 /** Clients of the store whose calls need a route and fitting certificates, and meet faults. */
 
+import { collect } from '../../../backup/archive.ts';
 import { StoreError } from '../../../base/store-error.ts';
 import type { CallOptions } from '../../../etcd-client/call-options.ts';
 import type { KvClientOptions } from '../../../etcd-client/grpc-client.ts';
@@ -64,17 +65,23 @@ export const connectLocally = (site: Site, caller: Caller, kv: KvClient): KvClie
   createClient(site, caller, (method, args) => invoke(kv, method, args));
 
 /** Faults at random times rarely fall between two steps of a protocol, so these follow a write. */
-function createClient(site: Site, { process, address }: Caller, send: Call): KvClient {
+function createClient(site: Site, { process, address, isSpared }: Caller, send: Call): KvClient {
   const call: Call = async (method, args) => {
     const response = await send(method, args);
-    if (!drawFault(site, method, args)) return response;
+    if (isSpared || !drawFault(site, method, args)) return response;
     const isKilled = site.prng.chance(0.5);
     site.world.noteFault(`${isKilled ? 'kill a process' : 'lose a response'} at ${address} after ${method}`);
     if (isKilled) process.kill();
     throw new StoreError('TIMEOUT');
   };
+  const own = {
+    close: async () => undefined,
+    async *snapshot() {
+      yield* (await send('snapshot', [])) as readonly unknown[];
+    },
+  };
   const get = (_: unknown, method: string) =>
-    method === 'then' ? undefined : async (...args: unknown[]) => (method === 'close' ? undefined : call(method, args));
+    method === 'then' ? undefined : (Reflect.get(own, method) ?? ((...args: unknown[]) => call(method, args)));
   return process.bind(new Proxy({}, { get }) as KvClient);
 }
 
@@ -85,5 +92,8 @@ function drawFault(site: Site, method: string, [request]: readonly unknown[]): b
   return isDrawn;
 }
 
-const invoke = async (client: object, method: string, args: readonly unknown[]): Promise<unknown> =>
-  Reflect.apply(Reflect.get(client, method), client, args);
+/** A stream arrives as one response. */
+async function invoke(client: object, method: string, args: readonly unknown[]): Promise<unknown> {
+  const result: unknown = Reflect.apply(Reflect.get(client, method), client, args);
+  return method === 'snapshot' ? collect(result as AsyncIterable<unknown>) : result;
+}

@@ -26,7 +26,7 @@ import { machineAt } from '../state/directory.ts';
 import { digestOf, readAuthorities } from '../state/keys/authorities.ts';
 import { clusterKeys } from '../state/keys/credentials.ts';
 import { listMasters } from '../state/registration.ts';
-import { readCopy } from '../state/settings/copy.ts';
+import { readCopy, readIntactCopy } from '../state/settings/copy.ts';
 import { STATUS_LIMITS } from '../status/limits.ts';
 import type { Assignment, ServerReport } from './runtime.ts';
 
@@ -55,7 +55,9 @@ export async function serveAssignment(assignment: Assignment, process: ServingPr
   const given = Settings.fromJSON(assignment.settings).on(host.files);
   const settings = apiServerSettings(given);
   const authorities = readAuthorities(machine);
-  const readSettings = () => readCopy(machine) ?? { shared, encrypts: settings.encryption !== undefined };
+  // A joining master must get the settings even while the file is lost.
+  const firstCopy = readIntactCopy(machine) ?? { shared, encrypts: settings.encryption !== undefined };
+  const readSettings = () => readCopy(machine) ?? firstCopy;
   const serviceAccountKeys = [
     ...pemBlocks(authorities['sa.pub']).map(({ pem }) => pem),
     ...(settings.serviceAccountKeys ?? []),
