@@ -43,9 +43,9 @@ export async function restore(
 ): Promise<Life['writes']> {
   const { prng, archived } = life;
   const writes = await loseCluster(life);
-  const earlier = prng.chance(0.5)
-    ? prng.pick(writes.filter(({ revision }) => revision <= archived.revision))
-    : undefined;
+  const points = writes.filter(({ revision }) => revision <= archived.revision);
+  // The earliest points precede the most changes.
+  const earlier = prng.chance(0.7) ? points[Math.floor(points.length * prng.unit() ** 5)] : undefined;
   const attempt = async (point: number | undefined): Promise<boolean> => {
     await reinstall(life, box);
     const timeline = String(archived.timeline);
@@ -62,7 +62,8 @@ export async function restore(
   };
   // An earlier point may have been pruned, or be in several timelines.
   const isEarlier = earlier !== undefined && (await attempt(earlier.revision));
-  if (earlier && !isEarlier && (box.exit?.code !== EXIT.usage || hasStore(box.paths))) failToStart(life, [box]);
+  const isRejected = box.exit?.code === EXIT.usage && box.exit.message.includes('timeline') && !hasStore(box.paths);
+  if (earlier && !isEarlier && !isRejected) failToStart(life, [box]);
   if (!isEarlier && !(await attempt(undefined))) failToStart(life, [box]);
   keepUpTo(life, writes, isEarlier ? earlier.revision : archived.revision);
   return writes;

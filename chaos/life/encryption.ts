@@ -13,7 +13,7 @@ export async function rotateSecrets(life: Life, run: Life['run']): Promise<unkno
   if ((await run(['secrets rotate'])).code !== EXIT.usage) return undefined;
   const on = life.prng.pick(life.hosts);
   const file = readIntactCopy(on.paths)?.settings?.values[PROVIDER_CONFIG];
-  if (file === undefined && life.prng.chance(0.4)) return run(['config set', 'secrets-encryption=true']);
+  if (file === undefined && life.prng.chance(0.3)) return run(['config set', 'secrets-encryption=true']);
   const old: readonly object[] =
     typeof file === 'object' ? JSON.parse(file[0]?.content ?? '').resources[0].providers : [{ identity: {} }];
   const name = `key-${life.nextNumber()}`;

@@ -8,7 +8,6 @@ import { releaseIn } from '../../server/master/state/settings/release.ts';
 import { issue, revokeAdmin, revokeUser, withdraw } from './credentials.ts';
 import { recover, restore, restoreSnapshot, resume } from './disasters.ts';
 import { rotateSecrets } from './encryption.ts';
-import { setFull } from './faults.ts';
 import type { Box, Result } from './lab.ts';
 import { type Life, type Promises, RETENTION } from './life.ts';
 import { joinBox, rebuild } from './membership.ts';
@@ -29,25 +28,24 @@ export const CHANGES = {
   rebuild: async (life, run) => {
     const box = life.masters.find(({ isActive }) => !isActive) ?? life.prng.pick(life.hosts);
     await rebuild(box, run);
+    // The cluster may change much before the master joins again.
+    if (life.masters.length > 1 && life.prng.chance(0.4)) return box.powerOff();
     await life.until(20_000, () => box.isReady);
   },
   settings: (life, run) => life.prng.pick([setRetention, setRetention, setUnusable, setGate])(life, run),
   upgrade: (life, run) => changeRelease(life, run, +1),
   downgrade: (life, run) => changeRelease(life, run, -1),
-  'rotate certificates': (_, run) => run(['certs rotate']),
-  'rotate CAs': rotateCas,
-  'finish rotation': async (life, run) => {
+  'rotate-certificates': (_, run) => run(['certs rotate']),
+  'rotate-cas': rotateCas,
+  'finish-rotation': async (life, run) => {
     const old = (await life.status())?.rotationStep === undefined ? await issue(life) : undefined;
     const isBegun = old !== undefined && (await rotateCas(life, life.run));
     const { code } = await run(['certs rotate', '--ca', '--finish', TIMEOUT]);
     if (code === 0 && isBegun) withdraw(life, old);
   },
-  'rotate Secrets': rotateSecrets,
+  'rotate-secrets': rotateSecrets,
   revoke: async (life, run) => {
-    const isFull = life.prng.chance(0.25);
-    if (isFull) await setFull(life, { isFull });
     await life.prng.pick([revokeUser, revokeUser, revokeAdmin])(life, run);
-    if (isFull) await setFull(life, { isFull: false });
     const id = /\.([0-9a-f]{8})\./.exec(life.prng.pick(life.hosts).flags['token'] ?? '')?.[1];
     if (id !== undefined) await life.run(['token delete', id]);
   },
@@ -67,9 +65,9 @@ export const DISASTERS = {
   resume: (life, run) => {
     const change: Procedure = life.prng.pick([
       CHANGES.revoke,
-      CHANGES['finish rotation'],
-      CHANGES['rotate CAs'],
-      CHANGES['rotate Secrets'],
+      CHANGES['finish-rotation'],
+      CHANGES['rotate-cas'],
+      CHANGES['rotate-secrets'],
       setRetention,
     ]);
     return resume(life, { run, meanwhile: () => change(life, life.run) });
@@ -132,15 +130,17 @@ const releaseOf = ({ hosts, prng }: Life): Release =>
 async function changeRelease(life: Life, run: Life['run'], distance: number): Promise<void> {
   const to = RELEASES[RELEASES.indexOf(releaseOf(life)) + distance] ?? releaseOf(life);
   const { code } = await run(['upgrade', `--to=${to}`]);
-  if (code === 0 && distance > 0 && life.prng.chance(0.3)) await setGate(life, life.run);
+  if (code === 0 && distance > 0 && life.prng.chance(0.6)) await setGate(life, life.run);
 }
 
 /** Reports whether this command has begun a rotation, and has succeeded. */
 async function rotateCas(life: Life, run: Life['run']): Promise<boolean> {
   const isAway = ({ isActive, history }: Box): boolean => !isActive && !history.isLeaving && !history.isDamaged;
   const away = life.masters.filter(isAway).map((box) => ({ box, before: box.output }));
+  // The command must fail before the master returns.
+  const killAfterMs = away.length > 0 ? 10_000 : undefined;
   life.hasRotated = true;
-  const { code, output } = await run(['certs rotate', '--ca', TIMEOUT]);
+  const { code, output } = await run(['certs rotate', '--ca', TIMEOUT], { killAfterMs });
   const hasBegun = output.includes('the masters continue');
   for (const { box, before } of away)
     if (hasBegun && isAway(box) && box.output === before) life.lab.fail(`a rotation began while ${box.name} was down`);

@@ -9,7 +9,7 @@ import { awaitArchive } from './disasters.ts';
 import { FAULTS } from './faults.ts';
 import type { Lab } from './lab.ts';
 import { Life, settle } from './life.ts';
-import { found } from './membership.ts';
+import { found, START_MS } from './membership.ts';
 import { repair } from './operator.ts';
 import { DISASTERS, PROCEDURES, type ProcedureName } from './procedures.ts';
 
@@ -25,19 +25,13 @@ export function drawProcedures(seed: number): readonly ProcedureName[] {
   return [...pair, ...Array.from({ length: STEPS - 2 }, () => prng.pick(NAMES))];
 }
 
-/** Reports whether a life has these procedures in this order, perhaps with others between them. */
-export const draws = (seed: number, wanted: readonly string[]): boolean =>
-  drawProcedures(seed).reduce((found, name) => found + Number(name === wanted[found]), 0) === wanted.length;
-
-/** Reports whether some life has these procedures. */
-export const canDraw = (wanted: readonly string[]): boolean =>
-  wanted.length <= STEPS && wanted.every((name) => Object.hasOwn(PROCEDURES, name));
-
 /** Returns the number of masters. A lab needs two more boxes: a spare, and one for a trial restore. */
 export const sizeOf = (seed: number): number => (seed % 8 === 0 ? 5 : 3);
 
 /** Plays the life of a seed, and reports violations to the lab. */
-export async function playLife(lab: Lab, seed: number): Promise<void> {
+export async function playLife(lab: Lab, seed: number, names: readonly string[] = drawProcedures(seed)): Promise<void> {
+  if (!names.every((name): name is ProcedureName => Object.hasOwn(PROCEDURES, name)))
+    throw new Error(`the procedures are ${NAMES.join(', ')}`);
   const life = new Life(lab, new Prng(seed ^ 0x57047));
   const stopping = new AbortController();
   await found(life, sizeOf(seed));
@@ -54,8 +48,10 @@ export async function playLife(lab: Lab, seed: number): Promise<void> {
     await noteHealthy(life);
   };
   try {
+    // A restore can then return to a point before all procedures.
+    await life.until(START_MS, () => life.writes.length > 0);
     await noteHealthy(life);
-    for (const name of drawProcedures(seed)) {
+    for (const name of names) {
       const isDisaster = name in DISASTERS;
       // A resume needs a majority of the original masters.
       const isWhole = [...life.wanted].every(
@@ -66,12 +62,12 @@ export async function playLife(lab: Lab, seed: number): Promise<void> {
         await recuperate();
       lab.note(`== ${name}`);
       lab.heal({ disturbsSteps: life.prng.chance(0.3) });
-      running.push(settle(injectFault(life)));
+      running.push(settle(injectFault(life, name)));
       await life.pause(1000);
       const done = settle(PROCEDURES[name](life, drawManner(life)));
       running.push(done);
       if (isDisaster) await done.then(() => startReplaced(life));
-      else await Promise.race([done, sleep(lab.clock, life.prng.chance(0.4) ? 6000 * life.prng.unit() ** 2 : 50_000)]);
+      else await Promise.race([done, sleep(lab.clock, life.prng.chance(0.3) ? 6000 * life.prng.unit() ** 2 : 50_000)]);
     }
     await recuperate();
   } finally {
@@ -100,12 +96,19 @@ function drawManner(life: Life): Life['run'] {
   return prng.pick([life.run, life.run, interrupted, twice]);
 }
 
-async function injectFault(life: Life): Promise<void> {
+/** The faults that a procedure must notice before it does harm. They often precede it. */
+const AIMED: Partial<Record<ProcedureName, readonly string[]>> = {
+  'rotate-cas': ['switch off', 'let another store accept only the CAs of'],
+  revoke: ['switch off', 'fill the store of all and'],
+};
+
+async function injectFault(life: Life, procedure: ProcedureName): Promise<void> {
   const { lab, prng } = life;
-  if (prng.chance(0.35)) return;
-  if (prng.chance(0.6)) await life.pause(8000);
+  const aimed = prng.chance(0.4) ? AIMED[procedure] : undefined;
+  if (!aimed && prng.chance(0.35)) return;
+  if (!aimed && prng.chance(0.6)) await life.pause(8000);
   const boxes = [...life.wanted].filter(({ history }) => !history.isReplaced);
-  const [box, name] = [prng.pick(boxes), prng.pick(Object.keys({ ...FAULTS, ...lab.faults }))];
+  const [box, name] = [prng.pick(boxes), prng.pick(aimed ?? Object.keys({ ...FAULTS, ...lab.faults }))];
   if (boxes.length === 0) return;
   lab.note(`! ${name} ${box.name}`);
   await (FAULTS[name]?.(life, box) ?? lab.faults[name]?.(box));

@@ -37,6 +37,6 @@ export function keepHunts(path: string, results: readonly MutationResult[]): rea
   }));
 }
 
-function fingerprint({ edits, profile }: Mutation): number {
-  return crc32c(new TextEncoder().encode(JSON.stringify([edits, profile])));
+function fingerprint({ edits, profile, procedures = [] }: Mutation): number {
+  return crc32c(new TextEncoder().encode(JSON.stringify([edits, profile, ...procedures])));
 }

@@ -44,7 +44,7 @@ async function main(args: readonly string[]): Promise<number> {
 async function work(queue: Mutation[], limits: Limits, done: (result: MutationResult) => void): Promise<void> {
   const tree = new MutableTree(join(import.meta.dirname, '..', '..'));
   try {
-    if (!(await isSound(tree, 1, 'mixed'))) throw new Error('seed 1 fails without any bug planted');
+    if (!(await isSound(tree, 1, { profile: 'mixed' }))) throw new Error('seed 1 fails without any bug planted');
     for (let next = queue.shift(); next !== undefined; next = queue.shift()) done(await hunt(tree, next, limits));
   } finally {
     tree.remove();

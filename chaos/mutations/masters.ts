@@ -15,36 +15,42 @@ export const MASTER_MUTATIONS: readonly Mutation[] = [
   }),
   plant('join-forgets-promotion', {
     story: 'a joining master requests its promotion without recording that it may vote',
+    procedures: ['join'],
     file: 'server/master/membership/join-store.js',
     find: 'await joiner.record({ state: "promoting" });',
     replace: '',
   }),
   plant('join-discards-voter', {
     story: 'a master that crashed during its promotion starts again with an empty store',
+    procedures: ['join'],
     file: 'server/master/membership/join-store.js',
     find: 'await joiner.start()',
     replace: "await joiner.start('')",
   }),
   plant('join-ignores-late-learner', {
     story: 'a delayed request adds a learner after its announcement was cleared, and no master removes it',
+    procedures: ['join'],
     file: 'server/master/rollout/lock.js',
     find: 'writes.push(OVERDUE.put(announced, announced, lease));',
     replace: '',
   }),
   plant('remove-promoted-learner', {
     story: 'undoing a join removes a member that has become a voter',
+    procedures: ['join'],
     file: 'server/master/rollout/lock.js',
     find: 'isLearner && peerURLs',
     replace: 'peerURLs',
   }),
   plant('remove-no-abandoned-learner', {
     story: 'the masters do not remove the learner of a join that stopped',
+    procedures: ['join'],
     file: 'server/master/membership/reconcilers.js',
     find: 'await settleAbandonedJoin(kv, peerUrl, machine.clock)',
     replace: 'undefined',
   }),
   plant('remove-failure-counts', {
     story: 'a removal that failed is reported as done',
+    procedures: ['remove'],
     file: 'server/membership/changes.js',
     find: 'ignore("MEMBER_NOT_FOUND")',
     replace: '() => undefined',
@@ -57,12 +63,14 @@ export const MASTER_MUTATIONS: readonly Mutation[] = [
   }),
   plant('rotate-overtakes-joiner', {
     story: 'the masters do not wait for one that joined while the rotation advanced',
+    procedures: ['rotate-cas', 'join'],
     file: 'server/master/keys/decide.js',
     find: 'stageOf(keysInUse) >= previous',
     replace: 'true',
   }),
   plant('rotate-torn-files', {
     story: 'a crash leaves key files of two stages, and the next start does not complete them',
+    procedures: ['finish-rotation'],
     file: 'server/master/state/keys/authorities.js',
     find: 'await writeChecked(join(folder.pki, PENDING_FILE), authorities, folder.disk);',
     replace:
@@ -77,27 +85,28 @@ export const MASTER_MUTATIONS: readonly Mutation[] = [
   }),
   plant('secrets-key-encrypts-at-once', {
     story: 'a new key encrypts Secrets before every master has it',
-    procedures: ['rotate Secrets'],
+    procedures: ['rotate-secrets'],
     file: 'server/master/state/settings/secret-keys.js',
     find: '...keys, all: [',
     replace: "...keys, writing: 'key' + (keys.all.length + 1), all: [",
   }),
   plant('secrets-not-rewritten', {
     story: 'a rotation leaves Secrets encrypted with the old key',
-    procedures: ['rotate Secrets'],
+    procedures: ['rotate-secrets'],
     file: 'server/master/state/settings/secret-keys.js',
     find: 'isRewritten: false',
     replace: 'isRewritten: true',
   }),
   plant('step-without-lock', {
     story: 'a master releases the lock before its API server restarts',
+    procedures: ['upgrade'],
     file: 'server/master/rollout/step.js',
     find: 'if (!state.hasLearner)',
     replace: 'await lock.release(); if (!state.hasLearner)',
   }),
   plant('rollout-begins-without-all', {
     story: 'a rollout begins while a master is down',
-    procedures: ['rotate CAs'],
+    procedures: ['rotate-cas'],
     file: 'server/master/rollout/command.js',
     find: 'responses.indexOf(false)',
     replace: '-1',
@@ -105,7 +114,7 @@ export const MASTER_MUTATIONS: readonly Mutation[] = [
   {
     name: 'masters-rotate-ignores-readiness',
     story: 'a rotation continues although it leaves API servers unready',
-    procedures: ['rotate CAs'],
+    procedures: ['rotate-cas'],
     profile: 'life',
     edits: [
       { file: 'server/master/keys/reconciler.js', find: 'authorities === next', replace: 'false' },
@@ -114,7 +123,7 @@ export const MASTER_MUTATIONS: readonly Mutation[] = [
   },
   plant('join-with-replaced-keys', {
     story: 'a master that was rebuilt during a rotation becomes a voter that cannot start',
-    procedures: ['finish rotation', 'rebuild'],
+    procedures: ['rotate-cas', 'rebuild', 'finish-rotation'],
     file: 'server/master/start/voter.js',
     find: '{ isFresh: true }).length > 0',
     replace: '{ isFresh: true }).length < 0',
@@ -150,7 +159,7 @@ export const MASTER_MUTATIONS: readonly Mutation[] = [
   }),
   plant('generation-takes-newest-keys', {
     story: 'a point from before a change of the encryption key gets only the newest key',
-    procedures: ['rotate Secrets', 'restore'],
+    procedures: ['rotate-secrets', 'restore'],
     file: 'server/master/recovery/settings.js',
     find: 'policyOf(name) === "newest"',
     replace: '(name === PROVIDER_CONFIG || policyOf(name) === "newest")',
@@ -178,21 +187,32 @@ export const MASTER_MUTATIONS: readonly Mutation[] = [
   }),
   plant('generation-publishes-old-cas', {
     story: 'a restored cluster publishes the CAs of its point',
-    procedures: ['finish rotation', 'restore'],
+    procedures: ['finish-rotation', 'restore'],
     file: 'server/master/recovery/commit.js',
     find: 'isRotated ? {} : void 0',
     replace: 'void 0',
   }),
-  plant('generation-shares-timeline', {
-    story: 'a generation continues the timeline of its predecessor',
+  {
+    name: 'masters-generation-shares-timeline',
+    story: 'two recovered survivors both continue the timeline of their predecessor',
+    profile: 'life',
     procedures: ['recover'],
-    file: 'backup/write/locator.js',
-    find: 'return generation === this.#parts.writer?.()?.id;',
-    replace: 'return true;',
-  }),
+    edits: [
+      {
+        file: 'backup/write/locator.js',
+        find: 'return generation === this.#parts.writer?.()?.id;',
+        replace: 'return true;',
+      },
+      {
+        file: 'server/master/recovery/recover.js',
+        find: 'await announce(plan, machine)',
+        replace: 'await Promise.resolve()',
+      },
+    ],
+  },
   plant('generation-forgets-rotation', {
     story: 'a restored cluster trusts the old CAs, and reports no rotation',
-    procedures: ['rotate CAs', 'restore'],
+    procedures: ['rotate-cas', 'restore'],
     file: 'server/master/recovery/commit.js',
     find: 'rotation ?? null',
     replace: 'null',

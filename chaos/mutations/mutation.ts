@@ -19,7 +19,7 @@ export interface Mutation {
   readonly edits: readonly Edit[];
   /** The profile in which the bug is hunted; `mixed` when no special one is needed. */
   readonly profile: ProfileName;
-  /** What a life must do, in this order, to reach the bug. Lives are slow, so the others are skipped. */
+  /** The procedures with which a life reaches the bug. Lives are slow, so the hunt draws only their faults and timing. */
   readonly procedures?: readonly ProcedureName[];
 }
 

@@ -1,6 +1,5 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
-import type { ProfileName } from '../profiles/names.ts';
 import type { Mutation } from './mutation.ts';
 import type { MutableTree } from './tree.ts';
 
@@ -19,6 +18,8 @@ interface SeedReport {
   readonly findings: readonly { readonly checker: string; readonly text: string }[];
 }
 
+type Scenario = Pick<Mutation, 'profile' | 'procedures'>;
+
 export interface Limits {
   readonly maxSeeds: number;
   readonly maxSeconds: number;
@@ -30,7 +31,6 @@ export interface Limits {
  * tree that cannot even start would seem to find everything.
  */
 export async function hunt(tree: MutableTree, mutation: Mutation, limits: Limits): Promise<MutationResult> {
-  const { profile } = mutation;
   const startMs = performance.now();
   const secondsSoFar = (): number => (performance.now() - startMs) / 1000;
   let first = 1;
@@ -41,7 +41,7 @@ export async function hunt(tree: MutableTree, mutation: Mutation, limits: Limits
     const last = reports.at(-1);
     const found = last?.findings.find(({ checker }) => checker !== 'members') ?? last?.findings[0];
     if (last === undefined || found === undefined) return notFound(mutation, last?.seed ?? first - 1, secondsSoFar());
-    if (await isSound(tree, last.seed, profile))
+    if (await isSound(tree, last.seed, mutation))
       return { mutation, checker: found.checker, finding: found.text, seeds: last.seed, seconds: secondsSoFar() };
     first = last.seed + 1;
   }
@@ -49,8 +49,8 @@ export async function hunt(tree: MutableTree, mutation: Mutation, limits: Limits
 }
 
 /** Reports whether a seed passes without any bug planted: the control of every find. */
-export async function isSound(tree: MutableTree, seed: number, profile: ProfileName): Promise<boolean> {
-  const [report] = await simulate(tree.root, { first: seed, last: seed, maxSeconds: 120, profile });
+export async function isSound(tree: MutableTree, seed: number, scenario: Scenario): Promise<boolean> {
+  const [report] = await simulate(tree.root, { first: seed, last: seed, maxSeconds: 120, ...scenario });
   if (report === undefined) throw new Error(`seed ${seed} did not finish without any bug planted`);
   return report.findings.length === 0;
 }
@@ -61,13 +61,10 @@ function notFound(mutation: Mutation, seeds: number, seconds: number): MutationR
 
 async function simulate(
   root: string,
-  of: { readonly first: number; readonly last: number; readonly maxSeconds: number } & Pick<
-    Mutation,
-    'profile' | 'procedures'
-  >,
+  of: { readonly first: number; readonly last: number; readonly maxSeconds: number } & Scenario,
 ): Promise<readonly SeedReport[]> {
   const args = ['--seeds', `${of.first}..${of.last}`, '--profile', of.profile, '--until-failure', '--json'];
-  if (of.procedures !== undefined) args.push('--with', of.procedures.join());
+  if (of.procedures !== undefined) args.push('--procedures', of.procedures.join());
   const child = spawn(process.execPath, [join(root, 'chaos', 'sim', 'main.js'), ...args], {
     stdio: ['ignore', 'pipe', 'pipe'],
   });

@@ -1,16 +1,14 @@
-import { canDraw } from '../life/story.ts';
-import { PROFILE_NAMES, type ProfileName, profileNamed } from '../profiles/names.ts';
+import { PROFILE_NAMES, profileNamed } from '../profiles/names.ts';
+import type { PlanOptions } from './plan.ts';
 
 /** The options of `npm run sim`. */
 export interface Request {
   readonly first: number;
   readonly last: number;
-  /** Seeds whose life lacks these procedures are skipped. */
-  readonly procedures?: readonly string[];
   /** Real milliseconds after which no new seed is started. */
   readonly limitMs: number;
   readonly jobs: number;
-  readonly plan: { readonly hours?: number; readonly profile?: ProfileName };
+  readonly plan: Pick<PlanOptions, 'hours' | 'profile' | 'procedures'>;
   /** Whether to print the trace line by line. */
   readonly isTraced: boolean;
   readonly isJson: boolean;
@@ -22,7 +20,7 @@ export interface Request {
 export const USAGE = `usage: npm run sim -- --seed N | --seeds A..B | --minutes M [--from N]
   --hours H          long and quiet runs of H simulated hours instead of short ones with many faults
   --profile NAME     run only this profile (chaos/profiles): ${PROFILE_NAMES.join(', ')}
-  --with A,B         skip the lives that do not have these procedures in this order
+  --procedures A,B   the procedures of each life, instead of drawn ones (chaos/life)
   --jobs N           number of processes; does not affect the findings or their order
   --until-failure    stop at the first seed that fails
   --trace            print the trace of one seed
@@ -35,17 +33,19 @@ export function requestOf(args: readonly string[]): Request | undefined {
   const hours = numberOf(args, '--hours');
   const name = argumentOf(args, '--profile');
   const profile = name === undefined ? undefined : profileNamed(name);
+  const procedures = argumentOf(args, '--procedures')?.split(',');
   const jobs = numberOf(args, '--jobs') ?? 1;
-  const procedures = argumentOf(args, '--with')?.split(',');
-  if (procedures !== undefined && !(profile === 'life' && canDraw(procedures))) return undefined;
   if (name !== undefined && profile === undefined) return undefined;
   if (seeds === undefined || !Number.isInteger(jobs) || jobs < 1 || (hours !== undefined && !(hours > 0)))
     return undefined;
   return {
     ...seeds,
-    ...(procedures && { procedures }),
     jobs: Math.min(jobs, seeds.last - seeds.first + 1),
-    plan: { ...(hours !== undefined && { hours }), ...(profile !== undefined && { profile }) },
+    plan: {
+      ...(hours !== undefined && { hours }),
+      ...(profile !== undefined && { profile }),
+      ...(procedures && { procedures }),
+    },
     isTraced: args.includes('--trace'),
     isJson: args.includes('--json'),
     untilFailure: args.includes('--until-failure'),

@@ -6,6 +6,8 @@ export type FaultGroup = (typeof FAULT_GROUPS)[number];
 
 /** The plan of a run, which follows from its seed. Times in milliseconds of true time. */
 export interface Plan {
+  /** The procedures of a life, if its seed does not draw them. */
+  readonly procedures?: readonly string[];
   readonly seed: number;
   /** The situation that the run aims at, in addition to random faults. */
   readonly profile: ProfileName;
@@ -67,4 +69,5 @@ export interface PlanOptions {
   readonly durationMs?: number;
   readonly faults?: readonly FaultGroup[];
   readonly hours?: number;
+  readonly procedures?: readonly string[];
 }

@@ -1,5 +1,4 @@
 import { Worker } from 'node:worker_threads';
-import { draws } from '../life/story.ts';
 import type { Request } from './command-line.ts';
 import { type RunReport, runSeed } from './run-seed.ts';
 
@@ -19,7 +18,7 @@ export type WorkerNews =
   | { readonly type: 'passed'; readonly simulatedMs: number }
   | ({ readonly type: 'done' } & Swept);
 
-export interface SweepOptions extends Pick<Request, 'first' | 'last' | 'limitMs' | 'jobs' | 'plan' | 'procedures'> {
+export interface SweepOptions extends Pick<Request, 'first' | 'last' | 'limitMs' | 'jobs' | 'plan'> {
   /** Called when virtual time has passed in a seed that is still running. */
   readonly onPassed: (simulatedMs: number) => void;
 }
@@ -38,11 +37,7 @@ export async function* sweep(options: SweepOptions): AsyncGenerator<Swept> {
     yield* sweepWithWorkers(options, untilMs);
     return;
   }
-  for (
-    let seed = seedFrom(first, options);
-    seed <= last && performance.now() < untilMs;
-    seed = seedFrom(seed + 1, options)
-  ) {
+  for (let seed = first; seed <= last && performance.now() < untilMs; seed++) {
     const startMs = performance.now();
     const report = await runSeed(seed, { ...plan, onPassed });
     yield { report, tookMs: performance.now() - startMs };
@@ -52,8 +47,8 @@ export async function* sweep(options: SweepOptions): AsyncGenerator<Swept> {
 async function* sweepWithWorkers(options: SweepOptions, untilMs: number): AsyncGenerator<Swept> {
   const { first, last, jobs, plan, onPassed } = options;
   const done = new Map<number, Swept>();
-  let next = seedFrom(first, options);
-  let awaited = next;
+  let next = first;
+  let awaited = first;
   let failure: Error | undefined;
   let wake: () => void = () => undefined;
   const idle = new Set<Worker>();
@@ -61,10 +56,7 @@ async function* sweepWithWorkers(options: SweepOptions, untilMs: number): AsyncG
     idle.delete(worker);
     const isFar = next - awaited >= MAX_AHEAD_PER_JOB * jobs;
     if (next > last || isFar || performance.now() >= untilMs) idle.add(worker);
-    else {
-      worker.postMessage({ seed: next, plan } satisfies WorkerTask);
-      next = seedFrom(next + 1, options);
-    }
+    else worker.postMessage({ seed: next++, plan } satisfies WorkerTask);
   };
   const workers = Array.from({ length: jobs }, () => {
     const worker = new Worker(new URL('./sweep-worker.js', import.meta.url));
@@ -89,19 +81,11 @@ async function* sweepWithWorkers(options: SweepOptions, untilMs: number): AsyncG
         await new Promise<void>((resolve) => (wake = resolve));
         continue;
       }
-      done.delete(awaited);
-      awaited = seedFrom(awaited + 1, options);
+      done.delete(awaited++);
       for (const worker of [...idle]) give(worker);
       yield swept;
     }
   } finally {
     await Promise.all(workers.map((worker) => worker.terminate()));
   }
-}
-
-/** Returns the first seed from `start` on that is not skipped. */
-function seedFrom(start: number, { procedures = [] }: SweepOptions): number {
-  let seed = start;
-  while (!draws(seed, procedures)) seed++;
-  return seed;
 }

@@ -1,4 +1,4 @@
-/** Plays the life of a seed on real processes. Run it under `unshare --net`, with the seed as its argument. */
+/** Plays the life of a seed on real processes. Usage: unshare --net node main.js SEED [PROCEDURE,...] */
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -50,7 +50,7 @@ const violation = await new Promise<string | undefined>((fail) => {
     heal: () => undefined,
     skip: (durationMs) => pause(durationMs),
   };
-  playLife(lab, seed).then(
+  playLife(lab, seed, process.argv[3]?.split(',')).then(
     () => fail(undefined),
     (error: Error) => fail(`the run broke: ${error.stack}`),
   );

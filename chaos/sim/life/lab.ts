@@ -14,7 +14,7 @@ const DAY_MS = 86_400_000;
 /** Plays the life of the world's seed on simulated machines. */
 export async function simulateLife(world: World): Promise<void> {
   let isDone = false;
-  playLife(createLab(new Site(world)), world.plan.seed).then(
+  playLife(createLab(new Site(world)), world.plan.seed, world.plan.procedures).then(
     () => {
       isDone = true;
     },
