@@ -24,8 +24,10 @@ export async function readBody<T>(
   } catch (error) {
     if (!(error instanceof TooManyValues) || (call.method !== 'PUT' && call.method !== 'PATCH')) throw error;
     const stored = await storedObject(call);
+    // Every entry of managedFields has this type, in every format.
+    const managers = body.includes('FieldsV1') ? stored?.metadata?.managedFields : undefined;
     const maxValues = Math.max(
-      SCHEME_LIMITS.maxValues + countValues(stored?.metadata?.managedFields),
+      SCHEME_LIMITS.maxValues + countValues(managers),
       countValues(stored) + SCHEME_LIMITS.spareValues,
     );
     if (maxValues <= SCHEME_LIMITS.maxValues) throw error;
