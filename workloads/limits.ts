@@ -18,6 +18,10 @@ export const WORKLOAD_LIMITS = {
   jobGatherMs: 25,
   /** The recent failures of all Jobs. A Job whose record is evicted counts only the failed Pods that still exist. */
   jobFailuresBytes: 8 * 1024 * 1024,
+  /** Ended Pods that a Job's status lists at once. While it is full, the Job creates no Pods. */
+  uncountedPods: 500,
+  /** Delay before a StatefulSet tries again to create a Pod whose name is taken. */
+  takenNameMs: 5_000,
   /** Claims that are created for one Pod per call, so that other Pods get their turn. */
   claimBurst: 500,
   /** A Pod reports an error when its volumes take this long. Source: bindTimeoutSeconds of kube-scheduler. */

@@ -67,6 +67,12 @@ describe('how many replicas a load needs', () => {
     assert.equal(propose(three, [1000, 1000, 1000], Date.parse('2026-01-01T11:00:24Z'), brief), 6);
   });
 
+  it('Pod-level requests count with the overhead', () => {
+    const one = pod('a', '1');
+    Object.assign(one.spec, { resources: { requests: { cpu: '1' } }, overhead: { cpu: '1' } });
+    assert.equal(propose([one], [1000]), 1);
+  });
+
   it('a utilization target needs resource requests', () => {
     const bare = { ...pod('a', '1'), spec: { containers: [{ name: 'main', resources: {} }] } } as unknown as Pod;
     assert.throws(
@@ -172,5 +178,9 @@ describe('a workload under load', { timeout: 90_000 }, () => {
     assert.deepEqual(body.status.currentMetrics, [
       { type: 'Resource', resource: { name: 'cpu', current: { averageValue: '1', averageUtilization: 100 } } },
     ]);
+    const path = '/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers/web';
+    await send('PUT', path, { ...body, metadata: { name: 'web' }, spec: { ...body.spec, maxReplicas: 1 } });
+    const limited = await until(path, ({ status }) => status.desiredReplicas === 1);
+    assert.ok(!limited.status.currentMetrics, 'metrics that were not read are not reported');
   });
 });

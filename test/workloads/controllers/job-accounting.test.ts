@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { jobController } from '../../../workloads/controllers/batch/job.ts';
-import { type Body, pod, storageCluster } from '../storage/kit.ts';
+import { countEnded, TRACKING } from '../../../workloads/controllers/batch/job-tracking.ts';
+import { type Body, denied, pod, storageCluster } from '../storage/kit.ts';
 
 const labels = { app: 'work' };
 const INDEX = 'batch.kubernetes.io/job-completion-index';
 
-async function withJob(t: TestContext, spec: object) {
-  const s = storageCluster(t, () => [jobController()]);
+async function withJob(t: TestContext, spec: object, controller = jobController()) {
+  const s = storageCluster(t, () => [controller]);
   const template = { metadata: { labels }, ...pod([], { restartPolicy: 'Never' }) };
   await s.create('job', 'j', { spec: { manualSelector: true, selector: { matchLabels: labels }, template, ...spec } });
   return {
@@ -67,4 +68,21 @@ test('a scale-down releases the deleted Pod of an index that waits for its retry
   await s.remove('pod', second);
   await s.change('job', 'j', ({ spec }) => Object.assign(spec, { completions: 1, parallelism: 1 }));
   assert.deepEqual(s.names(), [first]);
+});
+
+test('a Job whose Pod cannot be deleted reports its outcome, but does not finish', async (t) => {
+  const s = await withJob(t, { activeDeadlineSeconds: 30 }, denied(jobController(), 'remove'));
+  await s.lead();
+  await s.advance(31_000);
+  assert.deepEqual([await s.conditions(), (await s.get('job', 'j')).status.active], [['FailureTarget'], 1]);
+});
+
+test("a Job's status lists a bounded number of ended Pods", () => {
+  const pods: Body[] = Array.from({ length: 700 }, (_, i) => ({
+    metadata: { uid: `${i}`, finalizers: [TRACKING] },
+    status: { phase: 'Succeeded' },
+  }));
+  const first = countEnded({ spec: {}, status: {} } as Body, pods, () => false);
+  const second = countEnded({ spec: {}, status: first } as Body, pods.slice(500), () => false);
+  assert.deepEqual([second.succeeded, second.uncountedTerminatedPods?.succeeded?.length], [500, 200]);
 });

@@ -6,6 +6,7 @@ import { controllerRegistries } from '../../../apiserver/controller-runner/contr
 import { localCalls } from '../../../apiserver/controller-runner/object-calls.ts';
 import { controllerOf } from '../../../apiserver/controller-runner/runner.ts';
 import { localCaches } from '../../../apiserver/controller-runner/shared-cache.ts';
+import { conflict } from '../../../apiserver/errors.ts';
 import { apiVersionOf, conform } from '../../../apiserver/scheme/decode.ts';
 import { testCluster } from '../../apiserver/kit/cluster.ts';
 import { ManualClock } from '../../apiserver/kit/manual-clock.ts';
@@ -27,6 +28,9 @@ const RESOURCES = {
   endpointSlice: 'endpointslices.discovery.k8s.io',
   job: 'jobs.batch',
   cronJob: 'cronjobs.batch',
+  deployment: 'deployments.apps',
+  daemonSet: 'daemonsets.apps',
+  revision: 'controllerrevisions.apps',
   replicaSet: 'replicasets.apps',
   statefulSet: 'statefulsets.apps',
   deviceClass: 'deviceclasses.resource.k8s.io',
@@ -101,6 +105,15 @@ export function storageCluster(t: TestContext, recordsOf: (clock: ManualClock) =
     },
   };
 }
+
+/** Returns a controller whose creations or deletions fail. */
+export const denied = (record: ControllerRecord, verb: 'create' | 'remove'): ControllerRecord => ({
+  ...record,
+  reconcile(key, tools) {
+    tools[verb] = () => Promise.reject(conflict({ group: '', resource: '' }, key.name, 'denied'));
+    return record.reconcile(key, tools);
+  },
+});
 
 const [accessModes, size] = [['ReadWriteOnce'], { storage: '1Gi' }];
 export const CSI = { csi: { driver: 'disks.example.com', volumeHandle: 'disk' } };

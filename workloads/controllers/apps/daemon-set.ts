@@ -63,12 +63,16 @@ async function manage(
   const { set, homes, hash } = scene;
   const { create, remove, ended } = planOf(scene);
   const names = new Set(homes.map(({ node }) => node.metadata.name));
-  const lost = pods.filter((pod) => !names.has(homeOf(pod)) && !pod.metadata.deletionTimestamp);
+  // A bound Pod is left to the collector of Pods, because its kubelet may register the node again.
+  const lost = pods.filter((pod) => !pod.spec.nodeName && !names.has(homeOf(pod)) && !pod.metadata.deletionTimestamp);
   const replaced = ended.filter((pod) => mayReplace(tools, set, { pod, backoff }));
   const toDelete = [...replaced, ...remove, ...lost];
-  await forEachBounded(toDelete, WORKLOAD_LIMITS.podConcurrency, (pod) => deletePod(tools, set, pod));
+  const failure = await failureOf(
+    forEachBounded(toDelete, WORKLOAD_LIMITS.podConcurrency, (pod) => deletePod(tools, set, pod)),
+  );
   const count = pacePods(tools, set.spec, { missing: create.length, pods });
   await slowStart(create.slice(0, count), (node) => createPod(tools, set, daemonPod(set, { node, hash })));
+  if (failure !== undefined) throw failure;
 }
 
 /** Reports whether a Pod that has ended may be deleted now, and records an event if so. */

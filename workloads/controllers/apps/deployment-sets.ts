@@ -140,6 +140,6 @@ async function writeRevision(tools: Tools, one: Deployment, revision: string | u
     },
     { subresource: 'status' },
   );
-  // The annotation increments the generation, which would otherwise appear unobserved.
-  if (written.metadata.generation !== undefined) one.metadata.generation = written.metadata.generation;
+  // The annotation increments the generation, which would otherwise appear unobserved. A new spec really is.
+  if (same(written.spec, one.spec)) one.metadata.generation = written.metadata.generation;
 }

@@ -2,6 +2,7 @@ import { type Deployment, deployment } from '../../../apiserver/api/apps/deploym
 import { type ReplicaSet, replicaSet } from '../../../apiserver/api/apps/replica-set.ts';
 import { pod } from '../../../apiserver/api/core/pod.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
+import type { Stored } from '../../../apiserver/controller-api/informer.ts';
 import { defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
 import { changesOf, each, ownedBy } from '../../../apiserver/controller-api/watches.ts';
 import { copyJson } from '../../../apiserver/scheme/defaults.ts';
@@ -13,7 +14,6 @@ import { rollBack } from './deployment-rollback.ts';
 import { scale } from './deployment-scale.ts';
 import { type Revisions, revisions } from './deployment-sets.ts';
 import {
-  availableIn,
   countIn,
   isComplete,
   isRolling,
@@ -33,14 +33,13 @@ export const deploymentController = defineController({
   watches: [
     each(deployment),
     ownedBy(deployment, replicaSet, ({ spec }) => spec.selector),
-    // The strategy Recreate waits for the last old Pod to be gone.
-    changesOf(pod, ({ metadata }, caches, { now }) => {
-      const set = metadata.ownerReferences?.find(
-        ({ controller, kind }) => controller === true && kind === 'ReplicaSet',
-      );
-      if (now !== undefined || set === undefined) return [];
-      const owner = caches.of(replicaSet)?.get(metadata.namespace ?? '', set.name)?.metadata.ownerReferences?.[0];
-      return owner?.kind === 'Deployment' ? [{ namespace: metadata.namespace ?? '', name: owner.name }] : [];
+    // The strategy Recreate waits for the last old Pod to end.
+    changesOf(pod, (one, caches, { now }) => {
+      if (now !== undefined && !hasEnded(now)) return [];
+      const { namespace = '' } = one.metadata;
+      const set = caches.of(replicaSet)?.get(namespace, controllerNameOf(one, 'ReplicaSet') ?? '');
+      const name = set && controllerNameOf(set, 'Deployment');
+      return name === undefined ? [] : [{ namespace, name }];
     }),
   ],
   async reconcile({ namespace, name }, tools) {
@@ -62,6 +61,9 @@ export const deploymentController = defineController({
   },
 });
 
+const controllerNameOf = ({ metadata }: Stored, kind: string): string | undefined =>
+  metadata.ownerReferences?.find((owner) => owner.controller && owner.kind === kind)?.name;
+
 /** Changes sizes without going on with a rollout. */
 async function resize(tools: Tools, one: Deployment, found: Revisions): Promise<void> {
   const { newest, old, all } = found;
@@ -73,7 +75,7 @@ async function resize(tools: Tools, one: Deployment, found: Revisions): Promise<
   } else if (isRolling(one)) {
     for (const [set, size] of shares(one, active)) await scale(tools, one, set, size, { always: true });
   }
-  if (one.spec.paused) await cleanUp(tools, one, old);
+  if (one.spec.paused && one.metadata.annotations?.[ROLLBACK_TO] === undefined) await cleanUp(tools, one, old);
   await writeCounts(tools, one, found);
 }
 
@@ -108,7 +110,9 @@ async function shrinkOld(tools: Tools, one: Deployment, { newest, old, all }: Re
     shrink(set, unhealthy);
     budget -= unhealthy;
   }
-  let surplus = availableIn(all) - minAvailable;
+  // A ReplicaSet that was just scaled down still reports the Pods that it is about to delete.
+  const staying = all.reduce((sum, set) => sum + Math.min(replicasOf(set), set.status.availableReplicas ?? 0), 0);
+  let surplus = staying - minAvailable;
   for (const set of active) {
     const by = Math.min(surplus, sizes.get(set) ?? 0);
     if (by <= 0) continue;

@@ -1,10 +1,12 @@
 import { type ControllerRevision, controllerRevision } from '../../../apiserver/api/apps/controller-revision.ts';
 import { statefulSet } from '../../../apiserver/api/apps/stateful-set.ts';
-import type { PodTemplateSpec } from '../../../apiserver/api/core/pod-spec/pod-spec.ts';
+import { setPodTemplateDefaults } from '../../../apiserver/api/core/pod-spec/defaults.ts';
+import { type PodTemplateSpec, podTemplateSpec } from '../../../apiserver/api/core/pod-spec/pod-spec.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
 import { isAlreadyThere } from '../../../apiserver/controller-api/calls.ts';
 import type { Stored } from '../../../apiserver/controller-api/informer.ts';
 import type { Tools } from '../../../apiserver/controller-api/record.ts';
+import { decodeTyped, TypeMismatch } from '../../../apiserver/scheme/decode-typed.ts';
 import { copyJson } from '../../../apiserver/scheme/defaults.ts';
 import { wholeNumber } from '../../../apiserver/scheme/exact-json.ts';
 import { isArray, isObject, type Json, type JsonObject } from '../../../apiserver/scheme/json.ts';
@@ -40,7 +42,9 @@ export async function revisionsOf<T extends Revised>(
   const { selector, template } = owner.spec;
   const known = await claim(tools, shape, owner, { shape: controllerRevision, selector });
   known.sort((a, b) => Number(BigInt(a.revision) - BigInt(b.revision)));
-  const equal = known.findLast((one) => hasTemplate(one, template));
+  const equal =
+    known.findLast((one) => hasTemplate(one, template)) ??
+    known.slice(-1).find((one) => same(withDefaults(one), template));
   // Like every int64 field, it holds a bigint beyond 2^53.
   const next = wholeNumber(BigInt(known.at(-1)?.revision ?? 0) + 1n) as number;
   if (equal === undefined) {
@@ -62,6 +66,20 @@ const dataOf = (template: PodTemplateSpec): JsonObject => ({
 
 const hasTemplate = ({ data }: ControllerRevision, template: PodTemplateSpec): boolean =>
   same(withoutNullTimes(data), withoutNullTimes(dataOf(template)));
+
+/** Returns a revision's template with the defaults that later releases have added, or undefined if it is invalid. */
+function withDefaults({ data }: ControllerRevision): PodTemplateSpec | undefined {
+  const found = isObject(data) && isObject(data['spec']) ? data['spec']['template'] : undefined;
+  if (!isObject(found)) return undefined;
+  try {
+    const template = decodeTyped(copyJson(found), podTemplateSpec, []) as PodTemplateSpec;
+    setPodTemplateDefaults(template);
+    return template;
+  } catch (error) {
+    if (error instanceof TypeMismatch) return undefined;
+    throw error;
+  }
+}
 
 /** Kubernetes before 1.34 wrote a null creationTimestamp into each template. */
 function withoutNullTimes(value: Json): Json {
@@ -118,12 +136,13 @@ export function templateIn({ data }: ControllerRevision): PodTemplateSpec {
   return copyJson(template as Json) as PodTemplateSpec;
 }
 
-/** Deletes the oldest `idle` revisions, which no Pod has, as far as the `counted` ones exceed the limit. */
+/** Deletes the oldest `idle` revisions, which no Pod has, as far as the `counted` ones exceed a limit of 0 or more. */
 export async function forgetRevisions(
   tools: Tools,
   { spec }: Revised,
   { idle, counted }: { readonly idle: readonly ControllerRevision[]; readonly counted: number },
 ): Promise<void> {
-  for (const revision of idle.slice(0, Math.max(0, counted - (spec.revisionHistoryLimit ?? 10))))
-    await tools.remove(controllerRevision, revision);
+  const { revisionHistoryLimit: limit = 10 } = spec;
+  if (limit < 0) return;
+  for (const revision of idle.slice(0, Math.max(0, counted - limit))) await tools.remove(controllerRevision, revision);
 }

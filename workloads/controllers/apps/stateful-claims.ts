@@ -28,10 +28,10 @@ const claimPrefixesOf = memoize(
     new Set(spec.volumeClaimTemplates?.map((one) => `${one.metadata.name}-${metadata.name}`)),
 );
 
-/** Wakes the sets whose Pods may lack a claim that is gone. */
+/** Wakes the sets whose Pods may lack a claim that is gone, or wait for a claim to lose its owner. */
 export const lostClaims: Watch = ifServed(
-  related(claimShape, ({ metadata: { name = '', namespace } }, caches, { now }) =>
-    now !== undefined
+  related(claimShape, ({ metadata: { name = '', namespace } }, caches, { now, before }) =>
+    now !== undefined && (before === undefined || same(before.metadata.ownerReferences, now.metadata.ownerReferences))
       ? []
       : (caches.of(statefulSet)?.list(namespace) ?? [])
           .filter((set) => claimPrefixesOf(set).has(name.slice(0, name.lastIndexOf('-'))))
@@ -61,15 +61,12 @@ export async function createClaims(
     if (found !== undefined) continue;
     const { metadata, spec } = copyJson(template as Json) as PersistentVolumeClaim;
     const labels = { ...metadata.labels, ...set.spec.selector?.matchLabels };
+    const { annotations, finalizers, ownerReferences = [] } = metadata;
+    if (goesWithSet(set) && !ownerReferences.some(({ controller }) => controller))
+      ownerReferences.push(controllerReference(statefulSet, set));
     const created = await unless(
       tools.create<PersistentVolumeClaim>(claimShape, {
-        metadata: {
-          name,
-          namespace,
-          labels,
-          ...(metadata.annotations === undefined ? {} : { annotations: metadata.annotations }),
-          ...(goesWithSet(set) ? { ownerReferences: [controllerReference(statefulSet, set)] } : {}),
-        },
+        metadata: { name, namespace, labels, annotations, finalizers, ownerReferences },
         spec,
       }),
       isAlreadyThere,

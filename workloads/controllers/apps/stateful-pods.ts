@@ -4,6 +4,7 @@ import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { isAlreadyThere } from '../../../apiserver/controller-api/calls.ts';
 import type { Tools } from '../../../apiserver/controller-api/record.ts';
 import { messageOf } from '../../../base/error-message.ts';
+import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { findNamed } from '../../lookups.ts';
 import { podOf } from '../core/pod-control.ts';
 import { REVISION_HASH, templateIn } from './revision-history.ts';
@@ -59,8 +60,8 @@ export async function createMember(
     await tools.create<Pod>(podShape, { metadata: { ...metadata, name }, spec: template.spec });
     recordEvent(tools, set, 'SuccessfulCreate', `Create Pod ${name} in StatefulSet ${set.metadata.name} successful`);
   } catch (error) {
-    // The Pod before it may not be gone from the store yet.
-    if (isAlreadyThere(error)) return;
+    // The Pod with this name may belong to another owner, and then its deletion does not wake the set.
+    if (isAlreadyThere(error)) return tools.again(WORKLOAD_LIMITS.takenNameMs);
     recordEvent(
       tools,
       set,
@@ -83,11 +84,12 @@ export async function restoreIdentity(tools: Tools, set: StatefulSet, pod: Pod):
 
 /** Deletes a Pod; its claims stay, or go with it when they belong to it. */
 export async function deleteMember(tools: Tools, set: StatefulSet, pod: Pod): Promise<void> {
-  await tools.remove(podShape, pod);
-  recordEvent(
-    tools,
-    set,
-    'SuccessfulDelete',
-    `Delete Pod ${pod.metadata.name} in StatefulSet ${set.metadata.name} successful`,
-  );
+  const action = `Delete Pod ${pod.metadata.name} in StatefulSet ${set.metadata.name}`;
+  try {
+    await tools.remove(podShape, pod);
+    recordEvent(tools, set, 'SuccessfulDelete', `${action} successful`);
+  } catch (error) {
+    recordEvent(tools, set, 'FailedDelete', `${action} failed error: ${messageOf(error)}`);
+    throw error;
+  }
 }

@@ -137,7 +137,7 @@ async function settle(tools: Tools, scene: Scene): Promise<boolean> {
     await slowStart(freePlaces(members, count), (place) => tend(tools, scene, place));
     const alive = surplus.filter(({ metadata }) => !metadata.deletionTimestamp);
     await forEachBounded(alive, WORKLOAD_LIMITS.podConcurrency, (pod) => deleteMember(tools, set, pod));
-    return alive.length === 0 && !pods.some(hasEnded);
+    return alive.length === 0 && !pods.some((pod) => hasEnded(pod) && !pod.metadata.deletionTimestamp);
   }
   for (let place = 0; place < replicas; place++) {
     const pod = members.get(place);

@@ -67,6 +67,7 @@ export function autoscalingController(
         const history = histories.get(keyText(key)) ?? new ScalingHistory(current, sync.nowMs, settings.stableMs);
         histories.set(keyText(key), history);
         sync.status.currentReplicas = current;
+        sync.status.currentMetrics = null;
         if (isAvailable(tools.features, { gate: 'HPAGeneration' }))
           sync.status.observedGeneration = autoscaler.metadata.generation ?? 0;
         const decision = await decide(sync, target, history, sources);

@@ -38,7 +38,6 @@ export interface Sources {
  * Returns undefined if no metric yields a count, or if a failed one might prevent a scale-down.
  */
 export async function propose(sync: Sync, target: Scale, sources: Sources): Promise<Measurement | undefined> {
-  sync.status.currentMetrics = null;
   const workload = await workloadOf(sync, target, sources);
   if (workload === undefined) return undefined;
   const outcomes = await measureAll(sync, workload);

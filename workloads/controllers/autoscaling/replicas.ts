@@ -1,6 +1,7 @@
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
 import { parseQuantity, roundUpToMilli } from '../../../apiserver/scheme/quantity.ts';
 import type { AutoscalingSettings } from '../../controller-settings.ts';
+import { requestsOf } from '../../scheduler/requests.ts';
 import { podCondition } from '../core/pod-state.ts';
 
 /** How many replicas a load needs. Source: Kubernetes pkg/controller/podautoscaler/replica_calculator.go. */
@@ -137,8 +138,8 @@ function wantedOf(pods: readonly Pod[], { resource, container, target }: Measure
 
 function requestOf(pod: Pod, resource: string, container: string | undefined): number {
   const { metadata, spec } = pod;
-  const whole = container === undefined ? spec.resources?.requests?.[resource] : undefined;
-  if (whole !== undefined) return milliOf(whole);
+  const whole = container === undefined && spec.resources?.requests ? requestsOf(spec).get(resource) : undefined;
+  if (whole !== undefined) return whole;
   const sidecars = (spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always');
   const counted = [...(spec.containers ?? []), ...sidecars].filter(
     ({ name }) => container === undefined || name === container,

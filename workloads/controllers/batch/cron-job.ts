@@ -2,6 +2,7 @@ import { type CronJob, type CronJobStatus, cronJob as cronJobShape } from '../..
 import { type Job, job as jobShape } from '../../../apiserver/api/batch/job.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
 import {
+  failureOf,
   isAlreadyThere,
   isLeavingNamespace,
   isNotFound,
@@ -9,7 +10,7 @@ import {
   unless,
 } from '../../../apiserver/controller-api/calls.ts';
 import { defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
-import { each, ownedBy } from '../../../apiserver/controller-api/watches.ts';
+import { each, keyOf, ownedBy } from '../../../apiserver/controller-api/watches.ts';
 import { copyJson } from '../../../apiserver/scheme/defaults.ts';
 import type { Json } from '../../../apiserver/scheme/json.ts';
 import { messageOf } from '../../../base/error-message.ts';
@@ -34,7 +35,9 @@ export const cronJobController = defineController({
     if (tools.controlledBy(jobShape, cron).length < (cron.status.active ?? []).length) await tools.fresh(jobShape);
     const jobs = tools.controlledBy(jobShape, cron);
     const status = seenJobs(tools, cron, jobs);
-    if (cron.spec.suspend !== true && !cron.metadata.deletionTimestamp) await schedule(tools, cron, { jobs, status });
+    const isPaused = cron.spec.suspend === true || Boolean(cron.metadata.deletionTimestamp);
+    // A quota may reject the new Job until old ones are deleted.
+    const failure = isPaused ? undefined : await failureOf(schedule(tools, cron, { jobs, status }));
     if (!same(status, cron.status))
       await unless(
         tools.update<CronJob>(cronJobShape, cron, (draft) => void (draft.status = status), { subresource: 'status' }),
@@ -45,6 +48,7 @@ export const cronJobController = defineController({
       tools.event(cron, { type: 'Warning', reason: 'UnexpectedJob', message });
     }
     await cleanUp(tools, cron, jobs);
+    if (failure !== undefined) throw failure;
   },
 });
 
@@ -102,9 +106,10 @@ async function schedule(
     const message = `invalid schedule: ${cron.spec.schedule} : time difference between two schedules is less than 1 second`;
     return tools.event(cron, { type: 'Warning', reason: 'InvalidSchedule', message });
   }
-  // The margin ensures that the clock has passed the scheduled time.
-  tools.again(next - nowMs + 100);
   const due = latestDue(tools, cron, { times, nowMs });
+  // An interval (`@every`) counts from the last start. The margin ensures that the clock has passed the time.
+  const following = times.next(due ?? (lastStartMs(cron) || nowMs)) ?? next;
+  tools.again((following > nowMs ? following : next) - nowMs + 100);
   if (due === undefined) return;
   const deadline = cron.spec.startingDeadlineSeconds;
   if (deadline !== undefined && due + Number(deadline) * 1000 < nowMs) {
@@ -129,13 +134,16 @@ async function schedule(
   await start(tools, cron, { due, status });
 }
 
+const lastStartMs = ({ metadata, status }: Pick<CronJob, 'metadata' | 'status'>): number =>
+  Date.parse(status.lastScheduleTime ?? metadata.creationTimestamp ?? '');
+
 /** Returns the last time that has passed and was not served, or undefined if none. */
 function latestDue(
   tools: Tools,
   { metadata, spec, status }: CronJob,
   { times, nowMs }: { readonly times: Schedule; readonly nowMs: number },
 ): number | undefined {
-  const since = Date.parse(status.lastScheduleTime ?? metadata.creationTimestamp ?? '') || nowMs;
+  const since = lastStartMs({ metadata, status }) || nowMs;
   const deadline = spec.startingDeadlineSeconds;
   let latest: number | undefined;
   let missed = 0;
@@ -207,8 +215,10 @@ async function remove(tools: Tools, cron: CronJob, job: Job): Promise<void> {
 /** Deletes the finished Jobs beyond the CronJob's history limits, keeping the newest. */
 async function cleanUp(tools: Tools, cron: CronJob, jobs: readonly Job[]): Promise<void> {
   const { successfulJobsHistoryLimit: good = 3, failedJobsHistoryLimit: bad = 1 } = cron.spec;
-  const started = ({ status }: Job): number => Date.parse(status.startTime ?? '') || 0;
-  const ended = jobs.filter(isFinished).sort((a, b) => started(b) - started(a));
+  const started = ({ status }: Job): number => Date.parse(status.startTime ?? '') || Number.POSITIVE_INFINITY;
+  const ended = jobs
+    .filter(isFinished)
+    .sort((a, b) => started(b) - started(a) || (keyOf(a).name < keyOf(b).name ? 1 : -1));
   const surplus = [...ended.filter(hasSucceeded).slice(good), ...ended.filter((job) => !hasSucceeded(job)).slice(bad)];
   for (const job of surplus) await remove(tools, cron, job);
 }

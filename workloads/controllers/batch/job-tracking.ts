@@ -60,6 +60,7 @@ export function countEnded(job: Job, pods: readonly Pod[], isFailure: (pod: Pod)
   const isIndexed = job.spec.completionMode === 'Indexed';
   const done = new Set<number>();
   for (const pod of ended) {
+    if (goodLeft.length + badLeft.length >= WORKLOAD_LIMITS.uncountedPods) break;
     const uid = pod.metadata.uid ?? '';
     if (pod.status.phase === 'Succeeded') {
       goodLeft.push(uid);

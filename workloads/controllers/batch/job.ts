@@ -66,20 +66,21 @@ async function advance(
   const active = pods.filter((pod) => isActive(pod) && !hasFailed(job, pod));
   const isStopped = end !== undefined || job.spec.suspend === true;
   const surplus = isStopped ? active : surplusOf(job, status, active, nowMs);
-  await removePods(tools, job, { pods: surplus, isCounted: end?.last === 'Failed' });
-  const left = active.filter((pod) => !isAmong(surplus, pod));
+  const refusal = await failureOf(removePods(tools, job, { pods: surplus, isCounted: end?.last === 'Failed' }));
+  const left = refusal === undefined ? active.filter((pod) => !isAmong(surplus, pod)) : active;
+  const { succeeded = [], failed = [] } = status.uncountedTerminatedPods ?? {};
+  const isBehind = succeeded.length + failed.length >= WORKLOAD_LIMITS.uncountedPods;
   let created = 0;
   const create = async (): Promise<void> => {
     created = await createMissing(tools, job, { status, pods, active: left, replaced, retryAtMs });
   };
-  const failure = isStopped ? undefined : await failureOf(create());
+  const failure = refusal ?? (isStopped || isBehind ? undefined : await failureOf(create()));
   setCount(status, left.length + created);
   status.ready = left.filter(isReady).length;
-  status.terminating = pods.filter(isTerminating).length + surplus.length;
-  const { succeeded = [], failed = [] } = status.uncountedTerminatedPods ?? {};
+  status.terminating = pods.filter(isTerminating).length + active.length - left.length;
   // The final condition is set once every Pod has finished and been counted.
   const isOver =
-    succeeded.length + failed.length + replaced.size + status.terminating === 0 &&
+    succeeded.length + failed.length + replaced.size + left.length + status.terminating === 0 &&
     pods.every((pod) => !isTracked(pod) || hasEnded(pod));
   if (isOver && end !== undefined) finish(status, end, nowMs);
   if (!same(status, job.status))
@@ -90,7 +91,7 @@ async function advance(
   if (isOver && end !== undefined) recordEnd(tools, job, end);
   const counted = new Set([...succeeded, ...failed]);
   const isFree = (pod: Pod): boolean =>
-    decided !== undefined ||
+    (decided !== undefined && !isBehind) ||
     counted.has(pod.metadata.uid ?? '') ||
     ((hasEnded(pod) || hasFailed(job, pod)) && isIgnored(pod) && !isReplaced(pod));
   await stopTracking(tools, pods.filter(isFree));
