@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { claimReleaseController } from '../../../workloads/controllers/resource/resource-claims.ts';
+import {
+  claimReleaseController,
+  claimTemplateController,
+} from '../../../workloads/controllers/resource/resource-claims.ts';
 import { shareOf } from '../../../workloads/scheduler/devices/capacity.ts';
 import { schedulerController } from '../../../workloads/scheduler/scheduler.ts';
 import { type Body, pod, storageCluster } from '../storage/kit.ts';
@@ -15,7 +18,7 @@ const asking = (name: string, count: number, resource = GPU): object => ({
 
 /** Starts a scheduler with the node `n`, which has the devices. */
 async function withDevices(t: TestContext, devices: readonly object[]) {
-  const s = storageCluster(t, (clock) => [schedulerController(clock), claimReleaseController]);
+  const s = storageCluster(t, (clock) => [schedulerController(clock), claimReleaseController, claimTemplateController]);
   const publish = (name: string, more: object, pool: object = {}) =>
     s.create('resourceSlice', name, {
       spec: { driver, nodeName: 'n', pool: { name, generation: 1, resourceSliceCount: 1, ...pool }, ...more },
@@ -156,4 +159,13 @@ test('a Pod waits for a node that declares the features that it needs', async (t
     ({ status }) => (status.declaredFeatures = ['RestartAllContainersOnContainerExits']),
   );
   assert.equal(await s.nodeOf('p'), 'n');
+});
+
+test('an allocated claim is reserved for a Pod that was created with its node', async (t) => {
+  const s = await withDevices(t, [{ name: 'a' }]);
+  const spec = { nodeName: 'n', resourceClaims: [{ name: 'c', resourceClaimName: 'shared' }] };
+  await s.run('early', spec);
+  await s.claim('shared');
+  await s.run('late', spec);
+  assert.equal((await s.get('resourceClaim', 'shared')).status.reservedFor.length, 3);
 });

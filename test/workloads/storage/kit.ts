@@ -110,7 +110,7 @@ export function storageCluster(t: TestContext, recordsOf: (clock: ManualClock) =
 export const denied = (record: ControllerRecord, verb: 'create' | 'remove'): ControllerRecord => ({
   ...record,
   reconcile(key, tools) {
-    tools[verb] = () => Promise.reject(conflict({ group: '', resource: '' }, key.name, 'denied'));
+    tools[verb] = (): Promise<never> => Promise.reject(conflict({ group: '', resource: '' }, key.name, 'denied'));
     return record.reconcile(key, tools);
   },
 });

@@ -22,6 +22,16 @@ export const resourceClaimsOf = ({ spec, status }: Pod): readonly PodResourceCla
     return created !== undefined && name === undefined ? [] : [{ entry, name, template }];
   });
 
+export const isReservedFor = ({ status }: ResourceClaim, { metadata }: Pod): boolean =>
+  status.reservedFor?.some(({ uid }) => uid === metadata.uid) === true;
+
+/** Reserves a claim that is being updated for a Pod, if the claim is allocated. */
+export function addConsumer(draft: ResourceClaim, pod: Pod): void {
+  const { name = '', uid = '' } = pod.metadata;
+  if (draft.status.allocation !== undefined && !isReservedFor(draft, pod))
+    draft.status.reservedFor = [...(draft.status.reservedFor ?? []), { resource: 'pods', name, uid }];
+}
+
 /** Removes reservations from a claim. If none is left, the devices that the scheduler allocated become free. */
 export function removeConsumers(tools: Tools, claim: ResourceClaim, uids: readonly string[]): Promise<ResourceClaim> {
   const remove = ({ metadata, status }: ResourceClaim): void => {

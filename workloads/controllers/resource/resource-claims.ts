@@ -2,14 +2,30 @@ import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { type ResourceClaim, resourceClaim } from '../../../apiserver/api/resource/resource-claim.ts';
 import { resourceClaimTemplate } from '../../../apiserver/api/resource/resource-claim-template.ts';
 import { failureOf, isNotFound, unless } from '../../../apiserver/controller-api/calls.ts';
+import type { Index } from '../../../apiserver/controller-api/informer.ts';
 import { defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
-import { changesOf, each, keyOf, related, relatedInSlices } from '../../../apiserver/controller-api/watches.ts';
+import {
+  changesOf,
+  each,
+  keyOf,
+  keyText,
+  related,
+  relatedInSlices,
+} from '../../../apiserver/controller-api/watches.ts';
 import { groupBy } from '../../../apiserver/scheme/lists.ts';
 import { messageOf } from '../../../base/error-message.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { findNamed } from '../../lookups.ts';
+import { isControlledBy } from '../claim.ts';
 import { hasEnded } from '../core/pod-state.ts';
-import { ALLOCATED_FINALIZER, type PodResourceClaim, removeConsumers, resourceClaimsOf } from './pod-claims.ts';
+import {
+  ALLOCATED_FINALIZER,
+  addConsumer,
+  isReservedFor,
+  type PodResourceClaim,
+  removeConsumers,
+  resourceClaimsOf,
+} from './pod-claims.ts';
 
 /** The life cycle of the ResourceClaims of Pods. Source: pkg/controller/resourceclaim. */
 
@@ -23,16 +39,24 @@ const awaitsClaims = (pod: Pod): boolean => missingClaims(pod).length > 0;
 /** Reports whether a Pod will never run again. */
 const isDone = (pod: Pod): boolean => hasEnded(pod) || (Boolean(pod.metadata.deletionTimestamp) && !pod.spec.nodeName);
 
-/** Creates the claims of Pods from their templates. */
+const claimsInUse = (pod: Pod): readonly PodResourceClaim[] =>
+  pod.spec.nodeName && !pod.metadata.deletionTimestamp && !hasEnded(pod) ? resourceClaimsOf(pod) : [];
+const byClaimInUse: Index<Pod> = (pod) => claimsInUse(pod).map(({ name = '' }) => keyText({ ...keyOf(pod), name }));
+
+/** Creates the claims of Pods from their templates, and reserves claims for Pods that have bypassed the scheduler. */
 export const claimTemplateController = defineController({
   name: 'resourceclaim-template',
   component: COMPONENT,
   watches: [
-    relatedInSlices(podShape, (pod) => (awaitsClaims(pod) ? [keyOf(pod)] : [])),
+    relatedInSlices(podShape, (pod) => (awaitsClaims(pod) || claimsInUse(pod).length > 0 ? [keyOf(pod)] : [])),
     related(resourceClaimTemplate, ({ metadata }, caches) =>
       (caches.of(podShape)?.list(metadata.namespace) ?? []).filter(awaitsClaims).map(keyOf),
     ),
-    related(resourceClaim, () => []),
+    changesOf(resourceClaim, (claim, caches, { now, before }) =>
+      now?.status.allocation && !before?.status.allocation
+        ? (caches.of(podShape)?.indexed(byClaimInUse, keyText(keyOf(claim))) ?? []).map(keyOf)
+        : [],
+    ),
   ],
   async reconcile({ namespace, name }, tools) {
     const pod = tools.get(podShape, namespace, name);
@@ -54,8 +78,22 @@ export const claimTemplateController = defineController({
     };
     if (created.length > 0) await unless(tools.update(podShape, pod, record, { subresource: 'status' }), isNotFound);
     if (failure !== undefined) throw failure;
+    await reserveAllocated(tools, pod);
   },
 });
+
+/** A kubelet starts a Pod only when its claims are reserved for it. */
+async function reserveAllocated(tools: Tools, pod: Pod): Promise<void> {
+  for (const { name = '', template } of claimsInUse(pod)) {
+    const claim = tools.get(resourceClaim, pod.metadata.namespace ?? '', name);
+    if (!claim?.status.allocation || claim.metadata.deletionTimestamp || isReservedFor(claim, pod)) continue;
+    if (template === undefined || isControlledBy(claim, pod))
+      await unless(
+        tools.update(resourceClaim, claim, (draft) => addConsumer(draft, pod), { subresource: 'status' }),
+        isNotFound,
+      );
+  }
+}
 
 async function createClaim(
   tools: Tools,
@@ -93,11 +131,11 @@ export const claimReleaseController = defineController({
   component: COMPONENT,
   watches: [
     each(resourceClaim),
-    changesOf(podShape, (pod, _, { now }) =>
+    changesOf(podShape, (pod, caches, { now }) =>
       now === undefined || isDone(now)
         ? [
             ...resourceClaimsOf(pod).map(({ name }) => name),
-            pod.status.extendedResourceClaimStatus?.resourceClaimName,
+            ...(caches.of(resourceClaim)?.controlledBy(pod) ?? []).map(({ metadata }) => metadata.name),
           ].flatMap((name) => (name === undefined ? [] : { ...keyOf(pod), name }))
         : [],
     ),

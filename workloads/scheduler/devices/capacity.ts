@@ -26,9 +26,9 @@ export function shareOf({ device, driver }: Offer, { requests = {} }: CapacityRe
 }
 
 /** Returns the smallest amount that the policy allows and that covers the request, if there is one. */
-function roundUp(request: string | undefined, { value, requestPolicy = {} }: DeviceCapacity): string | undefined {
-  if (request === undefined) return requestPolicy.default ?? value;
-  const { validValues, validRange } = requestPolicy;
+function roundUp(request: string | undefined, { value, requestPolicy }: DeviceCapacity): string | undefined {
+  if (request === undefined) return requestPolicy?.default ?? value;
+  const { validValues, validRange } = requestPolicy ?? {};
   const wanted = nanosOf(request);
   if (validValues?.length) return validValues.find((one) => nanosOf(one) >= wanted);
   if (!validRange?.min) return request;

@@ -66,7 +66,8 @@ export function extendedClaimFor(pod: Pod, providers: Providers): ExtendedClaim 
     annotations: { [MARK]: 'true' },
     ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name, uid, controller: true }],
   };
-  return { claim: { metadata, spec: { devices: { requests } }, status: {} }, requestMappings };
+  const type = { apiVersion: 'resource.k8s.io/v1', kind: 'ResourceClaim' } as const;
+  return { claim: { ...type, metadata, spec: { devices: { requests } }, status: {} }, requestMappings };
 }
 
 /** A request for devices, and the containers that get them. */

@@ -50,7 +50,7 @@ function poolOf(all: readonly ResourceSliceSpec[], rules: readonly DeviceTaintRu
       ([name, { value }]) => [`${driver} ${pool.name} ${set} ${name}`, amountOf(value)] as const,
     );
   const sets = specs.flatMap(({ sharedCounters = [] }) => sharedCounters);
-  const counters = new Map(sets.flatMap((set) => amounts(set.name, set.counters)));
+  const counters = new Map<string, number>(sets.flatMap((set) => amounts(set.name, set.counters)));
   const offers = specs.flatMap((spec) =>
     (spec.devices ?? []).map((device): Offer => {
       const consumes = new Map(device.consumesCounters?.flatMap((one) => amounts(one.counterSet, one.counters)));

@@ -13,7 +13,12 @@ import type { Tools } from '../../../apiserver/controller-api/record.ts';
 import { conflict } from '../../../apiserver/errors.ts';
 import { isAvailable } from '../../../apiserver/scheme/features.ts';
 import { groupBy } from '../../../apiserver/scheme/lists.ts';
-import { ALLOCATED_FINALIZER, removeConsumers } from '../../controllers/resource/pod-claims.ts';
+import {
+  ALLOCATED_FINALIZER,
+  addConsumer,
+  isReservedFor,
+  removeConsumers,
+} from '../../controllers/resource/pod-claims.ts';
 import { type ClaimedDevices, needsPreparation } from './claims.ts';
 import { extendedClaimsOf } from './extended.ts';
 import { type Choice, covers } from './search.ts';
@@ -44,21 +49,18 @@ export async function reserveDevices(
   await tools.update(podShape, pod, record, { subresource: 'status', isBrief: true });
 }
 
-export const isReservedFor = ({ status }: ResourceClaim, { metadata }: Pod): boolean =>
-  status.reservedFor?.some(({ uid }) => uid === metadata.uid) === true;
-
 async function reserveClaim(
   tools: Tools,
   claim: ResourceClaim,
   { pod, node, own }: { readonly pod: Pod; readonly node: Node; readonly own: readonly Choice[] },
 ): Promise<void> {
-  const { name = '', uid = '' } = pod.metadata;
   const isTimed = isAvailable(tools.features, { gate: 'DRADeviceBindingConditions' });
   if (claim.status.allocation === undefined)
     await tools.update<ResourceClaim>(resourceClaim, claim, ({ metadata }) => {
       metadata.finalizers = [...new Set([...(metadata.finalizers ?? []), ALLOCATED_FINALIZER])];
     });
-  const reserve = ({ metadata, status }: ResourceClaim): void => {
+  const reserve = (draft: ResourceClaim): void => {
+    const { metadata, status } = draft;
     if (metadata.deletionTimestamp || !same(status.allocation, claim.status.allocation))
       throw conflict(
         { group: 'resource.k8s.io', resource: 'resourceclaims' },
@@ -70,8 +72,7 @@ async function reserveClaim(
       nodeSelector: selectorOf(own, node),
       allocationTimestamp: isTimed ? timestamp(tools.clock.wallMs()) : undefined,
     };
-    if (!status.reservedFor?.some((consumer) => consumer.uid === uid))
-      status.reservedFor = [...(status.reservedFor ?? []), { resource: 'pods', name, uid }];
+    addConsumer(draft, pod);
   };
   await tools.update(resourceClaim, claim, reserve, { subresource: 'status' });
 }
