@@ -25,45 +25,10 @@ export const MISSING_FEATURES: Readonly<Record<string, MissingFeature>> = {
   AggregatedDiscoveryRemoveBetaType: { effect: 'aggregated discovery is still served as v2beta1 on request' },
   APIServerIdentity: { effect: 'API servers keep no identity Leases in kube-system' },
   APIServerTracing: { effect: 'requests are not traced' },
-  DRAConsumableCapacity: {
-    effect: 'a device with allowMultipleAllocations serves only one claim',
-    use: {
-      controller: 'scheduler',
-      kind: 'ResourceSlice',
-      isUsedBy: has('spec.devices.allowMultipleAllocations', true),
-    },
-  },
-  DRADeviceBindingConditions: {
-    effect: 'a device with bindingConditions is never allocated',
-    use: { controller: 'scheduler', kind: 'ResourceSlice', isUsedBy: has('spec.devices.bindingConditions') },
-  },
-  DRAExtendedResource: {
-    effect: 'a DeviceClass provides no extended resource',
-    use: { controller: 'scheduler', kind: 'DeviceClass', isUsedBy: has('spec.extendedResourceName') },
-  },
   ExternalServiceAccountTokenSigner: { effect: 'tokens are signed only with a key file' },
   NativeHistograms: { effect: 'histograms have fixed buckets only' },
-  NodeDeclaredFeatures: {
-    effect: 'a Pod may get a node that does not declare the features that it needs',
-    use: {
-      controller: 'scheduler',
-      kind: 'Pod',
-      isUsedBy: has('spec.containers|initContainers.restartPolicyRules.action', 'RestartAllContainers'),
-    },
-  },
   StructuredAuthenticationConfigurationEgressSelector: { effect: 'an issuer with an egressSelectorType is rejected' },
   StructuredAuthenticationConfigurationJWKSMetrics: { effect: "there are no metrics about fetching an issuer's keys" },
-  TopologyAwareHints: {
-    effect: 'the annotation topology-mode gives EndpointSlices no hints',
-    use: {
-      controller: 'endpointslice',
-      kind: 'Service',
-      isUsedBy: ({ metadata }) =>
-        ['mode', 'aware-hints'].some((name) =>
-          /^[Aa]uto$/.test(metadata?.annotations?.[`service.kubernetes.io/topology-${name}`] ?? ''),
-        ),
-    },
-  },
   UnauthenticatedHTTP2DOSMitigation: { effect: 'the HTTP/2 connection of an anonymous client stays open' },
   UnknownVersionInteroperabilityProxy: { effect: 'during an upgrade, a kind that only other servers have gives 404' },
   VolumeRecycling: {

@@ -175,8 +175,8 @@ export const GATE_BEHAVIOR: readonly Row[] = [
   ...testedIn('workloads/controllers/reports.test.ts', {
     VolumeAttributesClass: 'count the claims of a volume attributes class in its quota',
   }),
-  ...testedIn('workloads/controllers/revisions.test.ts', {
-    StatefulSetSemanticRevisionComparison: 'are kept when they have the same template under another name',
+  ...testedIn('workloads/controllers/single-controllers.test.ts', {
+    StatefulSetSemanticRevisionComparison: 'a revision that lacks newer defaults starts no update',
   }),
   ...testedIn('workloads/controllers/workloads.test.ts', {
     StatefulSetAutoDeletePVC: 'the claims of a StatefulSet are deleted with it',
@@ -188,6 +188,15 @@ export const GATE_BEHAVIOR: readonly Row[] = [
     DRAPrioritizedList: 'follows selectors, taints, constraints and alternatives',
     DynamicResourceAllocation: 'creates claims from a template, and gives each device to one of them',
     VolumeLimitScaling: 'waits for a CSI driver that must be on the node',
+  }),
+  ...testedIn('workloads/scheduler/devices.test.ts', {
+    DRAConsumableCapacity: 'claims share a device until its capacity is consumed',
+    DRADeviceBindingConditions: 'a Pod is bound when the binding conditions of its device are met',
+    DRAExtendedResource: 'a DeviceClass provides an extended resource',
+    NodeDeclaredFeatures: 'a Pod waits for a node that declares the features that it needs',
+  }),
+  ...testedIn('workloads/controllers/zone-hints.test.ts', {
+    TopologyAwareHints: 'topology-mode gives each zone endpoints',
   }),
   ...testedIn('workloads/scheduler/large-pods.test.ts', {
     DRASchedulerFilterTimeout: 'the search for devices ends at its deadline',
