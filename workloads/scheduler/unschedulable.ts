@@ -30,7 +30,7 @@ export async function refuse(
   const { pod } = requirements;
   if (awaitsVictims(view, pod, refusals)) return;
   const eviction = leastEviction(view, requirements, { refusals, budgets: tools.list(budgetShape) });
-  const message = textOf(pod, refusals, eviction !== undefined) + placementText(tools, eviction);
+  const message = textOf(requirements, refusals, eviction !== undefined) + placementText(tools, eviction);
   // It may still be nominated for a node that another Pod has taken.
   const isNews = !isReported(pod, message) || Boolean(pod.status.nominatedNodeName);
   if (isNews || eviction !== undefined) {
@@ -125,17 +125,18 @@ function textOfAll(view: ClusterView, reason: string): string {
 }
 
 /** Source: pkg/scheduler/framework FitError. */
-function textOf({ spec }: Pod, refusals: ReadonlyMap<NodeInfo, Refusal>, helps: boolean): string {
+function textOf({ pod, devices }: PodRequirements, refusals: ReadonlyMap<NodeInfo, Refusal>, helps: boolean): string {
   const all = [...refusals.values()];
   if (all.length === 0) return 'no nodes available to schedule pods';
   const none = `0/${all.length} nodes are available:`;
   const found = `${none} ${histogram(all.flatMap(({ reasons }) => reasons))}.`;
   if (helps) return found;
-  if (spec.preemptionPolicy === 'Never') return `${found} preemption: not eligible due to preemptionPolicy=Never.`;
+  const tried = `${found} ${devices ? 'still not schedulable' : 'no new claims to deallocate'}, preemption:`;
+  if (pod.spec.preemptionPolicy === 'Never') return `${tried} not eligible due to preemptionPolicy=Never.`;
   const whyNot = all.map(({ final }) =>
     final ? 'Preemption is not helpful for scheduling' : 'No preemption victims found for incoming pod',
   );
-  return `${found} preemption: ${none} ${histogram(whyNot)}.`;
+  return `${tried} ${none} ${histogram(whyNot)}.`;
 }
 
 const placementText = ({ features }: Tools, eviction: Eviction | undefined): string =>

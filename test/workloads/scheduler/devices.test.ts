@@ -145,7 +145,10 @@ test('a request for all devices waits for incomplete pools, and an invalid pool 
   assert.equal(await s.claim('all', { allocationMode: 'All' }), undefined);
   await s.publish('two', { devices: [{ name: 'b' }] }, pool);
   await s.claim('pair', { count: 2 });
-  assert.match(await s.messageOf('pair'), /invalid resource pools/);
+  assert.match(
+    await s.messageOf('pair'),
+    /invalid resource pools were encountered\. still not schedulable, preemption: /,
+  );
 });
 
 test('a Pod waits for a node that declares the features that it needs', async (t) => {

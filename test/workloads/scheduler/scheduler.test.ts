@@ -16,7 +16,8 @@ const asking = (cpu: string): object => ({
 });
 
 const none = (reason: string, preemption = 'Preemption is not helpful for scheduling'): string =>
-  `0/3 nodes are available: ${reason}. preemption: 0/3 nodes are available: 3 ${preemption}.`;
+  `0/3 nodes are available: ${reason}. no new claims to deallocate, preemption: 0/3 nodes are available: 3 ${preemption}.`;
+const noneTried = (reason: string): string => none(reason).replace(' no new claims to deallocate,', '');
 
 describe('the scheduler', () => {
   let cluster: Workloads;
@@ -197,9 +198,9 @@ describe('the scheduler', () => {
       volumes: [{ name: 'data', persistentVolumeClaim: { claimName } }],
     });
     await cluster.create(PODS, pod('awaits-data', using('manual')));
-    await untilPending('awaits-data', none('persistentvolumeclaim "manual" not found'));
+    await untilPending('awaits-data', noneTried('persistentvolumeclaim "manual" not found'));
     await cluster.create(claims, claim('manual', 'manual'));
-    await untilPending('awaits-data', none('pod has unbound immediate PersistentVolumeClaims'));
+    await untilPending('awaits-data', noneTried('pod has unbound immediate PersistentVolumeClaims'));
 
     const volume = (name: string, storageClassName: string, nodeName: string): object => ({
       metadata: { name },
