@@ -10,6 +10,7 @@ import { allowedByLastApplied, refreshLastApplied } from './last-applied.ts';
 import { type ManagedKind, withoutUnmanagedFields } from './managed-kind.ts';
 import { isSameManager, type Manager, type ManagerId, storedManagers, withManager, writeManagers } from './managers.ts';
 import { merge } from './merge.ts';
+import { withAppliedNulls } from './nulls.ts';
 import { type Change, type Conflict, changeOwners, fitToSchema } from './ownership.ts';
 import { prune } from './prune.ts';
 import { updated, type Writer } from './track-update.ts';
@@ -96,7 +97,9 @@ function* applyOnce(
   yield;
   const merged = merge(kind.schema, live, patch) as KubeObject;
   yield;
-  const object = last === undefined ? merged : yield* prune(kind, merged, claimed, last);
+  const pruned = last === undefined ? merged : yield* prune(kind, merged, claimed, last);
+  yield;
+  const object = pruned === merged ? merged : (withAppliedNulls(kind.schema, pruned, patch) as KubeObject);
   yield;
   const change: Change = yield* changeOwners(kind, claimed, live, object, id);
   yield;
