@@ -34,11 +34,12 @@ export const LONG = [
   'kubeadm/hardened',
   'mutations',
   'offline-package',
+  'real-life',
   'soak',
 ].map((name) => `conformance/${name}.test.js`);
 /** The conformance files that need both cores of a small machine, or judge clients' progress during faults. */
 const RUN_ALONE =
-  /\/(?:chaos|chaos-run|costs|etcdctl-differential|faults|kube-chaos|masters-upgrade|node-histories|release-upgrade|rolling-restart|rotation-upgrade|sick-masters|silent-master|status)\.test\.js$/;
+  /\/(?:chaos|chaos-run|costs|etcdctl-differential|faults|kube-chaos|masters-upgrade|node-histories|real-life|release-upgrade|rolling-restart|rotation-upgrade|sick-masters|silent-master|status)\.test\.js$/;
 /** The files that measure or change the state of their process. */
 const OWN_PROCESS =
   /\/(?:after-collection|after-compaction|collect-buffers|process-metrics|server-sources|slab-pool|start-cluster|store-link|unread)\.test\.js$/;

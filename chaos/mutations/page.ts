@@ -21,6 +21,7 @@ The catalogue in \`chaos/mutations\` describes each bug, and [mutations.json](mu
 It includes every bug from the
 [track record of etcd's robustness tests](https://github.com/etcd-io/etcd/blob/main/tests/robustness/README.md) that
 this design can have. It omits bugs that two independent checks prevent, such as a backend written ahead of its log.
+Most bugs of the masters name the procedures of a life, so that a seed draws only their variants, faults and timing.
 
 | checker | bugs | most seeds needed |
 |---|---|---|
