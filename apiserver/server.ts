@@ -54,6 +54,7 @@ export interface ApiServer {
   readonly useIssuers: ServerCore['useIssuers'];
   /** Replaces the authorizers. Errors: Error if one needs a restart, in which case nothing changes. */
   readonly useAuthorizers: ServerCore['useAuthorizers'];
+  readonly loadsOf: ServerCore['loadsOf'];
   readonly findProblem: ServerCore['findProblem'];
   readonly followSigned: ServerCore['followSigned'];
   /** Fails /readyz, keeps serving for the shutdown delay, then drains and stops. */
@@ -102,6 +103,7 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
     findProblem: core.findProblem,
     followSigned: core.followSigned,
     useIssuers: core.useIssuers,
+    loadsOf: core.loadsOf,
     useAuthorizers: core.useAuthorizers,
     close: async () => {
       core.retire();

@@ -59,6 +59,8 @@ export interface ServerSettings {
   readonly random: Random;
   /** Names this server among those that share a store; the port is added. */
   readonly identity: string;
+  /** Identifies the server in metrics across restarts. Default: `identity`. */
+  readonly hostname?: string;
   /** Owned by the caller; it is not closed with the server. */
   readonly kv: KvClient;
   /** Creates a client for each individual store server, for health checks. Defaults to checking `kv`. */

@@ -1,5 +1,6 @@
 import type { Authenticator } from '../authn/authenticator.ts';
 import type { AuthenticationConfiguration } from '../authn/oidc/config.ts';
+import type { KeyFetches } from '../authn/oidc/issuer-keys.ts';
 import { Issuers } from '../authn/oidc/issuers.ts';
 import { SIGNING_ALGORITHMS } from '../authn/oidc/oidc-authenticator.ts';
 import { tokenWebhook } from '../authn/token-webhook.ts';
@@ -24,6 +25,7 @@ export interface RemoteIdentity {
   readonly authenticators: readonly Authenticator[];
   /** Takes the tokens of other issuers from when these have been found. */
   useIssuers(jwt: AuthenticationConfiguration['jwt']): Promise<void>;
+  readonly keyFetches: () => readonly KeyFetches[];
   close(): void;
 }
 
@@ -46,6 +48,7 @@ export function buildRemoteIdentity(
       ...(webhook === undefined || server === undefined ? [] : [tokenWebhook(server, { ...webhook, ...parts })]),
     ],
     useIssuers: async (changed) => issuers?.replace(changed),
+    keyFetches: () => issuers?.keyFetches ?? [],
     close: () => {
       closed.abort();
       server?.close();

@@ -45,6 +45,7 @@ import { DEFAULT_FEATURES, isAvailable } from '../scheme/features.ts';
 import { buildAggregation, exportAvailability } from './aggregation.ts';
 import { buildAuthorization } from './authorization.ts';
 import { withDurationMetrics } from './certificate-metrics.ts';
+import { exportKeyFetches, reloadMetrics } from './config-metrics.ts';
 import { healthChecks } from './health-checks.ts';
 import type { ServerSettings } from './options.ts';
 import { buildRemoteIdentity, type RemoteIdentity } from './remote-identity.ts';
@@ -81,6 +82,8 @@ export interface ServerCore {
   useIssuers: RemoteIdentity['useIssuers'];
   /** Replaces the authorizers. Errors: Error if one needs a restart, in which case nothing changes. */
   useAuthorizers: (modes: ServerSettings['authorizationModes']) => void;
+  /** Returns the recorder for the loads of a configuration. */
+  readonly loadsOf: ReturnType<typeof reloadMetrics>;
   /** Begins a shutdown: the server is no longer ready, but keeps serving. */
   retire(): void;
   /** Ends the watches. Requests in flight are still served. */
@@ -121,6 +124,8 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
   const lookup = clusterLookup(catalog, registry);
   const { apiAudiences } = serviceAccounts;
   const remote = buildRemoteIdentity(settings.remoteIdentity ?? {}, { apiAudiences, onError });
+  const { hostname = settings.identity } = settings;
+  exportKeyFetches(metrics, hostname, remote.keyFetches);
   const authorizers: Authorizer[] = [];
   let allowsEveryone = false;
   const authentication = buildAuthentication({
@@ -269,6 +274,7 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
     close,
     followSigned: (listener) => followSigned(storage, listener),
     useIssuers: remote.useIssuers,
+    loadsOf: reloadMetrics(metrics, { hostname, clock }),
     useAuthorizers,
   };
 }

@@ -79,6 +79,8 @@ export interface ApiServerSettings {
   readonly authorizationModes: ReturnType<typeof authorizationModes>;
   /** Reads --authorization-config again; absent without that flag. Errors: UsageError. */
   readonly rereadAuthorization?: () => ReturnType<typeof authorizationModes>;
+  /** Returns the present text of the file that a flag names. Errors: UsageError. */
+  readonly configText: (flag: 'authentication-config' | 'authorization-config') => string;
   readonly runtimeConfig: RuntimeConfig;
   readonly allowPrivileged: boolean;
   readonly admission: PluginFlags & { readonly settings: AdmissionSettings };
@@ -171,6 +173,7 @@ function readSettings(settings: Settings): ApiServerSettings {
     storePrefix: storePrefix(settings.get('etcd-prefix')),
     hasOwnMember: takesBothHalves(settings.mode),
     overrides: storeOverrides(settings),
+    configText: (flag) => readText(settings.get(flag), flag),
     rereadStoreTls: () => storeTls(settings),
     ...encryptionSettings(settings),
     ...auditOptions(settings),

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { ConfigurationError } from '../../apiserver/admission/configuration/error.ts';
 import type {
   ManifestFile,
+  ManifestPlugin,
   PluginConfigurations,
   StaticManifests,
 } from '../../apiserver/admission/configuration/settings.ts';
@@ -20,11 +21,14 @@ export function readStaticManifests(
     throw new ConfigurationError(
       'staticManifestsDir requires the ManifestBasedAdmissionControlConfig feature gate to be enabled',
     );
-  const readFiles = (): readonly ManifestFile[] =>
-    manifestDirectories.flatMap(([plugin, directory]) =>
-      manifestPaths(directory).map((path) => ({ plugin, path, text: readText(path, 'staticManifestsDir') })),
-    );
-  return { objects: parseStaticManifests(readFiles()), readFiles };
+  const readFiles = (wanted: ManifestPlugin): readonly ManifestFile[] =>
+    manifestDirectories
+      .filter(([plugin]) => plugin === wanted)
+      .flatMap(([plugin, directory]) =>
+        manifestPaths(directory).map((path) => ({ plugin, path, text: readText(path, 'staticManifestsDir') })),
+      );
+  const plugins = manifestDirectories.map(([plugin]) => plugin);
+  return { objects: parseStaticManifests(plugins.flatMap(readFiles)), plugins, readFiles };
 }
 
 function manifestPaths(directory: string): readonly string[] {

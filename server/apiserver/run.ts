@@ -1,5 +1,4 @@
 import { hostname } from 'node:os';
-import { parseStaticManifests } from '../../apiserver/admission/configuration/static-manifests.ts';
 import type { AuditSettings } from '../../apiserver/audit/audit-log.ts';
 import { type ApiServer, type ApiServerOptions, startApiServer } from '../../apiserver/server.ts';
 import type { Random } from '../../base/random.ts';
@@ -12,14 +11,14 @@ import { writeKubeconfig } from '../../kube-client/kubeconfig-writer.ts';
 import type { Pki } from '../../pki/store.ts';
 import type { ForkSettings } from '../../workloads/nodes/fork.ts';
 import { openPastArchive } from '../archive/past.ts';
-import { Parts, type Stop } from '../parts.ts';
+import { Parts } from '../parts.ts';
 import type { Logger } from '../process/log.ts';
 import { machineClock } from '../process/machine.ts';
-import { reread } from '../process/reread.ts';
 import { openAudit } from './audit.ts';
 import { compareCredentials, credentialsOf } from './compare-credentials.ts';
-import { type ClusterKeys, type Credentials, keysIn, loadCredentials } from './credentials.ts';
+import { type ClusterKeys, keysIn, loadCredentials } from './credentials.ts';
 import { followEncryption } from './encryption.ts';
+import { followFiles } from './follow-files.ts';
 import { hostEmbedded, hostInOwnProcess, type Supervision } from './hosting.ts';
 import { connectOtherStores } from './other-stores.ts';
 import { presenceOf } from './presence.ts';
@@ -126,6 +125,7 @@ export function plainOptions(settings: ApiServerSettings, options: RunOptions) {
     silentServers: options.silentServers,
     readinessHeaders: options.readinessHeaders,
     identity: `${hostname()}-${process.pid}`,
+    hostname: hostname(),
     storePrefix: settings.storePrefix,
     bindAddress: settings.bindAddress,
     port: settings.port,
@@ -151,40 +151,6 @@ export function plainOptions(settings: ApiServerSettings, options: RunOptions) {
     kubelets: settings.kubelets,
     tuning: settings.tuning,
   } satisfies Partial<ApiServerOptions>;
-}
-
-/** Applies changes of the files with certificates, authorizers and issuers to a running server. */
-function followFiles(
-  server: ApiServer,
-  {
-    settings,
-    credentials,
-    logger,
-  }: { readonly settings: ApiServerSettings; readonly credentials: Credentials; readonly logger: Logger },
-): Stop {
-  const follow = <T>(read: (() => T) | undefined, use: (changed: T) => void, what: string): Stop | undefined =>
-    read && reread(read, use, { logger, what });
-  const { manifests } = settings.admission.settings;
-  const stops = [
-    manifests &&
-      follow(
-        manifests.readFiles,
-        (files) => {
-          manifests.objects = parseStaticManifests(files);
-        },
-        'the static admission manifests',
-      ),
-    follow(credentials.readTls, (tls) => server.useTls(tls), 'serving certificate and client CA'),
-    follow(settings.rereadAuthorization, server.useAuthorizers, 'the authorizers'),
-    follow(
-      settings.authentication.rereadIssuers,
-      (jwt) => void server.useIssuers(jwt),
-      'the issuers of --authentication-config',
-    ),
-  ];
-  return () => {
-    for (const stop of stops) stop?.();
-  };
 }
 
 async function announce(settings: ApiServerSettings, pki: Pki, server: ApiServer, logger: Logger): Promise<void> {

@@ -2,7 +2,7 @@ import { messageOf } from '../../base/error-message.ts';
 import type { Logger } from './log.ts';
 
 /** The interval at which files are polled. */
-const EVERY_MS = 5_000;
+const EVERY_MS = 2_000;
 
 /**
  * Reads files periodically, and passes on their contents when they have changed; invalid contents change nothing and
@@ -11,7 +11,7 @@ const EVERY_MS = 5_000;
 export function reread<T>(
   read: () => T,
   use: (value: T) => void,
-  to: { readonly logger: Logger; readonly what: string },
+  to: { readonly logger: Logger; readonly what: string; readonly onFailure?: () => void },
 ): () => void {
   let seen = textOf(read);
   const look = (): void => {
@@ -22,6 +22,7 @@ export function reread<T>(
       use(read());
       to.logger.info({}, `${to.what} have been reloaded`);
     } catch (error) {
+      to.onFailure?.();
       const reason = messageOf(error);
       to.logger.warn({ error: reason }, `${to.what} have changed and cannot be used; the old ones remain in use`);
     }

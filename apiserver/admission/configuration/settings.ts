@@ -52,7 +52,9 @@ export type StaticObjects = Readonly<Record<string, readonly KubeObject[]>>;
 export interface StaticManifests {
   /** Replaced when the files have changed and are valid. */
   objects: StaticObjects;
-  readonly readFiles: () => readonly ManifestFile[];
+  /** The plugins that have a directory. */
+  readonly plugins: readonly ManifestPlugin[];
+  readonly readFiles: (plugin: ManifestPlugin) => readonly ManifestFile[];
 }
 
 /** The settings in `--admission-control-config-file`, by plugin; checked. */

@@ -53,6 +53,16 @@ export function parseStaticManifests(files: readonly ManifestFile[]): StaticObje
   return objects;
 }
 
+/** Returns `objects` with those of one plugin replaced. Errors: ConfigurationError. */
+export function replaceStaticManifests(
+  objects: StaticObjects,
+  plugin: ManifestPlugin,
+  files: readonly ManifestFile[],
+): StaticObjects {
+  const emptied = Object.fromEntries(KINDS[plugin].map(({ plural }) => [plural, []]));
+  return { ...objects, ...emptied, ...parseStaticManifests(files) };
+}
+
 function manifestsOf({ plugin, path, text }: ManifestFile): readonly Manifest[] {
   try {
     return [...parseYamlDocuments(text)].flatMap(itemsOf).map((value) => decode(value, KINDS[plugin], path));

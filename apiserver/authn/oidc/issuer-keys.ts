@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type CryptoKey, importJWK, type JWK } from 'jose';
 import { isArray, isObject, type Json, textAt } from '../../scheme/json.ts';
@@ -15,8 +16,17 @@ export interface IssuerOptions {
   readonly onError: (what: string, error: unknown) => void;
 }
 
+/** The outcome of fetching an issuer's keys so far. */
+export interface KeyFetches {
+  readonly url: string;
+  /** The hash of the document with the keys in use. */
+  sha256?: string;
+  readonly lastMs: { success?: number; failure?: number };
+}
+
 /** An issuer's keys, fetched from the URL in its discovery document and refetched when they change. */
 export class IssuerKeys {
+  readonly fetches: KeyFetches;
   readonly #options: IssuerOptions;
   readonly #discovered: Promise<void>;
   #keySetUrl: string | undefined;
@@ -27,6 +37,7 @@ export class IssuerKeys {
   /** Starts discovering the issuer, which may start later than this server. */
   constructor(options: IssuerOptions) {
     this.#options = options;
+    this.fetches = { url: options.url, lastMs: {} };
     this.#discovered = this.#discover();
   }
 
@@ -59,7 +70,7 @@ export class IssuerKeys {
     const address = discoveryUrl || `${url.replace(/\/$/, '')}/.well-known/openid-configuration`;
     while (!signal.aborted) {
       try {
-        const document = await this.#document(address);
+        const { document } = await this.#document(address);
         const issuer = textAt(document, 'issuer');
         if (issuer !== url)
           throw new Error(
@@ -82,12 +93,17 @@ export class IssuerKeys {
       return this.#reading ?? Promise.resolve();
     const url = this.#keySetUrl;
     this.#reading ??= this.#document(url)
-      .then((set) => {
+      .then(({ document: set, text }) => {
         const keys = isObject(set) ? (set['keys'] ?? []) : undefined;
         if (!isArray(keys)) throw new Error('oidc: failed to decode keys');
         this.#keys = keys.filter(isObject) as unknown as readonly JWK[];
+        this.fetches.sha256 = hash('sha256', text);
+        this.fetches.lastMs.success = Date.now();
       })
-      .catch((error: unknown) => this.#options.onError(`the keys of ${this.#options.url} cannot be read`, error))
+      .catch((error: unknown) => {
+        this.fetches.lastMs.failure = Date.now();
+        this.#options.onError(`the keys of ${this.#options.url} cannot be read`, error);
+      })
       .finally(() => {
         this.#readAtMs = performance.now();
         this.#reading = undefined;
@@ -95,11 +111,11 @@ export class IssuerKeys {
     return this.#reading;
   }
 
-  async #document(url: string): Promise<Json> {
+  async #document(url: string): Promise<{ readonly document: Json; readonly text: string }> {
     const { ca, signal } = this.#options;
     const text = await getText(url, { ca, signal });
     try {
-      return JSON.parse(text) as Json;
+      return { document: JSON.parse(text) as Json, text };
     } catch {
       throw new Error(`Get ${JSON.stringify(withoutCredentials(url))}: the answer is not JSON`);
     }

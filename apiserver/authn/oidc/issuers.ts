@@ -1,5 +1,6 @@
 import type { AuthenticationResult, Authenticator } from '../authenticator.ts';
 import type { AuthenticationConfiguration } from './config.ts';
+import type { KeyFetches } from './issuer-keys.ts';
 import { issuerOf, OidcAuthenticator, type OidcOptions } from './oidc-authenticator.ts';
 
 /** The issuers whose tokens are accepted. They can be replaced while the server runs. */
@@ -13,6 +14,10 @@ export class Issuers implements Authenticator {
   constructor(jwt: AuthenticationConfiguration['jwt'], options: OidcOptions) {
     this.#options = options;
     this.#current = this.#start(jwt);
+  }
+
+  get keyFetches(): readonly KeyFetches[] {
+    return this.#current.issuers.map(({ keys }) => keys.fetches);
   }
 
   /** Passes a token only to its own issuer's authenticator. */
