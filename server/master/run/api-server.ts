@@ -10,6 +10,7 @@ import type { ChildExit } from '../../process/supervisor.ts';
 import type { ReconcilerStatus } from '../reconciler/reconciler.ts';
 import { ROLLOUT_LIMITS } from '../rollout/limits.ts';
 import type { LocalSettings } from '../settings/local.ts';
+import { repairFiles } from '../start/file-check.ts';
 import type { ServerReadiness } from '../state/cluster.ts';
 import { deriveApiServerSettings } from '../state/derived-settings.ts';
 import { digestOf, readAuthorities } from '../state/keys/authorities.ts';
@@ -27,7 +28,7 @@ interface Dependencies {
   readonly log: LogOptions;
   readonly preloaded: PreloadedApiServer;
   /** The files of the settings hold the keys of the Secrets, so they are repaired before each process reads them. */
-  readonly local: Pick<LocalSettings, 'repairFiles' | 'digestEncryption'>;
+  readonly local: LocalSettings;
 }
 
 /** Starts and restarts a master's API server, and knows its state. */
@@ -41,6 +42,7 @@ export class MasterApiServer implements OwnApiServer {
   /** The state of the reconcilers in its process. */
   reconcilers: readonly ReconcilerStatus[] = [];
   readonly #master: Master;
+  readonly #local: LocalSettings;
   readonly #child: ApiServerChild;
   readonly #events = new EventEmitter<{ listening: []; ready: []; healthy: []; rejected: [Error]; down: [Error] }>();
   /** The port of the first process, which later ones keep even with --secure-port 0. */
@@ -56,7 +58,7 @@ export class MasterApiServer implements OwnApiServer {
 
   constructor(master: Master, { member, log, preloaded, local }: Dependencies) {
     const { machine } = master;
-    this.#master = master;
+    [this.#master, this.#local] = [master, local];
     this.digest = digestOf(readAuthorities(machine));
     this.ready = once(this.#events, 'ready');
     this.#child = preloaded.supervise({
@@ -103,6 +105,8 @@ export class MasterApiServer implements OwnApiServer {
       const late = () => new Error(`the API server is not ready after ${timeoutMs / 1000} s: ${this.#problem}`);
       return this.#waitFor(event, 'down').finally(clock.after(timeoutMs, () => this.#events.emit('down', late())));
     };
+    // The reconciler `files` cannot run during a rollout's step. It reports damage that remains.
+    await repairFiles(this.#master, this.#local).catch(() => undefined);
     // From here on, a failure is this caller's to handle, even if `start` is still waiting.
     this.#events.removeAllListeners('rejected');
     this.#before = this.readiness;
