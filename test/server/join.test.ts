@@ -287,6 +287,18 @@ describe('adding the member', () => {
     assert.deepEqual(await joinKeys(), []);
   });
 
+  it('a join ends if its learner is removed and does not hear of it', { timeout: 60_000 }, async () => {
+    const start = async () => {
+      const list = await kv.memberList({ linearizable: true });
+      for (const { ID, isLearner } of list.members) if (isLearner) await kv.memberRemove({ ID });
+      return { kv, ended: new Promise<never>(() => undefined), close: async () => undefined };
+    };
+    const joiner = { cluster: kv, clock: nodeClock, connect, names: ['third'], peerUrl: 'http://127.0.0.1:1', start };
+    const joining = joinStore({ ...joiner, mayVote: false, record: async () => undefined, say: () => undefined });
+    await assert.rejects(joining, /was removed, or out of contact/);
+    for (const { lease } of await joinKeys()) await kv.leaseRevoke({ ID: lease });
+  });
+
   it('a join that crashes after each step in turn completes, and the member can be removed', async () => {
     for (const step of ['txn', 'name', 'memberAdd', 'promoting', 'memberPromote'])
       await assert.rejects(joinSecond(step), /crashed/, step);

@@ -150,7 +150,7 @@ async function assertVotersRespond(joiner: Joiner, members: readonly Member[]): 
  * A member has caught up when it has applied its own name, which follows every entry that was committed before it
  * started.
  */
-async function waitUntilCaughtUp({ clock, peerUrl, say }: Joiner, member: StartedMember): Promise<void> {
+async function waitUntilCaughtUp({ cluster, clock, peerUrl, say }: Joiner, member: StartedMember): Promise<void> {
   const advice = `the other masters must be able to reach ${peerUrl}`;
   const stopHints = every(clock, MASTER_LIMITS.reachMs, () => say(`still catching up; ${advice}`));
   const ended = member.ended.then(({ reason }) => reason);
@@ -160,6 +160,10 @@ async function waitUntilCaughtUp({ clock, peerUrl, say }: Joiner, member: Starte
       if (list?.members.some(({ name, peerURLs }) => name !== '' && peerURLs.includes(peerUrl))) return;
       const reason = await Promise.race([ended, sleep(clock, MASTER_LIMITS.retryMs)]);
       if (reason !== undefined) throw createFailure(`cannot join: ${reason}`);
+      // A learner that has not caught up may never hear of its removal.
+      const now = await cluster.memberList({ linearizable: true }, CALL).catch(() => undefined);
+      if (now?.members.every(({ peerURLs }) => !peerURLs.includes(peerUrl)))
+        throw createFailure('cannot join: this master was removed, or out of contact for too long; start it again');
     }
     throw createFailure(`cannot join: this master did not catch up in time; ${advice}`);
   } finally {
