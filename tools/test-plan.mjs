@@ -34,7 +34,6 @@ export const LONG = [
   'kubeadm/hardened',
   'mutations',
   'offline-package',
-  'real-life',
   'soak',
 ].map((name) => `conformance/${name}.test.js`);
 /** The conformance files that need both cores of a small machine, or judge clients' progress during faults. */

@@ -5,7 +5,7 @@ import { sleep } from '../../io/timers.ts';
 import { hasStore } from '../../server/master/state/directory.ts';
 import { revokeAdmin } from './credentials.ts';
 import type { Box } from './lab.ts';
-import type { Life } from './life.ts';
+import { type Life, recordOf } from './life.ts';
 import { reinstall, START_MS } from './membership.ts';
 
 /** Waits until the status shows that the archive has all promises so far, and reports whether it does. */
@@ -26,7 +26,8 @@ export async function awaitArchive(life: Life): Promise<boolean> {
 async function loseCluster(life: Life): Promise<Life['writes']> {
   life.lab.note('! all masters are switched off');
   life.epoch++;
-  for (const box of life.wanted) box.history.isReplaced = true;
+  // One that is still joining may continue with the successor.
+  for (const box of life.wanted) box.history.isReplaced ||= hasStore(box.paths) && recordOf(box)?.state !== 'joining';
   await Promise.all([...life.wanted].map((box) => box.powerOff()));
   await sleep(life.lab.clock, 100);
   const { withdrawn, retentions } = life.archived.promises;
@@ -127,7 +128,7 @@ export async function resume(
   for (const on of originals) {
     const first = await run(['cluster resume'], { on });
     const { code, message } = first.code === undefined ? await life.run(['cluster resume'], { on }) : first;
-    if (code !== 0) lab.fail(`${on.name} cannot be resumed: ${message}`);
+    if (code !== 0 && !on.history.isDamaged) lab.fail(`${on.name} cannot be resumed: ${message}`);
   }
   if (!(await startSuccessor(life, originals))) failToStart(life, originals);
   keepUpTo(life, writes, Number.POSITIVE_INFINITY);

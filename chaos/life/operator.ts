@@ -103,7 +103,9 @@ export async function repair(life: Life): Promise<Status | undefined> {
     if (status?.problems.some(({ kind }) => kind === 'part-restarting' || kind === 'backup-failing'))
       await lab.skip(STATUS_LIMITS.recentExitSeconds * 1000);
     for (const key of seen.keys()) if (!advice.some((each) => each.key === key)) seen.delete(key);
-    for (const { key, box, text, actions } of advice) {
+    // A slow remedy must not keep the others from being tried.
+    const attemptsOf = ({ key }: Advised): number => seen.get(key)?.attempts ?? 0;
+    for (const { key, box, text, actions } of advice.toSorted((a, b) => attemptsOf(a) - attemptsOf(b))) {
       const known = seen.get(key) ?? { atMs: lab.clock.nowMs() + PATIENCE_MS.first, attempts: 0 };
       seen.set(key, known);
       if (lab.clock.nowMs() < known.atMs || actions.length === 0) continue;

@@ -61,7 +61,8 @@ function createLab(site: Site): Lab {
         site.archiveFaults.failed = prng.pick([0.1, 1]);
       },
       'let another store accept only the CAs of': (box) => {
-        site.otherStoreCa = observer.servers.get(box)?.authorities['store-ca.crt'];
+        const server = observer.servers.get(box);
+        if (server?.run.isOver === false) site.otherStoreCa = server.authorities['store-ca.crt'];
       },
       // Certificates are renewed after 329 days, and expire after 365.
       'let months pass for all and': () => {
