@@ -8,6 +8,7 @@ import { kubeconfig } from '../../kube-client/kubeconfig-writer.ts';
 import { createCa, issueClient } from '../../pki/certificate.ts';
 import { nodeHost } from '../../server/host/node.ts';
 import { readCertificateFile } from '../../server/master/revocation/certificate-file.ts';
+import { describeSpared } from '../../server/master/revocation/commands.ts';
 import { MasterGuard } from '../../server/master/revocation/guard.ts';
 import { machineAt } from '../../server/master/state/directory.ts';
 import {
@@ -101,4 +102,10 @@ test('a revocation reaches the file although the report cannot be written', asyn
   for (const { reconcile } of guard.reconcilers(quiet)) await reconcile().catch(quiet);
   assert.equal(put.mock.callCount(), 1);
   assert.match(await readFile(join(pki, REVOKED_FILE), 'utf8'), /alice/);
+});
+
+test('a revocation until a time warns if the user keeps a certificate', () => {
+  const known = ['alice', 'bob'].map((user) => ({ ...issued(user, NOW_MS), isRevoked: false }));
+  const count = (untilMs: number) => describeSpared(known, [{ user: 'alice', untilMs, expiresMs: NOW_MS }]).length;
+  assert.deepEqual([NOW_MS - 1, NOW_MS].map(count), [1, 0]);
 });

@@ -17,6 +17,7 @@ import { decodeKeyValue, EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../pr
 import { nodeHost } from '../../server/host/node.ts';
 import { combine } from '../../server/master/recovery/evidence.ts';
 import { findSettings } from '../../server/master/recovery/settings.ts';
+import { changeSettings, readSettled } from '../../server/master/settings/change.ts';
 import { initialSettings, trySettings } from '../../server/master/settings/convert.ts';
 import { SettingsFollower } from '../../server/master/settings/follower.ts';
 import { problemsOf } from '../../server/master/settings/report.ts';
@@ -90,7 +91,7 @@ async function startMaster(t: TestContext, current: ClusterSettings) {
   };
   const get = async (key: string): Promise<string> =>
     (await kv.range({ ...EMPTY_RANGE_REQUEST, key })).kvs.map((row) => utf8Text(decodeKeyValue(row).value)).join();
-  return { kv, machine, hooks, served, upgrade, put, get };
+  return { io, kv, machine, hooks, served, upgrade, put, get };
 }
 
 async function readSettingsStatus(kv: KvClient) {
@@ -223,4 +224,37 @@ test('restored data gets the release that wrote it, whatever the keys and the fl
   }
   const later = { machine, given: Settings.of('master'), read: () => {} };
   await assert.rejects(trySettings(settingsOf('1.99' as Release), later), /the cluster serves Kubernetes 1\.99, but/);
+});
+
+test('a command that another overtakes repeats its checks, and announces only the change that it stores', async (t) => {
+  const { io } = await startMaster(t, settingsOf('1.36'));
+  const lines: string[] = [];
+  const rivals: string[] = [];
+  const overtake = async (): Promise<void> => {
+    for (const name of rivals.splice(0)) await changeSettings(io, { [name]: '7' });
+  };
+  const slow = { ...io, say: (line: string) => lines.push(line), askServers: () => overtake().then(io.askServers) };
+  const names = ['audit-log-maxage', 'audit-log-maxsize', 'audit-log-maxbackup'] as const;
+  rivals.push(names[0]);
+  await changeSettings(slow, { [names[1]]: '7' }, { validate: overtake });
+  rivals.push(names[2]);
+  assert.equal((await changeRelease(slow, '1.37', { isDryRun: false })).outcome, 'changed');
+  const { values } = (await readSettled(io)).current;
+  assert.deepEqual(
+    names.map((name) => values[name]),
+    ['7', '7', '7'],
+  );
+  assert.equal(lines.filter((line) => line.includes('interrupt')).length, 2);
+});
+
+test('a command does not report the revert of the next change as its own', async (t) => {
+  const { io, hooks } = await startMaster(t, settingsOf('1.36'));
+  let restarts = 0;
+  hooks.onRestart = async () => assert.notEqual(++restarts, 2);
+  const after = (_delayMs: number, fire: () => void): (() => void) => {
+    void assert.rejects(changeSettings(io, { 'audit-log-maxsize': '7' }), /reverted/).finally(fire);
+    return () => {};
+  };
+  await changeSettings({ ...io, clock: { ...io.clock, after } }, { 'audit-log-maxage': '7' });
+  assert.equal(restarts, 3);
 });

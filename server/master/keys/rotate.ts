@@ -55,7 +55,11 @@ async function rotate(machine: MasterMachine, io: RolloutIo, options: RotateOpti
   let state = await readCluster(io.kv);
   const { stage = TRUSTED, isComplete = false } = state.rotation ?? {};
   if (isFinal && stage === TRUSTED)
-    throw createFailure('there is nothing to finish; first run keelson certs rotate --ca');
+    throw createFailure(
+      state.rotation === undefined
+        ? 'there is nothing to finish; first run keelson certs rotate --ca'
+        : 'the rotation is only at step 1 of 3; first run keelson certs rotate --ca, which continues it',
+    );
   if (
     options.keyType !== undefined &&
     state.rotation !== undefined &&

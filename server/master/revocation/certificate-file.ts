@@ -24,7 +24,7 @@ export function readCertificateFile(path: string, cas: string, files: FileReader
   if (own === undefined && unreadable.length > 0) throw unreadable[0];
   if (own === undefined)
     throw new UsageError(
-      `found no client certificate of this cluster's CA in ${path}; it may have a token, or be redacted. Nothing was revoked`,
+      `found no client certificate of this cluster's CA in ${path}; it may have a token, be redacted, or be of a replaced CA. Nothing was revoked`,
     );
   if (more.length === 0) return own;
   const listed = [own, ...more].map(({ serial, user }) => `${serial} of ${JSON.stringify(user)}`);

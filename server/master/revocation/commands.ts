@@ -101,12 +101,22 @@ export async function revoke(machine: MasterMachine, target: Target, say: (line:
   for (const { serial, user } of certificates) say(`revoked ${serial} of ${JSON.stringify(user)}`);
   for (const { user, untilMs } of ofUsers)
     say(`revoked all certificates that ${JSON.stringify(user)} was issued until ${new Date(untilMs).toISOString()}`);
+  for (const line of describeSpared(known, revocations)) say(line);
   await withRolloutIo(machine, { what: UNCONFIRMED, say: () => undefined, timeoutMs: LIMITS.confirmMs }, untilEnforced);
   say('All masters enforce this.');
   if (readIntactCopy(machine)?.settings?.values['backup-url'] === undefined) return;
   // In an incident, the next step may be to stop the masters and restore an earlier time.
   say('waiting for the next upload to the archive');
   await sleep(clock, LIMITS.archiveMs);
+}
+
+/** Returns a warning for each user who is revoked until a time, but has newer certificates. */
+export function describeSpared(known: readonly ListedClient[], revocations: readonly Revocation[]): readonly string[] {
+  const covers = indexRevocations(revocations);
+  const spared = new Set(known.filter((one) => !one.isRevoked && !covers(one)).map(({ user }) => user));
+  return revocations
+    .filter((one) => 'untilMs' in one && spared.has(one.user))
+    .map(({ user }) => `warning: ${JSON.stringify(user)} keeps newer certificates; see keelson certs list --clients`);
 }
 
 interface Context {

@@ -106,6 +106,18 @@ export async function storeTarget(
   return commit(kv, writes, { when: [...targets].map((target) => target.unchangedIn(state.records)) });
 }
 
+/**
+ * Repeats a command from its checks while it returns undefined, which means that another write came before its target.
+ * Errors: ExitError; those of `attempt`.
+ */
+export async function retryRollout<T>(attempt: () => Promise<T | undefined>): Promise<T> {
+  for (let count = 0; count < ROLLOUT_LIMITS.attempts; count++) {
+    const result = await attempt();
+    if (result !== undefined) return result;
+  }
+  throw createFailure('other commands keep changing the cluster; try again');
+}
+
 interface Wait {
   /** Returns what the command is waiting for, or undefined when the wait is over. It may end the wait with an error. */
   findAwaited(state: ClusterState): string | undefined | Promise<string | undefined>;

@@ -5,7 +5,14 @@ import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { AlarmAction, AlarmType } from '../../../proto/gen/etcd.ts';
 import { CALL } from '../../host/limits.ts';
 import { pollUntil } from '../../host/wait.ts';
-import { awaitCluster, checkRollout, describeAwaited, type RolloutIo, storeTarget } from '../rollout/command.ts';
+import {
+  awaitCluster,
+  checkRollout,
+  describeAwaited,
+  type RolloutIo,
+  retryRollout,
+  storeTarget,
+} from '../rollout/command.ts';
 import { ROLLOUTS } from '../rollout/kinds.ts';
 import { ROLLOUT_LIMITS } from '../rollout/limits.ts';
 import { type ClusterState, readCluster } from '../state/cluster.ts';
@@ -20,7 +27,7 @@ import {
 } from '../state/settings/record.ts';
 import { addKey, areKeysSettled, PROVIDER_CONFIG, SECRETS_ENCRYPTION } from '../state/settings/secret-keys.ts';
 import { guardsData, outlastsFlags } from '../state/settings/topics.ts';
-import { applyChanges, type Changes, type ClusterSettings, REMOVED } from '../state/settings/values.ts';
+import { applyChanges, type Changes, type ClusterSettings, differingNames, REMOVED } from '../state/settings/values.ts';
 import { findHarm } from './harm.ts';
 import { findUnreadableSecret } from './stored-secrets.ts';
 
@@ -46,6 +53,14 @@ const NOT_AGREED = 'the masters have not agreed on their settings yet; see keels
  * ExitError, also if the masters have reverted the change; StoreError.
  */
 export async function changeSettings(io: RolloutIo, changes: Changes, options: ChangeOptions = {}): Promise<void> {
+  await retryRollout(() => tryChange(io, changes, options));
+}
+
+async function tryChange(
+  io: RolloutIo,
+  changes: Changes,
+  options: ChangeOptions,
+): Promise<ClusterSettings | undefined> {
   const { state, current } = await prepare(io);
   const names = Object.keys(changes);
   const next = {
@@ -64,14 +79,17 @@ export async function changeSettings(io: RolloutIo, changes: Changes, options: C
     throw new UsageError(`${PROVIDER_CONFIG}: ${lost} would be unreadable; rewrite the objects first`);
   for (const name of names) checkOverrides(io, { state, current }, { name, value: next.values[name] });
   if (SECRETS_ENCRYPTION in changes) await assertCanRewrite(io);
-  if (options.isDryRun)
-    return io.say(`would apply ${names.join(', ')} on ${state.masters.map(({ name }) => name).join(', ')}`);
-  io.say(UNATTENDED);
-  await propose(io, { state, current }, next);
+  if (!options.isDryRun) return propose(io, { state, current }, { next });
+  io.say(`would apply ${names.join(', ')} on ${state.masters.map(({ name }) => name).join(', ')}`);
+  return current;
 }
 
 /** Replaces the key of --secrets-encryption, and resolves with its name when all Secrets are rewritten. Errors: as above. */
 export async function rotateSecretKey(io: RolloutIo): Promise<string> {
+  return (await retryRollout(() => tryNewKey(io))).keys.writing;
+}
+
+async function tryNewKey(io: RolloutIo): Promise<ClusterSettings | undefined> {
   const { state, current } = await prepare(io);
   if (PROVIDER_CONFIG in current.values)
     throw new UsageError(
@@ -80,8 +98,7 @@ export async function rotateSecretKey(io: RolloutIo): Promise<string> {
   if (current.values[SECRETS_ENCRYPTION] !== 'true')
     throw new UsageError(`Secrets are not encrypted; run keelson config set ${SECRETS_ENCRYPTION}=true`);
   await assertCanRewrite(io);
-  io.say(UNATTENDED);
-  return (await propose(io, { state, current }, { ...current, keys: addKey(current.keys) })).keys.writing;
+  return propose(io, { state, current }, { next: { ...current, keys: addKey(current.keys) } });
 }
 
 /** A rewrite that cannot finish would hold up every later change. */
@@ -144,15 +161,18 @@ function checkOverrides(
   io.say(`warning: ${problem}`);
 }
 
-/** Resolves when every master runs with `next`. Errors: ExitError, also if they have reverted it; StoreError. */
+/**
+ * Stores `next`, prints the `notice`, and resolves when every master runs with it. Returns undefined if another write
+ * came first. Errors: ExitError, also if the masters have reverted it; StoreError.
+ */
 export async function propose(
   io: RolloutIo,
   { state, current }: Settled,
-  next: ClusterSettings,
-): Promise<ClusterSettings> {
+  { next, notice = UNATTENDED }: { readonly next: ClusterSettings; readonly notice?: string },
+): Promise<ClusterSettings | undefined> {
   const change = { ...next, version: nextVersion(state.settings) };
-  if (!(await storeVersions(io.kv, state, { current, change, sealKey: io.sealKey() })))
-    throw createFailure('the settings were changed at the same time; run this command again');
+  if (!(await storeVersions(io.kv, state, { current, change, sealKey: io.sealKey() }))) return undefined;
+  io.say(notice);
   const revertedIn = ({ settings: { record } }: ClusterState): string | undefined =>
     (record?.reverted?.version ?? 0) >= change.version ? record?.reverted?.reason : undefined;
   const end = await waitUntil(
@@ -161,9 +181,17 @@ export async function propose(
       (revertedIn(now) !== undefined || areKeysSettled(settings)) && areOthersDown(io, now),
   );
   const reason = revertedIn(end.state);
-  if (reason !== undefined) throw createFailure(`the change was reverted: ${reason}`);
+  // The record names only the latest revert, which may be that of a command that waited for this one.
+  const isOwn = end.state.settings.record?.reverted?.version === change.version;
+  if (reason !== undefined && (isOwn || !hasChange(end.current, { from: current, to: next })))
+    throw createFailure(`the change was reverted: ${reason}`);
   return end.current;
 }
+
+const hasChange = (settings: ClusterSettings, { from, to }: Record<'from' | 'to', ClusterSettings>): boolean =>
+  areKeysSettled(settings) &&
+  settings.keys.all.length >= to.keys.all.length &&
+  differingNames(from.values, to.values).every((name) => isDeepStrictEqual(settings.values[name], to.values[name]));
 
 /** Waits until the masters that respond have the current version. Errors: ExitError. */
 export const waitForCopies = (io: RolloutIo): Promise<Settled> =>

@@ -3,7 +3,7 @@
 import type { Release } from '../../../../apiserver/scheme/releases.ts';
 import { createFailure } from '../../../../config/usage-error.ts';
 import { pollUntil } from '../../../host/wait.ts';
-import { awaitTurn } from '../../rollout/command.ts';
+import { awaitTurn, retryRollout } from '../../rollout/command.ts';
 import { findConflict } from '../../rollout/kinds.ts';
 import { ROLLOUT_LIMITS } from '../../rollout/limits.ts';
 import { nextVersion } from '../../state/settings/record.ts';
@@ -32,10 +32,13 @@ export interface UpgradeOptions {
  * Changes the release, or finishes an interrupted change to it. Errors: UsageError; ExitError, also if the masters have
  * reverted the change; StoreError.
  */
-export async function changeRelease(io: UpgradeIo, to: Release, options: UpgradeOptions): Promise<Upgrade> {
-  const { isDryRun } = options;
+export const changeRelease = (io: UpgradeIo, to: Release, options: UpgradeOptions): Promise<Upgrade> =>
+  retryRollout(() => tryRelease(io, to, options));
+
+async function tryRelease(io: UpgradeIo, to: Release, { isDryRun }: UpgradeOptions): Promise<Upgrade | undefined> {
   if (!isDryRun) await awaitTurn(io, 'upgrade');
   const settled = await readSettled(io);
+  if (!isDryRun && findConflict(settled.state, 'upgrade') !== undefined) return undefined;
   const { values, formerRelease } = settled.current;
   const served = requireRelease(values);
   if (served === to && findConflict(settled.state, 'upgrade') === undefined) {
@@ -52,27 +55,27 @@ export async function changeRelease(io: UpgradeIo, to: Release, options: Upgrade
   const findings = await checkUpgrade(io, settled, to);
   const isBlocked = blockersOf(findings).length > 0;
   if (isBlocked || isDryRun) return { from: served, to, outcome: isBlocked ? 'blocked' : 'possible', findings };
-  await switchMasters(io, settled, { to });
+  if ((await switchMasters(io, settled, { to })) === undefined) return undefined;
   const result = await finishUpgrade(io, { from: served, to });
   return { ...result, findings: [...findings.filter(({ type }) => type === 'caller'), ...result.findings] };
 }
 
 type Step = Pick<Upgrade, 'from' | 'to'>;
 
-async function switchMasters(
+function switchMasters(
   io: UpgradeIo,
   settled: Settled,
   { to, isReturning }: Pick<Step, 'to'> & Pick<ClusterSettings, 'isReturning'>,
-): Promise<void> {
+): Promise<ClusterSettings | undefined> {
   const { current } = settled;
-  io.say(`changing to Kubernetes ${to}, one master at a time; they continue even if you interrupt the command`);
+  const notice = `changing to Kubernetes ${to}, one master at a time; they continue even if you interrupt the command`;
   const next = {
     ...current,
     values: withRelease(current.values, to),
     formerRelease: releaseIn(current.values),
     isReturning,
   };
-  await propose(io, settled, next);
+  return propose(io, settled, { next, notice });
 }
 
 /**
@@ -83,7 +86,9 @@ export async function finishUpgrade(io: UpgradeIo, step: Step): Promise<Upgrade>
   const findings = await settleUpgrade(io, step);
   if (blockersOf(findings).length === 0) return { ...step, outcome: 'changed', findings };
   io.say(`objects that need Kubernetes ${step.from} were written meanwhile`);
-  await switchMasters(io, await requireServed(io, step.to), { to: step.from, isReturning: true });
+  await retryRollout(async () =>
+    switchMasters(io, await requireServed(io, step.to), { to: step.from, isReturning: true }),
+  );
   const others = await settleUpgrade(io, { from: step.to, to: step.from });
   return { ...step, outcome: 'returned', findings: [...findings, ...others] };
 }
