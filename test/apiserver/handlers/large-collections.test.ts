@@ -16,12 +16,12 @@ const COUNT = 1_500;
 const WIDGETS = '/apis/test.io/v1/widgets';
 
 interface Widget {
-  readonly metadata: { readonly namespace: string; readonly name: string; readonly labels: Record<string, string> };
+  readonly metadata: { readonly namespace: string; readonly name: string; readonly labels?: Record<string, string> };
   readonly spec: { readonly color: string };
 }
 
 const pathOf = ({ metadata }: Widget): string => `${metadata.namespace}/${metadata.name}`;
-const summary = (widget: Widget): string => `${pathOf(widget)} ${widget.spec.color} ${widget.metadata.labels['team']}`;
+const summary = (widget: Widget): string => `${pathOf(widget)} ${widget.spec.color} ${widget.metadata.labels?.['team']}`;
 
 /** Queries, and the objects that each selects. */
 const SELECTIONS: readonly (readonly [string, (widget: Widget) => boolean])[] = [
@@ -29,12 +29,12 @@ const SELECTIONS: readonly (readonly [string, (widget: Widget) => boolean])[] = 
   [`${WIDGETS}?fieldSelector=spec.color=red`, ({ spec }) => spec.color === 'red'],
   [`${WIDGETS}?fieldSelector=spec.color!=red`, ({ spec }) => spec.color !== 'red'],
   [`${WIDGETS}?fieldSelector=metadata.name=w7`, ({ metadata }) => metadata.name === 'w7'],
-  [`${WIDGETS}?labelSelector=team=a`, ({ metadata }) => metadata.labels['team'] === 'a'],
-  [`${WIDGETS}?labelSelector=team=`, ({ metadata }) => metadata.labels['team'] === ''],
-  [`${WIDGETS}?labelSelector=!team`, ({ metadata }) => metadata.labels['team'] === undefined],
+  [`${WIDGETS}?labelSelector=team=a`, ({ metadata }) => metadata.labels?.['team'] === 'a'],
+  [`${WIDGETS}?labelSelector=team=`, ({ metadata }) => metadata.labels?.['team'] === ''],
+  [`${WIDGETS}?labelSelector=!team`, ({ metadata }) => metadata.labels?.['team'] === undefined],
   [
     '/apis/test.io/v1/namespaces/one/widgets?labelSelector=team=b&fieldSelector=spec.color=blue',
-    ({ metadata, spec }) => metadata.namespace === 'one' && metadata.labels['team'] === 'b' && spec.color === 'blue',
+    ({ metadata, spec }) => metadata.namespace === 'one' && metadata.labels?.['team'] === 'b' && spec.color === 'blue',
   ],
   ['/apis/test.io/v1/namespaces/one/widgets?', ({ metadata }) => metadata.namespace === 'one'],
 ];
