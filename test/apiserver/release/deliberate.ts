@@ -27,7 +27,6 @@ export const DELIBERATE: readonly (readonly [line: RegExp, reason: string])[] = 
     /^\w+ gate (?:(?:Custom)?CPUCFSQuotaPeriod|RuntimeClassInImageCriA(?:PI|pi)) \([^;]*$/,
     "a checkout's list has the names of these gates' Go constants",
   ],
-  [/^differs controller device-taint-eviction \(on\)/, 'it runs only with DeviceTaintRules, from 1.37'],
   [/^lacks controller \S+ \(off\)$/, 'Kubernetes does not run it by default'],
   [
     anyOf('lacks controller ', 'cloud-node-lifecycle node-route service-lb'),

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { featuresOf } from '../../../apiserver/scheme/features.ts';
+import type { Release } from '../../../apiserver/scheme/releases.ts';
 import { type Answer, startWholeServer, type WholeServer } from '../../apiserver/kit/server.ts';
 import { eventually } from '../../kit/process.ts';
 
@@ -11,12 +12,13 @@ const DRIVER = 'gpu.example.com';
 const WAIT = { timeoutMs: 30_000, everyMs: 10 };
 const TAINT = { key: 'broken', effect: 'NoExecute' };
 
-describe('a NoExecute taint of a device', { timeout: 120_000, concurrency: true }, () => {
+/** Starts a server for the enclosing suite, and returns functions that use it. */
+function useServer(release: Release) {
   let server: WholeServer;
   before(async () => {
     server = await startWholeServer({
       controllers: ['device-taint-eviction'],
-      tuning: { features: featuresOf('1.37') },
+      tuning: { features: featuresOf(release) },
     });
   });
   after(() => server.close());
@@ -60,6 +62,31 @@ describe('a NoExecute taint of a device', { timeout: 120_000, concurrency: true 
       },
       WAIT,
     );
+  const publish = (generation: number, name: string): Promise<unknown> =>
+    send('POST', `${API}/resourceslices`, {
+      metadata: { name },
+      spec: {
+        driver: DRIVER,
+        nodeName: 'n',
+        pool: { name: 'c', generation, resourceSliceCount: 1 },
+        devices: [{ name, taints: [TAINT] }],
+      },
+    });
+  return { send, run, isDeleted, untilDeleted, addRule, reportOf, publish };
+}
+
+describe('a release without DeviceTaintRules', { timeout: 120_000 }, () => {
+  const { run, untilDeleted, publish } = useServer('1.36');
+
+  it('evicts for a NoExecute taint in a ResourceSlice', async () => {
+    await run('c', 'tainted');
+    await publish(1, 'tainted');
+    await untilDeleted('tainted');
+  });
+});
+
+describe('a NoExecute taint of a device', { timeout: 120_000, concurrency: true }, () => {
+  const { send, run, isDeleted, untilDeleted, addRule, reportOf, publish } = useServer('1.37');
 
   it('in a rule evicts the Pods whose tolerations have ended, and the rule counts them', async () => {
     await run('a', 'intolerant');
@@ -96,16 +123,6 @@ describe('a NoExecute taint of a device', { timeout: 120_000, concurrency: true 
   });
 
   it("in a ResourceSlice evicts only while the slice is of the pool's newest generation", async () => {
-    const publish = (generation: number, name: string): Promise<unknown> =>
-      send('POST', `${API}/resourceslices`, {
-        metadata: { name },
-        spec: {
-          driver: DRIVER,
-          nodeName: 'n',
-          pool: { name: 'c', generation, resourceSliceCount: 1 },
-          devices: [{ name, taints: [TAINT] }],
-        },
-      });
     await run('c', 'newest');
     await publish(2, 'newest');
     await publish(1, 'outdated');

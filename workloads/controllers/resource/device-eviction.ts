@@ -6,7 +6,8 @@ import { type ResourceSlice, resourceSlice } from '../../../apiserver/api/resour
 import { forEachBounded } from '../../../apiserver/controller-api/calls.ts';
 import type { Change, Informers } from '../../../apiserver/controller-api/informer.ts';
 import { type ControllerRecord, defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
-import { changesOf, each, type Key, keyOf } from '../../../apiserver/controller-api/watches.ts';
+import { changesOf, each, ifServed, type Key, keyOf } from '../../../apiserver/controller-api/watches.ts';
+import { isAvailable } from '../../../apiserver/scheme/features.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { evictPod } from '../core/pod-control.ts';
 import { type DeviceId, selectsDevice } from './device-taints.ts';
@@ -19,7 +20,7 @@ export type EvictionCounts = Map<string | undefined, number>;
 
 /**
  * Deletes the Pods of a claim that does not tolerate the NoExecute taints of its devices, whether a ResourceSlice or a
- * DeviceTaintRule has them. It runs only where the rules are served. Source: pkg/controller/devicetainteviction.
+ * DeviceTaintRule has them. Source: pkg/controller/devicetainteviction.
  */
 export const deviceEvictionController = (counts: EvictionCounts): ControllerRecord =>
   defineController({
@@ -27,12 +28,14 @@ export const deviceEvictionController = (counts: EvictionCounts): ControllerReco
     component: DEVICE_EVICTION,
     watches: [
       each(resourceClaim),
-      changesOf(deviceTaintRule, (rule, caches, { now, before }) => {
-        if (now?.metadata.uid !== rule.metadata.uid) counts.delete(rule.metadata.uid);
-        const isNews =
-          now?.metadata.uid !== before?.metadata.uid || now?.metadata.generation !== before?.metadata.generation;
-        return isNews && evicts(rule.spec.taint) ? claimsWith(caches, (id) => selectsDevice(rule, id)) : [];
-      }),
+      ifServed(
+        changesOf(deviceTaintRule, (rule, caches, { now, before }) => {
+          if (now?.metadata.uid !== rule.metadata.uid) counts.delete(rule.metadata.uid);
+          const isNews =
+            now?.metadata.uid !== before?.metadata.uid || now?.metadata.generation !== before?.metadata.generation;
+          return isNews && evicts(rule.spec.taint) ? claimsWith(caches, (id) => selectsDevice(rule, id)) : [];
+        }),
+      ),
       changesOf(resourceSlice, (slice, caches) =>
         caches.of(resourceSlice)?.indexed(byTaintedPool, byPool(slice)).length
           ? claimsWith(caches, (id) => poolOf(id) === byPool(slice))
@@ -45,8 +48,9 @@ export const deviceEvictionController = (counts: EvictionCounts): ControllerReco
     begin: () => counts.clear(),
     async reconcile({ namespace, name }, tools) {
       const claim = tools.get(resourceClaim, namespace, name);
-      if (claim?.status.allocation === undefined) return;
-      const rules = tools.list(deviceTaintRule).filter(({ spec }) => evicts(spec.taint));
+      if (claim?.status.allocation === undefined || !isAvailable(tools.features, { gate: 'DRADeviceTaints' })) return;
+      const hasRules = isAvailable(tools.features, { gate: 'DRADeviceTaintRules' });
+      const rules = hasRules ? tools.list(deviceTaintRule).filter(({ spec }) => evicts(spec.taint)) : [];
       const times = rules.map((rule) => evictionTimeMs(claim, rule));
       const leftMs = times.reduce((a, b) => Math.min(a, b), publishedEvictionMs(tools, claim)) - tools.clock.wallMs();
       if (leftMs > 0) return Number.isFinite(leftMs) ? tools.again(leftMs) : undefined;
