@@ -21,7 +21,8 @@ export function includeObjectOf(query: URLSearchParams): IncludeObject {
   const text = query.get('includeObject') ?? '';
   if (text === '') return 'Metadata';
   if (text === 'None' || text === 'Metadata' || text === 'Object') return text;
-  throw badRequest(`unrecognized includeObject value: ${JSON.stringify(text)}`);
+  const reason = `Invalid value: ${JSON.stringify(text)}: must be 'Metadata', 'Object', 'None', or empty`;
+  throw badRequest(`Unable to convert to Table as requested: includeObject: ${reason}`);
 }
 
 /** Returns the columnDefinitions of a Table. Source: Kubernetes meta/v1 TableColumnDefinition. */
