@@ -13,6 +13,7 @@ import { readManual } from '../doc-steps.ts';
 import { CONTROLLER_MANAGER, SCHEDULER, SKIP } from './kit.ts';
 
 const PAGE = readManual('operating/controllers.md');
+const [OWN_PROFILE = '', SECOND_PROFILE = ''] = PAGE.match(/(?<=```yaml\n)[^`]*/g) ?? [];
 const TABLE = readManual('reference/controllers.md');
 const [DEFAULT, SYSTEM, NODES] = ['/api/v1/namespaces/default', '/api/v1/namespaces/kube-system', '/api/v1/nodes'];
 const LEASES = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases';
@@ -72,10 +73,11 @@ describe("a master with Kubernetes' programs alongside", { skip: SKIP }, () => {
     folder = await temporaryFolder();
     const flags = ['--cluster-cidr=10.244.0.0/16', '--controllers=*,workloads,-job', '--node-monitor-grace-period=1h'];
     master = await Machine.onLoopback(at('master'));
-    await master.start(['server', '--init', ...flags]);
+    await writeFile(at('own.yaml'), OWN_PROFILE);
+    await master.start(['server', '--init', ...flags, `--scheduler-config-file=${at('own.yaml')}`]);
     await writeFile(at('manager.conf'), await keelson('kubeconfig', '--user=system:kube-controller-manager'));
     await writeFile(at('scheduler.conf'), await keelson('kubeconfig', '--user=system:kube-scheduler'));
-    await writeFile(at('scheduler.yaml'), /```yaml\n([^`]*)/.exec(PAGE)?.[1]?.replace(/\bscheduler\.conf/, at) ?? '');
+    await writeFile(at('scheduler.yaml'), SECOND_PROFILE.replace(/\bscheduler\.conf/, at));
   });
   after(async () => {
     await stopPrograms();
