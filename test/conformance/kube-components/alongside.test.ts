@@ -14,7 +14,7 @@ import { CONTROLLER_MANAGER, SCHEDULER, SKIP } from './kit.ts';
 
 const PAGE = readManual('operating/controllers.md');
 const [OWN_PROFILE = '', SECOND_PROFILE = ''] = PAGE.match(/(?<=```yaml\n)[^`]*/g) ?? [];
-const TABLE = readManual('reference/controllers.md');
+const [TABLE = ''] = readManual('reference/controllers.md').split('\n## Devices');
 const [DEFAULT, SYSTEM, NODES] = ['/api/v1/namespaces/default', '/api/v1/namespaces/kube-system', '/api/v1/nodes'];
 const LEASES = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases';
 const podsOf = (label: string): string => `/api/v1/pods?labelSelector=${label}`;
