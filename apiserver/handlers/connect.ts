@@ -10,6 +10,7 @@ import { sendOn, textOf } from './forward.ts';
 import { type ProxyRoute, proxiedReply } from './proxied-page.ts';
 import type { Reply } from './reply.ts';
 import { placeOf, type ResourceCall } from './resource-call.ts';
+import { translate } from './streams/translate.ts';
 import { tunnel } from './tunnel.ts';
 import { writtenReply } from './written.ts';
 
@@ -31,11 +32,8 @@ export async function connect(call: ResourceCall, to: Connect, path: string): Pr
   if (destination === undefined) return { type: 'bytes', status: 204, headers: {}, body: Buffer.alloc(0) };
   if ('text' in destination) return writtenReply(call, destination);
   if (call.deps.isFork) throw badRequest(FORK_TEXT);
-  if (call.wantsUpgrade && to.type === 'stream' && !destination.translatesWebSockets) {
-    // Most servers never get such a request.
-    const { translate } = await import('./streams/translate.ts');
+  if (call.wantsUpgrade && to.type === 'stream' && !destination.translatesWebSockets)
     return translate(call, destination, admitted.query) ?? tunnel(call, destination);
-  }
   if (call.wantsUpgrade && to.type !== 'read') return tunnel(call, destination);
   if (to.type === 'stream') throw badRequest('Upgrade request required');
   if (to.type === 'proxy' && path === '' && (call.method === 'GET' || call.method === 'HEAD')) return toDirectory(call);

@@ -21,7 +21,8 @@ interface Widget {
 }
 
 const pathOf = ({ metadata }: Widget): string => `${metadata.namespace}/${metadata.name}`;
-const summary = (widget: Widget): string => `${pathOf(widget)} ${widget.spec.color} ${widget.metadata.labels?.['team']}`;
+const summary = (widget: Widget): string =>
+  `${pathOf(widget)} ${widget.spec.color} ${widget.metadata.labels?.['team']}`;
 
 /** Queries, and the objects that each selects. */
 const SELECTIONS: readonly (readonly [string, (widget: Widget) => boolean])[] = [
