@@ -1,7 +1,6 @@
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { Received } from '../../../net/http-response.ts';
-import { acceptWebSocket } from '../../../net/websocket.ts';
 import { HANDLER_LIMITS } from '../limits.ts';
 import type { Reply } from '../reply.ts';
 
@@ -17,11 +16,12 @@ export interface Relay {
 }
 
 /** Returns the reply that accepts a WebSocket and connects it to a relay. `server` is closed when either has ended. */
-export function bridge(
+export async function bridge(
   { key, protocol }: { readonly key: string; readonly protocol: string | undefined },
   start: () => Relay,
   server?: Duplex,
-): Reply {
+): Promise<Reply> {
+  const { acceptWebSocket } = await import('../../../net/websocket.ts');
   const open = async (client: Duplex, head: Buffer): Promise<void> => {
     let received = Promise.resolve();
     const webSocket = acceptWebSocket(client, {
