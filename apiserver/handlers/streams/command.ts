@@ -46,7 +46,7 @@ async function* outputOf(
   const open = new Set(OUTPUTS.filter((name) => streams.includes(name)));
   const [first = 'error'] = open;
   let status = Buffer.alloc(0);
-  // An empty message tells the client that the connection is established.
+  // An empty message reports that the connection is established.
   yield Buffer.of(CHANNEL[first]);
   try {
     for await (const { name, data, isLast } of pieces) {
