@@ -16,6 +16,10 @@ export const WORKLOAD_LIMITS = {
   podUnitClaims: 4,
   /** Changes of a Job and its Pods are collected for this long. Its creator can meanwhile update it without a conflict. */
   jobGatherMs: 25,
+  /** A Job that is created suspended gets its first status at this age, because a queue manager often updates it first. */
+  suspendedJobMs: 1_500,
+  /** Failed Pods are collected for this long before they are replaced. Source: pkg/controller/job SyncJobBatchPeriod. */
+  jobFailureBatchMs: 1_000,
   /** The recent failures of all Jobs. A Job whose record is evicted counts only the failed Pods that still exist. */
   jobFailuresBytes: 8 * 1024 * 1024,
   /** Ended Pods that a Job's status lists at once. While it is full, the Job creates no Pods. */

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { DEFAULT_FEATURES } from '../../../apiserver/scheme/features.ts';
 import { jobController } from '../../../workloads/controllers/batch/job.ts';
+import { JobBackoff } from '../../../workloads/controllers/batch/job-backoff.ts';
 import { countEnded, TRACKING } from '../../../workloads/controllers/batch/job-tracking.ts';
 import { type Body, denied, pod, storageCluster } from '../storage/kit.ts';
 
@@ -85,4 +87,58 @@ test("a Job's status lists a bounded number of ended Pods", () => {
   const first = countEnded({ spec: {}, status: {} } as Body, pods, () => false);
   const second = countEnded({ spec: {}, status: first } as Body, pods.slice(500), () => false);
   assert.deepEqual([second.succeeded, second.uncountedTerminatedPods?.succeeded?.length], [500, 200]);
+});
+
+test('a deleted Job reports on its Pods, and neither keeps nor replaces them', async (t) => {
+  const s = await withJob(t, { completions: 3, parallelism: 3, backoffLimit: 0 });
+  await s.change('job', 'j', ({ metadata }) => (metadata.finalizers = ['example.com/keep']));
+  await s.lead();
+  await s.stop();
+  const [first, second = '', third] = s.names();
+  await s.report(first, 'Succeeded');
+  await s.remove('job', 'j');
+  await s.remove('pod', second);
+  await s.lead();
+  await s.advance(60_000);
+  const { active, succeeded, conditions } = (await s.get('job', 'j')).status;
+  assert.deepEqual([s.names(), active, succeeded, conditions], [[first, third], 1, 1, undefined]);
+  assert.ok(s.list('pod').every(({ metadata }) => metadata.finalizers === undefined));
+});
+
+test('failures whose pause is over are replaced in batches, with gaps between them', () => {
+  const [backoff, job]: [JobBackoff, Body] = [new JobBackoff(), { metadata: {}, spec: { backoffLimitPerIndex: 1 } }];
+  const failAt = (ms: number): number => {
+    const failed: Body = {
+      metadata: { uid: `${ms}`, creationTimestamp: '1970-01-01T00:00:01Z' },
+      status: { phase: 'Failed' },
+    };
+    return backoff.observe(job, [failed], ms);
+  };
+  assert.deepEqual([50_000, 50_500, 51_100, 52_000].map(failAt), [51_000, 51_000, 51_000, 53_000]);
+});
+
+test('a new suspended Job gets its status after a pause, and keeps what another writer has added', async () => {
+  const metadata = { generation: 1, creationTimestamp: '1970-01-01T00:00:00Z' };
+  const job = { metadata, spec: { suspend: true, template: pod([]) }, status: {} };
+  const writtenAt = async (ms: number, status: Body): Promise<Body> => {
+    const [draft, none] = [{ status }, () => []];
+    const update = async (_: unknown, __: unknown, change: Body) => change(draft);
+    const reads = { get: () => job, controlledBy: none, orphans: none, clock: { wallMs: () => ms } };
+    const tools: Body = { ...reads, update, again: none, event: none, features: DEFAULT_FEATURES };
+    await jobController().reconcile({ namespace: '', name: '' }, tools);
+    return draft.status.conditions?.[0].type;
+  };
+  assert.equal(await writtenAt(1_000, {}), undefined);
+  assert.equal(await writtenAt(2_000, {}), 'Suspended');
+  assert.equal(await writtenAt(2_000, { conditions: [{ type: 'Other' }] }), 'Other');
+});
+
+test('an index that fails after the outcome is decided is still listed', async (t) => {
+  const s = await withJob(t, { completionMode: 'Indexed', completions: 2, parallelism: 2, backoffLimitPerIndex: 0 });
+  await s.lead();
+  await s.stop();
+  await s.change('job', 'j/status', ({ status }) => (status.conditions = [{ type: 'FailureTarget', status: 'True' }]));
+  await s.report(s.names()[0], 'Failed');
+  await s.lead();
+  assert.equal((await s.get('job', 'j')).status.failedIndexes, '0');
 });

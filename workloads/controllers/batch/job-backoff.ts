@@ -4,6 +4,7 @@ import { BoundedMap } from '../../../base/bounded-map.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { findNamed } from '../../lookups.ts';
 import { podCondition } from '../core/pod-state.ts';
+import { hasIndexLimits } from './job-index-limits.ts';
 import { hasNoIndex } from './job-indexes.ts';
 import { hasFailed, isTracked } from './job-tracking.ts';
 
@@ -12,17 +13,21 @@ const LONGEST_PAUSE_MS = 600_000;
 /** This many failures cause the longest pause. */
 const MOST_FAILURES = Math.ceil(Math.log2(LONGEST_PAUSE_MS / FIRST_PAUSE_MS)) + 1;
 
+interface History {
+  readonly successMs: number;
+  readonly failures: readonly (readonly [uid: string, endMs: number])[];
+  readonly batchEndMs: number;
+}
+
 /**
  * The failures of each Job since its last success. They are kept in memory, because a failed Pod may be deleted at once.
  * A new leader starts from the Pods that still exist. Source: pkg/controller/job/backoff_utils.go.
  */
 export class JobBackoff {
-  readonly #byJob = new BoundedMap<{ successMs: number; failures: [uid: string, endMs: number][] }>(
-    WORKLOAD_LIMITS.jobFailuresBytes,
-  );
+  readonly #byJob = new BoundedMap<History>(WORKLOAD_LIMITS.jobFailuresBytes);
 
   /** Records the Pods that have ended, each once. Returns the time from which the Job may create Pods. */
-  observe(job: Job, pods: readonly Pod[]): number {
+  observe(job: Job, pods: readonly Pod[], nowMs: number): number {
     const { uid = '' } = job.metadata;
     const known = this.#byJob.get(uid);
     const ends = new Map(known?.failures);
@@ -39,8 +44,14 @@ export class JobBackoff {
       .filter(([, ms]) => ms > successMs)
       .sort(([, a], [, b]) => b - a)
       .slice(0, MOST_FAILURES);
-    this.#byJob.set(uid, { successMs, failures });
-    return failures[0] === undefined ? 0 : retryTimeMs(failures.length, failures[0][1]);
+    const { jobFailureBatchMs } = WORKLOAD_LIMITS;
+    let batchEndMs = Math.min(known?.batchEndMs ?? 0, nowMs + jobFailureBatchMs);
+    const isNew = failures.some(([podUid]) => !known?.failures.some(([other]) => other === podUid));
+    // Batches have gaps, so that a stream of failures cannot stop the other indexes.
+    if (isNew && nowMs >= batchEndMs + jobFailureBatchMs) batchEndMs = nowMs + jobFailureBatchMs;
+    this.#byJob.set(uid, { successMs, failures, batchEndMs });
+    const [last] = failures;
+    return Math.max(batchEndMs, last === undefined || hasIndexLimits(job) ? 0 : retryTimeMs(failures.length, last[1]));
   }
 
   forget({ metadata: { uid = '' } }: Job): void {

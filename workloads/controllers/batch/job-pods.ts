@@ -76,7 +76,7 @@ export async function createMissing(
     wanted === Number.POSITIVE_INFINITY ? 0 : pacePods(tools, job.spec, { missing: wanted - taken, pods });
   if (missing <= 0) return 0;
   const nowMs = tools.clock.wallMs();
-  const pauseMs = hasIndexLimits(job) ? 0 : retryAtMs - nowMs;
+  const pauseMs = retryAtMs - nowMs;
   if (pauseMs > 0) {
     tools.again(pauseMs);
     return 0;

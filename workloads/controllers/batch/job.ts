@@ -28,18 +28,26 @@ export function jobController(): ControllerRecord {
     async reconcile({ namespace, name }, tools) {
       const job = tools.get(jobShape, namespace, name);
       if (job === undefined || (job.spec.managedBy ?? MANAGER) !== MANAGER) return;
-      if (isFinished(job) || job.metadata.deletionTimestamp) {
+      if (isFinished(job)) {
         backoff.forget(job);
         return stopTracking(tools, tools.controlledBy(podShape, job));
       }
+      const waitMs = untilFirstStatusMs(job, tools.clock.wallMs());
+      if (waitMs > 0) return tools.again(waitMs);
       const pods = await claim(tools, jobShape, job, {
         shape: podShape,
         selector: job.spec.selector,
         finalizer: TRACKING,
       });
-      return advance(tools, job, { pods, retryAtMs: backoff.observe(job, pods) });
+      return advance(tools, job, { pods, retryAtMs: backoff.observe(job, pods, tools.clock.wallMs()) });
     },
   });
+}
+
+function untilFirstStatusMs({ metadata, spec, status }: Job, nowMs: number): number {
+  if (spec.suspend !== true || metadata.generation !== 1 || status.ready !== undefined) return 0;
+  const ageMs = nowMs - Date.parse(metadata.creationTimestamp ?? '');
+  return ageMs >= 0 ? WORKLOAD_LIMITS.suspendedJobMs - ageMs : 0;
 }
 
 async function advance(
@@ -48,24 +56,32 @@ async function advance(
   { pods, retryAtMs }: { readonly pods: readonly Pod[]; readonly retryAtMs: number },
 ): Promise<void> {
   const nowMs = tools.clock.wallMs();
-  // Once the outcome is decided, no Pod is replaced, no further index fails, and suspension has no effect.
+  // Once the outcome is decided, no Pod is replaced, no deleted Pod fails its index, and suspension has no effect.
   const decided = decidedEnd(job.status)?.last;
-  const replaced = decided === undefined ? awaitingSuccessor(job, pods) : new Map<number, Pod>();
+  // A deleted Job only reports on its Pods. Those that are deleted with it have not failed.
+  const isDeleted = Boolean(job.metadata.deletionTimestamp);
+  const isOpen = decided === undefined && !isDeleted;
+  const replaced = isOpen ? awaitingSuccessor(job, pods) : new Map<number, Pod>();
   const isReplaced = (pod: Pod): boolean => replaced.get(indexOf(pod)) === pod;
-  const isIgnored = (pod: Pod): boolean => verdictOn(job, pod).action === 'Ignore' || hasNoIndex(job, pod);
+  const isIgnored = (pod: Pod): boolean =>
+    verdictOn(job, pod).action === 'Ignore' ||
+    hasNoIndex(job, pod) ||
+    (isDeleted && Boolean(pod.metadata.deletionTimestamp));
   const isFailure = (pod: Pod): boolean =>
     (decided === 'Failed' || hasFailed(job, pod)) && !isIgnored(pod) && !isReplaced(pod);
   const status = countEnded(job, pods, isFailure);
-  if (hasIndexLimits(job) && decided === undefined)
-    status.failedIndexes = addIndexes(job, status.failedIndexes ?? '', newlyFailedIndexes(job, pods));
-  if (decided === undefined && job.spec.suspend !== true) markRunning(tools, job, status);
+  const judged = isOpen ? pods : pods.filter(({ metadata }) => !metadata.deletionTimestamp);
+  if (hasIndexLimits(job))
+    status.failedIndexes = addIndexes(job, status.failedIndexes ?? '', newlyFailedIndexes(job, judged));
+  if (isOpen && job.spec.suspend !== true) markRunning(tools, job, status);
   const uncounted = [...replaced.values()].filter((pod) => !isIgnored(pod)).length;
   const end = endOf(job, { status, pods, uncounted, nowMs });
   if (end !== undefined) addCondition(status, end.target, nowMs);
-  else if (job.spec.suspend === true) markSuspended(tools, job, status);
+  else if (isOpen && job.spec.suspend === true) markSuspended(tools, job, status);
   const active = pods.filter((pod) => isActive(pod) && !hasFailed(job, pod));
-  const isStopped = end !== undefined || job.spec.suspend === true;
-  const surplus = isStopped ? active : surplusOf(job, status, active, nowMs);
+  const isStopped = end !== undefined || job.spec.suspend === true || isDeleted;
+  const unwanted = isStopped ? active : surplusOf(job, status, active, nowMs);
+  const surplus = isDeleted && end === undefined ? [] : unwanted;
   const refusal = await failureOf(removePods(tools, job, { pods: surplus, isCounted: end?.last === 'Failed' }));
   const left = refusal === undefined ? active.filter((pod) => !isAmong(surplus, pod)) : active;
   const { succeeded = [], failed = [] } = status.uncountedTerminatedPods ?? {};
@@ -83,15 +99,11 @@ async function advance(
     succeeded.length + failed.length + replaced.size + left.length + status.terminating === 0 &&
     pods.every((pod) => !isTracked(pod) || hasEnded(pod));
   if (isOver && end !== undefined) finish(status, end, nowMs);
-  if (!same(status, job.status))
-    await unless(
-      tools.update<Job>(jobShape, job, (draft) => void (draft.status = status), { subresource: 'status' }),
-      isNotFound,
-    );
+  if (!(await writeStatus(tools, job, status))) return;
   if (isOver && end !== undefined) recordEnd(tools, job, end);
   const counted = new Set([...succeeded, ...failed]);
   const isFree = (pod: Pod): boolean =>
-    (decided !== undefined && !isBehind) ||
+    (!isOpen && !isBehind) ||
     counted.has(pod.metadata.uid ?? '') ||
     ((hasEnded(pod) || hasFailed(job, pod)) && isIgnored(pod) && !isReplaced(pod));
   await stopTracking(tools, pods.filter(isFree));
@@ -102,6 +114,18 @@ async function advance(
 }
 
 const MANAGER = 'kubernetes.io/job-controller';
+
+/** Returns false if the Job is gone or another writer has changed its status. Either causes another call. */
+async function writeStatus(tools: Tools, job: Job, status: JobStatus): Promise<boolean> {
+  if (same(status, job.status)) return true;
+  let isCurrent = false;
+  const change = (draft: Job): void => {
+    isCurrent = same(draft.status, job.status);
+    if (isCurrent) draft.status = status;
+  };
+  const written = await unless(tools.update<Job>(jobShape, job, change, { subresource: 'status' }), isNotFound);
+  return written !== undefined && isCurrent;
+}
 
 function finish(status: JobStatus, { target, last }: End, nowMs: number): void {
   addCondition(status, { ...target, type: last }, nowMs);
