@@ -29,7 +29,7 @@ import { ClusterView } from './cluster-view.ts';
 import { configuredConstraints, SPREAD_OWNERS } from './default-constraints.ts';
 import { CLAIM_ELSEWHERE, type ClaimedDevices, claimedDevices, needsPreparation, TIMED_OUT } from './devices/claims.ts';
 import { providersOf } from './devices/extended.ts';
-import { discardClaims, releaseDevices, reserveDevices, staleClaimsOf } from './devices/reservation.ts';
+import { discardClaims, hasReservation, releaseDevices, reserveDevices, staleClaimsOf } from './devices/reservation.ts';
 import { Effort, isTooDemanding } from './effort.ts';
 import { filterNodes, type PodRequirements, requirementsOf } from './filters.ts';
 import { Holds } from './holds.ts';
@@ -114,7 +114,12 @@ export function schedulerController(
       if (hasDevices !== usesDevices(pod, tools)) return tools.again(0);
       volumes = claimedVolumes(pod, tools, assumed);
     }
-    if (typeof volumes === 'string') return wait(volumes);
+    if (typeof volumes === 'string') {
+      await wait(volumes);
+      const idle = hasDevices ? claimedDevices(pod, tools) : '';
+      if (typeof idle !== 'string' && hasReservation(idle, pod)) await releaseDevices(tools, idle, pod);
+      return;
+    }
     const constraints = defaultConstraints && configuredConstraints(pod, defaultConstraints, tools);
     if (!hasDevices) return choose(pod, tools, { labelsOf, volumes, constraints });
     const stale = staleClaimsOf(pod, tools);
@@ -124,7 +129,7 @@ export function schedulerController(
     }
     const devices = claimedDevices(pod, tools);
     if (typeof devices === 'string') return wait(devices);
-    if (devices.wait && devices.wait.leftMs <= 0 && devices.claims.some((claim) => isReservedFor(claim, pod))) {
+    if (devices.wait && devices.wait.leftMs <= 0 && hasReservation(devices, pod)) {
       queue.park(pod);
       holds.release(pod);
       await reportPreBind(tools, pod, { plugin: 'DynamicResources', why: devices.wait.failure });
@@ -140,6 +145,12 @@ export function schedulerController(
     const held = holds.take(pod);
     // A provisioner that fails on a node removes the selection, and then all nodes are considered again.
     const kept = volumes.delayed.every(({ isUnderWay }) => isUnderWay) ? held : undefined;
+    if (held !== kept && devices && hasReservation(devices, pod)) {
+      queue.wakeSoon({ isFreed: true });
+      await nominate(tools, pod, undefined);
+      await releaseDevices(tools, devices, pod);
+      return tools.again(WORKLOAD_LIMITS.waitingPodsMs);
+    }
     // A volume counts for its driver only once it is bound, and by then the Pod can go nowhere else.
     const checkDrivers = (one: NodeInfo) => (one.name === kept?.nodeName ? undefined : volumes.checkDrivers?.(one));
     const requirements = requirementsOf(view, pod, kept ? { ...needs, volumes: { ...volumes, checkDrivers } } : needs);
@@ -153,8 +164,7 @@ export function schedulerController(
       queue.park(pod);
       await refuse(tools, view, { requirements, refusals });
       const has = (reason: string): boolean => [...refusals.values()].some(({ reasons }) => reasons.includes(reason));
-      if (devices && (has(CLAIM_ELSEWHERE) || devices.claims.some((claim) => isReservedFor(claim, pod))))
-        await releaseDevices(tools, devices, pod);
+      if (devices && (has(CLAIM_ELSEWHERE) || hasReservation(devices, pod))) await releaseDevices(tools, devices, pod);
       if (has(TIMED_OUT)) tools.again(WORKLOAD_LIMITS.deviceRetryMs);
       return;
     }
@@ -164,8 +174,12 @@ export function schedulerController(
     return bind(tools, { view, queue }, { requirements, nodeInfo });
   }
 
-  async function awaitVolumes(tools: Tools, { pod, volumes }: PodRequirements, spot: Spot): Promise<void> {
-    const start = (): Promise<void> => bindOn(tools, volumes.delayed, { node: spot.node, assumed });
+  async function awaitVolumes(tools: Tools, { pod, volumes, devices }: PodRequirements, spot: Spot): Promise<void> {
+    const start = async (): Promise<void> => {
+      await bindOn(tools, volumes.delayed, { node: spot.node, assumed });
+      // The volume may tie the Pod to this node, so no other Pod may take its devices meanwhile.
+      if (devices) await reserveDevices(tools, devices, { pod, node: spot.node, isBinding: false });
+    };
     await hold(tools, pod, { ...spot, plugin: 'VolumeBinding', start });
     const leftMs = spot.sinceMs + WORKLOAD_LIMITS.provisioningMs - clock.nowMs();
     if (leftMs > 0) return tools.again(leftMs);
@@ -177,7 +191,7 @@ export function schedulerController(
     { pod, devices }: { readonly pod: Pod; readonly devices: ClaimedDevices },
     spot: Spot,
   ): Promise<void> {
-    const start = (): Promise<void> => reserveDevices(tools, devices, { pod, node: spot.node });
+    const start = (): Promise<void> => reserveDevices(tools, devices, { pod, node: spot.node, isBinding: false });
     await hold(tools, pod, { ...spot, plugin: 'DynamicResources', start });
     tools.again(devices.wait?.leftMs ?? WORKLOAD_LIMITS.deviceBindingMs);
     if (devices.wait && devices.claims.every((claim) => isReservedFor(claim, pod))) return;
@@ -302,7 +316,8 @@ async function bind(
   // Count the capacity as used now, before the binding is stored.
   view.place(pod, nodeName);
   try {
-    if (devices !== undefined && node !== undefined) await reserveDevices(tools, devices, { pod, node });
+    if (devices !== undefined && node !== undefined)
+      await reserveDevices(tools, devices, { pod, node, isBinding: true });
     await tools.bind(pod, nodeName);
   } catch (error) {
     view.release(pod);

@@ -6,7 +6,7 @@ import {
 } from '../../../workloads/controllers/resource/resource-claims.ts';
 import { shareOf } from '../../../workloads/scheduler/devices/capacity.ts';
 import { schedulerController } from '../../../workloads/scheduler/scheduler.ts';
-import { type Body, pod, storageCluster } from '../storage/kit.ts';
+import { type Body, claim, pod, storageCluster, volume } from '../storage/kit.ts';
 
 const [GPU, driver] = ['example.com/gpu', 'gpu.example.com'];
 const SLOW = { bindingConditions: ['Attached'], bindingFailureConditions: ['Broken'] };
@@ -171,4 +171,28 @@ test('an allocated claim is reserved for a Pod that was created with its node', 
   await s.claim('shared');
   await s.run('late', spec);
   assert.equal((await s.get('resourceClaim', 'shared')).status.reservedFor.length, 3);
+});
+
+test('a Pod keeps its device while its volume is provisioned, and frees it if the claim is lost', async (t) => {
+  const s = await withDevices(t, [{ name: 'a' }]);
+  const containers = [asking('main', 1)];
+  const reservations = () => s.list('resourceClaim').flatMap(({ status }) => status.reservedFor?.[0].name ?? []);
+  const ask = () => s.create('pvc', 'data', claim({ storageClassName: 'late' }));
+  await s.create('class', 'late', { provisioner: 'disks.example.com', volumeBindingMode: 'WaitForFirstConsumer' });
+  await ask();
+  await s.create('pod', 'first', pod(['data'], { containers }));
+  await s.remove('pvc', 'data');
+  assert.deepEqual(reservations(), []);
+  await ask();
+  const before = s.list('resourceClaim')[0].metadata.uid;
+  await s.change('pvc', 'data', ({ metadata }) => (metadata.annotations = {}));
+  assert.notEqual(s.list('resourceClaim')[0].metadata.uid, before, 'a failed provisioning starts the choice again');
+  assert.deepEqual([await s.run('second', { containers }), reservations()], [undefined, ['first']]);
+  await s.create('pv', 'disk', volume());
+  await s.change('pvc', 'data', ({ metadata, spec }) => {
+    metadata.annotations['pv.kubernetes.io/bind-completed'] = 'yes';
+    spec.volumeName = 'disk';
+  });
+  assert.equal(await s.nodeOf('first'), 'n');
+  assert.ok((await s.get('pod', 'first')).status.extendedResourceClaimStatus);
 });

@@ -19,7 +19,7 @@ import {
   isReservedFor,
   removeConsumers,
 } from '../../controllers/resource/pod-claims.ts';
-import { type ClaimedDevices, needsPreparation } from './claims.ts';
+import type { ClaimedDevices } from './claims.ts';
 import { extendedClaimsOf } from './extended.ts';
 import { type Choice, covers } from './search.ts';
 
@@ -27,7 +27,7 @@ import { type Choice, covers } from './search.ts';
 export async function reserveDevices(
   tools: Tools,
   devices: ClaimedDevices,
-  { pod, node }: { readonly pod: Pod; readonly node: Node },
+  { pod, node, isBinding }: { readonly pod: Pod; readonly node: Node; readonly isBinding: boolean },
 ): Promise<void> {
   const { claims, on } = devices;
   const plan = on(node);
@@ -42,7 +42,7 @@ export async function reserveDevices(
     : await tools.create<ResourceClaim>(resourceClaim, structuredClone(claim));
   if (stored !== claim) await reserveClaim(tools, stored, { pod, node, own: choicesOf(claim) });
   // This field cannot be cleared, so it is set only when the binding follows.
-  if (needsPreparation(devices, node)) return;
+  if (!isBinding) return;
   const record = ({ status }: Pod): void => {
     status.extendedResourceClaimStatus = { resourceClaimName: stored.metadata.name ?? '', requestMappings };
   };
@@ -76,6 +76,10 @@ async function reserveClaim(
   };
   await tools.update(resourceClaim, claim, reserve, { subresource: 'status' });
 }
+
+/** Reports whether an earlier attempt has reserved one of the claims for the Pod. */
+export const hasReservation = ({ claims }: ClaimedDevices, pod: Pod): boolean =>
+  claims.some((claim) => isReservedFor(claim, pod));
 
 /** Withdraws the reservations of a Pod that fits no node, so that its claims can be allocated elsewhere. */
 export async function releaseDevices(tools: Tools, { claims }: ClaimedDevices, pod: Pod): Promise<void> {
