@@ -28,6 +28,10 @@ export const WORKLOAD_LIMITS = {
   takenNameMs: 5_000,
   /** Claims that are created for one Pod per call, so that other Pods get their turn. */
   claimBurst: 500,
+  /** A pending claim repeats its event at this interval, because events expire. */
+  pendingClaimMs: 600_000,
+  /** The Pods that such an event names. */
+  reportedPods: 10,
   /** A Pod reports an error when its volumes take this long. Source: bindTimeoutSeconds of kube-scheduler. */
   provisioningMs: 600_000,
   /** VolumeAttachments of one node that are written concurrently. */

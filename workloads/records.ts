@@ -70,7 +70,7 @@ const RECORDS: Readonly<Record<WorkloadController, CreateRecords>> = {
   'certificatesigningrequest-cleaner': () => cleaningController,
   'certificatesigningrequest-signing': ({ credentials: { signingCa } }, { signingMs }) =>
     signingCa === undefined ? undefined : signingController(signingCa, signingMs),
-  cronjob: () => cronJobController,
+  cronjob: () => cronJobController(),
   daemonset: () => daemonSetController(),
   deployment: () => deploymentController,
   'device-taint-eviction': () => {

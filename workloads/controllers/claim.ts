@@ -2,6 +2,7 @@ import { selects } from '../../apiserver/api/meta/label-selector.ts';
 import { forEachBounded, isNotFound, unless } from '../../apiserver/controller-api/calls.ts';
 import type { Stored } from '../../apiserver/controller-api/informer.ts';
 import type { Tools } from '../../apiserver/controller-api/record.ts';
+import { conflict } from '../../apiserver/errors.ts';
 import type { LabelSelector, OwnerReference } from '../../apiserver/scheme/meta-v1.ts';
 import type { Shape } from '../../apiserver/scheme/shapes.ts';
 import { WORKLOAD_LIMITS } from '../limits.ts';
@@ -64,8 +65,10 @@ export async function claim<O extends Stored, D extends Stored>(
     .filter((object) => matches(object) && !object.metadata.deletionTimestamp && mayChangeOwner(object));
   if (orphans.length === 0) return claimed;
   // The cache may not show yet that the owner is being deleted, in which case adopted objects would be deleted with it.
+  // The call must end here, or it would replace the objects that the deletion has orphaned.
   const live = await tools.live(ownerShape, namespace, name);
-  if (live === undefined || live.metadata.uid !== uid || live.metadata.deletionTimestamp) return claimed;
+  if (live === undefined || live.metadata.uid !== uid || live.metadata.deletionTimestamp)
+    throw conflict({ group: '', resource: ownerShape.name }, name, 'it has just been deleted');
   await forEachBounded(orphans, WORKLOAD_LIMITS.podConcurrency, async (orphan) => {
     const adopted = await unless(
       tools.update<D>(shape, orphan, (draft) => adopt(draft, controllerReference(ownerShape, owner), wanted.finalizer)),

@@ -3,6 +3,7 @@ import { type TestContext, test } from 'node:test';
 import { DEFAULT_FEATURES } from '../../../apiserver/scheme/features.ts';
 import { jobController } from '../../../workloads/controllers/batch/job.ts';
 import { JobBackoff } from '../../../workloads/controllers/batch/job-backoff.ts';
+import { isEnough } from '../../../workloads/controllers/batch/job-policies.ts';
 import { countEnded, TRACKING } from '../../../workloads/controllers/batch/job-tracking.ts';
 import { type Body, denied, pod, storageCluster } from '../storage/kit.ts';
 
@@ -141,4 +142,22 @@ test('an index that fails after the outcome is decided is still listed', async (
   await s.report(s.names()[0], 'Failed');
   await s.lead();
   assert.equal((await s.get('job', 'j')).status.failedIndexes, '0');
+});
+
+test('a success policy with an empty list of indexes is never met', () => {
+  assert.equal(isEnough({ spec: { successPolicy: { rules: [{ succeededIndexes: '' }] } } } as Body, '1'), undefined);
+});
+
+test('an index that succeeded before a scale-down counts its failures when it runs again', async (t) => {
+  const s = await withJob(t, { completionMode: 'Indexed', completions: 2, parallelism: 2, backoffLimitPerIndex: 1 });
+  const end = (phase: string) =>
+    s.report(s.list('pod').findLast(({ status }) => status.phase === 'Pending').metadata.name, phase);
+  await s.lead();
+  await end('Succeeded');
+  for (const n of [1, 2])
+    await s.change('job', 'j', ({ spec }) => Object.assign(spec, { completions: n, parallelism: n }));
+  await end('Failed');
+  await s.advance(60_000);
+  await end('Failed');
+  assert.equal((await s.get('job', 'j')).status.failedIndexes, '1');
 });

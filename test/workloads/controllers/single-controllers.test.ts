@@ -4,8 +4,13 @@ import { type TestContext, test } from 'node:test';
 import { deployment } from '../../../apiserver/api/apps/deployment.ts';
 import { daemonSetController } from '../../../workloads/controllers/apps/daemon-set.ts';
 import { deploymentController } from '../../../workloads/controllers/apps/deployment.ts';
+import { untilDeadlineMs } from '../../../workloads/controllers/apps/deployment-status.ts';
 import { statefulSetController } from '../../../workloads/controllers/apps/stateful-set.ts';
+import { propose } from '../../../workloads/controllers/autoscaling/propose.ts';
 import { cronJobController } from '../../../workloads/controllers/batch/cron-job.ts';
+import { latestTime, scheduleOf } from '../../../workloads/controllers/batch/schedule.ts';
+import { claimBindingController } from '../../../workloads/controllers/storage/binding.ts';
+import { volumeStateController } from '../../../workloads/controllers/storage/volume-state.ts';
 import { schedulerController } from '../../../workloads/scheduler/scheduler.ts';
 import { type Body, claim, denied, node, pod, type Storage, storageCluster, volume } from '../storage/kit.ts';
 
@@ -166,7 +171,7 @@ test('a daemon Pod that cannot be deleted does not keep other nodes from getting
 const jobTemplate = { spec: { template: pod([], { restartPolicy: 'Never' }) } };
 
 test('a CronJob deletes its oldest Jobs although it cannot create the next one', async (t) => {
-  const s = storageCluster(t, () => [denied(cronJobController, 'create')]);
+  const s = storageCluster(t, () => [denied(cronJobController(), 'create')]);
   await s.create('cronJob', 'c', { spec: { schedule: '* * * * *', jobTemplate } });
   const conditions = ['FailureTarget', 'Failed'].map((type) => ({ type, status: 'True' }));
   for (const name of ['c-1', 'c-2']) {
@@ -179,7 +184,7 @@ test('a CronJob deletes its oldest Jobs although it cannot create the next one',
 });
 
 test('the interval of @every does not begin again with a new leader', async (t) => {
-  const s = storageCluster(t, () => [cronJobController]);
+  const s = storageCluster(t, () => [cronJobController()]);
   await s.create('cronJob', 'c', { spec: { schedule: '@every 1h', jobTemplate } });
   await s.advance(50 * 60_000);
   await s.lead();
@@ -196,4 +201,129 @@ test('the scheduler takes a claim as bound by its annotation, and names a missin
   assert.match((await s.get('pod', 'p')).status.conditions[0].message, /persistentvolume "disk" not found/);
   await s.create('pv', 'disk', volume());
   assert.equal((await s.get('pod', 'p')).spec.nodeName, 'a');
+});
+
+test('an edited schedule starts no Job before its next time', async (t) => {
+  const s = storageCluster(t, () => [cronJobController()]);
+  await s.create('cronJob', 'c', { spec: { schedule: '@every 9h', jobTemplate } });
+  await s.lead();
+  await s.advance(90 * 60_000);
+  await s.change('cronJob', 'c', ({ spec }) => (spec.schedule = '@every 1h'));
+  assert.equal(s.list('job').length, 0);
+  await s.advance(40 * 60_000);
+  assert.equal(s.list('job').length, 1);
+});
+
+test('@every keeps its phase after any number of missed times', () => {
+  assert.equal(latestTime(scheduleOf('@every 10s'), 3_000, 9_000_000), 8_993_000);
+});
+
+test('a stored schedule that validation would reject gets a warning', async () => {
+  for (const [spec, expected] of [
+    [{ schedule: '@daily', timeZone: 'Mars/Olympus' }, 'UnknownTimeZone'],
+    [{ schedule: 'often' }, 'UnparseableSchedule'],
+    [{ schedule: 'TZ=UTC @daily' }, 'UnsupportedSchedule'],
+  ]) {
+    const reasons: string[] = [];
+    const tools: Body = {
+      get: () => ({ metadata: {}, spec, status: {} }),
+      controlledBy: () => [],
+      again: () => undefined,
+      clock: { wallMs: () => 0 },
+      event: (_: unknown, { reason }: Body) => reasons.push(reason),
+    };
+    await cronJobController().reconcile({ namespace: '', name: '' }, tools);
+    assert.deepEqual(reasons, [expected]);
+  }
+});
+
+test('a CronJob reports a Job that it cannot replace', async (t) => {
+  const s = storageCluster(t, () => [denied(cronJobController(), 'remove')]);
+  await s.create('cronJob', 'c', { spec: { schedule: '@every 1h', concurrencyPolicy: 'Replace', jobTemplate } });
+  for (let i = 0; i < 2; i++)
+    await s
+      .stop()
+      .then(() => s.advance(70 * 60_000))
+      .then(s.lead);
+  assert.deepEqual([s.list('job').length, s.events.at(-1)], [1, 'c FailedDelete']);
+});
+
+test('an owner whose deletion is not in the cache yet does not replace its orphans', async (t) => {
+  const record = daemonSetController();
+  const live = async (): Promise<undefined> => undefined;
+  const s = storageCluster(t, () => [
+    { ...record, reconcile: (key, tools) => record.reconcile(key, Object.assign(tools, { live })) },
+  ]);
+  await s.create('daemonSet', 'web', workload());
+  await s.create('node', 'a', node());
+  await s.create('pod', 'orphan', { metadata: { labels }, ...pod([], { nodeName: 'a' }) });
+  await s.lead();
+  assert.deepEqual(names(s.list('pod')), ['orphan']);
+});
+
+test('a DaemonSet merges equal revisions, and keeps their Pods', async (t) => {
+  const s = storageCluster(t, () => [daemonSetController()]);
+  const hashed = (hash: string) => ({ labels: { ...labels, 'controller-revision-hash': hash } });
+  await s.create('daemonSet', 'web', workload());
+  await s.create('node', 'a', node());
+  const data = { spec: { template: { ...(await s.get('daemonSet', 'web')).spec.template, $patch: 'replace' } } };
+  for (const revision of [1, 2])
+    await s.create('revision', `r${revision}`, { metadata: hashed(`${revision}`), revision, data });
+  await s.create('pod', 'kept', { metadata: hashed('1'), ...pod([], { nodeName: 'a' }) });
+  await s.lead();
+  assert.deepEqual(names([...s.list('revision'), ...s.list('pod')]), ['r2', 'kept']);
+  assert.equal((await s.get('daemonSet', 'web')).status.updatedNumberScheduled, 1);
+});
+
+test('another unit for the same amount starts no rollout', async (t) => {
+  const { s } = await withDeployment(t, {});
+  for (const memory of ['1Ki', '1024'])
+    await s.change(
+      'deployment',
+      'web',
+      ({ spec }) => (spec.template.spec.containers[0].resources = { limits: { memory } }),
+    );
+  assert.equal(s.list('replicaSet').length, 2);
+});
+
+test('a Deployment that loses a Pod after its rollout does not poll its deadline', () => {
+  const status: Body = { conditions: [{ type: 'Progressing', reason: 'NewReplicaSetAvailable' }] };
+  const one: Body = { metadata: {}, spec: { replicas: 1, progressDeadlineSeconds: 1 }, status };
+  assert.equal(untilDeadlineMs(one, status, 9_000), undefined);
+});
+
+test("a StatefulSet warns that its retention policy ignores another controller's claim", async (t) => {
+  const s = await withSet(t, {
+    persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' },
+    volumeClaimTemplates: [
+      { ...claim(), metadata: { name: 'data', ownerReferences: [{ ...OTHER, controller: true }] } },
+    ],
+  });
+  await s.lead();
+  assert.ok(s.events.includes('web ConflictingController'));
+});
+
+test('an autoscaler reports a target without a selector', async () => {
+  const reasons: unknown[] = [];
+  const record = (...facts: unknown[]) => reasons.push(facts.at(-2));
+  const sync: Body = { autoscaler: { metadata: {} }, condition: record, event: record };
+  await propose(sync, { status: {} } as Body, {} as Body);
+  assert.deepEqual(reasons, ['InvalidSelector', 'SelectorRequired']);
+});
+
+test('a pending claim keeps reporting that its Pod has no node', async (t) => {
+  const s = storageCluster(t, () => [claimBindingController]);
+  await s.create('class', 'late', { provisioner: 'disks.example.com', volumeBindingMode: 'WaitForFirstConsumer' });
+  await s.lead();
+  await s.create('pvc', 'data', claim({ storageClassName: 'late' }));
+  await s.create('pod', 'p', pod(['data'], { schedulingGates: [{ name: 'later' }] }));
+  await s.advance(600_000);
+  assert.deepEqual(s.events, ['data WaitForFirstConsumer', 'data WaitForPodScheduled', 'data WaitForPodScheduled']);
+});
+
+test('a retained volume loses the finalizer of its in-tree plugin', async (t) => {
+  const s = storageCluster(t, () => [volumeStateController]);
+  await s.create('pv', 'disk', volume(undefined, { finalizers: ['kubernetes.io/pv-controller', ...finalizers] }));
+  await s.lead();
+  assert.deepEqual((await s.get('pv', 'disk')).metadata.finalizers, finalizers);
 });

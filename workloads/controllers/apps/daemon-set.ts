@@ -1,4 +1,4 @@
-import { controllerRevision } from '../../../apiserver/api/apps/controller-revision.ts';
+import { type ControllerRevision, controllerRevision } from '../../../apiserver/api/apps/controller-revision.ts';
 import { type DaemonSet, type DaemonSetStatus, daemonSet } from '../../../apiserver/api/apps/daemon-set.ts';
 import { type Node, node as nodeShape } from '../../../apiserver/api/core/node.ts';
 import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
@@ -14,7 +14,7 @@ import { isAvailable, isReady } from '../core/pod-state.ts';
 import { ReplacementBackoff } from './daemon-backoff.ts';
 import { homesOf, planOf, type Scene } from './daemon-plan.ts';
 import { daemonPod, homeOf, isUpdated } from './daemon-pods.ts';
-import { forgetRevisions, REVISION_HASH, revisionsOf } from './revision-history.ts';
+import { forgetRevisions, hasTemplate, REVISION_HASH, revisionsOf } from './revision-history.ts';
 
 /** Runs one Pod on each node that fits. Source: pkg/controller/daemon. */
 export function daemonSetController(): ControllerRecord {
@@ -37,19 +37,38 @@ export function daemonSetController(): ControllerRecord {
       if (set === undefined) return;
       const pods = await claim(tools, daemonSet, set, { shape: podShape, selector: set.spec.selector });
       const revisions = await revisionsOf(tools, daemonSet, set);
-      const hash = revisions.at(-1)?.metadata.labels?.[REVISION_HASH] ?? '';
+      const hash = hashOf(revisions.at(-1));
+      const twins = revisions
+        .slice(0, -1)
+        .filter((one) => !one.metadata.deletionTimestamp && hasTemplate(one, set.spec.template));
+      if (twins.length > 0) return mergeRevisions(tools, twins, { pods, hash });
       const nowMs = tools.clock.wallMs();
       const scene = { set, homes: homesOf(set, tools.list(nodeShape), pods), hash, nowMs };
       const isDeleted = Boolean(set.metadata.deletionTimestamp);
       const failure = isDeleted ? undefined : await failureOf(manage(tools, scene, { pods, backoff }));
       await writeStatus(tools, scene);
       const inUse = new Set([hash, ...pods.map((pod) => pod.metadata.labels?.[REVISION_HASH])]);
-      const idle = revisions.filter(({ metadata }) => !inUse.has(metadata.labels?.[REVISION_HASH]));
+      const idle = revisions.filter((one) => !inUse.has(hashOf(one)));
       await forgetRevisions(tools, set, { idle, counted: revisions.length - 1 });
       wakeWhenAvailable(tools, pods, { minReadySeconds: set.spec.minReadySeconds, nowMs });
       if (failure !== undefined) throw failure;
     },
   });
+}
+
+const hashOf = (revision: ControllerRevision | undefined): string => revision?.metadata.labels?.[REVISION_HASH] ?? '';
+
+/** Moves the Pods of revisions that repeat the current template to `hash`, so that no update replaces them. */
+async function mergeRevisions(
+  tools: Tools,
+  twins: readonly ControllerRevision[],
+  { pods, hash }: { readonly pods: readonly Pod[]; readonly hash: string },
+): Promise<void> {
+  const hashes = new Set<string | undefined>(twins.map(hashOf));
+  const moved = pods.filter(({ metadata }) => hashes.has(metadata.labels?.[REVISION_HASH]));
+  const relabel = ({ metadata }: Pod): void => void (metadata.labels = { ...metadata.labels, [REVISION_HASH]: hash });
+  await forEachBounded(moved, WORKLOAD_LIMITS.podConcurrency, (pod) => tools.update(podShape, pod, relabel));
+  for (const twin of twins) await tools.remove(controllerRevision, twin);
 }
 
 const factsOf = ({ metadata, spec }: Node): string =>

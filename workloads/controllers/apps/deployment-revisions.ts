@@ -5,6 +5,7 @@ import { same } from '../../../apiserver/api/meta/rules.ts';
 import type { New } from '../../../apiserver/controller-api/record.ts';
 import { copyJson } from '../../../apiserver/scheme/defaults.ts';
 import type { Json } from '../../../apiserver/scheme/json.ts';
+import { parseQuantity } from '../../../apiserver/scheme/quantity.ts';
 import { controllerReference } from '../claim.ts';
 import { templateHash } from './template-hash.ts';
 
@@ -61,8 +62,21 @@ export function split(
   { spec }: Deployment,
   sets: readonly ReplicaSet[],
 ): { readonly newest: ReplicaSet | undefined; readonly old: readonly ReplicaSet[] } {
-  const newest = [...sets].sort(byAge).find((set) => isSameTemplate(set.spec.template, spec.template));
+  const ordered = sets.toSorted(byAge);
+  const newest =
+    ordered.find((set) => isSameTemplate(set.spec.template, spec.template)) ??
+    ordered.find((set) => isSameTemplate(inOneUnit(set.spec.template), inOneUnit(spec.template)));
   return { newest, old: sets.filter((set) => set !== newest) };
+}
+
+/** Returns a copy for comparisons, in which resources such as `1Gi` and `1073741824` are equal. */
+function inOneUnit(template: PodTemplateSpec): PodTemplateSpec {
+  const copy = copyJson(template as Json) as PodTemplateSpec;
+  const { spec } = copy;
+  for (const { resources } of [spec, ...(spec.initContainers ?? []), ...(spec.containers ?? [])])
+    for (const amounts of [resources?.requests ?? {}, resources?.limits ?? {}])
+      for (const [name, text] of Object.entries(amounts)) amounts[name] = `${parseQuantity(text)?.nanos}n`;
+  return copy;
 }
 
 /** Returns the ReplicaSet for the current template, without Pods yet. */

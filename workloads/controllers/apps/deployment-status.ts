@@ -175,6 +175,7 @@ const deadlineMs = ({ spec }: Deployment, { lastUpdateTime }: DeploymentConditio
 export function untilDeadlineMs(deployment: Deployment, status: DeploymentStatus, nowMs: number): number | undefined {
   const condition = conditionOf(deployment.status, 'Progressing');
   if (!hasDeadline(deployment) || condition === undefined) return undefined;
-  if (isComplete(deployment, status) || condition.reason === TIMED_OUT) return undefined;
+  if (isComplete(deployment, status) || condition.reason === TIMED_OUT || condition.reason === AVAILABLE)
+    return undefined;
   return Math.max(0, deadlineMs(deployment, condition) - nowMs) + 1_000;
 }

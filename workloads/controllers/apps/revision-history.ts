@@ -64,7 +64,8 @@ const dataOf = (template: PodTemplateSpec): JsonObject => ({
   spec: { template: { ...(template as JsonObject), $patch: 'replace' } },
 });
 
-const hasTemplate = ({ data }: ControllerRevision, template: PodTemplateSpec): boolean =>
+/** Reports whether a revision holds exactly this template. */
+export const hasTemplate = ({ data }: ControllerRevision, template: PodTemplateSpec): boolean =>
   same(withoutNullTimes(data), withoutNullTimes(dataOf(template)));
 
 /** Returns a revision's template with the defaults that later releases have added, or undefined if it is invalid. */

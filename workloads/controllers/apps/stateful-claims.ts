@@ -104,6 +104,10 @@ export async function ownClaims(
     const others = ownerReferences.filter(({ uid }) => !ours.includes(uid));
     // Another controller's ownership takes precedence.
     const wanted = owner === undefined || others.some(({ controller }) => controller === true) ? [] : [owner];
+    if (owner !== undefined && wanted.length === 0 && (isSurplus || pod.status.phase === 'Pending')) {
+      const message = `PersistentVolumeClaim ${name} has a conflicting OwnerReference that acts as a managing controller, the retention policy is ignored for this claim`;
+      tools.event(set, { type: 'Warning', reason: 'ConflictingController', message });
+    }
     const found = ownerReferences.filter(({ uid }) => ours.includes(uid));
     if (same(found, wanted)) continue;
     const change = (draft: PersistentVolumeClaim): void => {

@@ -56,7 +56,6 @@ export const statefulSetController = defineController({
     });
     const revisions = await revisionsOf(tools, statefulSet, set);
     const scene = sceneOf(tools, set, { pods, revisions });
-    if (!set.metadata.deletionTimestamp) await applyRetention(tools, scene);
     const failure = set.metadata.deletionTimestamp ? undefined : await failureOf(manage(tools, scene));
     await writeStatus(tools, scene, pods);
     const inUse = new Set([scene.current.metadata.name, scene.update.metadata.name, ...pods.map(revisionOf)]);
@@ -79,6 +78,7 @@ async function applyRetention(tools: Tools, { set, members, replicas, surplus, i
 }
 
 async function manage(tools: Tools, scene: Scene): Promise<void> {
+  await applyRetention(tools, scene);
   if (!(await settle(tools, scene)) || scene.set.spec.updateStrategy.type === 'OnDelete') return;
   const replace = hasFeature(tools.features, { gate: 'MaxUnavailableStatefulSet' }) ? replaceSeveral : replaceOld;
   await replace(tools, scene);

@@ -65,6 +65,10 @@ async function workloadOf(sync: Sync, target: Scale, sources: Sources): Promise<
   const text = target.status.selector ?? '';
   const selector = parseSelector(text);
   if (typeof selector === 'string') return deactivate(sync, 'InvalidSelector', selector);
+  if (selector.everything) {
+    sync.condition('ScalingActive', false, 'InvalidSelector', "the HPA target's scale is missing a selector");
+    return void sync.event('Warning', 'SelectorRequired', 'selector is required');
+  }
   selectors.set(key, selector);
   const choices = labelRequirements(text).filter(({ operator }) => operator === 'in');
   const pods = candidatesFor(tools, podShape, key.namespace, choices).filter(({ metadata }) =>
@@ -92,8 +96,7 @@ async function workloadOf(sync: Sync, target: Scale, sources: Sources): Promise<
 
 function parseSelector(text: string): LabelSelector | string {
   try {
-    const selector = parseLabelSelector(text);
-    return selector.everything ? "the HPA target's scale is missing a selector" : selector;
+    return parseLabelSelector(text);
   } catch (error) {
     return `couldn't convert selector into a corresponding internal selector object: ${messageOf(error)}`;
   }

@@ -1,5 +1,7 @@
 import { type CronJob, type CronJobStatus, cronJob as cronJobShape } from '../../../apiserver/api/batch/cron-job.ts';
+import { scheduleProblem } from '../../../apiserver/api/batch/cron-schedule.ts';
 import { type Job, job as jobShape } from '../../../apiserver/api/batch/job.ts';
+import { timeZoneProblem } from '../../../apiserver/api/batch/time-zone.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
 import {
   failureOf,
@@ -9,8 +11,8 @@ import {
   timestamp,
   unless,
 } from '../../../apiserver/controller-api/calls.ts';
-import { defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
-import { each, keyOf, ownedBy } from '../../../apiserver/controller-api/watches.ts';
+import { type ControllerRecord, defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
+import { changesOf, each, keyOf, keyText, ownedBy } from '../../../apiserver/controller-api/watches.ts';
 import { copyJson } from '../../../apiserver/scheme/defaults.ts';
 import type { Json } from '../../../apiserver/scheme/json.ts';
 import { messageOf } from '../../../base/error-message.ts';
@@ -24,33 +26,51 @@ const SCHEDULED = 'batch.kubernetes.io/cronjob-scheduled-timestamp';
 const MANY = 100;
 
 /** Creates Jobs on a schedule. Source: pkg/controller/cronjob. */
-export const cronJobController = defineController({
-  name: 'cronjob',
-  component: 'cronjob-controller',
-  watches: [each(cronJobShape), ownedBy(cronJobShape, jobShape)],
-  async reconcile({ namespace, name }, tools) {
-    const cron = tools.get(cronJobShape, namespace, name);
-    if (cron === undefined) return;
-    // An undelete gives the Jobs their owner in the transaction that creates it, and their cache may be behind.
-    if (tools.controlledBy(jobShape, cron).length < (cron.status.active ?? []).length) await tools.fresh(jobShape);
-    const jobs = tools.controlledBy(jobShape, cron);
-    const status = seenJobs(tools, cron, jobs);
-    const isPaused = cron.spec.suspend === true || Boolean(cron.metadata.deletionTimestamp);
-    // A quota may reject the new Job until old ones are deleted.
-    const failure = isPaused ? undefined : await failureOf(schedule(tools, cron, { jobs, status }));
-    if (!same(status, cron.status))
-      await unless(
-        tools.update<CronJob>(cronJobShape, cron, (draft) => void (draft.status = status), { subresource: 'status' }),
-        isNotFound,
-      );
-    for (const job of jobs.filter((one) => !isFinished(one) && !isListed(one, cron.status) && !isListed(one, status))) {
-      const message = `Saw a job that the controller did not create or forgot: ${job.metadata.name}`;
-      tools.event(cron, { type: 'Warning', reason: 'UnexpectedJob', message });
-    }
-    await cleanUp(tools, cron, jobs);
-    if (failure !== undefined) throw failure;
-  },
-});
+export function cronJobController(): ControllerRecord {
+  /** The resourceVersion in which a schedule was edited, until the next call for that key. */
+  const edits = new Map<string, string | undefined>();
+  const timesOf = ({ spec }: CronJob): string => `${spec.schedule} ${spec.timeZone}`;
+  return defineController({
+    name: 'cronjob',
+    component: 'cronjob-controller',
+    watches: [
+      changesOf(cronJobShape, (_, __, { now, before }) => {
+        if (now && before && timesOf(now) !== timesOf(before))
+          edits.set(keyText(keyOf(now)), now.metadata.resourceVersion);
+        return [];
+      }),
+      each(cronJobShape),
+      ownedBy(cronJobShape, jobShape),
+    ],
+    begin: () => edits.clear(),
+    async reconcile(key, tools) {
+      const [cron, edit] = [tools.get(cronJobShape, key.namespace, key.name), edits.get(keyText(key))];
+      edits.delete(keyText(key));
+      if (cron !== undefined) await advance(tools, cron, { isEdited: edit === cron.metadata.resourceVersion });
+    },
+  });
+}
+
+async function advance(tools: Tools, cron: CronJob, { isEdited }: { readonly isEdited: boolean }): Promise<void> {
+  // An undelete gives the Jobs their owner in the transaction that creates it, and their cache may be behind.
+  if (tools.controlledBy(jobShape, cron).length < (cron.status.active ?? []).length) await tools.fresh(jobShape);
+  const jobs = tools.controlledBy(jobShape, cron);
+  const status = seenJobs(tools, cron, jobs);
+  const isPaused = cron.spec.suspend === true || Boolean(cron.metadata.deletionTimestamp);
+  // A quota may reject the new Job until old ones are deleted.
+  const failure = isPaused ? undefined : await failureOf(schedule(tools, cron, { jobs, status, isEdited }));
+  if (!same(status, cron.status))
+    await unless(
+      tools.update<CronJob>(cronJobShape, cron, (draft) => void (draft.status = status), { subresource: 'status' }),
+      isNotFound,
+    );
+  for (const job of jobs.filter((one) => !isFinished(one) && !isListed(one, cron.status) && !isListed(one, status))) {
+    const message = `Saw a job that the controller did not create or forgot: ${job.metadata.name}`;
+    tools.event(cron, { type: 'Warning', reason: 'UnexpectedJob', message });
+  }
+  await cleanUp(tools, cron, jobs);
+  if (failure !== undefined) throw failure;
+}
 
 const uidsOf = memoize((active: NonNullable<CronJobStatus['active']>) => new Set(active.map(({ uid }) => uid)));
 
@@ -97,10 +117,15 @@ const hasSucceeded = ({ status }: Job): boolean =>
 async function schedule(
   tools: Tools,
   cron: CronJob,
-  { jobs, status }: { readonly jobs: readonly Job[]; readonly status: CronJobStatus },
+  {
+    jobs,
+    status,
+    isEdited,
+  }: { readonly jobs: readonly Job[]; readonly isEdited: boolean; readonly status: CronJobStatus },
 ): Promise<void> {
   const nowMs = tools.clock.wallMs();
-  const times = scheduleOf(cron.spec.schedule, cron.spec.timeZone);
+  const times = checkedSchedule(tools, cron);
+  if (times === undefined) return;
   const next = times.next(nowMs);
   if (next === undefined) {
     const message = `invalid schedule: ${cron.spec.schedule} : time difference between two schedules is less than 1 second`;
@@ -110,7 +135,8 @@ async function schedule(
   // An interval (`@every`) counts from the last start. The margin ensures that the clock has passed the time.
   const following = times.next(due ?? (lastStartMs(cron) || nowMs)) ?? next;
   tools.again((following > nowMs ? following : next) - nowMs + 100);
-  if (due === undefined) return;
+  // The edit of a schedule does not itself start a run for a time in the past.
+  if (due === undefined || isEdited) return;
   const deadline = cron.spec.startingDeadlineSeconds;
   if (deadline !== undefined && due + Number(deadline) * 1000 < nowMs) {
     const message = `Missed scheduled time to start a job: ${new Date(due).toUTCString().replace('GMT', '+0000')}`;
@@ -132,6 +158,23 @@ async function schedule(
     }
   }
   await start(tools, cron, { due, status });
+}
+
+/** Warns of a schedule that only another release or time zone database has accepted. */
+function checkedSchedule(tools: Tools, cron: CronJob): Schedule | undefined {
+  const { schedule: text, timeZone } = cron.spec;
+  const warn = (reason: string, message: string): undefined =>
+    void tools.event(cron, { type: 'Warning', reason, message });
+  const unknown = timeZone && timeZoneProblem(timeZone);
+  if (unknown) return warn('UnknownTimeZone', `invalid timeZone: "${timeZone}": ${unknown}`);
+  const problem = scheduleProblem(text);
+  if (problem !== undefined) return warn('UnparseableSchedule', `unparseable schedule: "${text}" : ${problem}`);
+  if (text.includes('TZ'))
+    warn(
+      'UnsupportedSchedule',
+      `CRON_TZ or TZ used in schedule "${text}" is not officially supported, see https://kubernetes.io/docs/concepts/workloads/controllers/cron-jobs/ for more details`,
+    );
+  return scheduleOf(text, timeZone);
 }
 
 const lastStartMs = ({ metadata, status }: Pick<CronJob, 'metadata' | 'status'>): number =>
@@ -208,7 +251,12 @@ function noteStart(status: CronJobStatus, { due, job }: { readonly due: number; 
 }
 
 async function remove(tools: Tools, cron: CronJob, job: Job): Promise<void> {
-  await tools.remove(jobShape, job, { propagationPolicy: 'Background' });
+  try {
+    await tools.remove(jobShape, job, { propagationPolicy: 'Background' });
+  } catch (error) {
+    tools.event(cron, { type: 'Warning', reason: 'FailedDelete', message: `Deleted job: ${messageOf(error)}` });
+    throw error;
+  }
   tools.event(cron, { type: 'Normal', reason: 'SuccessfulDelete', message: `Deleted job ${job.metadata.name}` });
 }
 
@@ -220,5 +268,7 @@ async function cleanUp(tools: Tools, cron: CronJob, jobs: readonly Job[]): Promi
     .filter(isFinished)
     .sort((a, b) => started(b) - started(a) || (keyOf(a).name < keyOf(b).name ? 1 : -1));
   const surplus = [...ended.filter(hasSucceeded).slice(good), ...ended.filter((job) => !hasSucceeded(job)).slice(bad)];
-  for (const job of surplus) await remove(tools, cron, job);
+  let failure: unknown;
+  for (const job of surplus) failure = (await failureOf(remove(tools, cron, job))) ?? failure;
+  if (failure !== undefined) throw failure;
 }

@@ -1,5 +1,6 @@
 import type { Job } from '../../../apiserver/api/batch/job.ts';
 import type { Pod } from '../../../apiserver/api/core/pod.ts';
+import { isActive } from '../core/pod-state.ts';
 import { hasNoIndex, indexOf, settledIndexes } from './job-indexes.ts';
 import { verdictOn } from './job-policies.ts';
 import { hasFailed, isTracked } from './job-tracking.ts';
@@ -51,7 +52,8 @@ export function newlyFailedIndexes(job: Job, pods: readonly Pod[]): Set<number> 
 export function awaitingSuccessor(job: Job, pods: readonly Pod[]): ReadonlyMap<number, Pod> {
   const last = new Map<number, Pod>();
   if (!hasIndexLimits(job)) return last;
-  const alive = pods.filter((pod) => !hasFailed(job, pod)).map(indexOf);
+  // A Pod that succeeded before its index was scaled away and back is no successor.
+  const alive = pods.filter((pod) => !hasFailed(job, pod) && (isTracked(pod) || isActive(pod))).map(indexOf);
   const settled = settledIndexes(job.status).with([...newlyFailedIndexes(job, pods), ...alive]);
   for (const pod of pods) {
     const index = indexOf(pod);

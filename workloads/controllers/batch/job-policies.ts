@@ -48,7 +48,8 @@ export function isEnough({ spec }: Job, completedIndexes: string): string | unde
   for (const [i, { succeededIndexes, succeededCount }] of (spec.successPolicy?.rules ?? []).entries()) {
     const wanted = succeededIndexes === undefined ? undefined : IndexSet.parse(succeededIndexes);
     const matched = wanted === undefined ? done.size : wanted.countCommon(done);
-    if (matched >= (succeededCount ?? wanted?.size ?? Number.POSITIVE_INFINITY)) return `Matched rules at index ${i}`;
+    if (matched > 0 && matched >= (succeededCount ?? wanted?.size ?? Number.POSITIVE_INFINITY))
+      return `Matched rules at index ${i}`;
   }
   return undefined;
 }

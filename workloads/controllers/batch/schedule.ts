@@ -4,6 +4,8 @@ import { parseSchedule, WEEKDAY_NAMES } from '../../../apiserver/api/batch/cron-
 export interface Schedule {
   /** Returns the first time after `afterMs`, or undefined if there is none in the next years (the 30th of February). */
   next(afterMs: number): number | undefined;
+  /** Set for an interval, whose times depend on the first one. */
+  readonly everyMs?: number;
 }
 
 const MINUTE_MS = 60_000;
@@ -13,7 +15,8 @@ const YEARS_MS = 5 * 366 * 24 * HOUR_MS;
 /** `text` has passed validation. `zone` is the CronJob's time zone; a prefix in `text` overrides it. */
 export function scheduleOf(text: string, zone = 'UTC'): Schedule {
   const schedule = parseSchedule(text);
-  if ('everyMs' in schedule) return { next: (afterMs) => Math.floor(afterMs / 1000) * 1000 + schedule.everyMs };
+  if ('everyMs' in schedule)
+    return { ...schedule, next: (afterMs) => Math.floor(afterMs / 1000) * 1000 + schedule.everyMs };
   const { minutes, hours, days, months, weekdays } = schedule;
   const local = localTime(schedule.zone ?? zone);
   const fitsDay = ({ day, weekday }: LocalTime): boolean => {
@@ -43,6 +46,7 @@ export function scheduleOf(text: string, zone = 'UTC'): Schedule {
 
 /** Returns the last time of a schedule until `untilMs`, given an earlier one. It bisects, so any number may lie between. */
 export function latestTime(times: Schedule, knownMs: number, untilMs: number): number {
+  if (times.everyMs !== undefined) return untilMs - ((untilMs - knownMs) % times.everyMs);
   let [latestMs, endMs] = [knownMs, untilMs];
   while (latestMs < endMs) {
     const middleMs = Math.floor((latestMs + endMs) / 2);

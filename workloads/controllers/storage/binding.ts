@@ -7,14 +7,17 @@ import {
   type PersistentVolumeClaim,
 } from '../../../apiserver/api/core/persistent-volume-claim.ts';
 import { CLASS_ANNOTATION } from '../../../apiserver/api/core/persistent-volume-kind.ts';
+import { type Pod, pod as podShape } from '../../../apiserver/api/core/pod.ts';
 import { newestOf } from '../../../apiserver/api/meta/default-class.ts';
 import { same } from '../../../apiserver/api/meta/rules.ts';
 import { storageClass as classShape, isDefaultClass } from '../../../apiserver/api/storage/storage-class.ts';
 import type { Informers } from '../../../apiserver/controller-api/informer.ts';
 import { defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
-import { changesOf, each, type Key, keyOf } from '../../../apiserver/controller-api/watches.ts';
+import { changesOf, each, type Key, keyOf, keyText } from '../../../apiserver/controller-api/watches.ts';
 import { conflict } from '../../../apiserver/errors.ts';
 import { parseQuantity } from '../../../apiserver/scheme/quantity.ts';
+import { WORKLOAD_LIMITS } from '../../limits.ts';
+import { hasEnded } from '../core/pod-state.ts';
 import {
   BETA_PROVISIONER,
   BY_CONTROLLER,
@@ -26,6 +29,7 @@ import {
 } from './annotations.ts';
 import { byVolume, classOf, isDelayed, isMeantFor, mismatchOf, reservedFor, volumesFor, wasBound } from './matching.ts';
 import { isInTree, successorOf } from './migration.ts';
+import { byUsedClaim, claimsOf } from './pod-claims.ts';
 import { setVolumePhase } from './volume-state.ts';
 
 /**
@@ -45,6 +49,10 @@ export const claimBindingController = defineController({
         ? candidatesFor(volume, caches)
         : [];
     }),
+    // A claim names the Pods that it waits for, once the scheduler has reported on them.
+    changesOf(podShape, (pod) =>
+      isUnscheduled(pod) && pod.status.conditions ? claimsOf(pod).map(({ name }) => ({ ...keyOf(pod), name })) : [],
+    ),
     // A claim may be older than its class, or than the default one.
     changesOf(classShape, ({ metadata: { name = '' } }, caches) => [
       ...waitingIn(caches, name),
@@ -176,6 +184,7 @@ async function setBound(
 }
 
 async function setUnbound(tools: Tools, claim: PersistentVolumeClaim, phase: 'Pending' | 'Lost'): Promise<void> {
+  if (phase === 'Pending') tools.again(WORKLOAD_LIMITS.pendingClaimMs);
   if (claim.status.phase === phase) return;
   const report = ({ status }: PersistentVolumeClaim): void => {
     status.phase = phase;
@@ -197,16 +206,25 @@ async function requestVolume(tools: Tools, claim: PersistentVolumeClaim): Promis
     return note('FailedBinding', 'no persistent volumes available for this claim and no storage class is set');
   const named = tools.get(classShape, '', className)?.provisioner;
   if (named === undefined) return fail(`storageclass.storage.k8s.io "${className}" not found`);
-  if (isDelayed(tools, claim) && annotations[SELECTED_NODE] === undefined)
-    return note('WaitForFirstConsumer', 'waiting for first consumer to be created before binding');
+  if (isDelayed(tools, claim) && annotations[SELECTED_NODE] === undefined) return note(...delayOf(tools, claim));
   const provisioner = successorOf(named) ?? named;
   if (isInTree(provisioner)) return fail(`no volume plugin matched name: ${provisioner}`);
-  if (annotations[PROVISIONER] === provisioner) return;
-  await annotate(tools, claim, { [PROVISIONER]: provisioner, [BETA_PROVISIONER]: provisioner });
+  if (annotations[PROVISIONER] !== provisioner)
+    await annotate(tools, claim, { [PROVISIONER]: provisioner, [BETA_PROVISIONER]: provisioner });
   note(
     'ExternalProvisioning',
     `Waiting for a volume to be created either by the external provisioner '${provisioner}' or manually by the system administrator. If volume creation is delayed, please verify that the provisioner is running and correctly registered.`,
   );
+}
+
+const isUnscheduled = (pod: Pod): boolean => !pod.spec.nodeName && !hasEnded(pod);
+
+/** Returns why no node has been selected for a claim. */
+function delayOf(tools: Tools, claim: PersistentVolumeClaim): readonly [reason: string, message: string] {
+  const pods = tools.indexed(podShape, byUsedClaim, keyText(keyOf(claim))).filter(isUnscheduled);
+  if (pods.length === 0) return ['WaitForFirstConsumer', 'waiting for first consumer to be created before binding'];
+  const names = pods.slice(0, WORKLOAD_LIMITS.reportedPods).map(({ metadata }) => metadata.name);
+  return ['WaitForPodScheduled', `waiting for ${pods.length > 1 ? 'pods' : 'pod'} ${names.join()} to be scheduled`];
 }
 
 async function annotate(tools: Tools, claim: PersistentVolumeClaim, added: Record<string, string>): Promise<void> {

@@ -6,19 +6,17 @@ import {
 import { type Pod, pod } from '../../../apiserver/api/core/pod.ts';
 import { volumeAttributesClass } from '../../../apiserver/api/storage/volume-attributes-class.ts';
 import { timestamp } from '../../../apiserver/controller-api/calls.ts';
-import type { Index, Stored } from '../../../apiserver/controller-api/informer.ts';
+import type { Stored } from '../../../apiserver/controller-api/informer.ts';
 import { defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
 import { changesOf, each, type Key, related } from '../../../apiserver/controller-api/watches.ts';
 import { isAvailable } from '../../../apiserver/scheme/features.ts';
 import type { Shape } from '../../../apiserver/scheme/shapes.ts';
 import { memoize } from '../../lookups.ts';
 import { hasEnded } from '../core/pod-state.ts';
-import { claimsOf, isCreatedFor } from './pod-claims.ts';
+import { byUsedClaim, claimsOf, isCreatedFor } from './pod-claims.ts';
 
 /** A Pod uses its claims until it is deleted, even when it has ended. An ephemeral one is free once the Pod is stopped. */
 const uses = (one: Pod, name: string): boolean => Boolean(one.spec.nodeName) && heldClaimsOf(one).has(name);
-
-const byUsedClaim: Index<Pod> = (one) => claimsOf(one).map(({ name }) => `${one.metadata.namespace}/${name}`);
 
 const heldClaimsOf = memoize((one: Pod): ReadonlySet<string> => {
   const isStopped = one.metadata.deletionGracePeriodSeconds === 0;

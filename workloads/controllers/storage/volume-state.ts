@@ -54,10 +54,12 @@ export const volumeStateController = defineController({
 async function migrate(tools: Tools, volume: PersistentVolume): Promise<PersistentVolume> {
   const { annotations = {}, finalizers = [] } = volume.metadata;
   const driver = successorOf(annotations[PROVISIONED_BY]);
-  if (driver === undefined || (annotations[MIGRATED_TO] === driver && !finalizers.includes(IN_TREE_FINALIZER)))
-    return volume;
+  const isUnmarked = driver !== undefined && annotations[MIGRATED_TO] !== driver;
+  // The finalizer is also obsolete if the disk is to be kept.
+  const isObsolete = driver !== undefined || volume.spec.persistentVolumeReclaimPolicy !== 'Delete';
+  if (!isUnmarked && !(isObsolete && finalizers.includes(IN_TREE_FINALIZER))) return volume;
   return tools.update(volumeShape, volume, ({ metadata }) => {
-    metadata.annotations = { ...metadata.annotations, [MIGRATED_TO]: driver };
+    if (isUnmarked) metadata.annotations = { ...metadata.annotations, [MIGRATED_TO]: driver };
     metadata.finalizers = metadata.finalizers?.filter((one) => one !== IN_TREE_FINALIZER);
   });
 }

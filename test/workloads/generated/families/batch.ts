@@ -74,7 +74,11 @@ export const cronJobs: Family = (draw) => {
       spec: { backoffLimit: 0, template },
     },
   };
-  const advance: Move = () => patch('cronjobs', 'cron', { spec: { schedule: nextSchedule() } });
+  // Only the change after the edit of a schedule starts the overdue run.
+  const advance: Move = () => [
+    patch('cronjobs', 'cron', { spec: { schedule: nextSchedule() } }),
+    patch('cronjobs', 'cron', { metadata: { labels: { day: `${day}` } } }),
+  ];
   const suspend: Move = () => patch('cronjobs', 'cron', { spec: { suspend: draw.one(true, false) } });
   const removeJob: Move = () => remove('jobs', draw.target(), { propagationPolicy: 'Background' });
   return {
