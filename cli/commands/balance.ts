@@ -23,6 +23,10 @@ const BALANCE_FLAGS = {
     help: 'CA and credentials with which the balancer checks the servers and learns of further ones (default: anonymous checks of --servers only)',
   },
   context: { type: 'text', value: 'NAME', help: 'the context of the kubeconfig (default: its current context)' },
+  'learn-file': {
+    type: 'output',
+    help: 'learn of further servers, also without --kubeconfig, and remember them in this file',
+  },
   'log-level': { type: 'text', value: 'LEVEL', help: 'debug, info, warn or error', default: 'info' },
 } as const;
 
@@ -52,6 +56,7 @@ Examples:
       { runUntilStopped },
       { readKubeconfig },
       { reread },
+      { openLearnFile },
     ] = await Promise.all([
       import('../../server/balance/balancer.ts'),
       import('../../server/balance/monitor.ts'),
@@ -60,6 +65,7 @@ Examples:
       import('../../server/process/shutdown.ts'),
       import('../flags/kubeconfig.ts'),
       import('../../server/process/reread.ts'),
+      import('../../server/balance/learn-file.ts'),
     ]);
     const choice = { kubeconfig: flags.get('kubeconfig'), context: flags.get('context') };
     if (choice.context && !choice.kubeconfig) throw new UsageError('--context needs --kubeconfig');
@@ -74,8 +80,10 @@ Examples:
       access = changed;
     };
     const stopRereading = reread(read, use, { logger, what: 'the kubeconfig' });
+    const warn = (problem: string): void => logger.warn({ problem }, 'cannot use --learn-file');
     const monitor = new Monitor(servers, {
       ...(flags.has('kubeconfig') && { access: () => access, learns: true }),
+      ...(flags.has('learn-file') && { file: await openLearnFile(flags.get('learn-file'), warn), learns: true }),
       onChange: (server, problem) =>
         problem === undefined
           ? logger.info({ server }, 'API server is ready')

@@ -2,6 +2,7 @@ import { messageOf } from '../../base/error-message.ts';
 import type { Access } from '../../kube-client/access.ts';
 import { Connections, type HttpResponse, NoResponse } from '../../kube-client/connections.ts';
 import { API_SERVERS_SLICE, type Slice, serversIn } from '../../kube-client/endpoint-slice.ts';
+import type { LearnFile } from './learn-file.ts';
 import { LearnedServers } from './learned.ts';
 import { BALANCE_LIMITS } from './limits.ts';
 import { type CheckResult, Readiness } from './readiness.ts';
@@ -13,8 +14,10 @@ export interface MonitorOptions {
    * nothing secret, and clients verify the servers themselves.
    */
   readonly access?: () => Access;
-  /** Adds the endpoints of the Service `kubernetes` to the given servers. Needs `access`. */
+  /** Adds the endpoints of the Service `kubernetes` to the given servers. */
   readonly learns?: boolean;
+  /** Keeps the learned servers across restarts. */
+  readonly file?: LearnFile | undefined;
   /** Called when a server becomes ready (`problem` is undefined) or has a new problem. */
   readonly onChange?: (url: string, problem: string | undefined) => void;
   /** Called when a server's connections are closed. */
@@ -41,6 +44,7 @@ export class Monitor {
     this.#options = options;
     this.#connections = new Connections(options.access ?? { isInsecure: true });
     this.#given = servers.all.map(({ url }) => url);
+    if (options.file !== undefined) this.#add(options.file.known);
     this.#readiness = new Readiness(servers, {
       nowMs: () => performance.now(),
       request: (backend) => this.#check(backend),
@@ -79,13 +83,18 @@ export class Monitor {
       const { status, text } = await this.#get(source, API_SERVERS_SLICE);
       if (status !== 200) throw new Error(`reading the EndpointSlice default/kubernetes returned ${status}`);
       const listed = serversIn(JSON.parse(text) as Slice);
-      if (listed.length > 0)
-        this.#servers.replace([...this.#given, ...this.#learned.update(listed, performance.now())]);
+      if (listed.length > 0) this.#add(listed);
       this.#learnProblem = undefined;
     } catch (error) {
       if (!this.#isClosed && messageOf(error) !== this.#learnProblem) this.#options.onLearnFailure?.(messageOf(error));
       this.#learnProblem = messageOf(error);
     }
+  }
+
+  #add(listed: readonly string[]): void {
+    const learned = this.#learned.update(listed, performance.now());
+    this.#servers.replace([...this.#given, ...learned]);
+    void this.#options.file?.save(learned);
   }
 
   #get({ url }: Backend, path: string): Promise<HttpResponse> {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
 import { createServer, get } from 'node:https';
 import { type AddressInfo, createServer as createTcpServer, type Server } from 'node:net';
 import { text } from 'node:stream/consumers';
@@ -7,11 +8,13 @@ import { it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { createCa, issueServing } from '../../pki/certificate.ts';
 import { startBalancer } from '../../server/balance/balancer.ts';
+import { openLearnFile } from '../../server/balance/learn-file.ts';
 import { LearnedServers } from '../../server/balance/learned.ts';
 import { BALANCE_LIMITS } from '../../server/balance/limits.ts';
 import { Monitor } from '../../server/balance/monitor.ts';
 import { type CheckResult, Readiness } from '../../server/balance/readiness.ts';
 import { type Backend, Servers } from '../../server/balance/servers.ts';
+import { temporaryFolder } from '../kit/cluster.ts';
 import { eventually, run } from '../kit/process.ts';
 
 const MAIN = fileURLToPath(new URL('../../cli/main.js', import.meta.url));
@@ -153,6 +156,17 @@ it('keeps a learned server while it restarts, and forgets one that stays away', 
   assert.deepEqual(learned.update(['c'], forgetMs), ['c', 'b']);
   const many = Array.from({ length: maxServers + 1 }, (_, i) => `new${i}`);
   assert.deepEqual(learned.update(many, forgetMs), many.slice(0, maxServers));
+});
+
+it('starts with the servers of its file, and replaces a damaged file', async (t) => {
+  const folder = await temporaryFolder();
+  t.after(() => folder.remove());
+  const [path, warn] = [`${folder.path}/servers.json`, t.mock.fn()];
+  writeFileSync(path, '[1]');
+  await (await openLearnFile(path, warn)).save(['https://127.0.0.1:1']);
+  const servers = new Servers([]);
+  new Monitor(servers, { file: await openLearnFile(path, warn) }).close();
+  assert.deepEqual([servers.all[0]?.url, warn.mock.callCount()], ['https://127.0.0.1:1', 1]);
 });
 
 it('rejects addresses that cannot work', async () => {
