@@ -3,6 +3,7 @@ import { node } from '../apiserver/api/core/node.ts';
 import { pod } from '../apiserver/api/core/pod.ts';
 import type { ApiClient, Extension, ExtensionController } from '../apiserver/controller-api/api-client.ts';
 import { addonsController } from './addons/controller.ts';
+import { dnsSpreadController } from './addons/dns-spread.ts';
 import type { AddonSettings } from './addons/settings.ts';
 import { type ControllerSettings, DEFAULT_CONTROLLER_SETTINGS } from './controller-settings.ts';
 import { DEFAULT_NODE_SETTINGS, type NodeSettings } from './node-settings.ts';
@@ -47,11 +48,18 @@ export function workloads(settings: WorkloadSettings): Extension {
         simulation,
         nodes: settings.nodes ?? DEFAULT_NODE_SETTINGS,
       }),
-      ...(settings.addons === undefined ? [] : [{ record: addonsController(settings.addons) }]),
+      ...addonControllers(settings),
       ...(simulation ? simulators(settings, client) : []),
     ],
     kinds: (client) => (simulation ? simulatedMetrics(measured(client, simulation)) : []),
   };
+}
+
+function* addonControllers({ addons, controllers }: WorkloadSettings): Iterable<ExtensionController> {
+  if (addons?.enabled !== undefined) yield { record: addonsController(addons) };
+  // It relies on the ReplicaSet's controller to replace a Pod.
+  if (addons !== undefined && controllers.includes('replicaset'))
+    yield { record: dnsSpreadController(), yieldsTo: 'kube-controller-manager' };
 }
 
 function simulators(settings: WorkloadSettings, { clock }: ApiClient): readonly ExtensionController[] {

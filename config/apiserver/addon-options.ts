@@ -1,21 +1,26 @@
 import { formatIp, type IpRange } from '../../apiserver/api/meta/ip.ts';
 import { assert } from '../../base/assert.ts';
-import { ADDONS, type AddonName, type AddonSettings } from '../../workloads/addons/settings.ts';
+import { ADDONS, type AddonSettings } from '../../workloads/addons/settings.ts';
 import type { Settings } from '../settings.ts';
 import { invalidValue, UsageError } from '../usage-error.ts';
 
 /** The place of the DNS Service in the first Service range, where `kubeadm join` points the kubelet. */
 const DNS_OFFSET = 10n;
 
-/** Reads the settings of the add-ons. Returns undefined if Keelson leaves them alone. Errors: UsageError. */
+/** Reads the settings of the add-ons. Returns undefined except on a master. Errors: UsageError. */
 export function addonSettings(settings: Settings, [services]: readonly IpRange[]): AddonSettings | undefined {
   assert(services !== undefined, 'there is a Service range');
+  if (settings.mode !== 'master') return undefined;
   const names = settings.get('addons');
-  const images = { coredns: imageOf(settings, 'coredns'), 'kube-proxy': imageOf(settings, 'kube-proxy') };
-  if (names.length === 0) return undefined;
+  const images = {
+    coredns: imageOf(settings, 'coredns'),
+    'kube-proxy': imageOf(settings, 'kube-proxy'),
+    flannel: imageOf(settings, 'flannel'),
+    'flannel-cni-plugin': imageOf(settings, 'flannel-cni-plugin'),
+  };
   const enabled = ADDONS.filter((name) => names.includes(name));
   if (enabled.length < new Set(names).size && names.join() !== 'none')
-    throw invalidValue('addons', names.join(), `must be none, or a list of ${ADDONS.join(' and ')}`);
+    throw invalidValue('addons', names.join(), `must be none, or a list of ${ADDONS.join(', ')}`);
   if (enabled.includes('kube-proxy') && !settings.get('allow-privileged'))
     throw new UsageError('the add-on kube-proxy needs --allow-privileged; or set --addons without it', {
       conflict: 'allow-privileged',
@@ -24,11 +29,20 @@ export function addonSettings(settings: Settings, [services]: readonly IpRange[]
     throw new UsageError('the add-on coredns needs a Service range of 16 addresses; or set --addons without it', {
       conflict: 'addons',
     });
+  const clusterCidr = settings.get('cluster-cidr').join();
+  if (enabled.includes('flannel') && clusterCidr === '')
+    throw new UsageError('the add-on flannel needs --cluster-cidr; or set --addons without it', { conflict: 'addons' });
   const dnsIp = formatIp(services.family, services.first + DNS_OFFSET);
-  return { enabled, images, clusterCidr: settings.get('cluster-cidr').join(), dnsIp };
+  return {
+    enabled: names.length > 0 ? enabled : undefined,
+    images,
+    clusterCidr,
+    dnsIp,
+    apiHosts: settings.get('tls-san'),
+  };
 }
 
-function imageOf(settings: Settings, addon: AddonName): string {
+function imageOf(settings: Settings, addon: keyof AddonSettings['images']): string {
   const image = settings.get(`${addon}-image`);
   if (/^[\w.:/@[\]-]*$/.test(image) && !image.includes('//')) return image;
   throw invalidValue(`${addon}-image`, image, `must be an image such as registry.example.com/${addon}:TAG`);

@@ -36,17 +36,20 @@ const POD_NETWORK = settingsSection(
 );
 
 const IMAGE = { type: 'text', value: 'IMAGE', derived: 'one from registry.k8s.io' } as const;
+const FLANNEL_IMAGE = { ...IMAGE, derived: 'one from ghcr.io' } as const;
 
 const ADDONS = settingsSection(
   { modes: ['master'], group: 'Pod network' },
   {
     addons: cluster('network', {
       type: 'list',
-      help: 'add-ons to install: coredns, kube-proxy, or none; those that Keelson has installed and that are not listed are removed',
-      derived: 'both in a cluster that is created with --cluster-cidr',
+      help: 'add-ons to install: coredns, kube-proxy, flannel, or none; those that Keelson has installed and that are not listed are removed',
+      derived: 'coredns and kube-proxy in a cluster that is created with --cluster-cidr',
     }),
     'coredns-image': cluster('network', { ...IMAGE, help: 'image of the add-on coredns' }),
     'kube-proxy-image': cluster('network', { ...IMAGE, help: 'image of the add-on kube-proxy' }),
+    'flannel-image': cluster('network', { ...FLANNEL_IMAGE, help: 'image of the add-on flannel' }),
+    'flannel-cni-plugin-image': cluster('network', { ...FLANNEL_IMAGE, help: "image with flannel's CNI plugin" }),
   },
 );
 

@@ -32,6 +32,7 @@ test('invalid settings of nodes are rejected', () => {
     'cluster-signing-duration=1m': /must be from 10m to/,
     'horizontal-pod-autoscaler-sync-period=0s': /must be from 1s to 24h/,
     'horizontal-pod-autoscaler-tolerance=-1': /at least 0/,
+    'addons=flannel': /needs --cluster-cidr/,
     'addons=none,coredns': /must be none, or a list/,
     'addons=kube-proxy allow-privileged=false': /needs --allow-privileged/,
     'addons=coredns service-cluster-ip-range=10.96.0.0/29': /16 addresses/,

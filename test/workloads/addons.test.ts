@@ -13,11 +13,13 @@ const CORE = '/api/v1/namespaces/kube-system';
 const PROXY = '/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy';
 const DNS = '/apis/apps/v1/namespaces/kube-system/deployments/coredns';
 const RECEIPT = `${CORE}/configmaps/keelson-addon`;
+const READY = { conditions: [{ type: 'Ready', status: 'True' }] };
 const BOTH = { addons: 'coredns,kube-proxy', 'cluster-cidr': '10.244.0.0/16' };
 
 describe('the add-ons of one cluster', () => {
   const kv = new MemoryKv();
   let server: WholeServer;
+  let controllers: readonly string[] = [];
   after(() => server.close());
 
   async function restart(flags: Record<string, string>, release = DEFAULT_RELEASE): Promise<void> {
@@ -27,7 +29,7 @@ describe('the add-ons of one cluster', () => {
     server = await startWholeServer({
       kv,
       tuning,
-      extension: workloads({ controllers: [], simulatedNodes: 0, addons }),
+      extension: workloads({ controllers, simulatedNodes: 0, addons }),
     });
   }
   const get = async (path: string) => (await server.send('GET', path)).body;
@@ -75,6 +77,84 @@ describe('the add-ons of one cluster', () => {
       await until(PROXY, ({ spec }) => spec.template.spec.containers[0].env[2].value === String(port));
       assert.equal((await podOf(PROXY)).hostAliases.map(({ ip }: { ip: string }) => ip).join(), listed);
     }
+  });
+
+  const publish = async (url: string): Promise<void> => {
+    const path = '/api/v1/namespaces/kube-public/configmaps';
+    await server.send('POST', path, { metadata: { name: 'cluster-info' } });
+    await patch(`${path}/cluster-info`, { data: { kubeconfig: `clusters:\n- cluster:\n    server: ${url}\n` } });
+  };
+  const untilAddress = (address: string) =>
+    until(PROXY, ({ spec }) => {
+      const [, host, port] = spec.template.spec.containers[0].env;
+      return `${host.value} ${port.value}`.startsWith(address);
+    });
+  const addNode = async (name: string): Promise<void> => {
+    const metadata = { name, labels: { 'kubernetes.io/os': 'linux' } };
+    await server.send('POST', '/api/v1/nodes', { metadata, status: READY });
+    await patch(`/api/v1/nodes/${name}`, { spec: { taints: null } });
+  };
+
+  it("give kube-proxy the nodes' balancer, and keep it after a token with a master's address", async () => {
+    await restart({ ...BOTH, 'tls-san': 'lb.example' });
+    for (const [url, address] of [
+      ['https://lb.example', 'lb.example 443'],
+      ['https://[::1]:7443', '::1 7443'],
+      ['https://127.0.0.1:7443', '127.0.0.1 7443'],
+    ] as const) {
+      await publish(url);
+      await untilAddress(address);
+    }
+    await until(`${RECEIPT}-kube-proxy`, ({ data }) => data.balancer === '127.0.0.1:7443');
+    await publish('https://192.0.2.2:6443');
+    await restart({ ...BOTH, 'kube-proxy-image': 'proxy:1' });
+    await until(`${RECEIPT}-kube-proxy`, ({ data }) => data.image === 'proxy:1');
+    await untilAddress('127.0.0.1 7443');
+  });
+
+  it('return kube-proxy to the masters if a node lacks the balancer', async () => {
+    await addNode('a');
+    const { metadata, spec } = (await get(PROXY)).spec.template;
+    await server.send('POST', `${CORE}/pods`, {
+      metadata: { ...metadata, name: 'p' },
+      spec: { ...spec, nodeName: 'a' },
+    });
+    const state = { running: { startedAt: '2001-01-01T00:00:00Z' } };
+    await patch(`${CORE}/pods/p/status`, {
+      status: { containerStatuses: [{ name: 'kube-proxy', started: false, state }] },
+    });
+    await untilAddress('kubernetes.default.svc');
+    assert.equal((await podOf(PROXY)).containers[0].startupProbe, undefined);
+  });
+
+  it('move a Pod of the DNS when a second node is ready', async () => {
+    controllers = ['deployment', 'replicaset'];
+    await restart(BOTH);
+    controllers = [];
+    const pods = `${CORE}/pods?labelSelector=k8s-app=kube-dns`;
+    await until(pods, ({ items }) => items.length === 2);
+    for (const { metadata } of (await get(pods)).items) {
+      const { name } = metadata;
+      await server.send('POST', `${CORE}/pods/${name}/binding`, { metadata: { name }, target: { name: 'a' } });
+      await patch(`${CORE}/pods/${name}/status`, { status: READY });
+    }
+    await addNode('b');
+    await until(pods, ({ items }) => items.length === 3);
+  });
+
+  it("include Flannel on request, which follows the Pod network and keeps the user's backend", async () => {
+    const config = '/api/v1/namespaces/kube-flannel/configmaps/kube-flannel-cfg';
+    const flags = { ...BOTH, addons: `${BOTH.addons},flannel`, 'flannel-image': 'flannel:1' };
+    assert.equal((await get(config)).code, 404);
+    await restart(flags);
+    await until(`${RECEIPT}-flannel`, ({ data }) => data);
+    const { initContainers, containers } = await podOf(
+      '/apis/apps/v1/namespaces/kube-flannel/daemonsets/kube-flannel-ds',
+    );
+    assert.match([...initContainers, ...containers].map(({ image }) => image).join(), /plugin:.*,flannel:1,flannel:1$/);
+    await patch(config, { data: { 'net-conf.json': '{"Backend":{"Type":"host-gw"}}' } });
+    await restart({ ...flags, 'cluster-cidr': '10.244.0.0/16,fd00::/56' });
+    await until(config, ({ data }) => /host-gw.*"Network": "10.244.*"IPv6Network": "fd00/s.test(data['net-conf.json']));
   });
 
   it("follow changed settings, and keep the user's edits and deletions", async () => {

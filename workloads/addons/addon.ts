@@ -54,16 +54,20 @@ export function chooseImage(
 export const isManaged = ({ metadata }: Stored): boolean => metadata.labels?.[LABEL] === 'true';
 
 /** Returns a service account and its binding to a ClusterRole. */
-export const accountParts = (name: string, { binding, role }: Record<'binding' | 'role', string>): readonly Part[] => [
-  part(serviceAccount, { metadata: { name, namespace: NAMESPACE } }),
+export const accountParts = (
+  name: string,
+  { binding, role, namespace = NAMESPACE }: Record<'binding' | 'role', string> & { readonly namespace?: string },
+): readonly Part[] => [
+  part(serviceAccount, { metadata: { name, namespace } }),
   part(clusterRoleBinding, {
     metadata: { name: binding },
     roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: role },
-    subjects: [{ kind: 'ServiceAccount', name, namespace: NAMESPACE }],
+    subjects: [{ kind: 'ServiceAccount', name, namespace }],
   }),
 ];
 
 /** Sets the image of the container with this name, if it still exists. */
-export function setImage({ containers }: PodSpec, name: string, image: string): void {
-  for (const container of containers ?? []) if (container.name === name) container.image = image;
+export function setImage({ containers, initContainers = [] }: PodSpec, name: string, image: string): void {
+  for (const container of [...initContainers, ...(containers ?? [])])
+    if (container.name === name) container.image = image;
 }

@@ -1,14 +1,18 @@
 import { type ConfigMap, configMap } from '../../apiserver/api/core/config-map.ts';
 import { endpoints } from '../../apiserver/api/core/endpoints.ts';
+import { namespace as namespaceShape } from '../../apiserver/api/core/namespace.ts';
+import { node } from '../../apiserver/api/core/node.ts';
+import { pod } from '../../apiserver/api/core/pod.ts';
 import type { Stored } from '../../apiserver/controller-api/informer.ts';
 import { type ControllerRecord, defineController, type Tools } from '../../apiserver/controller-api/record.ts';
 import { type Key, keyOf, keyText, relatedByName } from '../../apiserver/controller-api/watches.ts';
 import { type Addon, isManaged, NAMESPACE, type Part } from './addon.ts';
 import { coreDns } from './coredns.ts';
+import { flannel } from './flannel.ts';
 import { kubeProxy } from './kube-proxy.ts';
 import { ADDONS, type AddonName, type AddonSettings } from './settings.ts';
 
-const DEFINITIONS: Readonly<Record<AddonName, Addon>> = { coredns: coreDns, 'kube-proxy': kubeProxy };
+const DEFINITIONS: Readonly<Record<AddonName, Addon>> = { coredns: coreDns, 'kube-proxy': kubeProxy, flannel };
 
 /**
  * The ConfigMap with the inputs that were last applied. It is empty during installation and removal, so that the next
@@ -22,11 +26,16 @@ const receiptKey = (addon: AddonName): Key => ({ namespace: NAMESPACE, name: `ke
  */
 export function addonsController(settings: AddonSettings): ControllerRecord {
   const keys = ADDONS.map(receiptKey);
+  const proxy = [receiptKey('kube-proxy')];
   return defineController({
     name: 'addons',
+    gatherMs: 100,
     watches: [
       relatedByName(configMap, (object) => keys.filter((key) => keyText(key) === keyText(object)), keys),
       relatedByName(endpoints, (object) => (keyText(object) === 'default/kubernetes' ? keys : [])),
+      relatedByName(configMap, (object) => (keyText(object) === 'kube-public/cluster-info' ? proxy : [])),
+      relatedByName(pod, ({ labels }) => (labels['k8s-app'] === 'kube-proxy' ? proxy : [])),
+      relatedByName(node, () => []),
     ],
     async reconcile(key, tools) {
       const addon = ADDONS.find((name) => receiptKey(name).name === key.name);
@@ -34,7 +43,7 @@ export function addonsController(settings: AddonSettings): ControllerRecord {
       const receipt = tools.get(configMap, key.namespace, key.name);
       const applied = receipt?.data ?? {};
       const { inputs, parts } = DEFINITIONS[addon](settings, { tools, applied });
-      if (!settings.enabled.includes(addon)) return receipt && uninstall(tools, parts, receipt);
+      if (!settings.enabled?.includes(addon)) return receipt && uninstall(tools, parts, receipt);
       if (receipt === undefined) return claim(tools, parts, key);
       const changed = Object.keys(inputs).filter((name) => inputs[name] !== applied[name]);
       if (changed.length === 0) return;
@@ -74,7 +83,8 @@ async function applyInputs(tools: Tools, part: Part, names: readonly string[]): 
 
 async function uninstall(tools: Tools, parts: readonly Part[], receipt: ConfigMap): Promise<void> {
   await tools.update(configMap, receipt, (draft) => delete draft.data);
-  for (const part of parts.toReversed()) {
+  // A namespace stays, because it may contain other objects.
+  for (const part of parts.filter(({ shape }) => shape !== namespaceShape).toReversed()) {
     const object = await find(tools, part);
     if (object === undefined) continue;
     if (isManaged(object)) await tools.remove(part.shape, object);

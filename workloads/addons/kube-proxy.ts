@@ -5,6 +5,7 @@ import type { PodSpec } from '../../apiserver/api/core/pod-spec/pod-spec.ts';
 import type { Features } from '../../apiserver/scheme/features.ts';
 import { kubernetesVersionOf } from '../../apiserver/version.ts';
 import { type Addon, accountParts, chooseImage, type Inputs, NAMESPACE, part, setImage } from './addon.ts';
+import { chooseBalancer } from './balancer.ts';
 
 const NAME = 'kube-proxy';
 const imageOf = ({ release }: Features): string => `registry.k8s.io/kube-proxy:${kubernetesVersionOf(release)}`;
@@ -12,19 +13,21 @@ const CONFIG =
   'apiVersion: kubeproxy.config.k8s.io/v1alpha1\nkind: KubeProxyConfiguration\nclusterCIDR: ""\nmode: ""\n';
 
 /**
- * kube-proxy cannot use the Service `kubernetes`, which it implements. Its hosts file maps this name, which is in every
- * API server's certificate, to all of their addresses, and Go's dialer tries them in turn.
+ * kube-proxy cannot use the Service `kubernetes`, which it implements. Without a balancer, its hosts file maps this
+ * name, which is in every API server's certificate, to all of their addresses, and Go's dialer tries them in turn.
  */
 const API_HOST = 'kubernetes.default.svc';
 
 /** kube-proxy, with the names and the layout that kubeadm gives it. */
-export const kubeProxy: Addon = ({ images, clusterCidr }, { tools, applied }) => {
+export const kubeProxy: Addon = ({ images, clusterCidr, apiHosts }, { tools, applied }) => {
   const { servers, port } = apiServersOf(tools.get(endpoints, 'default', 'kubernetes'), applied);
+  const sharedHosts = apiHosts.filter((host) => !servers.split(',').includes(host));
+  const { balancer, rejected } = chooseBalancer(tools, { applied, sharedHosts });
   const { image, input } = chooseImage(images[NAME], tools.features, imageOf);
   const labels = { 'k8s-app': NAME };
   const metadata = { name: NAME, namespace: NAMESPACE, labels };
   return {
-    inputs: { image: input, clusterCidr, servers, port },
+    inputs: { image: input, clusterCidr, servers, port, balancer, rejected },
     parts: [
       ...accountParts(NAME, { binding: 'kubeadm:node-proxier', role: 'system:node-proxier' }),
       part(
@@ -38,7 +41,8 @@ export const kubeProxy: Addon = ({ images, clusterCidr }, { tools, applied }) =>
         {
           image: ({ spec }) => setImage(spec.template.spec, NAME, image),
           servers: ({ spec }) => setServers(spec.template.spec, servers.split(',').filter(Boolean)),
-          port: ({ spec }) => setPort(spec.template.spec, port),
+          port: ({ spec }) => setAddress(spec.template.spec, { balancer, port }),
+          balancer: ({ spec }) => setAddress(spec.template.spec, { balancer, port }),
         },
       ),
     ],
@@ -67,11 +71,22 @@ function setServers(pod: PodSpec, addresses: readonly string[]): void {
   pod.hostAliases = [...others, ...addresses.map((ip) => ({ ip, hostnames: [API_HOST] }))];
 }
 
-/** Sets the port, unless the user has chosen another host. */
-function setPort({ containers }: PodSpec, port: string): void {
-  const env = containers?.find(({ name }) => name === NAME)?.env ?? [];
-  if (!env.some(({ value }) => value === API_HOST)) return;
-  for (const variable of env) if (variable.name === 'KUBERNETES_SERVICE_PORT') variable.value = port;
+/** Sets the API's address, unless the user has chosen another. A balancer comes with a probe, which marks it as ours. */
+function setAddress({ containers }: PodSpec, to: Record<'balancer' | 'port', string>): void {
+  const container = containers?.find(({ name }) => name === NAME);
+  const [host, port] = ['HOST', 'PORT'].map((end) =>
+    container?.env?.find(({ name }) => name === `KUBERNETES_SERVICE_${end}`),
+  );
+  if (container === undefined || host === undefined || port === undefined) return;
+  const probed = container.startupProbe?.tcpSocket;
+  if (probed?.host === host.value && String(probed?.port) === port.value) delete container.startupProbe;
+  else if (host.value !== API_HOST || (to.balancer !== '' && container.startupProbe !== undefined)) return;
+  const [, newHost = API_HOST, newPort = to.port] = /(.+):(\d+)$/.exec(to.balancer) ?? [];
+  host.value = newHost;
+  port.value = newPort;
+  if (to.balancer === '') return;
+  const tcpSocket = { host: newHost, port: Number(newPort) };
+  container.startupProbe = { tcpSocket, periodSeconds: 2, failureThreshold: 300 };
 }
 
 const POD: PodSpec = {

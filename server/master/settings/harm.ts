@@ -89,6 +89,8 @@ const RULES: Readonly<Record<NameIn<GuardedTopic>, Rule | 'harmless' | 'keys'>> 
   'node-cidr-mask-size-ipv6': 'harmless',
   addons: 'harmless',
   'coredns-image': 'harmless',
+  'flannel-image': 'harmless',
+  'flannel-cni-plugin-image': 'harmless',
   'kube-proxy-image': 'harmless',
 };
 

@@ -5,7 +5,7 @@ import { type ApiServerSettings, apiServerSettings } from '../../../config/apise
 import { isLoopback } from '../../../config/member/exposure.ts';
 import type { Settings } from '../../../config/settings.ts';
 import { UsageError } from '../../../config/usage-error.ts';
-import { ADDONS } from '../../../workloads/addons/settings.ts';
+import { DEFAULT_ADDONS } from '../../../workloads/addons/settings.ts';
 import { hostOf } from '../../host/url.ts';
 import { assertCanListen, checkApiServer, addressesOf as listenAddresses } from '../../process/preflight.ts';
 import { findCluster, type JoinTarget, requestGrant } from '../membership/client.ts';
@@ -136,8 +136,8 @@ function foundingDefaults(settings: Settings, address: string): MasterRecord['sh
   const ranges = { [RANGES]: fittingRanges(address, { isDualStack: settings.get('dual-stack') }) };
   const getsAddons = !settings.has('addons') && settings.get('cluster-cidr').length > 0;
   // A conflict with another setting or with the release must fail before anything is written.
-  apiServerSettings(getsAddons ? settings.with({ addons: ADDONS }) : settings);
-  return getsAddons ? { ...ranges, addons: ADDONS.join() } : ranges;
+  apiServerSettings(getsAddons ? settings.with({ addons: DEFAULT_ADDONS }) : settings);
+  return getsAddons ? { ...ranges, addons: DEFAULT_ADDONS.join() } : ranges;
 }
 
 /** Returns the shared flags of the cluster that the directory was restored from, or else the release. Errors: UsageError. */
