@@ -18,6 +18,8 @@ export const PROCESS_LIMITS = {
   silentHeartbeats: 30,
   /** What a part adds to its parent's `oom_score_adj`, in thousandths of the machine's memory. */
   oomScoreStep: 500,
+  /** The same below a parent with a negative score, so that two levels of parts stay well below ordinary Pods. */
+  protectedOomScoreStep: 250,
   maxOomScore: 1_000,
   /** Log lines wait up to this size while their output fails, as on a full disk. Further ones are dropped. */
   unwrittenLogBytes: 4 * 1024 * 1024,

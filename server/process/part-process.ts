@@ -37,8 +37,8 @@ function findLauncher(): readonly string[] {
 }
 
 /**
- * Makes this process a part of its parent: it has a name in the process list, ends with the parent, and is the first
- * choice of the OOM killer. Signals to the whole process group do not end it, so that the parts can stop in order.
+ * Makes this process a part of its parent: it has a name in the process list, ends with the parent, and precedes it
+ * for the OOM killer. Signals to the whole process group do not end it, so that the parts can stop in order.
  * An expendable part gets the highest score of the OOM killer.
  */
 export function attachToParent(name: string, { isExpendable = false } = {}): void {
@@ -50,8 +50,9 @@ export function attachToParent(name: string, { isExpendable = false } = {}): voi
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => undefined);
   try {
     const path = '/proc/self/oom_score_adj';
-    const { oomScoreStep, maxOomScore } = PROCESS_LIMITS;
-    const score = isExpendable ? maxOomScore : Number(readFileSync(path, 'latin1')) + oomScoreStep;
+    const { oomScoreStep, protectedOomScoreStep, maxOomScore } = PROCESS_LIMITS;
+    const inherited = Number(readFileSync(path, 'latin1'));
+    const score = isExpendable ? maxOomScore : inherited + (inherited < 0 ? protectedOomScoreStep : oomScoreStep);
     writeFileSync(path, String(Math.min(score, maxOomScore)));
   } catch {
     // Only Linux has the file, and a sandbox may protect it.

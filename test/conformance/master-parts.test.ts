@@ -98,7 +98,7 @@ describe('the parts of a master', { timeout: 600_000 }, () => {
 
   it('the kernel prefers to kill the children', async () => {
     const scoreOf = (of: number): number => Number(readProc(of, 'oom_score_adj'));
-    assert.equal(scoreOf(await apiServer()), Math.min(1000, scoreOf(pid()) + 500));
+    assert.equal(scoreOf(await apiServer()), Math.min(1000, scoreOf(pid()) + (scoreOf(pid()) < 0 ? 250 : 500)));
   });
 
   it("the API server keeps its rights when the store's authentication is enabled", async () => {
