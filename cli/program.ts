@@ -51,6 +51,8 @@ Examples:
   keelson apiserver --help          one API server, with kube-apiserver's flags
   keelson status                    member health, leader and database size`,
   );
+  if (process.platform === 'linux' && process.getuid?.() === 0)
+    program.hook('preAction', async (_, command) => (await import('./sudo/enter.ts')).enterCommand(command));
   for (const command of [
     upCommand(exit),
     downCommand(),

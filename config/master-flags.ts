@@ -31,8 +31,11 @@ export const givenDirectory = (given: Given): string | undefined =>
   parseFlags(INSTALLATION_FLAG, givenOf(INSTALLATION_FLAG, given)).given('data-dir');
 
 /** Returns the absolute directory of this machine's master if no flag names one. Errors: UsageError for a bad file. */
-export function defaultMasterDirectory(environment: Environment = process.env): string {
-  return resolve(environment['KEELSON_DATA_DIR'] || configuredDirectory(environment) || MASTER_DIRECTORY);
+export function defaultMasterDirectory(environment: Environment = process.env, workingDirectory = '.'): string {
+  return resolve(
+    workingDirectory,
+    environment['KEELSON_DATA_DIR'] || configuredDirectory(environment) || MASTER_DIRECTORY,
+  );
 }
 
 function configuredDirectory(environment: Environment): string | undefined {

@@ -1,7 +1,8 @@
 import type { Command } from 'commander';
-import { EXIT } from '../../config/usage-error.ts';
+import { isDefaultFileHidden } from '../../config/default-file.ts';
+import { EXIT, ExitError } from '../../config/usage-error.ts';
 import { addSettings } from '../flags/add-flags.ts';
-import { STATUS_FLAGS, statusSettings } from '../flags/status-options.ts';
+import { describeBlank, STATUS_FLAGS, statusSettings } from '../flags/status-options.ts';
 import { leafCommand } from './leaf.ts';
 import { localHost } from './machine.ts';
 import { addOutput } from './output.ts';
@@ -30,11 +31,21 @@ Examples:
       import('../../server/master/status/judge.ts'),
       import('../status/text.ts'),
     ]);
-    const cluster = await observeCluster({ ...settings, host: await localHost() });
+    const cluster = await observeCluster({ ...settings, host: await localHost() }).catch((error: Error) => {
+      const { blankDirectory } = settings;
+      if (blankDirectory === undefined || isDefaultFileHidden() || !error.message.includes('ECONNREFUSED')) throw error;
+      const other = 'for another cluster, give --data-dir or --endpoints';
+      throw new ExitError(EXIT.failure, `no member is reachable: ${describeBlank(blankDirectory)}; ${other}`);
+    });
     const problems = findProblems(cluster, Date.now());
     if (settings.json) command.setOptionValue('output', 'json');
     const notes = findNotes(cluster, Date.now());
-    print({ ...cluster, notes, problems }, formatStatus(cluster, problems, notes));
+    const text = formatStatus(cluster, problems, notes);
+    // A user who needed sudo for this command needs it for the remedies too.
+    print(
+      { ...cluster, notes, problems },
+      process.env['SUDO_USER'] ? text.replace(/\b([Rr]un) keelson /g, '$1 sudo keelson ') : text,
+    );
     if (settings.check && problems.length > 0) exit(EXIT.failure);
   });
 }

@@ -4,7 +4,10 @@ import { STORED_DATA_FLAGS } from './check-store-flags.ts';
 /** The flags of `keelson backup drill`. */
 export const DRILL_FLAGS = {
   ...BACKUP_VERIFY_FLAGS,
-  'data-dir': { type: 'directory', help: "a master's directory, whose settings name the archive and its key" },
+  'data-dir': {
+    type: 'directory',
+    help: "a master's directory, whose settings name the archive and its key (default: this machine's, without --backup-url)",
+  },
   at: {
     type: 'text',
     value: 'POINT',

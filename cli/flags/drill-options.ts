@@ -5,6 +5,7 @@ import { storePrefix } from '../../config/apiserver/options.ts';
 import { requiredArchive, restorePoint } from '../../config/backup-command-options.ts';
 import type { ArchiveSettings } from '../../config/backup-options.ts';
 import type { Given } from '../../config/flag.ts';
+import { defaultMasterDirectory } from '../../config/master-flags.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { parseFlags } from '../../config/values.ts';
 import type { DrillOptions } from '../../server/archive/drill.ts';
@@ -21,7 +22,7 @@ export interface DrillSettings extends DrillOptions {
 
 /** Reads and checks the flags of `keelson backup drill`. Errors: UsageError. */
 export function drillSettings(given: Given, nowMs: number): DrillSettings {
-  const flags = parseFlags(DRILL_FLAGS, given);
+  const flags = parseFlags(DRILL_FLAGS, withMaster(given));
   const cluster = flags.has('data-dir') ? readClusterSettings(flags.get('data-dir')) : undefined;
   const keyFile = flags.given('encryption-provider-config');
   return {
@@ -40,8 +41,15 @@ export function drillSettings(given: Given, nowMs: number): DrillSettings {
 
 /** Returns the archive that the flags name, directly or by a master's --data-dir. Errors: UsageError. */
 export function findArchive(given: Given): ArchiveSettings {
-  const flags = parseFlags(DRILL_FLAGS, given);
+  const flags = parseFlags(DRILL_FLAGS, withMaster(given));
   return flags.has('data-dir') ? archiveOf(given, readClusterSettings(flags.get('data-dir'))) : requiredArchive(flags);
+}
+
+/** Adds this machine's master, if there is one and no flag selects an archive. */
+function withMaster(given: Given): Given {
+  if (given.has('data-dir') || given.has('backup-url')) return given;
+  const { root, record, files } = pathsOf(defaultMasterDirectory());
+  return files.exists(record) ? new Map([...given, ['data-dir', root]]) : given;
 }
 
 function readClusterSettings(dataDir: string): ClusterSettings | undefined {

@@ -6,6 +6,7 @@ import type { KvClientOptions } from '../../etcd-client/grpc-client.ts';
 import { sendOnce } from '../../kube-client/connections.ts';
 import { pathsOf, requireRecord, storeAccess } from '../../server/master/state/directory.ts';
 import { MASTER_REQUEST } from '../../server/master/state/limits.ts';
+import { readAsOwner } from '../sudo/owner.ts';
 
 /**
  * Returns the member that `snapshot save` reads. Without any flag, a member at the default endpoint takes precedence
@@ -17,9 +18,9 @@ export async function findSnapshotSource(given: Given): Promise<KvClientOptions>
   if (!isNamed && given.size > 0) return flagged;
   const paths = pathsOf(masterDirectory(given));
   if (!isNamed && (!existsSync(paths.record) || (await isServing(flagged)))) return flagged;
-  const record = requireRecord(paths);
+  const record = readAsOwner(paths.root, () => requireRecord(paths));
   return {
-    ...storeAccess(paths, record),
+    ...readAsOwner(paths.root, () => storeAccess(paths, record)),
     ...flagged,
     ...(!given.has('endpoints') && { endpoints: [record.clientUrl] }),
   };

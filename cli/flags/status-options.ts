@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { readText } from '../../config/files.ts';
 import type { Given } from '../../config/flag.ts';
@@ -33,6 +33,8 @@ export const STATUS_FLAGS = {
 export interface StatusSettings extends Omit<StatusTarget, 'host'> {
   readonly check: boolean;
   readonly json: boolean;
+  /** Set if nothing names a cluster: the directory in which this machine's master would have its data. */
+  readonly blankDirectory?: string;
 }
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -65,11 +67,19 @@ export function statusSettings(given: Given, environment: Environment): StatusSe
   return {
     ...local,
     connection: { endpoints, ...(tls !== undefined && { tls }), ...(user !== undefined && { user }) },
+    ...(known.size === 0 &&
+      !existsSync(join(defaultMasterDirectory(environment), 'FORMAT')) && {
+        blankDirectory: defaultMasterDirectory(environment),
+      }),
     check: flags.get('check'),
     timeoutMs: flags.get('timeout'),
     json: flags.get('json'),
   };
 }
+
+/** Explains a directory without a cluster. A master writes nothing there until it has met the others. */
+export const describeBlank = (root: string): string =>
+  `no master has joined a cluster in ${root} yet; a new one waits until the others run and accept its token, and its log names them (journalctl -u keelson-server)`;
 
 function checkEndpoint(endpoint: string): void {
   const url = endpoint.includes('://') ? endpoint : `http://${endpoint}`;
@@ -116,6 +126,8 @@ function readCluster(root: string): LocalCluster {
   if (master !== undefined)
     return { master, connection: storeAccess(paths, master), apiAccess: tlsBeside(join(paths.pki, 'ca.crt')) };
   const path = join(root, 'endpoints.json');
+  if (!existsSync(path) && existsSync(`${root}/.`) && readdirSync(root).length === 0)
+    throw new UsageError(`--data-dir: ${describeBlank(root)}`);
   const text = readText(path, '--data-dir');
   try {
     const { members, apiservers, ca } = JSON.parse(text) as {

@@ -1,9 +1,10 @@
 import { constants, open } from 'node:fs';
 import { access, mkdir, open as openHandle, readdir, rename, rm, stat, unlink } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { type Disk, DiskError } from '../interfaces.ts';
 import { errnoOf, toDiskError } from './disk-error.ts';
 import { NodeFile } from './file.ts';
+import { findLent } from './lent-files.ts';
 import { lockDirectory } from './lock.ts';
 
 /** Only the owner can read a data directory. */
@@ -23,9 +24,11 @@ let temporaryFiles = 0;
 /** The machine's file system. */
 export const nodeDisk: Disk = {
   makeDirectory: (path) => guarded(path, () => makeDirectory(path)),
-  list: (path) => guarded(path, async () => (await readdir(path)).sort()),
+  list: (path) => guarded(path, async () => findLent(path)?.names ?? (await readdir(path)).sort()),
   exists: (path) => guarded(path, () => exists(path)),
   open: async (path, mode, options) => {
+    const lent = mode === 'read' ? findLent(path) : undefined;
+    if (lent !== undefined) return Object.assign(new NodeFile(path, lent.descriptor), { close: async () => undefined });
     const file = await openFile(path, FLAGS[mode]);
     if (options?.durableWrites) await file.openDurably(DURABLE_FLAGS);
     return file;
@@ -89,6 +92,8 @@ async function makeMissing(path: string, tries = MAX_TRIES): Promise<readonly st
 }
 
 async function exists(path: string): Promise<boolean> {
+  if (findLent(path) !== undefined) return true;
+  if (findLent(dirname(path))?.names?.includes(basename(path)) === false) return false;
   try {
     await access(path);
     return true;

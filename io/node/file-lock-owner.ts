@@ -1,4 +1,5 @@
 import { readFile, stat } from 'node:fs/promises';
+import { findLent } from './lent-files.ts';
 
 /**
  * Returns the pid that holds a flock(2) on a file, as etcd does on its database. Returns undefined if there is none or
@@ -6,7 +7,8 @@ import { readFile, stat } from 'node:fs/promises';
  */
 export async function fileLockOwner(path: string): Promise<number | undefined> {
   try {
-    const { dev, ino } = await stat(path, { bigint: true });
+    const lent = findLent(path);
+    const { dev, ino } = await stat(lent ? `/proc/self/fd/${lent.descriptor}` : path, { bigint: true });
     const device = [(dev >> 8n) & 0xfffn, (dev & 0xffn) | ((dev >> 12n) & 0xfff00n)];
     const where = `${device.map((part) => part.toString(16).padStart(2, '0')).join(':')}:${ino}`;
     for (const line of (await readFile('/proc/locks', 'utf8')).split('\n')) {

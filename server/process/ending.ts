@@ -51,15 +51,15 @@ interface Remedy {
 const REMEDIES: Readonly<Record<ErrorReason, Remedy>> = {
   'no-master': {
     applies: isDefaultFileHidden,
-    text: `this user may not read ${DEFAULT_CONFIG_FILE}; for this machine's master, use sudo -u keelson`,
+    text: `this user may not read ${DEFAULT_CONFIG_FILE}; for this machine's master, use sudo`,
   },
   'config-permission': {
-    text: "give that file the service's group and the mode 640, and run commands with sudo -u keelson",
+    text: "give that file the service's group and the mode 640, and run commands with sudo",
     code: EXIT.usage,
   },
   // The files often belong to root after an earlier start as root.
   permission: {
-    text: 'run this as the user that owns it, or change its owner (chown -R)',
+    text: 'run this as the user that owns it, or change its owner (chown -R); on a master, sudo keelson status repairs the owners in the data directory',
     code: EXIT.usage,
   },
   'no-user': { text: 'authentication is enabled: set --user NAME:PASSWORD' },

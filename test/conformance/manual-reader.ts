@@ -65,7 +65,7 @@ export class ManualReader {
     let printed = '';
     for (const step of steps) {
       const machine = on ?? this.#machineOf(step);
-      const isServer = /^(?:sudo -u keelson )?keelson server/.test(step.command);
+      const isServer = /^(?:sudo (?:-u keelson )?)?keelson server/.test(step.command);
       if (!isServer || step.command.includes('…')) printed += await this.#untilStarted();
       const command = this.#adapt(step, replace);
       const verb = /^sudo systemctl (start|stop) keelson-server$/.exec(step.command)?.[1];
@@ -139,8 +139,8 @@ export class ManualReader {
   #adapt({ command }: Step, replace: Choices['replace']): string {
     const unit = {
       'sudo -u keelson ': `env KEELSON_CONFIG_FILE=${CONFIG} `,
+      'sudo keelson ': `env KEELSON_CONFIG_FILE=${CONFIG} keelson `,
       'sudo ': '',
-      ' -o keelson -g keelson': '',
       '/var/lib/keelson': 'keelson-server',
       '/etc/keelson/': '',
       '/srv/backup/': '',
