@@ -68,7 +68,7 @@ export async function claim<O extends Stored, D extends Stored>(
   // The call must end here, or it would replace the objects that the deletion has orphaned.
   const live = await tools.live(ownerShape, namespace, name);
   if (live === undefined || live.metadata.uid !== uid || live.metadata.deletionTimestamp)
-    throw conflict({ group: '', resource: ownerShape.name }, name, 'it has just been deleted');
+    throw conflict({ group: '', resource: ownerShape.name ?? '' }, name, 'it has just been deleted');
   await forEachBounded(orphans, WORKLOAD_LIMITS.podConcurrency, async (orphan) => {
     const adopted = await unless(
       tools.update<D>(shape, orphan, (draft) => adopt(draft, controllerReference(ownerShape, owner), wanted.finalizer)),
