@@ -58,7 +58,14 @@ export class ApiError extends Error {
   /** For an expired continue token, a replacement token, which the Status carries in its metadata. */
   readonly listContinue: string | undefined;
   /** Identifies a condition that `reason` does not, for code in this process. It is not part of the Status. */
-  declare tag?: 'denied' | 'store-full' | 'simulated-node' | 'patch-test-failed' | 'cache-unready' | 'deadline';
+  declare tag?:
+    | 'denied'
+    | 'store-full'
+    | 'simulated-node'
+    | 'patch-test-failed'
+    | 'cache-unready'
+    | 'deadline'
+    | 'permanent-object';
   constructor(code: number, reason: StatusReason, message: string, details?: StatusDetails, listContinue?: string) {
     super(message);
     this.listContinue = listContinue;

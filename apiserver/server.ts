@@ -99,7 +99,10 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
     ready,
     audit: core.audit,
     connections: socket.connections,
-    useTls: (changed) => socket.useTls(changed),
+    useTls: (changed) => {
+      socket.useTls(changed);
+      core.useCas(changed);
+    },
     findProblem: core.findProblem,
     followSigned: core.followSigned,
     useIssuers: core.useIssuers,

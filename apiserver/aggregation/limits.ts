@@ -13,4 +13,6 @@ export const AGGREGATION_LIMITS = {
   /** The interval at which documents and availability are rechecked without a change. */
   refreshMs: 60_000,
   recheckMs: 30_000,
+  /** The shortest delay before a server that did not respond is checked again. */
+  firstRecheckMs: 1_000,
 } as const;

@@ -78,7 +78,8 @@ export class RemoteClient {
     const { method = 'GET', user = AGGREGATOR, timeoutMs = AGGREGATION_LIMITS.documentTimeoutMs } = options;
     const { authority, peer } = await this.#locate(api);
     const url = `https://${authority}${path}`;
-    const headers = { accept: options.accept ?? 'application/json', ...identityHeaders(user), host: authority };
+    const { accept = 'application/json' } = options;
+    const headers = { ...(accept !== '' && { accept }), ...identityHeaders(user), host: authority };
     const request = { method, path, headers, timeoutMs, maxAnswerBytes: AGGREGATION_LIMITS.documentBytes };
     try {
       const { status, body } = await call(new URL(url), peer, request);

@@ -72,6 +72,7 @@ export interface KindFacts<T> {
   readonly warnings?: (object: T, old: T | undefined) => readonly string[];
   readonly strategy?: Pick<
     Strategy,
+    | 'hasNewDefaults'
     | 'allowCreateOnUpdate'
     | 'allowUnconditionalUpdate'
     | 'validateName'

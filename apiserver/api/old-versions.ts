@@ -23,15 +23,20 @@ function v1beta1Of(
   since: string,
   changes: Partial<ResourceDefinition> = {},
 ): ResourceDefinition {
-  const version = 'v1beta1';
   const { group, kind: name } = now;
-  const schema: Schema = changes.schema ?? {
+  const warning = `${group}/v1beta1 ${name} is deprecated in v${since}+, unavailable in v1.25+; use ${group}/v1 ${name}`;
+  return { ...asV1beta1(now), ...changes, deprecationWarning: warning };
+}
+
+/** Returns a view of a v1 kind that differs only in its version. */
+export function asV1beta1(now: ResourceDefinition): ResourceDefinition {
+  const version = 'v1beta1';
+  const schema: Schema = {
     ...now.schema,
     name: (now.schema.name ?? '').replace('.v1.', `.${version}.`),
-    groupVersionKinds: [{ group, version, kind: name }],
+    groupVersionKinds: [{ group: now.group, version, kind: now.kind }],
   };
-  const warning = `${group}/${version} ${name} is deprecated in v${since}+, unavailable in v1.25+; use ${group}/v1 ${name}`;
-  return { ...now, ...changes, version, schema, deprecationWarning: warning };
+  return { ...now, version, schema };
 }
 
 const NO_PODS_LABEL = 'pdb.kubernetes.io/deprecated-v1beta1-empty-selector-match';

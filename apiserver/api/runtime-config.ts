@@ -1,4 +1,6 @@
 import type { ResourceDefinition } from '../registry/definition.ts';
+import { DEFAULT_FEATURES, type Features } from '../scheme/features.ts';
+import { betaVersions } from './beta-versions.ts';
 import { OLD_VERSIONS } from './old-versions.ts';
 
 /**
@@ -42,16 +44,19 @@ export function parseRuntimeConfig(flag: string): RuntimeConfig | string {
 }
 
 /**
- * The built-in kinds that are served. Versions that Kubernetes has dropped are only served when the flag names them,
+ * The built-in kinds that are served. Beta versions are only served when the flag names them,
  * because charts choose them if discovery lists them.
  */
 export function servedVersions(
   current: readonly ResourceDefinition[],
   config: RuntimeConfig,
+  features: Features = DEFAULT_FEATURES,
 ): readonly ResourceDefinition[] {
   return [
     ...current.filter((definition) => NEEDED.includes(definition.group) || isServed(definition, config)),
-    ...OLD_VERSIONS.filter((definition) => switchOf(definition, config) === true),
+    ...[...OLD_VERSIONS, ...betaVersions(current, features)].filter(
+      (definition) => switchOf(definition, config) === true,
+    ),
   ];
 }
 
@@ -60,8 +65,14 @@ export const isExposed = (definition: ResourceDefinition, config: RuntimeConfig)
   !definition.builtIn || isServed(definition, config);
 
 /** Returns the keys that enable something which is not served. `current` has the kinds of the served release. */
-export function unservedKeys(current: readonly ResourceDefinition[], config: RuntimeConfig): readonly string[] {
-  const known = [...current, ...OLD_VERSIONS].map(({ group, version, plural }) => `${group}/${version}/${plural}/`);
+export function unservedKeys(
+  current: readonly ResourceDefinition[],
+  config: RuntimeConfig,
+  features: Features,
+): readonly string[] {
+  const known = [...current, ...OLD_VERSIONS, ...betaVersions(current, features)].map(
+    ({ group, version, plural }) => `${group}/${version}/${plural}/`,
+  );
   return [...config.keys()].filter(
     (key) => config.get(key) && key !== 'api/ga' && !known.some((path) => path.startsWith(`${key}/`)),
   );

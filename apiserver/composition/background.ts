@@ -1,5 +1,6 @@
 import type { Registry as MetricsRegistry } from 'prom-client';
 import type { ServiceNetwork } from '../allocation/service-network.ts';
+import type { TrustedCas } from '../authn/trusted-cas.ts';
 import type { ApiClient } from '../controller-api/api-client.ts';
 import { BOOTSTRAP } from '../controller-runner/identities.ts';
 import { Leadership, leaderKey, type Presence } from '../controller-runner/leadership.ts';
@@ -10,8 +11,10 @@ import { createControllersReport, createPausesReport } from '../controller-runne
 import { createRouteReport } from '../controller-runner/route-report.ts';
 import { startControllers, untilDone } from '../controller-runner/run.ts';
 import { controllerOf, type RecordServices, servicesOf } from '../controller-runner/runner.ts';
+import { publishAuthentication } from '../controllers/authentication-config-map.ts';
 import { bootstrap } from '../controllers/bootstrap.ts';
 import { crdServing } from '../controllers/crd-serving.ts';
+import { keepIdentityLease } from '../controllers/identity-lease.ts';
 import { KubernetesService } from '../controllers/kubernetes-service.ts';
 import { copyEarlierCrds } from '../crd/earlier-place.ts';
 import type { Fairness } from '../filters/fairness/fairness.ts';
@@ -35,6 +38,7 @@ export interface BackgroundParts {
   readonly services: RecordServices;
   readonly client: ApiClient;
   readonly authorization: Authorization;
+  readonly trust: TrustedCas;
   readonly aggregation: Aggregation;
   readonly pools: ServicePools;
   readonly network: ServiceNetwork;
@@ -47,6 +51,8 @@ export interface Background {
   readonly ready: Promise<void>;
   /** Renews this server's endpoint now. */
   announce?(): Promise<void>;
+  /** Publishes the current CAs for aggregated servers. Retries until it succeeds or the server stops. */
+  publishTrust?(): Promise<void>;
   /** Removes this server from the endpoints of the Service `kubernetes`. */
   leave(): Promise<void>;
   close(): Promise<void>;
@@ -137,6 +143,8 @@ export function startBackground(
       leadership.start(lead),
     ]);
     await service();
+    const { hostname = settings.identity, keepsIdentityLease } = settings;
+    if (keepsIdentityLease) void keepIdentityLease(servicesOf(BOOTSTRAP, services), hostname, signal);
   };
   compact(settings, services, signal);
   const reporter = { kv, clock, identity, signal, onFailure: services.onError };
@@ -148,6 +156,12 @@ export function startBackground(
   return {
     ready: start(),
     announce: () => ownService.run(),
+    publishTrust: async () => {
+      await defaults();
+      await persist('publishing the CAs', () =>
+        publishAuthentication(servicesOf(BOOTSTRAP, services), parts.trust.current),
+      );
+    },
     leave,
     close: async () => {
       await leave();

@@ -3,6 +3,7 @@ import { Counter, Gauge, type Registry as MetricsRegistry } from 'prom-client';
 import type { Clock } from '../../io/interfaces.ts';
 import type { ManifestPlugin } from '../admission/configuration/settings.ts';
 import type { KeyFetches } from '../authn/oidc/issuer-keys.ts';
+import { serverIdOf } from '../controllers/identity-lease.ts';
 
 /** A configuration that the server reads again while it runs. */
 export type Reloadable = 'authentication' | 'authorization' | ManifestPlugin;
@@ -46,6 +47,8 @@ export function reloadMetrics(
     let current = '';
     return {
       uses(text) {
+        // kube-apiserver counts the first load of manifests as a reload.
+        if (!isFile && current === '') this.reloaded('success');
         info.remove({ ...labels, hash: current });
         current = digest(text);
         info.set({ ...labels, hash: current }, 1);
@@ -92,10 +95,5 @@ const digest = (text: string): string => `sha256:${hash('sha256', text)}`;
 
 /** Returns the label that a kube-apiserver has on the same host, so that its series continue after an adoption. */
 function serverLabel(hostname: string): { readonly apiserver_id_hash: string } {
-  const parts = [hostname, 'kube-apiserver'].map((part) => Buffer.from(part));
-  const prefixed = Buffer.concat(parts.flatMap((part) => [Buffer.of(part.length >> 8, part.length), part]));
-  // The first 128 bits in the base 32 of RFC 4648.
-  const digits = (BigInt(`0x${hash('sha256', prefixed).slice(0, 32)}`) << 2n).toString(32).padStart(26, '0');
-  const id = [...digits].map((digit) => 'abcdefghijklmnopqrstuvwxyz234567'[Number.parseInt(digit, 32)]).join('');
-  return { apiserver_id_hash: digest(`apiserver-${id}`) };
+  return { apiserver_id_hash: digest(serverIdOf(hostname)) };
 }

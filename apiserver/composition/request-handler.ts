@@ -8,7 +8,7 @@ import type { Shortages } from '../accounts/shortages.ts';
 import { isExposed, type RuntimeConfig } from '../api/runtime-config.ts';
 import type { AuditLog } from '../audit/audit-log.ts';
 import type { Authenticator } from '../authn/authenticator.ts';
-import { frontProxyUser } from '../authn/front-proxy.ts';
+import type { TrustedCas } from '../authn/trusted-cas.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
 import { Discovery } from '../discovery/discovery.ts';
 import type { HealthChecks } from '../endpoints/health.ts';
@@ -37,6 +37,7 @@ interface HandlerParts {
   readonly usage: () => Promise<UsageReport>;
   readonly aggregation: Aggregation;
   readonly authenticator: Authenticator;
+  readonly trust: TrustedCas;
   readonly authorizer: Authorizer;
   readonly past: PastServices;
   readonly metrics: MetricsRegistry;
@@ -59,6 +60,7 @@ export function buildRequestHandler(
     usage,
     aggregation,
     authenticator,
+    trust,
     authorizer,
     past,
     metrics: register,
@@ -100,7 +102,7 @@ export function buildRequestHandler(
     authenticator,
     audiences: serviceAccounts.apiAudiences,
     identityHeaders: settings.identityHeaders ?? requestHeaders,
-    frontProxyUser: trustsFrontProxies && requestHeaders ? frontProxyUser(requestHeaders) : undefined,
+    frontProxyUser: trustsFrontProxies ? trust.proxiedUser : undefined,
     authorizer,
     past,
     interceptor: settings.isReadOnlyCopy ? readOnlyCopy : settings.interceptor,

@@ -17,6 +17,7 @@ import { servedVersions, unservedKeys } from '../api/runtime-config.ts';
 import { AuditLog } from '../audit/audit-log.ts';
 import { buildAuthentication } from '../authn/build.ts';
 import { legacyTokenUse } from '../authn/legacy-token-use.ts';
+import { TrustedCas } from '../authn/trusted-cas.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
 import { escalationCheck } from '../authz/escalation.ts';
 import { authorizerUnion } from '../authz/modes.ts';
@@ -78,6 +79,8 @@ export interface ServerCore {
   announce(): Promise<void>;
   /** Returns why /readyz fails, if it does. */
   readonly findProblem: () => Promise<string | undefined>;
+  /** Replaces the CAs of front proxies, and publishes them and those of clients. */
+  useCas(cas: Parameters<TrustedCas['use']>[0]): void;
   /** Switches to other issuers once they have been discovered. */
   useIssuers: RemoteIdentity['useIssuers'];
   /** Replaces the authorizers. Errors: Error if one needs a restart, in which case nothing changes. */
@@ -183,14 +186,18 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
     tokenKey: serviceAccounts.signing,
   });
   const released = kinds.filter(({ availability = {} }) => isAvailable(features, availability));
-  const versions = unservedKeys(released, settings.runtimeConfig ?? new Map());
+  const versions = unservedKeys(released, settings.runtimeConfig ?? new Map(), features);
   if (versions.length > 0) logger.warn({ versions }, '--runtime-config enables versions that are not served');
   const addedKinds = settings.extension?.kinds(client) ?? [];
   catalog.replace(
     [],
     [
       ...withoutFeatures(
-        servedVersions(withEventTtl(kinds, settings.tuning?.eventTtlSeconds), settings.runtimeConfig ?? new Map()),
+        servedVersions(
+          withEventTtl(kinds, settings.tuning?.eventTtlSeconds),
+          settings.runtimeConfig ?? new Map(),
+          features,
+        ),
         features,
       ).map((kind) => withMissingWarnings(kind, settings.controllers)),
       ...addedKinds,
@@ -226,8 +233,9 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
   const stopping = new AbortController();
   setMaxListeners(0, stopping.signal); // background work listens
   const fairness = buildFairness(settings);
+  const trust = new TrustedCas(settings);
   const life = new ServerLife(
-    { settings, storage, services, client, authorization, aggregation, pools, network, fairness, metrics },
+    { settings, storage, services, client, authorization, aggregation, pools, network, fairness, metrics, trust },
     stopping,
   );
   const { storeClock = clock, archive, revisionSampleMs: intervalMs } = settings;
@@ -244,6 +252,7 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
     storage,
     aggregation,
     authenticator: authentication.requests,
+    trust,
     authorizer,
     metrics,
     stopping: stopping.signal,
@@ -273,6 +282,9 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
     stop: () => life.stop(),
     close,
     followSigned: (listener) => followSigned(storage, listener),
+    useCas: (cas) => {
+      if (trust.use(cas)) life.publishTrust();
+    },
     useIssuers: remote.useIssuers,
     loadsOf: reloadMetrics(metrics, { hostname, clock }),
     useAuthorizers,

@@ -49,6 +49,10 @@ export class ServerLife {
     await this.#background?.announce?.();
   }
 
+  publishTrust(): void {
+    void this.#background?.publishTrust?.();
+  }
+
   /** Aborted when the shutdown begins. */
   get retiring(): AbortSignal {
     return this.#retiring.signal;

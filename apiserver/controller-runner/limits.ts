@@ -56,6 +56,8 @@ export const CONTROLLER_LIMITS = {
   /** How long an API server that crashed stays among the endpoints, and how often it renews its lease. */
   apiServerLeaseSeconds: 15,
   apiServerLeaseRenewMs: 10_000,
+  /** How long the Lease in kube-system outlives its API server. */
+  identityLeaseSeconds: 3_600,
   leaseAttempts: 5,
   /**
    * A server that is not the leader waits this long for the leader to create the default objects before it does so

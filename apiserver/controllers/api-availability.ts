@@ -48,9 +48,20 @@ export const apiAvailability = ({
       };
       if (!isReported(api, found))
         await unless(tools.update(apiService, api, change, { subresource: 'status' }), isGoneOrChanged);
-      tools.again(AGGREGATION_LIMITS.recheckMs);
+      tools.again(
+        found.reason === 'FailedDiscoveryCheck' ? backoffMs(api, tools.clock.wallMs()) : AGGREGATION_LIMITS.recheckMs,
+      );
     },
   });
+
+/** Returns a delay that grows with the outage: a short one must not block discovery and namespace deletion for long. */
+function backoffMs({ status }: APIService, nowMs: number): number {
+  const since = status.conditions?.find(
+    (one) => one.type === 'Available' && one.status === 'False',
+  )?.lastTransitionTime;
+  const outageMs = since ? nowMs - Date.parse(since) : 0;
+  return Math.min(Math.max(outageMs, AGGREGATION_LIMITS.firstRecheckMs), AGGREGATION_LIMITS.recheckMs);
+}
 
 /** Returns the APIServices whose server is behind this Service. */
 const behind = (caches: Informers, { namespace, name }: Key): readonly Key[] =>
@@ -97,7 +108,8 @@ const isReady = ({ endpoints, ports }: EndpointSlice, portName: string): boolean
 async function problemOf(api: APIService, client: RemoteClient): Promise<string | undefined> {
   const path = `/apis/${api.spec.group}/${api.spec.version}`;
   try {
-    const { status, url } = await client.document(api, path);
+    // Only the status matters, so the request names no media type that the server could reject.
+    const { status, url } = await client.document(api, path, { accept: '' });
     if (status >= 200 && status < 300) return undefined;
     return `failing or missing response from ${url}: bad status from ${url}: ${status}`;
   } catch (error) {

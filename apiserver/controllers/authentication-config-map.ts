@@ -1,5 +1,7 @@
+import { pemBlocks } from '../../base/pem.ts';
 import type { ConfigMap } from '../api/core/config-map.ts';
 import type { RequestHeaders } from '../authn/front-proxy.ts';
+import type { Trust } from '../authn/trusted-cas.ts';
 import { isAlreadyThere, isConflict, unless } from '../controller-api/calls.ts';
 import { builtIn, type ControllerServices, editing } from '../controller-runner/controller.ts';
 
@@ -12,10 +14,7 @@ const NAME = 'extension-apiserver-authentication';
  */
 export async function publishAuthentication(
   services: ControllerServices,
-  {
-    clientCaPem,
-    requestHeaders,
-  }: { readonly clientCaPem: string; readonly requestHeaders?: RequestHeaders | undefined },
+  { clientCaPem, requestHeaders }: Trust,
 ): Promise<void> {
   const configMaps = builtIn(services.catalog, '', 'v1', 'configmaps');
   if (configMaps === undefined) return;
@@ -46,7 +45,7 @@ export async function publishAuthentication(
 /** Merges the settings, because another server may trust a different CA or different names. */
 function merged(key: string, before: string | undefined, value: string): string {
   if (before === undefined || before === '') return value;
-  if (key.endsWith('-ca-file')) return before.includes(value.trim()) ? before : before + value;
+  if (key.endsWith('-ca-file')) return withCertificates(before, value);
   try {
     const [old, more] = [JSON.parse(before), JSON.parse(value)] as [string[], string[]];
     const added = more.filter((one) => !old.includes(one));
@@ -54,6 +53,14 @@ function merged(key: string, before: string | undefined, value: string): string 
   } catch {
     return value;
   }
+}
+
+/** Appends the certificates that a bundle lacks. */
+function withCertificates(bundle: string, more: string): string {
+  const added = pemBlocks(more).filter(({ pem }) => !bundle.includes(pem.trim()));
+  return added.length === 0
+    ? bundle
+    : `${[bundle, ...added.map(({ pem }) => pem)].map((pem) => pem.trim()).join('\n')}\n`;
 }
 
 const headerSettings = (settings: RequestHeaders): Record<string, string> => ({

@@ -4,15 +4,15 @@ import { addressOf, belongsTo, type ClusterIps, MANAGED_BY, type Owner } from '.
 import type { NodePorts } from '../allocation/node-ports.ts';
 import { allPortsOf } from '../allocation/port-requests.ts';
 import { addressesOf } from '../allocation/service-claims.ts';
-import type { Service } from '../api/core/service.ts';
+import { type Service, service as serviceShape } from '../api/core/service.ts';
 import { services as serviceKind } from '../api/core/service-kind.ts';
 import { formatIp, parseIp } from '../api/meta/ip.ts';
-import type { IPAddress } from '../api/networking/ip-address.ts';
+import { type IPAddress, ipAddress } from '../api/networking/ip-address.ts';
 import { ipAddresses } from '../api/networking/ip-address-kind.ts';
 import type { CachedObject } from '../cache/types.ts';
 import { isAlreadyThere, unless } from '../controller-api/calls.ts';
-import { type ControllerRecord, defineController } from '../controller-api/record.ts';
-import { atStart } from '../controller-api/watches.ts';
+import { type ControllerRecord, defineController, type Tools } from '../controller-api/record.ts';
+import { atStart, changesOf, ifServed, type Key, keyOf } from '../controller-api/watches.ts';
 import type { ControllerServices } from '../controller-runner/controller.ts';
 import { CONTROLLER_LIMITS } from '../controller-runner/limits.ts';
 
@@ -66,14 +66,11 @@ export class ServiceRepair {
     const byName = new Map(addresses.map((address) => [address.metadata.name, address]));
     for (const service of services) {
       const owner = { namespace: service.metadata.namespace ?? '', name: service.metadata.name ?? '' };
-      for (const text of addressesOf(service)) {
-        const ip = parseIp(text);
-        if (ip === undefined) continue;
-        const name = formatIp(ip.family, ip.value);
+      for (const { name, family } of recordsOf(service)) {
         owners.set(name, owner);
         const address = byName.get(name);
         if (address === undefined)
-          await unless(registry.create(ipAddresses, '', addressOf(name, ip.family, owner)), isAlreadyThere);
+          await unless(registry.create(ipAddresses, '', addressOf(name, family, owner)), isAlreadyThere);
         else if (!belongsTo(address, owner))
           onError(`Service ${owner.namespace}/${owner.name} has the address ${name} of another object`, undefined);
       }
@@ -102,15 +99,48 @@ export class ServiceRepair {
   }
 }
 
-/** Runs the repair immediately and then every few minutes. */
+/** Returns the names of the IPAddresses that a Service needs. */
+const recordsOf = (service: Service) =>
+  addressesOf(service)
+    .flatMap((text) => parseIp(text) ?? [])
+    .map(({ family, value }) => ({ name: formatIp(family, value), family }));
+
+const unrecordedServices = changesOf(serviceShape, (service, caches, { now }) =>
+  service === now && recordsOf(service).some(({ name }) => !caches.of(ipAddress)?.get('', name))
+    ? [keyOf(service)]
+    : [],
+);
+
+const deletedAddresses = changesOf(ipAddress, ({ spec: { parentRef } }, _caches, { now }) =>
+  now === undefined && parentRef?.resource === 'services' && parentRef.namespace
+    ? [{ namespace: parentRef.namespace, name: parentRef.name ?? '' }]
+    : [],
+);
+
+/** Records a Service's addresses at once, because another Service could get them before the next full pass. */
+async function recordAddresses(key: Key, tools: Tools): Promise<void> {
+  const missing = () => {
+    const service = tools.get(serviceShape, key.namespace, key.name);
+    return service === undefined ? [] : recordsOf(service).filter(({ name }) => !tools.get(ipAddress, '', name));
+  };
+  // An address is released after its Service is written, so the Services must be the newer of the two caches.
+  if (missing().length > 0) await tools.fresh(ipAddress);
+  const suspects = missing().map(({ name }) => name);
+  if (suspects.length > 0) await tools.fresh(serviceShape);
+  for (const { name, family } of missing())
+    if (suspects.includes(name)) await unless(tools.create(ipAddress, addressOf(name, family, key)), isAlreadyThere);
+}
+
+/** Runs the repair immediately and then every few minutes, and restores missing IPAddresses in between. */
 export const serviceRepair = (
   repair: Pick<ServiceRepair, 'run'>,
   { onError }: Pick<ControllerServices, 'onError'>,
 ): ControllerRecord =>
   defineController({
     name: 'service-repair',
-    watches: [atStart],
-    async reconcile(_key, tools) {
+    watches: [atStart, ifServed(unrecordedServices), ifServed(deletedAddresses)],
+    async reconcile(key, tools) {
+      if (key.namespace !== '') return recordAddresses(key, tools);
       tools.again(CONTROLLER_LIMITS.serviceRepairMs);
       // A failed run is not retried early: runs count towards freeing a port only if they are minutes apart.
       await repair.run().catch((error: unknown) => onError('repairing the addresses and ports of Services', error));

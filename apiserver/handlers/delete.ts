@@ -77,7 +77,7 @@ function deletedStatus(definition: ResourceDefinition, object: KubeObject): Json
 
 /**
  * Serves DELETE on a collection: deletes every object that the list options select, and returns their previous states
- * as a list.
+ * as a list. An object that can never be deleted is skipped with a warning.
  */
 export async function deleteCollection(call: ResourceCall): Promise<Reply> {
   const { definition, deps, context } = call;
@@ -92,21 +92,23 @@ export async function deleteCollection(call: ResourceCall): Promise<Reply> {
     throw badRequest('preconditions cannot name one object of a collection');
   const { objects, meta } = await readPage(call, options, selection);
   const waiting = objects.values();
+  const kept = new Set<object>();
   const worker = async (): Promise<void> => {
     for (const next of waiting) {
       if (context.signal.aborted) throw requestTimedOut();
-      await deps.registry.delete(definition, next.namespace, next.name, deletion).catch(ignoreGone);
+      await deps.registry.delete(definition, next.namespace, next.name, deletion).catch((error: unknown) => {
+        if (error instanceof ApiError && error.reason === 'NotFound') return;
+        if (!(error instanceof ApiError) || error.tag !== 'permanent-object') throw error;
+        kept.add(next);
+        context.warn(error.message);
+      });
     }
   };
   await Promise.all(Array.from({ length: REGISTRY_LIMITS.deleteCollectionWorkers }, worker));
-  return listReply(formFor(definition, output, includeObject, deps), meta, objects, {
+  const deleted = objects.filter((object) => !kept.has(object));
+  return listReply(formFor(definition, output, includeObject, deps), meta, deleted, {
     ...layoutOf(call, output),
     services: deps,
     ownsObjects: true,
   });
-}
-
-function ignoreGone(error: unknown): undefined {
-  if (error instanceof ApiError && error.reason === 'NotFound') return undefined;
-  throw error;
 }

@@ -64,6 +64,8 @@ export interface Strategy {
   readonly defaults?: (object: KubeObject) => void;
   /** Fills in what a stored object lacks because it is older than a field. Runs on reads only, after the defaults. */
   readonly completeStored?: (object: KubeObject) => void;
+  /** Whether an earlier release had fewer defaults, so that even what Keelson has stored needs them on reads. */
+  readonly hasNewDefaults?: boolean;
   /** Called after an update has been written, also through a subresource. Does not fail. */
   readonly updated?: (object: KubeObject, old: KubeObject) => void;
   readonly validate?: (object: KubeObject) => readonly FieldError[];

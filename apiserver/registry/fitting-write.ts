@@ -17,11 +17,12 @@ export async function writeFitting<T>(
   write: (bytes: Buffer) => Promise<T>,
 ): Promise<{ readonly result: T; readonly bytes: Buffer }> {
   const bytes = await withConversions(() => bytesForStore(target.definition, object));
+  const send = (value: Buffer): Promise<T> => write(value).catch((error: unknown) => explainSize(error, value));
   try {
-    const result = await write(bytes).catch((error: unknown) => {
+    const result = await send(bytes).catch((error: unknown) => {
       const compact = isTooLarge(error) ? compactBytes(target.storage, bytes) : undefined;
       if (compact === undefined) throw error;
-      return write(compact);
+      return send(compact);
     });
     return { result, bytes };
   } catch (error) {
@@ -33,3 +34,12 @@ export async function writeFitting<T>(
 }
 
 const isTooLarge = (error: unknown): boolean => error instanceof ApiError && error.code === 413;
+
+const ETCD_CLIENT_BYTES = 2 * 1024 * 1024;
+
+/** Above this size, kube-apiserver reports the error of its etcd client, and programs recognize it by its text. */
+function explainSize(error: unknown, { length }: Buffer): never {
+  if (!isTooLarge(error) || length <= ETCD_CLIENT_BYTES) throw error;
+  const cause = `rpc error: code = ResourceExhausted desc = trying to send message larger than max (${length} vs. ${ETCD_CLIENT_BYTES})`;
+  throw new ApiError(413, 'RequestEntityTooLarge', `Request entity too large: ${cause}`);
+}

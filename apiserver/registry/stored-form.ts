@@ -37,7 +37,8 @@ const cachedApiVersion = (definition: ResourceDefinition): string =>
  * changed since it was written. `storage` is the definition of the storage version. Errors: UnreadableValue.
  */
 export function servedBytes(storage: ResourceDefinition, value: Buffer, revision: number): Buffer {
-  if (storage.strategy.completeStored === undefined && isCurrentForm(storage, value))
+  const { completeStored, hasNewDefaults } = storage.strategy;
+  if (completeStored === undefined && !hasNewDefaults && isCurrentForm(storage, value))
     return spliceResourceVersion(value, revision);
   const { object, unknown } = readInVersion(storage, storage, { value });
   const served = spliceResourceVersion(encodeStored(object), revision);

@@ -9,7 +9,6 @@ import {
   readCluster,
   readUser,
   selectContext,
-  type UserFields,
   withoutEmpty,
 } from './kubeconfig-entries.ts';
 import { webhookUrl } from './webhook-url.ts';
@@ -25,8 +24,8 @@ export interface WebhookTarget {
   readonly isInsecure: boolean;
   /** The value of `proxy-url`. Defaults to the proxy set in the environment. */
   readonly proxy?: URL;
-  /** The value of the header Authorization; '' for none. */
-  readonly authorization: () => string;
+  /** Returns the present credentials, which take precedence over those above. */
+  readonly renewed: () => Renewable;
 }
 
 /**
@@ -39,8 +38,7 @@ export function readKubeconfig(source: string, path: string): WebhookTarget {
   for (const way of ['exec', 'auth-provider'])
     if (at(user.value, way) !== undefined) throw invalid(`users with ${way} are not supported`);
   const { server, ca, serverName, proxy, isInsecure } = readCluster(cluster);
-  const credentials = readUser(user);
-  const { cert, key } = credentials;
+  const { cert, key } = readUser(user);
   if ((cert === '') !== (key === '')) throw invalid('client-certificate and client-key go together');
   check(ca, cert, key);
   if (proxy !== '' && !(/^https?:\/\//.test(proxy) && URL.canParse(proxy)))
@@ -51,7 +49,7 @@ export function readKubeconfig(source: string, path: string): WebhookTarget {
     ...(cert === '' ? {} : { certificate: { cert, key } }),
     ...withoutEmpty({ ca, serverName }),
     isInsecure,
-    authorization: authorizationOf(user, credentials),
+    renewed: followCredentials(user, cluster),
   };
 }
 
@@ -81,18 +79,45 @@ function check(ca: string, cert: string, key: string): void {
   }
 }
 
-/** The interval at which a token file is reread, because tokens are rotated. */
-const TOKEN_LIFE_MS = 60_000;
+/** What a kubeconfig's entries may take from other files. Certificates and keys are PEM. */
+export interface Renewable {
+  readonly ca?: string;
+  readonly cert?: string;
+  readonly key?: string;
+  /** The header `Authorization`. */
+  readonly authorization?: string;
+}
 
-function authorizationOf(user: Entry, first: UserFields): () => string {
-  let read = { ...first, atMs: Date.now() };
-  return () => {
-    try {
-      if (read.tokenFile !== '' && Date.now() - read.atMs > TOKEN_LIFE_MS)
-        read = { ...readUser(user), atMs: Date.now() };
-    } catch {
-      // The old token may still be valid.
-    }
-    return read.authorization;
+const RENEWAL_MS = 60_000;
+
+/**
+ * Returns a function that returns the present credentials. Tokens and certificates are rotated, so it reads their files
+ * again once a minute. Errors: those of the first reading.
+ */
+export function followCredentials(user: Entry, cluster?: Entry): () => Renewable {
+  const read = (): Renewable => {
+    const { cert, key, authorization } = readUser(user);
+    return withoutEmpty({ ca: cluster === undefined ? '' : readCluster(cluster).ca, cert, key, authorization });
   };
+  let current = read();
+  let readAtMs = Date.now();
+  return () => {
+    if (Math.abs(Date.now() - readAtMs) <= RENEWAL_MS) return current;
+    try {
+      const next = read();
+      if (canReplace(next, current)) current = next;
+    } catch {
+      // The old credentials may still be valid.
+    }
+    readAtMs = Date.now();
+    return current;
+  };
+}
+
+/** Rejects files that are being written: an empty one, or a certificate whose key has not arrived yet. */
+function canReplace(next: Renewable, current: Renewable): boolean {
+  const { ca = '', cert = '', key = '' } = next;
+  check(ca, cert, key);
+  const isPair = cert === '' || new X509Certificate(cert).checkPrivateKey(createPrivateKey(key));
+  return isPair && Object.keys(current).every((name) => name in next);
 }

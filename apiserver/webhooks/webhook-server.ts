@@ -13,8 +13,8 @@ export class WebhookServer {
 
   /** Posts JSON and returns the response, whatever its status. Errors: CallFailure. */
   async post(body: Buffer | string, timeoutMs: number): Promise<Answer> {
-    const { authorization, certificate, ...peer } = this.#target;
-    const target = { ...peer, ...certificate, authorization: authorization() };
+    const { renewed, certificate, ...peer } = this.#target;
+    const target = { ...peer, ...certificate, ...renewed() };
     const running = new AbortController();
     this.#calls.add(running);
     try {

@@ -19,21 +19,29 @@ export interface FrontProxySettings {
 
 /** Reads and checks the front proxy flags. Errors: UsageError. */
 export function frontProxySettings(settings: Settings): FrontProxySettings {
-  const ca = settings.get('requestheader-client-ca-file');
+  const [proxyClient, requestHeaders] = [proxyClientOf(settings), trustedProxies(settings)];
+  return {
+    identityHeaders: identityHeaders(settings),
+    ...(requestHeaders && { requestHeaders }),
+    ...(proxyClient && { proxyClient }),
+  };
+}
+
+/** Reads this server's certificate for aggregated servers, if the flags name one. Errors: UsageError, PEM errors. */
+export function proxyClientOf(settings: Settings): KeyPair | undefined {
   const [cert, key] = [settings.get('proxy-client-cert-file'), settings.get('proxy-client-key-file')];
   if ((cert === '') !== (key === ''))
     throw new UsageError(
       '--proxy-client-cert-file and --proxy-client-key-file must be specified together',
       'proxy-client-cert-file',
     );
-  return {
-    identityHeaders: identityHeaders(settings),
-    ...(ca === '' ? {} : { requestHeaders: requestHeaders(settings, ca) }),
-    ...(cert === '' ? {} : { proxyClient: pairOf(cert, key) }),
-  };
+  return cert === '' ? undefined : pairOf(cert, key);
 }
 
-function requestHeaders(settings: Settings, ca: string): RequestHeaders {
+/** Reads which proxies are trusted, if any. Errors: UsageError, PEM errors. */
+export function trustedProxies(settings: Settings): RequestHeaders | undefined {
+  const ca = settings.get('requestheader-client-ca-file');
+  if (ca === '') return undefined;
   const flag = '--requestheader-client-ca-file';
   const clientCaPem = certificatesOf(readPem(ca, flag), ca, flag);
   const allowedNames = settings.get('requestheader-allowed-names');

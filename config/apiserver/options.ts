@@ -39,7 +39,7 @@ import { type AuthenticationSettings, authenticationSettings } from './authentic
 import { authorizationModes } from './authorization-options.ts';
 import { controllerSettings } from './controller-options.ts';
 import { type EncryptionSettings, encryptionSettings } from './encryption-options.ts';
-import { type FrontProxySettings, frontProxySettings } from './front-proxy-options.ts';
+import { type FrontProxySettings, frontProxySettings, proxyClientOf, trustedProxies } from './front-proxy-options.ts';
 import { readFeatures } from './kube-gates.ts';
 import { nodeSettings } from './node-options.ts';
 import { readStaticManifests } from './static-manifests.ts';
@@ -58,10 +58,12 @@ export interface ApiServerSettings {
   readonly hosts: readonly string[];
   readonly serving?: KeyPair;
   readonly clientCaPem?: string;
+  /** Read together with `clientCaPem`, so that no reload lets the two overlap. */
+  readonly proxyCaPem?: string | undefined;
   readonly rootCaPem?: string;
   readonly named: ReturnType<typeof namedCertificates>;
   /** Reads the files of these again. Errors: UsageError. */
-  readonly rereadCertificates: () => Pick<ApiServerSettings, 'serving' | 'clientCaPem' | 'named'>;
+  readonly rereadCertificates: () => Pick<ApiServerSettings, 'serving' | 'clientCaPem' | 'proxyCaPem' | 'named'>;
   readonly tlsVersion: 'TLSv1.2' | 'TLSv1.3';
   /** Cipher suites, by their OpenSSL names. */
   readonly ciphers?: string;
@@ -96,6 +98,8 @@ export interface ApiServerSettings {
   readonly simulatedNodes: number;
   readonly simulationFile: string | undefined;
   readonly frontProxy: FrontProxySettings;
+  /** Reads the files of `frontProxy.proxyClient` again. Errors: UsageError. */
+  readonly rereadProxyClient: () => KeyPair | undefined;
   readonly storePrefix: string;
   /** Whether the store is the member that the same command runs. */
   readonly hasOwnMember: boolean;
@@ -109,6 +113,8 @@ export interface ApiServerSettings {
   readonly logLevel: LogLevel;
   /** The credentials for kubelets, as PEM text. */
   readonly kubelets: KubeletAccess;
+  /** Reads their files again. Errors: UsageError. */
+  readonly rereadKubelets: () => KubeletAccess;
   readonly tuning: Tuning;
   /** Flags that were given and have no effect, for a line in the log. */
   readonly idle: readonly string[];
@@ -130,11 +136,12 @@ export function apiServerSettings(settings: Settings): ApiServerSettings {
 }
 
 function readSettings(settings: Settings): ApiServerSettings {
-  const certificates = (): Pick<ApiServerSettings, 'serving' | 'clientCaPem' | 'named'> =>
+  const certificates = (): Pick<ApiServerSettings, 'serving' | 'clientCaPem' | 'proxyCaPem' | 'named'> =>
     asUsageErrors(() => ({
       ...serving(settings),
       named: namedCertificates(settings),
       ...pemFile(settings, 'client-ca-file', 'clientCaPem', certificatesOf),
+      proxyCaPem: trustedProxies(settings)?.clientCaPem,
     }));
   return asUsageErrors(() => ({
     bindAddress: bindAddress(settings),
@@ -169,7 +176,9 @@ function readSettings(settings: Settings): ApiServerSettings {
     simulatedNodes: settings.get('simulated-nodes'),
     simulationFile: simulationFile(settings),
     kubelets: kubelets(settings),
+    rereadKubelets: () => asUsageErrors(() => kubelets(settings)),
     frontProxy: frontProxySettings(settings),
+    rereadProxyClient: () => asUsageErrors(() => proxyClientOf(settings)),
     storePrefix: storePrefix(settings.get('etcd-prefix')),
     hasOwnMember: takesBothHalves(settings.mode),
     overrides: storeOverrides(settings),
@@ -324,12 +333,16 @@ function kubelets(settings: Settings): ApiServerSettings['kubelets'] {
       '--kubelet-client-certificate and --kubelet-client-key must be specified together',
       'kubelet-client-certificate',
     );
-  return {
+  const access = {
     ...pemFile(settings, 'kubelet-client-certificate', 'cert', certificatesOf),
     ...pemFile(settings, 'kubelet-client-key', 'key', privateKeyOf),
     ...pemFile(settings, 'kubelet-certificate-authority', 'ca', certificatesOf),
     addressTypes: settings.get('kubelet-preferred-address-types'),
   };
+  const { cert: certificatePem, key: keyPem } = access;
+  if (certificatePem !== undefined && keyPem !== undefined)
+    checkKeyPair({ certificatePem, keyPem }, '--kubelet-client-certificate and --kubelet-client-key');
+  return access;
 }
 
 function tokenFile(settings: Settings): Pick<ApiServerSettings, 'tokenFile'> {

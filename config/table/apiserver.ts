@@ -132,7 +132,7 @@ const OTHER = settingsSection(
     'runtime-config': cluster('api', {
       type: 'map',
       value: 'VERSIONS',
-      help: 'groups, versions or resources to enable or disable: batch=false, batch/v1beta1=true, v1/secrets=false, api/all=false …; the only beta versions are v1beta1 of CronJob, PodDisruptionBudget and EndpointSlice, which must be named; others are logged as not served',
+      help: 'groups, versions or resources to enable or disable: batch=false, batch/v1beta1=true, v1/secrets=false, api/all=false …; the only beta versions are v1beta1 of CronJob, PodDisruptionBudget, EndpointSlice, MutatingAdmissionPolicy and its binding, ServiceCIDR, IPAddress and VolumeAttributesClass, which must be named; others are logged as not served',
       unordered: true,
     }),
     controllers: cluster('controllers', {

@@ -26,8 +26,10 @@ export interface ClusterKeys {
 export interface Credentials {
   readonly options: Pick<ApiServerOptions, 'tls' | 'signingCa' | 'rootCaPem' | 'isRootCaFallback' | 'serviceAccounts'> &
     FrontProxyOptions;
-  /** Reads the current serving certificate and client CA. */
+  /** Reads the current serving certificate, and the CAs of clients and proxies. */
   readonly readTls: () => ApiServerOptions['tls'];
+  /** Replaces the certificate of --proxy-client-cert-file. */
+  readonly useProxyClient: (pair: KeyPair | undefined) => void;
   readonly verifying: readonly VerifyingKey[];
 }
 
@@ -54,6 +56,7 @@ export async function loadCredentials(
     );
   const signing = settings.serviceAccountSigningKey ?? pki.serviceAccountKeyPem;
   const verifying = verifyingKeys(settings, signing);
+  let { proxyClient } = settings.frontProxy;
   const options = {
     tls,
     ...(trustsOwnCa(settings, pki) ? { signingCa: pki.ca } : {}),
@@ -68,9 +71,12 @@ export async function loadCredentials(
       extendsTokens: settings.extendsTokens,
       ...(settings.jwksUri === undefined ? {} : { jwksUri: settings.jwksUri }),
     },
-    ...(await frontProxyOf(settings, keys)),
+    ...(await frontProxyOf(settings, keys, () => proxyClient)),
   };
-  return { options, readTls, verifying };
+  const useProxyClient = (pair: KeyPair | undefined): void => {
+    proxyClient = pair;
+  };
+  return { options, readTls, useProxyClient, verifying };
 }
 
 /** Reports whether client certificates that this server's own CA signs are accepted. */
@@ -93,9 +99,10 @@ export async function keysIn(certDir: string): Promise<ClusterKeys> {
 async function frontProxyOf(
   { frontProxy: { requestHeaders, proxyClient } }: ApiServerSettings,
   keys: ClusterKeys,
+  renewed: () => KeyPair | undefined,
 ): Promise<FrontProxyOptions> {
   const identityOf = ({ certificatePem: cert, keyPem: key }: KeyPair) => ({ cert, key });
-  const given = proxyClient && { proxyClient: () => identityOf(proxyClient) };
+  const given = proxyClient && { proxyClient: () => identityOf(renewed() ?? proxyClient) };
   if (requestHeaders !== undefined) return { ...given, requestHeaders, trustsFrontProxies: true };
   if (given !== undefined) return given;
   const { caPem, client } = await keys.frontProxy();
@@ -126,11 +133,11 @@ function servingTls(settings: ApiServerSettings, pki: Pki): () => ServingTls & {
     return made.pair;
   };
   return () => {
-    const { serving, clientCaPem, named } = settings.rereadCertificates();
+    const { serving, clientCaPem, proxyCaPem: proxyCa, named } = settings.rereadCertificates();
     const { certificatePem: cert, keyPem: key } = serving ?? servingFromCertDir(settings) ?? own();
     const { tlsVersion: minVersion, ciphers } = settings;
     const clientCa = clientCaPem ?? pki.ca.certificatePem;
-    return { cert, key, named, clientCa, minVersion, ...(ciphers === undefined ? {} : { ciphers }) };
+    return { cert, key, named, clientCa, proxyCa, minVersion, ...(ciphers === undefined ? {} : { ciphers }) };
   };
 }
 

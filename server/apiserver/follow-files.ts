@@ -27,6 +27,16 @@ export function followFiles(
   const { manifests } = settings.admission.settings;
   const stops = [
     reread(credentials.readTls, (tls) => server.useTls(tls), { logger, what: 'serving certificate and client CA' }),
+    settings.frontProxy.proxyClient &&
+      reread(settings.rereadProxyClient, credentials.useProxyClient, {
+        logger,
+        what: 'certificates for aggregated servers',
+      }),
+    // The server reads this object for each connection.
+    reread(settings.rereadKubelets, (changed) => Object.assign(settings.kubelets, changed), {
+      logger,
+      what: 'certificates for kubelets',
+    }),
     ...(manifests?.plugins.map((plugin) =>
       followConfiguration(server.loadsOf(plugin), logger, {
         what: `the static admission manifests of ${plugin}`,

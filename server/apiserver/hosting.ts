@@ -15,6 +15,7 @@ export interface Hosting {
     | 'extension'
     | 'controllersProcess'
     | 'monitorsQuorum'
+    | 'keepsIdentityLease'
     | 'hasOwnMember'
     | 'host'
     | 'collectProcess'
@@ -54,6 +55,7 @@ export function hostInOwnProcess(
       extension: workloads(settings),
       controllersProcess: placeControllers(settings, memory, onControllersExit),
       monitorsQuorum: true,
+      keepsIdentityLease: true,
       hasOwnMember: settings.hasOwnMember,
       host: { memory: () => memory.use(), busyMs: () => performance.eventLoopUtilization().active },
       revisionSampleMs: REVISION_SAMPLE_MS,

@@ -1,6 +1,7 @@
 /** The feature gates and API versions that a cluster has switched on or off. */
 import { KINDS } from '../../apiserver/api/kinds.ts';
 import { parseRuntimeConfig, unservedKeys } from '../../apiserver/api/runtime-config.ts';
+import { featuresOf } from '../../apiserver/scheme/features.ts';
 import { ALL_GATES, isOnByDefault } from '../../apiserver/scheme/gates.ts';
 import type { Release } from '../../apiserver/scheme/releases.ts';
 import { gateProblems, readGates } from '../../config/apiserver/kube-gates.ts';
@@ -45,11 +46,11 @@ function isDefault(name: string, value: boolean | undefined, release: Release): 
 }
 
 /** Reports the alpha and beta versions that --runtime-config enables and that Keelson does not serve. */
-export function checkApiVersions({ apiServer, findings }: Target): void {
+export function checkApiVersions({ apiServer, release, findings }: Target): void {
   const config = parseRuntimeConfig(apiServer.flags.get('runtime-config') ?? '');
   // The check of the settings reports a malformed flag.
   if (typeof config === 'string') return;
-  for (const key of unservedKeys(KINDS, config)) {
+  for (const key of unservedKeys(KINDS, config, featuresOf(release))) {
     if (/^api\/(?:all|alpha|beta)$|\/v\d+(?:alpha|beta)\d/.test(key))
       findings.differ(
         `kube-apiserver/${key}`,

@@ -173,13 +173,13 @@ for (const [name, change, findings] of CASES)
 
 test('what is lost or unknown blocks until it is accepted by its name', () => {
   const flags = `${FLAGS} --novel --tracing-config-file=/a --feature-gates=Novel=true,KMSv1=true,TopologyAwareHints=true,WatchList=false
-    --runtime-config=admissionregistration.k8s.io/v1beta1=true,batch/v1beta1,api/alpha=false,api/beta=true,apps/v1=true`;
+    --runtime-config=coordination.k8s.io/v1beta1=true,batch/v1beta1,api/alpha=false,api/beta=true,apps/v1=true`;
   const env = { GOMAXPROCS: '2', GODEBUG: 'fips140=on', HTTPS_PROXY: 'http://user:secret@proxy.invalid' };
   place('kube-apiserver', flags, { env, spec: { hostAliases: [{ ip: '192.0.2.9' }], initContainers: [] } });
   place('etcd', '--experimental-enable-distributed-tracing', { env: { ETCD_WAL_DIR: '/wal', ETCD_NOVEL: '1' } });
   const { names, findings, settings } = read();
   const ofApiServer =
-    '--novel --tracing-config-file GODEBUG HTTPS_PROXY spec.hostAliases Novel=true KMSv1=true admissionregistration.k8s.io/v1beta1 api/beta';
+    '--novel --tracing-config-file GODEBUG HTTPS_PROXY spec.hostAliases Novel=true KMSv1=true coordination.k8s.io/v1beta1 api/beta';
   assert.deepEqual(names, [
     ...ofApiServer.split(' ').map((name) => `kube-apiserver/${name}`),
     ...['etcd/--enable-distributed-tracing', 'etcd/--wal-dir', 'etcd/ETCD_NOVEL'],

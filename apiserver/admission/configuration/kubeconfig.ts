@@ -3,11 +3,13 @@ import {
   type Entry,
   type KubeconfigFile,
   parseKubeconfig,
+  pathAt,
   readCluster,
   readUser,
   selectContext,
   withoutEmpty,
 } from '../../webhooks/kubeconfig-entries.ts';
+import { followCredentials } from '../../webhooks/kubeconfig-file.ts';
 import { ConfigurationError } from './error.ts';
 import type { Credentials, WebhookAccess, WebhookCredentials } from './settings.ts';
 
@@ -22,7 +24,7 @@ export function webhookAccess(path: string, readFile: (path: string) => string):
   return {
     url,
     ...withoutEmpty({ ca, serverName }),
-    ...credentialsOf(user),
+    ...credentialsOf(user, cluster),
     ...(isInsecure && { isUnverified: true }),
   };
 }
@@ -43,7 +45,15 @@ function openFile(path: string, readFile: (path: string) => string): KubeconfigF
   return { path, text: readFile(path), readFile: (named) => readFile(named), createError };
 }
 
-function credentialsOf(user: Entry): Credentials {
+function credentialsOf(user: Entry, cluster?: Entry): Credentials {
   const { cert, key, authorization } = readUser(user);
-  return withoutEmpty({ cert, key, authorization });
+  const files = [
+    pathAt(user, 'tokenFile'),
+    pathAt(user, 'client-certificate'),
+    cluster && pathAt(cluster, 'certificate-authority'),
+  ];
+  return {
+    ...withoutEmpty({ cert, key, authorization }),
+    ...(files.some(Boolean) && { renewed: followCredentials(user, cluster) }),
+  };
 }

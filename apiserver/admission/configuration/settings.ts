@@ -1,5 +1,6 @@
 import type { Toleration } from '../../api/core/pod-spec/scheduling.ts';
 import type { KubeObject } from '../../scheme/json.ts';
+import type { Renewable } from '../../webhooks/kubeconfig-file.ts';
 import type { EventLimit, LimitedResource, PodSecurityConfiguration } from './shapes.ts';
 
 /** The image policy webhook, and how long its decisions are cached. */
@@ -27,6 +28,8 @@ export interface Credentials {
   readonly key?: string;
   /** The header `Authorization`. */
   readonly authorization?: string;
+  /** Returns the present values, if some are in files of their own. */
+  readonly renewed?: () => Renewable;
 }
 
 /** The users of a kubeconfig by name. The names select the webhooks that they apply to. */

@@ -57,12 +57,14 @@ export async function callWebhook(
   const ca = caBundle ? Buffer.from(caBundle, 'base64').toString() : undefined;
   // The Job or controller that would write a chart's caBundle is simulated too. A fork has its source's bundle.
   const isInsecure = address?.isLocal === true && (ca === undefined || objects.simulation?.fork !== undefined);
-  return postReview({ ...identity, url, shownOrigin, address, ca, isInsecure }, review, timeoutMs).catch(
-    (error: unknown) => {
-      if (service !== undefined) objects.onCallFailure?.({ ...service, port });
-      throw error;
-    },
-  );
+  return postReview(
+    { ...identity, ...identity?.renewed?.(), url, shownOrigin, address, ca, isInsecure },
+    review,
+    timeoutMs,
+  ).catch((error: unknown) => {
+    if (service !== undefined) objects.onCallFailure?.({ ...service, port });
+    throw error;
+  });
 }
 
 /** Posts a review and returns the parsed response. Errors: WebhookFailure. */

@@ -78,7 +78,7 @@ export function imagePolicyWebhook({
 
 /** Calls the webhook, with retries. Errors: WebhookFailure if all attempts fail. */
 async function ask({ webhook, retryMs }: ImagePolicy, spec: Json, clock: Clock): Promise<Verdict> {
-  const target = { ...webhook, url: webhookUrl(webhook.url), isInsecure: webhook.isUnverified };
+  const target = { ...webhook, ...webhook.renewed?.(), url: webhookUrl(webhook.url), isInsecure: webhook.isUnverified };
   const review = { kind: 'ImageReview', apiVersion: 'imagepolicy.k8s.io/v1alpha1', metadata: {}, spec, status: {} };
   for (let attempt = 1; ; attempt++) {
     try {

@@ -214,6 +214,7 @@ export const statefulSets = defineKind(statefulSet, {
     [
       { gate: 'MaxUnavailableStatefulSet' },
       {
+        strategy: { validateName: labelName, hasNewDefaults: true },
         defaults: (set) => {
           setStatefulSetDefaults(set);
           const { type, rollingUpdate } = set.spec.updateStrategy;

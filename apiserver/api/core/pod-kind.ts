@@ -1,5 +1,6 @@
 import type { Subresource } from '../../registry/subresource.ts';
 import type { RequestContext } from '../../request.ts';
+import { emptyAt } from '../../scheme/empty-lists.ts';
 import { groupBy } from '../../scheme/lists.ts';
 import { dns1123Label } from '../../scheme/names.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
@@ -19,7 +20,7 @@ import { podWarnings } from './pod-spec/warnings.ts';
 import { validatePodStatus } from './pod-status-rules.ts';
 import { addOwnLabels, takeAppArmorAnnotations } from './pod-strategy.ts';
 
-const subresourcesWith = (resize: Subresource): readonly Subresource[] => [
+const subresourcesWith = (resize: Subresource, keepMore?: typeof keepClaims): readonly Subresource[] => [
   ...podConnections(),
   bindingOf(),
   ephemeralContainersOf(),
@@ -29,6 +30,7 @@ const subresourcesWith = (resize: Subresource): readonly Subresource[] => [
     keepMetadata: ['ownerReferences', 'deletionTimestamp'],
     prepare: (next, old) => {
       keepStatusFacts(next, old);
+      keepMore?.(next, old);
     },
     validate: validatePodStatus,
     warnings: ({ status }) =>
@@ -75,6 +77,7 @@ export const pods = defineKind(pod, {
   defaults: setPodDefaults,
   prepareForCreate: beginStatus,
   variants: [
+    [{ since: '1.37' }, { subresources: subresourcesWith(resizeOf(), keepClaims) }],
     [
       { gate: 'PodLevelResourcesFixDefaulting' },
       {
@@ -90,6 +93,7 @@ export const pods = defineKind(pod, {
             keepPodResources(next, old);
             derivePodResources(next.spec);
           }),
+          keepClaims,
         ),
       },
     ],
@@ -145,19 +149,25 @@ function keepStatusFacts({ status }: Pod, { status: old }: Pod): void {
   if (!status.qosClass && old.qosClass !== undefined) status.qosClass = old.qosClass;
   if (!status.observedGeneration && old.observedGeneration !== undefined)
     status.observedGeneration = old.observedGeneration;
-  // Without these, the kubelet cannot release the Pod's devices, and the Pod never terminates.
-  if (!status.resourceClaimStatuses?.length && old.resourceClaimStatuses)
-    status.resourceClaimStatuses = old.resourceClaimStatuses;
-  if (!status.extendedResourceClaimStatus && old.extendedResourceClaimStatus)
-    status.extendedResourceClaimStatus = old.extendedResourceClaimStatus;
-  if (!status.nodeAllocatableResourceClaimStatuses?.length && old.nodeAllocatableResourceClaimStatuses)
-    status.nodeAllocatableResourceClaimStatuses = old.nodeAllocatableResourceClaimStatuses;
   const before = groupBy([...(old.conditions ?? [])].reverse(), ({ type }) => type);
   for (const condition of status.conditions ?? []) {
     const known = before.get(condition.type)?.pop();
     if (!condition.observedGeneration && known?.observedGeneration !== undefined)
       condition.observedGeneration = known.observedGeneration;
   }
+}
+
+/**
+ * Keeps the claims that an old client omits; an empty list clears them. Without them, the kubelet cannot release the Pod's
+ * devices, and the Pod never terminates.
+ */
+function keepClaims({ status }: Pod, { status: old }: Pod): void {
+  for (const name of [
+    'resourceClaimStatuses',
+    'extendedResourceClaimStatus',
+    'nodeAllocatableResourceClaimStatuses',
+  ] as const)
+    if (old[name] && !status[name] && !emptyAt(status, name)) Object.assign(status, { [name]: old[name] });
 }
 
 /** Pods that no kubelet manages are deleted immediately. Source: registry/core/pod strategy CheckGracefulDelete. */

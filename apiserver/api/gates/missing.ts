@@ -23,12 +23,10 @@ const has =
 /** The missing features, by their gate if they have one. test/apiserver/release/gate-behavior.ts has all other gates. */
 export const MISSING_FEATURES: Readonly<Record<string, MissingFeature>> = {
   AggregatedDiscoveryRemoveBetaType: { effect: 'aggregated discovery is still served as v2beta1 on request' },
-  APIServerIdentity: { effect: 'API servers keep no identity Leases in kube-system' },
   APIServerTracing: { effect: 'requests are not traced' },
   ExternalServiceAccountTokenSigner: { effect: 'tokens are signed only with a key file' },
   NativeHistograms: { effect: 'histograms have fixed buckets only' },
   StructuredAuthenticationConfigurationEgressSelector: { effect: 'an issuer with an egressSelectorType is rejected' },
-  StructuredAuthenticationConfigurationJWKSMetrics: { effect: "there are no metrics about fetching an issuer's keys" },
   UnauthenticatedHTTP2DOSMitigation: { effect: 'the HTTP/2 connection of an anonymous client stays open' },
   UnknownVersionInteroperabilityProxy: { effect: 'during an upgrade, a kind that only other servers have gives 404' },
   VolumeRecycling: {

@@ -47,7 +47,9 @@ export const priorityClasses = defineKind(priorityClass, {
       const name = SYSTEM_PRIORITY_CLASSES.find((one) => one.name === metadata.name)?.name;
       if (name === undefined) return false;
       const resource = { group: 'scheduling.k8s.io', resource: 'priorityclasses' };
-      throw forbidden(resource, name, 'this is a system priority class and cannot be deleted');
+      throw forbidden(resource, name, 'this is a system priority class and cannot be deleted').tagged(
+        'permanent-object',
+      );
     },
   },
   // The generation of a class is 1 and never changes.

@@ -113,6 +113,7 @@ export const csiDrivers = defineKind(csiDriver, {
     [
       { gate: 'VolumeLimitScaling' },
       {
+        strategy: { returnsDeleted: true, allowUnconditionalUpdate: false, hasNewDefaults: true },
         defaults: (driver) => {
           setDriverDefaults(driver);
           driver.spec.preventPodSchedulingIfMissing ??= false;

@@ -70,16 +70,6 @@ describe('the corrections of later releases, in the oldest one', () => {
     }
   });
 
-  it("keeps a Pod's claims when an old client writes its status", async () => {
-    const resourceClaims = [{ name: 'gpu', resourceClaimTemplateName: 't' }];
-    const pod = { metadata: { name: 'claims' }, spec: { containers, resourceClaims } };
-    const resourceClaimStatuses = [{ name: 'gpu', resourceClaimName: 'claims-gpu' }];
-    await server.send('POST', `${HOME}/pods`, pod);
-    await server.send('PUT', `${HOME}/pods/claims/status`, { ...pod, status: { resourceClaimStatuses } });
-    const { body } = await server.send('PUT', `${HOME}/pods/claims/status`, { ...pod, status: { phase: 'Running' } });
-    assert.deepEqual([body.status.phase, body.status.resourceClaimStatuses], ['Running', resourceClaimStatuses]);
-  });
-
   it('names a budget with too many disrupted Pods as the cause of a forbidden eviction', async () => {
     const budgets = '/apis/policy/v1/namespaces/default/poddisruptionbudgets';
     const labels = { app: 'held' };

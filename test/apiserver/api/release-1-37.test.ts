@@ -65,6 +65,37 @@ describe('Kubernetes 1.37', () => {
       undefined,
       false,
     ],
+    [
+      'shows its defaults in an object of the earlier release',
+      async (send) => {
+        await older.send('POST', '/apis/storage.k8s.io/v1/csidrivers', { metadata: { name: 'old' }, spec: {} });
+        return (await send('GET', '/apis/storage.k8s.io/v1/csidrivers')).body.items[0].spec
+          .preventPodSchedulingIfMissing;
+      },
+      undefined,
+      false,
+    ],
+    [
+      'keeps the claims that the status of a Pod omits, unless the list is empty',
+      async (send) => {
+        const spec = { containers, resourceClaims: [{ name: 'gpu', resourceClaimTemplateName: 't' }] };
+        const { name } = (await send('POST', `${HOME}/pods`, { metadata: { generateName: 'claims' }, spec })).body
+          .metadata;
+        const counts = [];
+        for (const resourceClaimStatuses of [[{ name: 'gpu', resourceClaimName: 'c' }], null, []]) {
+          const { body } = await send(
+            'PATCH',
+            `${HOME}/pods/${name}/status`,
+            { status: { resourceClaimStatuses } },
+            MERGE,
+          );
+          counts.push(body.status.resourceClaimStatuses?.length ?? 0);
+        }
+        return counts;
+      },
+      [1, 0, 0],
+      [1, 1, 0],
+    ],
     ['accepts minReplicas: 0', async (send) => (await tryOut(send, SCALERS, scaler(0))).code, 422, 201],
     [
       "counts an autoscaler's generations",

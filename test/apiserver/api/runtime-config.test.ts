@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { KINDS } from '../../../apiserver/api/kinds.ts';
 import { parseRuntimeConfig, servedVersions } from '../../../apiserver/api/runtime-config.ts';
+import { featuresOf } from '../../../apiserver/scheme/features.ts';
 import { startWholeServer, type WholeServer } from '../kit/server.ts';
 
 const configOf = (flag: string) => {
@@ -25,6 +26,30 @@ describe('--runtime-config', () => {
 
   it('brings back no removed version with a wildcard', () => {
     assert.equal(servedVersions(KINDS, configOf('api/all=true,api/beta=true')).length, KINDS.length);
+  });
+
+  it('serves a named beta version in the releases that have it', async (t) => {
+    const runtimeConfig = configOf(
+      'admissionregistration.k8s.io/v1beta1,networking.k8s.io/v1beta1,storage.k8s.io/v1beta1',
+    );
+    const added = (['1.35', '1.36', '1.37'] as const).map(
+      (release) => servedVersions(KINDS, runtimeConfig, featuresOf(release)).length - KINDS.length,
+    );
+    assert.deepEqual(added, [3, 5, 2]);
+    const server = await startWholeServer({ runtimeConfig });
+    t.after(() => server.close());
+    const path = (version: string) => `/apis/storage.k8s.io/${version}/volumeattributesclasses`;
+    const made = await server.send('POST', path('v1beta1'), {
+      metadata: { name: 'a' },
+      driverName: 'd',
+      parameters: { a: 'b' },
+    });
+    assert.equal(made.body.apiVersion, 'storage.k8s.io/v1beta1');
+    assert.deepEqual((await server.send('GET', `${path('v1')}/a`)).body, {
+      ...made.body,
+      apiVersion: 'storage.k8s.io/v1',
+    });
+    assert.equal((await server.send('GET', '/openapi/v3/apis/storage.k8s.io/v1beta1')).code, 200);
   });
 
   it('names the enabled versions that are not served at the start', async () => {

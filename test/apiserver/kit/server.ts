@@ -49,6 +49,7 @@ export async function startWholeServer(
       | 'logger'
       | 'monitorsQuorum'
       | 'hasOwnMember'
+      | 'keepsIdentityLease'
       | 'storeClock'
       | 'runtimeConfig'
       | 'kv'
@@ -125,6 +126,7 @@ export async function startWholeServer(
     logger: wanted.logger ?? quiet,
     monitorsQuorum: wanted.monitorsQuorum ?? false,
     hasOwnMember: wanted.hasOwnMember ?? false,
+    keepsIdentityLease: wanted.keepsIdentityLease ?? false,
     storeClock: wanted.storeClock ?? machineClock,
   });
   if (wanted.waitsUntilReady !== false) await server.ready;

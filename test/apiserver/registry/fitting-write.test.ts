@@ -49,3 +49,17 @@ test('an object whose JSON is too large is stored if its protobuf fits', async (
     assert.deepEqual(objectFromStore(definition, definition, result, 1)['data'], { value });
   }
 });
+
+test("above 2 MiB, the rejection has the text of kube-apiserver's etcd client", async () => {
+  const target = {
+    definition: configMaps,
+    storage: configMaps,
+    namespace: 'a',
+    name: 'a',
+    subresource: '',
+    options: {},
+  };
+  const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: {}, data: { a: 'x'.repeat(2 ** 21) } };
+  const written = writeFitting(target, object, () => Promise.reject(tooLarge('too large')));
+  await assert.rejects(written, { code: 413, message: /trying to send message larger than max/ });
+});

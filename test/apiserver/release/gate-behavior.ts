@@ -103,9 +103,16 @@ export const GATE_BEHAVIOR: readonly Row[] = [
   ...testedIn('apiserver/authz/node.test.ts', {
     AuthorizeNodeWithSelectors: 'the permissions of a node',
   }),
-  ...testedIn('apiserver/cel/expressions.test.ts', {
-    StrictCostEnforcementForVAP: 'the cost of an expression is charged to the budget',
-    StrictCostEnforcementForWebhooks: 'the cost of an expression is charged to the budget',
+  ...testedIn('apiserver/release/gate-effects.test.ts', {
+    RecoverVolumeExpansionFailure: 'after a failed expansion',
+    StrictCostEnforcementForVAP: 'charges a policy',
+    StrictCostEnforcementForWebhooks: 'charges a webhook',
+  }),
+  ...testedIn('apiserver/controllers/own-objects.test.ts', {
+    APIServerIdentity: 'the identity Lease',
+  }),
+  ...testedIn('server/follow-files.test.ts', {
+    StructuredAuthenticationConfigurationJWKSMetrics: "the fetches of an issuer's keys",
   }),
   ...testedIn('apiserver/controllers/storage-migration.test.ts', {
     StorageVersionMigrator: 'rewrites the objects that are in another form',
@@ -126,7 +133,6 @@ export const GATE_BEHAVIOR: readonly Row[] = [
   }),
   ...testedIn('apiserver/cases/core/persistent-volume-claim.ts', {
     AnyVolumeDataSource: 'dataSourceRef',
-    RecoverVolumeExpansionFailure: 'allocatedResources',
   }),
   ...testedIn('apiserver/cases/core/pod-details.ts', {
     MatchLabelKeysInPodAffinity: 'mismatchLabelKeys',

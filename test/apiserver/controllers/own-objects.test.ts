@@ -1,0 +1,66 @@
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { serverIdOf } from '../../../apiserver/controllers/identity-lease.ts';
+import { eventually } from '../../kit/process.ts';
+import { MemoryKv } from '../kit/memory-kv.ts';
+import { startWholeServer, type WholeServer } from '../kit/server.ts';
+
+describe('the objects that an API server maintains', () => {
+  const kv = new MemoryKv();
+  let server: WholeServer;
+  before(async () => {
+    server = await startWholeServer({ kv });
+  });
+  after(() => server.close());
+  const reaches = (path: string, code: number) =>
+    eventually(`${path} gives ${code}`, async () => (await server.send('GET', path)).code === code || undefined, {
+      timeoutMs: 60_000,
+    });
+  const namesIn = ({ items }: { items: { metadata: { name: string } }[] }) =>
+    items.map(({ metadata }) => metadata.name);
+
+  it('takes over the identity Lease of its host, and deletes expired ones', async (t) => {
+    const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases';
+    const identity = { 'apiserver.kubernetes.io/identity': 'kube-apiserver' };
+    const own = serverIdOf('test');
+    for (const [name, labels, year] of [
+      [own, identity, 2001],
+      ['current', identity, 2999],
+      ['other', {}, 2001],
+      ['stale', identity, 2001],
+    ] as const) {
+      const spec = { leaseDurationSeconds: 60, renewTime: `${year}-01-01T00:00:00.000000Z` };
+      await server.send('POST', leases, { metadata: { name, labels }, spec });
+    }
+    const second = await startWholeServer({ kv, keepsIdentityLease: true });
+    t.after(() => second.close());
+    await reaches(`${leases}/stale`, 404);
+    const { body } = await server.send('GET', leases);
+    assert.deepEqual(namesIn(body), [own, 'current', 'other']);
+    assert.deepEqual(body.items[0].metadata.labels, { ...identity, 'kubernetes.io/hostname': 'test' });
+    assert.ok(body.items[0].spec.holderIdentity.startsWith(`${own}_`));
+  });
+
+  it("restores a Service's IPAddress without waiting for the periodic repair", async () => {
+    const services = '/api/v1/namespaces/default/services';
+    const { body } = await server.send('POST', services, { metadata: { name: 'a' }, spec: { ports: [{ port: 80 }] } });
+    const address = `/apis/networking.k8s.io/v1/ipaddresses/${body.spec.clusterIP}`;
+    // The pass at the start can restore it only once.
+    for (let round = 0; round < 2; round++) {
+      assert.equal((await server.send('DELETE', address)).code, 200);
+      await reaches(address, 200);
+    }
+    await server.send('DELETE', `${services}/a`);
+    await reaches(address, 404);
+  });
+
+  it('skips the system PriorityClasses when their collection is deleted', async () => {
+    const classes = '/apis/scheduling.k8s.io/v1/priorityclasses';
+    await server.send('POST', classes, { metadata: { name: 'urgent' }, value: 1 });
+    assert.deepEqual(namesIn((await server.send('DELETE', classes)).body), ['urgent']);
+    assert.deepEqual(namesIn((await server.send('GET', classes)).body), [
+      'system-cluster-critical',
+      'system-node-critical',
+    ]);
+  });
+});
