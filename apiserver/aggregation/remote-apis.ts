@@ -23,6 +23,10 @@ const isSimulated = ({ status }: APIService): boolean =>
 export const isAvailable = ({ status }: APIService): boolean =>
   status.conditions?.some((condition) => condition.type === 'Available' && condition.status === 'True') === true;
 
+/** Such a server has an address, and may still publish its discovery document, which kube-aggregator then uses. */
+const failsCheck = ({ status }: APIService): boolean =>
+  status.conditions?.some(({ type, reason }) => type === 'Available' && reason === 'FailedDiscoveryCheck') === true;
+
 /**
  * Tracks the groups and versions that other API servers serve, and their discovery documents. Runs on every API server.
  */
@@ -32,6 +36,8 @@ export class RemoteApis {
   #apis = new Map<string, APIService>();
   readonly #documents = new Map<string, RemoteDocuments>();
   readonly #reading = new Set<string>();
+  /** The APIServices whose documents could be read although their check fails. */
+  readonly #answering = new Set<string>();
   #priorities = new Map<string, Priority>();
   #generation = 0;
   /** Called when an APIService becomes unavailable. */
@@ -92,11 +98,11 @@ export class RemoteApis {
 
   /** Returns the remote versions, for discovery. */
   versions(): readonly RemoteVersion[] {
-    return [...this.#apis].map(([name, { spec, ...api }]) => ({
-      group: spec.group ?? '',
-      version: spec.version ?? '',
+    return [...this.#apis].map(([name, api]) => ({
+      group: api.spec.group ?? '',
+      version: api.spec.version ?? '',
       resources: this.#documents.get(name)?.resources ?? [],
-      isStale: !isAvailable({ spec, ...api }) || !this.#documents.has(name),
+      isStale: !(isAvailable(api) || (failsCheck(api) && this.#answering.has(name))) || !this.#documents.has(name),
     }));
   }
 
@@ -132,6 +138,7 @@ export class RemoteApis {
       if (old === undefined || !isAvailable(old) || isAvailable(api)) continue;
       this.onUnavailable(name, api.status.conditions?.find(({ type }) => type === 'Available')?.reason ?? '');
     }
+    for (const name of this.#answering) if (!same(this.#apis.get(name), before.get(name))) this.#answering.delete(name);
     for (const name of this.#documents.keys()) if (!this.#apis.has(name)) this.#documents.delete(name);
     for (const [name, api] of this.#apis)
       if (mayAnswerOtherwise(api, before.get(name)) || (isAvailable(api) && !this.#documents.has(name)))
@@ -139,24 +146,29 @@ export class RemoteApis {
   }
 
   #readAll(): void {
-    for (const [name, api] of this.#apis) if (isAvailable(api)) void this.#read(name);
+    for (const [name, api] of this.#apis) if (isAvailable(api) || failsCheck(api)) void this.#read(name);
   }
 
   async #read(name: string): Promise<void> {
     const api = this.#apis.get(name);
     if (api === undefined || this.#reading.has(name)) return;
     this.#reading.add(name);
+    let hasAnswered = false;
     try {
       const documents = await readDocuments(this.#client, api);
       if (documents === undefined || !this.#apis.has(name)) return;
+      hasAnswered = failsCheck(api);
       const changed = writeJson(documents) !== writeJson(this.#documents.get(name));
       if (!changed) return;
       this.#documents.set(name, documents);
       this.#generation++;
     } catch (error) {
-      this.#onError(`the documents of APIService ${name}`, error);
+      // Otherwise the condition reports the failure.
+      if (isAvailable(api)) this.#onError(`the documents of APIService ${name}`, error);
     } finally {
       this.#reading.delete(name);
+      if (this.#answering.delete(name) !== hasAnswered) this.#generation++;
+      if (hasAnswered) this.#answering.add(name);
       const now = this.#apis.get(name);
       if (now !== undefined && mayAnswerOtherwise(now, api)) void this.#read(name);
     }
@@ -164,8 +176,10 @@ export class RemoteApis {
 }
 
 /**
- * Reports whether the responses may have changed since `before`: the APIService names another server, or is available
- * again.
+ * Reports whether the responses may have changed since `before`: the APIService names another server, is available
+ * again, or fails its check in a new way.
  */
 const mayAnswerOtherwise = (api: APIService, before: APIService | undefined): boolean =>
-  isAvailable(api) && (before === undefined || !isAvailable(before) || !same(api.spec, before.spec));
+  failsCheck(api)
+    ? !same(api, before)
+    : isAvailable(api) && (before === undefined || !isAvailable(before) || !same(api.spec, before.spec));

@@ -142,9 +142,9 @@ export function startBackground(
       persist('reading the API services', () => followApiServices(aggregation, storage)),
       leadership.start(lead),
     ]);
-    await service();
     const { hostname = settings.identity, keepsIdentityLease } = settings;
-    if (keepsIdentityLease) void keepIdentityLease(servicesOf(BOOTSTRAP, services), hostname, signal);
+    const keepLease = () => keepIdentityLease(servicesOf(BOOTSTRAP, services), hostname, signal);
+    await Promise.all([service(), keepsIdentityLease && defaults().then(keepLease)]);
   };
   compact(settings, services, signal);
   const reporter = { kv, clock, identity, signal, onFailure: services.onError };

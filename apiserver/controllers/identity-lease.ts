@@ -12,7 +12,8 @@ const COMPONENT = 'kube-apiserver';
 
 /**
  * Renews the Lease by which clients count the API servers, and deletes the expired ones of others, until `signal` aborts.
- * Never rejects. Source: Kubernetes controlplane/apiserver/server.go, controller/apiserverleasegc.
+ * Resolves after the first attempt, whatever its outcome.
+ * Source: Kubernetes controlplane/apiserver/server.go, controller/apiserverleasegc.
  */
 export async function keepIdentityLease(
   services: ControllerServices,
@@ -21,17 +22,23 @@ export async function keepIdentityLease(
 ): Promise<void> {
   const holderIdentity = `${serverIdOf(hostname)}_${services.random.uuid()}`;
   let isFailing = false;
-  while (!signal.aborted) {
-    try {
-      await renew(services, hostname, holderIdentity);
-      if (!signal.aborted) await deleteExpired(services);
-      isFailing = false;
-    } catch (error) {
-      if (!isFailing && !signal.aborted) services.onError("renewing the API server's Lease", error);
-      isFailing = true;
+  const report = (error: unknown): void => {
+    if (!isFailing && !signal.aborted) services.onError("maintaining the API servers' Leases", error);
+    isFailing = true;
+  };
+  const attempt = async (): Promise<void> => {
+    if (!signal.aborted) await renew(services, hostname, holderIdentity);
+    isFailing = false;
+  };
+  const repeat = async (): Promise<void> => {
+    while (!signal.aborted) {
+      await deleteExpired(services).catch(report);
+      await sleep(services.clock, CONTROLLER_LIMITS.apiServerLeaseRenewMs, signal);
+      await attempt().catch(report);
     }
-    await sleep(services.clock, CONTROLLER_LIMITS.apiServerLeaseRenewMs, signal);
-  }
+  };
+  await attempt().catch(report);
+  void repeat();
 }
 
 /** Returns the name that a kube-apiserver has on the same host, so that an adoption continues its Lease. */

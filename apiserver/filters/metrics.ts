@@ -188,7 +188,8 @@ export class RequestMetrics {
  */
 function labelsOf(info: RequestInfo): Record<(typeof LABELS)[number], string> {
   const { group, version, resource, subresource } = info;
-  const scope = info.name !== '' ? 'resource' : info.namespace !== '' ? 'namespace' : 'cluster';
+  const isOfOne = info.name !== '' || info.verb === 'create';
+  const scope = isOfOne ? 'resource' : info.namespace !== '' ? 'namespace' : 'cluster';
   const verb = CONNECTIONS.has(subresource) ? 'CONNECT' : (VERBS[info.verb] ?? info.verb.toUpperCase());
   return {
     verb: KNOWN.has(verb) ? verb : 'OTHER',

@@ -203,7 +203,8 @@ export function parseHead(streamId: number, fields: readonly HeaderField[], coun
   const rawHeaders: string[] = [];
   let isPastPseudo = false;
   for (let i = 0; i < count; i++) {
-    const { name, value, kind } = fields[i] as HeaderField;
+    const { name, value: sent, kind } = fields[i] as HeaderField;
+    const value = withoutBlanks(sent);
     if (kind === FieldKind.MALFORMED) throw malformed('a malformed field');
     if (name.charCodeAt(0) === 0x3a) {
       if (isPastPseudo) throw malformed('a pseudo-header after other fields');
@@ -226,6 +227,16 @@ export function parseHead(streamId: number, fields: readonly HeaderField[], coun
   }
   return { method, url, authority, headers: headers as IncomingHttpHeaders, rawHeaders };
 }
+
+/** Trims a value as HTTP/1.1 does, so that a server to which it is forwarded reads the same one. */
+function withoutBlanks(value: string): string {
+  let [start, end] = [0, value.length];
+  while (start < end && isBlank(value.charCodeAt(start))) start++;
+  while (start < end && isBlank(value.charCodeAt(end - 1))) end--;
+  return value.slice(start, end);
+}
+
+const isBlank = (code: number): boolean => code === 0x20 || code === 0x09;
 
 /** Headers of which only the first one counts, as in Node's IncomingMessage. */
 const SINGLE: ReadonlySet<string> = new Set([

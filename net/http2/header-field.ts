@@ -40,7 +40,9 @@ const KINDS: ReadonlyMap<string, FieldKind> = new Map<string, FieldKind>([
 
 /** A valid field name (RFC 9113 §8.2.1). */
 const NAME = /^[!#$%&'*+\-.^_`|~0-9a-z]+$/;
-const BAD_VALUE = /[\0\r\n]|^[ \t]|[ \t]$/;
+/** The RFC also forbids blanks around a value, but Go's clients send them (`Bearer `) and its servers accept them. */
+const BAD_VALUE = /[\0\r\n]/;
+const BAD_PSEUDO_VALUE = /[\0\r\n]|^[ \t]|[ \t]$/;
 
 /** The size that HPACK adds to the length of name and value (RFC 7541 §4.1). */
 const OVERHEAD_BYTES = 32;
@@ -58,7 +60,7 @@ export class HeaderField {
     this.value = value;
     this.sizeBytes = name.length + value.length + OVERHEAD_BYTES;
     const kind = KINDS.get(name) ?? (NAME.test(name) ? FieldKind.METADATA : FieldKind.MALFORMED);
-    this.kind = BAD_VALUE.test(value) ? FieldKind.MALFORMED : kind;
+    this.kind = (name.startsWith(':') ? BAD_PSEUDO_VALUE : BAD_VALUE).test(value) ? FieldKind.MALFORMED : kind;
   }
 }
 

@@ -272,6 +272,19 @@ describe('an aggregated API server', () => {
     assert.deepEqual([resource, verbs, shortNames], ['disks', ['get'], undefined]);
   });
 
+  it('stays in discovery while only its check fails', async () => {
+    const listed = documents[METRICS] ?? {};
+    delete documents[METRICS];
+    const merge = { 'content-type': 'application/merge-patch+json' };
+    await api.send('PATCH', `${SERVICES}/v1beta1.metrics.k8s.io`, { spec: { versionPriority: 103 } }, merge);
+    await untilAvailable('False', 'FailedDiscoveryCheck');
+    const shown = async () => (await api.send('GET', '/apis', undefined, AGGREGATED)).body.items.at(-1).versions[0];
+    await eventually(async () => (await shown()).freshness === 'Current', 'read again');
+    documents[METRICS] = listed;
+    await api.send('PATCH', `${SERVICES}/v1beta1.metrics.k8s.io`, { spec: { versionPriority: 104 } }, merge);
+    await untilAvailable('True', 'Passed');
+  });
+
   it('is not available when it does not answer', async () => {
     const spec = apiService({ service: { namespace: 'kube-system', name: 'metrics', port: 1 } })['spec'];
     const merge = { 'content-type': 'application/merge-patch+json' };

@@ -303,6 +303,13 @@ suite('the HTTP/2 of the API server', () => {
     client.close();
   });
 
+  test('blanks around a value are dropped', TIMEOUT, async () => {
+    const client = await FrameClient.connect(url);
+    client.send(headers(1, fieldsOf('/headers', { authorization: 'Bearer ', a: '\t b c', d: ' ' }), Flag.END_STREAM));
+    assert.deepEqual(JSON.parse(await answer(client, 1)), { authorization: 'Bearer', a: 'b c', d: '' });
+    client.close();
+  });
+
   test('HEAD has the length and no body', TIMEOUT, async () => {
     const client = await FrameClient.connect(url);
     client.send(headers(1, fieldsOf('/headers', { ':method': 'HEAD' }), Flag.END_STREAM));

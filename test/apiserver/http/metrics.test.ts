@@ -170,4 +170,8 @@ suite('metrics of an API server', { timeout: 90_000 }, () => {
       assert.ok(Math.max(...samples.map(([, , value]) => Number(value))) >= least);
     });
   }
+
+  test('a creation has the scope of one object', () => {
+    assert.match(text, /^apiserver_request_total(?=.*verb="POST")(?=.*resource="apiservices").*scope="resource"/m);
+  });
 });

@@ -145,7 +145,11 @@ suite('HTTP/2: forbidden client behaviour', () => {
     ['a name with a space', ErrorCode.PROTOCOL_ERROR, call([...fields, ['x key', '1']])],
     ['an empty name', ErrorCode.PROTOCOL_ERROR, call([...fields, ['', '1']])],
     ['a value with a line break', ErrorCode.PROTOCOL_ERROR, call([...fields, ['x', 'a\r\nb: c']])],
-    ['a value with a space before it', ErrorCode.PROTOCOL_ERROR, call([...fields, ['x', ' a']])],
+    [
+      'a pseudo-header with a space before its value',
+      ErrorCode.PROTOCOL_ERROR,
+      call(fields.map(([name, value]) => [name, name === ':path' ? ` ${value}` : value])),
+    ],
     ['a connection header', ErrorCode.PROTOCOL_ERROR, call([...fields, ['connection', 'keep-alive']])],
     ['a transfer-encoding', ErrorCode.PROTOCOL_ERROR, call([...fields, ['transfer-encoding', 'chunked']])],
     ['te that is not trailers', ErrorCode.PROTOCOL_ERROR, call(callFields(RANGE, { te: 'gzip' }))],
