@@ -1,6 +1,6 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { pemText } from '../../base/user-text.ts';
+import { nodeFiles } from '../../io/node/files.ts';
 import { ConfigFileError } from '../scheme/config-file.ts';
 import { at } from '../scheme/json.ts';
 import {
@@ -57,7 +57,7 @@ const invalid = (why: string): ConfigFileError => new ConfigFileError(`invalid c
 
 function readFile(path: string, field: string): string {
   try {
-    return pemText(readFileSync(path));
+    return pemText(nodeFiles.read(path));
   } catch (error) {
     throw invalid(`unable to read ${field} ${path}: ${(error as NodeJS.ErrnoException).code ?? 'unknown error'}`);
   }
