@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
@@ -64,6 +65,22 @@ test('the units and the container file name the settings that `keelson up` gives
   for (const unit of ['etcd.service', 'keelson-server.service'])
     assert.deepEqual(given(read(unit), /^Environment=(UV_.*)$/m), wanted);
   assert.deepEqual(given(read('Containerfile'), /^ENV (UV_.*)$/m), wanted);
+});
+
+test('systemd rates every unit 3 or less, although a server may write anywhere', (t) => {
+  if (!spawnSync('systemd-analyze', ['--help']).stdout?.includes('--threshold')) return t.skip('needs systemd 250');
+  for (const unit of ['etcd.service', 'keelson-server.service', 'keelson-balance.service']) {
+    const { status } = spawnSync('systemd-analyze', [
+      'security',
+      '--offline=true',
+      '--threshold=30',
+      `packaging/${unit}`,
+    ]);
+    assert.equal(status, 0, unit);
+    assert.match(read(unit), /^OOMScoreAdjust=-999$/m);
+    if (!unit.includes('balance'))
+      assert.doesNotMatch(read(unit), /^(?:Protect(?:System|Home)|Private(?:Tmp|Users))=/m);
+  }
 });
 
 test('every unit keeps restarting its program, which detects that systemd started it', () => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -8,7 +8,7 @@ import { temporaryFolder } from '../kit/cluster.ts';
 import { LOOPBACK } from '../kit/hosts.ts';
 import { Machine, startMasters } from '../kit/masters.ts';
 
-/** The archive and the Debian package of `npm run package`. It needs no real clients, so it also runs on arm64. */
+/** The archive and the packages of `npm run package`. It needs no real clients, so it also runs on arm64. */
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 const folder = await temporaryFolder();
@@ -16,6 +16,7 @@ after(() => folder.remove());
 const at = (...names: readonly string[]): string => join(folder.path, ...names);
 const built = (suffix: string): string => at('out', readdirSync(at('out')).find((name) => name.endsWith(suffix)) ?? '');
 const run = (command: string, ...args: readonly string[]): string => execFileSync(command, args, { encoding: 'utf8' });
+const needs = (program: string) => ({ skip: spawnSync(program, ['--version']).status !== 0 && `needs ${program}` });
 
 before(() => {
   run(process.execPath, join(ROOT, 'tools', 'package.mjs'), at('out'));
@@ -27,10 +28,11 @@ before(() => {
 });
 
 test('both files have the same tree, with the units, the manual, checksums and components', () => {
-  run('diff', '--recursive', '--no-dereference', at('local'), at('root', 'usr'));
+  const ofDebian = ['lintian', 'copyright', 'changelog.gz', 'NEWS.gz'].map((name) => `--exclude=${name}`);
+  run('diff', '--recursive', '--no-dereference', ...ofDebian, at('local'), at('root', 'usr'));
   assert.equal(
     execFileSync('sha256sum', ['--check', 'SHA256SUMS'], { cwd: at('out'), encoding: 'utf8' }).match(/OK/g)?.length,
-    3,
+    readdirSync(at('out')).length - 1,
   );
   assert.match(readFileSync(at('local', 'lib/systemd/system/keelson-server.service'), 'utf8'), /^ExecStart=keelson /m);
   assert.match(readFileSync(at('local', 'share/doc/keelson/start/install.md'), 'utf8'), /^# Installing/);
@@ -38,6 +40,56 @@ test('both files have the same tree, with the units, the manual, checksums and c
   for (const purl of [`generic/node@${process.versions.node}"`, 'npm/fastify@', 'npm/%40aws-sdk/core@'])
     assert.ok(components.includes(`"pkg:${purl}`), purl);
   assert.ok(!components.includes('typescript'));
+});
+
+test('the RPM has that tree too, and the scripts', needs('rpmbuild'), () => {
+  const query = (flag: string): string => run('rpm', `--dbpath=${at('rpmdb')}`, '-qp', flag, built('.rpm'));
+  const listed = new Set(query('--list').split('\n'));
+  for (const path of run('find', at('local'), '!', '-type', 'd', '-printf', '/usr/%P\n').split('\n'))
+    assert.ok(listed.has(path), path);
+  assert.match(query('--scripts'), /useradd.*systemctl stop/s);
+});
+
+test("the binaries need no more than RHEL 9's glibc and libstdc++", needs('objdump'), () => {
+  const paths = run('find', at('local'), '-type', 'f', '-regex', '.*[./]node').trim().split('\n');
+  const headers = run('objdump', '-p', ...paths);
+  for (const [prefix, newest] of Object.entries({ GLIBC_2: 34, 'GLIBCXX_3.4': 29, 'CXXABI_1.3': 13 }))
+    for (const [name, minor] of headers.matchAll(new RegExp(`${prefix}\\.(\\d+)`, 'g')))
+      assert.ok(Number(minor) <= newest, name);
+});
+
+test('lintian finds no error', needs('lintian'), () => {
+  // It takes minutes for the thousands of scripts and pages.
+  run('dpkg-deb', '--raw-extract', built('.deb'), at('lean'));
+  run(
+    'find',
+    at('lean/usr/lib/keelson'),
+    '-mindepth',
+    '2',
+    '(',
+    '-type',
+    'f',
+    '!',
+    '-executable',
+    '!',
+    '-name',
+    '*.node',
+    '-o',
+    '-empty',
+    ')',
+    '-delete',
+  );
+  run('dpkg-deb', '--root-owner-group', '-Znone', '--build', at('lean'), at('lean.deb'));
+  assert.doesNotMatch(run('lintian', '--fail-on=none', at('lean.deb')), /^E:/m);
+});
+
+test('an upgrade leaves the services running; a purge stops them, and keeps the data', {
+  skip: process.getuid?.() !== 0 && 'needs root',
+}, () => {
+  assert.equal(
+    run('unshare', '--mount', 'bash', join(ROOT, 'test/conformance/package-life.sh'), built('.deb'), at('life')),
+    'upgraded\nstop keelson-server\nstop keelson-balance\ndata\n',
+  );
 });
 
 test('a link with the name etcd runs a member', () => {
