@@ -21,6 +21,7 @@ import { memberHelp } from './commands/member-help.ts';
 import { diffCommand, historyCommand, revertCommand, undeleteCommand } from './commands/past.ts';
 import { secretsCommand } from './commands/secrets.ts';
 import { serverCommand } from './commands/server.ts';
+import { setupCommand } from './commands/setup.ts';
 import { snapshotCommand } from './commands/snapshot.ts';
 import { statusCommand } from './commands/status.ts';
 import { takeoverCommand } from './commands/takeover.ts';
@@ -46,7 +47,7 @@ export function addCommands(program: Command, exit: (code: number) => void): voi
 Examples:
   keelson up                        a local cluster of three, ready for kubectl
   keelson up --members 1 --port 0   a small one on free ports
-  keelson server --init             the first master of a cluster on several machines
+  sudo keelson setup master         the first master of a cluster on several machines
   keelson member --help             one store member, with etcd's flags
   keelson apiserver --help          one API server, with kube-apiserver's flags
   keelson status                    member health, leader and database size`,
@@ -59,6 +60,7 @@ Examples:
     forkCommand(exit),
     memberCommand(),
     apiServerCommand(exit, async (given) => (await import('./run/apiserver-process.ts')).runApiServerProcess(given)),
+    setupCommand(),
     serverCommand(exit),
     balanceCommand(exit),
     consoleCommand(exit),
@@ -99,6 +101,7 @@ const GROUPS: Readonly<Record<string, string>> = {
   balance: 'Run:',
   member: 'Run:',
   apiserver: 'Run:',
+  setup: 'Run:',
   server: 'Run:',
   chaos: 'Other:',
   envtest: 'Other:',

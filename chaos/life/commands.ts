@@ -6,6 +6,7 @@ const DRAWN = true;
 const READS = 'it changes nothing';
 const NO_MASTER = 'it does not concern masters';
 const CLIENT = 'it writes only objects, as any client does';
+const NEEDS_SYSTEMD = 'it configures systemd, and changes a master only through other commands';
 const NEEDS_ETCD = 'it needs a running etcd';
 
 /** `keelson chaos` acts only on test clusters of its own. */
@@ -59,6 +60,10 @@ export const COMMANDS = {
   console: CLIENT,
   revert: CLIENT,
   undelete: CLIENT,
+  'setup join-commands': NEEDS_SYSTEMD,
+  'setup master': NEEDS_SYSTEMD,
+  'setup undo': NEEDS_SYSTEMD,
+  'setup worker': NEEDS_SYSTEMD,
   adopt: NEEDS_ETCD,
   'takeover abandon': NEEDS_ETCD,
   'takeover freeze': NEEDS_ETCD,

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Unpacks the real clients and servers that the acceptance tests run into .cache/clients. They come from Debian,
-# conda-forge and npm. Nothing is installed on the system, and a second run does nothing.
+# conda-forge and npm. Only debootstrap is installed on the system, and a second run does nothing.
 #   clients.sh          prints the folder
 #   clients.sh --env    prints the variables that name each program
 # A row of `wanted` is a folder: its name, the suite, the packages that are unpacked into it together.
@@ -134,6 +134,7 @@ if [ ! -e "$cache/rclone/.done" ] && command -v micromamba >/dev/null; then
   micromamba create --yes --quiet --prefix "$cache/rclone" --override-channels --channel conda-forge rclone=1.73 >&2
   touch "$cache/rclone/.done"
 fi
+if [ -e "$cache/conda/.done" ] && [ "$EUID" = 0 ]; then bash test/conformance/machines/root.sh "$cache" "$mirror"; fi
 jest_package='jest@30.5.2'
 if [ "$(cat "$cache/jest/.done" 2>/dev/null)" != "$jest_package" ]; then
   echo "clients: fetching the npm package $jest_package" >&2

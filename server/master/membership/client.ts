@@ -60,19 +60,20 @@ export async function requestGrant(
   target: JoinTarget,
   { caPem, joiner }: { readonly caPem: string; readonly joiner: JoinRequest },
 ): Promise<JoinGrant> {
-  const access: Access = {
-    token: tokenText(target.token),
-    ca: caPem,
-    // The CA also signs certificates of kubelets, for any address. Only the subject identifies a master.
-    checkServerIdentity: (_host, { subject }) =>
-      subject.CN === API_SERVER_NAME ? undefined : new Error('its certificate is not that of a master'),
-  };
+  const access: Access = { ...mastersTrust(caPem), token: tokenText(target.token) };
   const { status, text } = await askInTurn(target, (url) =>
     target.host.send(access, { ...MASTER_REQUEST, url: url + JOIN_PATH, method: 'POST', body: joiner }),
   );
   if (status !== 200) throw createFailure(`cannot join: ${text}`, { action: REJECTIONS[status] });
   return JSON.parse(text) as JoinGrant;
 }
+
+/** Trusts only masters. The CA also signs certificates of kubelets, for any address, so the subject decides. */
+export const mastersTrust = (caPem: string): Access => ({
+  ca: caPem,
+  checkServerIdentity: (_host, { subject }) =>
+    subject.CN === API_SERVER_NAME ? undefined : new Error('its certificate is not that of a master'),
+});
 
 /** What the messages of `routes.ts` advise for a wrong token, and for a name or address that a member has. */
 const REJECTIONS: Readonly<Record<number, OperatorAction>> = { 401: 'rejoin', 409: 'remove' };
@@ -103,7 +104,7 @@ export function reasonOf(error: unknown): string {
 }
 
 /** Returns the first response of a master, and tries again while one is unreachable or busy. Errors: ExitError. */
-async function askInTurn(
+export async function askInTurn(
   { host: { clock }, urls, onWaiting, reachMs = MASTER_LIMITS.reachMs }: JoinTarget,
   send: (url: string) => Promise<HttpResponse>,
 ): Promise<HttpResponse & { readonly url: string }> {

@@ -60,6 +60,9 @@ function assertCompatible(settings: Settings): void {
     throw new UsageError(`--restore and --join exclude each other${where}`);
 }
 
+/** Returns the URL of an entry of --join. Errors: UsageError. */
+export const requireJoinUrl = (entry: string): string => urlOf(entry) ?? rejectUrl(entry);
+
 function urlOf(entry: string): string | undefined {
   const text = isIPv6(entry) ? `[${entry}]` : withoutSlash(entry);
   const withScheme = text.includes('://') ? text : `https://${text}`;

@@ -1,0 +1,54 @@
+import { Command } from 'commander';
+import { SETUP_MASTER_FLAGS, SETUP_UNDO_FLAGS, SETUP_WORKER_FLAGS } from '../../config/setup-flags.ts';
+import { parseFlags } from '../../config/values.ts';
+import { addSettings } from '../flags/add-flags.ts';
+import { leafCommand } from './leaf.ts';
+import { addOutput, say } from './output.ts';
+
+const load = () => import('../../server/setup/commands.ts');
+
+const EXAMPLES = `
+Examples:
+  sudo keelson setup master --install --dry-run
+  sudo keelson setup master --install --backup-url s3://backups/prod --backup-credentials-file s3.env
+  echo TOKEN | sudo keelson setup worker --install --join 10.0.0.1 --token-file -`;
+
+/** `keelson setup`: turns a machine with systemd into a master or a worker. */
+export function setupCommand(): Command {
+  const master = leafCommand('setup master')
+    .summary('create a cluster on this machine, or join one as a master')
+    .description(
+      'Checks this machine, starts a master and a node on it under systemd, and waits until they are ready. Without --join, it creates a cluster and prints the commands for the other machines. It can be repeated.',
+    );
+  const worker = leafCommand('setup worker')
+    .summary('join a cluster as a node that runs applications')
+    .description('Checks this machine, starts a node on it, and waits until that is ready. It can be repeated.');
+  const [ofMaster, ofWorker] = [addSettings(master, SETUP_MASTER_FLAGS), addSettings(worker, SETUP_WORKER_FLAGS)];
+  master.action(async () => (await load()).setUp('master', ofMaster, say));
+  worker.action(async () => (await load()).setUp('worker', ofWorker, say));
+  const command = new Command('setup').summary('turn this machine into a master or a worker');
+  for (const each of [master, worker, joinCommands(), undoCommand()])
+    command.addCommand(each.allowExcessArguments(false));
+  return command.addHelpText('after', EXAMPLES);
+}
+
+function joinCommands(): Command {
+  const command = leafCommand('setup join-commands').summary(
+    'print the commands for further machines, with new tokens',
+  );
+  const print = addOutput(command);
+  return command.action(async () => (await load()).printJoinCommands(print));
+}
+
+function undoCommand(): Command {
+  const command = leafCommand('setup undo')
+    .summary('stop the services and remove the configuration, but keep the data')
+    .description(
+      "Removes this machine's Pods, stops its services, and removes the files that setup wrote. A master's data, the backup's key and credentials, edited files and installed programs stay.",
+    );
+  const given = addSettings(command, SETUP_UNDO_FLAGS);
+  return command.action(async () => {
+    const isDryRun = parseFlags(SETUP_UNDO_FLAGS, given).get('dry-run');
+    await (await load()).undo({ isDryRun, say });
+  });
+}

@@ -1,0 +1,66 @@
+import { NEWEST_RELEASE, RELEASES } from '../apiserver/scheme/releases.ts';
+
+/** The settings of a new cluster, unless a flag overrides them. */
+export const SETUP_DEFAULTS = {
+  'cluster-cidr': '10.244.0.0/16',
+  addons: 'coredns,kube-proxy,flannel',
+  'secrets-encryption': 'true',
+  // A dead node's Pods leave their Services after this time. The balancer moves a kubelet in a third of it.
+  'node-monitor-grace-period': '30s',
+} as const;
+
+export const SETUP_UNDO_FLAGS = {
+  'dry-run': { type: 'switch', help: 'check the machine, print the steps, and change nothing' },
+} as const;
+
+export const SETUP_WORKER_FLAGS = {
+  join: { type: 'list', value: 'ADDRESSES', help: 'masters of the cluster to join' },
+  'token-file': { type: 'text', value: 'FILE', help: 'a file with the token for --join; - is standard input' },
+  name: { type: 'text', value: 'NAME', help: 'the name of this machine in the cluster (default: its host name)' },
+  'advertise-address': {
+    type: 'text',
+    value: 'IP',
+    help: 'the address at which the others reach it (default: that of the route to --join, or of the default route)',
+  },
+  install: { type: 'switch', help: 'install containerd, the kubelet and kubeadm if they are missing or too old' },
+  mirror: { type: 'text', value: 'URL', help: 'makes --install fetch https://HOST/PATH from URL/HOST/PATH' },
+  'ignore-preflight-errors': {
+    type: 'list',
+    value: 'NAMES',
+    help: 'checks of this command or of kubeadm whose errors are only warnings, such as Swap',
+  },
+  ...SETUP_UNDO_FLAGS,
+} as const;
+
+/** The flags that are settings of `keelson server` with the same name. */
+export const SETUP_SETTING_FLAGS = {
+  'emulated-version': {
+    type: 'text',
+    value: 'RELEASE',
+    choices: RELEASES,
+    help: `the Kubernetes release of a new cluster (default: the installed kubelet's, or ${NEWEST_RELEASE})`,
+  },
+  'cluster-cidr': {
+    type: 'list',
+    value: 'CIDRS',
+    help: 'the Pod network of a new cluster',
+    default: SETUP_DEFAULTS['cluster-cidr'],
+  },
+  addons: { type: 'list', value: 'NAMES', help: 'the add-ons of a new cluster', default: SETUP_DEFAULTS.addons },
+  'backup-url': {
+    type: 'text',
+    value: 'URL',
+    help: 'turns on the encrypted backup of a new cluster: s3://BUCKET/PREFIX, or file:///DIR on a shared mount',
+  },
+} as const;
+
+export const SETUP_MASTER_FLAGS = {
+  ...SETUP_WORKER_FLAGS,
+  ...SETUP_SETTING_FLAGS,
+  'backup-credentials-file': {
+    type: 'text',
+    value: 'FILE',
+    help: 'a file with variables for S3, such as AWS_ACCESS_KEY_ID=KEY; - is standard input',
+  },
+  set: { type: 'list', separator: '\n', value: 'NAME=VALUE', help: 'another setting of keelson server; repeatable' },
+} as const;

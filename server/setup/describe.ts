@@ -1,0 +1,26 @@
+import { shellWord } from '../../base/shell-word.ts';
+import type { Finding, Stage, Step } from './model.ts';
+import { TASKS } from './tasks.ts';
+
+export const describeFinding = ({ level, name, text }: Finding): string =>
+  `  ${level === 'warning' ? level : 'error'} [${name}]: ${text}`;
+
+/** Returns the steps as text, without the contents of secret files. */
+export const describeStages = (stages: readonly Stage[]): string =>
+  stages
+    .flatMap(({ title, steps }) => [`${title}:`, ...steps.flatMap(describeStep).map((line) => `  ${line}`)])
+    .join('\n');
+
+function describeStep(step: Step): readonly string[] {
+  switch (step.type) {
+    case 'write':
+      if (step.mode !== 0o644) return [`write ${step.path} (secret, mode ${step.mode.toString(8)})`];
+      return [`write ${step.path}`, ...(step.text.match(/^[^#\n].*/gm) ?? []).map((line) => `    ${line}`)];
+    case 'remove':
+      return [`remove ${step.path}`];
+    case 'run':
+      return [step.argv.map(shellWord).join(' ')];
+    case 'task':
+      return [TASKS[step.task].text];
+  }
+}

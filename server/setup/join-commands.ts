@@ -1,0 +1,75 @@
+import { shellWord } from '../../base/shell-word.ts';
+import { nodeHost } from '../host/node.ts';
+import type { CreatedToken } from '../master/membership/token-commands.ts';
+import { apiOf, CONFLICT } from '../master/state/admin-api.ts';
+import { machineAt, requireRecord } from '../master/state/directory.ts';
+import { readAuthorities } from '../master/state/keys/authorities.ts';
+import { seal } from '../master/state/keys/sealing.ts';
+import { caHashOf } from '../master/state/token.ts';
+import { credentialsIn, formatCredentials } from './credentials.ts';
+import { readIfAny } from './inspect.ts';
+import { formatInvitation, type Invitation, parseInvitation } from './invitation.ts';
+import type { Choices, Role } from './model.ts';
+import { BALANCER, DATA_DIRECTORY, FILES } from './places.ts';
+import { execute, keelson } from './program.ts';
+import { when } from './steps.ts';
+import { apiUrlsOf } from './survey.ts';
+
+export type JoinCommands = Readonly<Record<Role, { readonly token: string; readonly command: string }>>;
+
+/** This machine's master. Setup runs as root, so it only reads through this, and calls `keelson` to write. */
+export const MASTER = machineAt(nodeHost, DATA_DIRECTORY);
+
+/** Creates a token for each role. A command gets it through a pipe, because sudo logs its arguments. */
+export async function createJoinCommands({ installs, mirror }: Choices): Promise<JoinCommands> {
+  const addresses = apiUrlsOf(requireRecord(MASTER)).map((url) => url.replace(/^https:\/\/|:6443$/g, ''));
+  const flags = [...when(installs, '--install'), ...(mirror ? ['--mirror', mirror] : []), '--join', addresses.join()];
+  const commandOf = (invitation: Invitation) => {
+    const token = formatInvitation(invitation);
+    const words = [invitation.role, ...flags, '--token-file', '-'].map(shellWord);
+    return { token, command: `echo ${token} | sudo keelson setup ${words.join(' ')}` };
+  };
+  return { master: commandOf(await inviteMaster()), worker: commandOf(await inviteNode('24h')) };
+}
+
+export const describeJoinCommands = ({ master, worker }: JoinCommands): string =>
+  [
+    'To add a master, run this on its machine. The token gives full control of the cluster:',
+    `  ${master.command}`,
+    'To add a worker, run this on its machine:',
+    `  ${worker.command}`,
+    'Both work for 24 hours. For new ones, run: sudo keelson setup join-commands',
+  ].join('\n\n');
+
+/** Creates a bootstrap token, and publishes the balancer as the nodes' address of the API. */
+export async function inviteNode(ttl: string): Promise<Invitation> {
+  const { id, token } = await createToken('--node', `--ttl=${ttl}`, `--server=https://${BALANCER}`);
+  return {
+    role: 'worker',
+    id,
+    secret: token.slice(id.length + 1),
+    caHash: caHashOf(readAuthorities(MASTER)['ca.crt']),
+  };
+}
+
+/** Lets everyone read the masters' addresses, so that a balancer needs no credentials that could expire. */
+export async function allowLearning(): Promise<void> {
+  const [apiGroup, name] = ['rbac.authorization.k8s.io', 'keelson:balancer'];
+  const rule = { apiGroups: ['discovery.k8s.io'], resources: ['endpointslices'], resourceNames: ['kubernetes'] };
+  const subjects = ['system:unauthenticated', 'system:bootstrappers'].map((group) => ({ kind: 'Group', name: group }));
+  const objects = {
+    roles: { metadata: { name }, rules: [{ ...rule, verbs: ['get'] }] },
+    rolebindings: { metadata: { name }, roleRef: { apiGroup, kind: 'Role', name }, subjects },
+  };
+  for (const [plural, body] of Object.entries(objects))
+    await apiOf(MASTER)('POST', `/apis/${apiGroup}/v1/namespaces/default/${plural}`, { body, tolerated: CONFLICT });
+}
+
+async function inviteMaster(): Promise<Invitation> {
+  const variables = formatCredentials(credentialsIn(readIfAny(FILES.credentials) ?? ''));
+  const sealed = variables === '' ? undefined : seal(variables, readAuthorities(MASTER)['seal.key']);
+  return { ...parseInvitation((await createToken('--ttl=24h')).token), sealed };
+}
+
+const createToken = async (...flags: readonly string[]): Promise<CreatedToken> =>
+  JSON.parse(await execute(keelson('token', 'create', '--output=json', ...flags)));

@@ -1,0 +1,91 @@
+import { lstatSync, readFileSync } from 'node:fs';
+import { mkdir, open, rename, rm } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { createFailure, UsageError } from '../../config/usage-error.ts';
+import { nodeHost } from '../host/node.ts';
+import { pick } from '../master/state/settings/values.ts';
+import { parseJson } from '../master/state/store.ts';
+import type { FileSpec, SetupRecord, Texts } from './model.ts';
+import { execute } from './program.ts';
+import { hashOf, isWritable } from './steps.ts';
+
+/** Writes and removes files, and keeps the record of them. It changes no file that the record does not vouch for. */
+export class Ledger {
+  readonly #path: string;
+  #record: SetupRecord;
+
+  /** Reads the record at `path`, if there is one. Errors: UsageError. */
+  constructor(path: string) {
+    this.#path = path;
+    const stored = nodeHost.files.exists(path)
+      ? parseJson(readFileSync(path, 'utf8'))
+      : { formatVersion: 1, files: {} };
+    const record = stored as SetupRecord | undefined;
+    if (record?.formatVersion !== 1 || typeof record.files !== 'object')
+      throw new UsageError(`${path} is damaged or from a later version, so setup cannot recognize its own files`);
+    this.#record = record;
+  }
+
+  get record(): SetupRecord {
+    return this.#record;
+  }
+
+  /** The record has both contents meanwhile, so that an interruption never makes the file look foreign. */
+  async write(file: FileSpec): Promise<void> {
+    const [before, after] = [this.#requireOwn(file.path), hashOf(file.text)];
+    await this.#save({ ...this.#record, files: { ...this.#record.files, [file.path]: [...before, after] } });
+    await writeAtomically(file);
+    await this.#save({ ...this.#record, files: { ...this.#record.files, [file.path]: [after] } });
+  }
+
+  async remove(path: string): Promise<void> {
+    this.#requireOwn(path);
+    await rm(path, { force: true });
+    await this.#save({ ...this.#record, files: pick(this.#record.files, (each) => each !== path) });
+  }
+
+  /** Records how the machine is set up, or that it no longer is. */
+  async note(setup: SetupRecord['setup']): Promise<void> {
+    const { formatVersion, files } = this.#record;
+    await this.#save({ formatVersion, files, ...(setup && { setup }) });
+    if (setup === undefined && Object.keys(files).length === 0) await rm(this.#path);
+  }
+
+  /** Returns the file's hash, if it exists. Errors: ExitError. */
+  #requireOwn(path: string): readonly string[] {
+    const hashes = hashFiles([path]);
+    if (isWritable({ hashes, record: this.#record }, path)) return Object.values(hashes);
+    throw createFailure(`another program has written ${path} meanwhile`);
+  }
+
+  async #save(record: SetupRecord): Promise<void> {
+    await writeAtomically({ path: this.#path, text: `${JSON.stringify(record, null, 2)}\n`, mode: 0o600 });
+    this.#record = record;
+  }
+}
+
+/** Returns the hashes of the paths that exist. A link or a directory matches no contents. */
+export function hashFiles(paths: readonly string[]): Texts {
+  return Object.fromEntries(
+    paths.flatMap((path) => {
+      const found = lstatSync(path, { throwIfNoEntry: false });
+      return found === undefined ? [] : [[path, found.isFile() ? hashOf(readFileSync(path)) : 'not a file']];
+    }),
+  );
+}
+
+async function writeAtomically({ path, text, mode, owner }: FileSpec): Promise<void> {
+  const created = await mkdir(dirname(path), { recursive: true });
+  const scratch = `${path}.keelson~`;
+  await rm(scratch, { force: true });
+  const file = await open(scratch, 'wx', mode);
+  try {
+    await file.writeFile(text);
+    if (owner !== undefined) await execute(['chown', '-h', owner, scratch, ...(created ? [dirname(path)] : [])]);
+    await file.sync();
+  } finally {
+    await file.close();
+  }
+  await rename(scratch, path);
+  await nodeHost.disk.syncDirectory(dirname(path));
+}

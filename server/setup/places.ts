@@ -1,0 +1,41 @@
+import { DEFAULT_CONFIG_FILE } from '../../config/default-file.ts';
+
+/** The files that setup may write, apart from the administrator's kubeconfig. */
+export const FILES = {
+  config: DEFAULT_CONFIG_FILE,
+  /** Exists only until a master's first start is complete. */
+  token: '/etc/keelson/setup-token',
+  backupKey: '/etc/keelson/backup.key',
+  credentials: '/etc/default/keelson-server',
+  balancer: '/etc/default/keelson-balance',
+  modules: '/etc/modules-load.d/keelson.conf',
+  sysctl: '/etc/sysctl.d/99-zz-keelson.conf',
+  containerd: '/etc/containerd/config.toml',
+  containerdUnit: '/usr/local/lib/systemd/system/containerd.service',
+  /** Exists only while containerd's programs may be incomplete. */
+  unpacking: '/var/cache/keelson-setup/unpacking',
+  kubelet: '/etc/kubernetes/kubelet.conf.d/10-keelson.conf',
+  aptSource: '/etc/apt/sources.list.d/kubernetes.list',
+  dnfSource: '/etc/yum.repos.d/kubernetes.repo',
+} as const;
+
+/** The files of kubeadm and the kubelet. */
+export const NODE = {
+  kubeconfig: '/etc/kubernetes/kubelet.conf',
+  bootstrapKubeconfig: '/etc/kubernetes/bootstrap-kubelet.conf',
+  ca: '/etc/kubernetes/pki/ca.crt',
+  manifests: '/etc/kubernetes/manifests',
+  cniConfig: '/etc/cni/net.d',
+  cniPrograms: '/opt/cni/bin',
+  criSocket: 'unix:///run/containerd/containerd.sock',
+} as const;
+
+export const RECORD_FILE = '/etc/keelson/setup.json';
+/** Holds the lock and short-lived secrets. */
+export const RUN_DIRECTORY = '/run/keelson-setup';
+export const DATA_DIRECTORY = '/var/lib/keelson';
+export const LEARNED_SERVERS = '/var/lib/keelson-balance/servers.json';
+export const SERVICE_USER = 'keelson';
+export const BALANCER_PORT = 7443;
+export const BALANCER = `127.0.0.1:${BALANCER_PORT}`;
+export const KUBELET_PORT = 10_250;

@@ -1,0 +1,60 @@
+import { spawn } from 'node:child_process';
+import { shellWord } from '../../base/shell-word.ts';
+import { createFailure } from '../../config/usage-error.ts';
+import { SETUP_LIMITS } from './limits.ts';
+import { DATA_DIRECTORY } from './places.ts';
+
+/** The path of systemd's services, so that setup finds the programs that they will. */
+export const SYSTEM_PATH = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin', '/sbin', '/bin'];
+
+interface Outcome {
+  readonly isOk: boolean;
+  readonly stdout: string;
+  /** Both streams, in the order of their arrival. */
+  readonly printed: string;
+}
+
+/** Returns a program's standard output, whatever its exit code; '' if it is not installed. */
+export const query = async (...argv: readonly string[]): Promise<string> =>
+  (await attempt(argv, SETUP_LIMITS.queryMs)).stdout;
+
+/** Returns a program's standard output. Errors: ExitError with the end of its output, and of the unit's `journal`. */
+export async function execute(argv: readonly string[], journal?: string): Promise<string> {
+  const since = `--since=@${Math.floor(Date.now() / 1000)}`;
+  const { isOk, stdout, printed } = await attempt(argv, SETUP_LIMITS.commandMs);
+  if (isOk) return stdout;
+  const logged = journal === undefined ? '' : await query('journalctl', `--unit=${journal}`, since, '--output=cat');
+  const quoted = [printed, logged].flatMap((text) => text.split('\n').filter(Boolean).slice(-SETUP_LIMITS.quotedLines));
+  process.stderr.write(quoted.map((line) => `  ${withoutTokens(line).slice(0, 500)}\n`).join(''));
+  throw createFailure(`${argv.map(shellWord).join(' ')} failed`);
+}
+
+/** Returns the command line of another command of this program, which acts as the master's user. */
+export const keelson = (...args: readonly string[]): readonly string[] => [
+  ...process.argv.slice(0, 2),
+  ...args,
+  `--data-dir=${DATA_DIRECTORY}`,
+];
+
+const withoutTokens = (line: string): string => line.replace(/\b(\w{6}\.)[a-z0-9]{16}\b|(keelson\d\.)\S+/g, '$1$2…');
+
+function attempt([command = '', ...args]: readonly string[], timeoutMs: number): Promise<Outcome> {
+  const env = { ...process.env, PATH: SYSTEM_PATH.join(':'), LC_ALL: 'C', DEBIAN_FRONTEND: 'noninteractive' };
+  const signal = AbortSignal.timeout(timeoutMs);
+  const child = spawn(command, args, { env, signal, cwd: '/', stdio: ['ignore', 'pipe', 'pipe'] });
+  let [stdout, printed] = ['', ''];
+  const append = (kept: string, text: string): string => (kept + text).slice(-SETUP_LIMITS.outputChars);
+  child.stdout.setEncoding('utf8').on('data', (text: string) => {
+    [stdout, printed] = [append(stdout, text), append(printed, text)];
+  });
+  child.stderr.setEncoding('utf8').on('data', (text: string) => {
+    printed = append(printed, text);
+  });
+  return new Promise((resolve) => {
+    child.on('error', ({ message }) => {
+      const reason = signal.aborted ? `stopped after ${timeoutMs / 1000} s` : message;
+      resolve({ isOk: false, stdout, printed: `${printed}\n${reason}` });
+    });
+    child.on('close', (code) => resolve({ isOk: code === 0, stdout, printed }));
+  });
+}

@@ -1,0 +1,100 @@
+import { isIP } from 'node:net';
+import { isAbsolute } from 'node:path';
+import type { Given } from '../../config/flag.ts';
+import { isLoopback } from '../../config/member/exposure.ts';
+import { rowOf } from '../../config/setting.ts';
+import { Settings, tableOf } from '../../config/settings.ts';
+import { SETUP_MASTER_FLAGS, SETUP_SETTING_FLAGS } from '../../config/setup-flags.ts';
+import { suggestion } from '../../config/suggest.ts';
+import { invalidValue, UsageError } from '../../config/usage-error.ts';
+import { type Flags, parseFlags } from '../../config/values.ts';
+import { requireJoinUrl } from '../master/membership/input.ts';
+import { clusterTopicOf } from '../master/state/settings/topics.ts';
+import { pick } from '../master/state/settings/values.ts';
+import { parseCredentials } from './credentials.ts';
+import { parseInvitation, rejectToken } from './invitation.ts';
+import type { Choices, Request, Role, Texts } from './model.ts';
+
+export interface RequestSources {
+  /** The choices of an earlier run. */
+  readonly earlier: Choices | undefined;
+  readonly defaultName: string;
+  /** Reads the file of a flag. Errors: UsageError. */
+  read(path: string, flag: string): Promise<string>;
+}
+
+type SetupFlags = Flags<typeof SETUP_MASTER_FLAGS>;
+
+/** The settings that setup chooses, or that would start the master in another way. */
+const RESERVED = /^(?:init|token|data-dir|config-file|backup-key-file|adopt|restore.*)$/;
+const NODE_NAME = /^(?=.{1,63}$)[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)*$/;
+
+/** Parses the command line. Errors: UsageError. */
+export async function readRequest(role: Role, given: Given, sources: RequestSources): Promise<Request> {
+  const { earlier, defaultName, read } = sources;
+  const flags = parseFlags(SETUP_MASTER_FLAGS, given);
+  const name = flags.given('name') ?? earlier?.name ?? defaultName;
+  if (!NODE_NAME.test(name) || name.startsWith('localhost'))
+    throw new UsageError(`"${name}" cannot be the name of a node; set --name to a unique host name in lower case`);
+  const [address, mirror] = [flags.given('advertise-address'), flags.given('mirror')?.replace(/\/+$/, '')];
+  if (address !== undefined && (isIP(address) === 0 || isLoopback(address)))
+    throw invalidValue('advertise-address', address, 'must be an IP address that other machines reach');
+  if (mirror !== undefined && !/^https?:\/\/[\w.:/~%[\]-]+$/.test(mirror))
+    throw new UsageError('--mirror must be an http or https URL without credentials');
+  const settings = readSettings(flags, given);
+  const file = flags.given('backup-credentials-file');
+  if (file === '-' && flags.get('token-file') === '-')
+    throw new UsageError('only one of --token-file and --backup-credentials-file can be standard input');
+  if (role === 'worker' && earlier === undefined && !flags.has('join'))
+    throw new UsageError('--join is required; run sudo keelson setup join-commands on a master to get the command');
+  return {
+    role,
+    name,
+    address,
+    installs: flags.get('install'),
+    mirror: mirror ?? earlier?.mirror,
+    ignored: flags.given('ignore-preflight-errors')?.map((each) => each.toLowerCase()) ?? earlier?.ignored ?? [],
+    machineSettings: { ...earlier?.machineSettings, ...pick(settings, (each) => !clusterTopicOf(each)) },
+    clusterSettings: { ...earlier?.clusterSettings, ...pick(settings, (each) => clusterTopicOf(each) !== undefined) },
+    join: await readJoin(role, flags, sources),
+    credentials: file === undefined ? undefined : parseCredentials(await read(file, '--backup-credentials-file')),
+    isDryRun: flags.get('dry-run'),
+  };
+}
+
+function readSettings(flags: SetupFlags, given: Given): Texts {
+  const direct = [...given].filter(([name]) => name in SETUP_SETTING_FLAGS);
+  const pairs = [...direct, ...flags.get('set').map(parseAssignment)];
+  const texts = new Map(pairs);
+  if (texts.size < pairs.length) throw new UsageError('--set names a setting twice; separate its items with commas');
+  if (/^file:\/\/\./i.test(texts.get('backup-url') ?? '')) throw new UsageError('--backup-url needs an absolute path');
+  Settings.of('master', texts);
+  return Object.fromEntries(texts);
+}
+
+function parseAssignment(word: string): readonly [string, string] {
+  const [, name, text = ''] = /^([\w-]+)=(.+)$/.exec(word) ?? [];
+  if (name === undefined) throw new UsageError('--set must be NAME=VALUE');
+  const table = tableOf('master');
+  const row = rowOf(table, name);
+  if (name in SETUP_MASTER_FLAGS) throw new UsageError(`--set ${name}: use the flag --${name}`);
+  if (RESERVED.test(name)) throw new UsageError(`--set ${name}: keelson setup chooses this setting itself`);
+  if (row === undefined)
+    throw new UsageError(`--set: unknown setting "${name}"${suggestion(name, Object.keys(table))}`);
+  const isPath = ['file', 'files', 'directory'].includes(row.type);
+  if (isPath && !text.split(',').every(isAbsolute)) throw new UsageError(`--set ${name}: the path must be absolute`);
+  if (row.secret && !isPath) throw new UsageError(`--set ${name}: a secret does not belong on a command line`);
+  return [name, text];
+}
+
+async function readJoin(role: Role, flags: SetupFlags, { read }: RequestSources): Promise<Request['join']> {
+  if (flags.has('join') !== flags.has('token-file')) throw new UsageError('--join and --token-file need each other');
+  if (!flags.has('join')) return undefined;
+  const [first = '', ...others] = flags.get('join');
+  const urls = [first, ...others].map(requireJoinUrl);
+  if (/^keelson(?:1|-worker)\.\w{64}/.test(flags.get('token-file')))
+    throw new UsageError('--token-file takes a path, or - with the token on standard input');
+  const invitation = parseInvitation(await read(flags.get('token-file'), '--token-file'));
+  if (invitation.role !== role) throw rejectToken(`is for a ${invitation.role}, not for a ${role}`);
+  return { urls, invitation };
+}

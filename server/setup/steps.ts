@@ -1,0 +1,28 @@
+import { hash } from 'node:crypto';
+import type { Facts, FileSpec, Step, Task } from './model.ts';
+
+export const run = (...argv: readonly string[]): Step => ({ type: 'run', argv });
+export const write = (file: FileSpec): Step => ({ type: 'write', ...file });
+export const remove = (path: string): Step => ({ type: 'remove', path });
+export const task = (name: Task): Step => ({ type: 'task', task: name });
+
+/** Returns the items if the condition holds, and none otherwise. */
+export const when = <T>(condition: boolean, ...items: readonly T[]): readonly T[] => (condition ? items : []);
+
+/** Returns the hash by which the record recognizes a file's contents. */
+export const hashOf = (contents: string | Uint8Array): string => hash('sha256', contents);
+
+/** Returns whose a file is. `edited`: setup wrote it, and it has changed since. */
+export function stateOf(
+  { hashes, record }: Pick<Facts, 'hashes' | 'record'>,
+  path: string,
+): 'absent' | 'own' | 'edited' | 'foreign' {
+  const [found, written] = [hashes[path], record.files[path]];
+  if (found === undefined) return 'absent';
+  if (written === undefined) return 'foreign';
+  return written.includes(found) ? 'own' : 'edited';
+}
+
+/** Reports whether setup may write or remove a file. */
+export const isWritable = (facts: Pick<Facts, 'hashes' | 'record'>, path: string): boolean =>
+  ['absent', 'own'].includes(stateOf(facts, path));

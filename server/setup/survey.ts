@@ -1,0 +1,191 @@
+/** Finds the cluster that a machine creates, joins or belongs to. It changes nothing, here or there. */
+
+import { isDeepStrictEqual } from 'node:util';
+import { NEWEST_RELEASE, RELEASES } from '../../apiserver/scheme/releases.ts';
+import { messageOf } from '../../base/error-message.ts';
+import { pemBlocks } from '../../base/pem.ts';
+import { apiServerSettings } from '../../config/apiserver/options.ts';
+import { backupSettings } from '../../config/backup-options.ts';
+import { Settings } from '../../config/settings.ts';
+import { createFailure, UsageError } from '../../config/usage-error.ts';
+import { API_SERVERS_SLICE, serversIn } from '../../kube-client/endpoint-slice.ts';
+import { withArchive } from '../archive/open.ts';
+import { nodeHost } from '../host/node.ts';
+import { askInTurn, findCluster, type JoinTarget, mastersTrust, requestGrant } from '../master/membership/client.ts';
+import { captureValue } from '../master/settings/convert.ts';
+import { addressesOf } from '../master/state/derived-settings.ts';
+import { type MasterRecord, pathsOf, requireRecord } from '../master/state/directory.ts';
+import { fittingRanges } from '../master/state/ip-families.ts';
+import { readAuthorities } from '../master/state/keys/authorities.ts';
+import { unseal } from '../master/state/keys/sealing.ts';
+import { MASTER_REQUEST } from '../master/state/limits.ts';
+import { readCopy } from '../master/state/settings/copy.ts';
+import { RELEASE_FLAG, requireRelease } from '../master/state/settings/release.ts';
+import { textIn, type Values } from '../master/state/settings/values.ts';
+import { caHashOf } from '../master/state/token.ts';
+import { foundingSettings } from './contents.ts';
+import { credentialsIn } from './credentials.ts';
+import { readIfAny } from './inspect.ts';
+import { type Invitation, rejectToken } from './invitation.ts';
+import { SETUP_LIMITS } from './limits.ts';
+import type { ClusterView, Facts, Request, Say, Situation } from './model.ts';
+import { DATA_DIRECTORY, FILES, NODE, SERVICE_USER } from './places.ts';
+import { query } from './program.ts';
+import { isReady } from './readiness.ts';
+
+type Survey = Pick<Situation, 'cluster' | 'credentials'>;
+type Target = JoinTarget & { readonly token: Invitation };
+
+const SERVICES = 'service-cluster-ip-range';
+
+/** Returns the cluster. A machine that has joined needs no valid token. Errors: UsageError, ExitError. */
+export async function surveyCluster(request: Request, facts: Facts, say: Say): Promise<Survey> {
+  const { role, join, credentials } = request;
+  const earlier = facts.record.setup;
+  if (earlier !== undefined && earlier.choices.role !== role)
+    throw new UsageError(`this machine is set up as a ${earlier.choices.role}; run sudo keelson setup undo first`);
+  if (role === 'master' && facts.master !== 'none') return { cluster: surveyOwn(request, facts), credentials };
+  if (role === 'worker' && facts.isNode && earlier !== undefined) {
+    if (isOfAnotherCluster(request, readIfAny(NODE.ca) ?? '', earlier.cluster.caHash))
+      throw new UsageError('this machine is a node of another cluster; run sudo keelson setup undo first');
+    return { cluster: earlier.cluster, credentials };
+  }
+  if (join === undefined) {
+    if (earlier?.cluster.caHash !== undefined || (earlier !== undefined && facts.isNode))
+      throw new UsageError('this machine belongs to a cluster; add --join and a token, or run sudo keelson setup undo');
+    return { cluster: await surveyNew(request, facts), credentials };
+  }
+  const onWaiting = (awaited: string): void => say(`  waiting for ${awaited}`);
+  const target = { host: nodeHost, urls: join.urls, token: join.invitation, onWaiting, reachMs: SETUP_LIMITS.reachMs };
+  return role === 'master' ? surveyAsMaster(request, target) : surveyAsWorker(request, target);
+}
+
+/** Returns the API's URLs on a master and its peers, which all use one port. */
+export const apiUrlsOf = ({ apiUrl, others }: Pick<MasterRecord, 'apiUrl' | 'others'>): readonly string[] => [
+  ...new Set([apiUrl, ...others].map((url) => `https://${new URL(url).hostname}:${new URL(apiUrl).port || 443}`)),
+];
+
+function surveyOwn(request: Request, { record, master }: Facts): ClusterView {
+  const paths = pathsOf(DATA_DIRECTORY);
+  const own = requireRecord(paths);
+  if (isOfAnotherCluster(request, readAuthorities(paths)['ca.crt'], own.tokenCaHash))
+    throw new UsageError(
+      `${DATA_DIRECTORY} has a master of another cluster; run sudo keelson setup undo, and move it away`,
+    );
+  if (request.name !== own.name) throw new UsageError(`${DATA_DIRECTORY} has the master ${own.name}; omit --name`);
+  if (record.setup !== undefined && master === 'starting') return record.setup.cluster;
+  const values = readCopy(paths)?.settings?.values ?? own.shared;
+  if (readIfAny(FILES.token) === undefined) assertAgrees(request, values);
+  const apiUrls = record.setup?.cluster.apiUrls ?? apiUrlsOf(own);
+  return { ...viewOf(values), address: own.address, apiUrls, caHash: own.tokenCaHash };
+}
+
+function isOfAnotherCluster({ join }: Request, caPem: string, joinedWith: string | undefined): boolean {
+  const known = [joinedWith, ...pemBlocks(caPem).map(({ pem }) => caHashOf(pem))];
+  return join !== undefined && !known.includes(join.invitation.caHash);
+}
+
+async function surveyNew(request: Request, facts: Facts): Promise<ClusterView> {
+  const address = request.address ?? facts.networks[0]?.replace(/\/.*/, '');
+  if (address === undefined) throw new UsageError('this machine has no address that other machines can reach');
+  const installed = RELEASES.find((release) => release === facts.versions.kubelet?.join('.'));
+  const settings = Settings.of('master', {
+    [RELEASE_FLAG]: installed ?? NEWEST_RELEASE,
+    ...request.machineSettings,
+    ...foundingSettings(request),
+  }).without(['backup-key-file']);
+  apiServerSettings(settings.without(['backup-url']));
+  if (request.credentials !== undefined && !settings.has('backup-url'))
+    throw new UsageError('--backup-credentials-file needs --backup-url');
+  if (await hasArchive(settings, request))
+    throw new UsageError('--backup-url is not empty; a new cluster needs a prefix or directory of its own');
+  const fitting = fittingRanges(address, { isDualStack: settings.get('dual-stack') });
+  const ranges = [...settings.get('cluster-cidr'), ...(request.clusterSettings[SERVICES] ?? fitting).split(',')];
+  return { release: settings.get(RELEASE_FLAG), address, ranges, apiUrls: [addressesOf(settings, address).apiUrl] };
+}
+
+async function surveyAsMaster(request: Request, target: Target): Promise<Survey> {
+  const { caPem, localAddress } = await findCluster(target);
+  const address = request.address ?? localAddress;
+  const { apiUrl, peerUrl } = addressesOf(Settings.of('master', request.machineSettings), address);
+  const joiner = { names: [request.name], peerUrl, shared: {}, encrypts: false, takesSettings: true };
+  const grant = await requestGrant(target, { caPem, joiner: { ...joiner, releases: RELEASES } });
+  const values = grant.settings?.values ?? grant.shared;
+  assertAgrees(request, values);
+  const { sealed, caHash } = target.token;
+  const opened = sealed === undefined ? '' : unseal(sealed, grant.authorities['seal.key']);
+  if (opened === undefined) throw rejectToken('is incomplete');
+  const credentials = request.credentials ?? (opened === '' ? undefined : credentialsIn(opened));
+  const url = textIn(values, 'backup-url');
+  if (url !== '' && !(await hasArchive(Settings.of('master', { 'backup-url': url }), { credentials })))
+    throw new UsageError(`the backup ${url} is empty on this machine; all masters must reach the same one`);
+  const apiUrls = apiUrlsOf({ apiUrl, others: grant.endpoints });
+  return { cluster: { ...viewOf(values), address, apiUrls, caHash }, credentials };
+}
+
+async function surveyAsWorker(request: Request, target: Target): Promise<Survey> {
+  const { caPem, localAddress } = await findCluster(target);
+  const { id, secret, caHash } = target.token;
+  const access = { ...mastersTrust(caPem), token: `${id}.${secret}` };
+  const get = async (path: string) => {
+    const send = (url: string) => nodeHost.send(access, { ...MASTER_REQUEST, url: url + path });
+    const { status, text } = await askInTurn(target, send);
+    if (status === 401) throw rejectToken('is wrong, has expired or was deleted');
+    return status === 200 ? JSON.parse(text) : {};
+  };
+  const { major, minor } = await get('/version');
+  const release = RELEASES.find((each) => each === `${major}.${minor}`);
+  if (release === undefined) throw new UsageError("install the masters' version of Keelson on this machine");
+  if (isReady({ status: {}, ...(await get(`/api/v1/nodes/${request.name}`)) }))
+    throw new UsageError(`the cluster has a ready node ${request.name}; set another --name, or delete that node`);
+  const config = String(
+    (await get('/api/v1/namespaces/kube-system/configmaps/kubeadm-config')).data?.ClusterConfiguration,
+  );
+  const ranges = [...config.matchAll(/(?:pod|service)Subnet: "?([^\s"]+)/g)].flatMap(([, list = '']) =>
+    list.split(','),
+  );
+  const apiUrls = [...new Set([...target.urls, ...serversIn(await get(API_SERVERS_SLICE))])];
+  const address = request.address ?? localAddress;
+  return { cluster: { release, address, apiUrls, ranges, caHash }, credentials: undefined };
+}
+
+const viewOf = (values: Values): Pick<ClusterView, 'release' | 'ranges'> => ({
+  release: requireRelease(values),
+  ranges: ['cluster-cidr', SERVICES].flatMap((name) => textIn(values, name).split(',')).filter(Boolean),
+});
+
+/** A flag for the whole cluster must not be ignored, and must not override the cluster's value on one master. */
+function assertAgrees({ clusterSettings }: Request, values: Values): void {
+  const settings = Settings.of('master', clusterSettings);
+  const agrees = (name: Parameters<typeof captureValue>[1]): boolean => {
+    if (name === RELEASE_FLAG) return settings.get(name) === requireRelease(values);
+    if (name === 'backup-url') return settings.get(name).replace(/\/$/, '') === textIn(values, name).replace(/\/$/, '');
+    return isDeepStrictEqual(captureValue(settings, name), values[name] ?? null);
+  };
+  const differing = settings.names().find((name) => !agrees(name));
+  if (differing === undefined) return;
+  const command = differing === RELEASE_FLAG ? 'upgrade' : 'config set';
+  throw new UsageError(
+    `the cluster exists, and has another ${differing}; omit it here, and use sudo keelson ${command}`,
+  );
+}
+
+/** Reports whether the backup has any object. Errors: UsageError or ExitError if the master could not use it. */
+async function hasArchive(settings: Settings, { credentials }: Pick<Request, 'credentials'>): Promise<boolean> {
+  // The service has neither the variables nor the home directory of this command.
+  const { AWS_EC2_METADATA_DISABLED } = process.env;
+  const variables = credentials ?? credentialsIn(readIfAny(FILES.credentials) ?? '');
+  const archive = backupSettings(settings, { AWS_EC2_METADATA_DISABLED, HOME: DATA_DIRECTORY, ...variables });
+  if (archive === undefined) return false;
+  if (archive.target.type === 'file') {
+    const { path } = archive.target;
+    if ((await query('runuser', '-u', SERVICE_USER, '--', 'find', `${path}/`, '-prune', '-writable')) === '')
+      throw new UsageError(
+        `the backup needs the directory ${path}, shared by all masters and writable by the user ${SERVICE_USER}`,
+      );
+  }
+  const objects = await withArchive(archive, ({ store }) => store.list('', undefined, 1)).catch((cause) => {
+    throw createFailure(`cannot read the backup: ${messageOf(cause)}`, { cause });
+  });
+  return objects.length > 0;
+}
