@@ -14,7 +14,7 @@ import { buildCommit } from './old-version.ts';
 import { bootSystem, SYSTEM_PATH } from './system-host.ts';
 
 /**
- * The manual's pages on installing, upgrading, systemd, the first cluster and uninstalling. The tests build on each
+ * The manual's pages on installing, upgrading, systemd, the steps by hand and uninstalling. The tests build on each
  * other.
  */
 
@@ -22,7 +22,7 @@ import { bootSystem, SYSTEM_PATH } from './system-host.ts';
 const OLD_COMMIT = '7df6e1bd';
 const PACKAGE = `keelson-${VERSION}.tgz`;
 const DATA = '/var/lib/keelson';
-const FIRST_CLUSTER = 'start/first-cluster.md';
+const BY_HAND = 'reference/by-hand.md';
 
 const folder = await temporaryFolder();
 const at = (name: string): string => join(folder.path, name);
@@ -110,7 +110,7 @@ test('erased machines form a new cluster with the unattended file and the shippe
   await Promise.all(
     masters.map((on) => reader.follow('operating/uninstall.md#Remove the service and its data', { on })),
   );
-  const [unattended, starting] = ['operating/masters.md#Unattended set-up', `${FIRST_CLUSTER}#2. Start the masters`];
+  const [unattended, starting] = ['operating/masters.md#Unattended set-up', `${BY_HAND}#2. Start the masters`];
   const config = settingsIn(starting);
   assert.deepEqual(
     settingsIn(unattended),
@@ -123,7 +123,7 @@ test('erased machines form a new cluster with the unattended file and the shippe
   await reader.follow(unattended);
   await reader.follow(starting, { prompt: 'm1', only: /^(?:keelson|chmod)/ });
   await reader.follow('operating/systemd.md#A master');
-  // The other two follow the first cluster's page, after the steps that its Debian package would do.
+  // The other two follow the steps by hand, after the steps that its Debian package would do.
   for (const on of [second, third]) {
     await cp(join(first.home, 'token'), join(on.home, 'token'));
     await reader.follow('operating/systemd.md#A master', { on, only: /export|useradd| cp / });
@@ -135,19 +135,19 @@ test('erased machines form a new cluster with the unattended file and the shippe
   assert.match(status, /3 of 3 members/);
 });
 
-test('the first cluster gets its backup, one address and a token for nodes', async () => {
+test('that cluster gets its backup, one address and a token for nodes', async () => {
   const replace = {
     's3://backups/prod': `file://${at('first-archive')}`,
     'kubectl ': `'${client('KUBECTL')}' `,
     'curl ': "curl --noproxy '*' ",
   };
-  const backup = `${FIRST_CLUSTER}#3. Turn on the backup`;
+  const backup = `${BY_HAND}#3. Turn on the backup`;
   await reader.type(first, 'install -d -o keelson ../first-archive');
   await reader.follow(backup, { replace, only: /^(?!.*status)/ });
   await eventually('the proof', () => reader.follow(backup, { only: /status/ }), WAIT);
   await reader.follow('operating/systemd.md#The balancer', { only: / cp / });
-  await reader.follow(`${FIRST_CLUSTER}#4. Give every machine one address for the API`, { on: first, replace });
-  await reader.follow(`${FIRST_CLUSTER}#6. Join the nodes`, { replace, only: /~\/\.kube|get namespace|token create/ });
+  await reader.follow(`${BY_HAND}#4. Give every machine one address for the API`, { on: first, replace });
+  await reader.follow(`${BY_HAND}#6. Join the nodes`, { replace, only: /~\/\.kube|get namespace|token create/ });
 });
 
 test('a master leaves nothing but the program behind, and the others continue', async () => {

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { clientAt } from '../../kit/cluster.ts';
@@ -55,6 +56,11 @@ export class SystemdMachine {
     const { code, stdout, stderr } = await this.attempt(command, input);
     assert.equal(code, 0, `${this.name}$ ${command}\n${stdout}${stderr}`);
     return stdout;
+  }
+
+  /** Returns a file that the machine has written. */
+  read(path: string): string {
+    return readFileSync(join(this.#folder, 'upper', path), 'utf8');
   }
 
   /** Starts the machine, and resolves when it has its address. */

@@ -1,0 +1,47 @@
+# A web server that stays reachable during its rollouts, and when one machine fails.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: web
+spec:
+  replicas: 2
+  selector:
+    matchLabels: {app: web}
+  template:
+    metadata:
+      labels: {app: web}
+    spec:
+      # The Pods of each version are spread over the workers that are up.
+      topologySpreadConstraints:
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: DoNotSchedule
+          nodeTaintsPolicy: Honor
+          labelSelector:
+            matchLabels: {app: web}
+          matchLabelKeys: [pod-template-hash]
+      containers:
+        - name: web
+          image: busybox:1.37
+          command:
+            - sh
+            - -c
+            - echo "Hello from $HOSTNAME" > /tmp/index.html; trap exit TERM; httpd -f -p 8080 -h /tmp & wait
+          # A Pod gets requests only while it answers.
+          readinessProbe:
+            httpGet: {port: 8080}
+            periodSeconds: 2
+          # A deleted Pod keeps serving until all nodes have stopped sending it requests.
+          lifecycle:
+            preStop:
+              sleep: {seconds: 5}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: web
+spec:
+  type: NodePort
+  selector: {app: web}
+  ports:
+    - {port: 80, targetPort: 8080, nodePort: 30080}

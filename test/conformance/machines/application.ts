@@ -1,0 +1,130 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { uptime } from 'node:os';
+import { setTimeout as delay } from 'node:timers/promises';
+import { eventually } from '../../kit/process.ts';
+import type { SystemdMachine } from './machine.ts';
+
+/** The longest times on any watched machine. */
+export interface Gaps {
+  /** Between two successful calls of the application. */
+  readonly callSeconds: number;
+  /** From the first attempt to change a Service until the machine uses its new endpoints. */
+  readonly endpointSeconds: number;
+}
+
+const WEB = '/apis/apps/v1/namespaces/default/deployments/web';
+export const WAIT = { timeoutMs: 180_000, everyMs: 500 };
+
+/** The manual's application with a Pod on every machine, and the clients of `clients.yaml`. */
+export class Application {
+  readonly #all: readonly SystemdMachine[];
+  #watched: readonly SystemdMachine[];
+  #token = '';
+  #port = 8000;
+
+  constructor(all: readonly SystemdMachine[]) {
+    this.#all = all;
+    this.#watched = all;
+  }
+
+  /** Spreads the running application, and starts its clients. */
+  async start(master: SystemdMachine): Promise<void> {
+    await master.type('kubectl apply -f -', readFileSync('test/conformance/machines/clients.yaml', 'utf8'));
+    this.#token = (await master.type('kubectl create token default')).trim();
+    const template = { spec: { tolerations: [{ key: 'node-role.kubernetes.io/control-plane', operator: 'Exists' }] } };
+    const strategy = { rollingUpdate: { maxSurge: '100%', maxUnavailable: 0 } };
+    await this.#send(WEB, { spec: { replicas: this.#all.length, strategy, template } });
+    await this.settle();
+  }
+
+  /** Begins to replace all Pods. */
+  async roll(): Promise<void> {
+    await this.#send(WEB, { spec: { template: { metadata: { annotations: { at: String(uptime()) } } } } });
+  }
+
+  /** Waits until the rollout is complete, and every machine has reached the application and its current beacon. */
+  async settle(): Promise<void> {
+    const isRolled = async () => {
+      const { metadata, spec, status } = JSON.parse(await this.#send(WEB));
+      const counts = [status.replicas, status.updatedReplicas, status.availableReplicas];
+      assert.ok(
+        status.observedGeneration === metadata.generation && counts.every((n) => n === spec.replicas),
+        JSON.stringify(status),
+      );
+      return true;
+    };
+    await eventually('the rollout', isRolled, WAIT);
+    const now = uptime();
+    for (const machine of this.#all) {
+      await eventually(`a call on ${machine.name}`, () => callsOn(machine).find((at) => at > now), WAIT);
+      await this.#awaitBeacon(machine);
+    }
+  }
+
+  /** Waits until the application has no ready endpoint on a machine. */
+  async awaitRemoval({ name }: SystemdMachine): Promise<void> {
+    const isRemoved = async () => {
+      const { subsets } = JSON.parse(await this.#send('/api/v1/namespaces/default/endpoints/web'));
+      return !JSON.stringify(subsets[0].addresses).includes(`"nodeName":"${name}"`) || undefined;
+    };
+    await eventually(`the removal of ${name}'s endpoints`, isRemoved, WAIT);
+  }
+
+  /** Returns the gaps during `work`, on all machines but the `lost` one. */
+  async measure(work: () => Promise<void>, lost?: SystemdMachine): Promise<Gaps> {
+    this.#watched = this.#all.filter((machine) => machine !== lost);
+    const [from, done] = [uptime(), new AbortController()];
+    const [endpointSeconds] = await Promise.all([this.#moveBeacon(done.signal), work().finally(() => done.abort())]);
+    const gaps = this.#watched.flatMap((machine) => {
+      const times = [...callsOn(machine).filter((at) => at > from), uptime()];
+      return times.map((at, i) => at - (times[i - 1] ?? from));
+    });
+    this.#watched = this.#all;
+    // The lost machine may still have a port from before its fault.
+    await this.#moveBeacon(done.signal);
+    await this.#moveBeacon(done.signal);
+    return { callSeconds: Math.max(...gaps), endpointSeconds };
+  }
+
+  /** Changes the beacon's port at least once, and returns the longest time that a change took. */
+  async #moveBeacon(signal: AbortSignal): Promise<number> {
+    let longest = 0;
+    do {
+      await delay(300);
+      const from = uptime();
+      this.#port ^= 1;
+      const spec = { ports: [{ port: 80, targetPort: this.#port }] };
+      await this.#send('/api/v1/namespaces/default/services/beacon', { spec });
+      for (const machine of this.#watched) await this.#awaitBeacon(machine);
+      longest = Math.max(longest, uptime() - from);
+    } while (!signal.aborted);
+    return longest;
+  }
+
+  #awaitBeacon(machine: SystemdMachine): Promise<true> {
+    const isCurrent = () => machine.read('/var/log/client/beacon').endsWith(`${this.#port}\n`) || undefined;
+    return eventually(`new endpoints on ${machine.name}`, isCurrent, { ...WAIT, everyMs: 100 });
+  }
+
+  /** Gets or patches an object through a machine's balancer, with retries. */
+  #send(path: string, patch?: object): Promise<string> {
+    const machine = this.#watched.at(-1) ?? assert.fail('no machine is left');
+    const write = patch === undefined ? '' : '-X PATCH -H Content-Type:application/merge-patch+json -d @-';
+    const command = `curl -fsSk -m 3 --oauth2-bearer ${this.#token} ${write} https://127.0.0.1:7443${path}`;
+    return eventually(path, () => machine.type(command, JSON.stringify(patch)), { ...WAIT, everyMs: 100 });
+  }
+}
+
+/** Prints the gaps, and compares them with a bound. */
+export function assertGaps(t: { diagnostic(line: string): void }, gaps: Gaps, boundSeconds: number): void {
+  const text = `gaps: ${gaps.callSeconds.toFixed(1)} s in calls, ${gaps.endpointSeconds.toFixed(1)} s in new endpoints`;
+  t.diagnostic(text);
+  assert.ok(
+    Math.max(gaps.callSeconds, gaps.endpointSeconds) <= boundSeconds,
+    `${text}; the bound is ${boundSeconds} s`,
+  );
+}
+
+const callsOn = (machine: SystemdMachine): readonly number[] =>
+  (machine.read('/var/log/client/calls').match(/^\S+ /gm) ?? []).map(Number);
