@@ -9,7 +9,7 @@ export const OUTSIDE = '10.0.0.254';
 export const CNI_CONFIG = '/etc/cni/net.d/50-routed.conflist';
 
 /** The kubelet's unit, as kubeadm expects it from Kubernetes' packages. */
-const KUBELET_UNIT = `[Unit]
+export const KUBELET_UNIT = `[Unit]
 Wants=network-online.target
 After=network-online.target
 StartLimitIntervalSec=0
@@ -64,6 +64,7 @@ export function filesOf(name: MachineName): Readonly<Record<string, string>> {
     '/etc/systemd/system/multi-user.target.d/link.conf': '[Unit]\nWants=link.service\n',
     '/etc/systemd/system/containerd.service.d/images.conf': IMPORT_IMAGES,
     '/usr/lib/systemd/system/kubelet.service': KUBELET_UNIT,
+    '/etc/kubernetes/manifests/.kubelet-keep': '',
     '/etc/kubernetes/kubelet.conf.d/50-container.conf': KUBELET_DROP_IN,
     '/etc/containerd/conf.d/container.toml': CONTAINERD_DROP_IN,
     [CNI_CONFIG]: JSON.stringify({ cniVersion: '1.0.0', name: 'routed', plugins }),

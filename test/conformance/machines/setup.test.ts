@@ -1,0 +1,79 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { CONTAINERD_VERSION } from '../../../server/setup/install.ts';
+import { clientAt } from '../../kit/cluster.ts';
+import { eventually, output, run } from '../../kit/process.ts';
+import { WAIT } from './application.ts';
+import { KUBELET_UNIT, OUTSIDE } from './files.ts';
+import type { SystemdMachine } from './machine.ts';
+import { buildPackage, inContainer } from './package.ts';
+import { bootMachines } from './rack.ts';
+
+/** `keelson setup` apart from the first cluster's path. The tests build on each other. */
+
+const machines = await bootMachines(['m1', 'n1']);
+after(() => machines.close());
+const [m1, n1] = [machines.get('m1'), machines.get('n1')];
+const deb = await buildPackage(machines);
+await Promise.all(machines.all.map((machine) => machine.type(`sudo dpkg --install ${deb}`)));
+
+const FOUND = inContainer('sudo keelson setup master');
+const filesOn = (machine: SystemdMachine): Promise<string> =>
+  machine.type('sudo find /etc /home -type f,l -printf "%p %s %m\\n" | sort');
+const blank = await filesOn(m1);
+const joinCommand = async (): Promise<string> =>
+  inContainer(JSON.parse(await m1.type('sudo keelson setup join-commands -o json')).worker.command);
+
+async function assertRejected(machine: SystemdMachine, command: string, expected: RegExp): Promise<void> {
+  const before = await filesOn(machine);
+  const { code, stdout, stderr } = await machine.attempt(command);
+  assert.match(stdout + stderr, expected);
+  assert.equal(code, 2);
+  assert.equal(await filesOn(machine), before);
+}
+
+test('a dry run and a failed check change nothing', async () => {
+  assert.match(await m1.type(`${FOUND} --dry-run`), /write \/etc\/keelson\/config.yaml/);
+  await assertRejected(m1, 'keelson setup master', /needs root/);
+  await assertRejected(m1, `${FOUND} --cluster-cidr 10.0.0.0/16`, /\[Ranges\]/);
+  await assertRejected(m1, `${FOUND} --backup-url file:///missing`, /needs the directory/);
+  assert.equal(await filesOn(m1), blank);
+});
+
+test('a setup that loses power twice is finished by repeating it', async () => {
+  for (const path of ['/var/lib/keelson/master.json', '/etc/kubernetes/pki/ca.crt']) {
+    const running = m1.attempt(FOUND);
+    await eventually(path, () => m1.read(path), { ...WAIT, everyMs: 10 });
+    await m1.powerOff();
+    await running;
+    await m1.powerOn();
+  }
+  assert.match(await m1.type(FOUND), /The master m1 is ready/);
+  assert.doesNotMatch(await m1.type('sudo keelson token list'), /never/);
+  assert.match(await m1.type('sudo keelson config get node-monitor-grace-period'), /30s +cluster/);
+  await assertRejected(m1, `${FOUND} --cluster-cidr 10.200.0.0/16`, /keelson config set/);
+});
+
+test('missing programs are reported, and installed from a mirror', async () => {
+  const [root, mirror] = [clientAt('machine/root'), join(machines.folder, 'mirror')];
+  const args = ['test/conformance/machines/mirror.sh', root, mirror, CONTAINERD_VERSION, '1.34'];
+  await output(run('bash', args, { input: KUBELET_UNIT, timeoutMs: 600_000 }));
+  machines.outside.start(join(root, 'bin/busybox'), ['httpd', '-f', '-p', `${OUTSIDE}:80`, '-h', mirror]);
+  await n1.type('sudo dpkg --purge containerd; sudo rm -r /usr/bin/kube* /opt/cni /lib/systemd/system/kubelet.service');
+  const command = `${await joinCommand()} --mirror http://${OUTSIDE}`;
+  await assertRejected(n1, command.replace(/\w{16} \|/, `${'x'.repeat(16)} |`), /token is wrong/);
+  await assertRejected(n1, command, /apt-get install .* kubelet.*containerd is missing, kubelet is missing/s);
+  assert.match(await n1.type(`${command} --install`), /The worker n1 is ready/);
+});
+
+test('an undo keeps the data, with which the master returns', async () => {
+  await m1.type('kubectl create secret generic kept --from-literal=a=b');
+  for (const machine of [n1, m1]) {
+    await machine.type('sudo keelson setup undo');
+    assert.equal(await machine.type('ps -eo comm | grep -E "keelson|kube|containerd|coredns" || true'), '');
+  }
+  assert.equal(await filesOn(m1), blank);
+  await m1.type(`${FOUND}; kubectl get secret kept; kubectl delete node n1`);
+  assert.match(await n1.type(await joinCommand()), /The worker n1 is ready/);
+});

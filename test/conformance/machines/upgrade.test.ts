@@ -1,0 +1,86 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { eventually } from '../../kit/process.ts';
+import { buildCommit } from '../old-version.ts';
+import { Application, assertGaps, WAIT } from './application.ts';
+import { startArgo } from './argo.ts';
+import { SERVICE_FAULTS } from './faults.ts';
+import { buildPackage } from './package.ts';
+import { bootMachines } from './rack.ts';
+
+/** A cluster that was set up by hand with 0.4.0 gets this package, under an application and Argo CD. */
+
+const OLD_COMMIT = 'd13e4f8e';
+const BOUND_SECONDS = 5;
+
+const machines = await bootMachines(['m1', 'm2', 'm3', 'n1']);
+after(() => machines.close());
+const [m1, masters] = [machines.get('m1'), machines.all.slice(0, 3)];
+const servers = masters.map(({ address }) => `https://${address}:6443`).join();
+const application = new Application(machines.all);
+
+test('a cluster of 0.4.0 is upgraded', async (t) => {
+  const [deb] = await Promise.all([buildPackage(machines), setUpOldCluster()]);
+  await m1.type('kubectl apply -f -', readFileSync('docs/start/web.yaml', 'utf8'));
+  await application.start(m1);
+  const argo = await startArgo(machines, servers);
+  await argo.deliver('old');
+
+  for (const machine of machines.all)
+    await t.test(`the application continues while ${machine.name} gets the package`, async (t) => {
+      const gaps = await application.measure(async () => {
+        await application.roll();
+        await machine.type(`sudo systemctl stop keelson-server; sudo dpkg --install ${deb}`);
+        if (masters.includes(machine)) await machine.type('sudo systemctl start keelson-server');
+        await machine.type('sudo systemctl restart keelson-balance');
+        await Promise.all([application.settle(), argo.deliver(machine.name)]);
+      });
+      assertGaps(t, gaps, BOUND_SECONDS);
+    });
+
+  await t.test("CoreDNS is spread, and kube-proxy leaves a master without a quorum", async (t) => {
+    await eventually('a healthy cluster', () => m1.type('sudo keelson status --check'), WAIT);
+    for (const name of ['daemonset/kube-proxy', 'deployment/coredns'])
+      await m1.type(`kubectl -n kube-system rollout status ${name} --timeout=3m`);
+    const nodes = await m1.type('kubectl -n kube-system get endpoints kube-dns -o jsonpath={..addresses..nodeName}');
+    assert.ok(new Set(nodes.split(' ')).size > 1, nodes);
+    const during = async (): Promise<void> => {
+      await application.roll();
+      await Promise.all([application.settle(), argo.deliver('cut')]);
+    };
+    assertGaps(t, await application.measure(() => SERVICE_FAULTS['is cut from its peers'](m1, during)), BOUND_SECONDS);
+  });
+});
+
+/** Takes the steps of that version's manual. */
+async function setUpOldCluster(): Promise<void> {
+  const checkout = join(machines.folder, 'old');
+  await buildCommit(OLD_COMMIT, checkout);
+  const deb = await buildPackage(machines, { name: 'old', checkout });
+  const prepare = `dpkg --install ${deb}
+    echo 'DAEMON_ARGS="--listen 127.0.0.1:7443 --servers ${servers}"' > /etc/default/keelson-balance
+    sysctl net.ipv4.ip_forward=1
+    cp /etc/containerd/conf.d/container.toml /etc/containerd/config.toml
+    sed -i 's|bin/kubelet|& --config-dir=/etc/kubernetes/kubelet.conf.d|' /lib/systemd/system/kubelet.service
+    systemctl enable --now keelson-balance containerd`;
+  await Promise.all(machines.all.map((machine) => machine.type('sudo sh -ec "$(cat)"', prepare)));
+  const config = JSON.stringify({
+    'data-dir': '/var/lib/keelson',
+    join: servers,
+    token: (await m1.type('keelson token generate')).trim(),
+    'cluster-cidr': '10.244.0.0/16',
+    'secrets-encryption': true,
+    'shutdown-delay-duration': '2s',
+  });
+  const start = `cat > config.yaml; sudo install -D -m 640 -g keelson -t /etc/keelson config.yaml
+    sudo systemctl enable --now keelson-server`;
+  await Promise.all(masters.map((master) => master.type(start, config)));
+  await m1.type('mkdir .kube; sudo -u keelson keelson kubeconfig --server https://127.0.0.1:7443 > .kube/config');
+  const create = 'sudo -u keelson keelson token create --node --server https://127.0.0.1:7443';
+  const command = (await eventually('a token', () => m1.type(create), WAIT)).trim();
+  // In turn, so that both Pods of CoreDNS begin on the first node.
+  for (const machine of machines.all) await machine.type(`sudo ${command} --ignore-preflight-errors=SystemVerification`);
+  await m1.type('kubectl wait --for=condition=Ready node --all --timeout=3m');
+}
