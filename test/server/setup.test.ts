@@ -61,7 +61,13 @@ const situationOf = (request: Request, facts: Facts, run = 1): Situation => ({
   facts,
   credentials: request.credentials,
   fresh: { token: `5ec2e7-token-${run}`, backupKey: `5ec2e7-key-${run}` },
-  cluster: { release: '1.36', address: '10.0.0.1', apiUrls: ['https://10.0.0.2:6443'], ranges: ['10.244.0.0/16'], caHash: request.join && caHash },
+  cluster: {
+    release: '1.36',
+    address: '10.0.0.1',
+    apiUrls: ['https://10.0.0.2:6443'],
+    ranges: ['10.244.0.0/16'],
+    caHash: request.join && caHash,
+  },
 });
 const stepsOf = ({ stages }: Plan): readonly Step[] => stages.flatMap(({ steps }) => steps);
 const isTask = (name: string) => (step: Step) => step.type === 'task' && step.task === name;
@@ -147,7 +153,9 @@ test('each check finds its problem', () => {
     [own('bin_dir = "/usr/lib/cni"\nSystemdCgroup = true'), {}, 'error Containerd'],
   ];
   for (const [facts, request, expected] of rows) {
-    const { findings } = planSetup(situationOf({ ...REQUESTS['the first master'], ...request }, { ...BLANK, ...facts }));
+    const { findings } = planSetup(
+      situationOf({ ...REQUESTS['the first master'], ...request }, { ...BLANK, ...facts }),
+    );
     assert.equal(findings.map(({ level, name }) => `${level} ${name}`).join(), expected, JSON.stringify(facts));
   }
 });

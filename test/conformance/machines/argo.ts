@@ -20,16 +20,25 @@ export async function startArgo(machines: Machines, servers: string): Promise<Ar
   const [master, home, { outside }] = [machines.get('m1'), join(machines.folder, 'argo'), machines];
   const [programs, cwd] = [await fetchArgo(), join(home, 'manifests')];
   const env = { HOME: home, TMPDIR: home, KUBECONFIG: join(home, 'kubeconfig'), ARGOCD_GPG_ENABLED: 'false' };
-  const git = (...args: string[]) => output(run('git', ['-c', 'user.name=test', '-c', 'user.email=test@localhost', ...args], { cwd, env }));
+  const git = (...args: string[]) =>
+    output(run('git', ['-c', 'user.name=test', '-c', 'user.email=test@localhost', ...args], { cwd, env }));
   const apply = (items: readonly object[]) =>
-    eventually('the objects', () => master.type('kubectl apply -f -', JSON.stringify({ apiVersion: 'v1', kind: 'List', items })), WAIT);
+    eventually(
+      'the objects',
+      () => master.type('kubectl apply -f -', JSON.stringify({ apiVersion: 'v1', kind: 'List', items })),
+      WAIT,
+    );
   await mkdir(cwd, { recursive: true });
   await git('init');
   await writeFile(env.KUBECONFIG, master.read('/home/admin/.kube/config'));
   await apply(['Application', 'AppProject'].map(definitionOf));
   await apply(OBJECTS);
   outside.start(process.execPath, [KEELSON, 'balance', '--listen=127.0.0.1:7443', `--servers=${servers}`]);
-  outside.start(`${(await git('--exec-path')).trim()}/git-daemon`, ['--export-all', `--base-path=${home}`, '--listen=127.0.0.1']);
+  outside.start(`${(await git('--exec-path')).trim()}/git-daemon`, [
+    '--export-all',
+    `--base-path=${home}`,
+    '--listen=127.0.0.1',
+  ]);
   outside.start(join(programs, 'redis-server'), ['--bind', '127.0.0.1', '--save', ''], { cwd: home });
   const start = (name: string, ...args: string[]) =>
     outside.start(join(programs, 'argocd'), ['--redis=127.0.0.1:6379', ...args], {
@@ -81,12 +90,27 @@ const labels = { 'app.kubernetes.io/part-of': 'argocd' };
 const destination = { server: 'https://kubernetes.default.svc', namespace: 'default' };
 const OBJECTS = [
   { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'argocd-cm', labels } },
-  { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'argocd-secret', labels }, stringData: { 'server.secretkey': 'test' } },
-  { apiVersion: `${GROUP}/v1alpha1`, kind: 'AppProject', metadata: { name: 'default' }, spec: { sourceRepos: [REPOSITORY], destinations: [destination] } },
+  {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name: 'argocd-secret', labels },
+    stringData: { 'server.secretkey': 'test' },
+  },
+  {
+    apiVersion: `${GROUP}/v1alpha1`,
+    kind: 'AppProject',
+    metadata: { name: 'default' },
+    spec: { sourceRepos: [REPOSITORY], destinations: [destination] },
+  },
   {
     apiVersion: `${GROUP}/v1alpha1`,
     kind: 'Application',
     metadata: { name: 'synced' },
-    spec: { project: 'default', source: { repoURL: REPOSITORY, path: '.' }, destination, syncPolicy: { automated: { selfHeal: true } } },
+    spec: {
+      project: 'default',
+      source: { repoURL: REPOSITORY, path: '.' },
+      destination,
+      syncPolicy: { automated: { selfHeal: true } },
+    },
   },
 ];

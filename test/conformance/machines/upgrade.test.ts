@@ -40,7 +40,7 @@ test('a cluster of 0.4.0 is upgraded', async (t) => {
       assertGaps(t, gaps, BOUND_SECONDS);
     });
 
-  await t.test("CoreDNS is spread, and kube-proxy leaves a master without a quorum", async (t) => {
+  await t.test('CoreDNS is spread, and kube-proxy leaves a master without a quorum', async (t) => {
     await eventually('a healthy cluster', () => m1.type('sudo keelson status --check'), WAIT);
     for (const name of ['daemonset/kube-proxy', 'deployment/coredns'])
       await m1.type(`kubectl -n kube-system rollout status ${name} --timeout=3m`);
@@ -81,6 +81,7 @@ async function setUpOldCluster(): Promise<void> {
   const create = 'sudo -u keelson keelson token create --node --server https://127.0.0.1:7443';
   const command = (await eventually('a token', () => m1.type(create), WAIT)).trim();
   // In turn, so that both Pods of CoreDNS begin on the first node.
-  for (const machine of machines.all) await machine.type(`sudo ${command} --ignore-preflight-errors=SystemVerification`);
+  for (const machine of machines.all)
+    await machine.type(`sudo ${command} --ignore-preflight-errors=SystemVerification`);
   await m1.type('kubectl wait --for=condition=Ready node --all --timeout=3m');
 }
