@@ -24,21 +24,39 @@ export const SLOW = [
   'rpc/watch-scale',
   'workloads/controllers/device-taints',
 ].map((name) => `${name}.test.js`);
-/**
- * The files that `--short` omits: a second adoption, samples of tools that are meant to run much longer, and the test
- * that the workflow's job `package` runs.
- */
+/** The files that `--short` leaves to the scheduled workflow. Name them when you change what they cover. */
 export const LONG = [
+  // Samples of tools that are meant to run much longer.
   'extremes',
   'kube-components/node-histories',
-  'kubeadm/hardened',
   'mutations',
-  'offline-package',
   'soak',
+  // Procedures that the simulator's lives and `real-life` also run.
+  'backup-masters',
+  'cluster-settings',
+  'master-files/damage',
+  'recovery-pairs',
+  'restore-source',
+  'rotation-upgrade',
+  // Other installations than that of `machines/`, and upgrades of the package.
+  'automation',
+  'machines/setup',
+  'machines/upgrade',
+  'masters-upgrade',
+  'offline-package',
+  'packaged',
+  'release-upgrade',
+  // Further peers for features that a shorter file tries with one.
+  'fork/sources',
+  'kube-apiserver/shared-store',
+  'kube-components/alongside',
+  'kube-components/compared',
+  'kubeadm/hardened',
+  'patroni/patroni',
 ].map((name) => `conformance/${name}.test.js`);
 /** The conformance files that need both cores of a small machine, or judge clients' progress during faults. */
 const RUN_ALONE =
-  /\/(?:chaos|chaos-run|costs|etcdctl-differential|faults|kube-chaos|masters-upgrade|node-histories|real-life|release-upgrade|rolling-restart|rotation-upgrade|sick-masters|silent-master|status)\.test\.js$/;
+  /\/(?:chaos|chaos-run|costs|etcdctl-differential|faults|kube-chaos|machines\/[\w-]+|masters-upgrade|node-histories|real-life|release-upgrade|rolling-restart|rotation-upgrade|sick-masters|silent-master|status)\.test\.js$/;
 /** The files that measure or change the state of their process. */
 const OWN_PROCESS =
   /\/(?:after-collection|after-compaction|collect-buffers|process-metrics|server-sources|slab-pool|start-cluster|store-link|unread)\.test\.js$/;

@@ -22,7 +22,7 @@ jobs:
           - newest-node
           - ${{ github.event_name == 'schedule' && 'long' || 'acceptance' }}
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 180
     container:
       # The acceptance tests unpack Debian packages, and create mount and network namespaces as root.
       image: node:20-bookworm
@@ -54,6 +54,7 @@ jobs:
         with:
           node-version: 26
           check-latest: true
+      - run: sudo apt-get update -qq && sudo apt-get install -y -qq --no-install-recommends lintian rpm
       - run: npm run package
       - run: node --test dist/test/conformance/offline-package.test.js
       - run: |
