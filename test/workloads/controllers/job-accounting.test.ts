@@ -106,7 +106,7 @@ test('a deleted Job reports on its Pods, and neither keeps nor replaces them', a
   assert.ok(s.list('pod').every(({ metadata }) => metadata.finalizers === undefined));
 });
 
-test('failures whose pause is over are replaced in batches, with gaps between them', () => {
+test('failures whose pause is over are replaced in batches, with one call between them', () => {
   const [backoff, job]: [JobBackoff, Body] = [new JobBackoff(), { metadata: {}, spec: { backoffLimitPerIndex: 1 } }];
   const failAt = (ms: number): number => {
     const failed: Body = {
@@ -115,7 +115,7 @@ test('failures whose pause is over are replaced in batches, with gaps between th
     };
     return backoff.observe(job, [failed], ms);
   };
-  assert.deepEqual([50_000, 50_500, 51_100, 52_000].map(failAt), [51_000, 51_000, 51_000, 53_000]);
+  assert.deepEqual([50_000, 50_500, 51_100, 51_200].map(failAt), [51_000, 51_000, 51_000, 52_200]);
 });
 
 test('a new suspended Job gets its status after a pause, and keeps what another writer has added', async () => {

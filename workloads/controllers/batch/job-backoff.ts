@@ -47,9 +47,9 @@ export class JobBackoff {
     const { jobFailureBatchMs } = WORKLOAD_LIMITS;
     let batchEndMs = Math.min(known?.batchEndMs ?? 0, nowMs + jobFailureBatchMs);
     const isNew = failures.some(([podUid]) => !known?.failures.some(([other]) => other === podUid));
-    // Batches have gaps, so that a stream of failures cannot stop the other indexes.
+    // The call that ends a batch begins none, so that a stream of failures cannot stop the other indexes.
     if (isNew && nowMs >= batchEndMs + jobFailureBatchMs) batchEndMs = nowMs + jobFailureBatchMs;
-    this.#byJob.set(uid, { successMs, failures, batchEndMs });
+    this.#byJob.set(uid, { successMs, failures, batchEndMs: batchEndMs > nowMs ? batchEndMs : 0 });
     const [last] = failures;
     return Math.max(batchEndMs, last === undefined || hasIndexLimits(job) ? 0 : retryTimeMs(failures.length, last[1]));
   }
