@@ -107,7 +107,8 @@ test('a deleted Job reports on its Pods, and neither keeps nor replaces them', a
 });
 
 test('failures whose pause is over are replaced in batches, with one call between them', () => {
-  const [backoff, job]: [JobBackoff, Body] = [new JobBackoff(), { metadata: {}, spec: { backoffLimitPerIndex: 1 } }];
+  const backoff = new JobBackoff();
+  const job: Body = { metadata: {}, spec: { backoffLimitPerIndex: 1 }, status: {} };
   const failAt = (ms: number): number => {
     const failed: Body = {
       metadata: { uid: `${ms}`, creationTimestamp: '1970-01-01T00:00:01Z' },
@@ -160,4 +161,10 @@ test('an index that succeeded before a scale-down counts its failures when it ru
   await s.advance(60_000);
   await end('Failed');
   assert.equal((await s.get('job', 'j')).status.failedIndexes, '1');
+});
+
+test('a Pod that vanishes uncounted is replaced after a second', () => {
+  const backoff = new JobBackoff();
+  const observe = (active: number, ms: number) => backoff.observe({ metadata: {}, status: { active } } as Body, [], ms);
+  assert.deepEqual([observe(1, 5_000), observe(0, 5_100)], [6_000, 6_000]);
 });

@@ -3,7 +3,7 @@ import type { Pod } from '../../../apiserver/api/core/pod.ts';
 import { BoundedMap } from '../../../base/bounded-map.ts';
 import { WORKLOAD_LIMITS } from '../../limits.ts';
 import { findNamed } from '../../lookups.ts';
-import { podCondition } from '../core/pod-state.ts';
+import { isActive, podCondition } from '../core/pod-state.ts';
 import { hasIndexLimits } from './job-index-limits.ts';
 import { hasNoIndex } from './job-indexes.ts';
 import { hasFailed, isTracked } from './job-tracking.ts';
@@ -39,14 +39,16 @@ export class JobBackoff {
       if (pod.status.phase === 'Succeeded') successMs = Math.max(successMs, endMsOf(pod));
       else if (hasFailed(job, pod)) ends.set(podUid, endMsOf(pod));
     }
-    if (ends.size === 0) return 0;
+    // A Pod that a client has deleted without its finalizer is no failure, but its replacement waits for the batch.
+    const hasLost = (job.status.active ?? 0) > pods.filter((pod) => isTracked(pod) || isActive(pod)).length;
+    if (ends.size === 0 && !hasLost && !known?.batchEndMs) return 0;
     const failures = [...ends]
       .filter(([, ms]) => ms > successMs)
       .sort(([, a], [, b]) => b - a)
       .slice(0, MOST_FAILURES);
     const { jobFailureBatchMs } = WORKLOAD_LIMITS;
     let batchEndMs = Math.min(known?.batchEndMs ?? 0, nowMs + jobFailureBatchMs);
-    const isNew = failures.some(([podUid]) => !known?.failures.some(([other]) => other === podUid));
+    const isNew = hasLost || failures.some(([podUid]) => !known?.failures.some(([other]) => other === podUid));
     // The call that ends a batch begins none, so that a stream of failures cannot stop the other indexes.
     if (isNew && nowMs >= batchEndMs + jobFailureBatchMs) batchEndMs = nowMs + jobFailureBatchMs;
     this.#byJob.set(uid, { successMs, failures, batchEndMs: batchEndMs > nowMs ? batchEndMs : 0 });
