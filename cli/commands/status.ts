@@ -1,8 +1,9 @@
 import type { Command } from 'commander';
 import { isDefaultFileHidden } from '../../config/default-file.ts';
 import { EXIT, ExitError } from '../../config/usage-error.ts';
+import type { Host } from '../../server/host/host.ts';
 import { addSettings } from '../flags/add-flags.ts';
-import { describeBlank, STATUS_FLAGS, statusSettings } from '../flags/status-options.ts';
+import { describeBlank, STATUS_FLAGS, type StatusSettings, statusSettings } from '../flags/status-options.ts';
 import { leafCommand } from './leaf.ts';
 import { localHost } from './machine.ts';
 import { addOutput } from './output.ts';
@@ -31,21 +32,26 @@ Examples:
       import('../../server/master/status/judge.ts'),
       import('../status/text.ts'),
     ]);
-    const cluster = await observeCluster({ ...settings, host: await localHost() }).catch((error: Error) => {
-      const { blankDirectory } = settings;
-      if (blankDirectory === undefined || isDefaultFileHidden() || !error.message.includes('ECONNREFUSED')) throw error;
-      const other = 'for another cluster, give --data-dir or --endpoints';
-      throw new ExitError(EXIT.failure, `no member is reachable: ${describeBlank(blankDirectory)}; ${other}`);
-    });
+    const host = await localHost();
+    await assertNotBlank(settings, host);
+    const cluster = await observeCluster({ ...settings, host });
     const problems = findProblems(cluster, Date.now());
     if (settings.json) command.setOptionValue('output', 'json');
     const notes = findNotes(cluster, Date.now());
-    const text = formatStatus(cluster, problems, notes);
-    // A user who needed sudo for this command needs it for the remedies too.
-    print(
-      { ...cluster, notes, problems },
-      process.env['SUDO_USER'] ? text.replace(/\b([Rr]un) keelson /g, '$1 sudo keelson ') : text,
-    );
+    const program = process.env['SUDO_USER'] ? 'sudo keelson' : 'keelson';
+    print({ ...cluster, notes, problems }, formatStatus(cluster, problems, { notes, program }));
     if (settings.check && problems.length > 0) exit(EXIT.failure);
   });
+}
+
+/** Errors: ExitError if this machine has neither a master's data nor a member at the default endpoint. */
+async function assertNotBlank({ blankDirectory, connection, timeoutMs }: StatusSettings, host: Host): Promise<void> {
+  if (blankDirectory === undefined || isDefaultFileHidden()) return;
+  await host
+    .send({}, { url: `${connection.endpoints[0]}/version`, timeoutMs })
+    .catch(({ code }: NodeJS.ErrnoException) => {
+      if (code !== 'ECONNREFUSED') return;
+      const other = 'for another cluster, give --data-dir or --endpoints';
+      throw new ExitError(EXIT.failure, `no member is reachable: ${describeBlank(blankDirectory)}; ${other}`);
+    });
 }

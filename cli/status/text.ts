@@ -9,9 +9,12 @@ import { columns } from '../run/columns.ts';
 export function formatStatus(
   cluster: Observation,
   problems: readonly Problem[],
-  notes: readonly string[] = [],
+  { notes = [], program = 'keelson' }: { readonly notes?: readonly string[]; readonly program?: string } = {},
 ): string {
-  const lines = problems.flatMap(({ problem, remedy }) => [`- ${problem}`, `  Remedy: ${remedy}.`]);
+  const lines = problems.flatMap(({ problem, remedy }) => [
+    `- ${problem}`,
+    `  Remedy: ${remedy.replaceAll('run keelson ', `run ${program} `)}.`,
+  ]);
   const verdict = problems.length === 0 ? 'No problems found.' : [`Problems: ${problems.length}`, ...lines].join('\n');
   // Names and reasons come from servers, and must not control the terminal.
   const parts = [formatCluster(cluster), ...notes.map((note) => `Note: ${note}.`), verdict];

@@ -51,7 +51,7 @@ const WITHOUT_DATA: Rows = {
   'snapshot restore': ['../home/saved.db --pki=pki'],
 };
 
-describe('under sudo', { skip: process.getuid?.() !== 0 && 'needs root', timeout: 600_000 }, () => {
+describe('under sudo', { skip: process.getuid?.() !== 0 && 'needs root' }, () => {
   const env = {
     SYSTEMD_UNIT_PATH: at('root'),
     KEELSON_CONFIG_FILE: undefined,

@@ -127,6 +127,24 @@ describe('the add-ons of one cluster', () => {
     assert.equal((await podOf(PROXY)).containers[0].startupProbe, undefined);
   });
 
+  it('keep a balancer that has worked on all nodes', async () => {
+    const report = (started: boolean) => {
+      const containerStatuses = [
+        { name: 'kube-proxy', started, state: { running: { startedAt: '2001-01-01T00:00:00Z' } } },
+      ];
+      return patch(`${CORE}/pods/p/status`, { status: { ...READY, containerStatuses } });
+    };
+    await until(`${RECEIPT}-kube-proxy`, ({ data }) => data.rejected);
+    await report(true);
+    await publish('https://127.0.0.1:7443');
+    await server.send('DELETE', `${RECEIPT}-kube-proxy`);
+    await until(`${RECEIPT}-kube-proxy`, ({ data }) => data?.proven);
+    await report(false);
+    await restart(BOTH);
+    await until(`${RECEIPT}-kube-proxy`, ({ data }) => data.image === '');
+    await untilAddress('127.0.0.1 7443');
+  });
+
   it('move a Pod of the DNS when a second node is ready', async () => {
     controllers = ['deployment', 'replicaset'];
     await restart(BOTH);

@@ -3,6 +3,7 @@ import { node } from '../../apiserver/api/core/node.ts';
 import { type Pod, pod } from '../../apiserver/api/core/pod.ts';
 import type { Tools } from '../../apiserver/controller-api/record.ts';
 import { isNodeReady, readyCondition } from '../controllers/core/node-state.ts';
+import { isReady } from '../controllers/core/pod-state.ts';
 import { type Inputs, NAMESPACE } from './addon.ts';
 
 /** Longer than it takes to notice that a node has failed, whose Pods keep their last status. */
@@ -11,21 +12,26 @@ const UNREACHABLE_MS = 120_000;
 /**
  * Returns the `balancer` of the kubelets as HOST:PORT, or '' if kube-proxy must use the masters. The cluster records only
  * the address for the latest token, and older nodes may lack that balancer. It is therefore `rejected` as soon as one
- * working node cannot connect to it. `sharedHosts` are the hosts that can be a balancer, besides loopback addresses.
+ * working node cannot connect to it, unless it is `proven`: it has worked on all nodes.
+ * `sharedHosts` are the hosts that can be a balancer, besides loopback addresses.
  */
 export function chooseBalancer(
   tools: Tools,
   { applied, sharedHosts }: { readonly applied: Inputs; readonly sharedHosts: readonly string[] },
-): Record<'balancer' | 'rejected', string> {
-  const { balancer: used = '', rejected = '' } = applied;
-  // A later token with a master's own address does not remove the nodes' balancers.
-  const balancer = publishedBalancer(tools, sharedHosts) ?? used;
-  if (balancer === '' || balancer === rejected) return { balancer: '', rejected };
-  const stuck = tools.list(pod, NAMESPACE).find((one) => probedBy(one) === balancer && isStuck(tools, one));
-  if (stuck === undefined) return { balancer, rejected: '' };
+): Record<'balancer' | 'rejected' | 'proven', string> {
+  const { balancer: used = '', rejected = '', proven = '' } = applied;
+  const published = publishedBalancer(tools, sharedHosts);
+  if (published === proven) return { balancer: proven, rejected: '', proven };
+  // A later token with a master's own address does not remove the nodes' balancers, but its nodes may have none.
+  const balancer = published ?? used;
+  if (balancer === '' || balancer === rejected) return { balancer: '', rejected, proven: '' };
+  const pods = tools.list(pod, NAMESPACE).filter((one) => probedBy(one) === balancer);
+  const stuck = pods.find((one) => isStuck(tools, one));
+  const worksOnAll = pods.filter(isReady).length >= Math.max(1, tools.list(node).length);
+  if (stuck === undefined) return { balancer, rejected: '', proven: worksOnAll ? balancer : '' };
   const message = `The node ${stuck.spec.nodeName} cannot connect to ${balancer}, so kube-proxy uses the masters' addresses on all nodes. To try again, delete the ConfigMap keelson-addon-kube-proxy`;
   tools.event(stuck, { type: 'Warning', reason: 'BalancerUnreachable', message });
-  return { balancer: '', rejected: balancer };
+  return { balancer: '', rejected: balancer, proven: '' };
 }
 
 function publishedBalancer(tools: Tools, sharedHosts: readonly string[]): string | undefined {

@@ -22,12 +22,12 @@ const API_HOST = 'kubernetes.default.svc';
 export const kubeProxy: Addon = ({ images, clusterCidr, apiHosts }, { tools, applied }) => {
   const { servers, port } = apiServersOf(tools.get(endpoints, 'default', 'kubernetes'), applied);
   const sharedHosts = apiHosts.filter((host) => !servers.split(',').includes(host));
-  const { balancer, rejected } = chooseBalancer(tools, { applied, sharedHosts });
+  const { balancer, ...trial } = chooseBalancer(tools, { applied, sharedHosts });
   const { image, input } = chooseImage(images[NAME], tools.features, imageOf);
   const labels = { 'k8s-app': NAME };
   const metadata = { name: NAME, namespace: NAMESPACE, labels };
   return {
-    inputs: { image: input, clusterCidr, servers, port, balancer, rejected },
+    inputs: { image: input, clusterCidr, servers, port, balancer, ...trial },
     parts: [
       ...accountParts(NAME, { binding: 'kubeadm:node-proxier', role: 'system:node-proxier' }),
       part(

@@ -1,3 +1,4 @@
+import type { ConfigMap } from '../../../apiserver/api/core/config-map.ts';
 import type { Access } from '../../../kube-client/access.ts';
 import type { HttpRequest } from '../../../kube-client/connections.ts';
 import { probeReadiness } from '../../../kube-client/ready.ts';
@@ -29,6 +30,16 @@ export async function observeApiServer(
   const failed = usage.state === 'unreachable' || usage.state === 'failed';
   if (status.responds) notChecked.push({ subject: `shortages of ${master}`, reason: usage.problem, failed });
   return status;
+}
+
+/** Returns the balancer that the add-on kube-proxy has given up, if any. Errors: NoResponse. */
+export async function readRejectedBalancer(
+  url: string,
+  { host, access, timeoutMs }: ProbeOptions,
+): Promise<string | undefined> {
+  const path = '/api/v1/namespaces/kube-system/configmaps/keelson-addon-kube-proxy';
+  const { status, text } = await host.send(access, { url: url + path, timeoutMs });
+  return status === 200 ? (JSON.parse(text) as ConfigMap).data?.['rejected'] : undefined;
 }
 
 /** /readyz withholds the reasons, so the first failed check is requested by itself. */

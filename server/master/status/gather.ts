@@ -20,7 +20,7 @@ import { describeGeneration } from '../state/generation/generation.ts';
 import { stepOf, stopReasonOf } from '../state/keys/rotation.ts';
 import { locateApiServers, readRegistrations, registrationOf } from '../state/registration.ts';
 import { releaseStateOf } from '../state/settings/release.ts';
-import { observeApiServer } from './api-servers.ts';
+import { observeApiServer, readRejectedBalancer } from './api-servers.ts';
 import { findUnshared } from './backup.ts';
 import { STATUS_LIMITS } from './limits.ts';
 import { listMembers, probeMember, type StoreTarget } from './members.ts';
@@ -197,8 +197,12 @@ async function observeControlPlane(
     hasMasters ? read('generations', readGenerations) : undefined,
   ]);
   if (state?.settings.record?.hasUnchecked) notChecked.push(UNCHECKED_ARCHIVE);
+  const url = state && apiServers.find(({ ready }) => ready)?.url;
+  const rejectedBalancer =
+    url && (await read("kube-proxy's address", () => readRejectedBalancer(url, { host, access, timeoutMs })));
   return {
     apiServers,
+    ...(rejectedBalancer ? { rejectedBalancer } : {}),
     controllers: controllers && nameServers(controllers, apiServers),
     ...(routes.length > 0 && {
       missingRoutes: routes.flatMap((report) =>

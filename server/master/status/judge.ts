@@ -30,15 +30,20 @@ export function findProblems(cluster: Observation, nowMs: number): readonly Prob
 }
 
 /** Returns what an operator should know, although the cluster works. A note does not fail `--check`. */
-export function findNotes({ members }: Observation, nowMs: number): readonly string[] {
+export function findNotes({ members, rejectedBalancer }: Observation, nowMs: number): readonly string[] {
   const noteOf = ({ nodeVersion = '' }: MemberStatus): string | undefined => describeEndedNode(nodeVersion, nowMs);
-  return [...new Set(members.flatMap((member) => noteOf(member) ?? []))].map(
+  const notes = [...new Set(members.flatMap((member) => noteOf(member) ?? []))].map(
     (note) =>
       `${note} on ${members
         .filter((member) => noteOf(member) === note)
         .map(nameOf)
         .join(', ')}`,
   );
+  if (rejectedBalancer !== undefined)
+    notes.push(
+      `kube-proxy does not leave a master without a quorum, because a node could not connect to the balancer at ${rejectedBalancer}; make it reachable on every node, and run kubectl delete configmap --namespace kube-system keelson-addon-kube-proxy`,
+    );
+  return notes;
 }
 
 function problemOf(kind: ProblemKind, problem: string, given: Remedy | string = PROBLEMS[kind]): Problem {

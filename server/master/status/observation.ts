@@ -42,6 +42,8 @@ export interface Observation {
   readonly otherGenerations?: readonly OtherGeneration[];
   /** The name of this machine's master, if the cluster does not list it. */
   readonly unlistedMaster?: string;
+  /** The nodes' balancer, if kube-proxy does not use it because a node could not connect to it. */
+  readonly rejectedBalancer?: string;
   /** Set on a master of a cluster that comes from kubeadm. */
   readonly adoption?: Step['stage'] | undefined;
   /** The Kubernetes release of a cluster of masters. */
