@@ -24,5 +24,5 @@ export function readConfig<T>(flag: string, path: string, read: (text: string) =
 /** Reads a webhook from the kubeconfig that a flag names. Errors: UsageError. */
 export function readWebhook(settings: Settings, flag: SettingName<string>): WebhookTarget {
   const path = settings.get(flag);
-  return readConfig(flag, path, (text) => readKubeconfig(text, path));
+  return readConfig(flag, path, (text) => readKubeconfig(text, path, nodeFiles.read));
 }

@@ -1,6 +1,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { pemText } from '../../base/user-text.ts';
-import { nodeFiles } from '../../io/node/files.ts';
+import type { FileReader } from '../../io/interfaces.ts';
 import { ConfigFileError } from '../scheme/config-file.ts';
 import { at } from '../scheme/json.ts';
 import {
@@ -32,7 +33,8 @@ export interface WebhookTarget {
  * Reads the server of the current context of a kubeconfig; files that it names are taken from its own folder. Errors:
  * ConfigFileError. Source: client-go tools/clientcmd.
  */
-export function readKubeconfig(source: string, path: string): WebhookTarget {
+export function readKubeconfig(source: string, path: string, read: FileReader['read'] = readFileSync): WebhookTarget {
+  const readFile = (name: string, field: string): string => readNamed(name, field, read);
   const file = { path, text: source, readFile, createError: invalid };
   const { cluster, user } = selectContext(parseKubeconfig([file]), file);
   for (const way of ['exec', 'auth-provider'])
@@ -55,9 +57,9 @@ export function readKubeconfig(source: string, path: string): WebhookTarget {
 
 const invalid = (why: string): ConfigFileError => new ConfigFileError(`invalid configuration: ${why}`);
 
-function readFile(path: string, field: string): string {
+function readNamed(path: string, field: string, read: FileReader['read']): string {
   try {
-    return pemText(nodeFiles.read(path));
+    return pemText(read(path));
   } catch (error) {
     throw invalid(`unable to read ${field} ${path}: ${(error as NodeJS.ErrnoException).code ?? 'unknown error'}`);
   }

@@ -5,6 +5,7 @@ import { refuseFieldErrors } from '../../apiserver/scheme/config-file.ts';
 import { readKubeconfig } from '../../apiserver/webhooks/kubeconfig-file.ts';
 import { assert } from '../../base/assert.ts';
 import { goDurationMs } from '../../base/go-duration.ts';
+import { nodeFiles } from '../../io/node/files.ts';
 import { readConfig, readWebhook } from '../config-file.ts';
 import type { Settings } from '../settings.ts';
 import { suggestion } from '../suggest.ts';
@@ -89,7 +90,7 @@ function webhookOf({ name, type, webhook }: AuthorizerConfiguration): Authorizat
   const ttlMs = (text: string, isKept = true): number => (isKept ? (goDurationMs(text) ?? 0) : 0);
   return {
     name,
-    target: readConfig(CONFIG, path, (text) => readKubeconfig(text, path)),
+    target: readConfig(CONFIG, path, (text) => readKubeconfig(text, path, nodeFiles.read)),
     version: rest.subjectAccessReviewVersion === 'v1' ? 'v1' : 'v1beta1',
     authorizedTtlMs: ttlMs(authorizedTTL, rest.cacheAuthorizedRequests),
     unauthorizedTtlMs: ttlMs(unauthorizedTTL, rest.cacheUnauthorizedRequests),

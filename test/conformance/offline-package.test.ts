@@ -61,24 +61,17 @@ test("the binaries need no more than RHEL 9's glibc and libstdc++", needs('objdu
 test('lintian finds no error', needs('lintian'), () => {
   // It takes minutes for the thousands of scripts and pages.
   run('dpkg-deb', '--raw-extract', built('.deb'), at('lean'));
-  run(
-    'find',
-    at('lean/usr/lib/keelson'),
-    '-mindepth',
-    '2',
-    '(',
+  const bulk = [
+    '-regextype',
+    'egrep',
     '-type',
     'f',
     '!',
     '-executable',
-    '!',
-    '-name',
-    '*.node',
-    '-o',
-    '-empty',
-    ')',
-    '-delete',
-  );
+    '-regex',
+    '.*/[^./][^/]*[.](.?[jt]s|json|md|map)',
+  ];
+  run('find', at('lean/usr/lib/keelson'), '(', ...bulk, '-o', '-empty', ')', '-delete');
   run('dpkg-deb', '--root-owner-group', '-Znone', '--build', at('lean'), at('lean.deb'));
   assert.doesNotMatch(run('lintian', '--fail-on=none', at('lean.deb')), /^E:/m);
 });

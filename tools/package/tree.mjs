@@ -14,6 +14,9 @@ export const PATHS = [
   ...UNITS.flatMap((unit) => [unit, `${unit}.d`]),
 ];
 
+/** Hidden files and shell scripts in npm's packages. */
+const FOR_DEVELOPMENT = /\/\.[^/]*$|\.sh$/;
+
 /** To a shell, the second line runs the bundled Node. To Node, it is a comment. `$0` keeps the name of a link. */
 // biome-ignore lint/suspicious/noTemplateCurlyInString: the shell expands it
 const LAUNCHER = '#!/bin/sh\n\':\' //; file=$(readlink -f "$0"); exec "${file%/*}/node" "$0" "$@"';
@@ -37,25 +40,8 @@ export async function fillTree(prefix, { scratch, components }) {
     cpSync(join(home, 'packaging', unit.replace(/.*\//, '')), join(prefix, unit));
     cpSync(join(home, 'packaging', '10-memory.conf'), join(prefix, `${unit}.d`, '10-memory.conf'));
   }
-  // Other scripts name interpreters that the machine need not have.
-  await run('find', [
-    home,
-    '-type',
-    'f',
-    '-perm',
-    '/111',
-    '!',
-    '-path',
-    `${home}/bin/*`,
-    '!',
-    '-name',
-    '*.sh',
-    '-exec',
-    'chmod',
-    'a-x',
-    '{}',
-    '+',
-  ]);
+  // Their scripts name interpreters that the machine need not have.
+  await run('chmod', ['-R', 'a-x,u+X', join(home, 'node_modules'), join(home, 'dist')]);
   await run('chmod', ['-R', 'u=rwX,go=rX', prefix]);
 }
 
@@ -64,7 +50,11 @@ async function addPackages(home) {
   // The packages have RocksDB's binary already.
   rmSync(join(home, 'dist', 'native'), { recursive: true, force: true });
   for (const { path } of runtimePackages(root))
-    cpSync(join(root, path), join(home, path), { recursive: true, verbatimSymlinks: true });
+    cpSync(join(root, path), join(home, path), {
+      recursive: true,
+      verbatimSymlinks: true,
+      filter: (file) => !FOR_DEVELOPMENT.test(file),
+    });
   const found = await run('find', [home, '-type', 'f', '-name', '*.node', '-printf', '%P\\n']);
   for (const name of found.trim().split('\n')) {
     const path = join(home, name);
