@@ -40,6 +40,12 @@ export class Issuers implements Authenticator {
     if (next.stop.signal.aborted) return;
     this.#pending = undefined;
     const before = this.#current;
+    // The metrics of an issuer that stays continue until its keys are next fetched.
+    for (const { keys } of next.issuers)
+      Object.assign(
+        keys.fetches,
+        this.keyFetches.find(({ url }) => url === keys.fetches.url),
+      );
     this.#current = next;
     before.stop.abort();
   }

@@ -185,6 +185,8 @@ describe('tokens of an issuer', { timeout: 60_000 }, () => {
     assert.deepEqual(await ask(issuers, await issuer.token()), { type: 'none' });
     await issuers.replace(jwt);
     assert.equal((await ask(issuers, await issuer.token())).type, 'user');
+    await issuers.replace(jwt);
+    assert.ok(issuers.keyFetches[0]?.sha256, 'the record of the last fetch outlasts a reload');
   });
 
   it('of a new key are valid once it is published, and those of the old key no longer are', async (t) => {
