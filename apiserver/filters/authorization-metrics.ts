@@ -2,6 +2,7 @@ import type { Registry as MetricsRegistry } from 'prom-client';
 import type { Clock } from '../../io/interfaces.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
 import type { WebhookObserver } from '../authz/webhook.ts';
+import { CallFailure } from '../webhooks/outbound.ts';
 import { MetricRows, SERVER, type Tally } from './metric-rows.ts';
 
 /** The metrics of authorizers. Their names come from the server's configuration, so their rows stay. */
@@ -56,15 +57,16 @@ export function authorizationMetrics(registry: MetricsRegistry, clock: Clock): A
     observerOf: (name) => ({
       excluded: () => excluded(SERVER, { name, type: 'Webhook' }).add(),
       conditionFailed: () => broken(SERVER, { name, type: 'Webhook' }).add(),
-      async measure(review, { timeoutMs, onFailure }) {
+      async measure(review, { onFailure }) {
         const startedMs = clock.nowMs();
-        const [{ status }] = await Promise.allSettled([review]);
+        const result = await review.then(
+          () => 'success',
+          (error: unknown) => (error instanceof CallFailure && error.isTimeout ? 'timeout' : 'error'),
+        );
         const tookMs = clock.nowMs() - startedMs;
-        // Timers may fire slightly early.
-        const result = status === 'fulfilled' ? 'success' : tookMs >= 0.99 * timeoutMs ? 'timeout' : 'error';
         calls(SERVER, { name, result }).add();
         durations(SERVER, { name, result }).observe(tookMs / 1000);
-        if (status === 'rejected' && onFailure === 'no-opinion') failedOpen(SERVER, { name, result }).add();
+        if (result !== 'success' && onFailure === 'no-opinion') failedOpen(SERVER, { name, result }).add();
         return review;
       },
     }),

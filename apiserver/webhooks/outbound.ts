@@ -93,6 +93,12 @@ export interface Answer {
 /** Thrown when a call gets no response. The message is kube-apiserver's. */
 export class CallFailure extends Error {
   override readonly name = 'CallFailure';
+  readonly isTimeout: boolean;
+
+  constructor(message: string, { isTimeout = false } = {}) {
+    super(message);
+    this.isTimeout = isTimeout;
+  }
 }
 
 /** Sends a request and reads its response. Redirects are not followed. Errors: CallFailure. */
@@ -111,7 +117,8 @@ export async function call(url: URL, peer: Peer, options: Call): Promise<Answer>
     const body = isCompressed ? await readBody(createGunzip().end(bytes), maxAnswerBytes) : bytes;
     return { status, headers, body: body.toString() };
   } catch (error) {
-    if (stopped.aborted) throw new CallFailure(signal?.aborted ? 'context canceled' : 'context deadline exceeded');
+    if (signal?.aborted) throw new CallFailure('context canceled');
+    if (stopped.aborted) throw new CallFailure('context deadline exceeded', { isTimeout: true });
     const { host, port } = peer.address ?? { host: hostOf(url), port: portOf(url) };
     throw new CallFailure(networkErrorText(error as Error, `${host.includes(':') ? `[${host}]` : host}:${port}`));
   } finally {

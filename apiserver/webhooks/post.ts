@@ -36,7 +36,7 @@ export async function postJson(
   const leftMs = (): number => Math.max(1, Math.ceil(deadlineMs - performance.now()));
   for (let repeats = 0; ; repeats++) {
     const answer = await call(target.url, target, { ...request, timeoutMs: leftMs() }).catch((error: CallFailure) => {
-      throw new CallFailure(`${describePost(target, options.timeoutMs)}: ${error.message}`);
+      throw new CallFailure(`${describePost(target, options.timeoutMs)}: ${error.message}`, error);
     });
     const seconds = answer.status === 429 || answer.status >= 500 ? retryAfterSeconds(answer) : undefined;
     if (seconds === undefined || repeats === OUTBOUND_LIMITS.repeats || seconds * 1_000 >= leftMs()) return answer;

@@ -1,14 +1,17 @@
 import assert from 'node:assert/strict';
 import { request } from 'node:https';
 import { after, before, describe, it } from 'node:test';
+import { Registry } from 'prom-client';
 import { tokenWebhook } from '../../../apiserver/authn/token-webhook.ts';
 import type { AccessAttributes } from '../../../apiserver/authz/authorizer.ts';
 import { parseAuthorizationConfiguration } from '../../../apiserver/authz/config.ts';
 import { authorizerErrors } from '../../../apiserver/authz/config-errors.ts';
 import { type AuthorizationWebhookOptions, webhookAuthorizer } from '../../../apiserver/authz/webhook.ts';
+import { authorizationMetrics } from '../../../apiserver/filters/authorization-metrics.ts';
 import { ConfigFileError, refuseFieldErrors } from '../../../apiserver/scheme/config-file.ts';
 import { readKubeconfig } from '../../../apiserver/webhooks/kubeconfig-file.ts';
 import { WebhookServer } from '../../../apiserver/webhooks/webhook-server.ts';
+import { nodeClock } from '../../../io/node/clock.ts';
 import { startWholeServer, type WholeServer } from '../kit/server.ts';
 import { sendJson, startWebhook, type Webhook } from '../kit/webhook.ts';
 
@@ -209,6 +212,20 @@ describe('the authorization webhook', { timeout: 30_000 }, () => {
         },
       ));
   }
+
+  it('that hangs counts as a timeout, whatever time was measured', () => {
+    const registry = new Registry();
+    const observer = authorizationMetrics(registry, { ...nodeClock, nowMs: () => 0 }).observerOf('w');
+    const options = { timeoutMs: 50, observer };
+    return ask(
+      () => undefined,
+      options,
+      async (webhook) => {
+        await webhook.authorize(ABOUT);
+        assert.match(await registry.metrics(), /evaluations_total\{name="w",result="timeout"\} 1/);
+      },
+    );
+  });
 
   const conditions: readonly (readonly [conditions: string[], decision: string, asked: number])[] = [
     [["request.resourceAttributes.namespace == 'shop'"], 'allow', 1],
