@@ -16,6 +16,8 @@ export interface AccessAttributes {
   /** The field selector of a list, watch or deletecollection. */
   readonly fieldSelector?: string;
   readonly labelSelector?: string;
+  /** The selectors that a review gave as requirements. A webhook gets these in their order, and others sorted. */
+  readonly keepsOrder?: { readonly fields: boolean; readonly labels: boolean };
 }
 
 export interface PolicyRule {

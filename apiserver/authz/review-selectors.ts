@@ -13,12 +13,13 @@ import type { AccessAttributes } from './authorizer.ts';
 export function selectorsIn({
   fieldSelector,
   labelSelector,
-}: ResourceAttributes): Pick<AccessAttributes, 'fieldSelector' | 'labelSelector'> {
+}: ResourceAttributes): Pick<AccessAttributes, 'fieldSelector' | 'labelSelector' | 'keepsOrder'> {
   const fields = (fieldSelector?.requirements ?? []).flatMap(fieldTerm);
   const labels = (labelSelector?.requirements ?? []).flatMap(labelTerm);
   return {
     fieldSelector: fieldSelector?.rawSelector || fields.join(','),
     labelSelector: labelSelector?.rawSelector || labels.join(','),
+    keepsOrder: { fields: fields.length > 0, labels: labels.length > 0 },
   };
 }
 

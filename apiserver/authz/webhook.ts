@@ -152,7 +152,7 @@ const OPERATORS = { in: 'In', notin: 'NotIn', exists: 'Exists', '!': 'DoesNotExi
 
 /** Returns the selectors that limit a request. An invalid selector limits nothing, and is rejected later. */
 function selectorsOf(
-  { fieldSelector = '', labelSelector = '' }: AccessAttributes,
+  { fieldSelector = '', labelSelector = '', keepsOrder }: AccessAttributes,
   kept: (fields: JsonObject) => JsonObject,
 ): JsonObject {
   const fields = parsed(() => parseFieldSelector(fieldSelector)).map(({ field: key, equal, value }) => ({
@@ -164,13 +164,25 @@ function selectorsOf(
     // A SubjectAccessReview cannot express comparisons. Dropping them makes it cover more objects.
     operator === 'gt' || operator === 'lt'
       ? []
-      : [{ key, operator: OPERATORS[operator], ...kept({ values: [...values] }) }],
+      : [
+          {
+            key,
+            operator: OPERATORS[operator],
+            ...kept({ values: keepsOrder?.labels ? [...values] : [...new Set(values)].sort() }),
+          },
+        ],
   );
-  const byKey = (a: { readonly key: string }, b: { readonly key: string }): number => (a.key < b.key ? -1 : 1);
+  if (!keepsOrder?.fields)
+    sortByText(fields, ({ key, operator, values }) => `${key}${operator === 'In' ? '=' : '!='}${values}`);
+  if (!keepsOrder?.labels) sortByText(labels, ({ key }) => key);
   return {
-    ...(fields.length === 0 ? {} : { fieldSelector: { requirements: fields.sort(byKey) } }),
-    ...(labels.length === 0 ? {} : { labelSelector: { requirements: labels.sort(byKey) } }),
+    ...(fields.length === 0 ? {} : { fieldSelector: { requirements: fields } }),
+    ...(labels.length === 0 ? {} : { labelSelector: { requirements: labels } }),
   };
+}
+
+function sortByText<T>(items: T[], textOf: (item: T) => string): void {
+  items.sort((a, b) => Number(textOf(a) > textOf(b)) - Number(textOf(a) < textOf(b)));
 }
 
 function parsed<T>(read: () => readonly T[]): readonly T[] {

@@ -213,6 +213,23 @@ describe('the authorization webhook', { timeout: 30_000 }, () => {
       ));
   }
 
+  it('sees the terms of selectors sorted, unless a review has listed them', () => {
+    const first = (selector: string) => `request.resourceAttributes.${selector}.requirements[0].values[0] == 'a'`;
+    const about = { ...ABOUT, fieldSelector: 'f!=b,f!=a', labelSelector: 'z=c,l in (b,a)' };
+    return ask(
+      (_, response) => sendJson(response, { status: { allowed: true } }),
+      { matchConditions: [first('fieldSelector'), first('labelSelector')] },
+      async (webhook) => {
+        assert.equal((await webhook.authorize(about)).decision, 'allow');
+        for (const fields of [true, false])
+          assert.equal(
+            (await webhook.authorize({ ...about, keepsOrder: { fields, labels: !fields } })).decision,
+            'no-opinion',
+          );
+      },
+    );
+  });
+
   it('that hangs counts as a timeout, whatever time was measured', () => {
     const registry = new Registry();
     const observer = authorizationMetrics(registry, { ...nodeClock, nowMs: () => 0 }).observerOf('w');
