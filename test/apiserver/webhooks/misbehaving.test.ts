@@ -192,7 +192,7 @@ describe('a request that is forwarded to a misbehaving server', { timeout: 120_0
 
 describe('a call to a misbehaving server', { timeout: 120_000 }, () => {
   const review = { apiVersion: 'v1', kind: 'Review' };
-  const webhook = () => new WebhookServer({ url: new URL(url), ca, isInsecure: false, authorization: () => '' });
+  const webhook = () => new WebhookServer({ url: new URL(url), ca, isInsecure: false, renewed: () => ({}) });
   const impatient = (timeoutMs: number): RemoteClient =>
     ({
       document: (to, path, options) => aggregation.client.document(to, path, { ...options, timeoutMs }),
