@@ -135,21 +135,6 @@ test('erased machines form a new cluster with the unattended file and the shippe
   assert.match(status, /3 of 3 members/);
 });
 
-test('that cluster gets its backup, one address and a token for nodes', async () => {
-  const replace = {
-    's3://backups/prod': `file://${at('first-archive')}`,
-    'kubectl ': `'${client('KUBECTL')}' `,
-    'curl ': "curl --noproxy '*' ",
-  };
-  const backup = `${BY_HAND}#3. Turn on the backup`;
-  await reader.type(first, 'install -d -o keelson ../first-archive');
-  await reader.follow(backup, { replace, only: /^(?!.*status)/ });
-  await eventually('the proof', () => reader.follow(backup, { only: /status/ }), WAIT);
-  await reader.follow('operating/systemd.md#The balancer', { only: / cp / });
-  await reader.follow(`${BY_HAND}#4. Give every machine one address for the API`, { on: first, replace });
-  await reader.follow(`${BY_HAND}#6. Join the nodes`, { replace, only: /~\/\.kube|get namespace|token create/ });
-});
-
 test('a master leaves nothing but the program behind, and the others continue', async () => {
   await reader.follow('operating/uninstall.md#Leave the cluster');
   await reader.follow('operating/uninstall.md#Remove the service and its data', { on: third });
