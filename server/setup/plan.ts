@@ -96,7 +96,8 @@ function masterSteps(situation: Situation): readonly Step[] {
   return [...start(...token, first), write(lasting), remove(FILES.token), ...last];
 }
 
-const isFirstStart = (facts: Facts): boolean => facts.master !== 'member' || FILES.token in facts.hashes;
+/** A master that another command is rebuilding or restoring has no such token. */
+const isFirstStart = (facts: Facts): boolean => facts.master === 'none' || FILES.token in facts.hashes;
 
 /** With a pre-shared token, the master prints no token of its own into the journal. An existing key is never replaced. */
 function foundingFiles(situation: Situation): readonly FileSpec[] {

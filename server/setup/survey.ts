@@ -14,7 +14,7 @@ import { nodeHost } from '../host/node.ts';
 import { askInTurn, findCluster, type JoinTarget, mastersTrust, requestGrant } from '../master/membership/client.ts';
 import { captureValue } from '../master/settings/convert.ts';
 import { addressesOf } from '../master/state/derived-settings.ts';
-import { type MasterRecord, pathsOf, requireRecord } from '../master/state/directory.ts';
+import { hasStore, type MasterRecord, pathsOf, requireRecord } from '../master/state/directory.ts';
 import { fittingRanges } from '../master/state/ip-families.ts';
 import { readAuthorities } from '../master/state/keys/authorities.ts';
 import { unseal } from '../master/state/keys/sealing.ts';
@@ -44,11 +44,13 @@ export async function surveyCluster(request: Request, facts: Facts, say: Say): P
   const earlier = facts.record.setup;
   if (earlier !== undefined && earlier.choices.role !== role)
     throw new UsageError(`this machine is set up as a ${earlier.choices.role}; run sudo keelson setup undo first`);
-  if (role === 'master' && facts.master !== 'none') return { cluster: surveyOwn(request, facts), credentials };
-  if (role === 'worker' && facts.isNode && earlier !== undefined) {
+  if (role === 'master' && facts.master !== 'none') return { cluster: await surveyOwn(request, facts), credentials };
+  if (role === 'master' && hasStore(pathsOf(DATA_DIRECTORY)))
+    throw new UsageError(`${DATA_DIRECTORY} has a store but no master; finish its restore, or move it away`);
+  if (facts.isNode && earlier !== undefined) {
     if (isOfAnotherCluster(request, readIfAny(NODE.ca) ?? '', earlier.cluster.caHash))
       throw new UsageError('this machine is a node of another cluster; run sudo keelson setup undo first');
-    return { cluster: earlier.cluster, credentials };
+    if (role === 'worker') return { cluster: earlier.cluster, credentials };
   }
   if (join === undefined) {
     if (earlier?.cluster.caHash !== undefined || (earlier !== undefined && facts.isNode))
@@ -65,7 +67,7 @@ export const apiUrlsOf = ({ apiUrl, others }: Pick<MasterRecord, 'apiUrl' | 'oth
   ...new Set([apiUrl, ...others].map((url) => `https://${new URL(url).hostname}:${new URL(apiUrl).port || 443}`)),
 ];
 
-function surveyOwn(request: Request, { record, master }: Facts): ClusterView {
+async function surveyOwn(request: Request, { record, master }: Facts): Promise<ClusterView> {
   const paths = pathsOf(DATA_DIRECTORY);
   const own = requireRecord(paths);
   if (isOfAnotherCluster(request, readAuthorities(paths)['ca.crt'], own.tokenCaHash))
@@ -76,6 +78,9 @@ function surveyOwn(request: Request, { record, master }: Facts): ClusterView {
   if (record.setup !== undefined && master === 'starting') return record.setup.cluster;
   const values = readCopy(paths)?.settings?.values ?? own.shared;
   if (readIfAny(FILES.token) === undefined) assertAgrees(request, values);
+  const url = textIn(values, 'backup-url');
+  // Wrong credentials must not replace working ones.
+  if (request.credentials && url !== '') await hasArchive(Settings.of('master', { 'backup-url': url }), request);
   const apiUrls = record.setup?.cluster.apiUrls ?? apiUrlsOf(own);
   return { ...viewOf(values), address: own.address, apiUrls, caHash: own.tokenCaHash };
 }

@@ -127,6 +127,12 @@ for (const [name, request] of Object.entries(REQUESTS)) {
   });
 }
 
+test('a first master that is being rebuilt creates no second cluster', () => {
+  const blank = situationOf(REQUESTS['the first master'], BLANK);
+  const facts = { ...factsAfter(blank, stepsOf(planSetup(blank))), master: 'starting' } as const;
+  assert.doesNotMatch(describeStages(planSetup({ ...blank, facts }).stages), /init/);
+});
+
 test('each check finds its problem', () => {
   const old = { versions: { ...BLANK.versions, containerd: [1, 7] } } as const;
   const own = (config: string) => ({ hashes: { [FILES.containerd]: 'x' }, containerd: { path: '', config } });
