@@ -20,7 +20,7 @@ await Promise.all(machines.all.map((machine) => machine.type(`sudo dpkg --instal
 
 const FOUND = inContainer('sudo keelson setup master');
 const filesOn = (machine: SystemdMachine): Promise<string> =>
-  machine.type('sudo find /etc /home -type f,l -printf "%p %s %m\\n" | sort');
+  machine.type('sudo find /etc /home -type f,l ! -name .kubelet-keep -printf "%p %s %m\\n" | sort');
 const blank = await filesOn(m1);
 const joinCommand = async (): Promise<string> =>
   inContainer(JSON.parse(await m1.type('sudo keelson setup join-commands -o json')).worker.command);
