@@ -1,6 +1,7 @@
 import { type ChildProcess, type SerializationType, spawn, spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { lendFile, listLent } from '../../io/node/lent-files.ts';
 import { heapLimitMib, ownHeapMib } from '../../io/node/memory.ts';
 import { PROCESS_LIMITS } from './limits.ts';
 
@@ -8,10 +9,12 @@ import { PROCESS_LIMITS } from './limits.ts';
 export const FIRST_PIPE = 4;
 /** The IPC message of `sendHeartbeats`. */
 export const HEARTBEAT = 'alive';
+/** The variable with the files that `sudo keelson server` has opened as root, as JSON pairs of path and descriptor. */
+const LENT = 'KEELSON_LENT_FILES';
 
 /**
  * Starts a part of a master as a child process, whose script calls `attachToParent`. It has an IPC channel and `pipes`
- * further sockets, and shares this process's output, process group and Node options.
+ * further sockets, and shares this process's output, process group, lent files and Node options.
  */
 export function spawnPart(
   script: URL,
@@ -21,7 +24,13 @@ export function spawnPart(
   const heap = ownHeapMib() === undefined ? [`--max-old-space-size=${heapLimitMib()}`] : [];
   const [command = '', ...args] = [...findLauncher(), process.execPath, ...inherited, ...heap, fileURLToPath(script)];
   const sockets = Array.from({ length: pipes }, () => 'pipe' as const);
-  return spawn(command, args, { stdio: ['ignore', 'inherit', 'inherit', 'ipc', ...sockets], serialization });
+  const lent = listLent();
+  const env = { ...process.env, [LENT]: JSON.stringify(lent.map(([path], i) => [path, FIRST_PIPE + pipes + i])) };
+  return spawn(command, args, {
+    stdio: ['ignore', 'inherit', 'inherit', 'ipc', ...sockets, ...lent.map(([, descriptor]) => descriptor)],
+    env,
+    serialization,
+  });
 }
 
 let launcher: readonly string[] | undefined;
@@ -43,6 +52,8 @@ function findLauncher(): readonly string[] {
  */
 export function attachToParent(name: string, { isExpendable = false } = {}): void {
   process.title = `keelson: ${name}`;
+  for (const [path, descriptor] of JSON.parse(process.env[LENT] ?? '[]'))
+    lendFile(path, { descriptor, names: undefined });
   // A normal exit would wait for threads, and a restarted master needs the ports.
   const end = (): void => void process.kill(process.pid, 'SIGKILL');
   process.once('disconnect', end);
