@@ -24,7 +24,8 @@ export function enterCommand(command: Command): void {
   const place = placeOf(nameOf(command));
   // A service manager has already chosen the user and the variables.
   if (place === 'caller' || (place === 'server' && process.env['NOTIFY_SOCKET'])) return;
-  const unit = readUnit();
+  const restoresMaster = ['restore', 'pki'].some((name) => flagOf(command, name));
+  const unit = readUnit({ restoresInto: restoresMaster ? flagOf(command, 'data-dir') : undefined });
   const [service, served] = [serviceOf(unit), unit && configuredDirectory(unit.environment, unit.workingDirectory)];
   const directory = directoryOf(command, place, () => defaultDirectory(command, served));
   const isServed = directory !== undefined && directory === served;

@@ -16,9 +16,16 @@ export interface Unit {
 
 /**
  * Reads the master's unit with its drop-ins and environment files, which needs no running systemd. Returns undefined if
- * there is none, or if its configuration file is missing. Source: systemd.unit(5), systemd.exec(5).
+ * there is none. A unit whose configuration file is missing, as on a blank machine, counts only if `restoresInto` is its
+ * working directory. Source: systemd.unit(5), systemd.exec(5).
  */
-export function readUnit(searchPath = process.env['SYSTEMD_UNIT_PATH']?.split(':') ?? SEARCH_PATH): Unit | undefined {
+export function readUnit({
+  searchPath = process.env['SYSTEMD_UNIT_PATH']?.split(':') ?? SEARCH_PATH,
+  restoresInto,
+}: {
+  readonly searchPath?: readonly string[];
+  readonly restoresInto?: string | undefined;
+} = {}): Unit | undefined {
   const settings = readSettings(searchPath.flatMap((folder) => folder || SEARCH_PATH));
   const all = (name: string): readonly string[] => settings.get(name) ?? [];
   if (all('ExecStart').length === 0) return undefined;
@@ -42,7 +49,10 @@ export function readUnit(searchPath = process.env['SYSTEMD_UNIT_PATH']?.split(':
     if (path) environment[name] = path === 'none' ? path : resolve(workingDirectory, path);
   }
   const file = environment['KEELSON_CONFIG_FILE'];
-  if (file?.startsWith('/') && !existsSync(file)) return undefined;
+  if (file?.startsWith('/') && !existsSync(file)) {
+    if (restoresInto === undefined || resolve(restoresInto) !== workingDirectory) return undefined;
+    Object.assign(environment, { KEELSON_CONFIG_FILE: 'none', KEELSON_DATA_DIR: workingDirectory });
+  }
   const groups = [...all('Group').slice(-1), ...all('SupplementaryGroups').flatMap(wordsOf)].map(idOf);
   return { user: all('User').map(idOf).at(-1), groups, workingDirectory, environment };
 }

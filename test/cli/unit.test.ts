@@ -27,7 +27,7 @@ test("a command reads the shipped unit, its drop-ins and its variables by system
     join(path, 'variables'),
     `B = $x/+= #y \r\n#C=1\nD='\\\nE=1'\nF="\\"\\n"\nG=a\\\nb\nARGS=--data-dir=m1`,
   );
-  assert.deepEqual(readUnit([path, 'packaging']), {
+  assert.deepEqual(readUnit({ searchPath: [path, 'packaging'] }), {
     user: 'keelson',
     groups: ['x', 7],
     workingDirectory: '/var/lib/keelson',
@@ -41,4 +41,18 @@ test("a command reads the shipped unit, its drop-ins and its variables by system
       KEELSON_DATA_DIR: '/var/lib/keelson/m1',
     },
   });
+});
+
+test('a unit without its configuration file applies only to a restore into its directory', async (t) => {
+  const folder = await temporaryFolder();
+  t.after(() => folder.remove());
+  const { path } = folder;
+  writeFileSync(
+    join(path, 'keelson-server.service'),
+    `Environment=A=1\nWorkingDirectory=/data\nExecStart=keelson server --config-file ${path}/absent`,
+  );
+  const read = (restoresInto?: string) => readUnit({ searchPath: [path], restoresInto })?.environment;
+  assert.equal(read(), undefined);
+  assert.equal(read('/other'), undefined);
+  assert.deepEqual(read('/data/'), { A: '1', KEELSON_CONFIG_FILE: 'none', KEELSON_DATA_DIR: '/data' });
 });
