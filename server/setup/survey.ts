@@ -103,7 +103,9 @@ async function surveyNew(request: Request, facts: Facts): Promise<ClusterView> {
   if (request.credentials !== undefined && !settings.has('backup-url'))
     throw new UsageError('--backup-credentials-file needs --backup-url');
   if (await hasArchive(settings, request))
-    throw new UsageError('--backup-url is not empty; a new cluster needs a prefix or directory of its own');
+    throw new UsageError(
+      '--backup-url is not empty; a new cluster needs a prefix or directory of its own. To restore that backup, see docs/backup/replacing-machines.md',
+    );
   const fitting = fittingRanges(address, { isDualStack: settings.get('dual-stack') });
   const ranges = [...settings.get('cluster-cidr'), ...(request.clusterSettings[SERVICES] ?? fitting).split(',')];
   return { release: settings.get(RELEASE_FLAG), address, ranges, apiUrls: [addressesOf(settings, address).apiUrl] };
