@@ -116,14 +116,14 @@ export class Application {
   }
 }
 
-/** Prints the gaps, and compares them with a bound. */
-export function assertGaps(t: { diagnostic(line: string): void }, gaps: Gaps, boundSeconds: number): void {
+/** Prints the gaps, and compares them with their bounds, or with one bound for both. */
+export function assertGaps(t: { diagnostic(line: string): void }, gaps: Gaps, bounds: Gaps | number): void {
   const text = `gaps: ${gaps.callSeconds.toFixed(1)} s in calls, ${gaps.endpointSeconds.toFixed(1)} s in new endpoints`;
   t.diagnostic(text);
-  assert.ok(
-    Math.max(gaps.callSeconds, gaps.endpointSeconds) <= boundSeconds,
-    `${text}; the bound is ${boundSeconds} s`,
-  );
+  for (const name of ['callSeconds', 'endpointSeconds'] as const) {
+    const bound = typeof bounds === 'number' ? bounds : bounds[name];
+    assert.ok(gaps[name] <= bound, `${text}; the bound of ${name} is ${bound}`);
+  }
 }
 
 const callsOn = (machine: SystemdMachine): readonly number[] =>

@@ -14,6 +14,8 @@ import { bootMachines } from './rack.ts';
 
 const OLD_COMMIT = 'd13e4f8e';
 const BOUND_SECONDS = 5;
+/** A node gets no new endpoints while its balancer restarts, or while its kube-proxy is replaced. */
+const UPGRADE_BOUNDS = { callSeconds: BOUND_SECONDS, endpointSeconds: 20 };
 
 const machines = await bootMachines(['m1', 'm2', 'm3', 'n1']);
 after(() => machines.close());
@@ -37,7 +39,7 @@ test('a cluster of 0.4.0 is upgraded', async (t) => {
         await machine.type('sudo systemctl restart keelson-balance');
         await Promise.all([application.settle(), argo.deliver(machine.name)]);
       });
-      assertGaps(t, gaps, BOUND_SECONDS);
+      assertGaps(t, gaps, UPGRADE_BOUNDS);
     });
 
   await t.test('CoreDNS is spread, and kube-proxy leaves a master without a quorum', async (t) => {
