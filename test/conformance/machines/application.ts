@@ -62,10 +62,10 @@ export class Application {
     }
   }
 
-  /** Waits until the application has no ready endpoint on a machine. */
+  /** Waits until a failed machine's Pods have left their Services. No rollout removes the client's Pod earlier. */
   async awaitRemoval({ name }: SystemdMachine): Promise<void> {
     const isRemoved = async () => {
-      const { subsets } = JSON.parse(await this.#send('/api/v1/namespaces/default/endpoints/web'));
+      const { subsets } = JSON.parse(await this.#send('/api/v1/namespaces/default/endpoints/beacon'));
       return !JSON.stringify(subsets[0].addresses).includes(`"nodeName":"${name}"`) || undefined;
     };
     await eventually(`the removal of ${name}'s endpoints`, isRemoved, WAIT);
