@@ -5,6 +5,8 @@ metadata:
   name: web
 spec:
   replicas: 2
+  # A new Pod counts only when the nodes have had time to learn of it.
+  minReadySeconds: 2
   selector:
     matchLabels: {app: web}
   template:
