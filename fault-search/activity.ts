@@ -2,7 +2,16 @@ import type { RecordedRequest } from '../fault-injection/types.d.ts';
 import type { Trigger } from './disturbance.ts';
 import { type Heartbeat, Repetitions, ruleOf } from './heartbeats.ts';
 import type { Change } from './observer.ts';
-import { describeRequest, ETCD_RESOURCE, isForLease, isSuccess, resourceOf, WORKLOAD_USER } from './requests.ts';
+import {
+  describeRequest,
+  ETCD_RESOURCE,
+  isForLease,
+  isRead,
+  isSuccess,
+  objectOf,
+  resourceOf,
+  WORKLOAD_USER,
+} from './requests.ts';
 import { differingPaths, type Entry, ETCD_KEY, isLock, type Json, titleOf, valueAt } from './state/entry.ts';
 import { comparedPart, type IgnoreRule } from './state/ignore.ts';
 import { withoutTimes } from './state/normalize.ts';
@@ -21,6 +30,8 @@ export class Activity {
   readonly heartbeats: Heartbeat[] = [];
   /** The effective writes, which faults can be aimed at. */
   writes: Trigger[] = [];
+  /** The program's first read of each object and collection in each step. */
+  readonly reads: Trigger[] = [];
   /** When the program last opened a watch of each resource. */
   readonly watchedAtMs = new Map<string, number>();
   /** The store's revision when the program had started. */
@@ -30,6 +41,8 @@ export class Activity {
   /** The revision of the last change, by `namespace/name` and kind. The name '' stands for any object. */
   readonly #changedAt = new Map<string, Map<string, number>>();
   readonly #locks = new Set<string>();
+  /** The objects in `reads`, by step, verb and resource. */
+  readonly #readObjects = new Map<string, Set<string>>();
   #repetitions = new Repetitions();
   readonly #stepsByKind = new Map<string, Set<number>>();
   #lastChangeMs = 0;
@@ -137,10 +150,19 @@ export class Activity {
     if (user !== WORKLOAD_USER && kind !== 'lease') {
       this.#lastRequestMs = this.#now();
       if (verb === 'watch') this.watchedAtMs.set(resourceOf(request), now);
+      if (isRead(request) && request.subresource === '') this.#noteRead(request);
     }
     const bar = { lane: `${user} writes`, kind: isSuccess(request) ? 'answered' : 'unknown', toMs: now } as const;
     const line = { kind, source: user, text: `${describeRequest(request)} → ${code}` } as const;
     this.#timeline.add(kind === 'write' ? { ...line, bar } : line, now - Math.max(0, Date.now() - atMs));
+  }
+
+  #noteRead(request: RecordedRequest): void {
+    const [{ verb, resource, name }, { step }, object] = [request, this, objectOf(request)];
+    const seen = this.#readObjects.get(`${step} ${verb} ${resource}`) ?? new Set();
+    if (seen.has(name)) return;
+    this.#readObjects.set(`${step} ${verb} ${resource}`, seen.add(name));
+    this.reads.push({ step, by: 'program', verb, resource, nth: seen.size, ...(name !== '' && { name, object }) });
   }
 
   #now(): number {

@@ -4,7 +4,7 @@ import type { Judge } from './judge.ts';
 import { RUNNER_LIMITS } from './limits.ts';
 import { reduce } from './reduce.ts';
 import type { TrialResult } from './trial.ts';
-import { counted } from './verdict.ts';
+import { counted, type Failure } from './verdict.ts';
 
 type Runner = Pick<Judge, 'jobs' | 'waits' | 'run' | 'control'>;
 
@@ -25,7 +25,7 @@ export interface ConfirmOptions {
  */
 export async function confirm(
   judge: Runner,
-  { fired, step, repairs }: TrialResult,
+  { faults: fired, step, repairs = [] }: Pick<Failure, 'faults' | 'step' | 'repairs'>,
   { signal, report, waitMs, findings, onConfirmed }: ConfirmOptions,
 ): Promise<void> {
   const onDoubt = (now: TrialResult): boolean => !overlap(findings(), now.findings.filter(isPermanent));

@@ -1,6 +1,6 @@
 import { isObject, type Json, type JsonObject } from './state/entry.ts';
 
-/** A write in a run: the nth request with this verb and resource that one side sends during a workload step. */
+/** The nth request with this verb and resource that one side sends during a step. Reads count once per object. */
 export interface Trigger {
   /** The number of the `--workload` command, or 0 for the start of the program. */
   readonly step: number;

@@ -7,6 +7,7 @@ import { canReject } from './requests.ts';
 export interface Trace {
   /** The writes of the program and the workload in order, except those of leader election and Events. */
   readonly writes: readonly Trigger[];
+  readonly reads: readonly Trigger[];
   /** The resources that the program watches, each with the steps in which it changed. */
   readonly watched: ReadonlyMap<string, ReadonlySet<number>>;
   /** Whether several replicas compete for a lease. */
@@ -14,7 +15,7 @@ export interface Trace {
 }
 
 /** The groups of faults that `--faults` selects. */
-export const FAULT_GROUPS = ['kill', 'write', 'watch', 'stale', 'leader', 'control-plane'] as const;
+export const FAULT_GROUPS = ['kill', 'write', 'read', 'watch', 'stale', 'leader', 'control-plane'] as const;
 export type FaultGroup = (typeof FAULT_GROUPS)[number];
 
 /** Disturbances of one kind, the most promising first. */
@@ -74,6 +75,12 @@ function familiesOf(trace: Trace, groups: readonly FaultGroup[]): readonly Famil
     stalls.map((stall) => ({ kind: 'hold-watch', ...stall, ending }));
   const elections = (writes: readonly Trigger[]): readonly Trigger[] => (trace.hasElection ? writes : []);
   const firstOfWorkload = trace.writes.filter(({ by }) => by === 'workload').slice(0, 1);
+  const rejected = (requests: readonly Trigger[], status: (typeof REJECTIONS)[number]): readonly Disturbance[] =>
+    requests.filter((at) => canReject(at, status)).map((at) => ({ kind: 'reject', at, status }));
+  // An informer's first list is the work of a library.
+  const reads = trace.reads.filter(
+    ({ step, verb, resource }) => step > 0 || verb === 'get' || !trace.watched.has(resource),
+  );
   const families: readonly Family[] = [
     { group: 'kill', spacing: 1, members: own.map((at) => ({ kind: 'kill', at })) },
     { group: 'watch', spacing: 1, members: held('expire') },
@@ -88,10 +95,11 @@ function familiesOf(trace: Trace, groups: readonly FaultGroup[]): readonly Famil
     { group: 'write', spacing: 3, members: own.map((at) => ({ kind: 'lose-response', at })) },
     { group: 'watch', spacing: 4, members: skipsOf(trace), isLasting: true },
     { group: 'watch', spacing: 5, members: held('deliver') },
-    ...REJECTIONS.map((status, i): Family => {
-      const writes = own.filter((at) => canReject(at, status));
-      return { group: 'write', spacing: 4 * (i + 1), members: writes.map((at) => ({ kind: 'reject', at, status })) };
-    }),
+    ...REJECTIONS.map(
+      (status, i): Family => ({ group: 'write', spacing: 4 * (i + 1), members: rejected(own, status) }),
+    ),
+    { group: 'read', spacing: 3, members: rejected(reads, 500) },
+    { group: 'read', spacing: 12, members: rejected(reads, 429) },
     { group: 'control-plane', spacing: 6, members: outagesOf(own.length > 0 ? own : trace.writes) },
     { group: 'leader', spacing: 10, members: elections(own).map((at) => ({ kind: 'freeze', at })), isLasting: true },
     { group: 'watch', spacing: 12, members: held('cut') },

@@ -6,7 +6,7 @@ import { onLostObject } from './lost-objects.ts';
 import { scheduleOutage } from './outages.ts';
 import { restart } from './recovery.ts';
 import type { Replica } from './replica.ts';
-import { matchOf } from './requests.ts';
+import { isRead, matchOf } from './requests.ts';
 import type { Stage } from './stage.ts';
 
 type Of<Kind extends Disturbance['kind']> = Disturbance & { readonly kind: Kind };
@@ -84,12 +84,13 @@ function conflict(write: Trigger, { stage: { faults }, at, begin }: FaultContext
   });
 }
 
-/** An error must be aimed before its request arrives, so it is aimed at the preceding one. */
+/** An error must be aimed before its request arrives, so it is aimed at the preceding write or the step's start. */
 function reject({ at: write, status }: Of<'reject'>, { at, aimAtAll, begin }: FaultContext): void {
-  const previous = { ...write, nth: write.nth - 1 };
+  const previous = { ...write, nth: isRead(write) ? 0 : write.nth - 1 };
+  const nth = isRead(write) && write.name === undefined ? write.nth : 1;
   const type = write.counts === 'changes' ? 'after' : 'before';
   at(previous.nth === 0 ? { type: 'start', step: write.step } : { type, write: previous }, async () => {
-    const fault = { kind: 'error', code: status, realistic: true, ...selectorOf(write) } as const;
+    const fault = { kind: 'error', code: status, realistic: true, nth, ...selectorOf(write) } as const;
     const aimed: readonly InjectedFault[] = await aimAtAll(fault, (request) => {
       begin(request);
       return healAll(aimed);

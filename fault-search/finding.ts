@@ -1,6 +1,16 @@
-const DIFFERENCES = ['missing', 'duplicated', 'leaked', 'different', 'deleted', 'diverged', 'regenerated'] as const;
+const DIFFERENCES = [
+  'missing',
+  'duplicated',
+  'leaked',
+  'different',
+  'deleted',
+  'kept',
+  'diverged',
+  'regenerated',
+] as const;
 export const FINDING_KINDS = [
   ...DIFFERENCES,
+  'varies',
   'exited',
   'never-settles',
   'two-leaders',
@@ -15,11 +25,18 @@ export interface Finding {
   readonly subject: string;
   /** One line for the user. */
   readonly text: string;
+  /** Set if it shows no harm by itself. */
+  readonly isWarning?: true;
+  /** The paths that differ. */
+  readonly fields?: readonly string[];
   /** The compared objects as YAML, without the values of Secrets. */
   readonly objects?: { readonly expected: string; readonly actual: string };
   /** The last lines that a failed command or program printed. */
   readonly output?: readonly string[];
 }
+
+export const warningIf = (isWarning: boolean, finding: Finding): Finding =>
+  isWarning ? { ...finding, isWarning } : finding;
 
 /** Reports whether a finding comes from a comparison with the baseline. */
 export const isDifference = ({ kind }: Finding): boolean => DIFFERENCES.some((one) => one === kind);
@@ -28,7 +45,8 @@ export const isDifference = ({ kind }: Finding): boolean => DIFFERENCES.some((on
 export const isPermanent = ({ kind }: Finding): boolean => kind === 'deleted' || kind === 'two-leaders';
 
 /** Returns the name of a finding, as `--accept` takes it. That of a difference includes its fields. */
-export const nameOf = ({ kind, subject, text }: Finding): string => `${kind}: ${kind === 'different' ? text : subject}`;
+export const nameOf = ({ kind, subject, text }: Finding): string =>
+  `${kind}: ${kind === 'different' || kind === 'varies' ? text : subject}`;
 
 /** Reports whether two runs have a finding in common. */
 export function overlap(a: readonly Finding[], b: readonly Finding[]): boolean {

@@ -43,6 +43,7 @@ export const CHAOS_TEST_FLAGS = {
         value: 'KIND[/NAME][:FIELD]',
         help: 'objects or a field to leave out of comparisons, such as Database:status.lastSync; repeatable',
       },
+      strict: { type: 'switch', help: 'fail on warnings too' },
       nodes: { type: 'integer', min: 0, max: MAX_NODES, default: '1', help: 'simulated nodes' },
       fork: {
         type: 'text',
@@ -145,7 +146,7 @@ export const CHAOS_SEARCH_FLAGS = section(
     faults: {
       type: 'list',
       value: 'GROUPS',
-      help: 'groups of faults to use: kill, write, watch, stale, leader, control-plane (default: all)',
+      help: 'groups of faults to use: kill, write, read, watch, stale, leader, control-plane (default: all)',
     },
     seed: { type: 'integer', min: 0, max: 2 ** 32 - 1, default: '1', help: 'seed of the random runs' },
     shard: { type: 'text', value: 'I/N', default: '1/1', help: 'try only the Ith of N parts of the faults' },

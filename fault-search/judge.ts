@@ -3,15 +3,16 @@ import { isHang } from './commands.ts';
 import type { Disturbance } from './disturbance.ts';
 import { checkExercised, describeLastError, describeStep, summarize } from './exercise.ts';
 import type { Trace } from './explore.ts';
-import { CannotTest, type Finding } from './finding.ts';
+import { CannotTest, type Finding, isDifference, nameOf } from './finding.ts';
 import { ruleOf } from './heartbeats.ts';
 import { RUNNER_LIMITS } from './limits.ts';
+import { Redactor } from './redact.ts';
 import { type Reference, referenceOf } from './reference.ts';
 import type { Settings } from './settings.ts';
 import { titleOf } from './state/entry.ts';
 import { findUnusedRules } from './state/ignore.ts';
 import { runTrial, type TrialPlan, type TrialResult } from './trial.ts';
-import { counted, type StepSummary, seconds } from './verdict.ts';
+import { counted, type StepSummary, seconds, type Warning } from './verdict.ts';
 
 export interface JudgeOptions {
   readonly jobs: number;
@@ -44,6 +45,8 @@ export class Judge {
   readonly #signal: AbortSignal;
   readonly #report: (line: string) => void;
   readonly #undisturbed: TrialResult[] = [];
+  /** By name. */
+  readonly #warnings = new Map<string, Warning>();
   #settings: Settings;
   #reference: Reference | undefined;
   #corrections = 0;
@@ -64,6 +67,14 @@ export class Judge {
     return this.#running - (this.jobs > 1 ? this.#idle : 0) < this.jobs;
   }
 
+  /** The races of the undisturbed runs, and the distinct warnings of all runs. */
+  get warnings(): readonly Warning[] {
+    const redactor = new Redactor();
+    for (const entry of this.#undisturbed.flatMap(({ snapshots }) => snapshots.flat())) redactor.note(entry);
+    const races = this.#reference?.baseline.races ?? [];
+    return [...races.map((race) => ({ finding: redactor.finding(race), faults: [] })), ...this.#warnings.values()];
+  }
+
   get notCompared(): readonly string[] {
     const beats = this.#undisturbed.flatMap(({ heartbeats }) => heartbeats);
     const texts = beats.map((beat) => `${titleOf(beat)}: ${beat.path || 'whether it exists'} (changes on a timer)`);
@@ -76,8 +87,8 @@ export class Judge {
     return this.#reference.trace;
   }
 
-  /** Records the baseline. Returns the run if it had two leaders without any fault. Errors: CannotTest. */
-  async record(): Promise<TrialResult | undefined> {
+  /** Records the baseline. Errors: CannotTest. */
+  async record(): Promise<void> {
     const { recoveryMs, settleMs, workload } = this.#settings;
     const waitMs = recoveryMs + settleMs;
     this.#report(
@@ -85,21 +96,16 @@ export class Judge {
     );
     const problem = this.jobs > 1 ? await this.#recordTogether() : undefined;
     if (problem !== undefined) this.#report(`trying one run alone: ${problem}`);
-    while (this.#undisturbed.length < 2) {
-      const result = await this.run([]);
-      if (result.findings[0]?.kind === 'two-leaders') return result;
-      this.#add([result]);
-    }
+    while (this.#undisturbed.length < 2) this.#add([await this.run([])]);
     if (problem !== undefined) this.#limitJobs(1, problem);
     const [first] = this.#undisturbed;
     for (const text of findUnusedRules(this.#settings.ignore, first?.snapshots.flat() ?? []))
       this.#report(`note: --ignore ${text} matches nothing in the undisturbed runs`);
-    if (first === undefined || this.#settings.replicas === 0) return undefined;
+    if (first === undefined || this.#settings.replicas === 0) return;
     this.steps = summarize(first, this.#settings);
     for (const step of this.steps) this.#report(`  ${describeStep(step)}`);
     this.#report(`  the program watches ${listed([...first.trace.watched.keys()])}`);
     checkExercised(first, this.#settings);
-    return undefined;
   }
 
   /** Runs the test, twice if the first run is starved. Errors: CannotTest, and the reason of either signal. */
@@ -108,7 +114,10 @@ export class Judge {
       const result = await this.#runOnce({ ...options, disturbances }, signal);
       if (disturbances.length > 0 && result.findings.some(lacksPort)) this.#limitJobs(1, 'a port was in use');
       const starvation = result.starvation ?? (disturbances.length === 0 ? describeLostLease(result) : undefined);
-      if (starvation === undefined) return result;
+      if (starvation === undefined) {
+        for (const warning of result.warnings) this.#noteWarning(warning);
+        return result;
+      }
       options.onRelief?.(undefined);
       if (chance === RUNNER_LIMITS.chances)
         throw new CannotTest(
@@ -117,6 +126,16 @@ export class Judge {
         );
       this.#report(`repeating a run, because ${starvation}`);
     }
+  }
+
+  /** Keeps the occurrence with the fewest faults. A comparison with a single run proves nothing. */
+  #noteWarning(warning: Warning): void {
+    if (this.#undisturbed.length < 2 && isDifference(warning.finding)) return;
+    const known = this.#warnings.get(nameOf(warning.finding));
+    const isNews = known
+      ? warning.faults.length < known.faults.length
+      : this.#warnings.size < RUNNER_LIMITS.maxWarnings;
+    if (isNews) this.#warnings.set(nameOf(warning.finding), warning);
   }
 
   async #runOnce(plan: Omit<TrialPlan, 'reference'>, signal: AbortSignal | undefined): Promise<TrialResult> {

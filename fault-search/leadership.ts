@@ -1,9 +1,8 @@
 import type { RecordedRequest } from '../fault-injection/types.d.ts';
-import { overlappingTerms, type Term } from './elections.ts';
-import type { Finding } from './finding.ts';
+import { type Finding, warningIf } from './finding.ts';
 import { RUNNER_LIMITS } from './limits.ts';
 import type { Change } from './observer.ts';
-import { describeRequest, isForLease, isSuccess } from './requests.ts';
+import { describeRequest, isForLease, isSuccess, objectOf, targetOf } from './requests.ts';
 import { type Entry, ETCD_KEY } from './state/entry.ts';
 
 /** The moment at which a replica got a lock, or at which it became free. */
@@ -13,8 +12,17 @@ interface Failover {
 }
 
 /** A write that only a leader should send. */
-interface Act extends Term {
-  readonly text: string;
+interface Act {
+  readonly request: RecordedRequest;
+  readonly at: number;
+  /** Whether a fault may have delayed it, which no client can detect. */
+  readonly mayBeLate?: boolean;
+}
+
+interface Circumstances extends Pick<Act, 'mayBeLate'> {
+  /** False for requests that any replica may send. */
+  readonly needsLead: boolean;
+  readonly isStarting?: boolean;
 }
 
 /**
@@ -29,22 +37,23 @@ export class Leadership {
   /** The Leases that a replica used while the program started. */
   readonly #elections = new Set<string>();
   readonly #acts: Act[] = [];
+  readonly #startupWrites = new Set<string>();
+  /** The IDs of the writes that changed something. */
+  readonly effective = new Set<number>();
   readonly #etcdWrites = new Map<number, RecordedRequest[]>();
   readonly #keyChanges: Change[] = [];
   readonly #etcdLeaseUsers = new Set<string>();
 
-  /** Records a replica's request. `needsLead` is false for writes that any replica may send. */
-  noteRequest(
-    request: RecordedRequest,
-    { needsLead, isStarting = false }: { readonly needsLead: boolean; readonly isStarting?: boolean },
-  ): void {
+  /** Records a replica's request. */
+  noteRequest(request: RecordedRequest, { needsLead, isStarting = false, mayBeLate = false }: Circumstances): void {
     const { user, api, atMs, revision } = request;
     if (api === 'etcd') {
       if (isForLease(request)) this.#etcdLeaseUsers.add(user);
       else if (request.isWrite && revision !== undefined)
         this.#etcdWrites.set(revision, [...(this.#etcdWrites.get(revision) ?? []), request]);
     } else if (isForLease(request)) this.#noteLease(request, isStarting);
-    else if (needsLead) this.#acts.push(actOf(request, atMs));
+    else if (needsLead && !isStarting) this.#acts.push({ request, at: atMs, mayBeLate });
+    else if (needsLead && this.electionsOf(user).length === 0) this.#startupWrites.add(writtenBy(request));
   }
 
   noteChange(change: Change): void {
@@ -75,9 +84,20 @@ export class Leadership {
     return this.#etcdWrites.get(createRevision)?.[0]?.user;
   }
 
-  /** Reports a write that a replica sent while another one held the Lease. */
-  checkLeases(): Finding | undefined {
-    return firstViolation(this.#contested(), this.#acts, RUNNER_LIMITS.failoverGraceMs);
+  /** The objects that a replica wrote without leading. */
+  get unelectedWrites(): readonly string[] {
+    const acts = this.#acts.filter((act) => otherLeader(this.#contested(), act, 0) !== undefined);
+    return [...new Set([...this.#startupWrites, ...acts.map(({ request }) => writtenBy(request))])];
+  }
+
+  /** Reports the worst write that a replica sent while another one held the Lease, other than to a `usual` object. */
+  checkLeases(usual: readonly string[] = [...this.#startupWrites]): Finding | undefined {
+    const acts = this.#acts.filter(({ request }) => !usual.includes(writtenBy(request)));
+    const harmful = acts.filter(({ request, mayBeLate }) => !mayBeLate && this.effective.has(request.id));
+    const [failure, any] = [harmful, acts].map((some) =>
+      firstViolation(this.#contested(), some, RUNNER_LIMITS.failoverGraceMs),
+    );
+    return failure ?? (any && warningIf(true, any));
   }
 
   /** Reports a key that a replica changed while another one held the lock. */
@@ -86,7 +106,7 @@ export class Leadership {
       // A transaction that fails returns the revision of an earlier write, which makes that write's author uncertain.
       const [request, ...others] = after?.lease === 0n ? (this.#etcdWrites.get(after.modRevision) ?? []) : [];
       if (after === undefined || request === undefined || others.some(({ user }) => user !== request.user)) return [];
-      return [actOf({ ...request, name: after.name }, after.modRevision)];
+      return [{ request: { ...request, name: after.name }, at: after.modRevision }];
     });
     return firstViolation(this.#keyLocks(), acts, 0);
   }
@@ -125,26 +145,22 @@ export class Leadership {
   }
 }
 
-function actOf(request: RecordedRequest, at: number): Act {
-  return { holder: request.user, transitions: 0, from: at, until: at, text: describeRequest(request) };
+const writtenBy = (request: RecordedRequest): string => `${targetOf(request)} ${objectOf(request)}`;
+
+type Locks = readonly (readonly Failover[])[];
+
+/** Returns who led instead of an act's sender. With several locks, one that is not another replica's is enough to act. */
+function otherLeader(locks: Locks, { request, at }: Act, grace: number): string | undefined {
+  const holders = locks.map((failovers) => {
+    const last = failovers.findLast((failover) => failover.at <= at);
+    return last !== undefined && last.at + grace <= at && last.holder !== request.user ? last.holder : undefined;
+  });
+  return holders.includes(undefined) ? undefined : holders[0];
 }
 
-/** With several locks, a replica may act as long as one of them is not another replica's. */
-function firstViolation(
-  locks: readonly (readonly Failover[])[],
-  acts: readonly Act[],
-  grace: number,
-): Finding | undefined {
-  const leadersByLock = locks.map((failovers) => {
-    const terms = failovers.flatMap(({ holder, at }, i): Term[] =>
-      holder === undefined
-        ? []
-        : [{ holder, transitions: i, from: at + grace, until: failovers[i + 1]?.at ?? Infinity }],
-    );
-    return new Map(overlappingTerms([...terms, ...acts]));
-  });
-  const act = acts.find((one) => locks.length > 0 && leadersByLock.every((leaders) => leaders.has(one)));
+function firstViolation(locks: Locks, acts: readonly Act[], grace: number): Finding | undefined {
+  const act = acts.find((one) => otherLeader(locks, one, grace) !== undefined);
   if (act === undefined) return undefined;
-  const text = `${act.holder} sent "${act.text}" while ${leadersByLock[0]?.get(act)?.holder} was the leader`;
+  const text = `${act.request.user} sent "${describeRequest(act.request)}" while ${otherLeader(locks, act, grace)} was the leader`;
   return { kind: 'two-leaders', subject: 'the program', text };
 }

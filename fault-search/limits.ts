@@ -47,6 +47,8 @@ export const RUNNER_LIMITS = {
   /** The search pauses while this many runs await a repair or confirmation, or any do and memory is this short. */
   maxSuspects: 24,
   minFreeBytes: 512 * 2 ** 20,
+  /** Distinct warnings that a search keeps. */
+  maxWarnings: 1000,
   /** Random values per step whose copies are compared. */
   maxRandomValues: 1000,
   /** Default number of runs at a time. All their clusters share one thread. */

@@ -2,10 +2,10 @@ import { isPluralOf } from './activity.ts';
 import type { Finding } from './finding.ts';
 import { isSuccess } from './requests.ts';
 import type { Stage } from './stage.ts';
-import { ETCD_KEY, titleOf } from './state/entry.ts';
+import { titleOf } from './state/entry.ts';
 import { comparedPart } from './state/ignore.ts';
-import { isReplaceable } from './state/lifetimes.ts';
 import { generatedPrefix } from './state/normalize.ts';
+import { isReplaceable } from './state/severity.ts';
 
 /**
  * Reports each object of the current, settled state that the program deletes. Creating it again would hide the loss
@@ -21,7 +21,7 @@ export function onLostObject(
       .snapshot()
       .filter(
         (entry) =>
-          (entry.kind === ETCD_KEY || !isReplaceable(entry)) &&
+          !isReplaceable(entry) &&
           entry.createRevision > activity.startRevision &&
           comparedPart(entry, settings.ignore) !== undefined,
       ),

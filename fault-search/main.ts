@@ -8,7 +8,7 @@ import { invalidValue, UsageError } from '../config/usage-error.ts';
 import { type Flags, parseFlags } from '../config/values.ts';
 import { FAULT_GROUPS } from './explore.ts';
 import { CannotTest, FINDING_KINDS } from './finding.ts';
-import { CHAOS_SEARCH_FLAGS, CHAOS_SESSION_FLAGS } from './flags.ts';
+import { CHAOS_SEARCH_FLAGS, CHAOS_SESSION_FLAGS, CHAOS_TEST_FLAGS } from './flags.ts';
 import { Judge } from './judge.ts';
 import { RUNNER_LIMITS } from './limits.ts';
 import { readReplay } from './replay-file.ts';
@@ -17,6 +17,7 @@ import { Search, type SearchOptions } from './search.ts';
 import { positiveMs, type Settings, settingsOf, type TestDefinition } from './settings.ts';
 import { withShortDelays } from './simulation.ts';
 import { glob } from './state/ignore.ts';
+import { Timeline } from './timeline.ts';
 import { counted, seconds, type Verdict } from './verdict.ts';
 
 /** Runs `keelson chaos run`. `flags` has the search's and the session's flags. Errors: UsageError. */
@@ -29,7 +30,8 @@ export function chaosRun(test: TestDefinition, flags: Given): Promise<SearchRepo
 export function chaosReplay(path: string, program: readonly string[], flags: Given): Promise<SearchReport> {
   const { test, faults } = readReplay(path, program);
   if (test.directory !== process.cwd()) progress(`running in ${test.directory}`);
-  return session({ command: 'replay', test }, flags, (search) => search.replay(faults));
+  const overridden = { ...test, flags: new Map([...test.flags, ...givenOf(CHAOS_TEST_FLAGS, flags)]) };
+  return session({ command: 'replay', test: overridden }, flags, (search) => search.replay(faults));
 }
 
 function searchOptions(flags: Flags<typeof CHAOS_SEARCH_FLAGS>): SearchOptions {
@@ -55,13 +57,13 @@ function parseShard(text: string): SearchOptions['shard'] {
   return { index, count };
 }
 
-function parseAccepted(text: string): RegExp {
+function parseAccepted(text: string): string {
   if (!/^[a-z*-]+: \S/.test(text))
     throw invalidValue('accept', text, "must be KIND: SUBJECT, such as 'leaked: Secret default/db-*'");
   const pattern = glob(text.replace(/:.*/s, ''));
   if (!FINDING_KINDS.some((kind) => pattern.test(kind)))
     progress(`note: --accept '${text}' has no effect; the kinds of findings are ${FINDING_KINDS.join(', ')}`);
-  return glob(text, 's');
+  return text;
 }
 
 /** Parallel runs would share the state that commands keep outside the cluster, and a Deployment's fixed ports. */
@@ -93,7 +95,7 @@ async function session(
   const options = { jobs: flags.get('jobs') ?? defaultJobs(settings), report: progress, signal: cancel.signal };
   try {
     const found = await withShortDelays(settings, (quick) =>
-      conduct(new Judge(quick, options), work, { signal: cancel.signal, deadlineMs }),
+      conduct(new Judge(quick, options), work, { signal: cancel.signal, deadlineMs, isStrict: settings.isStrict }),
     );
     // The report names its files as the user named the folder.
     return await writeReports(
@@ -109,7 +111,11 @@ async function session(
 async function conduct(
   judge: Judge,
   work: (search: Search) => Promise<void>,
-  { signal, deadlineMs }: { readonly signal: AbortSignal; readonly deadlineMs: number },
+  {
+    signal,
+    deadlineMs,
+    isStrict,
+  }: { readonly signal: AbortSignal; readonly deadlineMs: number; readonly isStrict: boolean },
 ): Promise<Omit<Verdict, 'command' | 'test'>> {
   const startMs = performance.now();
   const search = new Search(judge, progress, deadlineMs);
@@ -120,13 +126,16 @@ async function conduct(
     () => undefined,
     (thrown: unknown): unknown => (signal.aborted ? signal.reason : thrown),
   );
+  const { undecided, unconfirmed, failures, warnings, ...results } = search.results;
+  // With --strict, only undisturbed runs still have warnings.
+  const findings = isStrict ? warnings.map(({ finding }) => finding) : [];
+  const undisturbed = { run: 0, step: 0, faults: [], findings, isReproduced: false, timeline: new Timeline() };
   const found = {
     output: error instanceof CannotTest ? error.output : [],
-    runs: search.runs,
-    failures: search.failures,
-    repaired: search.repaired.toSorted((a, b) => b.afterMs - a.afterMs),
-    unconfirmed: [...search.unconfirmed, ...search.undecided],
-    accepted: [...search.accepted],
+    ...results,
+    failures: findings.length > 0 ? [...failures, undisturbed] : failures,
+    warnings: isStrict ? [] : warnings,
+    unconfirmed: [...unconfirmed, ...undecided],
     baseline: judge.steps,
     coverage: search.plan?.coverage() ?? [],
     notCompared: judge.notCompared,
@@ -144,10 +153,17 @@ function createDirectory(path: string): void {
 }
 
 function conclusion(
-  { runs, failures, unconfirmed, accepted, undecided: [suspect], plan, isOutOfTime }: Search,
+  {
+    results: {
+      undecided: [suspect],
+    },
+    plan,
+    isOutOfTime,
+  }: Search,
   error: unknown,
-  { durationMs, coverage, repaired }: Pick<Verdict, 'durationMs' | 'coverage' | 'repaired'>,
+  found: Omit<Verdict, 'command' | 'test' | 'outcome' | 'summary'>,
 ): Pick<Verdict, 'outcome' | 'summary'> {
+  const { runs, failures, warnings, unconfirmed, accepted, durationMs, coverage, repaired } = found;
   const unclear = runs.filter(({ result }) => result === 'inconclusive');
   const done = `${counted(runs.length, 'run')} with ${counted(runs.flatMap(({ faults }) => faults).length, 'fault')} in ${seconds(durationMs)}`;
   if (failures.length > 0)
@@ -174,7 +190,8 @@ function conclusion(
     ...(all > 0 ? [`${tried} of ${counted(all, 'systematic fault')} tried`] : []),
     ...(repaired[0] ? [`${repaired.length} repaired after up to ${seconds(repaired[0].afterMs)}`] : []),
     ...(unconfirmed.length > 0 ? [`${unconfirmed.length} unconfirmed`] : []),
-    ...(accepted.size > 0 ? [counted(accepted.size, 'accepted finding')] : []),
+    ...(warnings.length > 0 ? [counted(warnings.length, 'warning')] : []),
+    ...(accepted.length > 0 ? [counted(accepted.length, 'accepted finding')] : []),
     ...(unclear.length > 0 ? [`${unclear.length} inconclusive`] : []),
     ...(error === TIMED_OUT || (isOutOfTime && planned > runs.length)
       ? [`--timeout left ${counted(planned - runs.length, 'run')} untried`]

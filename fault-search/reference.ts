@@ -22,6 +22,8 @@ interface Behavior {
   readonly firstWatches: readonly string[];
   /** Whether etcd keys with leases act as a lock: no replica wrote while another held them. */
   readonly electsByKey: boolean;
+  /** The objects that a replica writes whether or not it leads. */
+  readonly unelectedWrites: readonly string[];
 }
 
 /** What one run did. */
@@ -53,24 +55,29 @@ export function referenceOf(runs: readonly [Recording, ...Recording[]], ignore: 
       new Set(startup?.map(({ key }) => key)),
     ),
     secrets: first.snapshots.flat().filter(({ kind }) => kind === 'Secret'),
-    trace: { ...first.trace, writes: commonWrites(first, complete) },
+    trace: {
+      ...first.trace,
+      writes: common(complete.map(({ trace }) => trace.writes)),
+      reads: common(complete.map(({ trace }) => trace.reads)),
+    },
     pace: first.pace.map((_, i) => ({
       commandMs: longest(i, 'commandMs'),
       workMs: longest(i, 'workMs'),
       gapMs: longest(i, 'gapMs'),
     })),
+    unelectedWrites: runs.flatMap(({ unelectedWrites }) => unelectedWrites),
     firstWatches: first.firstWatches,
     electsByKey: complete.every(({ electsByKey }) => electsByKey),
   };
 }
 
-/** Returns the writes that all runs made. A write keeps its name only if that is the same in all. */
-function commonWrites(first: Recording, runs: readonly Recording[]): readonly Trigger[] {
-  const known = runs.map(({ trace }) => new Map(trace.writes.map((write) => [identityOf(write), write])));
-  return first.trace.writes.flatMap((write) => {
-    const { name, ...unnamed } = write;
-    const same = known.map((ofRun) => ofRun.get(identityOf(write)));
+/** Returns the requests that all runs made. One keeps its name only if that is the same in all. */
+function common(runs: readonly (readonly Trigger[])[]): readonly Trigger[] {
+  const known = runs.map((run) => new Map(run.map((request) => [identityOf(request), request])));
+  return (runs[0] ?? []).flatMap((request) => {
+    const { name, ...unnamed } = request;
+    const same = known.map((ofRun) => ofRun.get(identityOf(request)));
     if (same.includes(undefined)) return [];
-    return same.every((other) => other?.name === name) ? write : unnamed;
+    return same.every((other) => other?.name === name) ? request : unnamed;
   });
 }

@@ -21,12 +21,15 @@ export function matchOf(target: Trigger['resource']): Pick<Match, 'resource' | '
   return target === ETCD_RESOURCE ? {} : { resource, subresource };
 }
 
-/** Reports whether a real server can answer a write of the program with this status. */
+export const isRead = ({ verb }: Pick<Trigger, 'verb'>): boolean => verb === 'get' || verb === 'list';
+
+/** Reports whether a real server can answer a request of the program with this status. */
 export const canReject = ({ verb, resource, isConditional }: Trigger, status: ErrorCode): boolean =>
   canFailWith(status, {
     api: resource === ETCD_RESOURCE ? 'etcd' : 'kubernetes',
     verb,
-    isWrite: true,
+    isWrite: !isRead({ verb }),
+    handling: { by: 'store', isExempt: false, isLongRunning: false },
     ...(isConditional && { isConditional }),
   });
 

@@ -36,6 +36,8 @@ export interface Settings {
   readonly workload: readonly string[];
   readonly check: readonly string[];
   readonly ignore: readonly IgnoreRule[];
+  /** Whether warnings fail the test. */
+  readonly isStrict: boolean;
   readonly nodes: number;
   /** Present if the clusters are forks. Reads the source on the first call. Errors: UsageError, ExitError. */
   readonly fork?: (() => Promise<ForkImage>) | undefined;
@@ -82,6 +84,7 @@ export function settingsOf({ directory, program, flags }: TestDefinition): Setti
     workload: each('workload'),
     check: each('check'),
     ignore: each('ignore').map((text) => ({ ...ignoreRule(text), text })),
+    isStrict: reader.get('strict'),
     nodes: reader.get('nodes'),
     fork: source.length === 0 ? undefined : forkReader(parseForkFlags(source, directory), note),
     apiServerFlags: {

@@ -14,6 +14,8 @@ export interface SettleOptions {
   /** Whether to wait for the whole recovery time even in the expected state. */
   readonly isPatient: boolean;
   readonly isUndisturbed: boolean;
+  /** Reports whether a finding is not worth a wait. */
+  readonly isFinal: (finding: Finding) => boolean;
 }
 
 /**
@@ -45,7 +47,7 @@ export async function settle(run: Run, options: SettleOptions): Promise<readonly
     if (!isDue() || stage.exited !== undefined) continue;
     if (reference === undefined || disturber.spansSteps) return [];
     const findings = reference.baseline.compare(activity.step, observer.snapshot(), since);
-    if (findings.length === 0 || isOver()) return findings;
+    if (findings.every(options.isFinal) || isOver()) return findings;
     wrongAt = activity.changes;
   }
   return [stage.exited];

@@ -2,7 +2,7 @@ import type { RecordedRequest } from '../fault-injection/types.d.ts';
 import { type FailedCommand, runChecks, runCommand } from './commands.ts';
 import type { Disturbance, Trigger } from './disturbance.ts';
 import { Disturber, type Run } from './disturber.ts';
-import { CannotTest, type Finding, isDifference, overlap } from './finding.ts';
+import { CannotTest, type Finding, isDifference, isPermanent, nameOf, overlap } from './finding.ts';
 import { LongWait, type Repair, repairOf } from './patience.ts';
 import type { Exit } from './process-group.ts';
 import type { Pace, Recording, Reference } from './reference.ts';
@@ -14,6 +14,7 @@ import { Stage } from './stage.ts';
 import type { Checkpoint } from './state/baseline.ts';
 import type { Snapshot } from './state/entry.ts';
 import type { Timeline } from './timeline.ts';
+import type { Warning } from './verdict.ts';
 
 export interface TrialPlan {
   readonly disturbances: readonly Disturbance[];
@@ -38,6 +39,7 @@ export interface TrialResult extends Recording {
   readonly variations: readonly Finding[];
   /** The problems of the first step that had any. */
   readonly findings: readonly Finding[];
+  readonly warnings: readonly Warning[];
   readonly repairs: readonly Repair[];
   /** Describes how the machine held the run up, if it has findings or is a control run. */
   readonly starvation: string | undefined;
@@ -74,6 +76,8 @@ class Trial {
   readonly #snapshots: Snapshot[] = [];
   readonly #pace: Pace[] = [];
   readonly #variations: Finding[] = [];
+  /** By name. */
+  readonly #warnings = new Map<string, Warning>();
   readonly #wait: LongWait;
   readonly #repairs: Repair[] = [];
   /** The first exit of this step after which the program was restarted. */
@@ -152,6 +156,7 @@ class Trial {
       settings.replicas > 1 && leadership.leader() !== undefined && leadership.checkKeys() === undefined;
     return {
       findings: findings.map(redactor.finding),
+      warnings: [...this.#warnings.values()].map((one) => ({ ...one, finding: redactor.finding(one.finding) })),
       repairs: this.#repairs.map((repair) => ({ ...repair, findings: repair.findings.map(redactor.finding) })),
       starvation: findings.length > 0 || isControl ? timeline.clock.starvation : undefined,
       lostMs: timeline.clock.lostMs,
@@ -161,6 +166,7 @@ class Trial {
       snapshots: this.#snapshots,
       trace: {
         writes: activity.writes,
+        reads: activity.reads,
         watched: activity.watched(),
         hasElection: leadership.electsByLease || electsByKey,
       },
@@ -170,6 +176,7 @@ class Trial {
       firstWatches: this.#firstWatches,
       pace: this.#pace,
       electsByKey,
+      unelectedWrites: leadership.unelectedWrites,
       timeline: timeline.masked(redactor.text),
     };
   }
@@ -194,17 +201,15 @@ class Trial {
     if (replica !== undefined || request.user === WORKLOAD_USER) activity.noteRequest(request);
     if (replica === undefined) return;
     replica.isConnected = true;
-    // No client of the Kubernetes API can detect that it was frozen before it writes, so only the effects are judged.
-    // The same holds for a write that a failing instance delays.
-    const hadOutage = this.#disturber.fired.some(({ kind }) => kind === 'control-plane');
-    const isExempt = activity.step === 0 || hadOutage || this.#disturber.frozen.has(replica.name);
     const isIgnored = settings.ignore.some(
       ({ kind, field }) =>
         field === undefined && [request.resource, request.resource.slice(0, -1)].some((one) => kind.test(one)),
     );
     leadership.noteRequest(request, {
-      needsLead: isWork(request) && !isExempt && !isIgnored && !activity.isForLock(request),
+      needsLead: isWork(request) && !isIgnored && !activity.isForLock(request),
       isStarting: activity.step === 0,
+      mayBeLate:
+        this.#disturber.frozen.has(replica.name) || this.#disturber.fired.some(({ kind }) => kind === 'control-plane'),
     });
     if (request.isWrite && isForLease(request))
       for (const one of replicas) one.setLeading(one.name === leadership.leader());
@@ -262,18 +267,35 @@ class Trial {
   /** Adds the harm that the state does not show. */
   #withPermanent(findings: readonly Finding[]): readonly Finding[] {
     const { leadership } = this.#stage;
-    const twoLeaders = leadership.checkLeases() ?? (this.#reference?.electsByKey ? leadership.checkKeys() : undefined);
-    const seen = this.#disturber.findings;
-    return [twoLeaders ?? [], seen, findings.filter((one) => !overlap(seen, [one]))].flat();
+    const { unelectedWrites, electsByKey } = this.#reference ?? {};
+    const twoLeaders = leadership.checkLeases(unelectedWrites) ?? (electsByKey ? leadership.checkKeys() : undefined);
+    const ofLeaders = twoLeaders === undefined ? [] : [twoLeaders];
+    if (this.#isUndisturbed) this.#warn(ofLeaders);
+    const seen = [...(this.#isUndisturbed ? [] : this.#withoutWarnings(ofLeaders)), ...this.#disturber.findings];
+    return [...seen, ...findings.filter((one) => !overlap(seen, [one]))];
+  }
+
+  /** Returns the findings that can fail the test. If there are none, the others are recorded as warnings. */
+  #withoutWarnings(findings: readonly Finding[]): readonly Finding[] {
+    const rest = findings.filter(({ isWarning }) => !isWarning || this.#stage.settings.isStrict);
+    if (rest.length === 0) this.#warn(findings);
+    return rest;
+  }
+
+  #warn(findings: readonly Finding[]): void {
+    for (const finding of findings.filter((one) => !this.#warnings.has(nameOf(one))))
+      this.#warnings.set(nameOf(finding), { finding, faults: [...this.#disturber.fired] });
   }
 
   #settle({ isPatient }: Pick<SettleOptions, 'isPatient'>): Promise<readonly Finding[]> {
     const [reference, isUndisturbed] = [this.#reference, this.#isUndisturbed];
-    return settle(this.#run, { reference, since: this.#checkpoint, isUndisturbed, isPatient });
+    const isFinal = (one: Finding): boolean =>
+      one.isWarning === true && (isPermanent(one) || this.#warnings.has(nameOf(one)));
+    return settle(this.#run, { reference, since: this.#checkpoint, isUndisturbed, isPatient, isFinal });
   }
 
   async #settleUndisturbed(isPatient = this.#stage.activity.step === this.#plan.last?.step): Promise<Finding[]> {
-    const findings = await this.#settle({ isPatient });
+    const findings = this.#withoutWarnings(await this.#settle({ isPatient }));
     this.#variations.push(...findings.filter(isDifference));
     return findings.filter((finding) => !isDifference(finding));
   }
@@ -332,7 +354,7 @@ class Trial {
       if (failed.wasIdle) return [failed.finding];
       this.#inconclusive = `${failed.finding.text} during a fault`;
     } else this.#inconclusive = this.#disturber.problem ?? (differs ? this.#otherWrites() : undefined);
-    return this.#inconclusive === undefined ? findings : [];
+    return this.#inconclusive === undefined ? this.#withoutWarnings(findings) : [];
   }
 
   /** Describes how the workload's writes differ in kind from the baseline's, for example by a missing create. */

@@ -25,9 +25,18 @@ export interface Failure {
   readonly findings: readonly Finding[];
   /** The step after which the findings were made. */
   readonly step: number;
+  /** What the run repaired in earlier steps. */
+  readonly repairs?: readonly Repair[];
   /** Whether a second run showed it too. */
   readonly isReproduced: boolean;
   readonly timeline: Timeline;
+}
+
+/** A finding that fails the test only with `--strict`. */
+export interface Warning {
+  readonly finding: Finding;
+  /** The faults that had occurred by then. */
+  readonly faults: readonly Disturbance[];
 }
 
 /** Findings that the program repaired late. They do not fail the test. */
@@ -67,6 +76,7 @@ export interface Verdict {
   readonly output: readonly string[];
   readonly runs: readonly RunRecord[];
   readonly failures: readonly Failure[];
+  readonly warnings: readonly Warning[];
   /** The slowest first. */
   readonly repaired: readonly RepairedRun[];
   /** Findings that did not recur, or whose wait was cut short. They do not fail the test. */

@@ -63,6 +63,7 @@ export class WriteCounter {
     const isChange = isCreate || kind.by === 'workload' || (await this.#hasChanged(request, revision));
     this.end(request);
     if (!isChange) return reachesOf(write, 0);
+    this.#stage.leadership.effective.add(request.id);
     const names = { object: objectOf(request), ...(!isCreate && request.name !== '' && { name: request.name }) };
     const condition = request.isConditional && { isConditional: request.isConditional };
     this.#stage.activity.writes.push({ ...kind, nth: ++tally.changes, counts: 'changes', ...condition, ...names });
@@ -71,6 +72,8 @@ export class WriteCounter {
 
   async #hasChanged(request: RecordedRequest, revision: number): Promise<boolean> {
     const { activity, observer } = this.#stage;
+    // A write that changes nothing returns the object's old version. A deletion may do that too.
+    if (request.verb !== 'delete' && (request.revision ?? Infinity) <= revision) return false;
     if (activity.hasChanged(request, revision)) return true;
     const known = observer.catchUp().then(
       () => activity.hasChanged(request, revision),

@@ -1,6 +1,6 @@
 import { assert } from '../../base/assert.ts';
-import type { AcknowledgedUpdate, LeaseVersion, Term } from '../../fault-search/elections.ts';
 import type { KubeClient, Outcome, Place } from './client.ts';
+import type { AcknowledgedUpdate, LeaseVersion, Term } from './elections.ts';
 import type { Fields, KubeObject } from './object.ts';
 
 /** The names are client-go's; the values are a fifth of what kube-controller-manager uses. */

@@ -1,6 +1,6 @@
-import { checkElection, type FencedWrite } from '../../fault-search/elections.ts';
 import type { Violations } from '../checkers/operation.ts';
 import { CONFIG_MAPS, ensureNamespace, KubeClient, LEASES, type Outcome, type Place } from './client.ts';
+import { checkElection, type FencedWrite } from './elections.ts';
 import { Elector } from './elector.ts';
 import { KUBE_LIMITS } from './limits.ts';
 import type { KubeObject } from './object.ts';

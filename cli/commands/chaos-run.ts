@@ -93,7 +93,7 @@ export function chaosReplayCommand(exit: Exit): Command {
     .description(
       'Runs the commands and faults of a replay file that keelson chaos run wrote, with another program if one is given. The exit code is 1 if the faults cause a failure, 0 if they cause none in three runs, and 2 if the test could not run.',
     );
-  const flags = addSettings(command, CHAOS_SESSION_FLAGS);
+  const flags = addSettings(command, { strict: CHAOS_TEST_FLAGS.strict, ...CHAOS_SESSION_FLAGS });
   const finish = addReport(command, exit);
   return command.action(async (file: string, program: readonly string[]) => {
     const { chaosReplay } = await import('../../fault-search/main.ts');

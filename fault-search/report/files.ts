@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { describeDisturbance } from '../disturbance.ts';
+import { type Disturbance, describeDisturbance } from '../disturbance.ts';
 import { replayText } from '../replay-file.ts';
 import type { Failure, Verdict } from '../verdict.ts';
 import { describeCause } from './causes.ts';
@@ -38,10 +38,11 @@ export async function writeReports(verdict: Verdict, directory: string): Promise
     durationMs: Math.round(verdict.durationMs),
     failures: failures.map((failure, i) => failureData(failure, replays[i])),
     unconfirmed: unconfirmed.map((failure, i) => failureData(failure, replays[failures.length + i])),
+    warnings: verdict.warnings.map(({ finding, faults }) => ({ ...finding, faults: faults.map(faultData) })),
     repaired: verdict.repaired.map((repair) => ({
       ...repair,
       afterMs: Math.round(repair.afterMs),
-      faults: repair.faults.map((fault) => ({ ...fault, text: describeDisturbance(fault) })),
+      faults: repair.faults.map(faultData),
     })),
     accepted,
     baseline,
@@ -60,12 +61,14 @@ export async function writeReports(verdict: Verdict, directory: string): Promise
   return { outcome, text: reportText(verdict, { replays, html }), data };
 }
 
+const faultData = (fault: Disturbance) => ({ ...fault, text: describeDisturbance(fault) });
+
 const failureData = (failure: Failure, replayFile: string | undefined) => ({
   run: failure.run,
   step: failure.step,
   reproduced: failure.isReproduced,
   cause: describeCause(failure),
-  faults: failure.faults.map((fault) => ({ ...fault, text: describeDisturbance(fault) })),
+  faults: failure.faults.map(faultData),
   findings: failure.findings,
   replayFile,
 });

@@ -1,5 +1,6 @@
 import type { Disturbance } from '../disturbance.ts';
-import type { Finding } from '../finding.ts';
+import { FINDING_KINDS, type Finding } from '../finding.ts';
+import { isRead } from '../requests.ts';
 import type { Failure } from '../verdict.ts';
 
 type Hint = readonly [findings: readonly Finding['kind'][], fits: (fault: Disturbance) => boolean, text: string];
@@ -14,6 +15,11 @@ const UNFINISHED = ['missing', 'leaked', 'different'] as const;
 
 /** The first hint that fits both the finding and the fault is given. */
 const HINTS: readonly Hint[] = [
+  [
+    FINDING_KINDS,
+    ({ at }) => isRead(at),
+    'Any read can fail. Only 404 means that an object does not exist; retry after other errors.',
+  ],
   [
     ['two-leaders'],
     after('lose-lease'),

@@ -13,11 +13,12 @@ import {
   type RunRecord,
   seconds,
   type Verdict,
+  type Warning,
 } from '../verdict.ts';
 import { type Cause, groupByCause } from './causes.ts';
 import { hintFor } from './hints.ts';
 import { STYLE } from './style.ts';
-import { commandLine, excerpt, explainUntried, HEADINGS, NOT_REPRODUCED, summaryOf } from './text.ts';
+import { commandLine, excerpt, explainUntried, HEADINGS, NOT_REPRODUCED, occasionOf, summaryOf } from './text.ts';
 import { timelineHtml } from './timeline.ts';
 
 /** Findings of one failure that are shown unfolded, and lines of output per finding. */
@@ -60,13 +61,14 @@ function causeChapters({ failures }: Verdict, replays: readonly string[]): reado
 
 /** Returns the sections that have any content. */
 function otherChapters(verdict: Verdict, replays: readonly string[]): readonly Chapter[] {
-  const { failures, unconfirmed, repaired, accepted, baseline, coverage, runs, notCompared } = verdict;
+  const { failures, warnings, unconfirmed, repaired, accepted, baseline, coverage, runs, notCompared } = verdict;
   const members = unconfirmed.map((failure, i) => ({ failure, index: failures.length + i }));
   const doubts = members.map(({ failure, index }) =>
     failureHtml(failure, { index, replay: replays[index], isOpen: false }),
   );
   const table = (head: string, rows: readonly string[]): string => `<table><tr>${head}${rows.join('\n')}</table>`;
   const chapters: readonly (readonly [content: readonly unknown[], chapter: Chapter])[] = [
+    [warnings, { title: 'Warnings', html: warnings.map(warningHtml).join('\n') }],
     [repaired, { title: 'Repaired late', html: repaired.map(repairHtml).join('\n') }],
     [unconfirmed, { title: 'Unconfirmed', html: doubts.join('\n'), members }],
     [
@@ -107,7 +109,6 @@ function failureHtml(
 ): string {
   const { faults, findings, run, step, isReproduced, timeline } = failure;
   const hint = hintFor(failure);
-  const isUnconfirmed = !isReproduced && run > 0;
   const facts = [
     [
       faults.length > 1 ? 'Faults' : 'Fault',
@@ -115,7 +116,9 @@ function failureHtml(
     ],
     [
       'Seen',
-      `${step === 0 ? 'after the start of the program' : `after step ${step}`} of ${run === 0 ? 'an undisturbed run' : `run ${run}`}. ${isReproduced ? 'It recurred in a second run, and not in a control run.' : ''}${isUnconfirmed ? NOT_REPRODUCED : ''}`,
+      run === 0
+        ? 'in undisturbed runs'
+        : `${step === 0 ? 'after the start of the program' : `after step ${step}`} of run ${run}. ${isReproduced ? 'It recurred in a second run, and not in a control run.' : NOT_REPRODUCED}`,
     ],
     ['Hint', hint && escaped(hint)],
     ['Replay', replay && `<code>${escaped(commandLine(['keelson', 'chaos', 'replay', replay]))}</code>`],
@@ -123,8 +126,11 @@ function failureHtml(
   return `<article id="f${index}"><h3>${escaped(findings[0]?.text ?? '')}</h3>
 <dl>${facts.flatMap(([name, html]) => (html === undefined ? [] : `<dt>${name}<dd>${html}`)).join('')}</dl>
 <h4>${counted(findings.length, 'finding')}</h4>${findings.map((finding, i) => findingHtml(finding, i < OPEN_FINDINGS)).join('\n')}
-<details${isOpen ? ' open' : ''}><summary>Timeline and events</summary>${timelineHtml(timeline, `f${index}`)}</details></article>`;
+${run === 0 ? '' : `<details${isOpen ? ' open' : ''}><summary>Timeline and events</summary>${timelineHtml(timeline, `f${index}`)}</details>`}</article>`;
 }
+
+const warningHtml = (warning: Warning): string =>
+  `<div class="warning">${findingHtml(warning.finding, false)}<p class="muted">${escaped(occasionOf(warning))}</p></div>`;
 
 function repairHtml({ run, afterMs, faults, findings }: RepairedRun): string {
   const title = `Repaired after ${seconds(afterMs)} in run ${run}: ${escaped(findings[0]?.text ?? '')}`;
@@ -134,7 +140,7 @@ function repairHtml({ run, afterMs, faults, findings }: RepairedRun): string {
 
 function findingHtml({ kind, text, objects, output = [] }: Finding, isOpen: boolean): string {
   const title = `<span class="tag">${kind}</span> ${escaped(text)}`;
-  const body = objects === undefined ? outputHtml(output) : diffHtml(objects);
+  const body = objects === undefined ? outputHtml(output) : diffHtml(objects, kind);
   return body === ''
     ? `<p>${title}</p>`
     : `<details${isOpen ? ' open' : ''}><summary>${title}</summary>${body}</details>`;
@@ -142,10 +148,11 @@ function findingHtml({ kind, text, objects, output = [] }: Finding, isOpen: bool
 
 const SIGNS = { same: ' ', removed: '-', added: '+', skipped: '…' } as const;
 
-function diffHtml({ expected, actual }: NonNullable<Finding['objects']>): string {
+function diffHtml({ expected, actual }: NonNullable<Finding['objects']>, of: Finding['kind']): string {
+  const legend = of === 'varies' ? 'two runs without faults' : '- without faults, + with faults';
   const lines = lineDiff(expected, actual).filter(({ kind, text }) => text !== '' || kind === 'same');
   const rows = lines.map(({ kind, text }) => `<span class="${kind}">${SIGNS[kind]} ${escaped(text)}</span>`);
-  return `<pre class="diff">${rows.join('')}</pre><p class="muted">- without faults, + with faults</p>`;
+  return `<pre class="diff">${rows.join('')}</pre><p class="muted">${legend}</p>`;
 }
 
 function outputHtml(output: readonly string[]): string {

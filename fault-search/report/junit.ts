@@ -1,11 +1,11 @@
 import { describeDisturbance } from '../disturbance.ts';
 import { escaped } from '../drawing/drawing.ts';
 import type { Failure, RunRecord, Verdict } from '../verdict.ts';
-import { failureText } from './text.ts';
+import { failureText, warningsText } from './text.ts';
 
 /** Returns JUnit XML with one test case per run. */
 export function reportJunit(
-  { runs, failures, outcome, summary, output, durationMs }: Verdict,
+  { runs, failures, warnings, outcome, summary, output, durationMs }: Verdict,
   replays: readonly string[],
 ): string {
   const detailsOf = (run: number): string =>
@@ -24,6 +24,7 @@ export function reportJunit(
 <testsuites ${totals}>
   <testsuite name="keelson chaos" ${totals}>
 ${cases.join('\n')}
+    <system-out>${xml(warningsText(warnings).join('\n'))}</system-out>
   </testsuite>
 </testsuites>
 `;

@@ -12,7 +12,7 @@ pre{margin:8px 0;padding:10px 12px;background:#f6f8fa;border-radius:6px;white-sp
 dl{display:grid;grid-template-columns:max-content minmax(0,1fr);gap:6px 18px;margin:0}dt{color:#59636e}dd{margin:0;overflow-wrap:anywhere}
 .muted{color:#59636e;font-size:13px}summary{cursor:pointer}details{margin:8px 0}
 .tag{display:inline-block;padding:0 8px;border-radius:10px;font-size:12.5px;font-weight:600;background:#ffebe9;color:#a40e26}
-.tag.passed{background:#dafbe1;color:#116329}.tag.inconclusive,.tag.unconfirmed,.tag.accepted,.tag.repaired{background:#fff8c5;color:#7d4e00}
+.tag.passed{background:#dafbe1;color:#116329}.warning .tag,.tag.inconclusive,.tag.unconfirmed,.tag.accepted,.tag.repaired{background:#fff8c5;color:#7d4e00}
 .diff{padding:6px 0;max-height:480px;overflow:auto}.diff span{display:block;padding:0 12px}
 .diff .removed{background:#ffebe9}.diff .added{background:#dafbe1}.diff .skipped{color:#59636e;background:#ddf4ff}
 table{border-collapse:collapse;width:100%}td,th{text-align:left;vertical-align:top;padding:5px 10px 5px 0;border-top:1px solid #eaeef2}

@@ -1,7 +1,15 @@
 import { describeDisturbance } from '../disturbance.ts';
 import { nameOf } from '../finding.ts';
 import { RUNNER_LIMITS } from '../limits.ts';
-import { type Coverage, counted, describeRepair, type Failure, type RepairedRun, type Verdict } from '../verdict.ts';
+import {
+  type Coverage,
+  counted,
+  describeRepair,
+  type Failure,
+  type RepairedRun,
+  type Verdict,
+  type Warning,
+} from '../verdict.ts';
 import { type Cause, groupByCause } from './causes.ts';
 import { hintFor } from './hints.ts';
 
@@ -18,7 +26,8 @@ export function reportText(
   files: { readonly replays: readonly string[]; readonly html: string },
 ): string {
   const { outcome, summary, failures, unconfirmed, accepted, baseline, coverage, output } = verdict;
-  if (outcome === 'error') return [`keelson: ${summary}`, ...quoted(output)].join('\n');
+  if (outcome === 'error')
+    return [`keelson: ${summary}`, ...quoted(output), ...warningsText(verdict.warnings)].join('\n');
   const causes = groupByCause(failures);
   const isLong = failures.length > 1;
   const sections = causes.flatMap((cause, i) => [
@@ -44,6 +53,7 @@ export function reportText(
       : []),
     ...repairedText(verdict.repaired),
     ...doubts,
+    ...warningsText(verdict.warnings),
     ...accepted.map((name) => `Accepted: ${name}`),
     ...(failing.length > 0
       ? [
@@ -69,6 +79,27 @@ function indexText(causes: readonly Cause[]): readonly string[] {
 /** Returns a failure's line in an index. */
 export const summaryOf = ({ run, findings: [first, ...more] }: Failure): string =>
   `run ${run}: ${first?.text}${more.length === 0 ? '' : ` (and ${more.length} more)`}`;
+
+/** Returns the occasion of a warning. */
+export function occasionOf({ finding, faults }: Warning): string {
+  const last = faults.at(-1);
+  if (finding.kind === 'varies') return 'undisturbed runs differ, probably because of a race; this is not compared';
+  return last === undefined ? 'without any fault' : `last fault: ${describeDisturbance(last)}`;
+}
+
+/** Groups warnings by their occasion. Those about the cluster's own objects are often consequences, and come last. */
+export function warningsText(warnings: readonly Warning[]): readonly string[] {
+  const isDerived = ({ finding }: Warning): number => Number(/^(?:Pod|ReplicaSet|Endpoint\w+) /.test(finding.subject));
+  return [...new Set(warnings.map(occasionOf))].flatMap((occasion) => {
+    const all = warnings.filter((one) => occasionOf(one) === occasion).sort((a, b) => isDerived(a) - isDerived(b));
+    const shown = all.slice(0, RUNNER_LIMITS.shownFindings);
+    return [
+      ...shown.map(({ finding }) => `Warning: ${finding.kind}: ${finding.text}`),
+      ...(all.length > shown.length ? [`         and ${all.length - shown.length} more in the report`] : []),
+      `  ${occasion}`,
+    ];
+  });
+}
 
 /** Shows the slowest repair of each finding. */
 function repairedText(repaired: readonly RepairedRun[]): readonly string[] {
@@ -116,7 +147,7 @@ export function failureText(failure: Failure, replay: string | undefined): strin
     ...(findings.length > shown.length ? [`         and ${findings.length - shown.length} more`] : []),
     ...(hint === undefined ? [] : [`Hint:    ${hint}`]),
     ...(replay === undefined ? [] : [`Replay:  ${commandLine(['keelson', 'chaos', 'replay', replay])}`]),
-    ...(replay === undefined || faults.length === 0 ? [] : [`Accept:  ${commandLine(accept)}`]),
+    ...(replay === undefined ? [] : [`Accept:  ${commandLine(accept)}`]),
   ].join('\n');
 }
 

@@ -1,5 +1,5 @@
 import { assert } from '../../base/assert.ts';
-import type { Finding } from '../finding.ts';
+import { type Finding, warningIf } from '../finding.ts';
 import { describeDifference } from './difference.ts';
 import {
   differingPaths,
@@ -10,13 +10,14 @@ import {
   type JsonObject,
   type Path,
   type Snapshot,
+  titleOf,
   valueAt,
   without,
 } from './entry.ts';
-import { glob, type IgnoreRule } from './ignore.ts';
-import { findReplaced } from './lifetimes.ts';
+import type { IgnoreRule } from './ignore.ts';
+import { compareLifetimes } from './lifetimes.ts';
 import { type Groups, type Normal, type NormalizeOptions, normalize, sorted } from './normalize.ts';
-import { RandomValues } from './random-values.ts';
+import { isPlainlyRandom, RandomValues } from './random-values.ts';
 
 /** The last state of a run that matched the baseline. */
 export interface Checkpoint {
@@ -43,10 +44,10 @@ export class Baseline {
   readonly #steps: readonly Step[];
   /** By run and step. */
   readonly #runs: readonly (readonly Groups[])[];
-  /** The kinds whose conditions record the way to a state. */
-  readonly #withHistory: readonly string[];
+  /** By text. */
+  readonly #races = new Map<string, Finding>();
   readonly #cache: NormalizeOptions['cache'] = new WeakMap();
-  /** The ids that the program may replace whenever it starts. */
+  /** The objects that the program may replace whenever it starts. */
   readonly #renewed: ReadonlySet<string>;
 
   /**
@@ -58,9 +59,7 @@ export class Baseline {
     ignore: readonly IgnoreRule[],
     startup: ReadonlySet<string> = new Set(),
   ) {
-    this.#withHistory = [...new Set(runs.flat(2).flatMap((entry) => (hasHistory(entry) ? entry.kind : [])))];
-    const [name, field] = [glob('*'), glob('status.conditions')];
-    this.#ignore = [...ignore, ...this.#withHistory.map((kind) => ({ kind: glob(kind), name, field }))];
+    this.#ignore = ignore;
     const steps = (runs[0] ?? []).map((_, step) => runs.flatMap((run) => run.slice(step, step + 1)));
     // Names often contain the name of their namespace.
     const kinds = new Set(['Namespace', ...steps.flat(2).map(({ kind }) => kind)]);
@@ -72,7 +71,7 @@ export class Baseline {
     });
     const first = [...(this.#steps[0]?.groups.values() ?? [])].flat();
     const renewed = first.filter(({ kind, entry }) => startup.has(entry.key) && !kind.startsWith('PersistentVolume'));
-    this.#renewed = new Set(renewed.map(({ id }) => id));
+    this.#renewed = new Set(renewed.map(titleOf));
   }
 
   /** Returns the differences between a snapshot and the undisturbed runs after the same step, and the losses since. */
@@ -84,30 +83,31 @@ export class Baseline {
     const differences = [...new Set([...groups.keys(), ...found.keys()])].flatMap((id) => {
       if (uncertain.has(id)) return [];
       const [usual = [], actual = []] = [groups.get(id), found.get(id)];
-      // A history may get its second entry only under faults.
-      const skipped = actual.some(({ entry }) => hasHistory(entry)) ? 'status.conditions' : undefined;
       const differenceOf = (group: readonly Normal[]): Finding | undefined =>
-        describeDifference(this.#stable(usual, skipped), this.#stable(group, skipped));
+        describeDifference(this.#stable(usual), this.#stable(group));
       // Reordering costs time, and most objects are equal without it.
       return (differenceOf(actual) && differenceOf(reordered(actual, usual))) ?? [];
     });
     if (since === undefined) return [...differences, ...random.compare(found)];
-    const from = new Map([...this.#grouped(since.snapshot)].filter(([id]) => !this.#renewed.has(id)));
     const usual = this.#runs.flatMap(({ [since.step]: start, [step]: to }) => (start && to ? { from: start, to } : []));
-    const actual = { from, to: found };
+    const actual = { from: this.#grouped(since.snapshot), to: found };
+    const losses = [...compareLifetimes(usual, actual), ...random.findRegenerated(usual, actual)];
     return [
-      ...findReplaced(usual, actual),
+      ...losses.map((one) => warningIf(this.#renewed.has(one.subject), one)),
       ...differences,
       ...random.compare(found),
-      ...random.findRegenerated(usual, actual),
     ];
+  }
+
+  /** What differs between the undisturbed runs without being plainly random. */
+  get races(): readonly Finding[] {
+    return [...this.#races.values()];
   }
 
   /** Lists the names and fields that are not compared because they differ between undisturbed runs. */
   varying(): readonly string[] {
     const title = (id: string): string => id.replace(/\.\S* \/?/, ' ');
     return [
-      ...this.#withHistory.map((kind) => `${kind}: status.conditions (a history)`),
       ...[...this.#prefixes].flatMap(([kind, prefixes]) => prefixes.map((prefix) => `${kind} ${prefix}*: the name`)),
       ...new Set(this.#steps.flatMap(({ uncertain }) => [...uncertain].map((id) => `${title(id)}: whether it exists`))),
       ...[...this.#varying].map(([id, paths]) => `${title(id)}: ${[...paths].join(', ')}`),
@@ -151,6 +151,7 @@ export class Baseline {
           ) ?? [],
       );
       if (found.length === 0) continue;
+      if (!isPlainlyRandom([first, ...others])) this.#noteRace(`${kind} ${found[0]}*`, 'has other names in some runs');
       const prefixes = new Set([...(this.#prefixes.get(kind) ?? []), ...found]);
       this.#prefixes.set(
         kind,
@@ -160,45 +161,53 @@ export class Baseline {
     }
   }
 
-  #learnFields([groups = new Map(), ...others]: readonly Groups[]): { groups: Groups; uncertain: ReadonlySet<string> } {
+  #learnFields(runs: readonly Groups[]): Omit<Step, 'random'> {
+    const [groups = new Map<string, readonly Normal[]>()] = runs;
     const uncertain = new Set<string>();
-    for (const other of others) {
-      for (const id of new Set([...groups.keys(), ...other.keys()])) {
-        const a = inOrder(groups.get(id) ?? []);
-        const b = reordered(other.get(id) ?? [], a);
-        if (a.length !== b.length) uncertain.add(id);
-        else for (const [i, { body }] of a.entries()) this.#learnPaths(id, body, b[i]?.body ?? {});
-      }
+    for (const [id, [any]] of new Map(runs.flatMap((run) => [...run]))) {
+      const models = groups.get(id) ?? [];
+      const aligned = runs.map((run) => reordered(run.get(id) ?? [], models));
+      if (aligned.every(({ length }) => length === models.length))
+        for (const i of models.keys()) this.#learnPaths(aligned.flatMap((group) => group[i] ?? []));
+      else uncertain.add(id);
+      if (uncertain.has(id) && any?.entry.lease === 0n) this.#noteRace(titleOf(any), 'exists only in some runs');
     }
     return { groups, uncertain };
   }
 
-  #learnPaths(id: string, a: JsonObject, b: JsonObject): void {
-    for (const path of differingPaths(a, b)) {
-      const varying = hasRandomKeys(a, b, path.slice(0, -1)) ? path.slice(0, -1) : path;
-      this.#varying.set(id, (this.#varying.get(id) ?? new Set<string>()).add(varying.join('.')));
-    }
+  /** Takes the versions of one object, one from each run. */
+  #learnPaths([first, ...others]: readonly Normal[]): void {
+    if (first === undefined) return;
+    for (const other of others)
+      for (const inner of differingPaths(first.body, other.body)) {
+        const path = hasRandomKeys(first.body, other.body, inner.slice(0, -1)) ? inner.slice(0, -1) : inner;
+        this.#varying.set(first.id, (this.#varying.get(first.id) ?? new Set<string>()).add(path.join('.')));
+        const values = [first, ...others].map(({ body }) => valueAt(body, ...path));
+        if (first.entry.lease === 0n && !isPlainlyRandom(values))
+          this.#noteRace(titleOf(first), `differs in ${path.join('.')}`, describeDifference([first], [other])?.objects);
+      }
   }
 
-  #stable(group: readonly Normal[], skipped: string | undefined): readonly Normal[] {
+  #noteRace(subject: string, what: string, objects?: Finding['objects']): void {
+    const text = `${subject} ${what}`;
+    this.#races.set(text, { kind: 'varies', subject, text, isWarning: true, ...(objects && { objects }) });
+  }
+
+  #stable(group: readonly Normal[]): readonly Normal[] {
     const paths = this.#varying.get(group[0]?.id ?? '');
-    if (paths === undefined && skipped === undefined) return inOrder(group);
     return inOrder(
-      group.map((normal) => ({
-        ...normal,
-        body: without(normal.body, (path) => path === skipped || paths?.has(path) === true),
-      })),
+      paths ? group.map((one) => ({ ...one, body: without(one.body, (path) => paths.has(path)) })) : group,
     );
   }
 }
 
-function hasHistory({ body }: Entry): boolean {
-  const conditions = valueAt(body, 'status', 'conditions');
-  return isList(conditions) && new Set(conditions.map((one) => valueAt(one, 'type'))).size < conditions.length;
-}
-
+/** Sorts by the content first, so that a difference in the records does not pair the wrong objects. */
 const inOrder = (group: readonly Normal[]): readonly Normal[] =>
-  group.length < 2 ? group : sorted(group, ({ body }) => JSON.stringify(body));
+  group.length < 2
+    ? group
+    : sorted(group, ({ body: { metadata, status, ...content } }) =>
+        JSON.stringify([content, valueAt(metadata, 'labels'), valueAt(metadata, 'ownerReferences'), status, metadata]),
+      );
 
 /** Returns a group in which each list that has the same items as in `models` also has the same order. */
 function reordered(group: readonly Normal[], models: readonly Normal[]): readonly Normal[] {

@@ -1,9 +1,10 @@
 import { stringify } from 'yaml';
 import { masked } from '../../kube-client/objects/secrets.ts';
 import type { StoredObject } from '../../kube-client/objects/stored-object.ts';
-import type { Finding } from '../finding.ts';
+import { type Finding, warningIf } from '../finding.ts';
 import { differingPaths, isObject, type JsonObject, titleOf, valueAt } from './entry.ts';
 import type { Normal } from './normalize.ts';
+import { isHarmful } from './severity.ts';
 
 /** Compares the entries that share one id in the baseline and in a run. Both lists are sorted by their contents. */
 export function describeDifference(expected: readonly Normal[], actual: readonly Normal[]): Finding | undefined {
@@ -28,15 +29,22 @@ export function describeDifference(expected: readonly Normal[], actual: readonly
       `exists ${actual.length === 1 ? 'once' : `${actual.length} times`} instead of ${expected.length === 1 ? 'once' : expected.length}`,
     );
   }
-  const paths = new Set(
-    expected.flatMap(({ body }, i) => differingPaths(body, actual[i]?.body).map((path) => path.join('.'))),
-  );
-  if (paths.size === 0) return undefined;
-  const more = paths.size > SHOWN_PATHS ? ` and ${paths.size - SHOWN_PATHS} more` : '';
-  return finding('different', `differs in ${[...paths].slice(0, SHOWN_PATHS).join(', ')}${more}`);
+  const all = expected.flatMap(({ body }, i) => {
+    const other = actual[i]?.body ?? {};
+    return differingPaths(body, other).map((path) => ({ path, harms: isHarmful(path, body, other) }));
+  });
+  if (all.length === 0) return undefined;
+  const isWarning = !all.some(({ harms }) => harms);
+  const fields = [...new Set(all.filter(({ harms }) => harms || isWarning).map(({ path }) => path.join('.')))];
+  return warningIf(isWarning, { ...finding('different', describeFields(fields)), fields });
 }
 
-const SHOWN_PATHS = 3;
+const SHOWN_FIELDS = 3;
+
+function describeFields(fields: readonly string[]): string {
+  const more = fields.length > SHOWN_FIELDS ? ` and ${fields.length - SHOWN_FIELDS} more` : '';
+  return `differs in ${fields.slice(0, SHOWN_FIELDS).join(', ')}${more}`;
+}
 
 function yamlOf(group: readonly Normal[], bases: readonly Normal[]): string {
   return group

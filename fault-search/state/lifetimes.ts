@@ -1,6 +1,7 @@
-import type { Finding } from '../finding.ts';
-import { type Entry, ETCD_KEY, titleOf } from './entry.ts';
+import { type Finding, warningIf } from '../finding.ts';
+import { ETCD_KEY, titleOf } from './entry.ts';
 import type { Groups } from './normalize.ts';
+import { isReplaceable } from './severity.ts';
 
 /** Two states of one run. */
 export interface Interval {
@@ -8,18 +9,16 @@ export interface Interval {
   readonly to: Groups;
 }
 
-const REPLACEABLE = new Set(['Pod', 'ReplicaSet', 'Job', 'Endpoints', 'EndpointSlice', ETCD_KEY]);
-
-/** Reports whether nothing is lost if an entry is deleted and created again, as in a rollout. */
-export const isReplaceable = ({ kind }: Pick<Entry, 'kind'>): boolean => REPLACEABLE.has(kind);
-
-/** Reports the objects that a run has replaced, although they last through the same steps of each undisturbed run. */
-export function findReplaced(usual: readonly Interval[], actual: Interval): readonly Finding[] {
-  return [...actual.from].flatMap(([id, [first]]): Finding[] => {
-    if (first === undefined || isReplaceable(first) || !actual.to.has(id)) return [];
-    if (usual.some((interval) => survivors(interval, id) <= survivors(actual, id))) return [];
-    const subject = titleOf(first);
-    return [{ kind: 'deleted', subject, text: `${subject} was deleted and created again` }];
+/** Reports the objects that a run has replaced although each undisturbed run keeps them, and the reverse. */
+export function compareLifetimes(usual: readonly Interval[], actual: Interval): readonly Finding[] {
+  return [...actual.from].flatMap(([id, [first]]): Finding | [] => {
+    if (first === undefined || first.entry.lease !== 0n || ![actual, ...usual].every(({ to }) => to.has(id))) return [];
+    const [subject, count] = [titleOf(first), survivors(actual, id)];
+    if (usual.every((interval) => interval.from.has(id) && survivors(interval, id) < count))
+      return { kind: 'kept', subject, text: `${subject} was not replaced, as it is without faults`, isWarning: true };
+    if (usual.some((interval) => survivors(interval, id) <= count)) return [];
+    const text = `${subject} was deleted and created again`;
+    return warningIf(first.kind === ETCD_KEY || isReplaceable(first), { kind: 'deleted', subject, text });
   });
 }
 

@@ -94,7 +94,6 @@ function mapSecretData(body: JsonObject, change: (text: string) => string): Json
 
 /** Lists whose order varies often. They are sorted, so that a finding names the same path in every run. */
 const UNORDERED: ReadonlySet<string> = new Set([
-  'conditions',
   'finalizers',
   'ownerReferences',
   'endpoints',
@@ -188,7 +187,19 @@ function normalValue(field: string, value: Json, context: Context): Json {
   if (isObject(value)) return normalObject(value, context);
   if (!isList(value)) return value;
   const items = value.map((item) => normalValue('', item, context));
-  return UNORDERED.has(field) ? sorted(items, (item) => textAt(item, 'type') + JSON.stringify(item)) : items;
+  if (field === 'conditions' && items.every((item) => textAt(item, 'type') !== '')) return byType(items);
+  return UNORDERED.has(field) ? sorted(items, (item) => JSON.stringify(item)) : items;
+}
+
+/** A type that occurs several times, as in a history, has a list. */
+function byType(conditions: readonly Json[]): JsonObject {
+  const types = [...new Set(conditions.map((one) => textAt(one, 'type')))].sort();
+  return Object.fromEntries(
+    types.map((type) => {
+      const same = conditions.filter((one) => textAt(one, 'type') === type);
+      return [type, same.length === 1 ? same[0] : same];
+    }),
+  );
 }
 
 export function sorted<T>(items: readonly T[], keyOf: (item: T) => string): readonly T[] {

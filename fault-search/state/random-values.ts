@@ -1,8 +1,9 @@
-import type { Finding } from '../finding.ts';
+import { type Finding, warningIf } from '../finding.ts';
 import { RUNNER_LIMITS } from '../limits.ts';
-import { differingPaths, ETCD_KEY, type Path, textAt, titleOf, valueAt } from './entry.ts';
-import { type Interval, isReplaceable } from './lifetimes.ts';
+import { differingPaths, ETCD_KEY, type Json, type Path, textAt, titleOf, valueAt } from './entry.ts';
+import type { Interval } from './lifetimes.ts';
 import { type Groups, type Normal, withoutTimes } from './normalize.ts';
+import { isContent, isReplaceable } from './severity.ts';
 
 /** A field of an object. */
 interface Place {
@@ -12,8 +13,21 @@ interface Place {
 
 /** Shorter values can be equal by chance. */
 const MIN_LENGTH = 6;
-/** Identities and messages, which may name a predecessor, and lists whose order varies. */
-const INCIDENTAL = /^metadata\.(?!annotations|labels)|\bconditions\.|uid$/i;
+/** Identities, which may name a predecessor. */
+const INCIDENTAL = /^metadata\.(?!annotations|labels)|uid$/i;
+
+/** Reports whether each run has a value of its own, and the parts that differ are neither words nor small numbers. */
+export function isPlainlyRandom(values: readonly (Json | undefined)[]): boolean {
+  const tokens = values.map((value) => JSON.stringify(value ?? '').match(/[a-z\d]+/gi) ?? ([] as string[]));
+  const own = tokens.map((mine, i) => {
+    const others = new Set(tokens.filter((_, k) => k !== i).flat());
+    return mine.filter((token) => !others.has(token));
+  });
+  // Kubernetes' random suffixes have no vowels.
+  const isNoWord = (token: string): boolean =>
+    token.length >= 5 && /\d|[b-df-hj-np-tv-xz]{5}|[a-z][A-Z]{2}[a-z][A-Z]/.test(token);
+  return own.every((mine) => mine.length > 0) && own.flat().some(isNoWord);
+}
 
 /** What holds in all undisturbed runs, after one step, for values that differ in each of them, such as passwords and addresses. */
 export class RandomValues {
@@ -52,13 +66,10 @@ export class RandomValues {
     });
     return [
       ...absent.map((place) => findingOf('different', place, 'is empty or absent')),
-      ...diverged.map(([{ object, path }, copy]) =>
-        findingOf(
-          'diverged',
-          copy,
-          `does not match ${path.join('.')} of ${titleOf(object)}, as it does without faults`,
-        ),
-      ),
+      ...diverged.map(([{ object, path }, copy]) => {
+        const problem = `does not match ${path.join('.')} of ${titleOf(object)}, as it does without faults`;
+        return warningIf(!isContent(path), findingOf('diverged', copy, problem));
+      }),
     ];
   }
 
@@ -95,5 +106,6 @@ function read(groups: Groups, place: Place): string | undefined {
 }
 
 function findingOf(kind: Finding['kind'], { object, path }: Place, problem: string): Finding {
-  return { kind, subject: titleOf(object), text: `${path.join('.')} of ${titleOf(object)} ${problem}` };
+  const subject = titleOf(object);
+  return warningIf(!isContent(path), { kind, subject, text: `${path.join('.')} of ${subject} ${problem}` });
 }

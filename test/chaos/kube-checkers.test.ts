@@ -4,13 +4,13 @@ import { checkInformers, type HeldObject, type InformerStep } from '../../chaos/
 import { checkLinearizability } from '../../chaos/checkers/linearizability.ts';
 import { checkNamespaces, DEFAULT_OBJECTS, type NamespaceLook } from '../../chaos/checkers/namespaces.ts';
 import { checkLists, checkVersions, type SeenList, type SeenVersion } from '../../chaos/checkers/objects.ts';
+import { checkElection, type ElectionRecord } from '../../chaos/kubernetes/elections.ts';
 import {
   type ObjectInput,
   type ObjectOperation,
   type ObjectOutput,
   partitionByObject,
 } from '../../chaos/models/object.ts';
-import { checkElection, type ElectionRecord } from '../../fault-search/elections.ts';
 
 /** Each line has the planted fault and a word of the checker's report; without a word, the check must pass. */
 function expectAll(name: string, lines: readonly (readonly [string, readonly string[], string?])[]): void {

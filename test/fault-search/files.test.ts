@@ -140,6 +140,7 @@ describe('the reports', () => {
     failures: [failure],
     unconfirmed: [{ ...failure, isReproduced: false }],
     repaired: [{ ...failure, afterMs: 61_000 }],
+    warnings: failure.findings.map((finding) => ({ finding, faults: failure.faults })),
     accepted: [MARKUP],
     baseline: [{ step: 1, durationMs: 1, writes: [MARKUP], error: MARKUP }],
     coverage: [{ group: 'kill', tried: 1, untried: failure.faults.map((fault) => ({ fault, reason: 'not reached' })) }],
@@ -182,6 +183,14 @@ describe('the reports', () => {
     const anchors = (pattern: RegExp) => [...html.matchAll(pattern)].map(([, id]) => id);
     assert.deepEqual(anchors(/<li><a href="#(\w+)"/g), anchors(/<(?:section|article) id="(\w+)"/g));
     assert.deepEqual(anchors(/<article id="(\w+)"/g), ['f0', 'f2', 'f1', 'f3']);
+  });
+
+  it('print warnings whatever the outcome is', () => {
+    for (const outcome of ['passed', 'failed', 'error', 'interrupted'] as const)
+      assert.match(
+        reportText({ ...verdict, outcome }, { replays: [], html: '' }),
+        /^Warning: exited: .*\n {2}last fault: SIGKILL/m,
+      );
   });
 
   it('count the failed runs that have no failure of their own', () => {

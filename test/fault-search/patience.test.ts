@@ -62,7 +62,8 @@ describe('a finding that awaits its repair', { concurrency: true }, () => {
   const repair = { findings: [missing], step: 1, afterMs: 61_000 };
   const judge = {
     ...{ jobs: 2, hasRoom: true, waits: { fullMs: 8, repeatMs: 0, briefMs: 0 } },
-    trace: { writes: [at], watched: new Map(), hasElection: false },
+    trace: { writes: [at], reads: [], watched: new Map(), hasElection: false },
+    warnings: [],
     record: async () => undefined,
     control: async () => true,
     learnFrom: async () => {},
@@ -92,11 +93,16 @@ describe('a finding that awaits its repair', { concurrency: true }, () => {
       await eventually('the repetition ends', async () => lines.find((line) => line.includes('ends the same way')), {
         timeoutMs: 60_000,
       });
-      assert.deepEqual([search.failures.length, search.undecided.length], [0, 1]);
+      assert.deepEqual([search.results.failures.length, search.results.undecided.length], [0, 1]);
       waitIsOver.abort();
       await ended;
       assert.deepEqual(
-        [search.runs.map((one) => one.result), search.failures.length, search.repaired.length, lengths],
+        [
+          search.results.runs.map((one) => one.result),
+          search.results.failures.length,
+          search.results.repaired.length,
+          lengths,
+        ],
         [[result], Number(result === 'failed'), Number(result === 'repaired'), waits],
       );
     });
@@ -106,18 +112,18 @@ describe('a finding that awaits its repair', { concurrency: true }, () => {
     const run = async (planned: readonly Disturbance[], { last }: RunOptions = {}) => {
       const [cause, later] = writes.map((write): Disturbance => ({ ...planned[0], at: write }) as Disturbance);
       assert.ok(cause && later);
-      const fired = last !== undefined ? planned : search.runs.length === 0 ? [cause] : [cause, later];
+      const fired = last !== undefined ? planned : search.results.runs.length === 0 ? [cause] : [cause, later];
       const steps = fired.map((fault) => fault.at.step);
       return resultOf(fired, { findings: steps.includes(1) ? [missing, leaked].slice(0, steps.length) : [] });
     };
     const search: Search = new Search({ ...judge, trace: { ...judge.trace, writes }, run }, () => {});
     await search.explore({ ...options, runs: 2, keepsGoing: true });
     assert.deepEqual(
-      [search.runs.map(({ result }) => result), search.failures.map(({ faults }) => faults.length)],
+      [search.results.runs.map(({ result }) => result), search.results.failures.map(({ faults }) => faults.length)],
       [['failed', 'failed'], [1]],
     );
     assert.deepEqual(
-      search.unconfirmed.map(({ findings }) => findings),
+      search.results.unconfirmed.map(({ findings }) => findings),
       [[leaked]],
     );
   });

@@ -31,6 +31,11 @@ const TRACE: Trace = {
     write(2, 'workload', 'delete', 'things'),
     write(2, 'program', 'update', 'things'),
   ],
+  reads: [
+    write(0, 'program', 'list', 'things'),
+    write(1, 'program', 'list', 'pods'),
+    write(2, 'program', 'get', 'secrets'),
+  ],
   watched: new Map([
     ['things', new Set([1, 2])],
     ['secrets', new Set([1, 2])],
@@ -118,6 +123,13 @@ describe('the choice of runs', () => {
       ['429 500', '429 500', '409 429 500', '429 500'],
     );
   });
+
+  it('fails reads as a real server can, except the first list of an informer', () =>
+    assert.deepEqual(systematicRuns(TRACE, ['read']).flat().map(describeDisturbance), [
+      "the program's get of secrets in step 2 fails with 500",
+      "the program's list of pods in step 1 fails with 429",
+      "the program's get of secrets in step 2 fails with 429",
+    ]));
 
   it('uses only the chosen groups', () => {
     assert.deepEqual(
@@ -215,13 +227,17 @@ describe('confirming a finding', () => {
         const onConfirmed = (result: TrialResult): void => {
           confirmed = result;
         };
-        await confirm({ jobs, waits: { fullMs: 8, repeatMs: 4, briefMs: 1 }, run, control }, resultOf(faults, true), {
-          signal: new AbortController().signal,
-          report: () => {},
-          waitMs: 4,
-          findings: () => resultOf(faults, true).findings,
-          onConfirmed,
-        });
+        await confirm(
+          { jobs, waits: { fullMs: 8, repeatMs: 4, briefMs: 1 }, run, control },
+          { faults, step: 2 },
+          {
+            signal: new AbortController().signal,
+            report: () => {},
+            waitMs: 4,
+            findings: () => resultOf(faults, true).findings,
+            onConfirmed,
+          },
+        );
         assert.deepEqual(confirmed?.fired, expected);
       });
 });
@@ -271,6 +287,21 @@ describe('leadership', () => {
       leadership.noteRequest(request(writer, { resource: 'things', name: 'x', atMs }), { needsLead: true });
       assert.equal(leadership.checkLeases()?.text, expected);
     });
+
+  it("a standby's write fails only if it is effective, unusual, and not delayed by a fault", () => {
+    for (let bits = 0; bits < 8; bits++) {
+      const [isEffective, isUsual, mayBeLate = false] = [1, 2, 4].map((bit) => (bits & bit) !== 0);
+      const leadership = new Leadership();
+      const sent = request('a', { resource: 'things', name: 'x', atMs: Date.now() + 60_000 });
+      if (isUsual) leadership.noteRequest(sent, { needsLead: true, isStarting: true });
+      const usual = leadership.unelectedWrites;
+      for (const user of ['a', 'b']) leadership.noteRequest(request(user, {}), { needsLead: false });
+      leadership.noteRequest(sent, { needsLead: true, mayBeLate });
+      if (isEffective) leadership.effective.add(sent.id);
+      const finding = leadership.checkLeases(usual);
+      assert.equal(finding && !finding.isWarning, isUsual ? undefined : isEffective && !mayBeLate, String(bits));
+    }
+  });
 
   it('a Lease that the program takes only for its work is no election, so a kill does not release it', () => {
     const leadership = new Leadership();

@@ -73,8 +73,6 @@ describe('comparing a state with two undisturbed runs', () => {
       ['different: Thing default/t differs in status.observedGeneration'],
     ],
     ['another generation', same([ready(1, 1)], [ready(3, 3)]), []],
-    ['a history of conditions', same([conditions('A', 'B', 'A')], [conditions('Error', 'A')]), []],
-    ['a history that a fault starts', same([conditions('A')], [conditions('A', 'Error', 'A')]), []],
     ['the order of conditions', same([conditions('A', 'B')], [conditions('B', 'A')]), []],
     [
       'times in texts',
@@ -217,13 +215,14 @@ describe('data loss', () => {
       ['deleted: PersistentVolumeClaim default/a'],
     ],
     ['a claim that is always replaced', lives('PersistentVolumeClaim', 2), lives('PersistentVolumeClaim', 3)(), []],
-    ['a new Pod', lives('Pod', 1), lives('Pod', 2)(), []],
+    ['a new Pod', lives('Pod', 1), lives('Pod', 2)(), ['warning: deleted: Pod default/a']],
+    ['an old Pod', lives('Pod', 2), lives('Pod', 1)(), ['warning: kept: Pod default/a']],
   ] as const)
     it(name, () => {
       const baseline = new Baseline([usual('first-value'), usual('second-value')], []);
       const findings = baseline.compare(1, after, { step: 0, snapshot: before });
       assert.deepEqual(
-        findings.map(({ kind, subject }) => `${kind}: ${subject}`),
+        findings.map(({ kind, subject, isWarning }) => `${isWarning ? 'warning: ' : ''}${kind}: ${subject}`),
         expected,
       );
     });

@@ -67,8 +67,13 @@ export function desiredChild({ metadata: { name, uid }, spec }: App, role: Role,
     ...(kind === 'Secret' && { data: { password } }),
     metadata: {
       ...(existing ? { name: existing.metadata.name, uid: existing.metadata.uid } : fresh),
-      labels: { app: name, role, owner: uid },
-      annotations: { version: spec.version, tier: existing?.metadata.annotations?.['tier'] ?? spec.tier },
+      labels: {
+        app: name,
+        role,
+        owner: uid,
+        version: spec.version,
+        tier: existing?.metadata.labels?.['tier'] ?? spec.tier,
+      },
       ...(traits.cleanup === 'owner-references' && { ownerReferences: [{ ...APP_TYPE, name, uid, controller: true }] }),
     },
   };

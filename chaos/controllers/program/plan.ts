@@ -57,7 +57,7 @@ function planRole(app: App, role: Role, children: readonly Child[]): readonly Ac
     const isNameTaken = all.length > 0 && !traits.children[role].hasGeneratedName;
     return [isNameTaken ? { type: 'wait' } : { type: 'create', role }];
   }
-  const isCurrent = child.metadata.annotations?.['version'] === app.spec.version;
+  const isCurrent = child.metadata.labels?.['version'] === app.spec.version;
   const update: readonly Action[] = isCurrent ? [] : [{ type: 'update', child }];
   return has('creates-from-cache') ? update : [...update, ...deletions(surplus, 'surplus')];
 }

@@ -90,31 +90,32 @@ async function perform(action: Action, { app, children }: View): Promise<View> {
 
 async function create(app: App, role: Role): Promise<Child> {
   const whole = desiredChild(app, role);
-  const { tier, ...annotations } = whole.metadata.annotations;
-  const body = has('created-in-two-writes') ? { ...whole, metadata: { ...whole.metadata, annotations } } : whole;
+  const { tier, ...labels } = whole.metadata.labels;
+  const body = has('created-in-two-writes') ? { ...whole, metadata: { ...whole.metadata, labels } } : whole;
   const child =
     traits.writes === 'apply' && 'name' in body.metadata
       ? await write<Child>('PATCH', `${collectionOf(role)}/${body.metadata.name}${APPLY}`, body)
       : await write<Child>('POST', collectionOf(role), body);
   created.push(child);
   if (traits.recordsEvents) recordEvent(app, `Created ${child.metadata.name}`);
-  return body === whole ? child : write('PATCH', pathOf(child), { metadata: { annotations: { tier } } });
+  return body === whole ? child : write('PATCH', pathOf(child), { metadata: { labels: { tier } } });
 }
 
 function update(app: App, child: Child): Promise<Child> {
   if (traits.writes === 'apply') return write('PATCH', pathOf(child) + APPLY, desiredChild(app, roleOf(child), child));
-  return changeMetadata(pathOf(child), child, { annotations: { version: app.spec.version } });
+  return changeMetadata(pathOf(child), child, { labels: { version: app.spec.version } });
 }
 
 function changeMetadata<T extends Resource>(
   path: string,
   object: T,
-  change: Pick<Resource['metadata'], 'annotations' | 'finalizers'>,
+  change: Pick<Resource['metadata'], 'annotations' | 'labels' | 'finalizers'>,
 ): Promise<T> {
   const { metadata } = object;
   const annotations = { ...metadata.annotations, ...change.annotations };
+  const labels = { ...metadata.labels, ...change.labels };
   if (traits.writes === 'update')
-    return write('PUT', path, { ...object, metadata: { ...metadata, ...change, annotations } });
+    return write('PUT', path, { ...object, metadata: { ...metadata, ...change, labels, annotations } });
   // The mark must not reach a later App of the same name, whose generations start again.
   const lock = traits.writes === 'patch' ? { uid: metadata.uid } : { resourceVersion: metadata.resourceVersion };
   return write('PATCH', path, { metadata: { ...change, ...lock } });

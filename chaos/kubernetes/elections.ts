@@ -99,7 +99,7 @@ function checkTerms(terms: readonly Term[]): readonly string[] {
 }
 
 /** Returns each term that begins before the term of another holder has ended, together with that term. */
-export function overlappingTerms(terms: readonly Term[]): readonly (readonly [term: Term, earlier: Term])[] {
+function overlappingTerms(terms: readonly Term[]): readonly (readonly [term: Term, earlier: Term])[] {
   const overlaps: [Term, Term][] = [];
   let latest: Term | undefined;
   for (const term of [...terms].sort((a, b) => a.from - b.from)) {

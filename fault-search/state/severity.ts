@@ -1,0 +1,39 @@
+import { type Entry, isList, type JsonObject, type Path, textAt, valueAt } from './entry.ts';
+
+/** The metadata that selectors and the garbage collector act on. It counts as part of the spec. */
+const EFFECTIVE_METADATA = ['labels', 'ownerReferences', 'deletionTimestamp'];
+/** The usual names of a phase. `status` is also the field of a condition. */
+const PHASE = /(?:^ready|phase|state|status)$/i;
+
+/** Reports whether a path is part of an object's spec or data, as opposed to a record about the object. */
+export const isContent = ([part, field = '']: Path): boolean =>
+  part === 'metadata' ? EFFECTIVE_METADATA.includes(field) : part !== 'status';
+
+/** Reports whether a difference at a path fails the test. Any other one is a warning. */
+export function isHarmful(path: Path, expected: JsonObject, actual: JsonObject): boolean {
+  // The template is compared itself, so this only shows whether the Pod was replaced.
+  if (isFromTemplate(actual)) return false;
+  if (path[0] !== 'status') return isContent(path);
+  const isPhase = (body: JsonObject, at: Path): boolean =>
+    PHASE.test(at.at(-1) ?? '') && !['object', 'undefined'].includes(typeof valueAt(body, ...at));
+  if (path.length === 1)
+    return Object.keys(expected['status'] ?? {}).some((field) => isPhase(expected, ['status', field]));
+  if (path.length === 2) return isPhase(expected, path);
+  // The same position of a list may describe something else in another run.
+  const isInList = path.at(-3) !== 'conditions' && path.some((field) => /^\d+$/.test(field));
+  return !isInList && isPhase(expected, path) && isPhase(actual, path);
+}
+
+const REPLACEABLE = ['Pod', 'ReplicaSet', 'Job', 'Endpoints', 'EndpointSlice'];
+
+/** Reports whether nothing is lost if an object is deleted and created again, as in a rollout. */
+export const isReplaceable = ({ kind, body }: Pick<Entry, 'kind' | 'body'>): boolean =>
+  REPLACEABLE.includes(kind) || ownersOf(body).includes('v1 Pod');
+
+const isFromTemplate = (body: JsonObject): boolean =>
+  body['kind'] === 'Pod' && ownersOf(body).some((owner) => /^(?:apps|batch)\//.test(owner));
+
+function ownersOf(body: JsonObject): readonly string[] {
+  const owners = valueAt(body, 'metadata', 'ownerReferences');
+  return isList(owners) ? owners.map((owner) => `${textAt(owner, 'apiVersion')} ${textAt(owner, 'kind')}`) : [];
+}
