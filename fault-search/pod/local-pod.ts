@@ -13,6 +13,11 @@ import { dialLocal } from './sockets.ts';
 
 /** Where controller-runtime looks for a webhook's certificate by default. */
 const CERTIFICATE_DIRECTORY = '/tmp/k8s-webhook-server/serving-certs';
+/** The address of the Service `kubernetes` in a private network, and the file that replaces the cluster's DNS. */
+const API_SERVICE = { host: '127.0.0.2', port: 443 } as const;
+const HOSTS = `127.0.0.1 localhost
+${API_SERVICE.host} kubernetes kubernetes.default kubernetes.default.svc kubernetes.default.svc.cluster.local
+`;
 
 export interface LocalPodOptions {
   readonly isolation: Isolation;
@@ -63,7 +68,14 @@ export class LocalPod {
     if (isolation === 'none') return { command: words, env: own, cwd };
     const ports = [apiServer.url, ...(env['ETCD_ENDPOINTS']?.split(',') ?? [])].map((url) => Number(new URL(url).port));
     this.#sandbox = new Sandbox({ isolation, root, hostname, address: pod.status.podIP ?? '' });
-    await this.#sandbox.open(ports);
+    const forwards = ports.map((port) => ({ host: '127.0.0.1', port, to: port }));
+    // The program could not listen on that port of all addresses any more.
+    if (
+      !container.ports?.some(({ containerPort }) => containerPort === API_SERVICE.port) &&
+      !words.some((word) => /(?:^|[:=])443$/.test(word))
+    )
+      forwards.push({ ...API_SERVICE, to: Number(new URL(apiServer.url).port) });
+    await this.#sandbox.open(forwards);
     const service = { KUBERNETES_SERVICE_HOST: '127.0.0.1', KUBERNETES_SERVICE_PORT: String(ports[0]) };
     return { command: this.#sandbox.wrap(words, cwd), env: { ...own, ...service }, cwd };
   }
@@ -93,12 +105,13 @@ export class LocalPod {
     const files = filesOf(this.#context);
     // If this machine is a Pod itself, its own credentials must not show.
     const own = [...this.#mounts, dirname(CERTIFICATE_DIRECTORY), '/var/run/secrets'];
-    if (isolation !== 'none') await createRoot(root, own);
+    const hosts: Files = new Map(isolation === 'full' ? [['/etc/hosts', Buffer.from(HOSTS)]] : []);
+    if (isolation !== 'none') await createRoot(root, [...own, ...hosts.keys()]);
     for (const path of own) if (!files.has(path)) await mkdir(join(root, path), { recursive: true });
     const defaults = Object.entries(this.#mounts.includes(CERTIFICATE_DIRECTORY) ? {} : certificate).map(
       ([name, text]) => [join(CERTIFICATE_DIRECTORY, name), Buffer.from(text)] as const,
     );
-    updateFiles(root, new Map(), new Map([...defaults, ...files]));
+    updateFiles(root, new Map(), new Map([...hosts, ...defaults, ...files]));
     this.#files = files;
   }
 

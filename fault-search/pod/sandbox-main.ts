@@ -3,13 +3,13 @@
 import { connect, createServer } from 'node:net';
 import type { SocketOrder } from './sandbox.ts';
 
-process.on('message', ({ id, type, port }: SocketOrder) => {
+process.on('message', ({ id, type, host, port }: SocketOrder) => {
   const fail = (): void => void process.send?.(id);
   if (type === 'listen') {
     const server = createServer().on('error', fail);
-    server.listen(port, '127.0.0.1', () => process.send?.(id, server, {}, () => server.close()));
+    server.listen(port, host, () => process.send?.(id, server, {}, () => server.close()));
   } else {
-    const socket = connect(port, '127.0.0.1', () => process.send?.(id, socket)).on('error', fail);
+    const socket = connect(port, host, () => process.send?.(id, socket)).on('error', fail);
   }
 });
 process.send?.(0);

@@ -13,7 +13,13 @@ import { splice } from './sockets.ts';
 export interface SocketOrder {
   readonly id: number;
   readonly type: 'listen' | 'connect';
+  readonly host: string;
   readonly port: number;
+}
+
+/** An address in the sandbox that leads to a port of this machine. */
+export interface Forward extends Pick<SocketOrder, 'host' | 'port'> {
+  readonly to: number;
 }
 
 export interface SandboxOptions {
@@ -57,16 +63,16 @@ export class Sandbox {
     });
   }
 
-  /** Waits for the namespaces, and makes these ports of this machine reachable in them. Errors: CannotTest. */
-  async open(ports: readonly number[]): Promise<void> {
+  /** Waits for the namespaces, and listens in them. Errors: CannotTest. */
+  async open(forwards: readonly Forward[]): Promise<void> {
     const failure = (): Error => new CannotTest("cannot create the program's namespaces", this.#errors.split('\n'));
     await this.#started;
     if (!this.#holder.connected) throw failure();
-    for (const port of this.#options.isolation === 'full' ? ports : []) {
-      const server = await this.#order('listen', port);
+    for (const { to, ...address } of this.#options.isolation === 'full' ? forwards : []) {
+      const server = await this.#order({ type: 'listen', ...address });
       if (!(server instanceof Server)) throw failure();
       server.on('error', () => undefined); // A failed accept affects only that client.
-      this.#servers.push(server.on('connection', (client) => splice(client, connect(port, '127.0.0.1'))));
+      this.#servers.push(server.on('connection', (client) => splice(client, connect(to, '127.0.0.1'))));
     }
   }
 
@@ -81,7 +87,7 @@ export class Sandbox {
 
   /** Connects to a port in the sandbox. Returns undefined if nothing listens there. */
   async dial(port: number): Promise<Socket | undefined> {
-    const socket = await this.#order('connect', port);
+    const socket = await this.#order({ type: 'connect', host: '127.0.0.1', port });
     return socket instanceof Socket ? socket : undefined;
   }
 
@@ -91,10 +97,10 @@ export class Sandbox {
     for (const server of this.#servers) server.close();
   }
 
-  async #order(type: SocketOrder['type'], port: number): Promise<unknown> {
+  async #order(order: Omit<SocketOrder, 'id'>): Promise<unknown> {
     if (!this.#holder.connected) return undefined;
     const id = ++this.#lastId;
-    this.#holder.send({ id, type, port } satisfies SocketOrder);
+    this.#holder.send({ id, ...order } satisfies SocketOrder);
     return this.#response(id);
   }
 

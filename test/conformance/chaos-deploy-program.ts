@@ -8,6 +8,7 @@ import { json } from 'node:stream/consumers';
 
 const { HOSTNAME = '', KUBERNETES_SERVICE_HOST, KUBECONFIG, PASSWORD, MEMORY, PORT, CONFIG = '' } = process.env;
 const env = { ...process.env, KUBECONFIG: KUBERNETES_SERVICE_HOST ? '/dev/null' : KUBECONFIG };
+const byName = KUBERNETES_SERVICE_HOST ? [`--kubeconfig=${KUBECONFIG}`, '--server=https://kubernetes.default.svc'] : [];
 const get = (...args: string[]): string => {
   const { stdout, stderr } = spawnSync('kubectl', ['get', ...args], { env, encoding: 'utf8' });
   return stdout + stderr;
@@ -16,7 +17,7 @@ const found = {
   args: process.argv.slice(2),
   variables: [PASSWORD, MEMORY],
   image: get('pod', HOSTNAME, '-o', 'jsonpath={.spec.containers[1].image}'),
-  isForbidden: get('secrets').includes('"system:serviceaccount:shop:manager" cannot list'),
+  isForbidden: get('secrets', ...byName).includes('"system:serviceaccount:shop:manager" cannot list'),
 };
 const [cert, key] = ['crt', 'key'].map((type) =>
   readFileSync(`${tmpdir()}/k8s-webhook-server/serving-certs/tls.${type}`),
