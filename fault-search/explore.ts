@@ -77,10 +77,7 @@ function familiesOf(trace: Trace, groups: readonly FaultGroup[]): readonly Famil
   const firstOfWorkload = trace.writes.filter(({ by }) => by === 'workload').slice(0, 1);
   const rejected = (requests: readonly Trigger[], status: (typeof REJECTIONS)[number]): readonly Disturbance[] =>
     requests.filter((at) => canReject(at, status)).map((at) => ({ kind: 'reject', at, status }));
-  // An informer's first list is the work of a library.
-  const reads = trace.reads.filter(
-    ({ step, verb, resource }) => step > 0 || verb === 'get' || !trace.watched.has(resource),
-  );
+  const reads = rankReads(trace);
   const families: readonly Family[] = [
     { group: 'kill', spacing: 1, members: own.map((at) => ({ kind: 'kill', at })) },
     { group: 'watch', spacing: 1, members: held('expire') },
@@ -129,6 +126,14 @@ function rankWrites(writes: readonly Trigger[]): readonly Trigger[] {
     return { write, rank: 4 * repeats + (isLast ? 2 : 0) + (isRisky ? 0 : 1) };
   });
   return ranked.sort((a, b) => a.rank - b.rank).map(({ write }) => write);
+}
+
+/** Returns the reads, first those that may decide a creation. An informer's first list is the work of a library. */
+function rankReads({ reads, writes, watched }: Trace): readonly Trigger[] {
+  const created = new Set(writes.filter(({ by, verb }) => by === 'program' && verb === 'create').map(resourceOf));
+  return reads
+    .filter(({ step, verb, resource }) => step > 0 || verb === 'get' || !watched.has(resource))
+    .sort((a, b) => Number(created.has(b.resource)) - Number(created.has(a.resource)));
 }
 
 const resourceOf = ({ resource }: Trigger): string => resource.replace(/\/.*/, '');
