@@ -93,7 +93,10 @@ export class Leadership {
   /** Reports the worst write that a replica sent while another one held the Lease, other than to a `usual` object. */
   checkLeases(usual: readonly string[] = [...this.#startupWrites]): Finding | undefined {
     const acts = this.#acts.filter(({ request }) => !usual.includes(writtenBy(request)));
-    const harmful = acts.filter(({ request, mayBeLate }) => !mayBeLate && this.effective.has(request.id));
+    // A conflict only means that the leader was faster this time.
+    const isEffective = ({ id, code, isConditional }: RecordedRequest): boolean =>
+      this.effective.has(id) || (code === 409 && isConditional === true);
+    const harmful = acts.filter(({ request, mayBeLate }) => !mayBeLate && isEffective(request));
     const [failure, any] = [harmful, acts].map((some) =>
       firstViolation(this.#contested(), some, RUNNER_LIMITS.failoverGraceMs),
     );

@@ -303,6 +303,15 @@ describe('leadership', () => {
     }
   });
 
+  it("a standby's write also fails if it loses the race with the leader's", () => {
+    const leadership = new Leadership();
+    for (const user of ['a', 'b']) leadership.noteRequest(request(user, {}), { needsLead: false });
+    const lost = request('a', { resource: 'things', atMs: Date.now() + 60_000, code: 409, isConditional: true });
+    leadership.noteRequest(lost, { needsLead: true });
+    const { kind, isWarning } = leadership.checkLeases() ?? {};
+    assert.deepEqual([kind, isWarning], ['two-leaders', undefined]);
+  });
+
   it('a Lease that the program takes only for its work is no election, so a kill does not release it', () => {
     const leadership = new Leadership();
     leadership.noteRequest(request('b', { verb: 'get', isWrite: false }), { needsLead: false, isStarting: true });
