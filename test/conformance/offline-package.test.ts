@@ -72,7 +72,7 @@ test('lintian finds no error', needs('lintian'), () => {
     '.*/[^./][^/]*[.](.?[jt]s|json|md|map)',
   ];
   run('find', at('lean/usr/lib/keelson'), '(', ...bulk, '-o', '-empty', ')', '-delete');
-  run('dpkg-deb', '--root-owner-group', '-Znone', '--build', at('lean'), at('lean.deb'));
+  run('dpkg-deb', '--root-owner-group', '-Zgzip', '-z1', '--build', at('lean'), at('lean.deb'));
   assert.doesNotMatch(run('lintian', '--fail-on=none', at('lean.deb')), /^E:/m);
 });
 
