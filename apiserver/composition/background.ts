@@ -142,9 +142,10 @@ export function startBackground(
       persist('reading the API services', () => followApiServices(aggregation, storage)),
       leadership.start(lead),
     ]);
-    const { hostname = settings.identity, keepsIdentityLease } = settings;
-    const keepLease = () => keepIdentityLease(servicesOf(BOOTSTRAP, services), hostname, signal);
-    await Promise.all([service(), keepsIdentityLease && defaults().then(keepLease)]);
+    const { hostname = settings.identity, keepsIdentityLease: isWanted } = settings;
+    const keepLease = () =>
+      isWanted && keepIdentityLease(servicesOf(BOOTSTRAP, services), { hostname, isWanted }, signal);
+    await Promise.all([service(), isWanted && defaults().then(keepLease)]);
   };
   compact(settings, services, signal);
   const reporter = { kv, clock, identity, signal, onFailure: services.onError };

@@ -61,8 +61,8 @@ export interface ServerSettings {
   readonly identity: string;
   /** Identifies the server in metrics across restarts. Default: `identity`. */
   readonly hostname?: string;
-  /** Whether the server renews a Lease in kube-system for its host. Default: false. */
-  readonly keepsIdentityLease?: boolean;
+  /** Reports whether the server should now renew a Lease in kube-system for its host. Default: never. */
+  readonly keepsIdentityLease?: (() => boolean) | undefined;
   /** Owned by the caller; it is not closed with the server. */
   readonly kv: KvClient;
   /** Creates a client for each individual store server, for health checks. Defaults to checking `kv`. */

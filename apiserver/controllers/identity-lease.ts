@@ -17,7 +17,7 @@ const COMPONENT = 'kube-apiserver';
  */
 export async function keepIdentityLease(
   services: ControllerServices,
-  hostname: string,
+  { hostname, isWanted }: { readonly hostname: string; readonly isWanted: () => boolean },
   signal: AbortSignal,
 ): Promise<void> {
   const holderIdentity = `${serverIdOf(hostname)}_${services.random.uuid()}`;
@@ -27,7 +27,7 @@ export async function keepIdentityLease(
     isFailing = true;
   };
   const attempt = async (): Promise<void> => {
-    if (!signal.aborted) await renew(services, hostname, holderIdentity);
+    if (!signal.aborted && isWanted()) await renew(services, hostname, holderIdentity);
     isFailing = false;
   };
   const repeat = async (): Promise<void> => {

@@ -31,6 +31,8 @@ export interface Supervision {
   readonly onControllersExit?: (reason: string) => void;
   /** Returns the memory of the member's process. */
   readonly memberBytes?: () => number;
+  /** Default: always. */
+  readonly keepsIdentityLease?: () => boolean;
 }
 
 /** Hosts a server in a test's process. It leaves the memory alone, and stays idle between the test's requests. */
@@ -46,7 +48,7 @@ export function hostEmbedded(settings: ApiServerSettings, fork?: ForkSettings): 
 /** Hosts a server in one of Keelson's own processes. */
 export function hostInOwnProcess(
   settings: ApiServerSettings,
-  { onControllersExit, memberBytes }: Supervision,
+  { onControllersExit, memberBytes, keepsIdentityLease = () => true }: Supervision,
 ): Hosting {
   const memory = new MemoryMonitor();
   memory.memberBytes = memberBytes;
@@ -55,7 +57,7 @@ export function hostInOwnProcess(
       extension: workloads(settings),
       controllersProcess: placeControllers(settings, memory, onControllersExit),
       monitorsQuorum: true,
-      keepsIdentityLease: true,
+      keepsIdentityLease,
       hasOwnMember: settings.hasOwnMember,
       host: { memory: () => memory.use(), busyMs: () => performance.eventLoopUtilization().active },
       revisionSampleMs: REVISION_SAMPLE_MS,

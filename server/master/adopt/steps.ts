@@ -103,8 +103,8 @@ async function assertAllAdopted(kv: KvClient, takeover: Takeover, masters: reado
 }
 
 /**
- * Finds a kube-apiserver that keeps no endpoint by its identity Lease, which masters do not have. A stopped one's Lease
- * stays for an hour, so only a renewal counts. Errors: ExitError, StoreError.
+ * Finds a kube-apiserver that keeps no endpoint by its identity Lease, which masters do not renew yet. A stopped one's
+ * Lease stays for an hour, so only a renewal counts. Errors: ExitError, StoreError.
  */
 export async function assertNoIdentity(
   { kv, clock, say }: Pick<RolloutIo, 'kv' | 'clock' | 'say'>,

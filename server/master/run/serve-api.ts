@@ -20,9 +20,10 @@ import { AGAIN, type Reconciler, Reconcilers } from '../reconciler/reconciler.ts
 import { MasterGuard } from '../revocation/guard.ts';
 import { ROLLOUT_LIMITS } from '../rollout/limits.ts';
 import { upgradeReconciler } from '../settings/upgrade/command.ts';
+import { isOnEtcd } from '../state/adoption.ts';
 import { withoutNodeTokens } from '../state/audit/events.ts';
 import { recordQueued } from '../state/audit/queue.ts';
-import { machineAt } from '../state/directory.ts';
+import { machineAt, readRecord } from '../state/directory.ts';
 import { digestOf, readAuthorities } from '../state/keys/authorities.ts';
 import { clusterKeys } from '../state/keys/credentials.ts';
 import { listMasters } from '../state/registration.ts';
@@ -75,6 +76,11 @@ export async function serveAssignment(assignment: Assignment, process: ServingPr
     listMasters: () => listMasters(kv, record, { timeoutMs: STATUS_LIMITS.listMastersMs }).catch(() => undefined),
     archive: archiveSettings(given, host.environment),
     takePort: portTakerOf(record, host),
+    // While etcd is the store, a renewal reveals a kube-apiserver that is not adopted yet.
+    keepsIdentityLease: () => {
+      const { adoption, kubeadm } = readRecord(machine) ?? record;
+      return adoption === undefined ? kubeadm === undefined : !isOnEtcd(adoption);
+    },
     wrapAudit: withoutNodeTokens,
     onControllersExit: (reason: string) => report({ type: 'controllersExited', reason }),
   };

@@ -32,7 +32,7 @@ describe('the objects that an API server maintains', () => {
       const spec = { leaseDurationSeconds: 60, renewTime: `${year}-01-01T00:00:00.000000Z` };
       await server.send('POST', leases, { metadata: { name, labels }, spec });
     }
-    const second = await startWholeServer({ kv, keepsIdentityLease: true });
+    const second = await startWholeServer({ kv, keepsIdentityLease: () => true });
     t.after(() => second.close());
     await reaches(`${leases}/stale`, 404);
     const { body } = await server.send('GET', leases);

@@ -126,7 +126,7 @@ export async function startWholeServer(
     logger: wanted.logger ?? quiet,
     monitorsQuorum: wanted.monitorsQuorum ?? false,
     hasOwnMember: wanted.hasOwnMember ?? false,
-    keepsIdentityLease: wanted.keepsIdentityLease ?? false,
+    keepsIdentityLease: wanted.keepsIdentityLease,
     storeClock: wanted.storeClock ?? machineClock,
   });
   if (wanted.waitsUntilReady !== false) await server.ready;
