@@ -72,8 +72,6 @@ export class WriteCounter {
 
   async #hasChanged(request: RecordedRequest, revision: number): Promise<boolean> {
     const { activity, observer } = this.#stage;
-    // A write that changes nothing returns the object's old version. A deletion may do that too.
-    if (request.verb !== 'delete' && (request.revision ?? Infinity) <= revision) return false;
     if (activity.hasChanged(request, revision)) return true;
     const known = observer.catchUp().then(
       () => activity.hasChanged(request, revision),
