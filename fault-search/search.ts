@@ -112,8 +112,8 @@ export class Search {
         const suspect = nextToConfirm(this.#triage, keepsGoing ? this.#judge.jobs : 1, performance.now());
         if (suspect !== undefined) return this.#confirm(suspect, signal);
         const open = this.#triage.suspects.filter(isOpen);
-        const room = process.availableMemory() < RUNNER_LIMITS.minFreeBytes ? 1 : RUNNER_LIMITS.maxSuspects;
-        const isPaused = open.length >= room || (!keepsGoing && open.some(({ isWaiting }) => !isWaiting));
+        const limit = process.availableMemory() < RUNNER_LIMITS.minFreeBytes ? 1 : RUNNER_LIMITS.maxSuspects;
+        const isPaused = open.length >= limit || (!keepsGoing && open.some(({ isWaiting }) => !isWaiting));
         const leftMs = this.#deadlineMs - performance.now();
         this.isOutOfTime = this.#repaired.some(({ run }) => 1.5 * (this.#runs[run - 1]?.durationMs ?? 0) > leftMs);
         const faults = isPaused || this.isOutOfTime ? undefined : source.take();
