@@ -99,7 +99,7 @@ function stepsOf(matches: readonly Match[]): readonly DiffStep[] {
   return joined(steps);
 }
 
-/** Equal stretches that follow one another are one. */
+/** Adjacent equal ranges are merged. */
 function joined(steps: readonly DiffStep[]): readonly DiffStep[] {
   const result: DiffStep[] = [];
   for (const step of steps) {

@@ -7,7 +7,7 @@ import type { ClusterKeys } from '../server/apiserver/credentials.ts';
 import { runApiServer } from '../server/apiserver/run.ts';
 import { type InProcess, startInProcess } from '../server/in-process.ts';
 import type { Logger } from '../server/process/log.ts';
-import { type Placement, type RunningParts, startParts } from '../server/start.ts';
+import { type Placement, type RunningComponents, startComponents } from '../server/start.ts';
 import type { ForkSettings } from '../workloads/nodes/fork.ts';
 import { EMBED_LIMITS } from './limits.ts';
 import { type MemberPlace, startEmbeddedMember } from './member.ts';
@@ -36,7 +36,7 @@ export interface MachineOptions {
   };
 }
 
-export type Running = RunningParts<InProcess>;
+export type Running = RunningComponents<InProcess>;
 
 /** One machine of a control plane: a store member, and an API server on it without a socket between them. */
 export class EmbeddedMachine {
@@ -104,15 +104,15 @@ export class EmbeddedMachine {
       filled.catch(() => undefined); // reported by the server, which waits for it later
       return filled;
     };
-    const placement: Placement<InProcess> = (settings, parts) => {
+    const placement: Placement<InProcess> = (settings, components) => {
       const serving = apiServerSettings(isBehindFront ? settings.with({ 'secure-port': 0 }) : settings);
-      return startInProcess(parts, {
+      return startInProcess(components, {
         member: () => startEmbeddedMember(place, names, { network, logger, io: world.storeIo, isBehindFront }),
         server: (kv) => runApiServer(serving, whenFilled(kv), logger, options),
         wrapKv: (kv) => world.activity.counted(kv),
       });
     };
-    this.#running = await startParts(this.#settings(), { placement });
+    this.#running = await startComponents(this.#settings(), { placement });
     await front?.open(this.#running);
   }
 

@@ -25,15 +25,15 @@ export interface Clock {
   job?(): Job | undefined;
 }
 
-/** A piece of work, such as a request, that takes turns on the thread and pays for them. */
+/** A piece of work, such as a request, that runs in time slices and is charged for them. */
 export interface Job {
-  /** Whether it has the turn. It loses that in any wait for a timer, a socket or other work. */
+  /** Whether its slice is in progress. That ends with any wait for a timer, a socket or other work. */
   readonly isRunning: boolean;
-  /** Resolves when it has the next turn. */
-  turn(): Promise<void>;
+  /** Resolves at the start of its next slice. */
+  nextSlice(): Promise<void>;
   /**
    * Calls `write` without a turn, unless the job's owner has done too much of that. `write` returns the number of bytes
-   * that it wrote to a socket, or -1 if the work needs a turn. Reports whether the work is done.
+   * that it wrote to a socket, or -1 if the work needs a slice. Reports whether the work is done.
    */
   runNow(write: () => number): boolean;
 }

@@ -13,7 +13,7 @@ const lastTurns = new WeakMap<Clock, Promise<unknown>>();
 /**
  * Divides a long loop into slices, between which other work runs: `if (pacer.isDue()) await pacer.pause()`. Paused loops
  * continue one at a time, so that many of them together delay a request no longer than one does. A pacer that a job
- * creates continues in that job's turns, also after the job has waited for something else.
+ * creates continues in that job's time slices, also after the job has waited for something else.
  */
 export class Pacer {
   readonly #clock: Clock;
@@ -37,7 +37,7 @@ export class Pacer {
     const clock = this.#clock;
     this.#steps = 0;
     if (this.#job !== undefined) {
-      await this.#job.turn();
+      await this.#job.nextSlice();
       this.#endMs = clock.nowMs() + SLICE_MS;
       return;
     }
@@ -65,8 +65,8 @@ export class Pacer {
 export function resume<T>(job: Job | undefined, waiting: Promise<T>): Promise<T> {
   if (job === undefined) return waiting;
   return waiting.then(
-    (value) => (job.isRunning ? value : job.turn().then(() => value)),
-    (error: unknown) => (job.isRunning ? waiting : job.turn().then(() => Promise.reject(error))),
+    (value) => (job.isRunning ? value : job.nextSlice().then(() => value)),
+    (error: unknown) => (job.isRunning ? waiting : job.nextSlice().then(() => Promise.reject(error))),
   );
 }
 

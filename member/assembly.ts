@@ -2,6 +2,10 @@ import type { RaftNode } from '../raft/types.ts';
 import type { Replica } from './apply/replica.ts';
 import { PasswordCheck } from './auth/password-check.ts';
 import type { TokenProvider } from './auth/token-provider.ts';
+import type { LeaseKeeper } from './background/lease-keeper.ts';
+import type { Slowness } from './background/slowness.ts';
+import type { SpaceReclaimer } from './background/space-reclaimer.ts';
+import { BackgroundTasks } from './background/tasks.ts';
 import { ClientActivity } from './clients/client-activity.ts';
 import type { LinearizableReads } from './clients/linearizable-reads.ts';
 import type { Proposals } from './clients/proposals.ts';
@@ -38,10 +42,6 @@ import type { Founding } from './start/founding.ts';
 import { makeFounding } from './start/founding-calls.ts';
 import type { StartElection } from './start/start-election.ts';
 import type { OpenedMember } from './start/startup.ts';
-import type { LeaseKeeper } from './upkeep/lease-keeper.ts';
-import type { Slowness } from './upkeep/slowness.ts';
-import type { SpaceReclaimer } from './upkeep/space-reclaimer.ts';
-import { Upkeep } from './upkeep/upkeep.ts';
 
 /** Creates and holds the parts of one member. `composition.ts` connects each of them to the others. */
 export class MemberAssembly implements MemberContext {
@@ -68,7 +68,7 @@ export class MemberAssembly implements MemberContext {
   readonly leases: LeaseKeeper;
   readonly reclaimer: SpaceReclaimer;
   readonly slowness: Slowness;
-  readonly upkeep: Upkeep;
+  readonly background: BackgroundTasks;
 
   /**
    * Creates the parts in the order of their dependencies; nothing runs yet. Until this returns, a part may read only
@@ -98,6 +98,6 @@ export class MemberAssembly implements MemberContext {
     this.slowDisk = makeSlowDisk(this);
     this.startElection = makeStartElection(this);
     this.slowness = makeSlowness(this);
-    this.upkeep = new Upkeep(this);
+    this.background = new BackgroundTasks(this);
   }
 }

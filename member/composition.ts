@@ -1,6 +1,6 @@
 import { type Index, type MemberId, NO_MEMBER } from '../base/brand.ts';
 import { messageOf } from '../base/error-message.ts';
-import { sealCommand } from '../proto/command.ts';
+import { encodeLogCommand } from '../proto/command.ts';
 import { RAFT_DEFAULTS } from '../raft/limits.ts';
 import { createRaft } from '../raft/node.ts';
 import type { RaftNode, SnapshotMeta } from '../raft/types.ts';
@@ -10,6 +10,10 @@ import { Replica } from './apply/replica.ts';
 import { SignedTokens } from './auth/signed-tokens.ts';
 import { SimpleTokens } from './auth/simple-tokens.ts';
 import type { TokenProvider } from './auth/token-provider.ts';
+import { LeaseCheckpoints } from './background/lease-checkpoints.ts';
+import { LeaseKeeper } from './background/lease-keeper.ts';
+import { Slowness } from './background/slowness.ts';
+import { SpaceReclaimer } from './background/space-reclaimer.ts';
 import { LinearizableReads } from './clients/linearizable-reads.ts';
 import { Proposals } from './clients/proposals.ts';
 import { WatchService } from './clients/watch-service.ts';
@@ -26,10 +30,6 @@ import type { PeerQuestion, PeerResult } from './peers/calls.ts';
 import { Peers } from './peers/peers.ts';
 import { answerFounding } from './start/founding-calls.ts';
 import { StartElection } from './start/start-election.ts';
-import { LeaseCheckpoints } from './upkeep/lease-checkpoints.ts';
-import { LeaseKeeper } from './upkeep/lease-keeper.ts';
-import { Slowness } from './upkeep/slowness.ts';
-import { SpaceReclaimer } from './upkeep/space-reclaimer.ts';
 
 /**
  * Connects the parts of a member. Each function creates one part of the context. Dependencies that a part needs only at
@@ -70,7 +70,7 @@ export function makeReplica(context: MemberContext): Replica {
       context.compactor.check();
     },
     onCompacted: (revision) => {
-      events.fact({ type: 'storeCompacted', revision });
+      events.report({ type: 'storeCompacted', revision });
       context.reclaimer.compacted(revision);
     },
     onDamage: (error) => damage.report(error),
@@ -141,10 +141,10 @@ export function makePeers(context: MemberContext): Peers {
       context.driver.schedule();
     },
     onCall: (from, call) => answer(context, from as MemberId, call),
-    onFact: (fact) => {
-      events.fact(fact);
-      if (fact.type !== 'connected') return;
-      context.founding.connected(fact.peer as MemberId);
+    onEvent: (event) => {
+      events.report(event);
+      if (event.type !== 'connected') return;
+      context.founding.connected(event.peer as MemberId);
       context.startElection?.connected();
     },
     onHeard: (id) => context.startElection?.heard(id),
@@ -209,7 +209,7 @@ export function makeLeases(context: MemberContext): LeaseKeeper {
     soon: member.io.soon ?? queueMicrotask,
     // Append locally and never retry: under a new leader the lease has its full TTL again or has been renewed.
     revoke: (ID) => {
-      const data = sealCommand(freshId(member), { case: 'leaseRevoke', leaseRevoke: { ID } });
+      const data = encodeLogCommand(freshId(member), { case: 'leaseRevoke', leaseRevoke: { ID } });
       context.driver.append({ type: 'normal', data });
     },
     checkpoints: member.config.checkpointsLeases === true ? makeLeaseCheckpoints(context) : undefined,
@@ -221,7 +221,7 @@ function makeLeaseCheckpoints(context: MemberContext): LeaseCheckpoints {
   const { member } = context;
   return new LeaseCheckpoints({
     exists: (id) => member.machine.lease(id) !== undefined,
-    append: (body) => context.driver.append({ type: 'normal', data: sealCommand(0n, body) }),
+    append: (body) => context.driver.append({ type: 'normal', data: encodeLogCommand(0n, body) }),
     propose: (body) => member.propose(body, member.deadline()),
   });
 }
@@ -264,7 +264,7 @@ export function makeDriver(context: MemberContext): Driver {
     install: (meta) => install(context, meta),
     readChunk: (wanted) =>
       context.snapshots.read(wanted).catch((error: unknown) => {
-        events.fact({ type: 'snapshotFailed', reason: messageOf(error) });
+        events.report({ type: 'snapshotFailed', reason: messageOf(error) });
         return undefined; // Raft retries the read later
       }),
     onFailure: (error) => events.onFailure(error),
@@ -297,7 +297,7 @@ export function makeSlowness({ member, events, proposals, reads, disk, replica }
       isLeader: member.isLeader,
       isBackendBehind: replica.writer.isFull,
     }),
-    onFact: (fact) => events.fact(fact),
+    onEvent: (event) => events.report(event),
   });
 }
 
@@ -332,7 +332,7 @@ async function install(context: MemberContext, meta: SnapshotMeta): Promise<void
   context.tokens.reset();
   events.setPeers();
   events.onAlarms();
-  events.fact({ type: 'snapshotInstalled', index: meta.index, durationMs: io.clock.nowMs() - startMs });
+  events.report({ type: 'snapshotInstalled', index: meta.index, durationMs: io.clock.nowMs() - startMs });
 }
 
 export function makeSnapshots(context: MemberContext): SnapshotTransfer {
@@ -349,7 +349,7 @@ export function makeSnapshots(context: MemberContext): SnapshotTransfer {
     twoStatesBytes: member.limits.twoStatesBytes,
     collectGarbage: io.collectGarbage,
     isInLog: (index) => context.raft.termOf(index) !== undefined,
-    onRefused: (error) => events.fact({ type: 'snapshotRefused', reason: error.message }),
+    onRefused: (error) => events.report({ type: 'snapshotRefused', reason: error.message }),
   });
 }
 
@@ -360,7 +360,7 @@ export function makeCompactor(context: MemberContext): LogCompactor {
     wal: opened.wal,
     replica: context.replica,
     limits: member.limits,
-    onCompacted: (index) => events.fact({ type: 'logCompacted', index }),
+    onCompacted: (index) => events.report({ type: 'logCompacted', index }),
     onFailure: (error) => events.onFailure(error),
   });
 }
@@ -373,8 +373,8 @@ export function makeReclaimer(context: MemberContext): SpaceReclaimer {
     backends: context.opened.backends,
     limits: member.limits,
     freeBytes: async () => member.io.freeDiskBytes?.(member.config.dataDir),
-    onSwept: (revision, swept) => events.fact({ type: 'storeSwept', revision, ...swept }),
-    onReclaimed: (revision, durationMs) => events.fact({ type: 'spaceReclaimed', revision, durationMs }),
+    onSwept: (revision, swept) => events.report({ type: 'storeSwept', revision, ...swept }),
+    onReclaimed: (revision, durationMs) => events.report({ type: 'spaceReclaimed', revision, durationMs }),
     onFailure: (error) => events.onFailure(error),
   });
 }

@@ -2,7 +2,7 @@ import type { KeyObject } from 'node:crypto';
 import { StoreError } from '../base/store-error.ts';
 import { RAFT_DEFAULTS } from '../raft/limits.ts';
 import type { WatchLimits } from '../watch/limits.ts';
-import type { AutoCompaction } from './upkeep/auto-compactor.ts';
+import type { AutoCompaction } from './background/auto-compactor.ts';
 
 /** The configuration of a member. Times are in milliseconds. */
 export interface MemberConfig {

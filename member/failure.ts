@@ -1,8 +1,8 @@
 import { DiskError } from '../io/interfaces.ts';
-import type { MemberFact } from './observer.ts';
+import type { MemberEvent } from './observer.ts';
 
 /** Classifies a fatal error. A full disk is reported separately, because an operator can fix it. */
-export function failureOf(error: unknown): MemberFact {
+export function failureOf(error: unknown): MemberEvent {
   const full = diskFull(error);
   if (full !== undefined) return { type: 'diskFull', reason: full.message };
   return { type: 'failed', reason: error instanceof Error ? (error.stack ?? error.message) : String(error) };

@@ -221,7 +221,7 @@ export const MEMBER_LIMITS = {
   transferLookMs: 5,
 } as const;
 
-/** How a member compares itself with its peers (`upkeep/fitness.ts`). */
+/** How a member compares itself with its peers (`background/fitness.ts`). */
 export const FITNESS_LIMITS = {
   /** The length of a round, in which each peer is probed once, and the timeout of a probe. */
   probeMs: 1000,

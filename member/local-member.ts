@@ -6,6 +6,8 @@ import type { HashKVResponse, ResponseHeader } from '../proto/gen/etcd.ts';
 import type { ConfChange, RaftStatus } from '../raft/types.ts';
 import type { Applied, Machine } from '../storage/machine/machine.ts';
 import type { Replica } from './apply/replica.ts';
+import type { Fitness } from './background/fitness.ts';
+import type { LeaseKeeper } from './background/lease-keeper.ts';
 import type { LeaderWork } from './clients/at-leader.ts';
 import type { Deadline } from './clients/deadline.ts';
 import type { MemberConfig, MemberLimits, MemberTimes } from './config.ts';
@@ -14,8 +16,6 @@ import type { MemberIo } from './member-io.ts';
 import type { Shortage } from './observer.ts';
 import type { PeerQuestion, PeerResult } from './peers/calls.ts';
 import type { ClusterView } from './reconfiguration.ts';
-import type { Fitness } from './upkeep/fitness.ts';
-import type { LeaseKeeper } from './upkeep/lease-keeper.ts';
 
 /** The member as its own parts see it. `Member` implements it and documents each property. */
 export interface LocalMember {

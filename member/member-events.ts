@@ -3,24 +3,24 @@ import { AlarmType, type Member as MemberRecord } from '../proto/gen/etcd.ts';
 import type { Entry, Message, SoftState } from '../raft/types.ts';
 import { followsEtcd } from '../storage/machine/commands/takeover.ts';
 import type { ActiveAlarm, Applied, Divergence } from '../storage/machine/machine.ts';
+import { alarmEvents } from './background/tasks.ts';
 import { pause } from './clients/deadline.ts';
 import { peerAddressOf } from './config.ts';
 import { failureOf } from './failure.ts';
-import type { MemberFact, StepDownReason } from './observer.ts';
+import type { MemberEvent, StepDownReason } from './observer.ts';
 import type { MemberParts } from './parts.ts';
 import { rolledBackText } from './start/forgotten.ts';
 import { markRemoved } from './start/removed.ts';
-import { alarmFacts } from './upkeep/upkeep.ts';
 
 /**
- * Dispatches a member's events: notifies its parts of applied entries in the right order, reports facts, and handles
- * failure.
+ * Dispatches a member's events: notifies its components of applied entries in the right order, informs the observer,
+ * and handles failure.
  */
 export class MemberEvents {
   /** Resolves with the reason if the member stops by itself. */
-  readonly ended: Promise<MemberFact>;
+  readonly ended: Promise<MemberEvent>;
   readonly #context: MemberParts;
-  #end: (fact: MemberFact) => void = () => undefined;
+  #end: (event: MemberEvent) => void = () => undefined;
   #alarms: readonly ActiveAlarm[] = [];
   #hasAlarmChanges = false;
   #isLearner = false;
@@ -48,23 +48,23 @@ export class MemberEvents {
     return this.#isLearner;
   }
 
-  fact(fact: MemberFact): void {
-    this.#context.metrics.fact(fact);
-    this.#context.member.io.observer?.fact(fact);
+  report(event: MemberEvent): void {
+    this.#context.metrics.report(event);
+    this.#context.member.io.observer?.report(event);
   }
 
   /** Stops the member, for example because its disk failed or it was removed. */
-  fail(fact: MemberFact): void {
+  fail(event: MemberEvent): void {
     if (this.#context.member.isStopping) return;
-    this.fact(fact);
-    void this.#context.member.abandon().then(() => this.#end(fact));
+    this.report(event);
+    void this.#context.member.abandon().then(() => this.#end(event));
   }
 
   /** Fences the member because its state is corrupt. It raises an alarm and no longer serves clients or leads. */
   fence(reason: string): void {
     if (this.#fenced !== undefined || this.#context.member.isStopping) return;
     this.#fenced = reason;
-    this.fact({ type: 'fenced', reason });
+    this.report({ type: 'fenced', reason });
     this.#context.watches.stop();
     void this.#raiseCorrupt();
   }
@@ -72,7 +72,7 @@ export class MemberEvents {
   /** Steps down in favour of the most up-to-date follower. Called only on a tick, never during a Ready. */
   stepDown(reason: StepDownReason, waitedMs: number): void {
     this.#context.driver.stepDown();
-    this.fact({ type: 'steppedDown', reason, waitedMs });
+    this.report({ type: 'steppedDown', reason, waitedMs });
   }
 
   onFailure(error: unknown): void {
@@ -139,7 +139,7 @@ export class MemberEvents {
 
   #onMembers(members: readonly MemberRecord[]): void {
     this.setPeers();
-    this.fact({ type: 'membersChanged', members: members.length });
+    this.report({ type: 'membersChanged', members: members.length });
     const { machine, id } = this.#context.member;
     if (machine.isMemberRemoved(id)) this.onRemoved();
   }
@@ -161,7 +161,7 @@ export class MemberEvents {
   onAlarms(): void {
     const before = this.#alarms;
     this.#alarms = this.#context.member.machine.alarms(AlarmType.NONE);
-    for (const fact of alarmFacts(before, this.#alarms)) this.fact(fact);
+    for (const event of alarmEvents(before, this.#alarms)) this.report(event);
   }
 
   onBatch(index: Index): void {
@@ -176,8 +176,8 @@ export class MemberEvents {
     const { leader, term, role } = state;
     this.#context.watches.hub.setRaftTerm(term);
     if (role !== 'leader') this.#context.leases.demote();
-    this.fact({ type: 'leaderChanged', leader, term, isSelf: role === 'leader' });
-    this.#context.upkeep.silence.judge();
+    this.report({ type: 'leaderChanged', leader, term, isSelf: role === 'leader' });
+    this.#context.background.silence.judge();
     if (leader === NO_MEMBER) return;
     this.#context.proposals.leaderChanged();
     this.#context.reads.leaderChanged();
@@ -185,13 +185,13 @@ export class MemberEvents {
   }
 
   onTick(): void {
-    const { watches, clientActivity, leases, upkeep, slowDisk, startElection } = this.#context;
+    const { watches, clientActivity, leases, background, slowDisk, startElection } = this.#context;
     watches.tick();
     clientActivity.tick();
     const { config, machine } = this.#context.member;
     const count = config.keepsExpiredLeases === true || followsEtcd(machine.takeover) ? 0 : leases.tick();
-    if (count > 0) this.fact({ type: 'leasesExpired', count });
-    upkeep.tick();
+    if (count > 0) this.report({ type: 'leasesExpired', count });
+    background.tick();
     this.#leaveLeadership();
     this.#context.slowness.tick();
     slowDisk.tick();

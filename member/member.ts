@@ -12,6 +12,8 @@ import type { Replica } from './apply/replica.ts';
 import { MemberAssembly } from './assembly.ts';
 import type { PasswordCheck } from './auth/password-check.ts';
 import type { TokenProvider } from './auth/token-provider.ts';
+import type { Fitness } from './background/fitness.ts';
+import type { LeaseKeeper } from './background/lease-keeper.ts';
 import { atLeader, type LeaderWork } from './clients/at-leader.ts';
 import { type Deadline, deadlineOf, withDeadline } from './clients/deadline.ts';
 import { hashKv } from './clients/hash-kv.ts';
@@ -29,15 +31,13 @@ import { DiskWatch } from './log/disk-watch.ts';
 import type { SnapshotPart, SnapshotRead } from './log/snapshot-transfer.ts';
 import type { MemberIo } from './member-io.ts';
 import { MemberMetrics } from './metrics.ts';
-import type { MemberFact, MetricSample, Shortage } from './observer.ts';
+import type { MemberEvent, MetricSample, Shortage } from './observer.ts';
 import type { MemberFoundation } from './parts.ts';
 import type { PeerQuestion, PeerResult } from './peers/calls.ts';
 import type { ClusterView } from './reconfiguration.ts';
 import { takeDirectories } from './start/data-directory.ts';
 import { keepCheckpoint, settleForCheckpoint } from './start/keep-checkpoint.ts';
 import { openMember } from './start/startup.ts';
-import type { Fitness } from './upkeep/fitness.ts';
-import type { LeaseKeeper } from './upkeep/lease-keeper.ts';
 
 /**
  * Starts a member on its data directory. With an empty directory it founds or joins a cluster; otherwise it resumes.
@@ -79,7 +79,7 @@ export class Member implements LocalMember {
   /** The newest command format that this member understands. */
   readonly format: number;
   /** Resolves with the reason if the member stops by itself: its disk failed, or it was removed from the cluster. */
-  readonly ended: Promise<MemberFact>;
+  readonly ended: Promise<MemberEvent>;
   readonly upstream: Upstream = new Upstream(this);
   readonly #context: MemberContext;
   readonly #lock: { release(): Promise<void> };
@@ -180,27 +180,27 @@ export class Member implements LocalMember {
 
   /** The resource that this member is running out of, if any. It still votes and serves clients, but avoids leading. */
   get shortage(): Shortage | undefined {
-    return this.#context.upkeep.shortage;
+    return this.#context.background.shortage;
   }
 
   get dataLimitBytes(): number {
-    return this.#context.upkeep.dataLimitBytes;
+    return this.#context.background.dataLimitBytes;
   }
 
   /** How this member compares with its peers. */
   get fitness(): Fitness {
-    return this.#context.upkeep.fitness;
+    return this.#context.background.fitness;
   }
 
   /** Whether all members are known to run a release after 0.2.0. */
   get isUpgraded(): boolean {
-    return this.#context.upkeep.isUpgraded;
+    return this.#context.background.isUpgraded;
   }
 
   /** Whether this member leads, or has a leader that it can reach and whose entries it can apply. */
   get keepsUp(): boolean {
-    const { peers, upkeep } = this.#context;
-    return this.isLeader || (peers.connectedSinceMs(this.leader) !== undefined && !upkeep.isStuck);
+    const { peers, background } = this.#context;
+    return this.isLeader || (peers.connectedSinceMs(this.leader) !== undefined && !background.isStuck);
   }
 
   /** Whether the cluster is founded. Until then, the member takes no part in consensus and has nothing to serve. */
@@ -356,7 +356,7 @@ export class Member implements LocalMember {
 
   /** Reports a failed password authentication. */
   authFailed(user: string): void {
-    this.#context.events.fact({ type: 'authFailed', user: user.slice(0, 100) });
+    this.#context.events.report({ type: 'authFailed', user: user.slice(0, 100) });
   }
 
   /** Counts a Range request for the metrics. */
@@ -411,10 +411,10 @@ export class Member implements LocalMember {
     const { events, opened, founding, replica } = this.#context;
     events.setPeers();
     const { machine, raftState, repairedBytes, rebuilt, damage, storedValues } = opened;
-    if (repairedBytes > 0) events.fact({ type: 'repaired', tornBytes: repairedBytes });
-    if (rebuilt !== undefined) events.fact({ type: 'rebuilt', ...rebuilt });
+    if (repairedBytes > 0) events.report({ type: 'repaired', tornBytes: repairedBytes });
+    if (rebuilt !== undefined) events.report({ type: 'rebuilt', ...rebuilt });
     const replayed = Math.max(0, raftState.hardState.commit - machine.applied);
-    events.fact({
+    events.report({
       type: 'started',
       clusterId: this.clusterId,
       memberId: this.id,
@@ -428,7 +428,7 @@ export class Member implements LocalMember {
     replica.compact();
     storedValues?.readAll(this.io.clock, (error) => events.onFailure(error));
     void publishAttributes(this).then((isKnown) => {
-      if (isKnown) events.fact({ type: 'published' });
+      if (isKnown) events.report({ type: 'published' });
     });
   }
 
@@ -487,7 +487,7 @@ export class Member implements LocalMember {
     await opened.wal.close().catch(() => undefined);
     await opened.backends.close().catch(() => undefined);
     await this.#lock.release();
-    context.events.fact({ type: 'stopped' });
+    context.events.report({ type: 'stopped' });
   }
 
   /**
@@ -510,7 +510,7 @@ export class Member implements LocalMember {
   async #raiseAlarmIfFull(body: CommandBody): Promise<void> {
     const { quotaBytes = 0 } = this.config;
     if (quotaBytes > 0 && this.machine.size().usedBytes + costOf(body) >= quotaBytes)
-      await this.#context.upkeep.exceeded();
+      await this.#context.background.exceeded();
   }
 }
 

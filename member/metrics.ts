@@ -3,7 +3,7 @@ import { AlarmType, EventType } from '../proto/gen/etcd.ts';
 import type { RaftStatus } from '../raft/types.ts';
 import type { ActiveAlarm, Applied } from '../storage/machine/machine.ts';
 import type { WatchHubStats } from '../watch/hub.ts';
-import type { MemberFact, MetricSample, StepDownReason } from './observer.ts';
+import type { MemberEvent, MetricSample, StepDownReason } from './observer.ts';
 import { hex } from './peers/hello.ts';
 import type { PeerTraffic } from './peers/peers.ts';
 
@@ -59,15 +59,15 @@ export class MemberMetrics {
   #rebuilt = 0;
   readonly #stepDowns: Record<StepDownReason, number> = { corrupt: 0, 'slow-disk': 0, slow: 0, 'wrong-clock': 0 };
 
-  fact(fact: MemberFact): void {
-    if (fact.type === 'connected') this.roundTrip(fact.peer, fact.roundTripMs);
-    else if (fact.type === 'leasesExpired') this.#expired += fact.count;
-    else if (fact.type === 'snapshotInstalled') this.#snapshots++;
-    else if (fact.type === 'snapshotRefused') this.#refusedSnapshots++;
-    else if (fact.type === 'rebuilt') this.#rebuilt++;
-    else if (fact.type === 'steppedDown') this.#stepDowns[fact.reason]++;
-    else if (fact.type === 'leaderChanged' && fact.leader !== 0n && fact.leader !== this.#leader) {
-      this.#leader = fact.leader;
+  report(event: MemberEvent): void {
+    if (event.type === 'connected') this.roundTrip(event.peer, event.roundTripMs);
+    else if (event.type === 'leasesExpired') this.#expired += event.count;
+    else if (event.type === 'snapshotInstalled') this.#snapshots++;
+    else if (event.type === 'snapshotRefused') this.#refusedSnapshots++;
+    else if (event.type === 'rebuilt') this.#rebuilt++;
+    else if (event.type === 'steppedDown') this.#stepDowns[event.reason]++;
+    else if (event.type === 'leaderChanged' && event.leader !== 0n && event.leader !== this.#leader) {
+      this.#leader = event.leader;
       this.#leaderChanges++;
     }
   }

@@ -1,10 +1,10 @@
 import type { HistogramSample } from '../base/histogram.ts';
-import type { PeerFact } from './peers/peers.ts';
-import type { ClockFault } from './upkeep/clock-comparison.ts';
+import type { ClockFault } from './background/clock-comparison.ts';
+import type { PeerEvent } from './peers/peers.ts';
 
 /** An event in a member, for its log. Ids are 64 bits; the observer decides how to print them. */
-export type MemberFact =
-  | PeerFact
+export type MemberEvent =
+  | PeerEvent
   | {
       readonly type: 'started';
       readonly clusterId: bigint;
@@ -78,7 +78,7 @@ export type StepDownReason = 'corrupt' | 'slow-disk' | 'slow' | 'wrong-clock';
 
 /** Receives a member's events as they happen. */
 export interface MemberObserver {
-  fact(fact: MemberFact): void;
+  report(event: MemberEvent): void;
 }
 
 /** One sample of a metric, under etcd's name so that existing dashboards work. */

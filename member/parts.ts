@@ -2,6 +2,10 @@ import type { RaftNode } from '../raft/types.ts';
 import type { Replica } from './apply/replica.ts';
 import type { PasswordCheck } from './auth/password-check.ts';
 import type { TokenProvider } from './auth/token-provider.ts';
+import type { LeaseKeeper } from './background/lease-keeper.ts';
+import type { Slowness } from './background/slowness.ts';
+import type { SpaceReclaimer } from './background/space-reclaimer.ts';
+import type { BackgroundTasks } from './background/tasks.ts';
 import type { ClientActivity } from './clients/client-activity.ts';
 import type { LinearizableReads } from './clients/linearizable-reads.ts';
 import type { Proposals } from './clients/proposals.ts';
@@ -16,10 +20,6 @@ import type { Peers } from './peers/peers.ts';
 import type { Founding } from './start/founding.ts';
 import type { StartElection } from './start/start-election.ts';
 import type { OpenedMember } from './start/startup.ts';
-import type { LeaseKeeper } from './upkeep/lease-keeper.ts';
-import type { Slowness } from './upkeep/slowness.ts';
-import type { SpaceReclaimer } from './upkeep/space-reclaimer.ts';
-import type { Upkeep } from './upkeep/upkeep.ts';
 
 /** The state that exists before a member's parts are created. */
 export interface MemberFoundation {
@@ -59,5 +59,5 @@ export interface MemberParts extends MemberFoundation {
   readonly leases: LeaseKeeper;
   readonly reclaimer: SpaceReclaimer;
   readonly slowness: Slowness;
-  readonly upkeep: Upkeep;
+  readonly background: BackgroundTasks;
 }

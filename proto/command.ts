@@ -25,7 +25,7 @@ export interface CommandOptions {
  * Encodes a command as the data of a log entry. The proposer must never reuse an `id`.
  * Errors: UNIMPLEMENTED if the command is newer than the cluster's format, because a member could not apply it.
  */
-export function sealCommand(id: bigint, body: CommandBody, options: CommandOptions = {}): Uint8Array {
+export function encodeLogCommand(id: bigint, body: CommandBody, options: CommandOptions = {}): Uint8Array {
   const { identity, quotaBytes = 0, clusterFormat = FIRST_COMMAND_FORMAT } = options;
   const { format } = COMMAND_RULES[body.case];
   // The command that raises the format states what all members understand.

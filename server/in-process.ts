@@ -1,7 +1,7 @@
 import type { ApiServer } from '../apiserver/server.ts';
 import type { KvClient } from '../etcd-client/kv-client.ts';
+import type { Components } from './components.ts';
 import type { RunningMember } from './member/run.ts';
-import type { Parts } from './parts.ts';
 
 /** A member and an API server in this process. */
 export interface InProcess {
@@ -14,16 +14,16 @@ export interface InProcess {
  * member waits for its disk.
  */
 export async function startInProcess(
-  parts: Parts,
+  components: Components,
   start: {
     member(): Promise<RunningMember>;
     server(kv: Promise<KvClient>): Promise<ApiServer>;
     wrapKv?(kv: KvClient): KvClient;
   },
 ): Promise<InProcess> {
-  const close = (part: RunningMember | ApiServer): Promise<void> => part.close();
-  const starting = parts.start(start.member, close);
+  const close = (component: RunningMember | ApiServer): Promise<void> => component.close();
+  const starting = components.start(start.member, close);
   const kv = starting.then((member) => start.wrapKv?.(member.kv) ?? member.kv);
-  const [member, server] = await Promise.all([starting, parts.start(() => start.server(kv), close), kv]);
+  const [member, server] = await Promise.all([starting, components.start(() => start.server(kv), close), kv]);
   return { member, server };
 }

@@ -11,14 +11,14 @@ import type { Placement } from './start.ts';
 
 /** Returns the placement of `keelson server` without --init or --join: the member and the API server share a process. */
 export function standalonePlacement(notices: readonly Notice[]): Placement<Service> {
-  return async (settings, parts) => {
+  return async (settings, components) => {
     const options = memberOptions(settings);
     const serving = apiServerSettings(settings.withDefaults({ 'cert-dir': `${options.config.dataDir}-pki` }));
     await checkMember(options);
     await checkApiServer(serving);
     const logger = createLogger(options.log, { server: options.config.name });
     logNotices(logger, [...notices, ...options.notices]);
-    const { member } = await startInProcess(parts, {
+    const { member } = await startInProcess(components, {
       member: () => runMember(withCertificates(options, { layout: 'server', path: serving.certDir }), logger),
       server: async (kv) =>
         (await import('./apiserver/run.ts')).runApiServer(serving, kv, logger, { archive: options.backup }),

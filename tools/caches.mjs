@@ -14,7 +14,7 @@ const EVICTS_BY_COUNT = {
   'io/node/tls/server.ts': 'handshakes, which have a deadline',
   'member/auth/simple-tokens.ts': 'digests and the names of existing users, in the order of their expiry',
   'member/peers/peers.ts': 'member IDs',
-  'member/upkeep/auto-compactor.ts': 'revisions',
+  'member/background/auto-compactor.ts': 'revisions',
 };
 
 const EVICTION = /\.size >=?[^;{}]*\)\s*\{?\s*[\w.#]+\.(?:clear|delete)\(|const \[oldest\b|\.keys\(\)\.next\(\)/;

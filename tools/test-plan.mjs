@@ -11,7 +11,7 @@ export const SLOW = [
   'chaos/sim-archive',
   'chaos/sim-life',
   'chaos/sim-runs',
-  'chaos/sim-sick',
+  'chaos/sim-degraded',
   'cli/bundle',
   'cli/busy-poll',
   'cli/check-store',
@@ -56,7 +56,7 @@ export const LONG = [
 ].map((name) => `conformance/${name}.test.js`);
 /** The conformance files that need both cores of a small machine, or judge clients' progress during faults. */
 const RUN_ALONE =
-  /\/(?:chaos|chaos-run|costs|etcdctl-differential|faults|kube-chaos|machines\/[\w-]+|masters-upgrade|node-histories|real-life|release-upgrade|rolling-restart|rotation-upgrade|sick-masters|silent-master|status)\.test\.js$/;
+  /\/(?:chaos|chaos-run|costs|etcdctl-differential|faults|kube-chaos|machines\/[\w-]+|masters-upgrade|node-histories|real-life|release-upgrade|rolling-restart|rotation-upgrade|degraded-masters|silent-master|status)\.test\.js$/;
 /** The files that measure or change the state of their process. */
 const OWN_PROCESS =
   /\/(?:after-collection|after-compaction|collect-buffers|process-metrics|server-sources|slab-pool|start-cluster|store-link|unread)\.test\.js$/;

@@ -4,18 +4,18 @@ import type { Clock } from '../../io/interfaces.ts';
 import type { ResourceDefinition } from '../registry/definition.ts';
 import type { UserInfo } from '../request.ts';
 import { BodyBudget } from './body-budget.ts';
-import { ACCOUNT_LIMITS, SHORTAGE_LIMITS, TURN_LIMITS } from './limits.ts';
+import { Flow, RecentTime } from './flow.ts';
+import { ACCOUNT_LIMITS, SCHEDULER_LIMITS, SHORTAGE_LIMITS } from './limits.ts';
 import { accountName, callerResource } from './parties.ts';
-import { RecentTime, Share } from './share.ts';
+import { Scheduler } from './scheduler.ts';
 import type { StoredBytes } from './stored-bytes.ts';
-import { Turns } from './turns.ts';
 import { UsageTable } from './usage.ts';
 
 /**
- * The queues of an account, which take their turns independently. A client's heartbeats and its connections therefore
+ * The queues of an account, which are scheduled independently. A client's heartbeats and its connections therefore
  * never wait behind its own lists or watch events.
  */
-export type Lane = 'input' | 'requests' | 'heartbeats' | 'watches';
+export type QueueName = 'input' | 'requests' | 'heartbeats' | 'watches';
 
 /** What one user, or the service accounts of one namespace, currently use. */
 export class Account {
@@ -29,21 +29,21 @@ export class Account {
   open = 0;
   isIdle = false;
   readonly #longTime = new RecentTime();
-  readonly #shares: { [lane in Lane]?: Share } = {};
+  readonly #flows: { [queue in QueueName]?: Flow } = {};
 
   constructor(bodyBytes: number) {
     this.bodies = new BodyBudget(bodyBytes);
   }
 
-  share(lane: Lane): Share {
-    return (this.#shares[lane] ??= new Share(this.#longTime));
+  flow(queue: QueueName): Flow {
+    return (this.#flows[queue] ??= new Flow(this.#longTime));
   }
 }
 
 /** The accounts of one API server. An account exists while it has requests, and for up to two periods afterwards. */
 export class Accounts {
-  readonly turns: Turns;
-  /** The clock for code that serves requests: its long loops and its waits continue in the turns of their request. */
+  readonly scheduler: Scheduler;
+  /** The clock for code that serves requests: its long loops and its waits continue in their request's time slices. */
   readonly clock: Clock;
   readonly users = new UsageTable();
   readonly namespaces = new UsageTable();
@@ -55,7 +55,7 @@ export class Accounts {
   readonly #callers = new UsageTable();
   #callersSinceMs: number;
   readonly #accounts = new Map<string, Account>();
-  readonly #strangers = { small: new Share(), large: new Share() };
+  readonly #strangers = { small: new Flow(), large: new Flow() };
   #shedMs = Number.NEGATIVE_INFINITY;
   readonly #busyMs: () => number;
   /** The start of the previous and of the current period, and the thread's busy time at each. */
@@ -67,8 +67,8 @@ export class Accounts {
     host: { readonly limitBytes?: number | undefined; readonly busyMs?: (() => number) | undefined } = {},
   ) {
     const { limitBytes = Number.POSITIVE_INFINITY, busyMs = () => 0 } = host;
-    this.turns = new Turns(clock);
-    this.clock = clock.afterMicrotasks === undefined ? clock : { ...clock, job: () => this.turns.running };
+    this.scheduler = new Scheduler(clock);
+    this.clock = clock.afterMicrotasks === undefined ? clock : { ...clock, job: () => this.scheduler.running };
     this.maxHeldBytes = Math.min(ACCOUNT_LIMITS.maxHeldBytes, ACCOUNT_LIMITS.heldShare * limitBytes);
     this.maxBodyBytes = Math.min(ACCOUNT_LIMITS.maxBodyBytes, ACCOUNT_LIMITS.bodyShare * limitBytes);
     this.#busyMs = busyMs;
@@ -92,9 +92,9 @@ export class Accounts {
     this.#callers.row(`${callerResource(definition)} ${user}`).current.requests++;
   }
 
-  /** Returns the share for input of a connection that has had no request yet. */
-  strangerShare(sizeBytes: number): Share {
-    return sizeBytes <= TURN_LIMITS.smallInputBytes ? this.#strangers.small : this.#strangers.large;
+  /** Returns the flow for input of a connection that has had no request yet. */
+  strangerFlow(sizeBytes: number): Flow {
+    return sizeBytes <= SCHEDULER_LIMITS.smallInputBytes ? this.#strangers.small : this.#strangers.large;
   }
 
   /** Ends the oldest watches of each account that holds more than `maxBytes`. They could otherwise last for an hour. */

@@ -1,13 +1,13 @@
 import type { ResourceDefinition } from '../registry/definition.ts';
 import type { UserInfo } from '../request.ts';
-import type { Account, Accounts, Lane } from './accounts.ts';
+import type { Account, Accounts, QueueName } from './accounts.ts';
 import type { Reservation } from './body-budget.ts';
 import { isAdministrator, isController, resourceName } from './parties.ts';
-import { SharedJob } from './turns.ts';
+import { ScheduledJob } from './scheduler.ts';
 import type { Row } from './usage.ts';
 
 interface Target {
-  readonly lane: Lane;
+  readonly queue: QueueName;
   readonly definition: ResourceDefinition | undefined;
   readonly verb: string;
 }
@@ -15,7 +15,7 @@ interface Target {
 const VERBS_OF_ONE_OBJECT: ReadonlySet<string> = new Set(['get', 'create', 'update', 'patch', 'delete']);
 
 /** The cost of one request, from its authentication until `close`. It is charged to an account and to its rows. */
-export class RequestCharge extends SharedJob {
+export class RequestCharge extends ScheduledJob {
   readonly account: Account;
   readonly #accounts: Accounts;
   readonly #rows: Row[] = [];
@@ -25,15 +25,15 @@ export class RequestCharge extends SharedJob {
   #isAnswered = false;
   #body: Reservation | undefined;
 
-  constructor(accounts: Accounts, user: UserInfo, { lane, definition, verb }: Target) {
+  constructor(accounts: Accounts, user: UserInfo, { queue, definition, verb }: Target) {
     const account = accounts.accountOf(user);
-    super(accounts.turns, account.share(lane));
+    super(accounts.scheduler, account.flow(queue));
     this.account = account;
     this.#accounts = accounts;
     this.joinsBatches =
       definition !== undefined && VERBS_OF_ONE_OBJECT.has(verb) && (isAdministrator(user) || isController(user));
     account.open++;
-    accounts.turns.enter(this.share);
+    accounts.scheduler.enter(this.flow);
     this.#addRow(accounts.users.row(user.name));
     this.#addRow(accounts.resources.row(definition === undefined ? '' : resourceName(definition)));
   }
@@ -48,7 +48,7 @@ export class RequestCharge extends SharedJob {
     this.addTime(costMs);
   }
 
-  /** Adds time to the rows alone: the share of the connection has paid for it. */
+  /** Adds time to the rows alone: the flow of the connection has paid for it. */
   addTime(costMs: number): void {
     for (const { current } of this.#rows) current.cpuMs += costMs;
   }
@@ -88,13 +88,13 @@ export class RequestCharge extends SharedJob {
     for (const { current } of this.#rows) current.writes++;
   }
 
-  /** Called when the response is ready. A watch continues in the lane of its kind. */
+  /** Called when the response is ready. A watch continues in the queue of its kind. */
   answer(status: number, { isWatch }: { readonly isWatch: boolean }): void {
-    this.#accounts.turns.leave(this.share);
+    this.#accounts.scheduler.leave(this.flow);
     if (this.#body !== undefined) this.account.bodies.release(this.#body);
     this.#isAnswered = true;
     this.#watches = Number(isWatch);
-    if (isWatch) this.share = this.account.share('watches');
+    if (isWatch) this.flow = this.account.flow('watches');
     for (const row of this.#rows) {
       row.current.requests++;
       row.current.rejected += Number(status === 429);
@@ -102,9 +102,9 @@ export class RequestCharge extends SharedJob {
     }
   }
 
-  /** Reports whether the request may exceed the seats of its priority level (`Turns.isCrowdedOut`). */
+  /** Reports whether the request may exceed the seats of its priority level (`Scheduler.isCrowdedOut`). */
   isCrowdedOut(): boolean {
-    return this.#accounts.turns.isCrowdedOut(this.share);
+    return this.#accounts.scheduler.isCrowdedOut(this.flow);
   }
 
   /** Releases what the request holds. Unsent bytes are released by their holder. */

@@ -4,34 +4,34 @@ const KIB = 1024;
 const MIB = 1024 * KIB;
 
 /** Limits on sharing the thread. */
-export const TURN_LIMITS = {
-  /** The time that a share has used counts half after this. */
+export const SCHEDULER_LIMITS = {
+  /** The time that a flow has used counts half after this. */
   halfLifeMs: 2_000,
-  /** Reading the CPU time is a system call, so it corrects only stretches that are longer than this. */
+  /** Reading the CPU time is a system call, so it corrects only slices that are longer than this. */
   cpuSampleMs: 2,
-  /** Jobs run for this long before the sockets are read again, or up to the second value if other work is long. */
-  sliceMs: 10,
-  longestSliceMs: 20,
-  /** A share with this much recent time is heavy. It uses only a part of a slice while lighter ones are being served. */
+  /** The time between two reads of the sockets. It grows up to the second value if other work is long. */
+  roundMs: 10,
+  longestRoundMs: 20,
+  /** A flow with this much recent time is heavy. It uses only a part of a round while lighter ones are being served. */
   heavyMs: 200,
-  shortSliceShare: 1 / 5,
-  /** After a longer stretch, its user pauses for twice as long while users with fewer of them are being served. */
-  longStretchMs: 25,
+  shortRoundShare: 1 / 5,
+  /** After a longer slice, its user pauses for twice as long while users with fewer of them are being served. */
+  longSliceMs: 25,
   pauseFactor: 2,
   longestPauseMs: 1_000,
-  /** Users with long stretches also pause after this much work that belongs to no job. */
+  /** Users with long slices also pause after this much work that belongs to no job. */
   longOtherWorkMs: 100,
   /** How long after a connection has arrived its first request is expected. */
   arrivalMs: 250,
-  /** A job that has used this much is costly. A share finishes its costly jobs before it has more than `maxCostly`. */
+  /** A job that has used this much is costly. A flow finishes its costly jobs before it has more than `maxCostly`. */
   costlyMs: 2,
   maxCostly: 4,
   /** Jobs that may form batches do so while each takes less than this. */
   batchedMs: 1.5,
   maxBatchJobs: 16,
-  /** A share may run for this long without a turn, within a period of twice the length. */
+  /** A flow may run for this long without a time slice, within a period of twice the length. */
   immediateMs: 20,
-  /** A heavy share with this many requests in flight occupies seats only to wait for the thread. */
+  /** A heavy flow with this many requests in flight occupies seats only to wait for the thread. */
   crowdingRequests: 16,
   /** The cost of a write to a socket, which happens after its caller has returned. */
   writeMs: 0.003,
@@ -56,7 +56,7 @@ export const ACCOUNT_LIMITS = {
   selector: { bytesPerKeyChar: 110, keysBytes: 64 * KIB, bytesPerValueChar: 20 },
   /** While memory is short, an account may hold only this part of its limit. */
   shortShare: 1 / 4,
-  /** A request that has waited this long for its first turn is rejected. */
+  /** A request that has waited this long for its first time slice is rejected. */
   maxWaitMs: 15_000,
   /** Heartbeats have at most this much in their headers and bodies. */
   smallRequestBytes: 64 * KIB,
@@ -80,11 +80,11 @@ export const SHORTAGE_LIMITS = {
    */
   memory: { begin: 0.7, full: 0.75, critical: 0.78 },
   store: { begin: 0.85, full: 0.95 },
-  /** An author that has added less does not stand out. Each author may add as much by vital writes in a shortage. */
+  /** An author that has added less does not stand out. In a shortage, each may add as much by essential writes. */
   reserveShare: 0.01,
   /** A shortage is resolved, and the reserves are renewed, when this much more is free than when it began. */
   resolvedShare: 0.1,
-  /** An update that adds at most this is vital: it scales, reports a status, or prepares a deletion. */
+  /** An update that adds at most this is essential: it scales, reports a status, or prepares a deletion. */
   smallGrowthBytes: 4 * KIB,
   /** The memory for the use of the reserves. */
   reservesBytes: 2 * MIB,
@@ -101,6 +101,9 @@ export const SHORTAGE_LIMITS = {
   retryAfterSeconds: 5,
 } as const;
 
-assert(TURN_LIMITS.longestSliceMs < TURN_LIMITS.longStretchMs, 'a slice of a paced loop is no long stretch');
+assert(
+  SCHEDULER_LIMITS.longestRoundMs < SCHEDULER_LIMITS.longSliceMs,
+  'a slice of a paced loop does not count as long',
+);
 assert(SHORTAGE_LIMITS.memory.full < SHORTAGE_LIMITS.memory.critical, 'growth stops before reads do');
 assert(SHORTAGE_LIMITS.sampleShare < SHORTAGE_LIMITS.reserveShare, 'an old sample hides less than one reserve');

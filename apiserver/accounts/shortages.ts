@@ -42,14 +42,14 @@ const UNLIMITED: MemoryUse = { usedShare: 0, ownShare: 0, limitBytes: Number.POS
 
 /**
  * Decides which writes may add data near a limit of the memory or of a store. When a shortage begins, only its heaviest
- * author is rejected. The bar then falls as the rest fills up, until only vital writes pass. Those draw on a reserve for
- * each author, so that nobody can use them to fill what is left.
+ * author is rejected. The threshold then falls as the rest fills up, until only essential writes pass. Those draw on a
+ * reserve for each author, so that nobody can use them to fill what is left.
  */
 export class Shortages implements GrowthGuard {
   readonly #authors: Authors;
   readonly #parts: ShortageParts;
   readonly #spaces: ReadonlyMap<KvClient, StoreSpace>;
-  /** What each author has added by vital writes since the shortage began. */
+  /** What each author has added by essential writes since the shortage began. */
   readonly #reserves = new BoundedMap<number>(SHORTAGE_LIMITS.reservesBytes);
   #surveyed: Survey | undefined;
   /** The shortages that are not resolved yet, and what was last logged about each. */
@@ -64,14 +64,14 @@ export class Shortages implements GrowthGuard {
 
   /** Returns what the server's memory currently makes it reject. */
   get memoryRejects(): Shortage['rejects'] | undefined {
-    return this.#judge('memory', this.#memory());
+    return this.#evaluate('memory', this.#memory());
   }
 
   /** Returns the current shortages. `refresh` makes the stores' sizes recent. */
   list(): readonly Shortage[] {
     return (['memory', 'store'] as const).flatMap((resource) => {
       const fullness = resource === 'memory' ? this.#memory() : this.#fullestStore();
-      const rejects = this.#judge(resource, fullness);
+      const rejects = this.#evaluate(resource, fullness);
       return rejects === undefined ? [] : [this.#describe(resource, fullness, rejects)];
     });
   }
@@ -93,7 +93,7 @@ export class Shortages implements GrowthGuard {
     let usesReserve = false;
     if (sizeBytes > 0 && space !== undefined) {
       usesReserve = this.#check('memory', this.#memory(), { growth, author });
-      this.#judge('store', this.#fullestStore());
+      this.#evaluate('store', this.#fullestStore());
       // The store rejects what exceeds its limit itself, and survives that.
       if (!isAdministrator(context.user))
         usesReserve = this.#check('store', space.fullness, { growth, author }) || usesReserve;
@@ -125,7 +125,7 @@ export class Shortages implements GrowthGuard {
     { growth, author }: { readonly growth: Growth; readonly author: string },
   ): boolean {
     const { begin, full } = SHORTAGE_LIMITS[resource];
-    if (resource === 'memory') this.#judge(resource, fullness);
+    if (resource === 'memory') this.#evaluate(resource, fullness);
     if (fullness.usedShare < begin || isRemedy(growth)) return false;
     const reserveBytes = SHORTAGE_LIMITS.reserveShare * fullness.limitBytes;
     const left = (full - fullness.usedShare) / (full - begin);
@@ -133,10 +133,10 @@ export class Shortages implements GrowthGuard {
     const ownBytes = this.#authors.totals.get(author) ?? 0;
     // A large namespace may have been filled through another server. Only writes to much smaller ones compare with it.
     const isAside = (namespaces.get(growth.namespace) ?? 0) < (left * largestBytes) / 2;
-    const barBytes = left * Math.max(reserveBytes, heaviestBytes, isAside ? largestBytes : 0);
-    if (ownBytes + growth.sizeBytes < barBytes) return false;
+    const thresholdBytes = left * Math.max(reserveBytes, heaviestBytes, isAside ? largestBytes : 0);
+    if (ownBytes + growth.sizeBytes < thresholdBytes) return false;
     const usedBytes = this.#reserves.get(author) ?? 0;
-    if (isVital(growth) && usedBytes + Math.min(growth.sizeBytes, reserveBytes / 2) <= reserveBytes) return true;
+    if (isEssential(growth) && usedBytes + Math.min(growth.sizeBytes, reserveBytes / 2) <= reserveBytes) return true;
     const added = sizeText(Math.round(ownBytes + growth.sizeBytes));
     throw shortOf(resource, left > 0 ? `${author} has recently added ${added} including this write` : undefined);
   }
@@ -158,7 +158,7 @@ export class Shortages implements GrowthGuard {
   }
 
   /** Returns what a resource makes the server reject, and logs a change. */
-  #judge(resource: Resource, fullness: Fullness | MemoryUse): Shortage['rejects'] | undefined {
+  #evaluate(resource: Resource, fullness: Fullness | MemoryUse): Shortage['rejects'] | undefined {
     const { begin, full } = SHORTAGE_LIMITS[resource];
     const { usedShare } = fullness;
     const isCritical = 'ownShare' in fullness && fullness.ownShare >= SHORTAGE_LIMITS.memory.critical;
@@ -253,7 +253,7 @@ const isRemedy = (growth: Growth): boolean =>
   isAdministrator(growth.context.user) && (isSmallUpdate(growth) || growth.definition.plural === 'resourcequotas');
 
 /** Without their heartbeats, nodes would be evicted and leaders would step down. Tenants cannot write to these places. */
-function isVital(growth: Growth): boolean {
+function isEssential(growth: Growth): boolean {
   const { context, definition, namespace, isTerminating } = growth;
   if (isSmallUpdate(growth) || isTerminating || isAdministrator(context.user)) return true;
   if (definition.plural === 'leases') return namespace === 'kube-node-lease' || namespace === 'kube-system';

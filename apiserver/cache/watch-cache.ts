@@ -71,7 +71,7 @@ export class WatchCache implements ResourceCache, FeedTarget {
   #askAgain = false;
   /** The time of the oldest unanswered progress request. */
   #silentSinceMs: number | undefined;
-  #patienceMs: number = CACHE_LIMITS.silenceMs;
+  #silenceTimeoutMs: number = CACHE_LIMITS.silenceMs;
   /** The reason why the cache is out of sync with the store. */
   #refusal: ApiError | undefined;
   readonly #closed = new Cancellation();
@@ -361,16 +361,16 @@ export class WatchCache implements ResourceCache, FeedTarget {
   /** Detects a silent watch: a member can hang while its connection appears healthy. */
   #doubt(): void {
     const now = this.#options.clock.nowMs();
-    if (this.#silentSinceMs === undefined || now - this.#silentSinceMs < this.#patienceMs) return;
+    if (this.#silentSinceMs === undefined || now - this.#silentSinceMs < this.#silenceTimeoutMs) return;
     this.#silentSinceMs = now;
-    this.#patienceMs = Math.min(this.#patienceMs * 2, CACHE_LIMITS.maxSilenceMs);
+    this.#silenceTimeoutMs = Math.min(this.#silenceTimeoutMs * 2, CACHE_LIMITS.maxSilenceMs);
     this.#feed.restart();
   }
 
   #heard(): void {
     this.#refusal = undefined;
     this.#silentSinceMs = undefined;
-    this.#patienceMs = CACHE_LIMITS.silenceMs;
+    this.#silenceTimeoutMs = CACHE_LIMITS.silenceMs;
   }
 
   #progressAnswered(): void {

@@ -142,12 +142,12 @@ export class ControllerRegistry implements Registry {
     const audit = await this.#beginRecord(info, auditId);
     const { accounts } = this.#parts;
     const charge =
-      accounts && new RequestCharge(accounts, user, { lane: 'requests', definition: target.definition, verb });
+      accounts && new RequestCharge(accounts, user, { queue: 'requests', definition: target.definition, verb });
     charge?.addNamespace(info.namespace);
     let status = verb === 'create' ? 201 : 200;
     try {
       if (!skips.includes('authorization')) await authorize(this.#parts.authorizer, info, user, audit);
-      await charge?.turn();
+      await charge?.nextSlice();
       const [query, signal] = [new URLSearchParams(), new Cancellation()];
       const result = await write({
         info,

@@ -41,9 +41,9 @@ export interface PastServices extends Pick<UndeleteParts, 'store' | 'catalog' | 
 /** Serves the requests about the past. They can take minutes, so they have limits of their own. Errors: ApiError. */
 export function pastRequests(services: PastServices): (exchange: Exchange, operation: PastOperation) => Promise<Reply> {
   const { clock, stopping } = services;
-  const turns = new Turns(clock);
+  const limiter = new Limiter(clock);
   return async (exchange, operation) => {
-    const leave = turns.enter(exchange.user);
+    const leave = limiter.enter(exchange.user);
     const ending = new AbortController();
     setMaxListeners(0, ending.signal); // concurrent reads listen
     const end = (): void => ending.abort();
@@ -52,7 +52,7 @@ export function pastRequests(services: PastServices): (exchange: Exchange, opera
     const signals = operation === 'undelete' ? [stopping] : [stopping, exchange.signal];
     for (const signal of signals) signal.addEventListener('abort', end);
     try {
-      const working = withQuery({ services, turns, exchange, signal: ending.signal }, (query) =>
+      const working = withQuery({ services, limiter, exchange, signal: ending.signal }, (query) =>
         run(operation, { query, exchange, services, signal: ending.signal }),
       );
       // The work pauses, and the store's clock of a seeded cluster stands still between calls.
@@ -68,7 +68,7 @@ export function pastRequests(services: PastServices): (exchange: Exchange, opera
     } finally {
       for (const signal of signals) signal.removeEventListener('abort', end);
       cancel();
-      turns.leaveArchive(ending.signal);
+      limiter.leaveArchive(ending.signal);
       leave();
     }
   };
@@ -82,12 +82,12 @@ interface Call {
 
 /** Runs `work`, and starts again if the store is compacted meanwhile. An undelete reads the past before it writes. */
 async function withQuery<T>(
-  call: Call & { readonly turns: Turns },
+  call: Call & { readonly limiter: Limiter },
   work: (query: PastQuery) => Promise<T>,
 ): Promise<T> {
-  const { services, turns, exchange, signal } = call;
+  const { services, limiter, exchange, signal } = call;
   const { store, clock, archive: source, authorizer } = services;
-  const archive = source && (() => turns.enterArchive(signal).then(() => source));
+  const archive = source && (() => limiter.enterArchive(signal).then(() => source));
   const timeline = timelineOf(exchange.query);
   for (let attempt = 1; ; attempt++) {
     try {
@@ -197,7 +197,7 @@ function isSet(parameters: URLSearchParams, name: string, only: string): boolean
 }
 
 /** Limits the requests in flight, and lets one at a time hold a part of the archive in memory. */
-class Turns {
+class Limiter {
   readonly #clock: Clock;
   readonly #users: string[] = [];
   /** The request that reads the archive. */

@@ -33,8 +33,8 @@ export const chargedAnswers =
   };
 
 /**
- * Charges a request to its user, and serves it in that user's turns. It is rejected if the user holds too much memory
- * or has too long a queue, or if the server cannot afford it. Errors: ApiError 429.
+ * Charges a request to its user, and serves it in that user's time slices. It is rejected if the user holds too much
+ * memory or has too long a queue, or if the server cannot afford it. Errors: ApiError 429.
  */
 export const chargedRequests =
   ({ accounts, shortages }: AccountParts): Filter =>
@@ -54,7 +54,7 @@ export const chargedRequests =
     }
     charge.hold(sizeBytes);
     const sinceMs = accounts.clock.nowMs();
-    await charge.turn();
+    await charge.nextSlice();
     if (request.signal.aborted || accounts.clock.nowMs() - sinceMs > ACCOUNT_LIMITS.maxWaitMs)
       throw tooMany('too many requests of this user are waiting');
     return next(exchange);
@@ -64,7 +64,7 @@ export const chargedRequests =
 function openCharge(accounts: Accounts, exchange: Exchange, { isHeartbeat }: { readonly isHeartbeat: boolean }) {
   const { route, request } = exchange;
   const charge = new RequestCharge(accounts, exchange.hasUser ? exchange.user : ANONYMOUS, {
-    lane: isHeartbeat ? 'heartbeats' : 'requests',
+    queue: isHeartbeat ? 'heartbeats' : 'requests',
     definition: 'definition' in route ? route.definition : undefined,
     verb: exchange.isLongRunning ? '' : exchange.info.verb,
   });

@@ -12,6 +12,6 @@ export const authorization =
     if (!isDeferred) await authorize(authorizer, info, user, audit);
     charge?.addNamespace(info.namespace);
     // The request may have waited for a seat or for a webhook.
-    if (charge?.isRunning === false) await charge.turn();
+    if (charge?.isRunning === false) await charge.nextSlice();
     return next(exchange);
   };

@@ -83,7 +83,7 @@ export class Exchange {
     this.#signal = signal;
   }
 
-  /** Returns the whole body, within the user's memory and in its turn. Errors: ApiError 413, 400. */
+  /** Returns the whole body, within the user's memory and time slices. Errors: ApiError 413, 400. */
   body(): Promise<Buffer> {
     const { request, charge } = this;
     return resume(charge, request.body(charge && ((sizeBytes) => charge.admitBody(sizeBytes))));

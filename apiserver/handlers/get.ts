@@ -25,8 +25,8 @@ export async function get(call: ResourceCall): Promise<Reply> {
   const form = formFor(call.definition, output, includeObject, call.deps);
   const job = call.deps.clock.job?.();
   const object = await read(call);
-  // Decoding a large object and laying it out can each be a long stretch.
-  if (job?.isRunning === false || object.sizeBytes > HANDLER_LIMITS.chunkBytes) await job?.turn();
+  // Decoding a large object and laying it out can each take long.
+  if (job?.isRunning === false || object.sizeBytes > HANDLER_LIMITS.chunkBytes) await job?.nextSlice();
   return documentReply(200, form.object(object), layoutOf(call, output));
 }
 

@@ -25,7 +25,7 @@ export const HANDLER_LIMITS = {
   minWatchSeconds: 1_800,
   /** A watcher that is behind by at most this many events receives them at once and is up to date. */
   liveBacklogEvents: 64,
-  /** Larger batches of events are not written at once, but in the turns of each watcher. */
+  /** Larger batches of events are not written at once, but in the time slices of each watcher. */
   maxBurstBytes: 512 * 1024,
   bookmarkIntervalMs: 60_000,
   /** The last bookmark is sent this long before the watch ends. */

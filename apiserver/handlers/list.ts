@@ -12,7 +12,7 @@ import { HANDLER_LIMITS } from './limits.ts';
 import { type ListOptions, listSource, parseListOptions, validateListOptions } from './list-options.ts';
 import { listReply } from './list-reply.ts';
 import { rejectOtherGeneration } from './other-generation.ts';
-import { readInTurn } from './read-in-turn.ts';
+import { readSerially } from './read-serially.ts';
 import type { Reply } from './reply.ts';
 import { layoutOf, outputOf, placeOf, type ResourceCall } from './resource-call.ts';
 import { type Selection, select } from './selection.ts';
@@ -83,7 +83,7 @@ export async function freshen(cache: ResourceCache, atLeast: 'now' | number, clo
     await rejectOtherGeneration(cache, atLeast);
     await cache.waitFor(atLeast, HANDLER_LIMITS.blockTimeoutMs);
   }
-  if (job?.isRunning === false) await job.turn();
+  if (job?.isRunning === false) await job.nextSlice();
 }
 
 const listMeta = (revision: number, token: string, selection: Selection, remaining: number): ListMeta => ({
@@ -118,7 +118,7 @@ async function pageAt(call: ResourceCall, selection: Selection, place: PagePlace
       : undefined;
   const found = cache && (await chosenAt(cache, selection, place, deps.clock));
   if (found !== undefined) return paged(found, selection);
-  return { ...(await readInTurn(call, () => pageOfStore(call, selection, place))), ownsObjects: true };
+  return { ...(await readSerially(call, () => pageOfStore(call, selection, place))), ownsObjects: true };
 }
 
 function paged({ objects, remaining, revision }: Chosen, selection: Selection): Page {

@@ -20,7 +20,7 @@ import { Watcher } from './watcher.ts';
 /** Serves GET with watch=true, or on a legacy /watch/ path, which may name one object. */
 export async function watch(call: ResourceCall): Promise<Reply> {
   const { definition, context, deps } = call;
-  // Most of a watch's work begins with an event, outside of its turns.
+  // Most of a watch's work begins with an event, outside of its time slices.
   const job = deps.clock.job?.();
   const clock = job === undefined ? deps.clock : { ...deps.clock, job: () => job };
   const output = outputOf(call, { forms: ['Table', 'PartialObjectMetadata'], stream: true });

@@ -127,7 +127,7 @@ export class Watcher {
     while (!stop.aborted) {
       const events = cache.since(this.#position);
       if (events === undefined) throw expired(WATCH_EXPIRED);
-      // A short backlog is taken in one step, or a watcher that has to wait for its turns could trail forever.
+      // A short backlog is taken in one step, or a watcher that has to wait for time slices could trail forever.
       if (events.length <= HANDLER_LIMITS.liveBacklogEvents) {
         this.#live = true;
         return this.#take(events);
@@ -157,7 +157,7 @@ export class Watcher {
     const write = (): number => this.#writeBurst(fresh, last.resourceVersion);
     if (this.#options.clock.job?.()?.runNow(write) ?? write() >= 0) return;
     this.#live = false;
-    this.#writeInTurn(fresh, last.resourceVersion).catch((error: unknown) => this.#gap(asStatus(error)));
+    this.#writeInSlices(fresh, last.resourceVersion).catch((error: unknown) => this.#gap(asStatus(error)));
   }
 
   /** Writes events up to a revision in one piece, and returns its size, or -1 if they are too large for that. */
@@ -173,7 +173,7 @@ export class Watcher {
   }
 
   /** Writes events that are large, or whose user has many watches, without delaying the cache's other watchers. */
-  async #writeInTurn(events: readonly CacheEvent[], revision: number): Promise<void> {
+  async #writeInSlices(events: readonly CacheEvent[], revision: number): Promise<void> {
     await new Pacer(this.#options.clock).pause();
     await this.#writeEvents(events, this.#end);
     this.#position = revision;

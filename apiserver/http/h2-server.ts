@@ -38,8 +38,8 @@ export class H2Server {
 
   constructor(options: H2ServerOptions) {
     this.#options = options;
-    const turns = options.accounts?.turns;
-    this.#sessions = new Sessions(turns && ((flush) => turns.afterRun(flush)));
+    const scheduler = options.accounts?.scheduler;
+    this.#sessions = new Sessions(scheduler && ((flush) => scheduler.afterRun(flush)));
   }
 
   /** Takes a connection that has agreed on h2. */

@@ -17,7 +17,7 @@ export const HTTP_LIMITS = {
   maxPipelinedBytes: 256 * 1024,
   /** Up to this many waiting handshakes of one address begin in the order of their arrival. */
   orderedHandshakes: 32,
-  /** HTTP/1.1 input is parsed in pieces of this size. More than one waits for a turn of its connection. */
+  /** HTTP/1.1 input is parsed in pieces of this size. More than one waits for a time slice of its connection. */
   parsedInputBytes: 2 * 1024,
   /** Request headers must be complete within this. Source: apiserver ReadHeaderTimeout. */
   headersTimeoutMs: 32_000,

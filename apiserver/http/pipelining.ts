@@ -5,8 +5,8 @@ import { HTTP_LIMITS } from './limits.ts';
 
 /**
  * Serves the requests of an HTTP/1.1 connection one at a time, as Go's server does. Node would parse all that has
- * arrived at once, and one read can hold thousands of pipelined requests. Long input therefore waits for turns, and none
- * is parsed while a request waits for an earlier response.
+ * arrived at once, and one read can hold thousands of pipelined requests. Long input therefore waits for slices, and
+ * none is parsed while a request waits for an earlier response.
  */
 export class Pipeline {
   readonly inlet: Inlet | undefined;

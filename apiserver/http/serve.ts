@@ -41,7 +41,7 @@ export interface ServeOptions {
   /** Default: no certificate is revoked. */
   readonly guarded?: GuardedSockets | undefined;
   readonly logger: Logger;
-  /** Makes connections take turns on the thread. Default: their input is processed as it arrives. */
+  /** Schedules connections on the thread. Default: their input is processed as it arrives. */
   readonly accounts?: Accounts | undefined;
   /** Paces new connections and their TLS handshakes. It must follow real time. */
   readonly clock: Clock;
@@ -88,12 +88,12 @@ export async function serveApi(options: ServeOptions): Promise<ApiServer> {
   const http1 = http1Server(options, connections);
   const secure = options.tls === undefined ? undefined : tlsServer(options.tls, { connections, h2, http1, protocols });
   secure?.prependListener('secureConnection', (socket) => options.guarded?.add(socket));
-  secure?.on('secureConnection', () => options.accounts?.turns.expectRequest());
+  secure?.on('secureConnection', () => options.accounts?.scheduler.expectRequest());
   const server: Server = secure === undefined ? http1 : frontOf(secure, options.clock);
   server.on('connection', (socket: Socket) => {
     socket.setKeepAlive(true, HTTP_LIMITS.tcpKeepAliveMs);
     socket.setNoDelay(true);
-    options.accounts?.turns.expectRequest();
+    options.accounts?.scheduler.expectRequest();
     if (options.tls === undefined) connections.add(socket);
     else connections.handshake(socket);
   });

@@ -21,7 +21,7 @@ export interface KeyRange {
 export const oneKey = (key: string): KeyRange => ({ key, rangeEnd: '' });
 export const keysUnder = (prefix: string): KeyRange => ({ key: prefix, rangeEnd: prefixEnd(prefix) });
 
-/** A stretch of the store's history in which the state at every revision from `from` to `to` is known. */
+/** A range of the store's history in which the state at every revision from `from` to `to` is known. */
 export interface Span {
   readonly source: 'live' | 'archive';
   readonly from: number;

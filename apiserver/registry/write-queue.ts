@@ -37,7 +37,7 @@ export class WriteQueue {
     // A write may hang in a webhook, which may even be writing to the same object.
     const cancel = this.#clock.after(REGISTRY_LIMITS.writeTurnMs, () => turn.abort());
     try {
-      if (job?.isRunning === false) await job.turn();
+      if (job?.isRunning === false) await job.nextSlice();
       for (let hasWaited = line !== undefined; ; hasWaited = false) {
         const result = await attempt(hasWaited);
         if (result !== undefined) return result;

@@ -64,7 +64,7 @@ export interface StoreCall {
   readonly isIdempotent?: boolean;
   /** The leadership that a write depends on. */
   readonly leader?: LeaderFence | undefined;
-  /** The requests of several users wait for the result, so it must not wait for a turn of the one that asked first. */
+  /** The requests of several users wait for the result, so it must not wait for a time slice of the first. */
   readonly isShared?: boolean;
 }
 
@@ -97,7 +97,7 @@ export class ObjectStore {
       readonly answered?: StoreObserver;
       /** Default: nothing is encrypted. */
       readonly transformerOf?: TransformerOf;
-      /** Returns the job that makes a call. It gets the response in one of its turns. */
+      /** Returns the job that makes a call. It gets the response in one of its time slices. */
       readonly job?: (() => Job | undefined) | undefined;
     },
   ) {
@@ -353,7 +353,7 @@ export class ObjectStore {
       throw storeFailure(error, attempt);
     } finally {
       this.#answered?.(verb, call.resource, (this.#clock.nowMs() - beganMs) / 1_000, hasFailed);
-      if (job?.isRunning === false) await job.turn();
+      if (job?.isRunning === false) await job.nextSlice();
     }
   }
 }

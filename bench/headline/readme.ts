@@ -14,7 +14,7 @@ const AREAS: readonly (readonly [string, readonly string[], RegExp])[] = [
   ["the servers' CPU time per write", ['ordinary'], new RegExp(`${CPU_SUFFIX}$`)],
   ['idle memory', ['ordinary', 'store'], /^idle memory/],
   ["the store's leader is lost", ['leader'], /./],
-  ['one of three masters is sick', ['faults'], /./],
+  ['one of three masters is degraded', ['faults'], /./],
   ['the time of a restore, beside `etcdutl`', ['restore'], /^(?!peak)/],
 ];
 

@@ -79,7 +79,7 @@ export const SECTIONS: Readonly<Record<string, Section>> = {
     limitSeconds: 180,
   },
   faults: {
-    title: 'One of three masters is sick',
+    title: 'One of three masters is degraded',
     text: 'The longest stall of any write, read or watch behind `keelson balance`, within 20 s of a fault that stays.',
     sides: ['Keelson', 'Kubernetes'],
     parts: {

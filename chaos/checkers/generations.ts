@@ -11,7 +11,7 @@ export type GenerationEvent = { readonly master: string } & (
       readonly couldKnow: boolean;
     }
   | {
-      readonly type: 'yielded';
+      readonly type: 'fenced';
       /** Whether it has been down or cut off since its successor began, or at that time. */
       readonly wasInterrupted: boolean;
     }
@@ -34,18 +34,18 @@ export interface GenerationsOutcome {
   }[];
 }
 
-/** Checks that only an interrupted master yields, and that none serves against what it knows or could know. */
-export function checkYielding(events: readonly GenerationEvent[]): Violations {
+/** Checks that only an interrupted master fences itself, and that none serves against what it knows or could know. */
+export function checkFencing(events: readonly GenerationEvent[]): Violations {
   const marked = new Set<string>();
   return events.flatMap((event) => {
     const { master } = event;
     if (event.type === 'served') {
-      if (marked.has(master)) return `${master} served although it had yielded`;
+      if (marked.has(master)) return `${master} served although it had fenced itself`;
       return event.couldKnow ? `${master} served although it could reach its successor or the archive` : [];
     }
     if (event.type === 'released') marked.delete(master);
     else marked.add(master);
-    return event.type === 'yielded' && !event.wasInterrupted ? `${master} yielded, but was never interrupted` : [];
+    return event.type === 'fenced' && !event.wasInterrupted ? `${master} fenced itself, but was never interrupted` : [];
   });
 }
 

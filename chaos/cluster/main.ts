@@ -2,11 +2,11 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { SmallDiskError } from '../../test/kit/small-disk.ts';
+import { runMastersCommand } from './degraded/command.ts';
 import { CLUSTER_LIMITS } from './limits.ts';
 import { optionsOf, USAGE } from './options.ts';
 import { figuresOf, type Gap } from './probe.ts';
 import { type RunReport, runChaos } from './run.ts';
-import { runMastersCommand } from './sick/command.ts';
 import { timelineHtml } from './timeline.ts';
 
 /** Runs a chaos test. Exit code 1 when a checker found a violation, 2 when the arguments are wrong. */

@@ -38,7 +38,7 @@ export const USAGE = `Runs a cluster of real processes with gRPC or Kubernetes A
   npm run chaos -- --fault kill,pause --members 5 --seed 7  five members, seed 7
   npm run chaos -- --fault kill-master,pause-api --workload objects,informers,leader-election
                                                             Kubernetes clients; an API server beside each member
-  npm run chaos -- masters --help                           whole masters, one of which stays sick
+  npm run chaos -- masters --help                           whole masters, one of which stays degraded
 
   --fault LIST      faults to inject, separated by commas (${FLAGS.fault.default})
 ${listed(FAULTS)}

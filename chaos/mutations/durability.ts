@@ -136,7 +136,7 @@ export const DURABILITY_MUTATIONS: readonly Mutation[] = [
   planted('copy-without-the-last-writes', {
     story: 'etcd #14685: a backend is replaced by its copy, without the revisions written during the copying',
     profile: 'snapshots',
-    file: 'member/upkeep/live-copy.js',
+    file: 'member/background/live-copy.js',
     find: 'await this.#copyRevisions(0);',
     replace: '',
   }),

@@ -6,9 +6,9 @@ const plant = (name: string, bug: { readonly story: string } & Edit): Mutation =
 /** Planted bugs in the protocol between generations. */
 export const GENERATION_MUTATIONS: readonly Mutation[] = [
   plant('trial-stops-original', {
-    story: 'a cluster yields to a restore that began while it ran',
+    story: 'a cluster fences itself for a restore that began while it ran',
     file: 'server/master/generation/guard.js',
-    find: 'beganMs >= stretch.sinceMs',
+    find: 'beganMs >= period.sinceMs',
     replace: 'false',
   }),
   plant('start-ignores-archive', {
@@ -18,7 +18,7 @@ export const GENERATION_MUTATIONS: readonly Mutation[] = [
     replace: 'undefined',
   }),
   plant('forgets-successor', {
-    story: 'a master that has yielded serves again once it cannot reach its successor',
+    story: 'a master that has fenced itself serves again once it cannot reach its successor',
     file: 'server/master/generation/start.js',
     find: '[...marked, ...survey.known]',
     replace: 'survey.known',

@@ -12,7 +12,7 @@ export const LEASE_MUTATIONS: readonly Mutation[] = [
   planted('lease-deadlines-of-an-earlier-office', {
     story: 'a leader that was deposed and is re-elected keeps its old deadlines: renewals elsewhere do not count',
     profile: 'leases',
-    file: 'member/upkeep/lease-keeper.js',
+    file: 'member/background/lease-keeper.js',
     find: 'demote() {\n        this.#isPrimary = false;\n        this.#deadlines.demote();',
     replace: 'demote() {',
   }),
@@ -20,14 +20,14 @@ export const LEASE_MUTATIONS: readonly Mutation[] = [
     story: 'etcd #12528, #15247: a deposed leader forwards a revocation to its successor, which has renewed the lease',
     profile: 'leases',
     file: 'member/composition.js',
-    find: 'const data = sealCommand(freshId(member), { case: "leaseRevoke", leaseRevoke: { ID } }); context.driver.append({ type: "normal", data });',
+    find: 'const data = encodeLogCommand(freshId(member), { case: "leaseRevoke", leaseRevoke: { ID } }); context.driver.append({ type: "normal", data });',
     replace:
       "void context.proposals.propose({ case: 'leaseRevoke', leaseRevoke: { ID } }, member.deadline()).catch(() => undefined);",
   }),
   planted('lease-renewed-by-an-old-leader', {
     story: 'etcd #15247: a renewal is acknowledged by a leader that does not ask whether it still is one',
     profile: 'leases',
-    file: 'member/upkeep/lease-keeper.js',
+    file: 'member/background/lease-keeper.js',
     find: 'await confirmLeadership(deadline);',
     replace: '',
   }),

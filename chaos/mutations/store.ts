@@ -45,7 +45,7 @@ export const STORE_MUTATIONS: readonly Mutation[] = [
   planted('sweep-takes-tombstones-first', {
     story: 'tombstones are deleted before the rows that they hide: a deleted key reappears after a restart',
     profile: 'slow-watchers',
-    file: 'member/upkeep/space-reclaimer.js',
+    file: 'member/background/space-reclaimer.js',
     find: '.filter(({ key, value }) => !machine.isWanted(key, value))',
     replace: '.filter(({ key, value }) => key.length === 17 && !machine.isWanted(key, value))',
   }),

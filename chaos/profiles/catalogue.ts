@@ -2,6 +2,7 @@ import { alone } from './alone.ts';
 import { apiServers } from './api-servers.ts';
 import { archive, archiveLeaders, archiveLifecycle } from './archive.ts';
 import { blackouts } from './blackouts.ts';
+import { degradedMaster, degradedMasters } from './degraded-masters.ts';
 import { deposed } from './deposed.ts';
 import { emptiedDisks } from './emptied-disks.ts';
 import { failover } from './failover.ts';
@@ -16,7 +17,6 @@ import type { ProfileName } from './names.ts';
 import type { Profile } from './profile.ts';
 import { reconfigured } from './reconfigured.ts';
 import { rot } from './rot.ts';
-import { sickMaster, sickMasters } from './sick-masters.ts';
 import { slowDisks } from './slow-disks.ts';
 import { slowWatchers } from './slow-watchers.ts';
 import { snapshots } from './snapshots.ts';
@@ -44,8 +44,8 @@ export const PROFILES = {
   minority,
   reconfigured,
   rot,
-  'sick-master': sickMaster,
-  'sick-masters': sickMasters,
+  'degraded-master': degradedMaster,
+  'degraded-masters': degradedMasters,
   'slow-disks': slowDisks,
   'slow-watchers': slowWatchers,
   snapshots,

@@ -7,7 +7,7 @@ import { localClient } from '../../member/clients/local-client.ts';
 import type { MemberConfig } from '../../member/config.ts';
 import { type Member, startMember } from '../../member/member.ts';
 import type { MemberIo } from '../../member/member-io.ts';
-import type { MemberFact } from '../../member/observer.ts';
+import type { MemberEvent } from '../../member/observer.ts';
 import { COMMAND_FORMAT, FIRST_COMMAND_FORMAT } from '../../proto/command.ts';
 import { MemoryBackends } from '../../storage/backend/memory.ts';
 import type { SimClock } from './clock.ts';
@@ -59,7 +59,7 @@ export interface SimMemberOptions {
   readonly clock: SimClock;
   readonly network: SimNetwork;
   readonly prng: Prng;
-  readonly onFact: (member: SimMember, run: MemberRun, fact: MemberFact) => void;
+  readonly onEvent: (member: SimMember, run: MemberRun, event: MemberEvent) => void;
   /** Called when its process starts, exits, pauses or resumes. */
   readonly onChange: (member: SimMember, type: 'up' | 'down' | 'pause' | 'resume') => void;
   /** Called when the member has started. */
@@ -418,7 +418,7 @@ export class SimMember {
   }
 
   #io(run: MemberRun): MemberIo {
-    const { network, onFact } = this.#options;
+    const { network, onEvent } = this.#options;
     const clock = this.#clock(run);
     run.clock = clock;
     return {
@@ -430,8 +430,8 @@ export class SimMember {
       backends: this.#backends,
       soon: (run) => void SETTLED.then(run),
       observer: {
-        fact: (fact) => {
-          if (!run.isOver) onFact(this, run, fact);
+        report: (event) => {
+          if (!run.isOver) onEvent(this, run, event);
         },
       },
     };

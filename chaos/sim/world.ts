@@ -3,7 +3,7 @@ import { byteString } from '../../base/bytes.ts';
 import { crc32c } from '../../base/crc32c.ts';
 import { Prng } from '../../base/prng.ts';
 import type { InitialMember, MemberConfig } from '../../member/config.ts';
-import type { MemberFact } from '../../member/observer.ts';
+import type { MemberEvent } from '../../member/observer.ts';
 import { FRAME_HEADER_BYTES } from '../../member/peers/frames.ts';
 import { MemberRemovedError } from '../../member/start/removed.ts';
 import { COMMAND_FORMAT, FIRST_COMMAND_FORMAT } from '../../proto/command.ts';
@@ -316,7 +316,7 @@ export class World {
       clock,
       network,
       prng,
-      onFact: (of, run, fact) => this.#onFact(of, run, fact),
+      onEvent: (of, run, event) => this.#onEvent(of, run, event),
       onChange: (of, type) => this.note(() => `${of.name} ${WORDS[type]}`, { type, member: of.name }),
       onStarted: (of, run) => void recordRun(this, of, run),
       onStartFailed: (of, run, error) => this.#onStartFailed(of, run, error),
@@ -341,20 +341,20 @@ export class World {
     member.crash('process');
   }
 
-  #onFact(member: SimMember, run: MemberRun, fact: MemberFact): void {
-    this.note(() => `${member.name}#${run.number} ${JSON.stringify(fact, hexIds)}`, markOf(member.name, fact));
-    if (fact.type === 'leaderChanged' && run.member !== undefined && !run.isOver)
+  #onEvent(member: SimMember, run: MemberRun, event: MemberEvent): void {
+    this.note(() => `${member.name}#${run.number} ${JSON.stringify(event, hexIds)}`, markOf(member.name, event));
+    if (event.type === 'leaderChanged' && run.member !== undefined && !run.isOver)
       this.#sampleOne(member.name, run as ActiveRun);
-    if (fact.type === 'rebuilt' || fact.type === 'snapshotInstalled') member.isRotten = false;
-    if (fact.type === 'forgotten' && member.hasChangedDisks) member.isTainted = true;
-    if (!ENDS.has(fact.type) || !('reason' in fact || fact.type === 'removed')) return;
-    if (fact.type === 'removed') {
+    if (event.type === 'rebuilt' || event.type === 'snapshotInstalled') member.isRotten = false;
+    if (event.type === 'forgotten' && member.hasChangedDisks) member.isTainted = true;
+    if (!ENDS.has(event.type) || !('reason' in event || event.type === 'removed')) return;
+    if (event.type === 'removed') {
       if (member.program !== undefined) return; // The program decides what follows.
       if (member.isLeaving) member.isRetired = true;
       else this.violations.push(`${member.name} was removed, which no client had asked for`);
-    } else if (!this.#isExcused(member, run, fact.reason))
-      this.violations.push(`${member.name} ${fact.type}: ${fact.reason}`);
-    if (fact.type === 'fenced') {
+    } else if (!this.#isExcused(member, run, event.reason))
+      this.violations.push(`${member.name} ${event.type}: ${event.reason}`);
+    if (event.type === 'fenced') {
       // The member continues, but serves no clients. It cannot repair its disk while it runs, so an operator follows
       // the instructions in its message.
       if (member.isRotten) this.clock.after(OPERATOR_LOOKS_MS, () => this.#restart(member, run));
@@ -415,14 +415,14 @@ function initialMember(name: string): InitialMember {
   return { name, peerUrls: [`http://${name}:2380`] };
 }
 
-/** The facts after which a member stops serving. */
-const ENDS: ReadonlySet<MemberFact['type']> = new Set(['failed', 'forgotten', 'diskFull', 'fenced', 'removed']);
+/** The events after which a member stops serving. */
+const ENDS: ReadonlySet<MemberEvent['type']> = new Set(['failed', 'forgotten', 'diskFull', 'fenced', 'removed']);
 
 const WORDS = { up: 'is started', down: 'is down', pause: 'stands still', resume: 'goes on' } as const;
 
-function markOf(member: string, fact: MemberFact): TraceMark | undefined {
-  if (fact.type !== 'leaderChanged') return undefined;
-  return fact.isSelf ? { type: 'leader', member, term: fact.term } : { type: 'follower', member };
+function markOf(member: string, event: MemberEvent): TraceMark | undefined {
+  if (event.type !== 'leaderChanged') return undefined;
+  return event.isSelf ? { type: 'leader', member, term: event.term } : { type: 'follower', member };
 }
 
 function hexIds(_: string, value: unknown): unknown {

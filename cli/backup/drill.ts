@@ -10,10 +10,10 @@ import { type Drill, type DrillCopy, drillInto } from '../../server/archive/dril
 import { withArchive } from '../../server/archive/open.ts';
 import { progressOf } from '../../server/archive/progress.ts';
 import { counted, pointData, type Report } from '../../server/archive/reports.ts';
+import { Components } from '../../server/components.ts';
 import { nodeHost } from '../../server/host/node.ts';
 import { describePlan } from '../../server/master/recovery/describe.ts';
 import { machineAt } from '../../server/master/state/directory.ts';
-import { Parts } from '../../server/parts.ts';
 import { createLogger } from '../../server/process/log.ts';
 import { checkDirectory } from '../../server/process/preflight.ts';
 import { openScratch, withScratch } from '../../server/process/scratch.ts';
@@ -27,7 +27,7 @@ export async function runDrill(settings: DrillSettings, output: 'text' | 'json')
     );
   checkDirectory('temp-dir', settings.directory);
   const scratch = openScratch(settings.directory);
-  const parts = new Parts();
+  const components = new Components();
   try {
     const copy = await withArchive(settings.archive, (archive) => attempt(archive, settings, scratch.path));
     if (copy instanceof ArchiveError) {
@@ -36,13 +36,13 @@ export async function runDrill(settings: DrillSettings, output: 'text' | 'json')
     }
     const report = reportOf(copy.drill);
     if (settings.keeps) {
-      const served = await serve(copy, join(scratch.path, 'kubeconfig'), parts);
+      const served = await serve(copy, join(scratch.path, 'kubeconfig'), components);
       print({ data: { ...report.data, ...served.data }, lines: [...report.lines, '', ...served.lines] });
       await scratch.awaitSignal();
     } else print(report);
     return copy.drill.problems.length === 0 ? EXIT.ok : EXIT.failure;
   } finally {
-    await parts.stop();
+    await components.stop();
     scratch.remove();
   }
 }
@@ -80,10 +80,10 @@ async function attempt(
   }
 }
 
-async function serve(copy: DrillCopy, kubeconfig: string, parts: Parts): Promise<Report> {
+async function serve(copy: DrillCopy, kubeconfig: string, components: Components): Promise<Report> {
   const { serveCopy } = await import('../../server/archive/drill-server.ts');
   const logger = createLogger({ level: 'error', format: 'console', outputs: ['stderr'] }, {});
-  const server = await serveCopy(copy, { kubeconfig, parts, logger });
+  const server = await serveCopy(copy, { kubeconfig, components, logger });
   return {
     data: { server, kubeconfig },
     lines: [`Serving that cluster read-only at ${server}. Ctrl-C removes it.`, `  export KUBECONFIG=${kubeconfig}`],

@@ -3,7 +3,7 @@ import { NEWEST_RELEASE } from '../../apiserver/scheme/releases.ts';
 import { loadServerSettings, serverTable } from '../../config/server-sources.ts';
 import { startAndRun } from '../../server/process/shutdown.ts';
 import { runRetriable } from '../../server/process/transient.ts';
-import { startParts } from '../../server/start.ts';
+import { startComponents } from '../../server/start.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import { leafCommand } from './leaf.ts';
 
@@ -37,7 +37,7 @@ Examples:
       settings.mode === 'master'
         ? (await import('../../server/master-process/runtime.ts')).nodeMasterPlacement(notices)
         : (await import('../../server/standalone.ts')).standalonePlacement(notices);
-    return startAndRun((signal) => startParts(settings, { placement, signal }));
+    return startAndRun((signal) => startComponents(settings, { placement, signal }));
   };
   return command.allowExcessArguments(false).action(async () => exit(await runRetriable(run)));
 }

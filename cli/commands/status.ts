@@ -29,7 +29,7 @@ Examples:
     const settings = statusSettings(given, process.env);
     const [{ observeCluster }, { findNotes, findProblems }, { formatStatus }] = await Promise.all([
       import('../../server/master/status/gather.ts'),
-      import('../../server/master/status/judge.ts'),
+      import('../../server/master/status/diagnose.ts'),
       import('../status/text.ts'),
     ]);
     const host = await localHost();

@@ -14,7 +14,7 @@ import { ARCHIVE_SETTINGS } from '../../config/table/backup.ts';
 import { CONSOLE_PORT } from '../../config/table/up.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { assertCanListen, checkDirectory } from '../../server/process/preflight.ts';
-import { startParts } from '../../server/start.ts';
+import { startComponents } from '../../server/start.ts';
 import { addSettings } from '../flags/add-flags.ts';
 import type { LocalCluster } from '../up/cluster.ts';
 import { DETACHED, detach, detachedLine } from '../up/detach.ts';
@@ -176,7 +176,7 @@ async function run(
     interruption.abort();
   });
   const startedMs = Date.now();
-  const running = await startParts(settings, { placement: cluster.placement, signal }).catch((error: unknown) => {
+  const running = await startComponents(settings, { placement: cluster.placement, signal }).catch((error: unknown) => {
     if (!signal.aborted) throw error;
   });
   if (running === undefined) return asked;

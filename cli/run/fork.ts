@@ -12,11 +12,11 @@ import { Injector } from '../../fault-injection/injector.ts';
 import { parseApiServerFlags } from '../../fault-search/settings.ts';
 import { writePrivate } from '../../pki/store.ts';
 import { counted } from '../../server/archive/reports.ts';
+import { Components } from '../../server/components.ts';
 import type { ForkImage } from '../../server/fork/image.ts';
 import { checkForkFlags } from '../../server/fork/load.ts';
 import { encodeFork } from '../../server/fork/saved-file.ts';
 import { readFork } from '../../server/fork/sources.ts';
-import { Parts } from '../../server/parts.ts';
 import { lockedDirectory } from '../../server/process/locked-directory.ts';
 import { checkDirectory } from '../../server/process/preflight.ts';
 import { say } from '../commands/output.ts';
@@ -49,19 +49,19 @@ export async function runFork(source: Given, flags: Flags<typeof FORK_FLAGS>): P
   const interrupted = new Promise((resolve) => {
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, resolve);
   });
-  const parts = new Parts();
+  const components = new Components();
   try {
     const lock = await lockedDirectory(dataDir, 'give each fork its own');
-    parts.defer(() => lock.release());
+    components.defer(() => lock.release());
     await writeFile(join(dataDir, FORK_MARKER), '');
     const options = { members, flags: serverFlags, faults: members > 1, logFile: join(dataDir, 'fork.log') };
     const cluster = await startCluster({ ...options, ...(release && { emulatedVersion: release }) }, {}, image);
-    parts.defer(() => cluster.stop());
+    components.defer(() => cluster.stop());
     const control = cluster.faults instanceof Injector ? await serveControl(dataDir, cluster.faults) : undefined;
-    parts.defer(() => control?.close());
+    components.defer(() => control?.close());
     const kubeconfig = join(dataDir, 'kubeconfig');
     await writePrivate(kubeconfig, await readFile(cluster.kubeconfig, 'utf8'));
-    parts.defer(() => rm(kubeconfig, { force: true }));
+    components.defer(() => rm(kubeconfig, { force: true }));
     await writeFile(join(dataDir, 'revision'), `${cluster.fork?.revision}\n`);
     const lines = [
       `Forked ${describe(image)}, as Kubernetes ${release ?? serverFlags['emulated-version'] ?? image.release}.`,
@@ -77,7 +77,7 @@ export async function runFork(source: Given, flags: Flags<typeof FORK_FLAGS>): P
     process.stdout.write(flags.get('detach') ? detachedLine(dataDir) : 'Ctrl-C discards the fork.\n');
     await interrupted;
   } finally {
-    await parts.stop();
+    await components.stop();
   }
 }
 

@@ -3,14 +3,14 @@ import type { BackupState } from '../../console/page/contract.ts';
 import type { KvClientOptions } from '../../etcd-client/grpc-client.ts';
 import { nodeHost } from '../../server/host/node.ts';
 import { describeBackup } from '../../server/master/status/backup.ts';
+import { diagnoseBackup } from '../../server/master/status/diagnose.ts';
 import { observeStore } from '../../server/master/status/gather.ts';
-import { judgeBackup } from '../../server/master/status/judge.ts';
 
 /** Returns what `keelson status` says about the backup, for the console. Errors: ExitError. */
 export async function observeBackup(connection: KvClientOptions): Promise<BackupState> {
   const cluster = await observeStore({ host: nodeHost, connection, timeoutMs: CONSOLE_LIMITS.backupMs });
   const { backup } = cluster;
-  const problems = [...judgeBackup(cluster)].map(({ problem, remedy }) => `Problem: ${problem}. Remedy: ${remedy}.`);
+  const problems = [...diagnoseBackup(cluster)].map(({ problem, remedy }) => `Problem: ${problem}. Remedy: ${remedy}.`);
   return {
     isProven: problems.length === 0 && backup?.proof?.proven === true,
     lines: backup === undefined ? ['No leader reports a backup.'] : describeBackup(backup),

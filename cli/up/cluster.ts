@@ -15,10 +15,10 @@ import { Connections } from '../../kube-client/connections.ts';
 import { writeKubeconfig } from '../../kube-client/kubeconfig-writer.ts';
 import { ask, untilReady } from '../../kube-client/ready.ts';
 import { ensurePki, type Pki } from '../../pki/store.ts';
+import type { Components, Stop } from '../../server/components.ts';
 import { renewalReconciler } from '../../server/master/keys/renewal.ts';
 import { Reconcilers } from '../../server/master/reconciler/reconciler.ts';
 import { readPair } from '../../server/master/state/keys/leaves.ts';
-import type { Parts, Stop } from '../../server/parts.ts';
 import type { SupervisedChild } from '../../server/process/supervisor.ts';
 import type { Placement } from '../../server/start.ts';
 import { balanceLocally } from './address.ts';
@@ -81,20 +81,20 @@ export class LocalCluster {
    * written. All API servers stop before the first member, so that the store stays available to them.
    * Errors: NotReady after a minute; UsageError if a process rejects its flags.
    */
-  readonly placement: Placement<Endpoints> = (_, parts) => Promise.race([this.#start(parts), this.#refused]);
+  readonly placement: Placement<Endpoints> = (_, components) => Promise.race([this.#start(components), this.#refused]);
 
-  async #start(parts: Parts): Promise<Endpoints> {
+  async #start(components: Components): Promise<Endpoints> {
     const { dataDir, plan, say } = this.#options;
     await mkdir(join(dataDir, 'logs'), { recursive: true, mode: 0o700 });
-    const faults = await this.#prepareFaults(parts);
+    const faults = await this.#prepareFaults(components);
     const generating = ensurePki(join(dataDir, 'pki'));
     say(`starting ${plan.members.length} member${plan.members.length === 1 ? '' : 's'} ...`);
-    parts.add(() => startAll(this.#members));
+    components.add(() => startAll(this.#members));
     const pki = await generating;
     const { ca, admin } = pki;
     const tls = { ca: ca.certificatePem, cert: admin.certificatePem, key: admin.keyPem };
     await writeClientCas(this.#options, ca.certificatePem);
-    parts.add(() => startAll(this.#apiServers));
+    components.add(() => startAll(this.#apiServers));
     const signal = AbortSignal.timeout(UP_LIMITS.readyMs);
     await Promise.all(
       plan.members.map((member) => untilReady(`${this.#clientUrl(member)}/health?exclude=NOSPACE`, signal)),
@@ -105,18 +105,18 @@ export class LocalCluster {
     await this.#writeKubeconfig(pki);
     if (plan.balancerPort !== undefined) {
       const listen = { host: plan.host, port: plan.balancerPort, access: () => this.#access };
-      await parts.start(
+      await components.start(
         () => balanceLocally(plan.members.map(this.#apiUrl), listen),
         (balancer) => balancer.close(),
       );
     }
     if (faults !== undefined)
-      await parts.start(
+      await components.start(
         () => faults.serve(ids),
         () => faults.release(),
       );
-    parts.add(() => this.#keepRenewed(pki));
-    parts.defer(() => {
+    components.add(() => this.#keepRenewed(pki));
+    components.defer(() => {
       this.#isReady = false;
       return this.#writing;
     });
@@ -187,14 +187,14 @@ export class LocalCluster {
     };
   }
 
-  async #prepareFaults(parts: Parts): Promise<LocalFaults | undefined> {
+  async #prepareFaults(components: Components): Promise<LocalFaults | undefined> {
     const { innerPeerPorts, dataDir, plan } = this.#options;
     if (innerPeerPorts === undefined) return undefined;
     const [{ LocalFaults }, storeAccess] = await Promise.all([import('./faults.ts'), this.storeAccess()]);
     const [members, apiServers] = [this.#members, this.#apiServers];
     const cluster = { dataDir, plan, innerPeerPorts, members, apiServers, storeAccess, endpoints: this.endpoints() };
     const faults = new LocalFaults({ ...cluster, apiAccess: () => this.#access });
-    parts.defer(() => faults.disconnect());
+    components.defer(() => faults.disconnect());
     await faults.connect();
     return faults;
   }

@@ -4,7 +4,7 @@ import type { Random } from '../../base/random.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import type { CommandBody } from '../../proto/command-rules.ts';
 import type { Identity } from '../../proto/gen/command.ts';
-import type { Applied, AuthFact } from '../../storage/machine/machine.ts';
+import type { Applied, AuthEvent } from '../../storage/machine/machine.ts';
 import type { Deadline } from '../clients/deadline.ts';
 import { TOKEN_LIMITS } from '../limits.ts';
 import type { TokenProvider } from './token-provider.ts';
@@ -71,13 +71,13 @@ export class SimpleTokens implements TokenProvider {
     return `${secret}.${index}`;
   }
 
-  applied(fact: AuthFact, index: number): void {
-    switch (fact.type) {
+  applied(event: AuthEvent, index: number): void {
+    switch (event.type) {
       case 'token':
-        this.#use(fact.digest, { user: fact.user, index, untilMs: 0 });
+        this.#use(event.digest, { user: event.user, index, untilMs: 0 });
         break;
       case 'tokensVoid':
-        for (const [digest, { user }] of this.#tokens) if (user === fact.user) this.#tokens.delete(digest);
+        for (const [digest, { user }] of this.#tokens) if (user === event.user) this.#tokens.delete(digest);
         break;
       case 'disabled':
         this.reset();

@@ -1,5 +1,5 @@
 import type { Identity } from '../../proto/gen/command.ts';
-import type { AuthFact } from '../../storage/machine/machine.ts';
+import type { AuthEvent } from '../../storage/machine/machine.ts';
 import type { Deadline } from '../clients/deadline.ts';
 
 /** Issues and verifies tokens. */
@@ -15,7 +15,7 @@ export interface TokenProvider {
    */
   issue(user: string, authRevision: number, deadline: Deadline): Promise<string>;
   /** Called when the entry at `index` affects tokens. */
-  applied(fact: AuthFact, index: number): void;
+  applied(event: AuthEvent, index: number): void;
   /** Called after a snapshot is installed, since the skipped entries may have invalidated tokens. */
   reset(): void;
 }

@@ -2,7 +2,7 @@ import type { Index, MemberId, Term } from '../../base/brand.ts';
 import { NO_MEMBER } from '../../base/brand.ts';
 import { StoreError } from '../../base/store-error.ts';
 import type { Clock } from '../../io/interfaces.ts';
-import { type CommandOptions, sealCommand } from '../../proto/command.ts';
+import { type CommandOptions, encodeLogCommand } from '../../proto/command.ts';
 import { type CommandBody, costOf } from '../../proto/command-rules.ts';
 import type { Applied } from '../../storage/machine/machine.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
@@ -107,7 +107,7 @@ export class Proposals {
   propose(body: CommandBody, deadline: Deadline, options: ProposeOptions = NO_OPTIONS): Promise<Applied> {
     return new Promise((resolve, reject) => {
       const id = this.#pending.nextId();
-      const proposal = this.#seal(id, body, options);
+      const proposal = this.#encode(id, body, options);
       const startMs = this.#options.clock.nowMs();
       const isAsked = body.case !== 'stateHashVote';
       const pending = new Pending({ id, proposal, isAsked, startMs, deadline }, { resolve, reject }, this.#canceled);
@@ -174,10 +174,10 @@ export class Proposals {
   };
 
   /** Errors: UNIMPLEMENTED, REQUEST_TOO_LARGE, TOO_MANY_REQUESTS. */
-  #seal(id: bigint, body: CommandBody, options: ProposeOptions): ProposalData {
+  #encode(id: bigint, body: CommandBody, options: ProposeOptions): ProposalData {
     const { identity, wrap, quotaBytes = this.#options.quotaBytes } = options;
     const { maxPending, applyGap, maxApplyGap, maxRequestBytes, clusterFormat } = this.#options;
-    const command = sealCommand(id, body, {
+    const command = encodeLogCommand(id, body, {
       identity,
       clusterFormat: clusterFormat(),
       quotaBytes: costOf(body) > 0 ? quotaBytes : 0,

@@ -19,7 +19,7 @@ export interface LinkOptions {
   /** Returns the reason to reject the peer's hello, if any. */
   readonly refusal: (hello: PeerHello) => string | undefined;
   readonly onFrame: (frame: PeerFrame['frame']) => void;
-  readonly onOpen: (facts: { readonly roundTripMs: number }) => void;
+  readonly onOpen: (events: { readonly roundTripMs: number }) => void;
   /** Called when the connection or a connection attempt fails. If `wasOpen`, frames may have been lost. */
   readonly onDown: (reason: string, wasOpen: boolean) => void;
 }

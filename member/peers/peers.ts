@@ -21,7 +21,7 @@ export interface PeerAddress {
 }
 
 /** A peer connection event, for logs and metrics. */
-export type PeerFact =
+export type PeerEvent =
   | { readonly type: 'connected'; readonly peer: bigint; readonly roundTripMs: number }
   /** `wasConnected` is true if an open connection broke, and false if connecting failed. */
   | {
@@ -58,7 +58,7 @@ export interface PeersOptions {
   readonly onGone: (member: MemberId) => void;
   /** Handles a call from another member. A StoreError is returned to the caller. */
   readonly onCall: (from: bigint, call: PeerQuestion) => PeerResult | Promise<PeerResult>;
-  readonly onFact: (fact: PeerFact) => void;
+  readonly onEvent: (event: PeerEvent) => void;
   /** Called when a member of this cluster connects to this one. */
   readonly onHeard: (member: MemberId) => void;
   /** Called when a peer reports that this member was removed from the cluster. */
@@ -102,7 +102,7 @@ export class Peers {
 
   /** Listens for peers on an additional address and returns the bound `host:port`. Errors: NetworkError. */
   async listen(address: string): Promise<string> {
-    const { network, clock, self, isRemoved, onMessage, onCall, onFact, onHeard } = this.#options;
+    const { network, clock, self, isRemoved, onMessage, onCall, onEvent, onHeard } = this.#options;
     const listener = await network.listen(address, (connection) => {
       if (this.#closed) {
         connection.close();
@@ -122,7 +122,7 @@ export class Peers {
         },
         onCall,
         onReceived: (from, sizeBytes) => this.#received.set(from, (this.#received.get(from) ?? 0) + sizeBytes),
-        onRefused: (remote, reason) => onFact({ type: 'refused', remote, reason }),
+        onRefused: (remote, reason) => onEvent({ type: 'refused', remote, reason }),
       });
     });
     this.#listeners.push(listener);
@@ -278,7 +278,7 @@ export class Peers {
       readonly reportsFacts: boolean;
     },
   ): PeerLink {
-    const { network, clock, random, self, onUnreachable, onFact } = this.#options;
+    const { network, clock, random, self, onUnreachable, onEvent } = this.#options;
     let down = false;
     let address: string | undefined;
     return new PeerLink({
@@ -295,12 +295,12 @@ export class Peers {
       onFrame: handlers.onAnswer,
       onOpen: ({ roundTripMs }) => {
         down = false;
-        if (handlers.reportsFacts) onFact({ type: 'connected', peer: id, roundTripMs });
+        if (handlers.reportsFacts) onEvent({ type: 'connected', peer: id, roundTripMs });
       },
       onDown: (reason, wasOpen) => {
         handlers.onDown(wasOpen ? address : undefined);
         if (wasOpen) onUnreachable(id);
-        if (handlers.reportsFacts && !down) onFact({ type: 'disconnected', peer: id, reason, wasConnected: wasOpen });
+        if (handlers.reportsFacts && !down) onEvent({ type: 'disconnected', peer: id, reason, wasConnected: wasOpen });
         down = true;
       },
     });

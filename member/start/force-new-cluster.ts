@@ -1,7 +1,7 @@
 import type { Index, MemberId } from '../../base/brand.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
-import { sealCommand } from '../../proto/command.ts';
+import { encodeLogCommand } from '../../proto/command.ts';
 import type { CommandBody } from '../../proto/command-rules.ts';
 import { decodeConfChange, encodeConfChange } from '../../raft/conf-change.ts';
 import type { ConfChange, Entry, RaftState } from '../../raft/types.ts';
@@ -79,7 +79,7 @@ function nextStep(machine: Machine, self: MemberId): ConfChange | undefined {
 }
 
 function change(step: ConfChange['changes'][number], body: CommandBody): ConfChange {
-  return { transition: 'auto', changes: [step], context: sealCommand(0n, body) };
+  return { transition: 'auto', changes: [step], context: encodeLogCommand(0n, body) };
 }
 
 /** Fetches the old values that an entry needs. They are in the backend, since all earlier entries are written. */

@@ -36,7 +36,7 @@ export function makeFounding(context: MemberContext): Founding {
     onWaiting: (missing) => {
       const absent = founders.filter(({ ID }) => missing.includes(ID as MemberId));
       const why = absent.map((founder) => ({ founder, why: peers().whyNotConnected(founder.ID as MemberId) }));
-      events.fact({ type: 'waitingForFounders', ...missingText(why) });
+      events.report({ type: 'waitingForFounders', ...missingText(why) });
     },
     onFailure: (error) => events.onFailure(error),
   });

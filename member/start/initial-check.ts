@@ -3,6 +3,7 @@ import { COMMAND_FORMAT } from '../../proto/command.ts';
 import type { HashKVResponse } from '../../proto/gen/etcd.ts';
 import type { Backend } from '../../storage/backend/backend.ts';
 import type { Machine } from '../../storage/machine/machine.ts';
+import { compareHashes, comparisonEvent, hashesOfOthers } from '../background/hash-comparison.ts';
 import { hashRows } from '../clients/hash-kv.ts';
 import { type MemberConfig, peerAddressOf } from '../config.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
@@ -10,7 +11,6 @@ import type { MemberIo } from '../member-io.ts';
 import { PeerDialog } from '../peers/dialog.ts';
 import { hex } from '../peers/hello.ts';
 import { resultOf } from '../peers/peers.ts';
-import { compareHashes, comparisonFact, hashesOfOthers } from '../upkeep/hash-comparison.ts';
 import type { MemberMetadata } from './metadata.ts';
 
 /**
@@ -37,7 +37,7 @@ export async function initialCheck(
     ask(config, io, { identity, machine, member, revision }),
   );
   const comparison = compareHashes(self, others, machine.conf().voters);
-  io.observer?.fact(comparisonFact(revision, comparison));
+  io.observer?.report(comparisonEvent(revision, comparison));
   if (comparison.isOutvoted) return `its rows up to revision ${revision} differ from those of the majority`;
   if (comparison.differing.length === 0) return undefined;
   throw new StoreError(

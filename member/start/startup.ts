@@ -16,10 +16,10 @@ import { createWal, openWal, walExists } from '../../storage/wal/open.ts';
 import type { WalObserver, WalOptions } from '../../storage/wal/segmented-wal.ts';
 import type { Wal } from '../../storage/wal/wal.ts';
 import { WalError } from '../../storage/wal/wal-error.ts';
+import { DamageReports } from '../background/damage-reports.ts';
 import type { MemberConfig } from '../config.ts';
 import type { MemberIo } from '../member-io.ts';
 import { isOlderVersion } from '../peers/hello.ts';
-import { DamageReports } from '../upkeep/damage-reports.ts';
 import { type FoundCheckpoint, takeCheckpoint } from './checkpoint.ts';
 import { forceNewCluster } from './force-new-cluster.ts';
 import {

@@ -11,7 +11,7 @@ import { writeKubeconfig } from '../../kube-client/kubeconfig-writer.ts';
 import type { Pki } from '../../pki/store.ts';
 import type { ForkSettings } from '../../workloads/nodes/fork.ts';
 import { openPastArchive } from '../archive/past.ts';
-import { Parts } from '../parts.ts';
+import { Components } from '../components.ts';
 import type { Logger } from '../process/log.ts';
 import { machineClock } from '../process/machine.ts';
 import { openAudit } from './audit.ts';
@@ -69,14 +69,14 @@ export async function runApiServer(
   const audit = settings.audit && wrapAudit(await openAudit(settings.audit, logger));
   const hosting = options.isEmbedded ? hostEmbedded(settings, options.fork) : hostInOwnProcess(settings, options);
   const store = await kv;
-  const parts = new Parts();
+  const components = new Components();
   try {
     const others = hosting.usesOtherStores ? connectOtherStores(settings, store, logger) : undefined;
-    parts.defer(() => others?.close());
+    components.defer(() => others?.close());
     const encryption = settings.encryption && followEncryption(settings.encryption, logger);
-    parts.defer(() => encryption?.stop());
+    components.defer(() => encryption?.stop());
     const archive = options.archive && openPastArchive(options.archive);
-    parts.defer(() => archive?.close());
+    components.defer(() => archive?.close());
     const opened = {
       kv: store,
       otherStores: others?.stores ?? [],
@@ -91,21 +91,21 @@ export async function runApiServer(
       ...hosting.options,
       ...opened,
     });
-    parts.defer(server.close);
+    components.defer(server.close);
     await announce(settings, keys.pki, server, logger);
-    parts.add(() => followFiles(server, { settings, credentials, logger }));
+    components.add(() => followFiles(server, { settings, credentials, logger }));
     // Servers that are given their keys share them by construction.
     if (options.keys === undefined) {
       const { readTls, verifying } = credentials;
       const own = () => credentialsOf(`${hostname()} (${server.url})`, { clientCaPem: readTls().clientCa, verifying });
-      parts.add(() => compareCredentials(store, { storePrefix: settings.storePrefix, own, logger }));
+      components.add(() => compareCredentials(store, { storePrefix: settings.storePrefix, own, logger }));
     }
     // Masters revert a change of settings with which a server does not become ready.
     const ready = encryption?.ready.then(() => server.ready) ?? server.ready;
     ready.catch(() => undefined); // reported to callers that wait for it
-    return { ...server, ready, close: () => parts.stop() };
+    return { ...server, ready, close: () => components.stop() };
   } catch (error) {
-    await parts.stop();
+    await components.stop();
     throw error;
   }
 }

@@ -8,7 +8,7 @@ import { writeKubeconfig } from '../../kube-client/kubeconfig-writer.ts';
 import { localClient } from '../../member/clients/local-client.ts';
 import { startMember } from '../../member/member.ts';
 import { createPki, servingCertificate } from '../../pki/store.ts';
-import type { Parts } from '../parts.ts';
+import type { Components } from '../components.ts';
 import type { Logger } from '../process/log.ts';
 import type { DrillCopy } from './drill.ts';
 import { restoreIo } from './snapshot-restore.ts';
@@ -17,20 +17,24 @@ import { restoreIo } from './snapshot-restore.ts';
 const MAX_READS = 400;
 
 /**
- * Serves a drill's copy read-only on loopback until `parts` stop, writes a kubeconfig, and returns the URL. The server
- * has a new CA and none of the source's settings, so neither cluster accepts the credentials of the other.
+ * Serves a drill's copy read-only on loopback until `components` stop, writes a kubeconfig, and returns the URL. The
+ * server has a new CA and none of the source's settings, so neither cluster accepts the credentials of the other.
  */
 export async function serveCopy(
   { member: config, stored, release }: DrillCopy,
-  { kubeconfig, parts, logger }: { readonly kubeconfig: string; readonly parts: Parts; readonly logger: Logger },
+  {
+    kubeconfig,
+    components,
+    logger,
+  }: { readonly kubeconfig: string; readonly components: Components; readonly logger: Logger },
 ): Promise<string> {
   const io = { ...restoreIo(), soon: (run: () => void) => void setImmediate(run) };
-  const member = await parts.start(
+  const member = await components.start(
     () => startMember({ ...config, keepsExpiredLeases: true }, io),
     (started) => started.stop(),
   );
   const kv = localClient(member);
-  parts.defer(() => kv.close());
+  components.defer(() => kv.close());
   const pki = createPki();
   const caPem = pki.ca.certificatePem;
   const { certificatePem: cert, keyPem: key } = servingCertificate(pki, []);
@@ -59,7 +63,7 @@ export async function serveCopy(
     random: nodeRandom,
     logger,
   });
-  parts.defer(server.close);
+  components.defer(server.close);
   await server.ready;
   await writeKubeconfig(kubeconfig, server.url, caPem, pki.admin);
   return server.url;

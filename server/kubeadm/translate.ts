@@ -42,11 +42,11 @@ export function translate(program: Component, manifest: Manifest | undefined, co
     .filter(({ text, unless }) => !unless.includes(text) && !unless.includes(String(boolOf(text))));
   const profiles = given.find(({ name }) => name === 'config.profiles');
   const profile = profiles && supportedProfile(profiles.text);
-  const judged = given
+  const classified = given
     .filter((option) => option !== profiles || profile === undefined)
     .filter(({ name, text, fate }) => fate !== 'reported' || !isEquivalent(program, [name, text], context));
-  const having = (fate: Rule['fate']): typeof judged => judged.filter((each) => each.fate === fate);
-  const describe = ({ name, why }: (typeof judged)[number]): string => `${labelOf(name)}: ${why}`;
+  const having = (fate: Rule['fate']): typeof classified => classified.filter((each) => each.fate === fate);
+  const describe = ({ name, why }: (typeof classified)[number]): string => `${labelOf(name)}: ${why}`;
   for (const option of having('blocked')) findings.block(program, describe(option));
   const isKept = program !== 'etcd' && program !== 'kube-apiserver' && having('reported').length > 0;
   if (isKept)

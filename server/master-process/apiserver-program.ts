@@ -9,11 +9,11 @@ import { checkKeyPair } from '../../pki/pem.ts';
 import { checkReloads } from '../apiserver/encryption.ts';
 import { runApiServer } from '../apiserver/run.ts';
 import { generationHeader } from '../balance/headers.ts';
+import { Components } from '../components.ts';
 import { servingHost } from '../host/serving.ts';
 import type { Assignment, ServerReport } from '../master/run/runtime.ts';
 import { type ServingProcess, serveAssignment } from '../master/run/serve-api.ts';
 import { pathsOf } from '../master/state/directory.ts';
-import { Parts } from '../parts.ts';
 import { causeOf } from '../process/ending.ts';
 import { createLogger, type Logger } from '../process/log.ts';
 import { attachToParent, FIRST_PIPE, sendHeartbeats } from '../process/part-process.ts';
@@ -26,21 +26,23 @@ import { connectStore } from './store-link/client.ts';
 export async function main(): Promise<void> {
   attachToParent('apiserver');
   sendHeartbeats();
-  const parts = new Parts();
+  const components = new Components();
   let isStopping = false;
   process.once('message', (assignment: Assignment) => {
-    serve(assignment, parts).catch((error: unknown) => isStopping || report({ type: 'failed', ...causeOf(error) }));
+    serve(assignment, components).catch(
+      (error: unknown) => isStopping || report({ type: 'failed', ...causeOf(error) }),
+    );
   });
   await once(process, 'SIGTERM');
   isStopping = true;
-  await parts.stop();
+  await components.stop();
 }
 
 function report(message: ServerReport): void {
   process.send?.(message, () => undefined);
 }
 
-async function serve(assignment: Assignment, parts: Parts): Promise<void> {
+async function serve(assignment: Assignment, components: Components): Promise<void> {
   const { version, root, record, log, member } = assignment;
   if (version !== VERSION)
     throw new ExitError(EXIT.failure, `Keelson ${VERSION} is installed, but ${version} runs: restart this master`);
@@ -59,7 +61,7 @@ async function serve(assignment: Assignment, parts: Parts): Promise<void> {
       readinessHeaders: () => ({ ...silentMasters.headers, ...generationHeader(record.lineage?.generation) }),
     });
   };
-  await serveAssignment(assignment, { host: servingHost, kv, logger, parts, report, start });
+  await serveAssignment(assignment, { host: servingHost, kv, logger, components, report, start });
 }
 
 /** Follows the member's state, and returns a function that returns the latest. */

@@ -12,7 +12,7 @@ import { openArchive } from '../archive/open.ts';
 import { PROOF_LIMITS } from '../master/backup/limits.ts';
 import type { ProofAssignment } from '../master/backup/reconcilers.ts';
 import type { Verdict } from '../master/backup/records.ts';
-import { judgeDrill } from '../master/backup/verdict.ts';
+import { evaluateDrill } from '../master/backup/verdict.ts';
 import { pathsOf } from '../master/state/directory.ts';
 import { readCopy } from '../master/state/settings/copy.ts';
 import { attachToParent } from '../process/part-process.ts';
@@ -35,7 +35,7 @@ async function prove({ settings, root, directory, goal }: ProofAssignment): Prom
   const archive = openArchive(requiredArchive(Settings.fromJSON(settings)), { attempts: S3_LIMITS.commandAttempts });
   const options = { timeline: goal.timeline, directory, cluster: readCopy(pathsOf(root))?.settings };
   // An operator who sees the proof may discard the earlier keys.
-  return judgeDrill(drillArchive(archive.withFirstKey(), { ...options, target: { type: 'latest' } }), goal);
+  return evaluateDrill(drillArchive(archive.withFirstKey(), { ...options, target: { type: 'latest' } }), goal);
 }
 
 /** Rejects as soon as this process takes memory or disk space that the master needs. */

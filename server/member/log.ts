@@ -1,5 +1,5 @@
 import type { MemberOptions } from '../../config/member/options.ts';
-import type { MemberFact } from '../../member/observer.ts';
+import type { MemberEvent } from '../../member/observer.ts';
 import type { EtcdServer } from '../../rpc/server.ts';
 import type { Logger } from '../process/log.ts';
 import { Refusals } from './refusals.ts';
@@ -29,23 +29,23 @@ const WARNINGS: ReadonlySet<string> = new Set([
 ]);
 
 /** Returns a function that logs a member's events. */
-export function factLog(logger: Logger, nowMs = Date.now): (fact: MemberFact) => void {
+export function eventLog(logger: Logger, nowMs = Date.now): (event: MemberEvent) => void {
   const refusals = new Refusals(logger, nowMs);
-  return (fact) => {
-    if (fact.type === 'refused') refusals.log(fact.remote, fact.reason);
-    else logFact(logger, fact);
+  return (event) => {
+    if (event.type === 'refused') refusals.log(event.remote, event.reason);
+    else logEvent(logger, event);
   };
 }
 
 /** Logs one event. The 64-bit IDs are printed in hexadecimal, as in etcdctl. */
-function logFact(logger: Logger, fact: MemberFact): void {
-  const { type, ...facts } = fact;
+function logEvent(logger: Logger, event: MemberEvent): void {
+  const { type, ...details } = event;
   if (type === 'published' || type === 'stopped') return; // logReady and the exit log these in more detail
   const fields = Object.fromEntries(
-    Object.entries(facts).map(([key, value]) => [key, typeof value === 'bigint' ? value.toString(16) : value]),
+    Object.entries(details).map(([key, value]) => [key, typeof value === 'bigint' ? value.toString(16) : value]),
   );
   const isLost =
-    (fact.type === 'disconnected' && fact.wasConnected) || (fact.type === 'silentPeers' && fact.peers.length > 0);
+    (event.type === 'disconnected' && event.wasConnected) || (event.type === 'silentPeers' && event.peers.length > 0);
   if (isLost || WARNINGS.has(type)) logger.warn(fields, type);
   // The endpoint of each API server leaves a lease to expire every few seconds.
   else if (type === 'leasesExpired') logger.debug(fields, type);

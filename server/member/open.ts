@@ -9,7 +9,7 @@ import { diskFull } from '../../member/failure.ts';
 import type { Member } from '../../member/member.ts';
 import { startMember } from '../../member/member.ts';
 import type { MemberIo } from '../../member/member-io.ts';
-import type { MemberFact, MetricSample } from '../../member/observer.ts';
+import type { MemberEvent, MetricSample } from '../../member/observer.ts';
 import { rebuildCommand } from '../../member/start/forgotten.ts';
 import { otherClientUrls } from '../../member/start/join.ts';
 import { MemberRemovedError } from '../../member/start/removed.ts';
@@ -19,7 +19,7 @@ import { seedFounder } from '../../takeover/seed.ts';
 import { type ArchiverHost, MemberBackup } from '../archive/archiver.ts';
 import type { Logger } from '../process/log.ts';
 import type { Ending } from '../process/shutdown.ts';
-import { factLog } from './log.ts';
+import { eventLog } from './log.ts';
 import { exportMemberMetrics } from './metrics.ts';
 import { runTakeover } from './takeover.ts';
 
@@ -60,15 +60,15 @@ export async function openMember(
   });
   let silent: readonly string[] = [];
   let onSilence: ((peers: readonly string[]) => void) | undefined;
-  const logFact = factLog(logger);
-  const observe = (fact: MemberFact): void => {
-    logFact(fact);
-    if (fact.type === 'published') onPublished();
-    if (fact.type !== 'silentPeers') return;
-    silent = fact.peers;
+  const logEvent = eventLog(logger);
+  const observe = (event: MemberEvent): void => {
+    logEvent(event);
+    if (event.type === 'published') onPublished();
+    if (event.type !== 'silentPeers') return;
+    silent = event.peers;
     onSilence?.(silent);
   };
-  const member = await startIt(options, logger, { observer: { fact: observe }, ...io });
+  const member = await startIt(options, logger, { observer: { report: observe }, ...io });
   // Nothing is awaited before this, so the archiver sees the first entry that the member applies.
   const backup = new MemberBackup(member, options.backup, { logger, host });
   const takeover = runTakeover(member, options.takeover && connectEtcd(options.takeover), logger);
@@ -95,12 +95,12 @@ export async function openMember(
   };
 }
 
-function endingOf(fact: MemberFact): Ending {
-  if (fact.type === 'removed') return { code: EXIT.removed, reason: 'this member was removed from its cluster' };
-  if (fact.type === 'forgotten')
-    return { code: fact.isRolledBack ? EXIT.corrupt : EXIT.failure, reason: fact.reason, action: 'rebuild' };
-  if (fact.type === 'diskFull') return { code: EXIT.diskFull, reason: `the disk is full: ${fact.reason}` };
-  return { code: EXIT.failure, reason: 'reason' in fact ? `${fact.type}: ${fact.reason}` : fact.type };
+function endingOf(event: MemberEvent): Ending {
+  if (event.type === 'removed') return { code: EXIT.removed, reason: 'this member was removed from its cluster' };
+  if (event.type === 'forgotten')
+    return { code: event.isRolledBack ? EXIT.corrupt : EXIT.failure, reason: event.reason, action: 'rebuild' };
+  if (event.type === 'diskFull') return { code: EXIT.diskFull, reason: `the disk is full: ${event.reason}` };
+  return { code: EXIT.failure, reason: 'reason' in event ? `${event.type}: ${event.reason}` : event.type };
 }
 
 async function startIt(options: MemberOptions, logger: Logger, io: MemberIo): Promise<Member> {

@@ -2,7 +2,7 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { readPem } from '../../config/files.ts';
 import type { TlsChoice } from '../../config/member/tls-options.ts';
-import { type TlsFact, TlsSource } from '../../io/node/tls/source.ts';
+import { type TlsEvent, TlsSource } from '../../io/node/tls/source.ts';
 import { selfSigned } from '../../pki/certificate.ts';
 import { writePrivate } from '../../pki/store.ts';
 import { warnOfDates } from '../process/certificate-dates.ts';
@@ -18,18 +18,21 @@ export async function openTls(
   { dataDir, logger }: { readonly dataDir: string; readonly logger: Logger },
 ): Promise<TlsSource | undefined> {
   if (choice === undefined) return undefined;
-  const onFact = (fact: TlsFact): void => {
-    if (fact.type === 'reloaded') logger.info({ side, files: fact.files }, 'certificates have been reloaded');
-    else logger.warn({ side, error: fact.reason }, 'new certificates cannot be used; the old ones remain in use');
+  const onEvent = (event: TlsEvent): void => {
+    if (event.type === 'reloaded') logger.info({ side, files: event.files }, 'certificates have been reloaded');
+    else logger.warn({ side, error: event.reason }, 'new certificates cannot be used; the old ones remain in use');
   };
   if (choice.type === 'files') {
     const { certFile } = choice.settings;
     warnOfDates(readPem(certFile, 'the certificate'), logger, { side, file: certFile });
-    return new TlsSource(choice.settings, onFact);
+    return new TlsSource(choice.settings, onEvent);
   }
   const files = await ensureSelfSigned(join(dataDir, 'fixtures', side), choice, logger);
   // No CA has signed it, so clients cannot verify it. Like etcd's --auto-tls, it only prevents eavesdropping.
-  return new TlsSource({ ...files, ...choice.versions, requireClientCertificate: false, trustAnyServer: true }, onFact);
+  return new TlsSource(
+    { ...files, ...choice.versions, requireClientCertificate: false, trustAnyServer: true },
+    onEvent,
+  );
 }
 
 /**

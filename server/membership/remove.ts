@@ -41,10 +41,10 @@ export async function removeMember(options: RemoveOptions): Promise<void> {
   const voters = members.filter(({ isLearner }) => !isLearner);
   const staying = voters.filter((member) => member !== leaving);
   const alive = staying.filter((member) => leaders.get(member) !== undefined);
-  const silent = voters.filter((member) => leaders.get(member) === undefined);
-  const down = `no response from ${silent.map(formatMember).join(', ')}`;
+  const unreachable = voters.filter((member) => leaders.get(member) === undefined);
+  const down = `no response from ${unreachable.map(formatMember).join(', ')}`;
   if (staying.length === 0) throw createFailure(`${formatMember(leaving)} is the only voter and cannot be removed`);
-  if (2 * silent.length >= voters.length) throw createFailure(`the cluster has no quorum: ${down}. ${RECOVERY}`);
+  if (2 * unreachable.length >= voters.length) throw createFailure(`the cluster has no quorum: ${down}. ${RECOVERY}`);
   if (2 * alive.length <= staying.length)
     throw createFailure(`without ${formatMember(leaving)} the cluster would have no quorum: ${down}. Nothing was done`);
   const rest = staying.map(({ name }) => name).join(', ');

@@ -28,11 +28,11 @@ const STATUS = { timeoutMs: 3_000 };
  */
 export async function assertWell(options: StepOptions, others: readonly Member[]): Promise<void> {
   const views = await Promise.all(others.map((member) => leaderAsSeenBy(options, member)));
-  const silent = others.filter((_, i) => views[i] === undefined);
-  if (silent.length > 0) {
-    const urls = silent.flatMap(({ clientURLs }) => clientURLs).join(', ') || 'it has no client URL';
+  const unreachable = others.filter((_, i) => views[i] === undefined);
+  if (unreachable.length > 0) {
+    const urls = unreachable.flatMap(({ clientURLs }) => clientURLs).join(', ') || 'it has no client URL';
     throw createFailure(
-      `${silent.map(formatMember).join(' and ')} must be healthy, but is unreachable at its client URLs (${urls}). Nothing was done`,
+      `${unreachable.map(formatMember).join(' and ')} must be healthy, but is unreachable at its client URLs (${urls}). Nothing was done`,
     );
   }
   const without = others.filter((_, i) => views[i] === 0n);

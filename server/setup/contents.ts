@@ -2,10 +2,10 @@
 
 import { dirname } from 'node:path';
 import { SETUP_DEFAULTS } from '../../config/setup-flags.ts';
-import type { Invitation } from './invitation.ts';
 import type { ClusterView, FileSpec, Request, Situation, Texts } from './model.ts';
 import { BALANCER, DATA_DIRECTORY, FILES, LEARNED_SERVERS, NODE, SERVICE_USER } from './places.ts';
 import { when } from './steps.ts';
+import type { SetupToken } from './token.ts';
 
 /** The key of the masters' label and taint. */
 export const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
@@ -28,7 +28,7 @@ export const secretFile = (path: string, line: string): FileSpec => ({
 });
 
 /** Returns the shared settings of a new cluster. */
-export const foundingSettings = ({ clusterSettings }: Request): Texts => ({
+export const bootstrapSettings = ({ clusterSettings }: Request): Texts => ({
   ...SETUP_DEFAULTS,
   ...('encryption-provider-config' in clusterSettings && { 'secrets-encryption': 'false' }),
   ...('backup-url' in clusterSettings && { 'backup-key-file': FILES.backupKey, 'backup-keep-all': '7d' }),
@@ -82,7 +82,7 @@ export const kubeletConfig = (cgroupDriver: 'systemd' | 'cgroupfs'): FileSpec =>
   ]);
 
 /** Returns the configuration of `kubeadm join`. A master has its taint from its first moment as a node. */
-export function joinConfig({ request, cluster }: Situation, { id, secret, caHash }: Invitation): object {
+export function joinConfig({ request, cluster }: Situation, { id, secret, caHash }: SetupToken): object {
   // An interrupted join leaves these files behind.
   const leftovers = [NODE.ca, NODE.bootstrapKubeconfig].map((path) => `FileAvailable-${path.replaceAll('/', '-')}`);
   const token = `${id}.${secret}`;

@@ -34,15 +34,15 @@ export function findLacks({ facts, cluster, request }: Situation): Lacks {
   const { versions, programs, units } = facts;
   const served = minorOf(cluster.release);
   const kubernetes = [
-    ...judge('kubelet', units['kubelet'] ? versions.kubelet : undefined, [1, served - MAX_SKEW]),
-    ...judge('kubeadm', versions.kubeadm, [1, served - MAX_SKEW]),
+    ...checkVersion('kubelet', units['kubelet'] ? versions.kubelet : undefined, [1, served - MAX_SKEW]),
+    ...checkVersion('kubeadm', versions.kubeadm, [1, served - MAX_SKEW]),
     ...when(request.role === 'master' && !programs.includes('kubectl'), 'kubectl is missing'),
     ...when(!facts.hasCniPrograms, `the programs in ${NODE.cniPrograms} are missing`),
   ];
   const kubelet = kubernetes.length > 0 ? served : (versions.kubelet?.[1] ?? served);
   const oldest: Version = kubelet >= 36 ? [2, 0] : [1, kubelet === 35 ? 7 : 6];
   const containerd = [
-    ...judge('containerd', units['containerd'] ? versions.containerd : undefined, oldest),
+    ...checkVersion('containerd', units['containerd'] ? versions.containerd : undefined, oldest),
     ...when(stateOf(facts, FILES.unpacking) === 'own', 'the installation of containerd was interrupted'),
   ];
   const packages = [
@@ -69,7 +69,7 @@ export function installSteps(situation: Situation, { containerd, kubernetes, pac
   ];
 }
 
-function judge(name: string, found: Version | undefined, oldest: Version): readonly string[] {
+function checkVersion(name: string, found: Version | undefined, oldest: Version): readonly string[] {
   if (found === undefined) return [`${name} is missing`];
   const isOld = (found[0] - oldest[0] || found[1] - oldest[1]) < 0;
   return when(isOld, `${name} ${found.join('.')} is older than ${oldest.join('.')}`);

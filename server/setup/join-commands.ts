@@ -8,12 +8,12 @@ import { seal } from '../master/state/keys/sealing.ts';
 import { caHashOf } from '../master/state/token.ts';
 import { credentialsIn, formatCredentials } from './credentials.ts';
 import { readIfAny } from './inspect.ts';
-import { formatInvitation, type Invitation, parseInvitation } from './invitation.ts';
 import type { Choices, Role } from './model.ts';
 import { BALANCER, DATA_DIRECTORY, FILES } from './places.ts';
 import { execute, keelson } from './program.ts';
 import { when } from './steps.ts';
 import { apiUrlsOf } from './survey.ts';
+import { formatSetupToken, parseSetupToken, type SetupToken } from './token.ts';
 
 export type JoinCommands = Readonly<Record<Role, { readonly token: string; readonly command: string }>>;
 
@@ -24,12 +24,12 @@ export const MASTER = machineAt(nodeHost, DATA_DIRECTORY);
 export async function createJoinCommands({ installs, mirror }: Choices): Promise<JoinCommands> {
   const addresses = apiUrlsOf(requireRecord(MASTER)).map((url) => url.replace(/^https:\/\/|:6443$/g, ''));
   const flags = [...when(installs, '--install'), ...(mirror ? ['--mirror', mirror] : []), '--join', addresses.join()];
-  const commandOf = (invitation: Invitation) => {
-    const token = formatInvitation(invitation);
-    const words = [invitation.role, ...flags, '--token-file', '-'].map(shellWord);
+  const commandOf = (created: SetupToken) => {
+    const token = formatSetupToken(created);
+    const words = [created.role, ...flags, '--token-file', '-'].map(shellWord);
     return { token, command: `echo ${token} | sudo keelson setup ${words.join(' ')}` };
   };
-  return { master: commandOf(await inviteMaster()), worker: commandOf(await inviteNode('24h')) };
+  return { master: commandOf(await createMasterToken()), worker: commandOf(await createNodeToken('24h')) };
 }
 
 export const describeJoinCommands = ({ master, worker }: JoinCommands): string =>
@@ -42,7 +42,7 @@ export const describeJoinCommands = ({ master, worker }: JoinCommands): string =
   ].join('\n\n');
 
 /** Creates a bootstrap token, and publishes the balancer as the nodes' address of the API. */
-export async function inviteNode(ttl: string): Promise<Invitation> {
+export async function createNodeToken(ttl: string): Promise<SetupToken> {
   const { id, token } = await createToken('--node', `--ttl=${ttl}`, `--server=https://${BALANCER}`);
   return {
     role: 'worker',
@@ -65,10 +65,10 @@ export async function allowLearning(): Promise<void> {
     await apiOf(MASTER)('POST', `/apis/${apiGroup}/v1/namespaces/default/${plural}`, { body, tolerated: CONFLICT });
 }
 
-async function inviteMaster(): Promise<Invitation> {
+async function createMasterToken(): Promise<SetupToken> {
   const variables = formatCredentials(credentialsIn(readIfAny(FILES.credentials) ?? ''));
   const sealed = variables === '' ? undefined : seal(variables, readAuthorities(MASTER)['seal.key']);
-  return { ...parseInvitation((await createToken('--ttl=24h')).token), sealed };
+  return { ...parseSetupToken((await createToken('--ttl=24h')).token), sealed };
 }
 
 const createToken = async (...flags: readonly string[]): Promise<CreatedToken> =>

@@ -1,5 +1,5 @@
 import type { Release } from '../../apiserver/scheme/releases.ts';
-import type { Invitation } from './invitation.ts';
+import type { SetupToken } from './token.ts';
 
 export type Role = 'master' | 'worker';
 export type Texts = Readonly<Record<string, string>>;
@@ -21,7 +21,7 @@ export interface Choices {
 /** The parsed command line. */
 export interface Request extends Choices {
   readonly address: string | undefined;
-  readonly join: { readonly urls: readonly string[]; readonly invitation: Invitation } | undefined;
+  readonly join: { readonly urls: readonly string[]; readonly token: SetupToken } | undefined;
   readonly credentials: Texts | undefined;
   readonly isDryRun: boolean;
 }
@@ -115,7 +115,7 @@ export interface FileSpec {
 
 /** Work that depends on the running cluster. `tasks.ts` describes and performs it. */
 export type Task =
-  | 'finish-founding'
+  | 'finish-bootstrap'
   | 'await-backup'
   | 'allow-learning'
   | 'kubeconfig'

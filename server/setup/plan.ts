@@ -3,8 +3,8 @@ import { tokenText } from '../master/state/token.ts';
 import { cgroupDriverOf, checkMachine, conflict, warning } from './checks.ts';
 import {
   balancerConfig,
+  bootstrapSettings,
   CONTAINERD_CONFIG,
-  foundingSettings,
   kubeletConfig,
   MODULES,
   masterConfig,
@@ -82,8 +82,8 @@ function masterSteps(situation: Situation): readonly Step[] {
   if (!isFirstStart(facts)) return [...start(lasting), ...last];
   if (cluster.caHash === undefined)
     return [
-      ...start(...foundingFiles(situation)),
-      task('finish-founding'),
+      ...start(...bootstrapFiles(situation)),
+      task('finish-bootstrap'),
       write(lasting),
       control('restart', 'keelson-server'),
       ...when('backup-url' in request.clusterSettings, task('await-backup')),
@@ -91,7 +91,7 @@ function masterSteps(situation: Situation): readonly Step[] {
       ...last,
     ];
   const { join } = request;
-  const token = join === undefined ? [] : [secretFile(FILES.token, tokenText(join.invitation))];
+  const token = join === undefined ? [] : [secretFile(FILES.token, tokenText(join.token))];
   const first = masterConfig(situation, { join: (join?.urls ?? cluster.apiUrls).join(), 'token-file': FILES.token });
   return [...start(...token, first), write(lasting), remove(FILES.token), ...last];
 }
@@ -100,7 +100,7 @@ function masterSteps(situation: Situation): readonly Step[] {
 const isFirstStart = (facts: Facts): boolean => facts.master === 'none' || FILES.token in facts.hashes;
 
 /** With a pre-shared token, the master prints no token of its own into the journal. An existing key is never replaced. */
-function foundingFiles(situation: Situation): readonly FileSpec[] {
+function bootstrapFiles(situation: Situation): readonly FileSpec[] {
   const { request, facts, cluster, fresh } = situation;
   const secrets = [
     secretFile(FILES.token, fresh.token),
@@ -110,7 +110,7 @@ function foundingFiles(situation: Situation): readonly FileSpec[] {
     init: 'true',
     'token-file': FILES.token,
     [RELEASE_FLAG]: cluster.release,
-    ...foundingSettings(request),
+    ...bootstrapSettings(request),
   };
   return [...secrets.filter(({ path }) => !(path in facts.hashes)), masterConfig(situation, settings)];
 }

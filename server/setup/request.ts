@@ -12,8 +12,8 @@ import { requireJoinUrl } from '../master/membership/input.ts';
 import { clusterTopicOf } from '../master/state/settings/topics.ts';
 import { pick } from '../master/state/settings/values.ts';
 import { parseCredentials } from './credentials.ts';
-import { parseInvitation, rejectToken } from './invitation.ts';
 import type { Choices, Request, Role, Texts } from './model.ts';
+import { parseSetupToken, rejectToken } from './token.ts';
 
 export interface RequestSources {
   /** The choices of an earlier run. */
@@ -94,7 +94,7 @@ async function readJoin(role: Role, flags: SetupFlags, { read }: RequestSources)
   const urls = [first, ...others].map(requireJoinUrl);
   if (/^keelson(?:1|-worker)\.\w{64}/.test(flags.get('token-file')))
     throw new UsageError('--token-file takes a path, or - with the token on standard input');
-  const invitation = parseInvitation(await read(flags.get('token-file'), '--token-file'));
-  if (invitation.role !== role) throw rejectToken(`is for a ${invitation.role}, not for a ${role}`);
-  return { urls, invitation };
+  const token = parseSetupToken(await read(flags.get('token-file'), '--token-file'));
+  if (token.role !== role) throw rejectToken(`is for a ${token.role}, not for a ${role}`);
+  return { urls, token };
 }

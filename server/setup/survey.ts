@@ -23,18 +23,18 @@ import { readCopy } from '../master/state/settings/copy.ts';
 import { RELEASE_FLAG, requireRelease } from '../master/state/settings/release.ts';
 import { textIn, type Values } from '../master/state/settings/values.ts';
 import { caHashOf } from '../master/state/token.ts';
-import { foundingSettings } from './contents.ts';
+import { bootstrapSettings } from './contents.ts';
 import { credentialsIn } from './credentials.ts';
 import { readIfAny } from './inspect.ts';
-import { type Invitation, rejectToken } from './invitation.ts';
 import { SETUP_LIMITS } from './limits.ts';
 import type { ClusterView, Facts, Request, Say, Situation } from './model.ts';
 import { DATA_DIRECTORY, FILES, NODE, SERVICE_USER } from './places.ts';
 import { query } from './program.ts';
 import { isReady } from './readiness.ts';
+import { rejectToken, type SetupToken } from './token.ts';
 
 type Survey = Pick<Situation, 'cluster' | 'credentials'>;
-type Target = JoinTarget & { readonly token: Invitation };
+type Target = JoinTarget & { readonly token: SetupToken };
 
 const SERVICES = 'service-cluster-ip-range';
 
@@ -58,7 +58,7 @@ export async function surveyCluster(request: Request, facts: Facts, say: Say): P
     return { cluster: await surveyNew(request, facts), credentials };
   }
   const onWaiting = (awaited: string): void => say(`  waiting for ${awaited}`);
-  const target = { host: nodeHost, urls: join.urls, token: join.invitation, onWaiting, reachMs: SETUP_LIMITS.reachMs };
+  const target = { host: nodeHost, urls: join.urls, token: join.token, onWaiting, reachMs: SETUP_LIMITS.reachMs };
   return role === 'master' ? surveyAsMaster(request, target) : surveyAsWorker(request, target);
 }
 
@@ -87,7 +87,7 @@ async function surveyOwn(request: Request, { record, master }: Facts): Promise<C
 
 function isOfAnotherCluster({ join }: Request, caPem: string, joinedWith: string | undefined): boolean {
   const known = [joinedWith, ...pemBlocks(caPem).map(({ pem }) => caHashOf(pem))];
-  return join !== undefined && !known.includes(join.invitation.caHash);
+  return join !== undefined && !known.includes(join.token.caHash);
 }
 
 async function surveyNew(request: Request, facts: Facts): Promise<ClusterView> {
@@ -97,7 +97,7 @@ async function surveyNew(request: Request, facts: Facts): Promise<ClusterView> {
   const settings = Settings.of('master', {
     [RELEASE_FLAG]: installed ?? NEWEST_RELEASE,
     ...request.machineSettings,
-    ...foundingSettings(request),
+    ...bootstrapSettings(request),
   }).without(['backup-key-file']);
   apiServerSettings(settings.without(['backup-url']));
   if (request.credentials !== undefined && !settings.has('backup-url'))

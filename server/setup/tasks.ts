@@ -15,9 +15,9 @@ import { apiOf, CONFLICT, NOT_FOUND } from '../master/state/admin-api.ts';
 import { MASTER_REQUEST } from '../master/state/limits.ts';
 import { RELEASE_FLAG } from '../master/state/settings/release.ts';
 import type { Observation } from '../master/status/observation.ts';
-import { CONTROL_PLANE, foundingSettings, joinConfig, MASTER_TAINT } from './contents.ts';
+import { bootstrapSettings, CONTROL_PLANE, joinConfig, MASTER_TAINT } from './contents.ts';
 import { hasFiles, readIfAny } from './inspect.ts';
-import { allowLearning, inviteNode, MASTER } from './join-commands.ts';
+import { allowLearning, createNodeToken, MASTER } from './join-commands.ts';
 import type { Ledger } from './ledger.ts';
 import { SETUP_LIMITS } from './limits.ts';
 import type { Say, Situation, Task } from './model.ts';
@@ -32,9 +32,9 @@ interface Context extends Situation {
 
 /** What --dry-run prints for each task, and its work. Errors: ExitError. */
 export const TASKS: Readonly<Record<Task, { readonly text: string; run(context: Context): Promise<void> }>> = {
-  'finish-founding': {
+  'finish-bootstrap': {
     text: 'store the shared settings in the cluster, and delete its first token',
-    run: finishFounding,
+    run: finishBootstrap,
   },
   'await-backup': { text: 'wait for the first upload of the backup', run: awaitBackup },
   'allow-learning': { text: "let balancers read the masters' addresses", run: allowLearning },
@@ -44,8 +44,8 @@ export const TASKS: Readonly<Record<Task, { readonly text: string; run(context: 
   'await-node': { text: 'wait until the node and its critical Pods are ready', run: awaitNode },
 };
 
-async function finishFounding({ request }: Context): Promise<void> {
-  const settings = Object.entries(foundingSettings(request)).filter(([name]) => name !== RELEASE_FLAG);
+async function finishBootstrap({ request }: Context): Promise<void> {
+  const settings = Object.entries(bootstrapSettings(request)).filter(([name]) => name !== RELEASE_FLAG);
   await execute(keelson('config', 'set', ...settings.map((pair) => pair.join('='))), 'keelson-server');
   const token = parsePresharedToken(readIfAny(FILES.token) ?? '', FILES.token, nodeHost);
   for (const { id } of await listFor(MASTER)) if (id === token?.id) await execute(keelson('token', 'delete', id));
@@ -66,10 +66,10 @@ async function writeKubeconfig({ ledger, facts: { administrator } }: Context): P
 async function joinNode(context: Context): Promise<void> {
   const { request } = context;
   if (request.role === 'master') await awaitFreeName(context);
-  const invitation = request.role === 'master' ? await inviteNode('15m') : request.join?.invitation;
-  assert(invitation !== undefined, 'a worker that is no node yet has a token');
+  const token = request.role === 'master' ? await createNodeToken('15m') : request.join?.token;
+  assert(token !== undefined, 'a worker that is no node yet has a token');
   const path = join(RUN_DIRECTORY, 'join.json');
-  await writeFile(path, JSON.stringify(joinConfig(context, invitation)), { mode: 0o600 });
+  await writeFile(path, JSON.stringify(joinConfig(context, token)), { mode: 0o600 });
   await execute(['kubeadm', 'join', `--config=${path}`], 'kubelet').finally(() => rm(path));
 }
 

@@ -57,8 +57,8 @@ class CheckedBackend implements Backend {
   }
 
   write(ops: readonly BackendOp[], options?: { readonly sync?: boolean }): Promise<void> {
-    const sealed = withChecksums(ops, this.#except);
-    return this.#reportDamage(() => this.#inner.write(sealed, options));
+    const checksummed = withChecksums(ops, this.#except);
+    return this.#reportDamage(() => this.#inner.write(checksummed, options));
   }
 
   async get(space: Keyspace, key: Uint8Array): Promise<Uint8Array | undefined> {
@@ -115,10 +115,10 @@ class CheckedBackend implements Backend {
   }
 
   /** Verifies the checksum and returns the value without it. Errors: CORRUPT. */
-  #checked(space: Keyspace, key: Uint8Array, sealed: Uint8Array): Uint8Array {
-    const end = sealed.length - CHECKSUM_BYTES;
-    const value = sealed.subarray(0, Math.max(0, end));
-    if (end >= 0 && checksumOf(space, key, value) === readUint32(sealed, end)) return value;
+  #checked(space: Keyspace, key: Uint8Array, checksummed: Uint8Array): Uint8Array {
+    const end = checksummed.length - CHECKSUM_BYTES;
+    const value = checksummed.subarray(0, Math.max(0, end));
+    if (end >= 0 && checksumOf(space, key, value) === readUint32(checksummed, end)) return value;
     throw new DiskError('CORRUPT', this.#path, `the row ${hexOf(key)} of the keyspace ${space} is damaged`);
   }
 }
@@ -137,11 +137,11 @@ function withChecksums(ops: readonly BackendOp[], except: Keyspace | undefined):
   let sizeBytes = 0;
   for (const op of ops) if (op.op === 'put' && op.space !== except) sizeBytes += op.value.length + CHECKSUM_BYTES;
   const memory = allocateBytes(sizeBytes);
-  const sealed: BackendOp[] = [];
+  const checksummed: BackendOp[] = [];
   let start = 0;
   for (const op of ops) {
     if (op.op === 'delete' || op.space === except) {
-      sealed.push(op);
+      checksummed.push(op);
       continue;
     }
     const { space, key, value } = op;
@@ -149,10 +149,10 @@ function withChecksums(ops: readonly BackendOp[], except: Keyspace | undefined):
     memory.set(value, start);
     const checksum = checksumOf(space, key, value);
     for (let i = 0; i < CHECKSUM_BYTES; i++) memory[end + i] = checksum >>> (8 * i);
-    sealed.push({ op: 'put', space, key, value: memory.subarray(start, end + CHECKSUM_BYTES) });
+    checksummed.push({ op: 'put', space, key, value: memory.subarray(start, end + CHECKSUM_BYTES) });
     start = end + CHECKSUM_BYTES;
   }
-  return sealed;
+  return checksummed;
 }
 
 function checksumOf(space: Keyspace, key: Uint8Array, value: Uint8Array): number {

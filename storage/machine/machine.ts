@@ -61,7 +61,7 @@ export type Outcome =
   | { readonly type: 'error'; readonly error: StoreError };
 
 /** An event that affects tokens, which each member keeps outside the replicated state. */
-export type AuthFact =
+export type AuthEvent =
   /** The token with this digest authenticates the user. */
   | { readonly type: 'token'; readonly user: string; readonly digest: string }
   /** The user was deleted or has a new password. */
@@ -82,7 +82,7 @@ export interface Applied {
     | { readonly type: 'granted'; readonly id: bigint; readonly ttlSeconds: number }
     | { readonly type: 'revoked'; readonly id: bigint }
   )[];
-  readonly auth: AuthFact | undefined;
+  readonly auth: AuthEvent | undefined;
   /** Set if this member's state differs from the majority's. The member must then stop serving it. */
   readonly diverged: Divergence | undefined;
 }

@@ -6,7 +6,7 @@ import { Lessor } from '../lease/lessor.ts';
 import { Compaction } from '../mvcc/compaction.ts';
 import { type Change, Store } from '../mvcc/store.ts';
 import { Alarms } from './alarms.ts';
-import type { Applied, AuthFact, Divergence, Outcome } from './machine.ts';
+import type { Applied, AuthEvent, Divergence, Outcome } from './machine.ts';
 import { Membership } from './membership.ts';
 import { StateHash } from './state-hash.ts';
 
@@ -33,7 +33,7 @@ export interface Effect {
   readonly outcome: Outcome;
   readonly events?: readonly Change[];
   readonly leases?: Applied['leases'];
-  readonly auth?: AuthFact;
+  readonly auth?: AuthEvent;
   readonly diverged?: Divergence;
   /** Whether the command's writes maintain the state hash and are therefore excluded from it. */
   readonly isUnhashed?: boolean;

@@ -15,7 +15,7 @@ import { Tail } from '../../backup/write/tail.ts';
 import type { Index, Term } from '../../base/brand.ts';
 import { Prng } from '../../base/prng.ts';
 import { nodeClock } from '../../io/node/clock.ts';
-import { sealCommand } from '../../proto/command.ts';
+import { encodeLogCommand } from '../../proto/command.ts';
 import type { Entry } from '../../raft/types.ts';
 import { repairReport } from '../../server/archive/repair.ts';
 import { verifyReport } from '../../server/archive/reports.ts';
@@ -74,7 +74,7 @@ class Writer {
   }
 
   async found(): Promise<void> {
-    this.#apply(sealCommand(0n, { case: 'clusterFormat', clusterFormat: { format: STATE_HASH_FORMAT } }));
+    this.#apply(encodeLogCommand(0n, { case: 'clusterFormat', clusterFormat: { format: STATE_HASH_FORMAT } }));
     await this.#skipFrom(0);
   }
 
@@ -109,7 +109,7 @@ class Writer {
   }
 
   #put(): void {
-    this.#apply(sealCommand(1n, { case: 'put', put: putOf(this.#name, String(this.machine.applied)) }));
+    this.#apply(encodeLogCommand(1n, { case: 'put', put: putOf(this.#name, String(this.machine.applied)) }));
   }
 
   #apply(data: Uint8Array): void {

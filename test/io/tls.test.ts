@@ -12,7 +12,7 @@ import type { Resolver } from '../../io/node/tls/refusal.ts';
 import { revokedSerials } from '../../io/node/tls/revocation.ts';
 import { createSecureServer, type RejectedConnection, type SecureServerOptions } from '../../io/node/tls/server.ts';
 import type { TlsSettings } from '../../io/node/tls/settings.ts';
-import { type TlsFact, TlsSource } from '../../io/node/tls/source.ts';
+import { type TlsEvent, TlsSource } from '../../io/node/tls/source.ts';
 import { Authority, type Identity, inSeconds, NO_OPENSSL, pemOf } from '../kit/authority.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 import { eventually } from '../kit/process.ts';
@@ -46,9 +46,9 @@ suite('which clients TLS accepts', { skip: NO_OPENSSL }, () => {
 
   /** Starts a server that greets accepted clients, and returns a function that connects to it. */
   async function doorOf(more: Partial<TlsSettings>, options: Partial<SecureServerOptions> = {}): Promise<Door> {
-    const facts: TlsFact[] = [];
+    const events: TlsEvent[] = [];
     const rejected: RejectedConnection[] = [];
-    const source = new TlsSource({ ...settings, ...more }, (fact) => facts.push(fact));
+    const source = new TlsSource({ ...settings, ...more }, (event) => events.push(event));
     const sockets = new Set<Socket>();
     const listener = createSecureServer(
       { source, protocols: [], onRejected: (one) => rejected.push(one), ...options },
@@ -61,7 +61,7 @@ suite('which clients TLS accepts', { skip: NO_OPENSSL }, () => {
     return {
       port,
       listener,
-      facts,
+      events,
       rejected,
       knock: async (who, more = {}) =>
         knock({ port, host: '127.0.0.1', ca: await readFile(authority.ca), ...(who && (await pemOf(who))), ...more }),
@@ -249,7 +249,7 @@ suite('which clients TLS accepts', { skip: NO_OPENSSL }, () => {
     const known = await stranger.issue('known', { commonName: 'known' });
     assert.equal((await door.knock(known)).greeting, 'hello');
     assert.deepEqual(
-      door.facts.map(({ type }) => type),
+      door.events.map(({ type }) => type),
       ['reloadFailed', 'reloaded', 'reloadFailed', 'reloaded'],
     );
     door.close();
@@ -357,7 +357,7 @@ suite('which clients TLS accepts', { skip: NO_OPENSSL }, () => {
 interface Door {
   readonly port: number;
   readonly listener: Server;
-  readonly facts: readonly TlsFact[];
+  readonly events: readonly TlsEvent[];
   readonly rejected: readonly RejectedConnection[];
   knock(who: Identity | undefined, more?: ConnectionOptions): Promise<Knock>;
   close(): void;

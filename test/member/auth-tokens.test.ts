@@ -126,12 +126,12 @@ test('a member that catches up from a snapshot has users and roles, but no token
     await guard(cluster, leader);
     const alice = await login(cluster.auth(leader), 'alice');
     for (let i = 0; i < 60; i++) await cluster.client(leader).put(put('a1'));
-    await until(async () => cluster.facts.get(leader)?.some(({ type }) => type === 'logCompacted') ?? false);
+    await until(async () => cluster.events.get(leader)?.some(({ type }) => type === 'logCompacted') ?? false);
     await cluster.start(away);
     const kv = cluster.public(away);
     await until(async () => (await comesTo(kv.range({ ...a1, serializable: true }))) === 'AUTH_USER_EMPTY');
     // It serves from the snapshot shortly before it reports that, because the file is removed first.
-    await until(() => cluster.facts.get(away)?.some(({ type }) => type === 'snapshotInstalled'));
+    await until(() => cluster.events.get(away)?.some(({ type }) => type === 'snapshotInstalled'));
     assert.equal(await comesTo(kv.range(a1, alice)), 'AUTH_INVALID_TOKEN');
     const again = await login(cluster.auth(away), 'alice');
     assert.deepEqual(
@@ -153,14 +153,14 @@ test('neither passwords nor tokens appear on disk or in the log', TIMEOUT, () =>
       await login(auth, 'root'),
     );
     const { dataDir } = cluster.config(name);
-    const facts = JSON.stringify(cluster.facts.get(name), (_key, value: unknown) =>
+    const events = JSON.stringify(cluster.events.get(name), (_key, value: unknown) =>
       typeof value === 'bigint' ? String(value) : value,
     );
     await cluster.member(name).stop();
     const [secret = ''] = (credentials.token ?? '').split('.');
     const files = (await readdir(dataDir, { recursive: true, withFileTypes: true })).filter((entry) => entry.isFile());
     assert.ok(files.length > 2);
-    let bytes = facts;
+    let bytes = events;
     for (const file of files) bytes += await readFile(join(file.parentPath, file.name), 'latin1');
     assert.ok(bytes.includes('alice'), 'users are there');
     assert.ok(bytes.includes('$2b$04$'), 'and hashes');

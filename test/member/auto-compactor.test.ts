@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
-import { type AutoCompactor, PeriodicCompactor, RevisionCompactor } from '../../member/upkeep/auto-compactor.ts';
+import { type AutoCompactor, PeriodicCompactor, RevisionCompactor } from '../../member/background/auto-compactor.ts';
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;

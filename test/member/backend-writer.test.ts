@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Index, Term } from '../../base/brand.ts';
 import { BackendWriter } from '../../member/apply/backend-writer.ts';
 import { MEMBER_LIMITS } from '../../member/limits.ts';
-import { sealCommand } from '../../proto/command.ts';
+import { encodeLogCommand } from '../../proto/command.ts';
 import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
 import type { Backend, BackendOp } from '../../storage/backend/backend.ts';
 import { MemoryBackends } from '../../storage/backend/memory.ts';
@@ -53,7 +53,7 @@ class World {
   async put(count: number): Promise<void> {
     for (let i = 0; i < count; i++) {
       const index = (this.machine.applied + 1) as Index;
-      const data = sealCommand(BigInt(index), { case: 'put', put: { ...EMPTY_PUT_REQUEST, key: `k${index}` } });
+      const data = encodeLogCommand(BigInt(index), { case: 'put', put: { ...EMPTY_PUT_REQUEST, key: `k${index}` } });
       this.machine.apply({ index, term: 1 as Term, type: 'normal', data }, []);
       this.writer.applied(data.length);
     }

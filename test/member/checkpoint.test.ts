@@ -41,7 +41,7 @@ class One {
 
   /** Whether the latest start loaded the checkpoint. */
   get tookIt(): boolean | undefined {
-    const started = this.cluster.facts.get('m1')?.findLast((fact) => fact.type === 'started');
+    const started = this.cluster.events.get('m1')?.findLast((event) => event.type === 'started');
     return started?.type === 'started' ? started.fromCheckpoint : undefined;
   }
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { ClusterFormat } from '../../member/upkeep/cluster-format.ts';
+import { ClusterFormat } from '../../member/background/cluster-format.ts';
 import { COMMAND_FORMAT } from '../../proto/command.ts';
 import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
 import { destroyClusters, RealCluster, until, untilCalled } from './kit.ts';
@@ -56,6 +56,6 @@ test('a member that does not support the format of the cluster is rejected by th
   cluster.add(joining);
   cluster.formats.set('m4', 1);
   await assert.rejects(cluster.start('m4'), /connection|closed|no member list/i);
-  const refused = cluster.names.slice(0, 3).flatMap((name) => cluster.facts.get(name) ?? []);
-  assert.ok(refused.some((fact) => fact.type === 'refused' && /the cluster writes format 2/.test(fact.reason)));
+  const refused = cluster.names.slice(0, 3).flatMap((name) => cluster.events.get(name) ?? []);
+  assert.ok(refused.some((event) => event.type === 'refused' && /the cluster writes format 2/.test(event.reason)));
 });

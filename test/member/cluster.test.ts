@@ -3,12 +3,12 @@ import { after, test } from 'node:test';
 import { utf8Bytes, utf8Text } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
 import { DiskError, type DiskFile } from '../../io/interfaces.ts';
+import { ShortageWatch } from '../../member/background/shortage-watch.ts';
 import { healthClient } from '../../member/clients/local-client.ts';
 import { startMember } from '../../member/member.ts';
-import type { MemberFact } from '../../member/observer.ts';
+import type { MemberEvent } from '../../member/observer.ts';
 import { addedMemberId } from '../../member/start/identity.ts';
 import { MemberRemovedError } from '../../member/start/removed.ts';
-import { ShortageWatch } from '../../member/upkeep/shortage-watch.ts';
 import {
   AlarmAction,
   AlarmType,
@@ -88,10 +88,10 @@ test(
     await put(cluster, leader, 'a', '0');
     await cluster.kill(away);
     for (let i = 1; i <= 200; i++) await put(cluster, i % 2 === 0 ? leader : other, 'a', String(i));
-    await until(() => cluster.facts.get(leader)?.some((fact) => fact.type === 'logCompacted') || undefined);
+    await until(() => cluster.events.get(leader)?.some((event) => event.type === 'logCompacted') || undefined);
     await cluster.start(away);
     await until(async () => ((await read(cluster, away, 'a', true)) === '200' ? true : undefined));
-    await until(() => cluster.facts.get(away)?.some((fact) => fact.type === 'snapshotInstalled') || undefined);
+    await until(() => cluster.events.get(away)?.some((event) => event.type === 'snapshotInstalled') || undefined);
     const stream = cluster.client(away).watch();
     stream.create({ ...EMPTY_WATCH_CREATE_REQUEST, key: 'a', startRevision: 2 });
     const values: string[] = [];
@@ -124,7 +124,7 @@ test('a leader that stops with all others does not wait until one of them takes 
   const cluster = await runningCluster(3, { tickMs: 5000 });
   await Promise.all([...cluster.members.values()].map((member) => member.stop()));
   cluster.members.clear();
-  for (const facts of cluster.facts.values()) assert.equal(facts.at(-1)?.type, 'stopped');
+  for (const events of cluster.events.values()) assert.equal(events.at(-1)?.type, 'stopped');
 });
 
 test('without a majority writes and linearizable reads fail, serializable reads do not', TIMEOUT, async () => {
@@ -227,13 +227,13 @@ test('a leader with a nearly full disk hands over, is unhealthy alone, and recov
 
 test('near the memory limit a member warns, then rejects writes until data is deleted', TIMEOUT, async () => {
   const cluster = await RealCluster.create(1, { limits: { spaceCheckMs: 20, clearAlarmMs: 0 } });
-  const facts: MemberFact[] = [];
-  const member = await startMember(cluster.config('m1'), { ...realIo(facts), memoryLimitBytes: 480_000 });
+  const events: MemberEvent[] = [];
+  const member = await startMember(cluster.config('m1'), { ...realIo(events), memoryLimitBytes: 480_000 });
   cluster.members.set('m1', member);
   const client = cluster.client('m1');
   const put = (key: string, size: number) => client.put({ ...EMPTY_PUT_REQUEST, key, value: new Uint8Array(size) });
   await put('a', 75_000);
-  await until(() => facts.some(({ type }) => type === 'memoryLow'));
+  await until(() => events.some(({ type }) => type === 'memoryLow'));
   await put('b', 20_000);
   await until(() => member.machine.alarms(AlarmType.NOSPACE).length === 1);
   await assert.rejects(put('c', 1), { code: 'NO_SPACE' });
@@ -342,7 +342,7 @@ test(
     const [victim = '', other = ''] = othersThan(cluster, leader);
     await cluster.kill(victim);
     let isFull = false;
-    const io = realIo(cluster.facts.get(victim));
+    const io = realIo(cluster.events.get(victim));
     const open = async (path: string, mode: 'read' | 'create' | 'write'): Promise<DiskFile> => {
       const file = await io.disk.open(path, mode);
       return {

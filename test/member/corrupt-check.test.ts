@@ -4,9 +4,9 @@ import type { MemberId } from '../../base/brand.ts';
 import { utf8Bytes } from '../../base/bytes.ts';
 import { StoreError } from '../../base/store-error.ts';
 import { nodeDisk } from '../../io/node/disk.ts';
+import { CorruptCheck } from '../../member/background/corrupt-check.ts';
+import { compareHashes, type MemberHash } from '../../member/background/hash-comparison.ts';
 import type { CorruptChecks, MemberConfig } from '../../member/config.ts';
-import { CorruptCheck } from '../../member/upkeep/corrupt-check.ts';
-import { compareHashes, type MemberHash } from '../../member/upkeep/hash-comparison.ts';
 import { AlarmAction, AlarmType, EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../proto/gen/etcd.ts';
 import type { BackendOp, BackendRow } from '../../storage/backend/backend.ts';
 import { rocksStore } from '../../storage/backend/rocks.ts';
@@ -60,7 +60,7 @@ test(
     const [damaged = ''] = cluster.names;
     await alter(cluster, damaged, withoutRow);
     await cluster.start(damaged);
-    const rebuilt = cluster.facts.get(damaged)?.find((fact) => fact.type === 'rebuilt');
+    const rebuilt = cluster.events.get(damaged)?.find((event) => event.type === 'rebuilt');
     assert.ok(rebuilt?.type === 'rebuilt');
     assert.match(rebuilt.reason, /differ from those of the majority/);
     const all = { ...EMPTY_RANGE_REQUEST, key: '\0', rangeEnd: '\0', countOnly: true };
@@ -108,7 +108,7 @@ for (const [what, change] of [
       await replica.writer.reached(machine.applied);
       await cluster.kill(damaged);
       await cluster.start(damaged);
-      assert.ok(cluster.facts.get(damaged)?.some((fact) => fact.type === 'rebuilt'));
+      assert.ok(cluster.events.get(damaged)?.some((event) => event.type === 'rebuilt'));
       await assertTakesPart(cluster, damaged);
     },
   );
@@ -158,8 +158,10 @@ test('healthy members are compared repeatedly without any consequence', TIMEOUT,
     if (i % 100 === 99) await cluster.client(name).compact({ revision: i, physical: false });
   }
   for (const each of cluster.names) {
-    await until(() => cluster.facts.get(each)?.some((fact) => fact.type === 'hashesCompared' && fact.agreeing === 2));
-    assert.ok(!cluster.facts.get(each)?.some((fact) => fact.type === 'hashesDiffer' || fact.type === 'fenced'));
+    await until(() =>
+      cluster.events.get(each)?.some((event) => event.type === 'hashesCompared' && event.agreeing === 2),
+    );
+    assert.ok(!cluster.events.get(each)?.some((event) => event.type === 'hashesDiffer' || event.type === 'fenced'));
   }
 });
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { MemberId } from '../../base/brand.ts';
 import { Prng } from '../../base/prng.ts';
-import { Fitness } from '../../member/upkeep/fitness.ts';
+import { Fitness } from '../../member/background/fitness.ts';
 
 /** The conditions of the members 0, 1 and 2. Member 0 leads at first. */
 interface Conditions {
@@ -32,7 +32,7 @@ async function run(conditions: Conditions, rounds = 100): Promise<string> {
           leader = Number(to);
           leaders += to;
         },
-        onFact: () => undefined,
+        onEvent: () => undefined,
       }),
   );
   for (let round = 0; round < rounds; round++) {
@@ -51,13 +51,13 @@ async function run(conditions: Conditions, rounds = 100): Promise<string> {
 }
 
 const prng = new Prng(1);
-const SICK: Conditions = { stallMs: (member) => (member === 0 ? 300 : 0) };
+const DEGRADED: Conditions = { stallMs: (member) => (member === 0 ? 300 : 0) };
 const BUSY: Conditions = { stallMs: (member, { leader }) => (member === leader ? 300 : 0) };
 
 const CASES: readonly (readonly [string, Conditions, string])[] = [
-  ['a slow leader hands over', SICK, '01'],
-  ['not to an older version', { ...SICK, old: [1] }, '02'],
-  ['not to members that avoid leading', { ...SICK, avoiding: [1, 2] }, '0'],
+  ['a slow leader hands over', DEGRADED, '01'],
+  ['not to an older version', { ...DEGRADED, old: [1] }, '02'],
+  ['not to members that avoid leading', { ...DEGRADED, avoiding: [1, 2] }, '0'],
   ['not for rare stalls', { stallMs: (member, { round }) => (member === 0 && round % 5 === 0 ? 900 : 0) }, '0'],
   ['not if all are slow', { stallMs: () => 2000 * prng.unit() ** 3 }, '0'],
   ['not back, if leading is what makes a member slow', BUSY, '012'],

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { MemberId } from '../../base/brand.ts';
 import { StoreError } from '../../base/store-error.ts';
+import { ForwardedRenewals, UNDECIDED } from '../../member/background/forwarded-renewals.ts';
 import { MEMBER_LIMITS } from '../../member/limits.ts';
 import type { PeerQuestion, PeerResult } from '../../member/peers/calls.ts';
-import { ForwardedRenewals, UNDECIDED } from '../../member/upkeep/forwarded-renewals.ts';
 import { EMPTY_RESPONSE_HEADER } from '../../proto/gen/etcd.ts';
 import { HandClock } from './hand-clock.ts';
 

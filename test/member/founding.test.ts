@@ -134,7 +134,9 @@ test('all return empty: they form a new cluster, which rejects a member of the f
   await rename(`${dataDir}.old`, dataDir);
   await cluster.start('m3');
   await until(() =>
-    cluster.facts.get('m1')?.some((fact) => fact.type === 'refused' && fact.reason.startsWith('cluster ID mismatch')),
+    cluster.events
+      .get('m1')
+      ?.some((event) => event.type === 'refused' && event.reason.startsWith('cluster ID mismatch')),
   );
   await put(cluster, 'm2', 'newer');
   assert.deepEqual(await Promise.all(['old', 'new', 'newer'].map((key) => has(cluster, 'm3', key))), [

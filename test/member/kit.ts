@@ -16,15 +16,15 @@ import { localClient, publicClient } from '../../member/clients/local-client.ts'
 import type { InitialMember, MemberConfig } from '../../member/config.ts';
 import { type Member, startMember } from '../../member/member.ts';
 import type { MemberIo } from '../../member/member-io.ts';
-import type { MemberFact } from '../../member/observer.ts';
+import type { MemberEvent } from '../../member/observer.ts';
 import { COMMAND_FORMAT } from '../../proto/command.ts';
 import type { BackendStore } from '../../storage/backend/backend.ts';
 import { rocksStore } from '../../storage/backend/rocks.ts';
 
 const passwords = createNodePasswords();
 
-/** Returns the real I/O interfaces; facts are appended to `facts`. */
-export function realIo(facts: MemberFact[] = []): MemberIo {
+/** Returns the real I/O interfaces; events are appended to `events`. */
+export function realIo(events: MemberEvent[] = []): MemberIo {
   return {
     clock: nodeClock,
     random: nodeRandom,
@@ -32,7 +32,7 @@ export function realIo(facts: MemberFact[] = []): MemberIo {
     network: nodeNetwork,
     backends: rocksStore(nodeDisk),
     passwords,
-    observer: { fact: (fact) => facts.push(fact) },
+    observer: { report: (event) => events.push(event) },
     soon: setImmediate,
   };
 }
@@ -46,7 +46,7 @@ export const destroyClusters = (): Promise<unknown> =>
 /** Members in this process, on real files and real sockets, with short ticks. */
 export class RealCluster {
   readonly members = new Map<string, Member>();
-  readonly facts = new Map<string, MemberFact[]>();
+  readonly events = new Map<string, MemberEvent[]>();
   /** Members that run as an older version would, with its data directory format and the matching command format. */
   readonly formats = new Map<string, number>();
   /** Per-member disk overrides; the default is `nodeDisk`. */
@@ -108,12 +108,12 @@ export class RealCluster {
 
   async start(...names: readonly string[]): Promise<void> {
     for (const name of names.length > 0 ? names : this.names) {
-      const facts = this.facts.get(name) ?? [];
-      this.facts.set(name, facts);
+      const events = this.events.get(name) ?? [];
+      this.events.set(name, events);
       const disk = this.disks.get(name);
       const backends = this.backends.get(name);
       const own = { ...(disk !== undefined && { disk }), ...(backends !== undefined && { backends }) };
-      const io = { ...realIo(facts), ...own };
+      const io = { ...realIo(events), ...own };
       this.members.set(name, await startMember(this.config(name), io));
     }
   }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Index } from '../../base/brand.ts';
-import { LeaseCheckpoints } from '../../member/upkeep/lease-checkpoints.ts';
+import { LeaseCheckpoints } from '../../member/background/lease-checkpoints.ts';
 import type { CommandBody } from '../../proto/command-rules.ts';
 import { Deadlines } from '../../storage/lease/deadlines.ts';
 import type { Applied } from '../../storage/machine/machine.ts';

@@ -36,7 +36,7 @@ for (const name of names) {
     }
     await cluster.start();
     await cluster.leader();
-    const started = cluster.facts.get('m1')?.find((fact) => fact.type === 'started');
+    const started = cluster.events.get('m1')?.find((event) => event.type === 'started');
     assert.equal(started?.type === 'started' && started.fromCheckpoint, name.includes('checkpoint'));
     assert.deepEqual(await stateOf(cluster), state);
 

@@ -97,8 +97,8 @@ async function withCluster(
     await cluster.start();
     await cluster.leader();
     // A member's own first proposal would count among those of the test.
-    for (const facts of cluster.facts.values())
-      await until(() => facts.some(({ type }) => type === 'published') || undefined);
+    for (const events of cluster.events.values())
+      await until(() => events.some(({ type }) => type === 'published') || undefined);
     await body(cluster);
   } finally {
     await cluster.destroy();

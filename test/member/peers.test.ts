@@ -201,7 +201,7 @@ test('garbage on the peer port ends its connection and nothing else', { timeout:
     });
   }
   const refusals = await until(() => {
-    const refused = (cluster.facts.get('m1') ?? []).filter((fact) => fact.type === 'refused');
+    const refused = (cluster.events.get('m1') ?? []).filter((event) => event.type === 'refused');
     return refused.length >= attacks.length ? refused : undefined;
   });
   assert.equal(refusals.length, attacks.length);
@@ -227,7 +227,7 @@ test('members connect at the first attempt when all of them listen', { timeout: 
   const cluster = await RealCluster.create(2);
   await cluster.start();
   await cluster.leader();
-  const last = cluster.facts.get('m2') ?? [];
+  const last = cluster.events.get('m2') ?? [];
   assert.deepEqual(
     last.filter(({ type }) => type === 'disconnected'),
     [],
@@ -284,7 +284,7 @@ test('members of two revisions run side by side: the newer one sends only messag
     assert.equal((await Promise.all(puts)).length, 120);
   }
   const refused = cluster.names.flatMap((name) =>
-    (cluster.facts.get(name) ?? []).filter(({ type }) => type === 'refused'),
+    (cluster.events.get(name) ?? []).filter(({ type }) => type === 'refused'),
   );
   assert.deepEqual(refused, []);
 });

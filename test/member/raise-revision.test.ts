@@ -49,7 +49,7 @@ test('repeated raises survive a checkpoint and a crash', TIMEOUT, async () => {
       assert.deepEqual(await stateOf(cluster, 'm1'), before);
     }
   }
-  assert.ok(cluster.facts.get('m1')?.some((fact) => fact.type === 'started' && fact.fromCheckpoint));
+  assert.ok(cluster.events.get('m1')?.some((event) => event.type === 'started' && event.fromCheckpoint));
 });
 
 test('every member cancels the watchers that do not start above the new revision', TIMEOUT, async () => {
@@ -90,7 +90,7 @@ test('a member that missed the raises gets them by snapshot, and the state hashe
   const { stateHash } = cluster.member('m1').machine;
   await until(() => !stateHash.isChanged && stateHash.votes.size === 3);
   assert.equal(new Set(stateHash.votes.values()).size, 1);
-  assert.ok(cluster.facts.get('m3')?.some(({ type }) => type === 'snapshotInstalled'));
+  assert.ok(cluster.events.get('m3')?.some(({ type }) => type === 'snapshotInstalled'));
 });
 
 test('a raise needs neither space nor credentials', TIMEOUT, async () => {

@@ -50,7 +50,7 @@ const isCorrupt = (error: unknown): boolean => error instanceof StoreError && er
  * log.
  */
 async function shortened(cluster: RealCluster, name: string): Promise<void> {
-  await until(() => cluster.facts.get(name)?.some((fact) => fact.type === 'logCompacted' && fact.index > 140));
+  await until(() => cluster.events.get(name)?.some((event) => event.type === 'logCompacted' && event.index > 140));
 }
 
 /** The state after an error of the machine or its memory. */
@@ -100,7 +100,7 @@ test(
     await replica.writer.reached(machine.applied); // its finding is in the backend as well as the log
     await cluster.kill(wrong);
     await cluster.start(wrong);
-    assert.ok(cluster.facts.get(wrong)?.some(({ type }) => type === 'rebuilt'));
+    assert.ok(cluster.events.get(wrong)?.some(({ type }) => type === 'rebuilt'));
     await until(() => cluster.names.every((name) => accused(cluster, name).length === 0));
     await putAll(cluster, 5, wrong);
     await assertEqual(cluster);
@@ -121,7 +121,7 @@ test('a diverged leader steps down and fences itself, not the healthy majority',
     return leader === wrong ? undefined : leader;
   });
   await putAll(cluster, 5, next);
-  assert.ok(cluster.facts.get(wrong)?.some((fact) => fact.type === 'steppedDown' && fact.reason === 'corrupt'));
+  assert.ok(cluster.events.get(wrong)?.some((event) => event.type === 'steppedDown' && event.reason === 'corrupt'));
   for (const name of cluster.names) if (name !== wrong) assert.equal(cluster.member(name).fenced, undefined);
 });
 
@@ -140,7 +140,7 @@ test(
     await damageDatabase(cluster.config(name).dataDir);
     await putAll(cluster, 30);
     await cluster.start(name);
-    const rebuilt = cluster.facts.get(name)?.find((fact) => fact.type === 'rebuilt');
+    const rebuilt = cluster.events.get(name)?.find((event) => event.type === 'rebuilt');
     assert.ok(rebuilt?.type === 'rebuilt');
     assert.match(rebuilt.aside, /damaged-1$/);
     assert.equal(cluster.member(name).id, id);

@@ -47,7 +47,7 @@ test('a full store accepts only the writes that the reserve covers, until that i
   for (const other of [put('/own'), nested(put('/other'))])
     await assert.rejects(kv.txn(txn([put('/own/a')], [other])), FULL);
   assert.equal(await fill(kv, '/own/'), 5);
-  assert.equal(cluster.facts.get('m1')?.filter(({ type }) => type === 'alarm').length, 1);
+  assert.equal(cluster.events.get('m1')?.filter(({ type }) => type === 'alarm').length, 1);
 });
 
 test('a store far above a lowered quota has the whole reserve', TIMEOUT, async () => {

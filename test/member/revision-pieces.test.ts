@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { divideRevisions } from '../../member/upkeep/revision-pieces.ts';
+import { divideRevisions } from '../../member/background/revision-pieces.ts';
 import { MemoryBackends } from '../../storage/backend/memory.ts';
 import { encodeRevisionKey } from '../../storage/mvcc/revision-key.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { MemberId } from '../../base/brand.ts';
-import { Silence } from '../../member/upkeep/silence.ts';
+import { Silence } from '../../member/background/silence.ts';
 
 /** Member 1 of the voters 1 to 3, with the learner 4. */
 function observe(electionMs = 1000) {

@@ -71,7 +71,7 @@ test('a leader whose disk hangs steps down, and writes continue through another 
   await put('before');
   disks.get(leader)?.hang();
   await put('while it hangs');
-  await until(() => cluster.facts.get(leader)?.find(({ type }) => type === 'steppedDown'));
+  await until(() => cluster.events.get(leader)?.find(({ type }) => type === 'steppedDown'));
   const next = await until(() => {
     const [found] = [...cluster.members].filter(([name, member]) => name !== leader && member.isLeader);
     return found?.[0];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Slowness, type Waits } from '../../member/upkeep/slowness.ts';
+import { Slowness, type Waits } from '../../member/background/slowness.ts';
 import { HandClock } from './hand-clock.ts';
 
 const IDLE: Waits = {
@@ -28,7 +28,7 @@ for (const [name, change, stepMs, expected] of [
       tickMs: 100,
       slowMs: 300,
       waits: () => (clock.nowMs() === 0 ? IDLE : { ...IDLE, ...change }),
-      onFact: (fact) => lines.push(`${clock.nowMs()} ${fact.type} ${'cause' in fact && fact.cause}`),
+      onEvent: (event) => lines.push(`${clock.nowMs()} ${event.type} ${'cause' in event && event.cause}`),
     });
     for (; clock.nowMs() < 40_000; clock.pass(stepMs)) slowness.tick();
     assert.match(lines.join('\n'), expected);

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { MemberId } from '../../base/brand.ts';
-import { ShortageWatch } from '../../member/upkeep/shortage-watch.ts';
-import { SpaceGuard, type SpaceReport } from '../../member/upkeep/space-guard.ts';
+import { ShortageWatch } from '../../member/background/shortage-watch.ts';
+import { SpaceGuard, type SpaceReport } from '../../member/background/space-guard.ts';
 import type { AlarmChange } from '../../proto/gen/command.ts';
 import { AlarmType } from '../../proto/gen/etcd.ts';
 import type { ActiveAlarm, Machine } from '../../storage/machine/machine.ts';
@@ -41,7 +41,7 @@ class Fake {
       memoryLimitBytes: undefined,
       size: () => ({ keys: 0, liveBytes: 0 }),
       freeDiskBytes: async () => this.freeBytes,
-      onFact: () => undefined,
+      onEvent: () => undefined,
     }),
     survey: async () => this.others,
     moveLeader: async (to) => void this.changes.push(`move ${to}`),

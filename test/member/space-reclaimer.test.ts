@@ -81,8 +81,8 @@ test('a compaction that frees little rewrites nothing', { timeout: 30_000 }, asy
     await client.compact({ revision: 11, physical: true });
     // A physical compaction returns only after the work of the earlier ones.
     await client.compact({ revision: 12, physical: true });
-    const facts = (cluster.facts.get('m1') ?? []).map(({ type }) => type);
-    assert.ok(facts.includes('storeCompacted') && !facts.includes('spaceReclaimed'));
+    const events = (cluster.events.get('m1') ?? []).map(({ type }) => type);
+    assert.ok(events.includes('storeCompacted') && !events.includes('spaceReclaimed'));
   } finally {
     await cluster.destroy();
   }
@@ -117,7 +117,7 @@ async function compactPhysically(copyFromBytes: number): Promise<void> {
     assert.equal((await view.scan('revision', ALL_ROWS)).length, before, 'who reads the former rows goes on');
     await view.close();
     const after = await rowsIn(cluster);
-    const swept = (cluster.facts.get('m1') ?? []).find(({ type }) => type === 'storeSwept');
+    const swept = (cluster.events.get('m1') ?? []).find(({ type }) => type === 'storeSwept');
     assert.equal(swept?.type === 'storeSwept' && swept.rows, before - after);
     assert.equal(before, 4 * 50 + 4 + 3);
     assert.equal(after, 50 - 1 + 1, 'one for each key that is there, and one for k9 at the compact revision');

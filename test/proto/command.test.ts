@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { COMMAND_FORMAT, openCommand, sealCommand } from '../../proto/command.ts';
+import { COMMAND_FORMAT, encodeLogCommand, openCommand } from '../../proto/command.ts';
 import { COMMAND_RULES, type CommandBody } from '../../proto/command-rules.ts';
 
 /** The commands of each released format. Members of that release know no others, so a row here never changes. */
@@ -19,14 +19,14 @@ test('no command joins or leaves a released format', () => {
 });
 
 test('a command is sealed only in a cluster that has its format', () => {
-  assert.throws(() => sealCommand(1n, MARK), { code: 'UNIMPLEMENTED' });
-  assert.throws(() => sealCommand(1n, MARK, { clusterFormat: 1 }), /the cluster has format 1, this needs 2/);
-  const sealed = sealCommand(1n, MARK, { clusterFormat: 2 });
+  assert.throws(() => encodeLogCommand(1n, MARK), { code: 'UNIMPLEMENTED' });
+  assert.throws(() => encodeLogCommand(1n, MARK, { clusterFormat: 1 }), /the cluster has format 1, this needs 2/);
+  const sealed = encodeLogCommand(1n, MARK, { clusterFormat: 2 });
   assert.equal(openCommand(sealed).type, 'command');
   assert.deepEqual(openCommand(sealed, 1), { type: 'newer', id: 1n, format: 2 });
 });
 
 test('the command that raises the format needs no earlier one', () => {
   const raise: CommandBody = { case: 'clusterFormat', clusterFormat: { format: COMMAND_FORMAT } };
-  assert.equal(openCommand(sealCommand(1n, raise, { clusterFormat: 1 })).type, 'command');
+  assert.equal(openCommand(encodeLogCommand(1n, raise, { clusterFormat: 1 })).type, 'command');
 });

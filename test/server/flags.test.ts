@@ -11,7 +11,7 @@ import { masterPlacement } from '../../server/master/run/run.ts';
 import { addressesOf, defaultShared, deriveApiServerSettings } from '../../server/master/state/derived-settings.ts';
 import { pathsOf } from '../../server/master/state/directory.ts';
 import { nodeRuntime } from '../../server/master-process/runtime.ts';
-import { startParts } from '../../server/start.ts';
+import { startComponents } from '../../server/start.ts';
 
 const folder = await mkdtemp(join(tmpdir(), 'keelson-master-'));
 after(() => rm(folder, { recursive: true, force: true }));
@@ -52,7 +52,7 @@ it('a wrong command line is a usage error, and nothing is written', async () => 
     notices: [],
   });
   for (const [flags, message] of rows) {
-    const start = async () => startParts(settingsOf(flags).with({ 'data-dir': paths.root }), { placement });
+    const start = async () => startComponents(settingsOf(flags).with({ 'data-dir': paths.root }), { placement });
     await assert.rejects(start, { name: 'UsageError', message }, flags);
   }
   assert.ok(!existsSync(paths.root));

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { MemberFact } from '../../member/observer.ts';
-import { factLog } from '../../server/member/log.ts';
+import type { MemberEvent } from '../../member/observer.ts';
+import { eventLog } from '../../server/member/log.ts';
 import type { Logger } from '../../server/process/log.ts';
 
-/** Returns the log lines for these facts, each at the given number of seconds after the start. */
-function linesOf(facts: readonly (readonly [seconds: number, fact: MemberFact])[]): readonly string[] {
+/** Returns the log lines for these events, each at the given number of seconds after the start. */
+function linesOf(events: readonly (readonly [seconds: number, event: MemberEvent])[]): readonly string[] {
   const lines: string[] = [];
   let nowMs = 0;
   const to =
@@ -13,10 +13,10 @@ function linesOf(facts: readonly (readonly [seconds: number, fact: MemberFact])[
     (fields: object, message: string): void =>
       void lines.push(`${nowMs / 1000} ${level} ${message} ${'reason' in fields ? fields.reason : ''}`.trim());
   const logger = { debug: to('debug'), info: to('info'), warn: to('warn') } as unknown as Logger;
-  const log = factLog(logger, () => nowMs);
-  for (const [seconds, fact] of facts) {
+  const log = eventLog(logger, () => nowMs);
+  for (const [seconds, event] of events) {
     nowMs = seconds * 1000;
-    log(fact);
+    log(event);
   }
   return lines;
 }

@@ -6,7 +6,7 @@ import { requestBase, serveBases } from '../../server/master/backup/bases.ts';
 import { PROOF_TIMES } from '../../server/master/backup/limits.ts';
 import { type OwnBackup, Prover } from '../../server/master/backup/prover.ts';
 import { PROOF, readBackupRecord, type Verdict } from '../../server/master/backup/records.ts';
-import { judgeDrill } from '../../server/master/backup/verdict.ts';
+import { evaluateDrill } from '../../server/master/backup/verdict.ts';
 import { destroyClusters, runningCluster, until } from '../member/kit.ts';
 
 after(destroyClusters);
@@ -88,9 +88,9 @@ test('a long proof keeps its claim, that of a dead master is taken over, and dam
 test('a drill must reach the archived revision, and an unreachable archive gives no verdict', async () => {
   const goal = { timeline: 1, revision: 5 };
   const drill = { point: POINT, objects: 1, problems: [] };
-  assert.deepEqual(await judgeDrill(Promise.resolve(drill), goal), PASS);
-  assert.equal((await judgeDrill(Promise.resolve(drill), { ...goal, revision: 6 })).ok, false);
-  const unreadable = await judgeDrill(Promise.resolve({ ...drill, problems: ['no key'] }), goal);
+  assert.deepEqual(await evaluateDrill(Promise.resolve(drill), goal), PASS);
+  assert.equal((await evaluateDrill(Promise.resolve(drill), { ...goal, revision: 6 })).ok, false);
+  const unreadable = await evaluateDrill(Promise.resolve({ ...drill, problems: ['no key'] }), goal);
   assert.deepEqual(unreadable, { ok: false, problem: 'no key', isDamage: false });
-  await assert.rejects(judgeDrill(Promise.reject(new ArchiveError('UNAVAILABLE', 'no route')), goal), /no route/);
+  await assert.rejects(evaluateDrill(Promise.reject(new ArchiveError('UNAVAILABLE', 'no route')), goal), /no route/);
 });

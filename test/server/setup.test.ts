@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { credentialsIn, formatCredentials, parseCredentials } from '../../server/setup/credentials.ts';
 import { describeStages } from '../../server/setup/describe.ts';
-import { formatInvitation, type Invitation, parseInvitation } from '../../server/setup/invitation.ts';
 import { Ledger } from '../../server/setup/ledger.ts';
 import type { Facts, Plan, Request, Role, Situation, Step } from '../../server/setup/model.ts';
 import { FILES } from '../../server/setup/places.ts';
 import { planSetup } from '../../server/setup/plan.ts';
 import { readRequest } from '../../server/setup/request.ts';
 import { hashOf } from '../../server/setup/steps.ts';
+import { formatSetupToken, parseSetupToken, type SetupToken } from '../../server/setup/token.ts';
 import { planUndo } from '../../server/setup/undo.ts';
 import { temporaryFolder } from '../kit/cluster.ts';
 
@@ -18,7 +18,7 @@ const caHash = 'c'.repeat(64);
 const TOKENS = {
   master: { role: 'master', caHash, id: '0123abcd', secret: '5ec2e7'.padEnd(32, '0'), sealed: 'a+/=' },
   worker: { role: 'worker', caHash, id: 'abc123', secret: '5ec2e7'.padEnd(16, 'z') },
-} satisfies Record<Role, Invitation>;
+} satisfies Record<Role, SetupToken>;
 const BLANK: Facts = {
   record: { formatVersion: 1, files: {} },
   hashes: {},
@@ -47,7 +47,7 @@ const requestOf = (role: Role, flags: Record<string, string>): Promise<Request> 
   readRequest(role, new Map(Object.entries(flags)), {
     earlier: undefined,
     defaultName: 'm1',
-    read: async (path) => (path in TOKENS ? formatInvitation(TOKENS[path as Role]) : 'AWS_SECRET_ACCESS_KEY=5ec2e7'),
+    read: async (path) => (path in TOKENS ? formatSetupToken(TOKENS[path as Role]) : 'AWS_SECRET_ACCESS_KEY=5ec2e7'),
   });
 
 const REQUESTS = {
@@ -190,7 +190,7 @@ test('settings are divided between the machine and the cluster', async () => {
 });
 
 test('tokens and credentials survive their text forms', () => {
-  for (const token of Object.values(TOKENS)) assert.deepEqual(parseInvitation(`${formatInvitation(token)}\r\n`), token);
+  for (const token of Object.values(TOKENS)) assert.deepEqual(parseSetupToken(`${formatSetupToken(token)}\r\n`), token);
   const variables = parseCredentials('# keys\r\nexport AWS_A="x y"\r\nAWS_B=a+/=$#b HTTPS_PROXY=\'p\'');
   assert.deepEqual(variables, { AWS_A: 'x y', AWS_B: 'a+/=$#b', HTTPS_PROXY: 'p' });
   assert.deepEqual(credentialsIn(formatCredentials(variables)), variables);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { formatStatus } from '../../cli/status/text.ts';
 import { locateApiServers } from '../../server/master/state/registration.ts';
-import { findProblems } from '../../server/master/status/judge.ts';
+import { findProblems } from '../../server/master/status/diagnose.ts';
 import type { MemberStatus, Observation } from '../../server/master/status/observation.ts';
 import { PROBLEMS, type ProblemKind } from '../../server/master/status/problems.ts';
 

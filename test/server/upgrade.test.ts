@@ -19,9 +19,9 @@ import { combine } from '../../server/master/recovery/evidence.ts';
 import { findSettings } from '../../server/master/recovery/settings.ts';
 import { changeSettings, readSettled } from '../../server/master/settings/change.ts';
 import { initialSettings, trySettings } from '../../server/master/settings/convert.ts';
-import { SettingsFollower } from '../../server/master/settings/follower.ts';
 import { problemsOf } from '../../server/master/settings/report.ts';
-import { foundSettings } from '../../server/master/settings/start-check.ts';
+import { SettingsReconciler } from '../../server/master/settings/settings-reconciler.ts';
+import { bootstrapSettings } from '../../server/master/settings/start-check.ts';
 import { changeRelease, type Upgrade } from '../../server/master/settings/upgrade/change.ts';
 import { readState } from '../../server/master/state/cluster.ts';
 import { defaultShared } from '../../server/master/state/derived-settings.ts';
@@ -43,7 +43,7 @@ function settingsOf(release: Release, values: Values = {}): ClusterSettings {
   return { ...initial, version: 1, values: withRelease({ ...initial.values, ...values }, release) };
 }
 
-/** Starts the store and the follower of one master. It follows whenever the command waits. */
+/** Starts the store and the reconciler of one master. It follows whenever the command waits. */
 async function startMaster(t: TestContext, current: ClusterSettings) {
   const folder = await temporaryFolder();
   const [clientUrl = '', peerUrl = ''] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
@@ -60,14 +60,14 @@ async function startMaster(t: TestContext, current: ClusterSettings) {
     return hooks.onRestart();
   };
   const host = { kv, clock: nodeClock, logger, name: 'm1', peerUrl, apply, keep: async () => {} };
-  const follower = new SettingsFollower(
+  const reconciler = new SettingsReconciler(
     { ...host, sealKey: () => sealKey, overrides: () => overrides, isProven: () => true },
     { copy: current, running: current },
   );
   await writeVersions(kv, { current }, { seen: await readState(kv), sealKey });
-  await follower.follow();
+  await reconciler.reconcile();
   const after = (_delayMs: number, fire: () => void): (() => void) => {
-    void follower.follow().then(fire);
+    void reconciler.reconcile().then(fire);
     return () => {};
   };
   const machine = machineAt(nodeHost, folder.path);
@@ -217,7 +217,7 @@ test('restored data gets the release that wrote it, whatever the keys and the fl
     await writeVersions(kv, versions, { seen: await readState(kv), sealKey: randomBytes(32).toString('hex') });
     const copy = { ...settingsOf(kept), version: 9 };
     const running = isAdopting
-      ? (await foundSettings({ kv, clock: nodeClock, sealKey, copy, overrides }, machine.root)).running
+      ? (await bootstrapSettings({ kv, clock: nodeClock, sealKey, copy, overrides }, machine.root)).running
       : findSettings((await readState(kv)).record, { local: copy, evidence: combine([]) }).point;
     const given = Settings.of('master', { 'emulated-version': '1.34' });
     assert.equal(await trySettings(running, { machine, given, read: (all) => all.get('emulated-version') }), expected);

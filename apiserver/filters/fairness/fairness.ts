@@ -28,7 +28,7 @@ export interface Applicant {
 export type FairnessHeaders = Readonly<Record<string, string>>;
 
 /** A request is either served until `leave` is called, exactly once, or rejected. */
-export type Turn =
+export type Ticket =
   | { readonly type: 'served'; readonly headers: FairnessHeaders; readonly leave: () => void }
   | { readonly type: 'refused'; readonly headers: FairnessHeaders; readonly retryAfterSeconds: number };
 
@@ -115,7 +115,7 @@ export class Fairness {
   }
 
   /** Admits a request, immediately or after queuing. It never throws. */
-  enter(applicant: Applicant): Turn | Promise<Turn> {
+  enter(applicant: Applicant): Ticket | Promise<Ticket> {
     const schema = this.#classify(applicant.info, applicant.user);
     const flow = schema === undefined ? undefined : this.#flows.get(schema);
     // The catch-all schema matches every user; requests that are neither authenticated nor anonymous do not arrive
@@ -136,7 +136,7 @@ export class Fairness {
     return this.#waits(flow, seats, applicant);
   }
 
-  #waits(flow: FlowState, seats: number, applicant: Applicant): Promise<Turn> {
+  #waits(flow: FlowState, seats: number, applicant: Applicant): Promise<Ticket> {
     const { info, user, timeoutMs, signal } = applicant;
     const { level } = flow;
     const sinceMs = this.#clock.nowMs();
@@ -173,7 +173,7 @@ export class Fairness {
     });
   }
 
-  #served(flow: FlowState, seats: number, { info }: Applicant, ended?: (tookMs: number) => void): Turn {
+  #served(flow: FlowState, seats: number, { info }: Applicant, ended?: (tookMs: number) => void): Ticket {
     const { level, headers } = flow;
     const { underWay } = this;
     const isWatch = info.verb === 'watch';
@@ -197,7 +197,7 @@ export class Fairness {
     return { type: 'served', headers, leave };
   }
 
-  #refused(flow: FlowState, reason: RefusalReason, waitedMs: number): Turn {
+  #refused(flow: FlowState, reason: RefusalReason, waitedMs: number): Ticket {
     this.observer?.refused(flow, reason, waitedMs);
     let retry = this.#retry.get(flow.level);
     if (retry === undefined) this.#retry.set(flow.level, (retry = new RetryAfter()));

@@ -28,22 +28,22 @@ export const priorityAndFairness =
     if (isLongRunning && !isWatch) return next(exchange);
     const objects = readsMany(exchange) ? atMost(query.get('limit'), sizeOf(info)) : 1;
     const pending = fairness.enter({ info, user, objects, timeoutMs: timeoutOf(query), signal, charge });
-    const turn = pending instanceof Promise ? await excuse(exchange, clock, pending) : pending;
-    exchange.headers = turn.headers;
-    if (turn.type === 'refused') {
-      const headers = { 'retry-after': String(turn.retryAfterSeconds) };
+    const ticket = pending instanceof Promise ? await excuse(exchange, clock, pending) : pending;
+    exchange.headers = ticket.headers;
+    if (ticket.type === 'refused') {
+      const headers = { 'retry-after': String(ticket.retryAfterSeconds) };
       return textReply(429, 'Too many requests, please try again later.\n', headers);
     }
     let reply: Reply | undefined;
     try {
       reply = await next(exchange);
     } finally {
-      if (reply?.type !== 'stream') turn.leave();
+      if (reply?.type !== 'stream') ticket.leave();
     }
     if (reply.type !== 'stream') return reply;
     // A stream never runs if its client has gone, or its WebSocket handshake fails.
-    whenAborted(exchange.request.signal, turn.leave);
-    return untilBegun(reply, turn.leave, clock);
+    whenAborted(exchange.request.signal, ticket.leave);
+    return untilBegun(reply, ticket.leave, clock);
   };
 
 /** Source: apiserver pkg/util/flowcontrol/request/list_work_estimator.go. */

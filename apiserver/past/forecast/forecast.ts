@@ -40,7 +40,7 @@ export class Forecast {
     this.#model = new Model(query);
   }
 
-  /** Adds an object that is to be restored. Those that come back together are added before any is judged. */
+  /** Adds an object that is to be restored. Those that come back together are added before any is assessed. */
   restore(place: Located, object: KubeObject): void {
     this.#model.add(place, object, { isRestored: true });
   }
@@ -51,8 +51,8 @@ export class Forecast {
     return known === undefined || this.#model.gone.has(known);
   }
 
-  /** Judges the write of `next`, or without it a deletion, and accepts it if it does no forbidden harm. */
-  async judge(place: Located, next: KubeObject | undefined): Promise<Verdict> {
+  /** Assesses the write of `next`, or without it a deletion, and accepts it if it does no forbidden harm. */
+  async assess(place: Located, next: KubeObject | undefined): Promise<Verdict> {
     const model = this.#model;
     const known = await model.at(place);
     if (known === undefined) return { consequences: [], hidden: 0, harms: [] };

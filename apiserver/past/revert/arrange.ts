@@ -71,20 +71,20 @@ export async function arrange(
     const note = deleteCreated ? undefined : whyKept(entry);
     steps.set(
       entry,
-      note ? { ...objectName(entry.place), action: 'keep', notes: [note] } : await judged(forecast, entry),
+      note ? { ...objectName(entry.place), action: 'keep', notes: [note] } : await assess(forecast, entry),
     );
     await query.objects.yieldTurn();
   }
   // An object needs a step of its own if its container is skipped, or if it has another owner.
   for (const entry of deleted.filter(isImplied))
-    if (!(await forecast.isGone(entry.place))) steps.set(entry, await judged(forecast, entry));
+    if (!(await forecast.isGone(entry.place))) steps.set(entry, await assess(forecast, entry));
   return entries.flatMap((entry) => steps.get(entry) ?? []);
 }
 
-async function judged(forecast: Forecast, { place, report, next }: Entry): Promise<RevertStep> {
+async function assess(forecast: Forecast, { place, report, next }: Entry): Promise<RevertStep> {
   if (!isWrite(report)) return report;
   if (report.action === 'undelete' && next !== undefined) forecast.restore(place, next);
-  const verdict = await forecast.judge(place, next);
+  const verdict = await forecast.assess(place, next);
   if (verdict.harms.length === 0) return { ...report, ...verdict };
   return {
     ...objectName(place),

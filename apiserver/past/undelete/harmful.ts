@@ -36,7 +36,7 @@ export async function skipHarmful(
   const forecast = new Forecast(query, { allowed, selected, since: query.past.now });
   for (const item of restored) forecast.restore(item, item.object);
   for (const [i, item] of restored.entries()) {
-    const verdict = await forecast.judge(item, item.object);
+    const verdict = await forecast.assess(item, item.object);
     item.verdict = verdict.consequences.length + verdict.hidden > 0 ? verdict : {};
     for (const harm of verdict.harms) settle(item, 'skipped', harmText(harm));
     if (i % PAST_LIMITS.objectsPerTurn === 0) await query.objects.yieldTurn();

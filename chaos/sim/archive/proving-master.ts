@@ -13,8 +13,8 @@ import type { Logger } from '../../../io/interfaces.ts';
 import { sleep } from '../../../io/timers.ts';
 import { serveBases } from '../../../server/master/backup/bases.ts';
 import { Prover } from '../../../server/master/backup/prover.ts';
-import { type DrillResult, judgeDrill } from '../../../server/master/backup/verdict.ts';
-import { judgeBackup } from '../../../server/master/status/judge.ts';
+import { type DrillResult, evaluateDrill } from '../../../server/master/backup/verdict.ts';
+import { diagnoseBackup } from '../../../server/master/status/diagnose.ts';
 import type { ActiveRun } from '../sim-member.ts';
 import { LIMITS } from './guest.ts';
 
@@ -55,7 +55,7 @@ export class ProvingMaster {
     this.#prover = new Prover({
       ...{ kv: run.client, clock: run.clock, logger, name, times: TIMES },
       backup: () => ({ ...this.#current.archiver.status(), intervalMs: PROOF_INTERVAL_MS }),
-      drill: (goal) => judgeDrill(drill(this.#current.archive.withFirstKey(), goal.timeline), goal),
+      drill: (goal) => evaluateDrill(drill(this.#current.archive.withFirstKey(), goal.timeline), goal),
     });
     void this.#keepTending();
   }
@@ -74,7 +74,7 @@ export class ProvingMaster {
     const flags = { failing: isFailing, broken: isBroken, conflict: isConflict };
     const backup = { timeline, revision, lagSeconds: (LAG_SCALE * lagMs) / 1000, ...flags, proof };
     const member = { name: this.#parts.name, id: '', clientUrls: [], role: 'leader', backup } as const;
-    return [...judgeBackup({ members: [member], backup })].map(({ kind }) => kind);
+    return [...diagnoseBackup({ members: [member], backup })].map(({ kind }) => kind);
   }
 
   stop(): void {

@@ -8,7 +8,7 @@ import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { sleep } from '../../../io/timers.ts';
 import { raiseRevision } from '../../../member/clients/raise-revision.ts';
 import type { MemberConfig } from '../../../member/config.ts';
-import type { MemberFact } from '../../../member/observer.ts';
+import type { MemberEvent } from '../../../member/observer.ts';
 import { MemberRemovedError } from '../../../member/start/removed.ts';
 import { foundWithRows } from '../../../member/start/restore-etcd-file.ts';
 import { followGeneration } from '../../../server/archive/archiver.ts';
@@ -65,7 +65,7 @@ export class SimMaster {
   isOverruled = (): boolean => false;
   guard: GenerationGuard | undefined;
   /** Why its member last stopped by itself. */
-  ending: MemberFact | undefined;
+  ending: MemberEvent | undefined;
   #isEnabled = false;
 
   /** `founders` are the masters of its cluster, including itself. */
@@ -85,7 +85,7 @@ export class SimMaster {
     };
     const ignore = (): void => undefined;
     this.machine = new SimMember({
-      ...{ config, clock, network, prng, onFact: ignore, onStarted: ignore },
+      ...{ config, clock, network, prng, onEvent: ignore, onStarted: ignore },
       onChange: (_, type) => {
         region.world.note(() => `${name} ${type}`, { type, member: name });
         if (type !== 'down') return;
@@ -143,7 +143,7 @@ export class SimMaster {
     if (!(error instanceof ExitError || error instanceof MemberRemovedError)) throw error;
     this.#region.world.note(() => `${this.name} exits: ${error.message}`);
     if (this.record.lineage?.successors !== undefined)
-      this.#region.record({ type: 'yielded', master: this.name, wasInterrupted: this.wasInterrupted });
+      this.#region.record({ type: 'fenced', master: this.name, wasInterrupted: this.wasInterrupted });
     if (!(error instanceof ExitError) || error.code !== EXIT.failure) this.#isEnabled = false;
     this.machine.crash('process');
   }
@@ -190,9 +190,9 @@ export class SimMaster {
       while (await registerApiServer(kv, host.record()).then(() => false, Boolean)) await sleep(clock, 1000);
     };
     void register();
-    const ended = member.ended.then((fact) => {
-      this.ending = fact;
-      return new ExitError(EXIT.removed, JSON.stringify(fact));
+    const ended = member.ended.then((event) => {
+      this.ending = event;
+      return new ExitError(EXIT.removed, JSON.stringify(event));
     });
     return Promise.race([this.guard.superseded, ended]);
   }

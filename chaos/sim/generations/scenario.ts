@@ -5,7 +5,7 @@ import { EMPTY_PUT_REQUEST, EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.
 import { archiveGeneration, readArchived } from '../../../server/master/generation/archived.ts';
 import { beginGeneration } from '../../../server/master/state/generation/generation.ts';
 import { GENERATION_LIMITS } from '../../../server/master/state/generation/limits.ts';
-import { checkCoexistence, checkYielding, type GenerationsOutcome } from '../../checkers/generations.ts';
+import { checkCoexistence, checkFencing, type GenerationsOutcome } from '../../checkers/generations.ts';
 import type { World } from '../world.ts';
 import { SEAL_KEY, SimMaster } from './master.ts';
 import { ARCHIVE, Region } from './region.ts';
@@ -34,7 +34,7 @@ export async function runGenerations(world: World): Promise<void> {
     (error: Error) => world.violations.push(`the run broke: ${error.stack}`),
   );
   if (!(await world.until(() => isDone, LONGEST_RUN_MS))) world.violations.push('the story did not end');
-  world.verdicts.push(['generations', checkYielding(region.events)]);
+  world.verdicts.push(['generations', checkFencing(region.events)]);
 }
 
 async function play(region: Region): Promise<void> {
@@ -151,7 +151,7 @@ async function startSuccessor(region: Region, successor: SimMaster): Promise<voi
   });
 }
 
-/** Declares the restore a mistake. The old cluster then has its data, and the restored one yields. */
+/** Declares the restore a mistake. The old cluster then has its data, and the restored one fences itself. */
 async function overrule(region: Region, old: readonly SimMaster[], successor: SimMaster): Promise<void> {
   region.world.noteFault('resume the old masters');
   const seen = await readRevision(region, successor.name);

@@ -13,13 +13,13 @@ import type { Access } from '../../../kube-client/access.ts';
 import { localClient } from '../../../member/clients/local-client.ts';
 import type { Member } from '../../../member/member.ts';
 import { plainOptions } from '../../../server/apiserver/run.ts';
+import { Components } from '../../../server/components.ts';
 import { withTimeout } from '../../../server/host/wait.ts';
 import type { ApiServerChild, ApiServerParent, ServerReport } from '../../../server/master/run/runtime.ts';
 import { type ServingProcess, type StartedServer, serveAssignment } from '../../../server/master/run/serve-api.ts';
 import { pathsOf } from '../../../server/master/state/directory.ts';
 import { type Authorities, readAuthorities } from '../../../server/master/state/keys/authorities.ts';
 import { type ClientCertificate, describeCertificate } from '../../../server/master/state/revocations.ts';
-import { Parts } from '../../../server/parts.ts';
 import { causeOf } from '../../../server/process/ending.ts';
 import type { Logger } from '../../../server/process/log.ts';
 import { serviceAccounts } from '../api-servers/server.ts';
@@ -58,12 +58,12 @@ const [LOAD_MS, RESTART_MS] = [600, 2000];
 /** Implements `PreloadedApiServer.supervise`. */
 export function superviseApiServer(master: Placed, supervised: Supervised): ApiServerChild {
   const { clock } = master.process;
-  let child: { readonly process: Process; readonly parts: Parts } | undefined;
+  let child: { readonly process: Process; readonly components: Components } | undefined;
   let cancelRestart = (): void => undefined;
   const start = (): void => {
     cancelRestart();
     if (child !== undefined) return;
-    const own = { process: new Process(clock), parts: new Parts() };
+    const own = { process: new Process(clock), components: new Components() };
     child = own;
     own.process.onExit(master.process.onExit(() => own.process.kill()));
     own.process.onExit(() => {
@@ -72,7 +72,7 @@ export function superviseApiServer(master: Placed, supervised: Supervised): ApiS
       cancelRestart = clock.after(RESTART_MS, start);
       clock.after(0, () => supervised.parent.onExit({ how: 'SIGKILL', againMs: RESTART_MS }));
     });
-    void runChild({ ...master, process: own.process }, { ...supervised, parts: own.parts });
+    void runChild({ ...master, process: own.process }, { ...supervised, components: own.components });
   };
   const stop = async (graceMs: number): Promise<void> => {
     const own = child;
@@ -80,21 +80,21 @@ export function superviseApiServer(master: Placed, supervised: Supervised): ApiS
     cancelRestart();
     if (own === undefined) return;
     supervised.observer.onStopping();
-    await withTimeout(clock, graceMs, own.parts.stop(), () => undefined).finally(() => own.process.kill());
+    await withTimeout(clock, graceMs, own.components.stop(), () => undefined).finally(() => own.process.kill());
   };
   return { start, stop, kill: () => child?.process.kill() };
 }
 
 async function runChild(
   placed: Placed,
-  { parent, member, logger, observer, parts }: Supervised & { readonly parts: Parts },
+  { parent, member, logger, observer, components }: Supervised & { readonly components: Components },
 ): Promise<void> {
   const { process, site } = placed;
   const host = createHost(placed);
   const kv = localClient(member);
   process.onExit(() => kv.close());
   let [handled, isStopping]: [Promise<unknown>, boolean] = [Promise.resolve(), false];
-  parts.defer(() => {
+  components.defer(() => {
     isStopping = true;
   });
   const report = (message: ServerReport): void => {
@@ -107,7 +107,7 @@ async function runChild(
       throw new UsageError('a setting is unusable on this machine');
     const start: ServingProcess['start'] = async (...args) =>
       startCore(placed, { host, kv, logger, observer }, ...args);
-    await serveAssignment(assignment, { host, kv, logger, parts, report, start });
+    await serveAssignment(assignment, { host, kv, logger, components, report, start });
   } catch (error) {
     if (!process.isOver) logger.error({ err: error }, 'the API server cannot start');
     report({ type: 'failed', ...causeOf(error) });

@@ -9,7 +9,7 @@ import { type MasterPaths, machineAt, pathsOf } from '../../../server/master/sta
 import { endingOf } from '../../../server/process/ending.ts';
 import { PROCESS_LIMITS } from '../../../server/process/limits.ts';
 import type { Ending } from '../../../server/process/shutdown.ts';
-import { startParts } from '../../../server/start.ts';
+import { startComponents } from '../../../server/start.ts';
 import { type Box, type CommandLine, READY, type Result, UNIT } from '../../life/lab.ts';
 import type { ApiObserver } from './api-server.ts';
 import { createHost, type Placed, ROOT } from './host.ts';
@@ -147,7 +147,7 @@ export class SimBox implements Box {
   async #serve(placed: Placed, host: Host): Promise<never> {
     placed.process.onExit(() => this.#site.world.network.crash(this.address));
     const runtime = createRuntime(placed, { host, observer: this.#observer.of(this) });
-    const service = await startParts(this.#settings, {
+    const service = await startComponents(this.#settings, {
       placement: masterPlacement({ host, runtime, notices: [] }),
     }).catch((error: unknown) => {
       const { code, isTransient, message, action } = endingOf(error);

@@ -30,8 +30,8 @@ import { masterLeaves } from '../../../server/master/state/keys/credentials.ts';
 import { assertCanSign, readPair } from '../../../server/master/state/keys/leaves.ts';
 import { MASTER_LIMITS } from '../../../server/master/state/limits.ts';
 import { onStore } from '../../../server/master/state/store-client.ts';
+import { findProblems } from '../../../server/master/status/diagnose.ts';
 import { observeCluster } from '../../../server/master/status/gather.ts';
-import { findProblems } from '../../../server/master/status/judge.ts';
 import type { DrawnCommand } from '../../life/commands.ts';
 
 interface Invoked {

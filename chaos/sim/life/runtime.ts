@@ -14,7 +14,7 @@ import { publicClient } from '../../../member/clients/local-client.ts';
 import type { Member } from '../../../member/member.ts';
 import { prepareDirectory } from '../../../member/start/data-directory.ts';
 import type { Host } from '../../../server/host/host.ts';
-import { type DrillResult, judgeDrill } from '../../../server/master/backup/verdict.ts';
+import { type DrillResult, evaluateDrill } from '../../../server/master/backup/verdict.ts';
 import { restoreMaster } from '../../../server/master/recovery/restore.ts';
 import type { MasterRuntime } from '../../../server/master/run/runtime.ts';
 import { openMember } from '../../../server/member/open.ts';
@@ -56,7 +56,7 @@ export function createRuntime(
     }),
     runDrill: async ({ settings, goal }) => {
       const archive = host.openArchive(requiredArchive(Settings.fromJSON(settings).on(host.files))).withFirstKey();
-      return judgeDrill(restoreInMemory(archive, goal.timeline), goal);
+      return evaluateDrill(restoreInMemory(archive, goal.timeline), goal);
     },
   };
 }

@@ -42,7 +42,7 @@ export class SimEtcd {
       clock,
       network,
       prng,
-      onFact: () => undefined,
+      onEvent: () => undefined,
       onChange: () => undefined,
       onStarted: (machine, run) => void recordRun(world, machine, run),
       onStartFailed: (_machine, _run, error) => world.violations.push(`etcd could not start: ${error}`),

@@ -4,7 +4,7 @@ import { loadTlsMaterial, type TlsMaterial } from './material.ts';
 import type { TlsSettings } from './settings.ts';
 
 /** The result of reading changed files, for the log. */
-export type TlsFact =
+export type TlsEvent =
   | { readonly type: 'reloaded'; readonly files: readonly string[] }
   /** The files are unusable, and the previous ones remain in use. */
   | { readonly type: 'reloadFailed'; readonly reason: string };
@@ -20,7 +20,7 @@ const SETTLED_MS = 100;
 export class TlsSource {
   readonly settings: TlsSettings;
   readonly #files: readonly string[];
-  readonly #onFact: (fact: TlsFact) => void;
+  readonly #onEvent: (event: TlsEvent) => void;
   #material: TlsMaterial;
   /** The files' signature at the last load. If undefined, they are reloaded. */
   #seen: string | undefined;
@@ -29,13 +29,13 @@ export class TlsSource {
   #looking: Promise<void> | undefined;
 
   /** Errors: TlsFileError. */
-  constructor(settings: TlsSettings, onFact: (fact: TlsFact) => void = () => undefined) {
+  constructor(settings: TlsSettings, onEvent: (event: TlsEvent) => void = () => undefined) {
     const { certFile, keyFile, dialCertFile, dialKeyFile, trustedCaFile, crlFile } = settings;
     this.settings = settings;
     this.#files = [certFile, keyFile, dialCertFile, dialKeyFile, trustedCaFile, crlFile].filter(
       (path) => path !== undefined,
     );
-    this.#onFact = onFact;
+    this.#onEvent = onEvent;
     this.#material = loadTlsMaterial(settings);
   }
 
@@ -57,10 +57,10 @@ export class TlsSource {
       this.#failed = undefined;
       if (material.digest === this.#material.digest) return;
       this.#material = material;
-      this.#onFact({ type: 'reloaded', files: this.#files });
+      this.#onEvent({ type: 'reloaded', files: this.#files });
     } catch (error) {
       const reason = messageOf(error);
-      if (reason !== this.#failed) this.#onFact({ type: 'reloadFailed', reason });
+      if (reason !== this.#failed) this.#onEvent({ type: 'reloadFailed', reason });
       this.#failed = reason;
     }
   }

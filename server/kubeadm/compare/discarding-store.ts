@@ -1,6 +1,6 @@
 import { StoreError } from '../../../base/store-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
-import { sealCommand } from '../../../proto/command.ts';
+import { encodeLogCommand } from '../../../proto/command.ts';
 import type { ResponseHeader, TxnRequest } from '../../../proto/gen/etcd.ts';
 
 /** The limits of a master's store. */
@@ -33,7 +33,8 @@ export function discardWrites(
     throw new StoreError('UNIMPLEMENTED', 'the store of a comparison is read-only');
   };
   const reject = async (): Promise<never> => fail();
-  const measure = (txn: TxnRequest): number => sealCommand(COMMAND_ID, { case: 'txn', txn }, { quotaBytes }).length;
+  const measure = (txn: TxnRequest): number =>
+    encodeLogCommand(COMMAND_ID, { case: 'txn', txn }, { quotaBytes }).length;
   const kv: KvClient = {
     range: async (request, options) => {
       const response = await source.range(request, options);

@@ -52,19 +52,19 @@ async function compareOnce(servers: Pair, path: string): Promise<Verdict | undef
   const version = read.real.body.metadata?.resourceVersion;
   if (isSuccess(read.real) && isSuccess(read.own) && version !== read.own.body.metadata?.resourceVersion)
     return CHANGING;
-  const seen = judge('read', read);
+  const seen = classify('read', read);
   if (!isSuccess(read.real) || (seen !== undefined && seen.type !== 'added')) return seen;
   // Only Keelson's update reaches a store, which discards it.
   const dryRun = (): Promise<ObjectAnswer> => update(servers.real, `${path}?dryRun=All`, version);
   const [real, own] = await Promise.all([dryRun(), update(servers.own, path, version)]);
   if ([real, own].some(({ status }) => status === 409 || status === 404)) return CHANGING;
   if (isSuccess(real) && own.status === 413) return { type: 'update', text: TOO_LARGE };
-  const updated = judge('update', { real, own });
+  const updated = classify('update', { real, own });
   if (updated === undefined || !isSuccess(real) || !isSuccess(own)) return updated ?? seen;
   // A webhook may write a time or a random value.
   const again = await dryRun();
   const unstable = isSuccess(again) ? changesOf({ real, own: again }).map(({ path }) => path) : [];
-  return judge('update', { real, own }, unstable) ?? seen;
+  return classify('update', { real, own }, unstable) ?? seen;
 }
 
 /** An update without a change would not reach the store. */
@@ -77,7 +77,7 @@ function update(server: Server, path: string, resourceVersion: string | undefine
   });
 }
 
-function judge(
+function classify(
   type: 'read' | 'update',
   answers: Pair<ObjectAnswer>,
   ignored: readonly string[] = [],

@@ -7,6 +7,7 @@ import { storedResources } from '../../../apiserver/store-check/stored-resources
 import { messageOf } from '../../../base/error-message.ts';
 import { connectKvClient, type KvClientOptions } from '../../../etcd-client/grpc-client.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
+import { Components } from '../../components.ts';
 import { compareApiAccess } from '../../kubeadm/compare/api-access.ts';
 import { compareDiscovery, discover } from '../../kubeadm/compare/discovery.ts';
 import { compareHandshakes } from '../../kubeadm/compare/handshakes.ts';
@@ -18,7 +19,6 @@ import { compareStoreAccess } from '../../kubeadm/compare/store-access.ts';
 import type { Findings } from '../../kubeadm/findings.ts';
 import { ACTIVE } from '../../kubeadm/manifests.ts';
 import { valuesIn } from '../../kubeadm/stored-values.ts';
-import { Parts } from '../../parts.ts';
 import { releaseIn } from '../state/settings/release.ts';
 import { etcdAccess, type Kubeadm } from './kubeadm.ts';
 import type { KubeadmPki } from './kubeadm-pki.ts';
@@ -60,16 +60,16 @@ export async function compareServers(master: PlannedMaster, compared: Compared):
   const { directory, kubeadm, pki, findings } = compared;
   const isSameRelease = servedMinorOf(kubeadm.apiServer) === minorOf(releaseIn(master.cluster.values));
   const report = new Report(findings, { isSameRelease });
-  const parts = new Parts();
+  const components = new Components();
   try {
     const access = etcdAccess({ directory });
     const kv = connectKvClient(access);
-    parts.defer(() => kv.close());
-    const trial = await startTrial(master, { etcd: kv, parts });
+    components.defer(() => kv.close());
+    const trial = await startTrial(master, { etcd: kv, components });
     const checker = issueChecker(pki);
     const ours = new Server({ host: '127.0.0.1', port: trial.port, ca: trial.caPem }, checker);
     const theirs = new Server(findRealAddress(compared), checker);
-    for (const server of [ours, theirs]) parts.defer(() => server.close());
+    for (const server of [ours, theirs]) components.defer(() => server.close());
     const own = { server: ours, discovered: await discover(ours) };
     const real = await meet(theirs, { directory, report });
     return await compareAll({ ...compared, trial, store: { access, kv }, real, own, report });
@@ -77,7 +77,7 @@ export async function compareServers(master: PlannedMaster, compared: Compared):
     report.fail('servers', messageOf(error));
     return NO_COVERAGE;
   } finally {
-    await parts.stop();
+    await components.stop();
   }
 }
 

@@ -13,12 +13,12 @@ import type { Settings } from '../../../config/settings.ts';
 import type { KvClientOptions } from '../../../etcd-client/grpc-client.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { runApiServer } from '../../apiserver/run.ts';
+import type { Components } from '../../components.ts';
 import { nodeHost } from '../../host/node.ts';
 import { type DiscardingStore, discardWrites } from '../../kubeadm/compare/discarding-store.ts';
 import { CHECKER } from '../../kubeadm/compare/servers.ts';
 import { ADOPT_LIMITS } from '../../kubeadm/limits.ts';
 import { runMember } from '../../member/run.ts';
-import type { Parts } from '../../parts.ts';
 import type { Logger } from '../../process/log.ts';
 import { captureOverrides, resolveSettings } from '../settings/convert.ts';
 import { deriveApiServerSettings, deriveMemberSettings, URL_SETTINGS } from '../state/derived-settings.ts';
@@ -53,14 +53,14 @@ const ignore = (): void => undefined;
 /** Whatever goes wrong appears in the responses. */
 const SILENT: Logger = { debug: ignore, info: ignore, warn: ignore, error: ignore, fatal: ignore };
 
-/** Starts the servers in a temporary directory, as `parts`. Errors: UsageError; Error if one does not become ready. */
+/** Starts the servers in a temporary directory, as `components`. Errors: UsageError; Error if one does not become ready. */
 export async function startTrial(
   master: PlannedMaster,
-  { etcd, parts }: { readonly etcd: KvClient; readonly parts: Parts },
+  { etcd, components }: { readonly etcd: KvClient; readonly components: Components },
 ): Promise<Trial> {
-  const placed = await placeFiles(master, parts);
+  const placed = await placeFiles(master, components);
   const options = trialMemberOptions(placed);
-  const member = await parts.start(
+  const member = await components.start(
     () => runMember(options, SILENT),
     (running) => running.close(),
   );
@@ -68,7 +68,7 @@ export async function startTrial(
   const store = discardWrites(etcd, { maxRequestBytes, quotaBytes });
   const settings = trialApiSettings(placed, master.authorities);
   const keys = await clusterKeys(placed.machine);
-  const server = await parts.start(
+  const server = await components.start(
     () => runApiServer(settings, store.kv, SILENT, { keys, interceptor, isEmbedded: true, isTrial: true }),
     (running) => running.close(),
   );
@@ -87,13 +87,13 @@ export async function startTrial(
 
 async function placeFiles(
   { settings: own, cluster, record, authorities }: PlannedMaster,
-  parts: Parts,
+  components: Components,
 ): Promise<Placed> {
   const machine = machineAt(nodeHost, mkdtempSync(join(tmpdir(), 'keelson-comparison-')));
   // The directory has the cluster's keys, so it must also go if the process is interrupted.
   const remove = (): void => rmSync(machine.root, { recursive: true, force: true });
   process.once('exit', remove);
-  parts.defer(() => {
+  components.defer(() => {
     process.off('exit', remove);
     remove();
   });

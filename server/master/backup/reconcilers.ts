@@ -2,8 +2,8 @@ import { join } from 'node:path';
 import { METRIC_PREFIX } from '../../../backup/write/status.ts';
 import type { SettingsJson } from '../../../config/settings.ts';
 import type { MetricSample } from '../../../member/observer.ts';
+import type { Components } from '../../components.ts';
 import type { OpenMember } from '../../member/open.ts';
-import type { Parts } from '../../parts.ts';
 import { RECONCILER_LIMITS } from '../reconciler/limits.ts';
 import type { Reconciler } from '../reconciler/reconciler.ts';
 import type { Master } from '../state/master.ts';
@@ -30,7 +30,7 @@ export type RunDrill = (assignment: ProofAssignment, signal: AbortSignal) => Pro
 export function backupReconcilers(
   master: Master,
   { kv, backup, addMetrics }: Pick<OpenMember, 'kv' | 'backup' | 'addMetrics'>,
-  { runDrill, parts }: { readonly runDrill: RunDrill; readonly parts: Parts },
+  { runDrill, components }: { readonly runDrill: RunDrill; readonly components: Components },
 ): readonly Reconciler[] {
   const { machine, logger } = master;
   const directory = join(machine.root, 'proof');
@@ -55,7 +55,7 @@ export function backupReconcilers(
     },
   });
   addMetrics(() => proofMetrics(prover.status()));
-  parts.defer(() => {
+  components.defer(() => {
     prover.stop();
     return cleaned;
   });

@@ -12,7 +12,7 @@ export interface Goal {
 export type DrillResult = Pick<Drill, 'point' | 'objects' | 'problems'>;
 
 /** Returns the verdict of a drill. Errors: those of the drill that say nothing about the archive's contents. */
-export async function judgeDrill(drill: Promise<DrillResult>, goal: Goal): Promise<Verdict> {
+export async function evaluateDrill(drill: Promise<DrillResult>, goal: Goal): Promise<Verdict> {
   const fail = (problem: string, { isDamage = true } = {}): Verdict => ({
     ok: false,
     problem: problem.slice(0, PROOF_LIMITS.reasonChars),

@@ -7,7 +7,7 @@ import { GENERATION_LIMITS } from '../state/generation/limits.ts';
 import { NO_TIMELINE } from './archived.ts';
 import { postNotice, readNotices } from './records.ts';
 import type { Peer } from './scout.ts';
-import { formerUrlsOf, type GenerationHost, generationOf, keep, type Survey, synchronize, yieldTo } from './start.ts';
+import { fenceSelf, formerUrlsOf, type GenerationHost, generationOf, keep, type Survey, synchronize } from './start.ts';
 
 /** A master's member, as the guard sees it. */
 export interface GuardedMember {
@@ -18,7 +18,7 @@ export interface GuardedMember {
 }
 
 /** The time in which a master has had a quorum without an interruption. Times are monotonic. */
-interface Stretch {
+interface QuorumPeriod {
   readonly sinceMs: number;
   /** Whether the cluster was running already, so that only its other masters know since when. */
   readonly isJoined: boolean;
@@ -40,9 +40,9 @@ export class GenerationGuard {
   readonly #host: GenerationHost;
   readonly #member: GuardedMember;
   readonly #threats = new Map<string, Threat>();
-  #hasYielded = false;
+  #isFenced = false;
   #end: (error: ExitError) => void = () => undefined;
-  #stretch: Stretch | undefined;
+  #period: QuorumPeriod | undefined;
   #hasLeader = false;
   #ledMs: number;
   #peers: readonly Peer[];
@@ -54,7 +54,7 @@ export class GenerationGuard {
     this.#host = host;
     this.#member = member;
     this.#ledMs = host.clock.nowMs();
-    this.#stretch = survey.isClusterRunning ? { sinceMs: this.#ledMs, isJoined: true } : undefined;
+    this.#period = survey.isClusterRunning ? { sinceMs: this.#ledMs, isJoined: true } : undefined;
     this.#peers = survey.peers;
     this.#archivedIds = survey.isArchiveRead ? survey.known.map(({ id }) => id) : undefined;
     this.superseded = new Promise((resolve) => {
@@ -62,25 +62,25 @@ export class GenerationGuard {
     });
   }
 
-  /** They are separate, so that a silent peer or archive delays nothing else. */
+  /** They are separate, so that an unreachable peer or archive delays nothing else. */
   get reconcilers(): readonly Reconciler[] {
     const { visitMs, readArchiveMs } = GENERATION_LIMITS;
-    const unlessYielded = (work: () => Promise<void>) => async () => this.#hasYielded || work();
+    const unlessFenced = (work: () => Promise<void>) => async () => this.#isFenced || work();
     return [
       {
         name: 'generation',
         inputs: { everyMs: RECONCILER_LIMITS.tickMs },
-        reconcile: unlessYielded(() => this.#follow()),
+        reconcile: unlessFenced(() => this.#follow()),
       },
       {
         name: 'generation-peers',
         inputs: { local: () => this.#hasLeader, everyMs: visitMs },
-        reconcile: unlessYielded(() => this.#visit()),
+        reconcile: unlessFenced(() => this.#visit()),
       },
       {
         name: 'generation-archive',
         inputs: { local: () => this.#member.timeline(), everyMs: readArchiveMs },
-        reconcile: unlessYielded(() => this.#useArchive()),
+        reconcile: unlessFenced(() => this.#useArchive()),
       },
     ];
   }
@@ -91,11 +91,11 @@ export class GenerationGuard {
     const { clock } = this.#host;
     const notices = await readNotices(kv);
     const nowMs = clock.nowMs();
-    if (nowMs - this.#ledMs > GENERATION_LIMITS.interruptionMs) this.#stretch = undefined;
+    if (nowMs - this.#ledMs > GENERATION_LIMITS.interruptionMs) this.#period = undefined;
     this.#hasLeader = this.#member.hasLeader();
     if (this.#hasLeader) {
       this.#ledMs = nowMs;
-      this.#stretch ??= { sinceMs: nowMs, isJoined: false };
+      this.#period ??= { sinceMs: nowMs, isJoined: false };
     }
     await synchronize(this.#host, kv, { mayWrite: false });
     this.conflicts = new Set(notices.map(({ generation }) => generation.id)).size;
@@ -116,14 +116,14 @@ export class GenerationGuard {
     const host = this.#host;
     const known = this.#peers.map(({ generation }) => generation).reduce(merge, generationOf(host));
     for (const [id, { generation }] of this.#threats) if (!threatens(generation, known)) this.#threats.delete(id);
-    const judged = (verdict: Verdict): readonly Generation[] =>
+    const withVerdict = (verdict: Verdict): readonly Generation[] =>
       [...this.#threats.values()]
-        .filter(({ beganMs }) => judge(beganMs, this.#stretch, host.clock.nowMs()) === verdict)
+        .filter(({ beganMs }) => decide(beganMs, this.#period, host.clock.nowMs()) === verdict)
         .map(({ generation }) => generation);
-    const [successors, rivals] = [judged('yield'), this.#hasLeader ? judged('outlive') : []];
+    const [successors, rivals] = [withVerdict('fence'), this.#hasLeader ? withVerdict('outlive') : []];
     if (successors.length > 0) {
-      this.#hasYielded = true;
-      return this.#end(await yieldTo(host, successors, this.#peers));
+      this.#isFenced = true;
+      return this.#end(await fenceSelf(host, successors, this.#peers));
     }
     for (const rival of rivals)
       host.logger.error(
@@ -153,7 +153,7 @@ export class GenerationGuard {
         ]);
       return [peer];
     };
-    this.#peers = (await Promise.all([...former, ...(this.#stretch === undefined ? others : [])].map(visit))).flat();
+    this.#peers = (await Promise.all([...former, ...(this.#period === undefined ? others : [])].map(visit))).flat();
   }
 
   async #useArchive(): Promise<void> {
@@ -178,17 +178,17 @@ export class GenerationGuard {
   /** A generation that the previous look at the archive did not find is new. Only a failed look needs two clocks. */
   #estimateAgeMs({ id, startedMs }: Generation): number | undefined {
     if (this.#archivedIds !== undefined) return this.#archivedIds.includes(id) ? undefined : 0;
-    return this.#stretch?.isJoined === true ? undefined : this.#host.clock.wallMs() - startedMs;
+    return this.#period?.isJoined === true ? undefined : this.#host.clock.wallMs() - startedMs;
   }
 }
 
-type Verdict = 'yield' | 'outlive' | 'wait';
+type Verdict = 'fence' | 'outlive' | 'wait';
 
-/** A master yields only to a successor that began before its cluster last returned to work, and only soon after that. */
-function judge(beganMs: number | undefined, stretch: Stretch | undefined, nowMs: number): Verdict {
-  if (stretch === undefined) return 'yield';
-  if (nowMs - stretch.sinceMs >= GENERATION_LIMITS.probationMs) return 'outlive';
+/** A master fences itself only if the successor began before its cluster last resumed, and only soon after that. */
+function decide(beganMs: number | undefined, period: QuorumPeriod | undefined, nowMs: number): Verdict {
+  if (period === undefined) return 'fence';
+  if (nowMs - period.sinceMs >= GENERATION_LIMITS.probationMs) return 'outlive';
   if (beganMs === undefined) return 'wait';
-  if (beganMs >= stretch.sinceMs) return 'outlive';
-  return stretch.isJoined ? 'wait' : 'yield';
+  if (beganMs >= period.sinceMs) return 'outlive';
+  return period.isJoined ? 'wait' : 'fence';
 }

@@ -56,7 +56,7 @@ export async function checkStart(host: GenerationHost, readStored: () => Promise
     const own = survey.known.reduce(merge, generationOf(host));
     return [...marked, ...survey.known].filter((other) => threatens(other, own));
   };
-  // A running cluster decides for itself, unless this master has yielded already.
+  // A running cluster decides for itself, unless this master has fenced itself already.
   if (survey.isClusterRunning && marked.length === 0) return survey;
   if (marked.length === 0 && findSuccessors().length > 0) {
     // The copy may be outdated: an earlier release keeps none, and a record can be lost.
@@ -64,7 +64,7 @@ export async function checkStart(host: GenerationHost, readStored: () => Promise
     if (stored !== undefined) await keep(host, { generation: reconcile(stored, lineage?.generation) });
   }
   const successors = findSuccessors();
-  if (successors.length > 0) throw await yieldTo(host, successors, survey.peers);
+  if (successors.length > 0) throw await fenceSelf(host, successors, survey.peers);
   if (marked.length > 0 || lineageOf(host).generation !== undefined)
     await keep(host, { generation: survey.known.reduce(merge, generationOf(host)), successors: undefined });
   return survey;
@@ -96,7 +96,7 @@ async function surveyOthers(host: GenerationHost): Promise<Survey> {
 }
 
 /** Marks the master as superseded, and returns the error with which it exits. */
-export async function yieldTo(
+export async function fenceSelf(
   host: GenerationHost,
   found: readonly Generation[],
   peers: readonly Peer[],

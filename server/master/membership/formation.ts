@@ -27,8 +27,8 @@ type Round = readonly (Sighting & { readonly url: string })[];
 
 /**
  * Waits until a blank machine can join a listed master, or may found the cluster. Only the first of the list founds,
- * and only when every other one has proved that it is blank: a silent machine may have the cluster's data. The caller
- * stops reporting `self` before it acts on the result. Errors: ExitError.
+ * and only when every other one has proved that it is blank: an unreachable machine may have the cluster's data. The
+ * caller stops reporting `self` before it acts on the result. Errors: ExitError.
  */
 export async function decideFormation(self: BlankMachine, { clock, exchange, say }: FormationIo): Promise<Formation> {
   const startMs = clock.nowMs();

@@ -136,12 +136,12 @@ async function assertVotersRespond(joiner: Joiner, members: readonly Member[]): 
   const voters = members.filter(({ isLearner }) => !isLearner);
   for (const untilMs = clock.nowMs() + MASTER_LIMITS.callMs; ; await sleep(clock, MASTER_LIMITS.retryMs)) {
     const leaders = await Promise.all(voters.map((voter) => leaderAsSeenBy(joiner, voter)));
-    const silent = voters.find((_, i) => leaders[i] === undefined);
+    const unreachable = voters.find((_, i) => leaders[i] === undefined);
     const responding = leaders.filter((leader) => leader !== undefined).length;
-    if (silent === undefined || responding >= votersNeededToAdd(voters.length)) return;
+    if (unreachable === undefined || responding >= votersNeededToAdd(voters.length)) return;
     if (clock.nowMs() > untilMs)
       throw createFailure(
-        `cannot join: the master ${silent.name} does not respond at ${silent.clientURLs.join(', ')}; start it, or run on another master: keelson cluster remove ${silent.name}`,
+        `cannot join: the master ${unreachable.name} does not respond at ${unreachable.clientURLs.join(', ')}; start it, or run on another master: keelson cluster remove ${unreachable.name}`,
       );
   }
 }

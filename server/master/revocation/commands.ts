@@ -163,10 +163,10 @@ async function assertMastersKeepAccess({ kv, clock }: RolloutIo, revocations: re
   if (isOfAdmin) await sleep(clock, LIMITS.reportMs);
   const reports = (await readCluster(kv)).masters.map(({ name, revocation: report }) => ({ name, report }));
   const names = reports.filter(({ report }) => report !== undefined && covers(report.admin)).map(({ name }) => name);
-  const silent = reports.find(({ report }) => report === undefined);
-  if (isOfAdmin && silent !== undefined)
+  const unreported = reports.find(({ report }) => report === undefined);
+  if (isOfAdmin && unreported !== undefined)
     throw createFailure(
-      `${silent.name} has not reported its own certificate; start or upgrade it. Nothing was revoked`,
+      `${unreported.name} has not reported its own certificate; start or upgrade it. Nothing was revoked`,
     );
   if (names.length > 0)
     throw createFailure(

@@ -1,6 +1,6 @@
 import { archiveSettings } from '../../../config/backup-options.ts';
+import type { Components } from '../../components.ts';
 import type { OpenMember } from '../../member/open.ts';
-import type { Parts } from '../../parts.ts';
 import type { Ending } from '../../process/shutdown.ts';
 import { GenerationGuard } from '../generation/guard.ts';
 import { readGeneration } from '../generation/records.ts';
@@ -20,11 +20,11 @@ import { connectTo } from '../state/store-client.ts';
  */
 export async function startGuarded(
   master: Master,
-  { start, parts }: { readonly start: () => Promise<OpenMember>; readonly parts: Parts },
+  { start, components }: { readonly start: () => Promise<OpenMember>; readonly components: Components },
 ): Promise<{ readonly member: OpenMember; readonly reconcilers: readonly Reconciler[] }> {
   const host = hostOf(master);
   const readStored = (): Promise<Generation> =>
-    parts.start(
+    components.start(
       () => withIsolatedMember(master, async ({ kv }) => (await readGeneration(kv)).generation),
       () => undefined,
     );

@@ -1,5 +1,5 @@
 import { UsageError } from '../../../config/usage-error.ts';
-import type { Parts } from '../../parts.ts';
+import type { Components } from '../../components.ts';
 import { lockedDirectory } from '../../process/locked-directory.ts';
 import { assertNotRetired, withKubeadmSettings } from '../adopt/local.ts';
 import { beginAtStart } from '../recovery/begin.ts';
@@ -24,7 +24,7 @@ export interface OpenDirectory extends Pick<MasterPlan, 'preshared'> {
 }
 
 interface Opening {
-  readonly parts: Parts;
+  readonly components: Components;
   readonly runtime: MasterRuntime;
   loggerOf(base: Readonly<Record<string, string>>): Master['logger'];
 }
@@ -32,7 +32,7 @@ interface Opening {
 /** Plans the start, locks the directory, and writes the record, the keys and the certificates. */
 export async function openDirectory(
   command: MasterCommand,
-  { parts, loggerOf, runtime }: Opening,
+  { components, loggerOf, runtime }: Opening,
 ): Promise<OpenDirectory> {
   const { machine } = command;
   assertNotForeign(machine);
@@ -42,7 +42,7 @@ export async function openDirectory(
   const plan = await planStart(command, known, { say, runtime });
   const settings = withKubeadmSettings(command.settings, plan.record.kubeadm);
   const logger = loggerOf({ server: plan.record.address });
-  await parts.start(
+  await components.start(
     () => lockedDirectory(machine.root, undefined, machine.disk),
     (lock) => lock.release(),
   );
@@ -51,7 +51,7 @@ export async function openDirectory(
     throw new UsageError(`--data-dir: another process has just used ${machine.root}`, { isTransient: true });
   if (plan.authorities !== undefined) await placeAuthorities(machine, plan.authorities);
   await repairKeys(machine, logger);
-  const lineage = await parts.start(
+  const lineage = await components.start(
     () => beginAtStart({ machine, record: plan.record }, { given: settings, say: machine.print }),
     () => undefined,
   );

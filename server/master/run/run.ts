@@ -1,14 +1,14 @@
 import type { LogOptions } from '../../../config/member/log-options.ts';
 import type { Notice } from '../../../config/settings-file.ts';
 import { EXIT } from '../../../config/usage-error.ts';
+import type { Components } from '../../components.ts';
 import type { Host } from '../../host/host.ts';
 import { withTimeout } from '../../host/wait.ts';
-import type { Parts } from '../../parts.ts';
 import { logNotices } from '../../process/log.ts';
 import type { Ending, Service } from '../../process/shutdown.ts';
 import type { Placement } from '../../start.ts';
-import { adoptionReconciler } from '../adopt/follower.ts';
 import { followingEtcd, retirementReconciler } from '../adopt/local.ts';
+import { adoptionReconciler } from '../adopt/reconciler.ts';
 import { backupReconcilers } from '../backup/reconcilers.ts';
 import { publishingReconciler } from '../keys/published-cas.ts';
 import { rotationReconciler } from '../keys/reconciler.ts';
@@ -45,7 +45,7 @@ export interface Invocation {
  * the archiver and the reconcilers, and supervises the API server's. Errors: UsageError before anything is written; ExitError.
  */
 export function masterPlacement({ host, runtime, notices }: Invocation): Placement<Service> {
-  return async (given, parts) => {
+  return async (given, components) => {
     const settings = given.on(host.files);
     checkManaged(settings);
     // The flags for URLs need certificates, which do not exist yet; `checkManaged` has checked them.
@@ -53,12 +53,12 @@ export function masterPlacement({ host, runtime, notices }: Invocation): Placeme
     const machine = machineAt(host, settings.get('data-dir'));
     const opened = await openDirectory(
       { settings, machine },
-      { parts, runtime, loggerOf: (base) => runtime.createLogger(log, base) },
+      { components, runtime, loggerOf: (base) => runtime.createLogger(log, base) },
     );
     logNotices(opened.master.logger, notices);
     const preloaded = runtime.preloadApiServer();
-    parts.defer(() => preloaded.discard());
-    const service = await runMaster(opened, { runtime, parts, log, preloaded });
+    components.defer(() => preloaded.discard());
+    const service = await runMaster(opened, { runtime, components, log, preloaded });
     preloaded.discard(); // An adoption may hold the server back.
     return service;
   };
@@ -66,25 +66,25 @@ export function masterPlacement({ host, runtime, notices }: Invocation): Placeme
 
 interface Process {
   readonly runtime: MasterRuntime;
-  readonly parts: Parts;
+  readonly components: Components;
   readonly log: LogOptions;
   readonly preloaded: PreloadedApiServer;
 }
 
 /** Starts the member, the API server, and each reconciler as soon as it has what it needs. */
 async function runMaster({ master: placed, local, preshared }: OpenDirectory, process: Process): Promise<Service> {
-  const [{ machine, logger }, { runtime, parts }] = [placed, process];
+  const [{ machine, logger }, { runtime, components }] = [placed, process];
   let end: (ending: Ending) => void = () => undefined;
   const stopped = new Promise<Ending>((resolve) => {
     end = resolve;
   });
   const { member, reconcilers: ofGeneration } = await startGuarded(placed, {
-    start: () => startVoter(placed, { runtime: followingEtcd(runtime, placed.record), parts }),
-    parts,
+    start: () => startVoter(placed, { runtime: followingEtcd(runtime, placed.record), components }),
+    components,
   });
   const { kv } = member;
   const reconcilers = new Reconcilers({ clock: machine.clock, logger, kv });
-  parts.defer(() => reconcilers.stop());
+  components.defer(() => reconcilers.stop());
   void reconcilers.start(...ofGeneration, ...(placed.record.kubeadm ? [retirementReconciler(machine, end)] : []));
 
   const start = await chooseSettings(placed, { local, member });
@@ -99,8 +99,8 @@ async function runMaster({ master: placed, local, preshared }: OpenDirectory, pr
   const statusOf = (): readonly ReconcilerStatus[] => [...reconcilers.status(), ...server.reconcilers];
   member.addMetrics(() => [...partMetrics(server), ...reconcilerMetrics(statusOf())]);
   member.addMetrics(() => collectMasterMetrics(kv, { machine, apiUrl: master.record.apiUrl }));
-  void reconcilers.start(masterRenewal(master), ...backupReconcilers(master, member, { ...runtime, parts }));
-  parts.defer(() => {
+  void reconcilers.start(masterRenewal(master), ...backupReconcilers(master, member, { ...runtime, components }));
+  components.defer(() => {
     reconcilers.stop();
     return server.close();
   });

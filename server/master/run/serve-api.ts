@@ -9,9 +9,9 @@ import { Settings } from '../../../config/settings.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { ClusterKeys } from '../../apiserver/credentials.ts';
 import type { RunOptions } from '../../apiserver/run.ts';
+import type { Components } from '../../components.ts';
 import type { Host } from '../../host/host.ts';
 import { withTimeout } from '../../host/wait.ts';
-import type { Parts } from '../../parts.ts';
 import type { Logger } from '../../process/log.ts';
 import { portTakerOf } from '../adopt/local.ts';
 import { joinRoutes } from '../membership/routes.ts';
@@ -37,7 +37,7 @@ export interface ServingProcess {
   /** A client of the master's member. */
   readonly kv: KvClient;
   readonly logger: Logger;
-  readonly parts: Parts;
+  readonly components: Components;
   report(message: ServerReport): void;
   /** Starts the server, and resolves when it listens. */
   start(
@@ -48,9 +48,9 @@ export interface ServingProcess {
 
 export type StartedServer = Pick<ApiServer, 'url' | 'ready' | 'audit' | 'followSigned' | 'findProblem' | 'close'>;
 
-/** Runs the API server as one of the process's parts, and resolves when it has completed its start. */
+/** Runs the API server as one of the process's components, and resolves when it has completed its start. */
 export async function serveAssignment(assignment: Assignment, process: ServingProcess): Promise<void> {
-  const [{ record }, { host, kv, logger, parts, report }] = [assignment, process];
+  const [{ record }, { host, kv, logger, components, report }] = [assignment, process];
   const { peerUrl, shared } = record;
   const machine = machineAt(host, assignment.root);
   const given = Settings.fromJSON(assignment.settings).on(host.files);
@@ -66,7 +66,7 @@ export async function serveAssignment(assignment: Assignment, process: ServingPr
   const guard = new MasterGuard({ kv, machine, peerUrl, logger });
   const guarded = new GuardedSockets(guard);
   const reconcilers = new Reconcilers({ clock: host.clock, logger, kv });
-  parts.defer(() => reconcilers.stop());
+  components.defer(() => reconcilers.stop());
   // The file of a master that has joined or was away lacks revocations. Without a quorum, the server must listen anyway.
   const following = reconcilers.start(...guard.reconcilers(() => guarded.dropRevoked()));
   await withTimeout(host.clock, RECONCILER_LIMITS.tickMs, following, () => undefined);
@@ -84,17 +84,17 @@ export async function serveAssignment(assignment: Assignment, process: ServingPr
     wrapAudit: withoutNodeTokens,
     onControllersExit: (reason: string) => report({ type: 'controllersExited', reason }),
   };
-  const server = await parts.start(
+  const server = await components.start(
     () => process.start({ ...settings, serviceAccountKeys }, options),
     (running) => running.close(),
   );
   report({ type: 'listening', port: Number(new URL(server.url).port || 443), digest: digestOf(authorities) });
   await server.ready;
   let { audit } = server;
-  parts.defer(() => {
+  components.defer(() => {
     audit = undefined;
   });
-  parts.add(() => server.followSigned((pem) => guard.noteSigned(pem)));
+  components.add(() => server.followSigned((pem) => guard.noteSigned(pem)));
   report({ type: 'ready' });
   void reconcilers.start(
     healthReconciler(server, { reconcilers, report }),

@@ -14,11 +14,11 @@ import { RELEASE_FLAG, releaseIn } from '../state/settings/release.ts';
 import { inheritedValues } from '../state/settings/topics.ts';
 import type { ClusterSettings } from '../state/settings/values.ts';
 import { sharedOf } from './convert.ts';
-import { SettingsFollower, type SettingsHost } from './follower.ts';
 import { SETTINGS_LIMITS } from './limits.ts';
 import type { LocalSettings } from './local.ts';
 import { problemsOf } from './report.ts';
-import { fetchSettings, foundSettings, type StartSettings } from './start-check.ts';
+import { type SettingsHost, SettingsReconciler } from './settings-reconciler.ts';
+import { bootstrapSettings, fetchSettings, type StartSettings } from './start-check.ts';
 
 interface Dependencies {
   readonly local: LocalSettings;
@@ -31,7 +31,7 @@ export function chooseSettings(
   { local: { copy, overrides }, member: { kv } }: Dependencies,
 ): Promise<StartSettings> {
   const starting = { kv, clock: machine.clock, sealKey: readSealKey(machine), copy, overrides };
-  return record.state === 'founding' ? foundSettings(starting, machine.pki) : fetchSettings(starting);
+  return record.state === 'founding' ? bootstrapSettings(starting, machine.pki) : fetchSettings(starting);
 }
 
 /** Brings `master.settings` up to date before the API server starts. Errors: UsageError; DiskError. */
@@ -77,15 +77,15 @@ export function settingsReconcilers(
       await auditOwn(master, { verb: 'put', path: 'settings', details: { version: String(settings.version) } });
     },
   };
-  const follower = new SettingsFollower(host, start);
+  const reconciler = new SettingsReconciler(host, start);
   let state: SettingsState | undefined;
   member.addMetrics(() => [{ ...PROBLEMS_METRIC, value: state === undefined ? 0 : problemsOf(state).length }]);
   const follow = async (): Promise<unknown> => {
-    state = await follower.follow();
+    state = await reconciler.reconcile();
     await local.noteCommon(state);
-    return follower.isAtRest(state) || AGAIN;
+    return reconciler.isAtRest(state) || AGAIN;
   };
-  const reload = (): Promise<void> => local.reloadFiles(follower.running, { isAlone: state?.masters.length === 1 });
+  const reload = (): Promise<void> => local.reloadFiles(reconciler.running, { isAlone: state?.masters.length === 1 });
   const own = () => [server.isProven, server.digest, local.overrides];
   return [
     {

@@ -127,7 +127,7 @@ export const describeHarm = ({ name, effect }: Harm): string =>
  * Writes the record with which a founder starts. It takes from the founder only what data depends on; the other flags
  * are adopted when they have worked. Errors: UsageError if those make Secrets unreadable; StoreError.
  */
-export async function foundSettings(
+export async function bootstrapSettings(
   { kv, sealKey, copy, overrides }: StartingMaster,
   pki: string,
 ): Promise<StartSettings> {

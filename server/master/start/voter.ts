@@ -4,8 +4,8 @@ import type { Settings, SettingValues } from '../../../config/settings.ts';
 import { createFailure, EXIT, ExitError } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { WalError } from '../../../storage/wal/wal-error.ts';
+import type { Components } from '../../components.ts';
 import type { OpenMember } from '../../member/open.ts';
-import type { Parts } from '../../parts.ts';
 import { type Logger, logNotices } from '../../process/log.ts';
 import { joinStore } from '../membership/join-store.ts';
 import { removePredecessor } from '../membership/predecessor.ts';
@@ -31,14 +31,14 @@ export interface MemberRuntime {
   runMember(options: MemberOptions, logger: Logger): Promise<OpenMember>;
 }
 
-/** Starts the master's member as one of `parts`, and resolves once it is a voter. Errors: ExitError. */
+/** Starts the master's member as one of `components`, and resolves once it is a voter. Errors: ExitError. */
 export async function startVoter(
   master: Master,
-  { runtime, parts }: { readonly runtime: MemberRuntime; readonly parts: Parts },
+  { runtime, components }: { readonly runtime: MemberRuntime; readonly components: Components },
 ): Promise<OpenMember> {
   const { machine, record, logger } = master;
   const start = (more?: Partial<SettingValues>): Promise<OpenMember> =>
-    parts.start(
+    components.start(
       () => startMember(master, runtime, more),
       (member) => member.close(),
     );
@@ -53,7 +53,7 @@ export async function startVoter(
     return start({ 'initial-cluster-token': machine.random.hex(16) });
   }
   const cluster = connectTo(machine, record.others);
-  parts.defer(() => cluster.close());
+  components.defer(() => cluster.close());
   const joiner = {
     cluster,
     clock: machine.clock,

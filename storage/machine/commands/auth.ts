@@ -3,7 +3,7 @@ import { StoreError } from '../../../base/store-error.ts';
 import type { AuthChange, Authenticate } from '../../../proto/gen/command.ts';
 import type { AuthEffect, AuthStore } from '../../auth/auth-store.ts';
 import { authRows } from '../auth-rows.ts';
-import type { AuthFact } from '../machine.ts';
+import type { AuthEvent } from '../machine.ts';
 import type { Effect, State } from '../state.ts';
 
 /**
@@ -57,7 +57,7 @@ function applyAuthenticate(auth: AuthStore, { user: name, authRevision, tokenDig
   return { outcome: { type: 'auth' }, auth: { type: 'token', user: name, digest: byteString(tokenDigest) } };
 }
 
-function keep(state: State, effect: AuthEffect, fact?: AuthFact): Effect {
+function keep(state: State, effect: AuthEffect, event?: AuthEvent): Effect {
   switch (effect.type) {
     case 'refused':
       return failed(effect.error);
@@ -65,7 +65,7 @@ function keep(state: State, effect: AuthEffect, fact?: AuthFact): Effect {
       return { outcome: { type: 'auth' } };
     case 'changed':
       state.rows.push(...authRows(state.auth, effect));
-      return { outcome: { type: 'auth' }, ...(fact !== undefined && { auth: fact }) };
+      return { outcome: { type: 'auth' }, ...(event !== undefined && { auth: event }) };
   }
 }
 

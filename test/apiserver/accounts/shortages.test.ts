@@ -156,7 +156,7 @@ test('a shortage of memory hits its author first, and never heartbeats, deletion
   assert.match(body, /^keelson_apiserver_shortage_author_bytes\{resource="memory",author="user heavy"\} \d+$/m);
 });
 
-test('vital writes cannot fill what is left, but an administrator can still set a quota', async (t) => {
+test('essential writes cannot fill what is left, but an administrator can still set a quota', async (t) => {
   const { as, fill } = await start(t);
   const { metadata } = (await as('heavy')('POST', MAPS, configMap())).body;
   await fill('memory', 0.76);

@@ -13,7 +13,11 @@ const NOTHING = sumStoredBytes(new Map(), new Authors(0));
 const userNamed = (name: string) => ({ name, uid: '', groups: [], extra: {} });
 
 function serve(accounts: Accounts, name: string, { isWatch = false } = {}): RequestCharge {
-  const charge = new RequestCharge(accounts, userNamed(name), { lane: 'requests', definition: undefined, verb: 'get' });
+  const charge = new RequestCharge(accounts, userNamed(name), {
+    queue: 'requests',
+    definition: undefined,
+    verb: 'get',
+  });
   charge.answer(200, { isWatch });
   if (!isWatch) charge.close();
   return charge;

@@ -8,7 +8,7 @@ import type {
 } from '../../../apiserver/api/flowcontrol/priority-level-configuration.ts';
 import { classifier } from '../../../apiserver/filters/fairness/classify.ts';
 import { deal } from '../../../apiserver/filters/fairness/fair-queues.ts';
-import { Fairness, type Turn } from '../../../apiserver/filters/fairness/fairness.ts';
+import { Fairness, type Ticket } from '../../../apiserver/filters/fairness/fairness.ts';
 import { RetryAfter } from '../../../apiserver/filters/fairness/retry-after.ts';
 import { parseRequest } from '../../../apiserver/filters/request-info.ts';
 import type { UserInfo } from '../../../apiserver/request.ts';
@@ -117,16 +117,16 @@ const ask = (
     signal: options.signal ?? new Cancellation(),
   });
 
-const leave = (turn: Turn): void => {
-  assert.equal(turn.type, 'served');
-  if (turn.type === 'served') turn.leave();
+const leave = (ticket: Ticket): void => {
+  assert.equal(ticket.type, 'served');
+  if (ticket.type === 'served') ticket.leave();
 };
 
 describe('priority and fairness admits requests', () => {
   it('immediately while there are seats, and reports how they were classified', () => {
-    const turn = ask(small(queue(8, 2, 5), 2), 'alice');
-    assert.ok(!(turn instanceof Promise) && turn.type === 'served');
-    assert.deepEqual(turn.headers, {
+    const ticket = ask(small(queue(8, 2, 5), 2), 'alice');
+    assert.ok(!(ticket instanceof Promise) && ticket.type === 'served');
+    assert.deepEqual(ticket.headers, {
       'x-kubernetes-pf-flowschema-uid': 'schema-people',
       'x-kubernetes-pf-prioritylevel-uid': 'level-people',
     });
@@ -138,12 +138,12 @@ describe('priority and fairness admits requests', () => {
     const order: string[] = [];
     const results: Promise<void>[] = [];
     const serve = async (name: string): Promise<void> => {
-      const turn = await ask(fairness, name);
-      if (turn.type === 'refused') return void order.push('refused');
+      const ticket = await ask(fairness, name);
+      if (ticket.type === 'refused') return void order.push('refused');
       order.push(name);
       await new Promise(setImmediate);
       clock++;
-      turn.leave();
+      ticket.leave();
     };
     for (let i = 0; i < 1000; i++) results.push(serve('greedy'));
     for (let i = 0; i < 10; i++) results.push(serve('modest'));
@@ -152,7 +152,10 @@ describe('priority and fairness admits requests', () => {
     assert.equal(order.filter((name) => name === 'greedy').length, 204);
     assert.equal(order.filter((name) => name === 'modest').length, 10);
     const served = order.filter((name) => name !== 'refused');
-    assert.ok(served.lastIndexOf('modest') < 60, `the modest client's last turn was ${served.lastIndexOf('modest')}`);
+    assert.ok(
+      served.lastIndexOf('modest') < 60,
+      `the modest client's last position was ${served.lastIndexOf('modest')}`,
+    );
     assert.ok([...fairness.levels].every(({ seats, executing, waiting }) => seats + executing + waiting === 0));
   });
 
@@ -195,10 +198,10 @@ describe('priority and fairness admits requests', () => {
   it('with more seats for long lists, and a double release frees them once', async () => {
     const fairness = small(queue(8, 2, 5), 100);
     const people = [...fairness.levels].find(({ name }) => name === 'people');
-    const turn = await ask(fairness, 'alice', { objects: 100_000 });
+    const ticket = await ask(fairness, 'alice', { objects: 100_000 });
     assert.equal(people?.seats, 10);
-    leave(turn);
-    leave(turn);
+    leave(ticket);
+    leave(ticket);
     assert.equal(people?.seats, 0);
     assert.equal(people?.executing, 0);
   });
@@ -224,12 +227,12 @@ describe('priority levels', () => {
     assert.deepEqual(limits['global-default'], { nominal: 49, least: 24, most: 649 });
     assert.deepEqual(limits['workload-low'], { nominal: 245, least: 24, most: 845 });
     assert.equal(limits['exempt'], undefined);
-    const taken: Turn[] = [];
-    for (let turn = ask(fairness, 'greedy'); !(turn instanceof Promise); turn = ask(fairness, 'greedy'))
-      taken.push(turn);
+    const taken: Ticket[] = [];
+    for (let ticket = ask(fairness, 'greedy'); !(ticket instanceof Promise); ticket = ask(fairness, 'greedy'))
+      taken.push(ticket);
     assert.ok(taken.length > 49 && taken.length < 600, `${taken.length} seats were taken`);
     // Another level gets its minimum immediately, and the next free seat once that is used up.
-    const worker = (): Turn | Promise<Turn> =>
+    const worker = (): Ticket | Promise<Ticket> =>
       fairness.enter({
         ...{ info: info('GET', '/api/v1/pods'), objects: 1, timeoutMs: 60_000, signal: new Cancellation() },
         user: user('system:serviceaccount:a:b', 'system:serviceaccounts'),
@@ -237,7 +240,7 @@ describe('priority levels', () => {
     for (let i = 0; i < 24; i++) assert.ok(!(worker() instanceof Promise));
     const next = worker();
     assert.ok(next instanceof Promise);
-    for (const turn of taken.slice(0, 1)) leave(turn);
+    for (const ticket of taken.slice(0, 1)) leave(ticket);
     leave(await next);
   });
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
-import { sealCommand } from '../../../proto/command.ts';
+import { encodeLogCommand } from '../../../proto/command.ts';
 import type { CommandBody } from '../../../proto/command-rules.ts';
 import { costOf } from '../../../proto/command-rules.ts';
 import { AlarmType, EMPTY_TXN_REQUEST } from '../../../proto/gen/etcd.ts';
@@ -10,7 +10,7 @@ import { deleteRange, put, World } from './world.ts';
 let nextId = 1000n;
 
 function apply(world: World, body: CommandBody, quotaBytes = 0): Outcome {
-  return world.applyEntry({ type: 'normal', data: sealCommand(nextId++, body, { quotaBytes }) }).outcome;
+  return world.applyEntry({ type: 'normal', data: encodeLogCommand(nextId++, body, { quotaBytes }) }).outcome;
 }
 
 function codeOf(outcome: Outcome): string {

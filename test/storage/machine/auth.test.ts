@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { byteString, utf8Bytes } from '../../../base/bytes.ts';
-import { sealCommand } from '../../../proto/command.ts';
+import { encodeLogCommand } from '../../../proto/command.ts';
 import type { CommandBody } from '../../../proto/command-rules.ts';
 import type { AuthChange, Identity } from '../../../proto/gen/command.ts';
 import { EMPTY_USER, encodeUser, PermissionType } from '../../../proto/gen/etcd.ts';
@@ -17,7 +17,7 @@ const grantRole = (user: string, role: string): CommandBody =>
 
 let id = 1000n;
 const applyAs = (world: World, identity: Identity | undefined, body: CommandBody): Applied =>
-  world.applyEntry({ type: 'normal', data: sealCommand(++id, body, { identity }) });
+  world.applyEntry({ type: 'normal', data: encodeLogCommand(++id, body, { identity }) });
 const outcome = ({ outcome: of }: Applied): string => (of.type === 'error' ? of.error.code : of.type);
 
 /** Enables authentication with root, and alice, who may write w. */

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { bytesOf, utf8Bytes } from '../../../base/bytes.ts';
 import { StoreError } from '../../../base/store-error.ts';
-import { COMMAND_FORMAT, sealCommand } from '../../../proto/command.ts';
+import { COMMAND_FORMAT, encodeLogCommand } from '../../../proto/command.ts';
 import { EMPTY_COMMAND, encodeCommand } from '../../../proto/gen/command.ts';
 import type { Keyspace } from '../../../storage/backend/backend.ts';
 import type { Outcome } from '../../../storage/machine/machine.ts';
@@ -22,7 +22,7 @@ const undecodable = [
   { name: 'bytes of nothing', data: bytesOf('\xff\xff\xff'), code: 'UNKNOWN', id: 0n },
   {
     name: 'a truncated command',
-    data: sealCommand(5n, { case: 'put', put: put('a', 'value') }).subarray(0, 9),
+    data: encodeLogCommand(5n, { case: 'put', put: put('a', 'value') }).subarray(0, 9),
     code: 'UNKNOWN',
     id: 0n,
   },
@@ -32,16 +32,21 @@ const undecodable = [
     code: 'UNKNOWN',
     id: 8n,
   },
-  { name: 'a put without a key', data: sealCommand(9n, { case: 'put', put: put('', 'x') }), code: 'KEY_EMPTY', id: 9n },
+  {
+    name: 'a put without a key',
+    data: encodeLogCommand(9n, { case: 'put', put: put('', 'x') }),
+    code: 'KEY_EMPTY',
+    id: 9n,
+  },
   {
     name: 'a delete without a key',
-    data: sealCommand(9n, { case: 'deleteRange', deleteRange: deleteRange('', 'z') }),
+    data: encodeLogCommand(9n, { case: 'deleteRange', deleteRange: deleteRange('', 'z') }),
     code: 'KEY_EMPTY',
     id: 9n,
   },
   {
     name: 'a member added outside of a conf entry',
-    data: sealCommand(9n, { case: 'memberAdd', memberAdd: MEMBER }),
+    data: encodeLogCommand(9n, { case: 'memberAdd', memberAdd: MEMBER }),
     code: 'UNKNOWN',
     id: 9n,
   },
@@ -117,7 +122,7 @@ test('a compaction runs in bounded steps, and never before the writes that prece
   for (let i = 0; i < 500; i++) world.apply({ case: 'put', put: put(`k${i % 5}`, String(i)) });
   const { machine } = world;
   const entry = { index: (machine.applied + 1) as typeof machine.applied, term: 1 as typeof machine.appliedTerm };
-  const data = sealCommand(1n, { case: 'compaction', compaction: { revision: 490, physical: false } });
+  const data = encodeLogCommand(1n, { case: 'compaction', compaction: { revision: 490, physical: false } });
   machine.apply({ ...entry, type: 'normal', data }, []);
   assert.equal(machine.compactionStep(100), undefined);
   world.write(machine.takeWrites());

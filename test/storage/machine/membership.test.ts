@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { MemberId } from '../../../base/brand.ts';
-import { sealCommand } from '../../../proto/command.ts';
+import { encodeLogCommand } from '../../../proto/command.ts';
 import type { CommandBody } from '../../../proto/command-rules.ts';
 import type { Member } from '../../../proto/gen/etcd.ts';
 import { encodeConfChange } from '../../../raft/conf-change.ts';
@@ -18,7 +18,7 @@ function member(ID: bigint, options: Partial<Member> = {}): Member {
 }
 
 function conf(type: 'add-voter' | 'add-learner' | 'remove', id: bigint, body?: CommandBody): ConfChange {
-  const context = body === undefined ? new Uint8Array(0) : sealCommand(99n, body);
+  const context = body === undefined ? new Uint8Array(0) : encodeLogCommand(99n, body);
   return { transition: 'auto', changes: [{ type, member: id as MemberId }], context };
 }
 

@@ -1,7 +1,7 @@
 import type { Index, Term } from '../../../base/brand.ts';
 import { byteString, bytesOf } from '../../../base/bytes.ts';
 import { OrderedMap } from '../../../base/ordered-map.ts';
-import { COMMAND_FORMAT, sealCommand } from '../../../proto/command.ts';
+import { COMMAND_FORMAT, encodeLogCommand } from '../../../proto/command.ts';
 import type { CommandBody } from '../../../proto/command-rules.ts';
 import {
   type Compare,
@@ -46,7 +46,7 @@ export class World {
   apply(body: CommandBody): Applied {
     return this.applyEntry({
       type: 'normal',
-      data: sealCommand(++this.#nextId, body, { clusterFormat: COMMAND_FORMAT }),
+      data: encodeLogCommand(++this.#nextId, body, { clusterFormat: COMMAND_FORMAT }),
     });
   }
 

@@ -21,7 +21,7 @@ const PHASES = 4;
 const LEADER_PHASE = 1;
 const FLAGS = [`--node-monitor-grace-period=${GRACE_MS}ms`, '--node-eviction-rate=20'];
 
-type Health = 'ready' | 'sick' | 'silent';
+type Health = 'ready' | 'unready' | 'silent';
 
 /** A zone. `nodes` has the health of each of its nodes in each phase. */
 export interface History {
@@ -33,11 +33,11 @@ export interface History {
 export function generateHistories(seed: number, count: number): readonly History[] {
   const random = new Prng(seed);
   const course = (): Health[] =>
-    Array.from({ length: PHASES }, () => random.pick(['ready', 'sick', 'silent'] as const));
+    Array.from({ length: PHASES }, () => random.pick(['ready', 'unready', 'silent'] as const));
   const healthy = new Array<Health>(PHASES).fill('ready');
   return [
     { name: 'healthy', nodes: [healthy] },
-    { name: 'flapping', nodes: [['sick', 'silent', 'sick', 'silent']] },
+    { name: 'flapping', nodes: [['unready', 'silent', 'unready', 'silent']] },
     ...Array.from({ length: count }, (_, i): History => {
       const [shared, failing] = [course(), i % 3 === 0 ? random.pick([2, 3, 4]) : 1];
       const nodes = Array.from({ length: failing === 1 ? 1 : 4 }, (_, n) => (n < failing ? shared : healthy));
@@ -199,13 +199,13 @@ const createNode = async (client: KubeClient, name: string, zone: string): Promi
     }),
   );
 
-/** One Pod tolerates both failures for a while. The other tolerates a sick node for ever. */
+/** One Pod tolerates both failures for a while. The other tolerates an unready node for ever. */
 async function createPods(client: KubeClient, nodeName: string): Promise<void> {
-  for (const [suffix, sickSeconds] of [
+  for (const [suffix, unreadySeconds] of [
     ['usual', TOLERATED_SECONDS],
     ['patient', null],
   ] as const) {
-    const tolerations = Object.entries({ 'not-ready': sickSeconds, unreachable: TOLERATED_SECONDS }).map(
+    const tolerations = Object.entries({ 'not-ready': unreadySeconds, unreachable: TOLERATED_SECONDS }).map(
       ([key, tolerationSeconds]) => ({
         key: `node.kubernetes.io/${key}`,
         operator: 'Exists',

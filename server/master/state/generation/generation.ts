@@ -10,7 +10,7 @@ export interface Generation {
   readonly number: number;
   /** The IDs of the generations that this one replaces. */
   readonly predecessors: readonly string[];
-  /** The IDs of successors that began or appeared while this one ran. It never yields to them. */
+  /** The IDs of successors that began or appeared while this one ran. They never fence it. */
   readonly outlived: readonly string[];
   /** When it got its number, by its own clock. */
   readonly startedMs: number;
@@ -26,7 +26,7 @@ export interface Generation {
 export interface Lineage {
   /** A copy of the store's record, so that a start can be judged before the store is opened. */
   readonly generation?: Generation | undefined;
-  /** The generations to which the master has yielded. */
+  /** The generations for which the master has fenced itself. */
   readonly successors?: readonly Generation[] | undefined;
   /** Set from a recovery until its generation has begun. */
   readonly pending?: { readonly formerUrls: readonly string[] } | undefined;
@@ -48,7 +48,7 @@ export const FIRST: Generation = {
 export const supersedes = (later: Generation, earlier: Generation): boolean =>
   later.number > earlier.number && later.predecessors.includes(earlier.id);
 
-/** Reports whether a master of `own` may have to yield to `other`. */
+/** Reports whether a master of `own` may have to fence itself for `other`. */
 export const threatens = (other: Generation, own: Generation): boolean =>
   supersedes(other, own) && !own.outlived.includes(other.id);
 

@@ -10,7 +10,7 @@ export const GENERATION_LIMITS = {
   visitsEndMs: 30 * 24 * 3_600_000,
   /** A master without a leader for longer than this has been interrupted. An election takes less. */
   interruptionMs: 15_000,
-  /** How long after an interruption a master still yields to a generation that began before its end. */
+  /** How long after an interruption a master still fences itself for a generation that began before its end. */
   probationMs: 5 * 60_000,
   /** How long a conflict is reported after it was last seen. */
   noticeSeconds: 25,

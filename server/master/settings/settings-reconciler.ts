@@ -45,7 +45,7 @@ export interface SettingsHost extends Participant {
 type ClusterView = View & { readonly cluster: ClusterState };
 
 /** Applies new versions of the cluster's settings on one master, reports what it runs, and advances the record. */
-export class SettingsFollower {
+export class SettingsReconciler {
   readonly #host: SettingsHost;
   #kept: KeptSettings;
   #running: ClusterSettings;
@@ -75,7 +75,7 @@ export class SettingsFollower {
    * Does one round, and returns the state that it ends with. It must not overlap other work under the masters' lock.
    * An idle round reads only the member's memory. Errors: StoreError, DiskError.
    */
-  async follow(): Promise<SettingsState> {
+  async reconcile(): Promise<SettingsState> {
     const view = await this.#read();
     if (view.versions !== undefined) {
       const { current, change } = view.versions;
@@ -89,7 +89,7 @@ export class SettingsFollower {
     const isNewer = this.#running.version > this.#kept.version;
     await this.#keep(isNewer && isFinal(this.#running, view.state) ? this.#running : this.#copy);
     const newest = (await this.#report(view)) ? await this.#read() : view;
-    if (await this.#advance(newest)) return this.follow();
+    if (await this.#advance(newest)) return this.reconcile();
     return newest.state;
   }
 

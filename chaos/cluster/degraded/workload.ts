@@ -4,7 +4,7 @@ import type { ProgressClient, ProgressLease, Span } from '../../checkers/progres
 import { type Client, startClients } from '../site/client.ts';
 import type { Master } from '../site/masters.ts';
 import type { Admin } from './admin.ts';
-import { CALL, SICK_LIMITS, WAIT } from './limits.ts';
+import { CALL, DEGRADED_LIMITS, WAIT } from './limits.ts';
 
 type HeldLease = { -readonly [K in keyof ProgressLease]: ProgressLease[K] } & { readonly id: bigint };
 
@@ -31,7 +31,7 @@ export class Workload {
     const { url, site } = this.#admin;
     await this.#admin.createNamespace(namespace);
     const token = await this.#admin.createToken(namespace);
-    this.#connections = await startClients(url, site.masters, { token, namespace, everyMs: SICK_LIMITS.everyMs });
+    this.#connections = await startClients(url, site.masters, { token, namespace, everyMs: DEGRADED_LIMITS.everyMs });
     for (const [i, client] of this.#connections.entries()) {
       const master = this.#masterOf(client);
       const name = `from ${master.host.address}`;
@@ -52,7 +52,7 @@ export class Workload {
 
   /** Abandons a lease, and from then on asks the other masters which leases have expired. One may be cut off too. */
   async observeLeases(victim: Master): Promise<void> {
-    this.leases.push({ ...(await this.#grant(victim, SICK_LIMITS.abandonedTtlSeconds)), isAbandoned: true });
+    this.leases.push({ ...(await this.#grant(victim, DEGRADED_LIMITS.abandonedTtlSeconds)), isAbandoned: true });
     for (const witness of this.#admin.site.masters.filter((master) => master !== victim))
       this.#repeat(async () => {
         const { leases } = await this.#admin.storeOf(witness).leaseLeases(CALL);
@@ -98,7 +98,7 @@ export class Workload {
   /** Keeps deleting a default ServiceAccount. Each deletion shows that the controller reacted to the one before. */
   async #deleteAccounts(client: Client, namespace: string, reactions: Span[]): Promise<void> {
     let startMs: number | undefined;
-    for (; !this.#isStopped; await pause(SICK_LIMITS.everyMs)) {
+    for (; !this.#isStopped; await pause(DEGRADED_LIMITS.everyMs)) {
       const sentMs = performance.now();
       if ((await client.send('DELETE', `/api/v1/namespaces/${namespace}/serviceaccounts/default`)) !== 200) continue;
       if (startMs !== undefined) reactions.push({ startMs, endMs: performance.now() });
@@ -108,6 +108,6 @@ export class Workload {
 
   /** A failed call is a missing success. */
   #repeat(call: () => Promise<void>): void {
-    this.#timers.push(setInterval(() => call().catch(() => undefined), SICK_LIMITS.leaseEveryMs));
+    this.#timers.push(setInterval(() => call().catch(() => undefined), DEGRADED_LIMITS.leaseEveryMs));
   }
 }

@@ -5,7 +5,7 @@ import { memberOptions } from '../../config/member/options.ts';
 import { Settings } from '../../config/settings.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
-import { SettingsFollower } from '../../server/master/settings/follower.ts';
+import { SettingsReconciler } from '../../server/master/settings/settings-reconciler.ts';
 import { readState } from '../../server/master/state/cluster.ts';
 import { type RecordUpdate, writeVersions } from '../../server/master/state/settings/record.ts';
 import { type ClusterSettings, NO_KEYS, type Values } from '../../server/master/state/settings/values.ts';
@@ -40,7 +40,7 @@ async function startFullMaster(t: TestContext, running: ClusterSettings) {
   await member.ready;
   const { kv } = member;
   const applied: number[] = [];
-  const follower = new SettingsFollower(
+  const reconciler = new SettingsReconciler(
     {
       ...{ kv, clock: nodeClock, logger, name: 'm1', peerUrl },
       sealKey: () => sealKey,
@@ -52,13 +52,13 @@ async function startFullMaster(t: TestContext, running: ClusterSettings) {
     { copy: current, running },
   );
   const write = async (update: RecordUpdate) => writeVersions(kv, update, { seen: await readState(kv), sealKey });
-  return { kv, follower, applied, write };
+  return { kv, reconciler, applied, write };
 }
 
 test('a master that cannot store a change reverts it, and names the cause', async (t) => {
-  const { kv, follower, applied, write } = await startFullMaster(t, current);
+  const { kv, reconciler, applied, write } = await startFullMaster(t, current);
   await write({ current, change });
-  await follower.follow();
+  await reconciler.reconcile();
   assert.deepEqual(applied, [2, 1]);
   const { record, masters } = await readState(kv);
   assert.match(record?.reverted?.reason ?? '', /^m1 .*no space left/);
@@ -66,9 +66,9 @@ test('a master that cannot store a change reverts it, and names the cause', asyn
 });
 
 test('a master with a full disk stops running a change that another has reverted', async (t) => {
-  const { follower, applied, write } = await startFullMaster(t, change);
+  const { reconciler, applied, write } = await startFullMaster(t, change);
   await write({ current, change });
   await write({ current, revertReason: 'm1 did not apply it in time' });
-  await follower.follow();
+  await reconciler.reconcile();
   assert.deepEqual(applied, [1]);
 });

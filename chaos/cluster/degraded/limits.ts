@@ -1,5 +1,5 @@
 /** Limits of chaos on whole masters. */
-export const SICK_LIMITS = {
+export const DEGRADED_LIMITS = {
   /** The interval of each client's operations. */
   everyMs: 250,
   leaseEveryMs: 1_000,
@@ -14,5 +14,5 @@ export const SICK_LIMITS = {
 } as const;
 
 /** The options of the harness's waits and calls. */
-export const WAIT = { timeoutMs: SICK_LIMITS.returnMs, everyMs: SICK_LIMITS.everyMs } as const;
-export const CALL = { timeoutMs: SICK_LIMITS.callMs } as const;
+export const WAIT = { timeoutMs: DEGRADED_LIMITS.returnMs, everyMs: DEGRADED_LIMITS.everyMs } as const;
+export const CALL = { timeoutMs: DEGRADED_LIMITS.callMs } as const;

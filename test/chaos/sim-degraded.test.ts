@@ -3,10 +3,10 @@ import { test } from 'node:test';
 import { Prng } from '../../base/prng.ts';
 import { LASTING_FAULTS, starve, type Victim } from '../../chaos/faults/lasting.ts';
 import { SimClock } from '../../chaos/sim/clock.ts';
+import { findTerm } from '../../chaos/sim/degraded/steady.ts';
 import { planOf } from '../../chaos/sim/draw-plan.ts';
 import { SimNetwork } from '../../chaos/sim/network.ts';
 import { runSeed } from '../../chaos/sim/run-seed.ts';
-import { findTerm } from '../../chaos/sim/sick/steady.ts';
 import { World } from '../../chaos/sim/world.ts';
 import { every } from '../../io/timers.ts';
 import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
@@ -15,8 +15,8 @@ const TIMEOUT = { timeout: 240_000 };
 
 test('clients make progress beside a hung disk and a fast clock', TIMEOUT, async () => {
   for (const seed of [1, 2]) {
-    const { findings } = await runSeed(seed, { profile: 'sick-master', durationMs: 30_000 });
-    assert.deepEqual(findings, [], `replay: npm run sim -- --seed ${seed} --profile sick-master --trace`);
+    const { findings } = await runSeed(seed, { profile: 'degraded-master', durationMs: 30_000 });
+    assert.deepEqual(findings, [], `replay: npm run sim -- --seed ${seed} --profile degraded-master --trace`);
   }
 });
 
@@ -25,7 +25,7 @@ test('clients make progress beside a hung disk and a fast clock', TIMEOUT, async
  * whether a watch that requires a leader has ended.
  */
 async function disturb(faults: readonly (((victim: Victim) => unknown) | undefined)[]): Promise<string> {
-  const world = new World(planOf(1, { profile: 'sick-master' }));
+  const world = new World(planOf(1, { profile: 'degraded-master' }));
   const { members, clock, prng } = world;
   world.start();
   await world.run(3000);

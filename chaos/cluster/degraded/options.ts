@@ -3,19 +3,19 @@ import { parseArgs } from 'node:util';
 import { PROGRESS_BOUNDS_MS, type ProgressBounds } from '../../checkers/progress.ts';
 import { chosen, listed, numberOf } from '../options.ts';
 import { ROLES } from './admin.ts';
-import { needsClocks, SICK_FAULTS } from './faults.ts';
-import { SICK_LIMITS } from './limits.ts';
+import { DEGRADED_FAULTS, needsClocks } from './faults.ts';
+import { DEGRADED_LIMITS } from './limits.ts';
 import type { Round } from './round.ts';
 import { LIBFAKETIME } from './wrong-clock.ts';
 
-export interface SickOptions extends Pick<Round, 'seconds' | 'bounds'> {
+export interface DegradedOptions extends Pick<Round, 'seconds' | 'bounds'> {
   readonly rounds: readonly Pick<Round, 'fault' | 'role'>[];
   readonly restarts: boolean;
   readonly logs: string | undefined;
 }
 
 const FLAGS = {
-  fault: { type: 'string', default: SICK_FAULTS.map(({ name }) => name).join() },
+  fault: { type: 'string', default: DEGRADED_FAULTS.map(({ name }) => name).join() },
   victim: { type: 'string', default: 'leader' },
   seconds: { type: 'string' },
   bound: { type: 'string' },
@@ -23,23 +23,23 @@ const FLAGS = {
   logs: { type: 'string' },
 } as const;
 
-export const USAGE = `Runs three masters behind a balancer, and checks that clients make progress while one is sick. Needs root.
+export const USAGE = `Runs three masters behind a balancer, and checks that clients make progress while one is degraded. Needs root.
 
   npm run chaos -- masters --fault hung-disk,cut-off --victim leader,follower
 
   --fault LIST      faults to inject, one after the other (all)
-${listed(SICK_FAULTS.map(({ name, text }) => ({ name, summary: text.replace('leader', 'victim') })))}
+${listed(DEGRADED_FAULTS.map(({ name, text }) => ({ name, summary: text.replace('leader', 'victim') })))}
   --victim LIST     the roles that get each fault in turn: ${ROLES.join(', ')} (${FLAGS.victim.default})
-  --seconds S       the duration of each fault (${SICK_LIMITS.marginSeconds} more than the longest bound)
+  --seconds S       the duration of each fault (${DEGRADED_LIMITS.marginSeconds} more than the longest bound)
   --bound S         one bound for all clients, instead of those in the manual
   --no-restart      leave a master down when it exits, as without a service manager
   --logs DIR        save the masters' logs
 `;
 
 /** Parses the command line. Errors: Error with a one-line message. */
-export function parseOptions(args: readonly string[]): SickOptions {
+export function parseOptions(args: readonly string[]): DegradedOptions {
   const { values } = parseArgs({ args: [...args], options: FLAGS });
-  const faults = chosen('fault', SICK_FAULTS, values.fault);
+  const faults = chosen('fault', DEGRADED_FAULTS, values.fault);
   const roles = chosen(
     'victim',
     ROLES.map((name) => ({ name })),
@@ -47,7 +47,7 @@ export function parseOptions(args: readonly string[]): SickOptions {
   );
   const bounds =
     values.bound === undefined ? PROGRESS_BOUNDS_MS : equalBounds(1000 * numberOf('bound', values.bound, 1, 600));
-  const shortest = Math.max(...Object.values(bounds)) / 1000 + SICK_LIMITS.marginSeconds;
+  const shortest = Math.max(...Object.values(bounds)) / 1000 + DEGRADED_LIMITS.marginSeconds;
   // The clients' tokens are valid for an hour.
   const seconds = numberOf('seconds', values.seconds ?? String(shortest), shortest, 1800);
   if (faults.some(needsClocks) && !existsSync(LIBFAKETIME))

@@ -1,6 +1,6 @@
 import type { Clock } from '../../io/interfaces.ts';
 import { MEMBER_LIMITS } from '../limits.ts';
-import type { MemberFact } from '../observer.ts';
+import type { MemberEvent } from '../observer.ts';
 
 /** What a member is waiting for at one moment. */
 export interface Waits {
@@ -19,10 +19,10 @@ export interface SlownessOptions {
   readonly tickMs: number;
   readonly slowMs: number;
   readonly waits: () => Waits;
-  readonly onFact: (fact: MemberFact) => void;
+  readonly onEvent: (event: MemberEvent) => void;
 }
 
-type SlowFact = Extract<MemberFact, { cause: string }>;
+type SlowEvent = Extract<MemberEvent, { cause: string }>;
 
 /** Warns of slow requests and disks. It samples on ticks, so it sees the cause while it lasts. */
 export class Slowness {
@@ -56,11 +56,11 @@ export class Slowness {
     }
   }
 
-  #report(type: SlowFact['type'], waitedMs: number, cause: string): void {
-    const { slowMs, onFact } = this.#options;
+  #report(type: SlowEvent['type'], waitedMs: number, cause: string): void {
+    const { slowMs, onEvent } = this.#options;
     if (waitedMs < slowMs || this.#lastTickMs < (this.#quietUntilMs.get(type + cause) ?? 0)) return;
     this.#quietUntilMs.set(type + cause, this.#lastTickMs + MEMBER_LIMITS.slowRepeatMs);
-    onFact({ type, waitedMs: Math.round(waitedMs), cause });
+    onEvent({ type, waitedMs: Math.round(waitedMs), cause });
   }
 }
 

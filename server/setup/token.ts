@@ -2,7 +2,7 @@ import { UsageError } from '../../config/usage-error.ts';
 import { type JoinToken, parseToken, tokenText } from '../master/state/token.ts';
 
 /** A token of `keelson setup`. That of a worker is a bootstrap token of Kubernetes with the hash of the CA. */
-export interface Invitation extends JoinToken {
+export interface SetupToken extends JoinToken {
   readonly role: 'master' | 'worker';
   /** The variables for S3, encrypted with a key that only a valid master's token obtains. */
   readonly sealed?: string | undefined;
@@ -11,14 +11,14 @@ export interface Invitation extends JoinToken {
 const WORKER = /^keelson-worker\.([0-9a-f]{64})\.([a-z0-9]{6})\.([a-z0-9]{16})$/;
 
 /** Returns the text that users copy. */
-export function formatInvitation(invitation: Invitation): string {
-  const { role, caHash, id, secret, sealed } = invitation;
+export function formatSetupToken(token: SetupToken): string {
+  const { role, caHash, id, secret, sealed } = token;
   if (role === 'worker') return `keelson-worker.${caHash}.${id}.${secret}`;
-  return tokenText(invitation) + (sealed === undefined ? '' : `:${sealed}`);
+  return tokenText(token) + (sealed === undefined ? '' : `:${sealed}`);
 }
 
 /** Parses that text. Errors: UsageError, which never repeats it. */
-export function parseInvitation(text: string): Invitation {
+export function parseSetupToken(text: string): SetupToken {
   const [, caHash, id = '', secret = ''] = WORKER.exec(text.trim()) ?? [];
   if (caHash !== undefined) return { role: 'worker', caHash, id, secret };
   const [first = '', sealed] = text.trim().split(':');

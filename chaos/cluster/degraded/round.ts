@@ -14,7 +14,7 @@ import type { Journal } from '../journal.ts';
 import type { Fault } from '../site/faults.ts';
 import type { Master } from '../site/masters.ts';
 import { type Admin, ROLES, type Role } from './admin.ts';
-import { SICK_LIMITS } from './limits.ts';
+import { DEGRADED_LIMITS } from './limits.ts';
 import { Workload } from './workload.ts';
 
 export interface Round {
@@ -32,7 +32,7 @@ export async function* runRound(admin: Admin, round: Round): AsyncGenerator<stri
   const { masters } = admin.site;
   const namespace = randomUUID();
   const workload = new Workload(admin);
-  await workload.start(namespace, Math.ceil(bounds.lease / 1000) + SICK_LIMITS.marginSeconds);
+  await workload.start(namespace, Math.ceil(bounds.lease / 1000) + DEGRADED_LIMITS.marginSeconds);
   const roles = await admin.findRoles();
   const victim = roles[role];
   const starts = masters.map(({ processes }) => processes.length);

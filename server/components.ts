@@ -1,33 +1,33 @@
-/** Stops one part. */
+/** Stops one component. */
 export type Stop = () => unknown;
 
-/** The parts of a server that have started or are starting. They stop in the reverse order. */
-export class Parts {
+/** The components of a server that have started or are starting. They stop in the reverse order. */
+export class Components {
   readonly #stops: Stop[] = [];
   #stopped: Promise<void> | undefined;
 
-  /** Starts a part that takes time to start. A stop waits for it. Errors: those of `begin`; Error after `stop`. */
-  async start<T>(begin: () => Promise<T>, stop: (part: T) => unknown): Promise<T> {
+  /** Starts a component that takes time to start. A stop waits for it. Errors: those of `begin`; Error after `stop`. */
+  async start<T>(begin: () => Promise<T>, stop: (component: T) => unknown): Promise<T> {
     this.#checkRunning();
     const starting = begin();
     this.#stops.push(() => starting.then(stop, () => undefined));
-    const part = await starting;
+    const component = await starting;
     this.#checkRunning();
-    return part;
+    return component;
   }
 
-  /** Starts a part that starts at once, and whose `begin` returns its stop. Errors: as `start`. */
+  /** Starts a component that starts at once, and whose `begin` returns its stop. Errors: as `start`. */
   add(begin: () => Stop): void {
     this.#checkRunning();
     this.#stops.push(begin());
   }
 
-  /** Adds the stop of a part that the caller starts itself. Errors: Error after `stop`. */
+  /** Adds the stop of a component that the caller starts itself. Errors: Error after `stop`. */
   defer(stop: Stop): void {
     this.add(() => stop);
   }
 
-  /** Stops every part once, even if another fails to stop. Errors: the first of those failures. */
+  /** Stops every component once, even if another fails to stop. Errors: the first of those failures. */
   stop(): Promise<void> {
     this.#stopped ??= this.#stopAll();
     return this.#stopped;

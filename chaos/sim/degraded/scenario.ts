@@ -27,7 +27,7 @@ const ROLES = Object.entries({
 } satisfies Record<string, (world: World) => SimMember | undefined>);
 
 /** Gives a minority of the masters faults that are never healed, and checks the progress of all clients. */
-export async function runSickMasters(world: World): Promise<void> {
+export async function runDegradedMasters(world: World): Promise<void> {
   const { clock, network, prng, members, plan } = world;
   const roundTripMs = prng.pick(ROUND_TRIPS_MS);
   network.backsOff = true;

@@ -6,11 +6,11 @@ import { SETTINGS } from '../api-servers/server.ts';
 import type { SimMember } from '../sim-member.ts';
 import type { World } from '../world.ts';
 
-/** The mean time of a write through the best healthy master, above which the sick ones still slow the cluster down. */
+/** The mean time of a write through the best healthy master, above which the degraded ones still slow the cluster down. */
 const STEADY_WRITE_MS = 250;
 const PAUSE_MS = 500;
 
-/** Runs for `durationMs`, in which the sick masters must no longer affect the healthy ones. */
+/** Runs for `durationMs`, in which the degraded masters must no longer affect the healthy ones. */
 export async function checkSteady(
   world: World,
   healthy: readonly SimMember[],

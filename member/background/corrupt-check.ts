@@ -3,8 +3,8 @@ import type { Clock } from '../../io/interfaces.ts';
 import type { HashKVResponse } from '../../proto/gen/etcd.ts';
 import type { Machine } from '../../storage/machine/machine.ts';
 import type { CorruptChecks } from '../config.ts';
-import type { MemberFact } from '../observer.ts';
-import { compareHashes, comparisonFact, type HashComparison, hashesOfOthers, hashOf } from './hash-comparison.ts';
+import type { MemberEvent } from '../observer.ts';
+import { compareHashes, comparisonEvent, type HashComparison, hashesOfOthers, hashOf } from './hash-comparison.ts';
 
 export interface CorruptCheckOptions extends CorruptChecks {
   readonly clock: Clock;
@@ -14,7 +14,7 @@ export interface CorruptCheckOptions extends CorruptChecks {
   /** Compute HashKV on this member (`hash`) and on a peer (`ask`). */
   readonly hash: (revision: number) => Promise<HashKVResponse>;
   readonly ask: (member: MemberId, revision: number) => Promise<HashKVResponse>;
-  readonly onFact: (fact: MemberFact) => void;
+  readonly onEvent: (event: MemberEvent) => void;
   /** Called when a majority of the voters has different data than this member. */
   readonly onOutvoted: (reason: string) => void;
   /** Called when the voters differ and no hash has a majority. */
@@ -88,11 +88,11 @@ export class CorruptCheck {
   }
 
   async #compared(revision: number): Promise<HashComparison> {
-    const { self, machine, hash, ask, onFact, onOutvoted, onSplit } = this.#options;
+    const { self, machine, hash, ask, onEvent, onOutvoted, onSplit } = this.#options;
     const own = hashOf(self, await hash(revision));
     const others = await hashesOfOthers(machine(), self, (member) => ask(member, revision));
     const comparison = compareHashes(own, others, machine().conf().voters);
-    onFact(comparisonFact(revision, comparison));
+    onEvent(comparisonEvent(revision, comparison));
     if (comparison.isOutvoted) onOutvoted(outvotedText(revision));
     else if (comparison.isSplit) await onSplit();
     return comparison;

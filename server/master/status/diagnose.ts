@@ -10,17 +10,17 @@ import { PROBLEMS, type Problem, type ProblemKind, type Remedy } from './problem
 /** Returns the problems of a cluster, those of the store first. It returns none only if no check has failed. */
 export function findProblems(cluster: Observation, nowMs: number): readonly Problem[] {
   const problems = [
-    ...judgeStore(cluster),
+    ...diagnoseStore(cluster),
     ...cluster.members.flatMap((member) =>
-      [...judgeMember(member, cluster), ...judgeMaster(member, cluster, nowMs)].map((found) => ({
+      [...diagnoseMember(member, cluster), ...diagnoseMaster(member, cluster, nowMs)].map((found) => ({
         ...found,
         master: nameOf(member),
       })),
     ),
-    ...judgeBackup(cluster),
-    ...judgeApiServers(cluster),
-    ...judgeChanges(cluster),
-    ...judgeOtherStores(cluster, nowMs),
+    ...diagnoseBackup(cluster),
+    ...diagnoseApiServers(cluster),
+    ...diagnoseChanges(cluster),
+    ...diagnoseOtherStores(cluster, nowMs),
   ];
   // A failed check is usually the consequence of another problem.
   if (problems.length > 0) return problems;
@@ -70,7 +70,7 @@ function remedyForDown({ isUntrusted }: MemberStatus, cluster: Observation): Rem
   };
 }
 
-function* judgeStore(cluster: Observation): Iterable<Problem> {
+function* diagnoseStore(cluster: Observation): Iterable<Problem> {
   const { leader, alarms, unlistedMaster } = cluster;
   if (unlistedMaster !== undefined)
     yield {
@@ -96,7 +96,7 @@ function* judgeStore(cluster: Observation): Iterable<Problem> {
     yield problemOf(alarm === 'NOSPACE' ? 'no-space' : 'corrupt', `${member} has the alarm ${alarm}`);
 }
 
-function* judgeMember(member: MemberStatus, cluster: Observation): Iterable<Problem> {
+function* diagnoseMember(member: MemberStatus, cluster: Observation): Iterable<Problem> {
   const { role, error, readError, quotaShare = 0, clockOffsetSeconds } = member;
   const name = nameOf(member);
   const leader = cluster.members.find((other) => nameOf(other) === cluster.leader);
@@ -133,7 +133,7 @@ function commonClockOffset({ members }: Observation): number {
   return offsets.sort((a, b) => a - b)[offsets.length >> 1] ?? 0;
 }
 
-function* judgeMaster(
+function* diagnoseMaster(
   { name, restarts = [], certificate, failingReconcilers = [] }: MemberStatus,
   { reconcilerErrors }: Observation,
   nowMs: number,
@@ -157,7 +157,7 @@ function* judgeMaster(
 }
 
 /** Yields the problems of the backup. */
-export function* judgeBackup({
+export function* diagnoseBackup({
   members,
   backup: ofLeader,
 }: Pick<Observation, 'members' | 'backup'>): Iterable<Problem> {
@@ -186,7 +186,12 @@ export function* judgeBackup({
     yield problemOf('backup-unproven', `the backup is not proven: ${describeProof(ofLeader.proof)}`);
 }
 
-function* judgeApiServers({ apiServers, controllers, unreadable, missingRoutes = [] }: Observation): Iterable<Problem> {
+function* diagnoseApiServers({
+  apiServers,
+  controllers,
+  unreadable,
+  missingRoutes = [],
+}: Observation): Iterable<Problem> {
   for (const { url, master, isPortAssumed, ready, responds, error } of apiServers) {
     const server = `the API server ${master === undefined ? `at ${url}` : `of ${master}`}`;
     if (!responds)
@@ -212,16 +217,20 @@ function* judgeApiServers({ apiServers, controllers, unreadable, missingRoutes =
 }
 
 /** Finds unfinished changes of the version, the CAs and the settings. */
-function* judgeChanges(cluster: Observation): Iterable<Problem> {
+function* diagnoseChanges(cluster: Observation): Iterable<Problem> {
   const { members, rotationStep, settingsProblems = [] } = cluster;
   const versions = new Set(members.flatMap(({ keelsonVersion }) => keelsonVersion ?? []));
   if (versions.size > 1)
     yield problemOf('mixed-versions', `the members run the versions ${[...versions].join(' and ')}`);
-  if (rotationStep !== undefined) yield judgeRotation(cluster);
+  if (rotationStep !== undefined) yield diagnoseRotation(cluster);
   for (const found of settingsProblems) yield problemOf('settings', found.problem, found);
 }
 
-function judgeRotation({ rotationStep: step, rotationStopped: reason, rotationAwaits: awaited }: Observation): Problem {
+function diagnoseRotation({
+  rotationStep: step,
+  rotationStopped: reason,
+  rotationAwaits: awaited,
+}: Observation): Problem {
   const problem = 'the rotation of the CAs is unfinished';
   if (reason !== undefined)
     return problemOf('ca-rotation', `${problem}, and has stopped at step ${step} of 3: ${reason}`, {
@@ -237,7 +246,7 @@ function judgeRotation({ rotationStep: step, rotationStopped: reason, rotationAw
   );
 }
 
-function* judgeOtherStores({ otherStores = [] }: Observation, nowMs: number): Iterable<Problem> {
+function* diagnoseOtherStores({ otherStores = [] }: Observation, nowMs: number): Iterable<Problem> {
   for (const { resources, status, error = '' } of otherStores) {
     const problems = status === undefined ? [problemOf('member-down', error)] : findProblems(status, nowMs);
     for (const found of problems) yield { ...found, problem: `store for ${resources.join(', ')}: ${found.problem}` };

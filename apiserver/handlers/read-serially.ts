@@ -9,7 +9,7 @@ const lastReads = new WeakMap<HandlerDeps['registry'], Map<string, Promise<unkno
  * Runs an account's reads of one resource from the store one at a time, because their size is unknown until they are in
  * memory. The waiting requests keep their seats and deadlines.
  */
-export async function readInTurn<T>({ context, definition, deps }: ResourceCall, read: () => Promise<T>): Promise<T> {
+export async function readSerially<T>({ context, definition, deps }: ResourceCall, read: () => Promise<T>): Promise<T> {
   if (isAdministrator(context.user)) return read();
   let reads = lastReads.get(deps.registry);
   if (reads === undefined) lastReads.set(deps.registry, (reads = new Map()));

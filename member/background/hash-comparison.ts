@@ -2,7 +2,7 @@ import type { MemberId } from '../../base/brand.ts';
 import type { HashKVResponse } from '../../proto/gen/etcd.ts';
 import { isFenced } from '../../storage/machine/alarms.ts';
 import type { Machine } from '../../storage/machine/machine.ts';
-import type { MemberFact } from '../observer.ts';
+import type { MemberEvent } from '../observer.ts';
 
 /** HashKV of a member at the revision that is compared. */
 export interface MemberHash {
@@ -67,8 +67,8 @@ export function hashOf(member: MemberId, { hash, compactRevision }: HashKVRespon
   return { member, hash, compactRevision };
 }
 
-/** Returns the fact that reports a comparison. */
-export function comparisonFact(revision: number, { agreeing, differing }: HashComparison): MemberFact {
+/** Returns the event that reports a comparison. */
+export function comparisonEvent(revision: number, { agreeing, differing }: HashComparison): MemberEvent {
   if (differing.length === 0) return { type: 'hashesCompared', revision, agreeing: agreeing.length };
   const members = differing.map((id) => id.toString(16)).join(' ');
   return { type: 'hashesDiffer', revision, agreeing: agreeing.length, members };

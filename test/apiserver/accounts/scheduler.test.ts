@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { setImmediate as loopTurn } from 'node:timers/promises';
-import { TURN_LIMITS } from '../../../apiserver/accounts/limits.ts';
-import { Share } from '../../../apiserver/accounts/share.ts';
-import { SharedJob, Turns } from '../../../apiserver/accounts/turns.ts';
+import { Flow } from '../../../apiserver/accounts/flow.ts';
+import { SCHEDULER_LIMITS } from '../../../apiserver/accounts/limits.ts';
+import { ScheduledJob, Scheduler } from '../../../apiserver/accounts/scheduler.ts';
 import { Prng } from '../../../base/prng.ts';
 import { Timers } from '../../../embed/timers.ts';
 import type { Clock } from '../../../io/interfaces.ts';
@@ -20,25 +20,25 @@ class Thread {
     nowMs: () => this.nowMs,
     cpuMs: () => this.busyMs,
     after: (delayMs, fire) => this.#timers.add(this.nowMs + delayMs, fire),
-    job: () => this.turns.running,
+    job: () => this.scheduler.running,
   };
-  readonly turns: Turns = new Turns(this.clock);
+  readonly scheduler: Scheduler = new Scheduler(this.clock);
 
   work(costMs: number): void {
     this.nowMs += costMs;
     this.busyMs += costMs;
   }
 
-  /** Serves a request whose stretches are separated by waits for a socket. Returns its job. */
-  async serve(share: Share, stretchesMs: readonly number[]): Promise<SharedJob> {
-    const job = new SharedJob(this.turns, share);
-    this.turns.enter(share);
-    await job.turn();
-    for (const costMs of stretchesMs) {
+  /** Serves a request whose slices are separated by waits for a socket. Returns its job. */
+  async serve(flow: Flow, slicesMs: readonly number[]): Promise<ScheduledJob> {
+    const job = new ScheduledJob(this.scheduler, flow);
+    this.scheduler.enter(flow);
+    await job.nextSlice();
+    for (const costMs of slicesMs) {
       this.work(costMs);
       await resume(job, loopTurn());
     }
-    this.turns.leave(share);
+    this.scheduler.leave(flow);
     return job;
   }
 
@@ -61,30 +61,30 @@ const times = <T>(count: number, make: (i: number) => T): T[] => Array.from({ le
 
 it('each job is charged exactly its own work, however the jobs interleave', async () => {
   const [thread, random] = [new Thread(), new Prng(1)];
-  const shares = times(5, () => new Share());
+  const flows = times(5, () => new Flow());
   const plans = times(200, () => times(random.between(1, 5), () => random.between(0, 40)));
-  const jobs = await thread.run(Promise.all(plans.map((plan) => thread.serve(random.pick(shares), plan))));
+  const jobs = await thread.run(Promise.all(plans.map((plan) => thread.serve(random.pick(flows), plan))));
   assert.deepEqual(
     jobs.map(({ costMs }) => costMs),
     plans.map((plan) => plan.reduce((a, b) => a + b)),
   );
 });
 
-it('a small request with eight waits meets at most one long stretch, or one slice in each wait', async () => {
-  for (const [heavyShares, requests, stretchMs, maxWaitMs] of [
+it('a small request with eight waits meets at most one long slice, or one round in each wait', async () => {
+  for (const [heavyFlows, requests, sliceMs, maxWaitMs] of [
     [1, 2_000, 0.25, 130],
     [1, 200, 20, 200],
     [1, 50, 30, 70],
     [1, 50, 200, 205],
     [3, 50, 200, 205],
   ] as const) {
-    const [thread, light] = [new Thread(), new Share()];
-    const heavy = times(heavyShares, () => new Share());
+    const [thread, light] = [new Thread(), new Flow()];
+    const heavy = times(heavyFlows, () => new Flow());
     let isLoaded = true;
     const load = times(requests, (i) =>
       thread.serve(
-        heavy[i % heavyShares] as Share,
-        times(3, () => stretchMs),
+        heavy[i % heavyFlows] as Flow,
+        times(3, () => sliceMs),
       ),
     );
     void Promise.all(load).then(() => {
@@ -92,8 +92,8 @@ it('a small request with eight waits meets at most one long stretch, or one slic
     });
     const probe = async (): Promise<number[]> => {
       const waitsMs: number[] = [];
-      // The first stretch of a share cannot be foreseen.
-      while (thread.busyMs < 2 * heavyShares * stretchMs) await loopTurn();
+      // The first slice of a flow cannot be foreseen.
+      while (thread.busyMs < 2 * heavyFlows * sliceMs) await loopTurn();
       while (isLoaded) {
         const beforeMs = thread.busyMs;
         await loopTurn();
@@ -106,16 +106,16 @@ it('a small request with eight waits meets at most one long stretch, or one slic
       return waitsMs;
     };
     const waitsMs = await thread.run(probe());
-    assert.ok(waitsMs.length > 5, `${waitsMs.length} requests were served beside stretches of ${stretchMs} ms`);
-    assert.ok(Math.max(...waitsMs) <= maxWaitMs, `${Math.max(...waitsMs)} ms beside stretches of ${stretchMs} ms`);
+    assert.ok(waitsMs.length > 5, `${waitsMs.length} requests were served beside slices of ${sliceMs} ms`);
+    assert.ok(Math.max(...waitsMs) <= maxWaitMs, `${Math.max(...waitsMs)} ms beside slices of ${sliceMs} ms`);
   }
 });
 
-it('a heavy user gets only short slices while a small request is under way', async () => {
-  const [thread, light, heavy] = [new Thread(), new Share(), new Share()];
+it('a heavy user gets only short rounds while a small request is under way', async () => {
+  const [thread, light, heavy] = [new Thread(), new Flow(), new Flow()];
   const load = Promise.all(times(1_000, () => thread.serve(heavy, [0.25, 0.25, 0.25])));
   const probe = async (): Promise<number> => {
-    while (thread.busyMs < 2 * TURN_LIMITS.heavyMs) await loopTurn();
+    while (thread.busyMs < 2 * SCHEDULER_LIMITS.heavyMs) await loopTurn();
     const beforeMs = thread.busyMs;
     await thread.serve(
       light,
@@ -124,15 +124,15 @@ it('a heavy user gets only short slices while a small request is under way', asy
     return thread.busyMs - beforeMs;
   };
   const [waitMs] = await thread.run(Promise.all([probe(), load]));
-  assert.ok(waitMs > 0 && waitMs <= 9 * TURN_LIMITS.sliceMs * TURN_LIMITS.shortSliceShare, `${waitMs} ms`);
+  assert.ok(waitMs > 0 && waitMs <= 9 * SCHEDULER_LIMITS.roundMs * SCHEDULER_LIMITS.shortRoundShare, `${waitMs} ms`);
 });
 
-it('a light user that met one long stretch does not pause beside a heavy one and new connections', async () => {
-  const [thread, light, heavy] = [new Thread(), new Share(), new Share()];
+it('a light user that met one long slice does not pause beside a heavy one and new connections', async () => {
+  const [thread, light, heavy] = [new Thread(), new Flow(), new Flow()];
   const load = Promise.all(times(20, () => thread.serve(heavy, [40])));
   const probe = async (): Promise<number> => {
-    while (thread.busyMs < 2 * TURN_LIMITS.heavyMs) await loopTurn();
-    thread.turns.expectRequest();
+    while (thread.busyMs < 2 * SCHEDULER_LIMITS.heavyMs) await loopTurn();
+    thread.scheduler.expectRequest();
     const beforeMs = thread.nowMs;
     await thread.serve(light, [50, 0, 0]);
     return thread.nowMs - beforeMs;
@@ -143,29 +143,29 @@ it('a light user that met one long stretch does not pause beside a heavy one and
 
 it('a job does not pay for the time in which the machine ran other programs', async () => {
   const thread = new Thread();
-  const job = new SharedJob(thread.turns, new Share());
-  await job.turn();
+  const job = new ScheduledJob(thread.scheduler, new Flow());
+  await job.nextSlice();
   thread.work(3);
   thread.nowMs += 500;
   await loopTurn();
   assert.equal(job.costMs, 3);
 });
 
-it('no long stretch follows long work of the server itself while a small request is in flight', async () => {
-  const [thread, heavy] = [new Thread(), new Share()];
+it('no long slice follows long work of the server itself while a small request is in flight', async () => {
+  const [thread, heavy] = [new Thread(), new Flow()];
   await thread.run(thread.serve(heavy, [200]));
   thread.nowMs += 500;
   await thread.run(thread.serve(heavy, [0]));
   thread.work(200);
   const beforeMs = thread.busyMs;
-  const small = thread.serve(new Share(), [0, 0, 0]).then(() => thread.busyMs - beforeMs);
+  const small = thread.serve(new Flow(), [0, 0, 0]).then(() => thread.busyMs - beforeMs);
   const [waitedMs] = await thread.run(Promise.all([small, thread.serve(heavy, [200])]));
   assert.equal(waitedMs, 0);
 });
 
 it('a user that is alone never pauses', async () => {
-  const [thread, share] = [new Thread(), new Share()];
-  await thread.run(Promise.all(times(10, () => thread.serve(share, [300, 300]))));
+  const [thread, flow] = [new Thread(), new Flow()];
+  await thread.run(Promise.all(times(10, () => thread.serve(flow, [300, 300]))));
   assert.ok(thread.nowMs - thread.busyMs < 100, `idle for ${thread.nowMs - thread.busyMs} ms`);
 });
 
@@ -177,10 +177,10 @@ it('busy users get equal time, whatever the size and number of their requests', 
     [100, 1],
     [10, 20],
   ].flatMap(([count = 0, costMs = 0], user) => {
-    const share = new Share();
+    const flow = new Flow();
     return times(count, async () => {
-      for (const job = new SharedJob(thread.turns, share); ; ) {
-        await job.turn();
+      for (const job = new ScheduledJob(thread.scheduler, flow); ; ) {
+        await job.nextSlice();
         if (thread.busyMs >= 9_000) return;
         thread.work(costMs);
         usedMs[user] = (usedMs[user] ?? 0) + costMs;
@@ -192,10 +192,10 @@ it('busy users get equal time, whatever the size and number of their requests', 
 });
 
 it('only a few of the costly requests of a user are half done at a time', async () => {
-  const [thread, share] = [new Thread(), new Share()];
+  const [thread, flow] = [new Thread(), new Flow()];
   let [begun, most] = [0, 0];
   const requests = times(100, async () => {
-    await new SharedJob(thread.turns, share).turn();
+    await new ScheduledJob(thread.scheduler, flow).nextSlice();
     most = Math.max(most, ++begun);
     await new Pacer(thread.clock).each(
       times(20, () => 6),
@@ -204,46 +204,46 @@ it('only a few of the costly requests of a user are half done at a time', async 
     begun--;
   });
   await thread.run(Promise.all(requests));
-  assert.equal(most, TURN_LIMITS.maxCostly);
+  assert.equal(most, SCHEDULER_LIMITS.maxCostly);
 });
 
 it('cheap jobs that may form batches do so, and a batch that turns out costly breaks up', async () => {
   for (const [joinsBatches, largest] of [
-    [true, TURN_LIMITS.maxBatchJobs],
+    [true, SCHEDULER_LIMITS.maxBatchJobs],
     [false, 1],
   ] as const) {
-    const [thread, share] = [new Thread(), new Share()];
-    const stretches: number[][] = [];
+    const [thread, flow] = [new Thread(), new Flow()];
+    const slices: number[][] = [];
     let isOpen = false;
     const serve = async (costMs: number): Promise<void> => {
-      const job = Object.assign(new SharedJob(thread.turns, share), { joinsBatches });
-      await job.turn();
+      const job = Object.assign(new ScheduledJob(thread.scheduler, flow), { joinsBatches });
+      await job.nextSlice();
       await new Pacer(thread.clock).each([costMs], () => {
-        if (!isOpen) stretches.push([]);
+        if (!isOpen) slices.push([]);
         isOpen = true;
         process.nextTick(() => {
           isOpen = false;
         });
-        stretches.at(-1)?.push(costMs);
+        slices.at(-1)?.push(costMs);
         thread.work(costMs);
       });
     };
     await thread.run(Promise.all([...times(47, () => 0.125), ...times(16, () => 100)].map(serve)));
-    assert.equal(Math.max(...stretches.map(({ length }) => length)), largest);
-    assert.equal(Math.max(...stretches.map((costs) => costs.filter((ms) => ms === 100).length)), 1);
+    assert.equal(Math.max(...slices.map(({ length }) => length)), largest);
+    assert.equal(Math.max(...slices.map((costs) => costs.filter((ms) => ms === 100).length)), 1);
   }
 });
 
-it('a user gets at most half of the thread without turns, and others are not affected', () => {
+it('a user gets at most half of the thread without time slices, and others are not affected', () => {
   const thread = new Thread();
-  const [many, one] = [new SharedJob(thread.turns, new Share()), new SharedJob(thread.turns, new Share())];
+  const [many, one] = [new ScheduledJob(thread.scheduler, new Flow()), new ScheduledJob(thread.scheduler, new Flow())];
   const write = (): number => {
     thread.work(1);
     return 0;
   };
   thread.nowMs = 1_000;
-  assert.equal(times(100, () => many.runNow(write)).filter(Boolean).length, TURN_LIMITS.immediateMs + 1);
+  assert.equal(times(100, () => many.runNow(write)).filter(Boolean).length, SCHEDULER_LIMITS.immediateMs + 1);
   assert.equal(one.runNow(write), true);
-  thread.nowMs += 2 * TURN_LIMITS.immediateMs;
+  thread.nowMs += 2 * SCHEDULER_LIMITS.immediateMs;
   assert.equal(many.runNow(write), true);
 });

@@ -5,11 +5,11 @@ import { sendOnce } from '../../../kube-client/connections.ts';
 import { freeze, type Heal, makeReadOnly } from '../../../test/kit/machine-faults.ts';
 import { diskOf, FAULTS, type Fault, type Victim } from '../site/faults.ts';
 import { apiUrl, TOKEN } from '../site/masters.ts';
-import { CALL, SICK_LIMITS } from './limits.ts';
+import { CALL, DEGRADED_LIMITS } from './limits.ts';
 import { shiftClock } from './wrong-clock.ts';
 
 /** The faults that leave a healthy majority, and from which a master returns without an operator. */
-export const SICK_FAULTS: readonly Fault[] = [
+export const DEGRADED_FAULTS: readonly Fault[] = [
   ...FAULTS.filter(({ name }) => !['none', 'stopped', 'returns'].includes(name)),
   { name: 'exhausted-disk', text: "leader's disk is full, and so are its preallocated files", inject: exhaustDisk },
   { name: 'read-only-disk', text: "leader's disk becomes read-only", inject: (victim) => makeReadOnly(diskOf(victim)) },
@@ -25,10 +25,10 @@ export const needsClocks = ({ name }: Fault): boolean => name.startsWith('clock-
 /** Keeps the disk full, and writes large objects through the master for as long as it accepts them. */
 async function exhaustDisk(victim: Victim): Promise<Heal> {
   const url = `${apiUrl(victim)}/api/v1/namespaces/default/configmaps`;
-  const body = { metadata: { generateName: 'large-' }, data: { text: 'x'.repeat(SICK_LIMITS.largeObjectBytes) } };
+  const body = { metadata: { generateName: 'large-' }, data: { text: 'x'.repeat(DEGRADED_LIMITS.largeObjectBytes) } };
   let isHealed = false;
   const exhaust = async (): Promise<void> => {
-    for (; !isHealed; await pause(SICK_LIMITS.everyMs)) {
+    for (; !isHealed; await pause(DEGRADED_LIMITS.everyMs)) {
       await diskOf(victim).fill(0);
       await sendOnce({ token: TOKEN, isInsecure: true }, { url, method: 'POST', body, ...CALL }).catch(() => undefined);
     }

@@ -1,6 +1,6 @@
 import { MVCC_LIMITS } from '../../storage/mvcc/limits.ts';
 import { MEMORY_LIMITS } from '../limits.ts';
-import type { MemberFact, Shortage } from '../observer.ts';
+import type { MemberEvent, Shortage } from '../observer.ts';
 
 export interface ShortageWatchOptions {
   readonly minFreeDiskBytes: number;
@@ -8,7 +8,7 @@ export interface ShortageWatchOptions {
   readonly freeDiskBytes: () => Promise<number | undefined>;
   readonly memoryLimitBytes: number | undefined;
   readonly size: () => { readonly keys: number; readonly liveBytes: number };
-  readonly onFact: (fact: MemberFact) => void;
+  readonly onEvent: (event: MemberEvent) => void;
 }
 
 /** Measures whether this member is running out of disk space or memory. `SpaceGuard` decides what follows. */
@@ -46,7 +46,7 @@ export class ShortageWatch {
   }
 
   measureMemory(nowMs: number): void {
-    const { memoryLimitBytes: limitBytes, size, onFact } = this.#options;
+    const { memoryLimitBytes: limitBytes, size, onEvent } = this.#options;
     if (limitBytes === undefined) return;
     const { indexBytesPerKey, lowShare, shortShare, repeatMs } = MEMORY_LIMITS;
     const { keys, liveBytes } = size();
@@ -55,7 +55,7 @@ export class ShortageWatch {
     this.#isMemoryLow = availableBytes - neededBytes < lowShare * availableBytes;
     if (this.#isMemoryLow && nowMs >= this.#nextWarningMs) {
       this.#nextWarningMs = nowMs + repeatMs;
-      onFact({ type: 'memoryLow', neededBytes, availableBytes });
+      onEvent({ type: 'memoryLow', neededBytes, availableBytes });
     }
     this.#update('memory', availableBytes - neededBytes, shortShare * availableBytes);
   }
@@ -67,7 +67,7 @@ export class ShortageWatch {
     if (isShort === wasShort) return;
     if (isShort) this.#shortages.add(resource);
     else this.#shortages.delete(resource);
-    this.#options.onFact({ type: isShort ? 'shortage' : 'shortageOver', resource, freeBytes });
+    this.#options.onEvent({ type: isShort ? 'shortage' : 'shortageOver', resource, freeBytes });
   }
 }
 

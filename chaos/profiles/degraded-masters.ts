@@ -2,15 +2,15 @@ import { apiServers } from './api-servers.ts';
 import type { Profile } from './profile.ts';
 
 /** Clients of the single address must make progress under a fault that lasts, with the production timeouts. */
-export const sickMaster: Profile = {
+export const degradedMaster: Profile = {
   story: 'one of three masters has a fault that is never healed',
   plan: { ...apiServers.plan, faults: [], drift: 0, durationMs: 50_000, comparesEvery: 50 },
-  scenario: async (world) => (await import('../sim/sick/scenario.ts')).runSickMasters(world),
+  scenario: async (world) => (await import('../sim/degraded/scenario.ts')).runDegradedMasters(world),
 };
 
 /** The same with two faults at once. */
-export const sickMasters: Profile = {
-  ...sickMaster,
+export const degradedMasters: Profile = {
+  ...degradedMaster,
   story: 'two of five masters have faults that are never healed',
-  plan: { ...sickMaster.plan, members: 5 },
+  plan: { ...degradedMaster.plan, members: 5 },
 };

@@ -10,7 +10,7 @@ import type { LocalMember } from '../local-member.ts';
 import type { DiskWatch } from '../log/disk-watch.ts';
 import type { MemberIo } from '../member-io.ts';
 import type { MemberMetrics } from '../metrics.ts';
-import type { MemberFact, Shortage } from '../observer.ts';
+import type { MemberEvent, Shortage } from '../observer.ts';
 import { hex } from '../peers/hello.ts';
 import { type Peers, resultOf } from '../peers/peers.ts';
 import { walPath } from '../start/wal-place.ts';
@@ -24,23 +24,23 @@ import { SpaceGuard } from './space-guard.ts';
 import { StallMeter } from './stall-meter.ts';
 import { StateCheck } from './state-check.ts';
 
-export interface UpkeepOptions {
+export interface BackgroundOptions {
   readonly member: LocalMember;
   readonly metrics: MemberMetrics;
   readonly raft: { readonly commit: number };
   readonly disk: DiskWatch;
   readonly peers: Pick<Peers, 'traffic'>;
-  readonly events: { fact(fact: MemberFact): void; fence(reason: string): void };
+  readonly events: { report(event: MemberEvent): void; fence(reason: string): void };
 }
 
 /**
  * A member's background tasks, driven by ticks: compacting history, monitoring space, comparing state and probing
  * peers.
  */
-export class Upkeep {
+export class BackgroundTasks {
   readonly fitness: Fitness;
   readonly silence: Silence;
-  readonly #context: UpkeepOptions;
+  readonly #context: BackgroundOptions;
   readonly #stalls: StallMeter;
   readonly #member: LocalMember;
   readonly #watch: ShortageWatch;
@@ -53,7 +53,7 @@ export class Upkeep {
   readonly #upgraded = new Set<MemberId>();
   #nextProbeMs = 0;
 
-  constructor(context: UpkeepOptions) {
+  constructor(context: BackgroundOptions) {
     const { member } = context;
     const { config, io, limits, id } = member;
     const { freeDiskBytes } = io;
@@ -65,7 +65,7 @@ export class Upkeep {
       times: member.times,
       voters: () => member.machine.conf().voters,
       isLeader: () => member.isLeader,
-      onChange: (silent) => context.events.fact({ type: 'silentPeers', peers: silent.map(hex) }),
+      onChange: (silent) => context.events.report({ type: 'silentPeers', peers: silent.map(hex) }),
     });
     this.#autoCompactor = autoCompactorOf(config.autoCompaction);
     this.#watch = new ShortageWatch({
@@ -73,7 +73,7 @@ export class Upkeep {
       freeDiskBytes: async () => freeDiskBytes && leastFreeBytes(config, freeDiskBytes),
       memoryLimitBytes: io.memoryLimitBytes,
       size: () => member.machine.size(),
-      onFact: (fact) => context.events.fact(fact),
+      onEvent: (event) => context.events.report(event),
     });
     this.#space = new SpaceGuard({
       clock: io.clock,
@@ -202,7 +202,7 @@ async function leastFreeBytes(
   return data === undefined || log === undefined ? (data ?? log) : Math.min(data, log);
 }
 
-function createFitness({ member, events, disk }: UpkeepOptions): Fitness {
+function createFitness({ member, events, disk }: BackgroundOptions): Fitness {
   const { electionMs } = member.times;
   const timeoutMs = MEMBER_LIMITS.transferElectionTimeouts * electionMs;
   return new Fitness({
@@ -213,11 +213,11 @@ function createFitness({ member, events, disk }: UpkeepOptions): Fitness {
     isLeader: () => member.isLeader,
     avoidsLeading: () => member.isStopping || member.fenced !== undefined || member.shortage !== undefined,
     moveLeader: (to) => member.moveLeader(to, member.deadline({ timeoutMs })),
-    onFact: (fact) => events.fact(fact),
+    onEvent: (event) => events.report(event),
   });
 }
 
-function corruptCheckOf({ member, events }: UpkeepOptions): CorruptCheck | undefined {
+function corruptCheckOf({ member, events }: BackgroundOptions): CorruptCheck | undefined {
   const { config, io, id } = member;
   if (config.corruptChecks === undefined) return undefined;
   return new CorruptCheck({
@@ -231,7 +231,7 @@ function corruptCheckOf({ member, events }: UpkeepOptions): CorruptCheck | undef
       const answer = await member.ask(to, { case: 'hashKv', hashKv: { revision } }, MEMBER_LIMITS.hashCallTimeoutMs);
       return resultOf(answer, 'hashKv').hashKv;
     },
-    onFact: (fact) => events.fact(fact),
+    onEvent: (event) => events.report(event),
     onOutvoted: (reason) => events.fence(reason),
     // Not `automatic`: the state hashes in the log may still agree, so only an operator can clear this alarm.
     onSplit: () => {
@@ -241,11 +241,11 @@ function corruptCheckOf({ member, events }: UpkeepOptions): CorruptCheck | undef
   });
 }
 
-/** Returns the facts for the alarms raised or cleared between `before` and `after`. */
-export function alarmFacts(before: readonly ActiveAlarm[], after: readonly ActiveAlarm[]): readonly MemberFact[] {
+/** Returns the events for the alarms raised or cleared between `before` and `after`. */
+export function alarmEvents(before: readonly ActiveAlarm[], after: readonly ActiveAlarm[]): readonly MemberEvent[] {
   return [
-    ...after.filter((each) => !has(before, each)).map((each) => alarmFact(each, { isActive: true })),
-    ...before.filter((each) => !has(after, each)).map((each) => alarmFact(each, { isActive: false })),
+    ...after.filter((each) => !has(before, each)).map((each) => alarmEvent(each, { isActive: true })),
+    ...before.filter((each) => !has(after, each)).map((each) => alarmEvent(each, { isActive: false })),
   ];
 }
 
@@ -258,6 +258,6 @@ function has(alarms: readonly ActiveAlarm[], { memberID, alarm }: ActiveAlarm): 
   return alarms.some((each) => each.memberID === memberID && each.alarm === alarm);
 }
 
-function alarmFact(active: ActiveAlarm, { isActive }: { readonly isActive: boolean }): MemberFact {
+function alarmEvent(active: ActiveAlarm, { isActive }: { readonly isActive: boolean }): MemberEvent {
   return { type: 'alarm', memberId: active.memberID, alarm: alarmName(active), isActive };
 }

@@ -2,7 +2,7 @@ import type { MemberId } from '../../base/brand.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import type { PeerFitness } from '../../proto/gen/peer.ts';
 import { FITNESS_LIMITS } from '../limits.ts';
-import type { MemberFact, StepDownReason } from '../observer.ts';
+import type { MemberEvent, StepDownReason } from '../observer.ts';
 import {
   CLOCK_FAULTS,
   type ClockFault,
@@ -22,7 +22,7 @@ export interface FitnessOptions {
   /** Reports whether this member would give up leadership for another reason. */
   readonly avoidsLeading: () => boolean;
   readonly moveLeader: (to: MemberId) => Promise<void>;
-  readonly onFact: (fact: MemberFact) => void;
+  readonly onEvent: (event: MemberEvent) => void;
 }
 
 /** A voter's last response. Older versions send no report. */
@@ -144,12 +144,12 @@ export class Fitness {
   }
 
   #judgeClock(): void {
-    const { onFact } = this.#options;
+    const { onEvent } = this.#options;
     const found = [...this.#answers.values()].flatMap(({ clockFaults }) => clockFaults);
     const fault = this.#findMajority(found);
     if (fault === this.#clockFault) return;
     this.#clockFault = fault;
-    onFact(fault === undefined ? { type: 'wrongClockOver' } : { type: 'wrongClock', fault });
+    onEvent(fault === undefined ? { type: 'wrongClockOver' } : { type: 'wrongClock', fault });
   }
 
   #findMajority(found: readonly ClockFault[]): ClockFault | undefined {
@@ -178,12 +178,12 @@ export class Fitness {
   }
 
   async #handOver(to: MemberId, reason: StepDownReason, delayMs: number): Promise<void> {
-    const { clock, electionMs, moveLeader, isLeader, onFact } = this.#options;
+    const { clock, electionMs, moveLeader, isLeader, onEvent } = this.#options;
     this.#leadingDelaysMs = [];
     this.#nextAttemptMs = clock.nowMs() + FITNESS_LIMITS.retryElectionTimeouts * electionMs;
     await moveLeader(to).catch(() => undefined);
     if (isLeader()) return;
-    onFact({ type: 'steppedDown', reason, waitedMs: Math.round(delayMs) });
+    onEvent({ type: 'steppedDown', reason, waitedMs: Math.round(delayMs) });
     if (reason !== 'slow') return;
     const durationMs = 2 * this.#handicap.durationMs;
     this.#handicap = { delayMs, durationMs, untilMs: clock.nowMs() + durationMs };

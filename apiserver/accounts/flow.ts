@@ -1,5 +1,5 @@
 import type { Job } from '../../io/interfaces.ts';
-import { TURN_LIMITS } from './limits.ts';
+import { SCHEDULER_LIMITS } from './limits.ts';
 
 /** A sum of durations in which older ones count less. */
 export class RecentTime {
@@ -7,22 +7,22 @@ export class RecentTime {
   rank = Number.NEGATIVE_INFINITY;
 
   at(nowMs: number): number {
-    return 2 ** (this.rank - nowMs / TURN_LIMITS.halfLifeMs);
+    return 2 ** (this.rank - nowMs / SCHEDULER_LIMITS.halfLifeMs);
   }
 
   add(costMs: number, nowMs: number): void {
-    this.rank = Math.log2(this.at(nowMs) + costMs) + nowMs / TURN_LIMITS.halfLifeMs;
+    this.rank = Math.log2(this.at(nowMs) + costMs) + nowMs / SCHEDULER_LIMITS.halfLifeMs;
   }
 }
 
 /** One queue for the thread, and the time that it has used. */
-export class Share {
+export class Flow {
   readonly time = new RecentTime();
-  /** The long stretches of its owner, in all of the owner's shares. */
+  /** The long slices of its owner, in all of the owner's flows. */
   readonly longTime: RecentTime;
   /** Requests in flight. */
   active = 0;
-  /** The time that it has used without a turn, and since when. */
+  /** The time that it has used without a time slice, and since when. */
   immediateMs = 0;
   immediateSinceMs = 0;
   /** The size of the headers that wait in it. */
@@ -42,15 +42,15 @@ export class Share {
 
   /** Queues a job that has used `usedMs` so far. */
   add(waiter: Waiter, usedMs: number): void {
-    (usedMs < TURN_LIMITS.costlyMs ? this.#cheap : this.#costly).add(waiter);
+    (usedMs < SCHEDULER_LIMITS.costlyMs ? this.#cheap : this.#costly).add(waiter);
   }
 
   /**
-   * Starts the next job, or a batch of jobs, and returns them. A costly job holds large decoded objects, so only a few of
-   * those are under way at a time.
+   * Starts the next job, or a batch of jobs, and returns them. A costly job holds large decoded objects, so only a few
+   * of those are under way at a time.
    */
   startNext(): readonly ChargedJob[] {
-    this.#prefersCostly = !this.#prefersCostly || this.#costly.size >= TURN_LIMITS.maxCostly;
+    this.#prefersCostly = !this.#prefersCostly || this.#costly.size >= SCHEDULER_LIMITS.maxCostly;
     if (this.#cheap.size === 0 || (this.#prefersCostly && this.#costly.size > 0)) return [this.#costly.start()];
     const jobs = [this.#cheap.start()];
     while (jobs[0]?.joinsBatches && jobs.length < this.#batchSize && this.#cheap.first?.job.joinsBatches)
@@ -60,18 +60,18 @@ export class Share {
 
   /** Batches grow while their jobs are cheap. */
   adaptBatch(costPerJobMs: number): void {
-    const isCheap = costPerJobMs < TURN_LIMITS.batchedMs;
-    this.#batchSize = isCheap ? Math.min(2 * this.#batchSize, TURN_LIMITS.maxBatchJobs) : 1;
+    const isCheap = costPerJobMs < SCHEDULER_LIMITS.batchedMs;
+    this.#batchSize = isCheap ? Math.min(2 * this.#batchSize, SCHEDULER_LIMITS.maxBatchJobs) : 1;
   }
 }
 
-/** A job that pays for its stretches. */
+/** A job that pays for its slices. */
 export interface ChargedJob extends Job {
-  readonly share: Share;
+  readonly flow: Flow;
   /**
-   * Whether it may share a stretch with its neighbours in the queue. Their steps then alternate, which keeps the code in
-   * the processor's caches and saves a third of a write's time. One slow step can run for each of them in a row, so this
-   * is only for users that could stop the cluster anyway.
+   * Whether it may share a slice with its neighbours in the queue. Their steps then alternate, which keeps the code in
+   * the processor's caches and saves a third of a write's time. One slow step can run for each of them in a row, so
+   * this is only for users that could stop the cluster anyway.
    */
   readonly joinsBatches: boolean;
   charge(costMs: number, nowMs: number): void;
@@ -83,7 +83,7 @@ interface Waiter {
   next: Waiter | undefined;
 }
 
-/** A linked list, because a set that fills and empties for each request costs more than the rest of a turn. */
+/** A linked list, because a set that fills and empties for each request costs more than the rest of the scheduling. */
 class Waiters {
   size = 0;
   first: Waiter | undefined;
