@@ -1,5 +1,5 @@
 import type { RecordedRequest } from '../fault-injection/types.d.ts';
-import type { Trigger } from './disturbance.ts';
+import type { Trigger } from './fault.ts';
 import { type Heartbeat, Repetitions, ruleOf } from './heartbeats.ts';
 import type { Change } from './observer.ts';
 import {

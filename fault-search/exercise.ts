@@ -11,7 +11,7 @@ const POSTPONED = /failed with an exception.* will (?:try again|retry)/i;
 /** Conflicts and absent objects are routine. */
 const REJECTED = /→ (?:400|401|403|422|5\d\d)$/;
 
-/** Returns what the program did in each step of an undisturbed run. */
+/** Returns what the program did in each step of a baseline run. */
 export function summarize({ trace, pace, timeline }: TrialResult, { settleMs }: Settings): readonly StepSummary[] {
   const starts = timeline.lines.filter(({ kind }) => kind === 'step');
   const errors = timeline.lines.filter(isError);
@@ -70,7 +70,7 @@ export const adviceOn = (error: string): readonly string[] =>
 /** Returns the start of an error, and any advice that fits it. */
 const explain = (error: string): readonly string[] => [error.slice(0, SHOWN_ERROR_LENGTH), ...adviceOn(error)];
 
-/** Checks that an undisturbed run made the program work. A `--check` may test work elsewhere. Errors: CannotTest. */
+/** Checks that a baseline run made the program work. A `--check` may test work elsewhere. Errors: CannotTest. */
 export function checkExercised(run: TrialResult, settings: Settings): void {
   if (settings.replicas === 0 || settings.check.length > 0) return;
   const { writes } = run.trace;

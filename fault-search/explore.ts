@@ -1,9 +1,9 @@
 import { Prng } from '../base/prng.ts';
-import { type Disturbance, OUTAGES, REJECTIONS, type Trigger } from './disturbance.ts';
+import { type Fault, OUTAGES, REJECTIONS, type Trigger } from './fault.ts';
 import { RUNNER_LIMITS } from './limits.ts';
 import { canReject } from './requests.ts';
 
-/** What an undisturbed run did. */
+/** What a baseline run did. */
 export interface Trace {
   /** The writes of the program and the workload in order, except those of leader election and Events. */
   readonly writes: readonly Trigger[];
@@ -18,12 +18,12 @@ export interface Trace {
 export const FAULT_GROUPS = ['kill', 'write', 'read', 'watch', 'stale', 'leader', 'control-plane'] as const;
 export type FaultGroup = (typeof FAULT_GROUPS)[number];
 
-/** Disturbances of one kind, the most promising first. */
+/** Faults of one kind, the most promising first. */
 interface Family {
   readonly group: FaultGroup;
   /** A family with half the spacing gets twice as many of the early runs. */
   readonly spacing: number;
-  readonly members: readonly Disturbance[];
+  readonly members: readonly Fault[];
   /** Whether a member lasts beyond its step, and therefore needs a run of its own. */
   readonly isLasting?: boolean;
 }
@@ -35,8 +35,8 @@ interface Family {
 export function systematicRuns(
   trace: Trace,
   groups: readonly FaultGroup[],
-  isWanted: (fault: Disturbance) => boolean = () => true,
-): readonly (readonly Disturbance[])[] {
+  isWanted: (fault: Fault) => boolean = () => true,
+): readonly (readonly Fault[])[] {
   const ranked = familiesOf(trace, groups).flatMap(({ members, spacing, isLasting }) => {
     const wanted = members.filter(isWanted);
     const runs = isLasting === true ? wanted.map((one) => [one]) : packed(wanted);
@@ -46,23 +46,18 @@ export function systematicRuns(
 }
 
 /** Yields runs of two to four faults without end, unless there are no faults. A seed determines the sequence. */
-export function* randomRuns(
-  trace: Trace,
-  groups: readonly FaultGroup[],
-  seed: number,
-): Generator<readonly Disturbance[]> {
+export function* randomRuns(trace: Trace, groups: readonly FaultGroup[], seed: number): Generator<readonly Fault[]> {
   const random = new Prng(seed);
   const families = familiesOf(trace, groups).filter(({ members }) => members.length > 0);
   const outages = families.filter(({ group }) => group === 'control-plane');
   while (families.length > 0) {
-    const run = new Map<string, Disturbance>();
+    const run = new Map<string, Fault>();
     for (let left = random.between(2, 4); left > 0; left--) {
       const isOutage = left === 1 && outages.length > 0 && random.chance(0.5);
-      const disturbance = random.pick(random.pick(isOutage ? outages : families).members);
+      const fault = random.pick(random.pick(isOutage ? outages : families).members);
       // A write has at most one fault, and two faults of the leader could leave no replica that works.
-      const isExclusive = ['lose-lease', 'freeze'].includes(disturbance.kind);
-      if (fits([...run.values()], disturbance))
-        run.set(isExclusive ? 'leader' : JSON.stringify(disturbance.at), disturbance);
+      const isExclusive = ['lose-lease', 'freeze'].includes(fault.kind);
+      if (fits([...run.values()], fault)) run.set(isExclusive ? 'leader' : JSON.stringify(fault.at), fault);
     }
     yield [...run.values()].sort((a, b) => a.at.step - b.at.step);
   }
@@ -71,11 +66,11 @@ export function* randomRuns(
 function familiesOf(trace: Trace, groups: readonly FaultGroup[]): readonly Family[] {
   const own = rankWrites(trace.writes);
   const stalls = stallsOf(trace);
-  const held = (ending: 'expire' | 'deliver' | 'cut'): readonly Disturbance[] =>
+  const held = (ending: 'expire' | 'deliver' | 'cut'): readonly Fault[] =>
     stalls.map((stall) => ({ kind: 'hold-watch', ...stall, ending }));
   const elections = (writes: readonly Trigger[]): readonly Trigger[] => (trace.hasElection ? writes : []);
   const firstOfWorkload = trace.writes.filter(({ by }) => by === 'workload').slice(0, 1);
-  const rejected = (requests: readonly Trigger[], status: (typeof REJECTIONS)[number]): readonly Disturbance[] =>
+  const rejected = (requests: readonly Trigger[], status: (typeof REJECTIONS)[number]): readonly Fault[] =>
     requests.filter((at) => canReject(at, status)).map((at) => ({ kind: 'reject', at, status }));
   const reads = rankReads(trace);
   const families: readonly Family[] = [
@@ -160,9 +155,9 @@ function stallsOf({ writes, watched }: Trace): readonly { readonly at: Trigger; 
  * Returns stalls that span two consecutive writes of the workload, so that the state between them is never seen. Those
  * that hide a deletion come first, because an object of the same name then looks like the old one.
  */
-function skipsOf({ writes, watched }: Trace): readonly Disturbance[] {
+function skipsOf({ writes, watched }: Trace): readonly Fault[] {
   const last = new Map<string, Trigger>();
-  const skips = writes.flatMap((through): Disturbance[] => {
+  const skips = writes.flatMap((through): Fault[] => {
     const resource = resourceOf(through);
     if (through.by !== 'workload' || !watched.has(resource)) return [];
     const at = last.get(resource);
@@ -173,7 +168,7 @@ function skipsOf({ writes, watched }: Trace): readonly Disturbance[] {
 }
 
 /** Returns the past states that a restarted program can see: those after any write to a resource but the last. */
-function staleListsOf({ writes, watched }: Trace, side: Trigger['by']): readonly Disturbance[] {
+function staleListsOf({ writes, watched }: Trace, side: Trigger['by']): readonly Fault[] {
   const lastOf = new Map(writes.map((write) => [resourceOf(write), write]));
   const past = writes.filter((at) => watched.has(resourceOf(at)) && lastOf.get(resourceOf(at)) !== at);
   return past
@@ -183,21 +178,21 @@ function staleListsOf({ writes, watched }: Trace, side: Trigger['by']): readonly
 }
 
 /** Returns each outage once per step. Steps start with different outages, so that the first runs try all of them. */
-function outagesOf(writes: readonly Trigger[]): readonly Disturbance[] {
+function outagesOf(writes: readonly Trigger[]): readonly Fault[] {
   return byStep(writes, (write) => write).flatMap((ofStep, position) =>
-    OUTAGES.flatMap((_, i): Disturbance[] => {
+    OUTAGES.flatMap((_, i): Fault[] => {
       const [at, outage] = [ofStep[i % ofStep.length], OUTAGES[(i + position) % OUTAGES.length]];
       return at === undefined || outage === undefined ? [] : [{ kind: 'control-plane', at, outage }];
     }),
   );
 }
 
-/** Fills each run with the next disturbance of every step that fits into it. Later steps delete, so they go first. */
-function packed(members: readonly Disturbance[]): readonly (readonly Disturbance[])[] {
+/** Fills each run with the next fault of every step that fits into it. Later steps delete, so they go first. */
+function packed(members: readonly Fault[]): readonly (readonly Fault[])[] {
   const queues = byStep(members, ({ at }) => at).map((ofStep) => ofStep.toReversed());
-  const runs: Disturbance[][] = [];
+  const runs: Fault[][] = [];
   while (queues.some((queue) => queue.length > 0)) {
-    const run: Disturbance[] = [];
+    const run: Fault[] = [];
     for (const queue of queues.toReversed()) {
       const next = queue.at(-1);
       if (next !== undefined && fits(run, next)) run.unshift(...queue.splice(-1));
@@ -208,10 +203,10 @@ function packed(members: readonly Disturbance[]): readonly (readonly Disturbance
 }
 
 /** Reports whether a run can take another fault without driving up the backoff of one of the program's watches. */
-function fits(run: readonly Disturbance[], next: Disturbance): boolean {
-  const breaks = (one: Disturbance): boolean =>
+function fits(run: readonly Fault[], next: Fault): boolean {
+  const breaks = (one: Fault): boolean =>
     one.kind === 'control-plane' || (one.kind === 'hold-watch' && one.ending !== 'deliver');
-  const isSameWatch = (one: Disturbance): boolean =>
+  const isSameWatch = (one: Fault): boolean =>
     !('resource' in one && 'resource' in next) || one.resource === next.resource;
   return !breaks(next) || run.filter((one) => breaks(one) && isSameWatch(one)).length < RUNNER_LIMITS.watchBreaks;
 }

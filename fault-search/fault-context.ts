@@ -1,8 +1,8 @@
 import type { ClientFault, FaultHook, InjectedFault, RecordedRequest } from '../fault-injection/types.d.ts';
-import type { Trigger } from './disturbance.ts';
+import type { Trigger } from './fault.ts';
 import type { Finding } from './finding.ts';
+import type { Fixture } from './fixture.ts';
 import type { Replica } from './replica.ts';
-import type { Stage } from './stage.ts';
 
 /** A point of a run. The write, or the run, waits for the work that is due then. */
 export type Moment =
@@ -11,9 +11,9 @@ export type Moment =
   /** Before a step's command starts, after it has exited, and after the cluster has settled. */
   | { readonly type: 'start' | 'exit' | 'settled'; readonly step: number };
 
-/** What a disturbance can use. */
+/** What a fault can use. */
 export interface FaultContext {
-  readonly stage: Stage;
+  readonly fixture: Fixture;
   readonly frozen: Set<string>;
   readonly findings: Finding[];
   /** Schedules work. It gets the request if the moment is a write. */
@@ -21,8 +21,8 @@ export interface FaultContext {
   /** Starts work that the current step waits for, except while `spansSteps` returns true. */
   background(work: () => Promise<void>, spansSteps?: () => boolean): void;
   /** Declares from now on for which replicas an exit is a correct reaction. */
-  excuseExits(excuses: (replica: Replica) => boolean): void;
+  expectExits(isExpected: (replica: Replica) => boolean): void;
   aimAtAll(fault: ClientFault, onFired?: FaultHook): Promise<InjectedFault[]>;
-  /** Records that the disturbance has begun, and at which request. */
+  /** Records that the fault has begun, and at which request. */
   begin(request?: RecordedRequest): void;
 }

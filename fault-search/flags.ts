@@ -101,7 +101,7 @@ export const CHAOS_TEST_FLAGS = {
       'recovery-time': {
         type: 'duration',
         default: '10s',
-        help: 'longest pause of the program without faults: the wait after each undisturbed step',
+        help: 'longest pause of the program without faults: the wait after each baseline step',
       },
       patience: {
         type: 'duration',

@@ -23,7 +23,7 @@ export const RUNNER_LIMITS = {
   /** Delay before a killed replica starts again. */
   restartMs: 100,
   /** Restarts after exits in one run; a further exit is a finding. */
-  forgivenExits: 8,
+  maxRestarts: 8,
   /** Duration of a fault of the control plane. It exceeds an election timeout of the embedded store. */
   outageMs: 1500,
   /** A former leader's request that arrives this soon after a failover may have been sent before it. */
@@ -34,7 +34,7 @@ export const RUNNER_LIMITS = {
   effectMs: 500,
   /** Changes that repeat at shorter intervals are a loop, not a heartbeat. */
   minPeriodMs: 200,
-  /** An undisturbed step that keeps making progress may take this many times `--step-timeout`. */
+  /** A baseline step that keeps making progress may take this many times `--step-timeout`. */
   progressFactor: 5,
   /** Default of `--patience`. It covers two retries of kopf or of client-go's reflector, which each take up to 60 s. */
   patienceMs: 125_000,
@@ -57,7 +57,7 @@ export const RUNNER_LIMITS = {
   /** A further run starts only after an interval in which that thread was busy for less than this share. */
   maxUtilization: 0.8,
   admissionMs: 400,
-  /** Undisturbed runs before the first fault, if that many can run at once, and corrections of their result. */
+  /** Baseline runs before the first fault, if that many can run at once, and corrections of their result. */
   baselineRuns: 3,
   baselineCorrections: 5,
   /** Runs with random faults after the systematic ones, unless `--runs` is set. */

@@ -1,7 +1,7 @@
 import { isPluralOf } from './activity.ts';
 import type { Finding } from './finding.ts';
+import type { Fixture } from './fixture.ts';
 import { isSuccess } from './requests.ts';
-import type { Stage } from './stage.ts';
 import { titleOf } from './state/entry.ts';
 import { comparedPart } from './state/ignore.ts';
 import { generatedPrefix } from './state/normalize.ts';
@@ -13,7 +13,7 @@ import { isReplaceable } from './state/severity.ts';
  * Returns the function that ends the reports.
  */
 export function onLostObject(
-  { activity, faults, observer, replicas, settings }: Stage,
+  { activity, faults, observer, replicas, settings }: Fixture,
   report: (finding: Finding) => void,
 ): () => void {
   const lasting = new Set(

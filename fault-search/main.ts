@@ -9,8 +9,8 @@ import { type Flags, parseFlags } from '../config/values.ts';
 import { FAULT_GROUPS } from './explore.ts';
 import { CannotTest, FINDING_KINDS } from './finding.ts';
 import { CHAOS_SEARCH_FLAGS, CHAOS_SESSION_FLAGS, CHAOS_TEST_FLAGS } from './flags.ts';
-import { Judge } from './judge.ts';
 import { RUNNER_LIMITS } from './limits.ts';
+import { Oracle } from './oracle.ts';
 import { readReplay } from './replay-file.ts';
 import { type SearchReport, writeReports } from './report/files.ts';
 import { Search, type SearchOptions } from './search.ts';
@@ -95,7 +95,7 @@ async function session(
   const options = { jobs: flags.get('jobs') ?? defaultJobs(settings), report: progress, signal: cancel.signal };
   try {
     const found = await withShortDelays(settings, (quick) =>
-      conduct(new Judge(quick, options), work, { signal: cancel.signal, deadlineMs, isStrict: settings.isStrict }),
+      conduct(new Oracle(quick, options), work, { signal: cancel.signal, deadlineMs, isStrict: settings.isStrict }),
     );
     // The report names its files as the user named the folder.
     return await writeReports(
@@ -109,7 +109,7 @@ async function session(
 }
 
 async function conduct(
-  judge: Judge,
+  oracle: Oracle,
   work: (search: Search) => Promise<void>,
   {
     signal,
@@ -118,7 +118,7 @@ async function conduct(
   }: { readonly signal: AbortSignal; readonly deadlineMs: number; readonly isStrict: boolean },
 ): Promise<Omit<Verdict, 'command' | 'test'>> {
   const startMs = performance.now();
-  const search = new Search(judge, progress, deadlineMs);
+  const search = new Search(oracle, progress, deadlineMs);
   const abandoned = once(signal, 'abort')
     .then(() => sleep(RUNNER_LIMITS.stopMs))
     .then(() => signal.throwIfAborted());
@@ -127,18 +127,18 @@ async function conduct(
     (thrown: unknown): unknown => (signal.aborted ? signal.reason : thrown),
   );
   const { undecided, unconfirmed, failures, warnings, ...results } = search.results;
-  // With --strict, only undisturbed runs still have warnings.
+  // With --strict, only baseline runs still have warnings.
   const findings = isStrict ? warnings.map(({ finding }) => finding) : [];
-  const undisturbed = { run: 0, step: 0, faults: [], findings, isReproduced: false, timeline: new Timeline() };
+  const faultFree = { run: 0, step: 0, faults: [], findings, isReproduced: false, timeline: new Timeline() };
   const found = {
     output: error instanceof CannotTest ? error.output : [],
     ...results,
-    failures: findings.length > 0 ? [...failures, undisturbed] : failures,
+    failures: findings.length > 0 ? [...failures, faultFree] : failures,
     warnings: isStrict ? [] : warnings,
     unconfirmed: [...unconfirmed, ...undecided],
-    baseline: judge.steps,
+    baseline: oracle.steps,
     coverage: search.plan?.coverage() ?? [],
-    notCompared: judge.notCompared,
+    notCompared: oracle.notCompared,
     durationMs: performance.now() - startMs,
   };
   return { ...found, ...conclusion(search, error, found) };

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
-import { type Disturbance, identityOf } from './disturbance.ts';
 import { FAULT_GROUPS, type FaultGroup, randomRuns, systematicRuns, type Trace } from './explore.ts';
+import { type Fault, identityOf } from './fault.ts';
 import { RUNNER_LIMITS } from './limits.ts';
 import type { TrialResult } from './trial.ts';
 import type { Coverage, UntriedReason } from './verdict.ts';
@@ -14,7 +14,7 @@ export interface PlanOptions {
   readonly shard: { readonly index: number; readonly count: number };
 }
 
-type Faults = readonly Disturbance[];
+type Faults = readonly Fault[];
 
 /** Hands out the runs of a search, and knows which faults they have tried. */
 export class SearchPlan {
@@ -85,14 +85,14 @@ export class SearchPlan {
     });
   }
 
-  #reasonFor(fault: Disturbance, group: FaultGroup): UntriedReason {
+  #reasonFor(fault: Fault, group: FaultGroup): UntriedReason {
     if (!this.#options.groups.includes(group)) return 'not in --faults';
     if (!this.#isInShard(fault)) return 'in other shards';
     return this.#misses.get(identityOf(fault))?.at(-1) ?? 'not reached';
   }
 
   /** Each shard has its own baseline, so a fault's shard must not depend on the other faults. */
-  #isInShard(fault: Disturbance): boolean {
+  #isInShard(fault: Fault): boolean {
     const { index, count } = this.#options.shard;
     return createHash('sha256').update(identityOf(fault)).digest().readUInt32BE() % count === index - 1;
   }

@@ -1,7 +1,7 @@
 import { CompareTarget, EMPTY_COMPARE, EMPTY_PUT_REQUEST } from '../proto/gen/etcd.ts';
+import type { Fixture } from './fixture.ts';
 import { RUNNER_LIMITS } from './limits.ts';
 import type { Replica } from './replica.ts';
-import type { Stage } from './stage.ts';
 import {
   type Entry,
   ETCD_KEY,
@@ -16,26 +16,26 @@ import {
 
 /** Restarts replicas whose processes are gone, and waits until the program is working again. */
 export async function restart(
-  stage: Stage,
+  fixture: Fixture,
   replicas: readonly Replica[],
   delayMs: number = RUNNER_LIMITS.restartMs,
 ): Promise<void> {
-  const { activity, leadership, settings, timeline } = stage;
+  const { activity, leadership, settings, timeline } = fixture;
   const sinceMs = timeline.now();
   const wasLeading = replicas.some(({ name }) => [undefined, name].includes(leadership.leader()));
   const leases = replicas.flatMap(({ name }) => leadership.electionsOf(name));
-  await Promise.all(replicas.map((replica) => releaseLeases(stage, replica)));
+  await Promise.all(replicas.map((replica) => releaseLeases(fixture, replica)));
   const writesBefore = leadership.leaseWrites;
-  await stage.pause(delayMs);
+  await fixture.pause(delayMs);
   for (const replica of replicas) replica.start();
-  await stage.until(() => replicas.every(({ isConnected }) => isConnected), settings.stepTimeoutMs);
-  if (leases.length > 0) await stage.until(() => leadership.leaseWrites > writesBefore, settings.stepTimeoutMs);
+  await fixture.until(() => replicas.every(({ isConnected }) => isConnected), settings.stepTimeoutMs);
+  if (leases.length > 0) await fixture.until(() => leadership.leaseWrites > writesBefore, settings.stepTimeoutMs);
   if (wasLeading && activity.watchedAtMs.size > 0)
-    await stage.until(() => [...activity.watchedAtMs.values()].some((atMs) => atMs > sinceMs), settings.recoveryMs);
+    await fixture.until(() => [...activity.watchedAtMs.values()].some((atMs) => atMs > sinceMs), settings.recoveryMs);
 }
 
 /** Ends the leases of a dead process, which saves waiting for them to expire. If that fails, they do expire. */
-async function releaseLeases({ observer, leadership, timeline }: Stage, { name }: Replica): Promise<void> {
+async function releaseLeases({ observer, leadership, timeline }: Fixture, { name }: Replica): Promise<void> {
   await observer.catchUp();
   const held = leadership.electionsOf(name);
   const mayLead = [undefined, name].includes(leadership.leader());

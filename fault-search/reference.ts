@@ -1,5 +1,5 @@
-import { identityOf, type Trigger } from './disturbance.ts';
 import type { Trace } from './explore.ts';
+import { identityOf, type Trigger } from './fault.ts';
 import type { Heartbeat } from './heartbeats.ts';
 import { Baseline } from './state/baseline.ts';
 import type { Entry, Snapshot } from './state/entry.ts';
@@ -35,13 +35,13 @@ export interface Recording extends Behavior {
   readonly heartbeats: readonly Heartbeat[];
 }
 
-/** What undisturbed runs have in common. */
+/** What baseline runs have in common. */
 export interface Reference extends Behavior {
   readonly baseline: Baseline;
   readonly secrets: readonly Entry[];
 }
 
-/** Combines undisturbed runs. The first is complete; others may end early. */
+/** Combines baseline runs. The first is complete; others may end early. */
 export function referenceOf(runs: readonly [Recording, ...Recording[]], ignore: readonly IgnoreRule[]): Reference {
   const [first] = runs;
   const complete = runs.filter(({ snapshots }) => snapshots.length === first.snapshots.length);

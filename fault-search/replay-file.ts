@@ -3,7 +3,7 @@ import { dirname, isAbsolute, relative, resolve } from 'node:path';
 import { readText } from '../config/files.ts';
 import { rowOf } from '../config/setting.ts';
 import { UsageError } from '../config/usage-error.ts';
-import { type Disturbance, parseDisturbance } from './disturbance.ts';
+import { type Fault, parseFault } from './fault.ts';
 import { CHAOS_TEST_FLAGS, COMMAND_SEPARATOR } from './flags.ts';
 import { RUNNER_LIMITS } from './limits.ts';
 import type { TestDefinition } from './settings.ts';
@@ -14,7 +14,7 @@ const FORMAT = 'keelson-chaos-replay/1';
 
 export interface Replay {
   readonly test: TestDefinition;
-  readonly faults: readonly Disturbance[];
+  readonly faults: readonly Fault[];
 }
 
 /** Returns the contents of a failure's replay file at `path`. `found` is for its readers. */
@@ -85,7 +85,7 @@ function replayOf(file: Json): Replay {
     },
     faults: faults.map((fault, i) => {
       try {
-        return parseDisturbance(fault, steps);
+        return parseFault(fault, steps);
       } catch (error) {
         throw error instanceof TypeError ? new TypeError(`fault ${i + 1}: ${error.message}`) : error;
       }

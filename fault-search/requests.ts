@@ -1,6 +1,6 @@
 import { canFailWith } from '../fault-injection/possible-errors.ts';
 import type { ErrorCode, Match, RecordedRequest } from '../fault-injection/types.d.ts';
-import type { Trigger } from './disturbance.ts';
+import type { Trigger } from './fault.ts';
 
 /** The user of the `--workload` commands. */
 export const WORKLOAD_USER = 'workload';

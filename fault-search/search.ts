@@ -1,11 +1,11 @@
 import { isAccepted } from './accept.ts';
 import { confirm } from './confirm.ts';
-import { type Disturbance, describeDisturbance } from './disturbance.ts';
+import type { Repair } from './convergence.ts';
 import { systematicRuns } from './explore.ts';
+import { describeFault, type Fault } from './fault.ts';
 import { CannotTest, type Finding, isPermanent, nameOf } from './finding.ts';
-import type { Judge } from './judge.ts';
 import { RUNNER_LIMITS } from './limits.ts';
-import type { Repair } from './patience.ts';
+import type { Oracle } from './oracle.ts';
 import { type PlanOptions, SearchPlan } from './plan.ts';
 import { runInParallel } from './pool.ts';
 import {
@@ -31,7 +31,7 @@ export interface SearchOptions extends PlanOptions {
 }
 
 type Runner = Pick<
-  Judge,
+  Oracle,
   'jobs' | 'hasRoom' | 'waits' | 'trace' | 'warnings' | 'record' | 'run' | 'control' | 'learnFrom'
 >;
 type Source = Pick<SearchPlan, 'size' | 'take' | 'note'>;
@@ -41,7 +41,7 @@ export class Search {
   plan: SearchPlan | undefined;
   /** Whether it started no more runs, because their waits would have outlasted the deadline. */
   isOutOfTime = false;
-  readonly #judge: Runner;
+  readonly #oracle: Runner;
   readonly #deadlineMs: number;
   readonly #report: (line: string) => void;
   readonly #runs: RunRecord[] = [];
@@ -53,9 +53,9 @@ export class Search {
   #accept: readonly string[] = [];
 
   /** `report` is called with each line of progress. `deadlineMs` is a value of `performance.now()`. */
-  constructor(judge: Runner, report: (line: string) => void, deadlineMs = Infinity) {
-    this.#judge = judge;
-    this.#triage = initialTriage(judge.waits);
+  constructor(oracle: Runner, report: (line: string) => void, deadlineMs = Infinity) {
+    this.#oracle = oracle;
+    this.#triage = initialTriage(oracle.waits);
     this.#report = report;
     this.#deadlineMs = deadlineMs;
   }
@@ -66,7 +66,7 @@ export class Search {
       ...found,
       runs: this.#runs.map((run): RunRecord => (failedRuns.includes(run.number) ? { ...run, result: 'failed' } : run)),
       repaired: this.#repaired.toSorted((a, b) => b.afterMs - a.afterMs),
-      warnings: this.#judge.warnings.filter(({ finding }) => !this.#accepts(finding)),
+      warnings: this.#oracle.warnings.filter(({ finding }) => !this.#accepts(finding)),
       accepted: [...this.#accepted],
     };
   }
@@ -74,12 +74,12 @@ export class Search {
   /** Tries the systematic runs, then random ones. Errors: CannotTest. */
   async explore(options: SearchOptions): Promise<void> {
     this.#accept = options.accept;
-    await this.#judge.record();
-    const { trace, jobs } = this.#judge;
+    await this.#oracle.record();
+    const { trace, jobs } = this.#oracle;
     const all = systematicRuns(trace, options.groups);
     if (all.length === 0)
       throw new CannotTest(
-        'the undisturbed runs have no request that the chosen faults could hit: does the workload give the program any work?',
+        'the baseline runs have no request that the chosen faults could hit: does the workload give the program any work?',
       );
     this.plan = new SearchPlan(trace, options);
     this.#report(
@@ -89,10 +89,10 @@ export class Search {
   }
 
   /** Runs the given faults until they cause a failure, a few times at most. Errors: CannotTest. */
-  async replay(disturbances: readonly Disturbance[]): Promise<void> {
-    await this.#judge.record();
-    if (disturbances.length === 0) return;
-    const left = Array.from({ length: RUNNER_LIMITS.attempts }, () => disturbances);
+  async replay(faults: readonly Fault[]): Promise<void> {
+    await this.#oracle.record();
+    if (faults.length === 0) return;
+    const left = Array.from({ length: RUNNER_LIMITS.attempts }, () => faults);
     await this.#runAll({ size: left.length, take: () => left.pop(), note: () => undefined }, { keepsGoing: false });
   }
 
@@ -106,10 +106,10 @@ export class Search {
     return runInParallel({
       limit: () => {
         if (!keepsGoing && this.#triage.suspects.some((one) => isConfirmed(one) && !isOpen(one))) return 0;
-        return this.#judge.hasRoom ? Infinity : 1;
+        return this.#oracle.hasRoom ? Infinity : 1;
       },
       start: (signal) => {
-        const suspect = nextToConfirm(this.#triage, keepsGoing ? this.#judge.jobs : 1, performance.now());
+        const suspect = nextToConfirm(this.#triage, keepsGoing ? this.#oracle.jobs : 1, performance.now());
         if (suspect !== undefined) return this.#confirm(suspect, signal);
         const open = this.#triage.suspects.filter(isOpen);
         const limit = process.availableMemory() < RUNNER_LIMITS.minFreeBytes ? 1 : RUNNER_LIMITS.maxSuspects;
@@ -122,7 +122,7 @@ export class Search {
     });
   }
 
-  async #run(faults: readonly Disturbance[], source: Source, signal: AbortSignal): Promise<void> {
+  async #run(faults: readonly Fault[], source: Source, signal: AbortSignal): Promise<void> {
     const startMs = performance.now();
     // A run gets its number with its first line of progress.
     let run = 0;
@@ -133,28 +133,33 @@ export class Search {
       this.#runs[run - 1] = made;
       this.#report(`run ${run}/${source.size}: ${describeRun(made, faults, state)}`);
     };
-    const onDoubt = (trial: TrialResult): boolean => {
+    const onDivergence = (trial: TrialResult): boolean => {
       const seen = this.#evidenceOf(trial, run);
       const isRepeat = this.#triage.slowestRepairMs === 0 && this.#isKnown(seen);
       if (seen.findings[0] === undefined || seen.findings.some(isPermanent) || isRepeat) return false;
-      const state = `waiting up to ${seconds(this.#judge.waits.fullMs)} for a repair (--patience)`;
+      const state = `waiting up to ${seconds(this.#oracle.waits.fullMs)} for a repair (--patience)`;
       if (!this.#triage.suspects.some((one) => one.seen.run === run))
         record(trial, { result: 'unconfirmed', text: seen.findings[0].text }, state);
       this.#apply({ type: 'found', seen: { ...seen, run }, isWaiting: true });
       return true;
     };
-    const onRelief = (repair?: Repair): void => this.#apply({ type: repair ? 'repaired' : 'dismissed', run });
+    const onConvergence = (repair?: Repair): void => this.#apply({ type: repair ? 'repaired' : 'dismissed', run });
     // A replay has no other runs that could try the later faults.
-    const trial = await this.#judge.run(faults, { signal, onDoubt, onRelief, withdraws: source === this.plan });
+    const trial = await this.#oracle.run(faults, {
+      signal,
+      onDivergence,
+      onConvergence,
+      withdraws: source === this.plan,
+    });
     const repairs = trial.repairs
       .map((repair) => ({ ...repair, findings: repair.findings.filter((one) => !this.#accepts(one)) }))
       .filter(({ findings }) => findings.length > 0);
     const outcome = this.#classify({ ...trial, repairs });
     record(trial, outcome);
     this.#repaired.push(...repairs.map((repair) => ({ ...repair, run, faults: trial.fired })));
-    if (outcome.result !== 'unconfirmed') onRelief();
+    if (outcome.result !== 'unconfirmed') onConvergence();
     else this.#apply({ type: 'found', seen: this.#evidenceOf(trial, run), isWaiting: false });
-    if (trial.fired.length === 0 && trial.findings.length > 0) await this.#judge.learnFrom(trial, signal);
+    if (trial.fired.length === 0 && trial.findings.length > 0) await this.#oracle.learnFrom(trial, signal);
   }
 
   async #confirm({ id, seen, waitMs }: Suspect, over: AbortSignal): Promise<void> {
@@ -162,7 +167,7 @@ export class Search {
     this.#confirmations.set(id, cleared);
     this.#apply({ type: 'confirmation', id, state: 'running' });
     if (!this.#isKnown(seen))
-      await confirm(this.#judge, seen, {
+      await confirm(this.#oracle, seen, {
         signal: AbortSignal.any([over, cleared.signal]),
         report: (line) => this.#report(`run ${run} ${line}`),
         waitMs,
@@ -219,10 +224,10 @@ const RESULT_WORDS = {
 
 function describeRun(
   { result, durationMs, faults, text }: RunRecord,
-  planned: readonly Disturbance[],
+  planned: readonly Fault[],
   state: string = `${RESULT_WORDS[result]} (${seconds(durationMs)})`,
 ): string {
   const shown = faults.at(-1) ?? planned[0];
   const more = faults.length > 1 ? ` (and ${faults.length - 1} more)` : '';
-  return `${state}; ${shown && describeDisturbance(shown)}${more}${text && `\n  ${text}`}`;
+  return `${state}; ${shown && describeFault(shown)}${more}${text && `\n  ${text}`}`;
 }

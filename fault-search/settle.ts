@@ -1,10 +1,10 @@
-import { identityOf } from './disturbance.ts';
-import type { Run } from './disturber.ts';
+import { identityOf } from './fault.ts';
 import type { Finding } from './finding.ts';
+import type { Fixture } from './fixture.ts';
+import type { Run } from './injector.ts';
 import { RUNNER_LIMITS } from './limits.ts';
 import type { Reference } from './reference.ts';
 import { isPending } from './simulation.ts';
-import type { Stage } from './stage.ts';
 import type { Checkpoint } from './state/baseline.ts';
 
 export interface SettleOptions {
@@ -12,8 +12,8 @@ export interface SettleOptions {
   readonly reference: Reference | undefined;
   readonly since: Checkpoint | undefined;
   /** Whether to wait for the whole recovery time even in the expected state. */
-  readonly isPatient: boolean;
-  readonly isUndisturbed: boolean;
+  readonly waitsInFull: boolean;
+  readonly isFaultFree: boolean;
   /** Reports whether a finding is not worth a wait. */
   readonly isFinal: (finding: Finding) => boolean;
 }
@@ -23,44 +23,48 @@ export interface SettleOptions {
  * early; any other is given the whole recovery time.
  */
 export async function settle(run: Run, options: SettleOptions): Promise<readonly Finding[]> {
-  const { stage, disturber } = run;
-  const { activity, observer, settings, timeline } = stage;
-  const { reference, since, isPatient } = options;
+  const { fixture, injector } = run;
+  const { activity, observer, settings, timeline } = fixture;
+  const { reference, since, waitsInFull } = options;
   const recoveryMs = settings.recoveryMs + Math.max(settings.settleMs, reference?.pace[activity.step]?.gapMs ?? 0);
   const isOver = (): boolean =>
     activity.idleMs >= recoveryMs &&
     (reference !== undefined || activity.idleMs >= settings.stepTimeoutMs || !observer.snapshot().some(isPending));
   let wrongAt: number | undefined;
   const isDue = (): boolean =>
-    !disturber.isBusy &&
-    (isOver() || (reference !== undefined && !isPatient && wrongAt !== activity.changes && isQuiet(run, reference)));
+    !injector.isBusy &&
+    (isOver() || (reference !== undefined && !waitsInFull && wrongAt !== activity.changes && isQuiet(run, reference)));
   let { changes } = activity;
   activity.touch();
-  for (let calmSinceMs = timeline.clock.now(); stage.exited === undefined; await stage.pause(RUNNER_LIMITS.pollMs)) {
-    if (disturber.problem !== undefined) return [];
-    if (disturber.isBusy) calmSinceMs = timeline.clock.now();
-    if (activity.changes > changes && givesUp(stage, timeline.clock.now() - calmSinceMs, options))
-      return [neverSettles(stage)];
+  for (
+    let calmSinceMs = timeline.clock.now();
+    fixture.exited === undefined;
+    await fixture.pause(RUNNER_LIMITS.pollMs)
+  ) {
+    if (injector.problem !== undefined) return [];
+    if (injector.isBusy) calmSinceMs = timeline.clock.now();
+    if (activity.changes > changes && givesUp(fixture, timeline.clock.now() - calmSinceMs, options))
+      return [neverSettles(fixture)];
     changes = activity.changes;
     if (!isDue()) continue;
     await observer.catchUp();
-    if (!isDue() || stage.exited !== undefined) continue;
-    if (reference === undefined || disturber.spansSteps) return [];
+    if (!isDue() || fixture.exited !== undefined) continue;
+    if (reference === undefined || injector.spansSteps) return [];
     const findings = reference.baseline.compare(activity.step, observer.snapshot(), since);
     if (findings.every(options.isFinal) || isOver()) return findings;
     wrongAt = activity.changes;
   }
-  return [stage.exited];
+  return [fixture.exited];
 }
 
 /** Reports whether a step can be complete: its usual writes were made, or its usual pauses have passed. */
-function isQuiet({ stage: { activity, settings }, disturber }: Run, { pace, trace }: Reference): boolean {
+function isQuiet({ fixture: { activity, settings }, injector }: Run, { pace, trace }: Reference): boolean {
   const { step, idleMs, silentMs } = activity;
   const isLast = step === settings.workload.length;
   const quietMs = isLast ? settings.settleMs : Math.min(settings.settleMs, RUNNER_LIMITS.matchedQuietMs);
   // A program that polls is never silent, so its requests extend the wait only up to a limit.
   if (idleMs < quietMs || (silentMs < quietMs && idleMs < 3 * quietMs)) return false;
-  if (disturber.spansSteps) return true;
+  if (injector.spansSteps) return true;
   // A fault may have made the program repeat the delayed work of any step.
   if (isLast) return pace.every(({ gapMs }) => idleMs >= quietMs + gapMs);
   if (idleMs >= quietMs + (pace[step]?.gapMs ?? 0)) return true;
@@ -68,19 +72,19 @@ function isQuiet({ stage: { activity, settings }, disturber }: Run, { pace, trac
   return trace.writes.every((write) => write.step !== step || made.has(identityOf(write)));
 }
 
-/** Decides after a change whether to stop waiting. What only repeats in an undisturbed run is ignored instead. */
+/** Decides after a change whether to stop waiting. What only repeats in a baseline run is ignored instead. */
 function givesUp(
-  { activity, settings }: Stage,
+  { activity, settings }: Fixture,
   waitedMs: number,
-  { reference, isUndisturbed }: SettleOptions,
+  { reference, isFaultFree }: SettleOptions,
 ): boolean {
   const limitMs = settings.stepTimeoutMs;
-  if (!isUndisturbed) return waitedMs > limitMs + 2 * (reference?.pace[activity.step]?.workMs ?? 0);
+  if (!isFaultFree) return waitedMs > limitMs + 2 * (reference?.pace[activity.step]?.workMs ?? 0);
   if (waitedMs > RUNNER_LIMITS.progressFactor * limitMs) return true;
   return activity.repeatingMs > limitMs && !activity.learnHeartbeats();
 }
 
-function neverSettles({ activity, settings }: Stage): Finding {
+function neverSettles({ activity, settings }: Fixture): Finding {
   const { entry, text = 'none' } = activity.lastChange ?? {};
   const subject = entry === undefined ? 'the cluster' : entry.kind;
   return {

@@ -1,7 +1,7 @@
 /** The state of a search as a pure state machine: which findings are failures, and which one to confirm next. */
 
 import { isPermanent, nameOf, overlap } from './finding.ts';
-import type { Waits } from './judge.ts';
+import type { Waits } from './oracle.ts';
 import type { Failure } from './verdict.ts';
 
 /** A run with findings. They become a failure with both the end of its own wait and a confirmation. */

@@ -1,41 +1,41 @@
 import type { RecordedRequest } from '../fault-injection/types.d.ts';
 import { type FailedCommand, runChecks, runCommand } from './commands.ts';
-import type { Disturbance, Trigger } from './disturbance.ts';
-import { Disturber, type Run } from './disturber.ts';
+import { ConvergenceWait, type Repair, repairOf } from './convergence.ts';
+import type { Fault, Trigger } from './fault.ts';
 import { CannotTest, type Finding, isDifference, isPermanent, nameOf, overlap } from './finding.ts';
-import { LongWait, type Repair, repairOf } from './patience.ts';
+import { Fixture } from './fixture.ts';
+import { Injector, type Run } from './injector.ts';
 import type { Exit } from './process-group.ts';
 import type { Pace, Recording, Reference } from './reference.ts';
 import type { Replica } from './replica.ts';
 import { isForLease, isWork, WORKLOAD_USER } from './requests.ts';
 import type { Settings } from './settings.ts';
 import { type SettleOptions, settle } from './settle.ts';
-import { Stage } from './stage.ts';
 import type { Checkpoint } from './state/baseline.ts';
 import type { Snapshot } from './state/entry.ts';
 import type { Timeline } from './timeline.ts';
 import type { Warning } from './verdict.ts';
 
 export interface TrialPlan {
-  readonly disturbances: readonly Disturbance[];
+  readonly faults: readonly Fault[];
   /** Without it, every step waits for the whole recovery time. */
   readonly reference: Reference | undefined;
   /** Returns the reference with the corrections that were made since the run began. */
   readonly corrected?: () => Reference | undefined;
-  /** The step after which to stop, and the length of a long wait in it. An undisturbed run waits there in any state. */
+  /** The step after which to stop, and the length of a long wait in it. A baseline run waits there in any state. */
   readonly last?: { readonly step: number; readonly waitMs: number } | undefined;
   /** Whether a long wait cancels the faults of later steps, so that other runs can try them meanwhile. */
   readonly withdraws?: boolean | undefined;
   /** Called with the run so far while findings await their repair. Reports whether to go on waiting. */
-  readonly onDoubt?: ((result: TrialResult) => boolean) | undefined;
+  readonly onDivergence?: ((result: TrialResult) => boolean) | undefined;
   /** Called when those findings are gone. */
-  readonly onRelief?: ((repair: Repair | undefined) => void) | undefined;
+  readonly onConvergence?: ((repair: Repair | undefined) => void) | undefined;
   /** Called with true when the run starts to do nothing but wait, and with false when that ends. */
   readonly onIdle?: (isIdle: boolean) => void;
 }
 
 export interface TrialResult extends Recording {
-  /** The differences of an undisturbed run from the baseline, which do not end it. */
+  /** The differences of a fault-free run from the baseline, which do not end it. */
   readonly variations: readonly Finding[];
   /** The problems of the first step that had any. */
   readonly findings: readonly Finding[];
@@ -49,7 +49,7 @@ export interface TrialResult extends Recording {
   readonly step: number;
   /** Why the run proves nothing, if it does not. */
   readonly inconclusive: string | undefined;
-  readonly fired: readonly Disturbance[];
+  readonly fired: readonly Fault[];
   readonly timeline: Timeline;
 }
 
@@ -57,28 +57,28 @@ export interface TrialResult extends Recording {
 export async function runTrial(settings: Settings, plan: TrialPlan, signal: AbortSignal): Promise<TrialResult> {
   signal.throwIfAborted();
   // Only faults of the control plane need more than one instance.
-  const members = plan.disturbances.some(({ kind }) => kind === 'control-plane') ? 3 : 1;
-  const stage = await Stage.start(settings, members, signal);
-  const stopClock = stage.timeline.clock.keepRunning();
+  const members = plan.faults.some(({ kind }) => kind === 'control-plane') ? 3 : 1;
+  const fixture = await Fixture.start(settings, members, signal);
+  const stopClock = fixture.timeline.clock.keepRunning();
   try {
-    return await new Trial(stage, plan).run();
+    return await new Trial(fixture, plan).run();
   } finally {
     stopClock();
-    await stage.close();
+    await fixture.close();
   }
 }
 
 class Trial {
-  readonly #stage: Stage;
+  readonly #fixture: Fixture;
   readonly #plan: TrialPlan;
-  readonly #disturber: Disturber;
+  readonly #injector: Injector;
   readonly #run: Run;
   readonly #snapshots: Snapshot[] = [];
   readonly #pace: Pace[] = [];
   readonly #variations: Finding[] = [];
   /** By name. */
   readonly #warnings = new Map<string, Warning>();
-  readonly #wait: LongWait;
+  readonly #wait: ConvergenceWait;
   readonly #repairs: Repair[] = [];
   /** The first exit of this step after which the program was restarted. */
   #crash: Finding | undefined;
@@ -87,39 +87,39 @@ class Trial {
   #firstWatches: readonly string[] = [];
   #inconclusive: string | undefined;
 
-  constructor(stage: Stage, plan: TrialPlan) {
-    this.#stage = stage;
+  constructor(fixture: Fixture, plan: TrialPlan) {
+    this.#fixture = fixture;
     this.#plan = plan;
-    this.#disturber = new Disturber(stage);
-    this.#run = { stage, disturber: this.#disturber };
-    this.#wait = new LongWait(this.#run, {
+    this.#injector = new Injector(fixture);
+    this.#run = { fixture, injector: this.#injector };
+    this.#wait = new ConvergenceWait(this.#run, {
       lengthMs: () => this.#waitMs,
-      onDoubt: (findings) => this.#onDoubt(findings),
-      onRelief: (repair) => {
+      onDivergence: (findings) => this.#onDivergence(findings),
+      onConvergence: (repair) => {
         if (repair !== undefined) this.#noteRepair(repair);
-        plan.onRelief?.(repair);
+        plan.onConvergence?.(repair);
       },
       onIdle: (isIdle) => plan.onIdle?.(isIdle),
     });
   }
 
   async run(): Promise<TrialResult> {
-    const { activity, settings, timeline } = this.#stage;
+    const { activity, settings, timeline } = this.#fixture;
     await this.#prepare();
-    this.#setupRevision = this.#stage.observer.revision;
+    this.#setupRevision = this.#fixture.observer.revision;
     let findings = await this.#step(0);
     const last = this.#plan.last?.step ?? settings.workload.length;
     while (findings.length === 0 && this.#inconclusive === undefined && activity.step < last)
       findings = await this.#step(activity.step + 1);
     if (findings.length === 0 && this.#inconclusive === undefined && last === settings.workload.length)
-      findings = await runChecks(this.#run, this.#isUndisturbed ? undefined : this.#wait);
+      findings = await runChecks(this.#run, this.#isFaultFree ? undefined : this.#wait);
     if (findings.length === 0) this.#noteCrash();
     for (const { text } of findings) timeline.add({ kind: 'finding', source: 'finding', text });
     return this.#resultOf(findings);
   }
 
-  get #isUndisturbed(): boolean {
-    return this.#plan.disturbances.length === 0;
+  get #isFaultFree(): boolean {
+    return this.#plan.faults.length === 0;
   }
 
   get #reference(): Reference | undefined {
@@ -127,20 +127,20 @@ class Trial {
   }
 
   get #waitMs(): number {
-    const { activity, settings } = this.#stage;
+    const { activity, settings } = this.#fixture;
     return this.#plan.last?.step === activity.step ? this.#plan.last.waitMs : settings.patienceMs;
   }
 
-  #onDoubt(findings: readonly Finding[]): boolean {
-    if (this.#isUndisturbed) return true;
-    if (this.#disturber.fired.length === 0) return false;
-    if (this.#plan.withdraws === true) this.#disturber.withdraw();
-    return this.#plan.onDoubt?.(this.#resultOf(this.#withPermanent(findings))) ?? true;
+  #onDivergence(findings: readonly Finding[]): boolean {
+    if (this.#isFaultFree) return true;
+    if (this.#injector.fired.length === 0) return false;
+    if (this.#plan.withdraws === true) this.#injector.withdraw();
+    return this.#plan.onDivergence?.(this.#resultOf(this.#withPermanent(findings))) ?? true;
   }
 
   #noteRepair(repair: Repair): void {
     this.#repairs.push(repair);
-    this.#stage.timeline.add({ kind: 'process', source: 'repair', text: `repaired: ${repair.findings[0]?.text}` });
+    this.#fixture.timeline.add({ kind: 'process', source: 'repair', text: `repaired: ${repair.findings[0]?.text}` });
   }
 
   #noteCrash(): void {
@@ -150,8 +150,8 @@ class Trial {
   }
 
   #resultOf(findings: readonly Finding[]): TrialResult {
-    const { activity, leadership, redactor, settings, timeline } = this.#stage;
-    const isControl = this.#isUndisturbed && this.#plan.last !== undefined;
+    const { activity, leadership, redactor, settings, timeline } = this.#fixture;
+    const isControl = this.#isFaultFree && this.#plan.last !== undefined;
     const electsByKey =
       settings.replicas > 1 && leadership.leader() !== undefined && leadership.checkKeys() === undefined;
     return {
@@ -162,7 +162,7 @@ class Trial {
       lostMs: timeline.clock.lostMs,
       step: activity.step,
       inconclusive: this.#inconclusive,
-      fired: [...this.#disturber.fired],
+      fired: [...this.#injector.fired],
       snapshots: this.#snapshots,
       trace: {
         writes: activity.writes,
@@ -182,21 +182,21 @@ class Trial {
   }
 
   async #prepare(): Promise<void> {
-    const stage = this.#stage;
-    for (const command of stage.settings.setup) {
+    const fixture = this.#fixture;
+    for (const command of fixture.settings.setup) {
       const failed = await runCommand(this.#run, command, { user: 'setup' });
       if (failed !== undefined) throw new CannotTest(failed.finding.text, failed.finding.output);
     }
-    await stage.observer.start();
-    const known = [...stage.observer.snapshot(), ...(this.#plan.reference?.secrets ?? [])];
-    for (const entry of known) stage.redactor.note(entry);
-    await stage.addReplicas((replica, exit) => this.#onExit(replica, exit));
-    stage.faults.onRequest((request) => this.#onRequest(request));
-    await this.#disturber.install(this.#plan.disturbances);
+    await fixture.observer.start();
+    const known = [...fixture.observer.snapshot(), ...(this.#plan.reference?.secrets ?? [])];
+    for (const entry of known) fixture.redactor.note(entry);
+    await fixture.addReplicas((replica, exit) => this.#onExit(replica, exit));
+    fixture.faults.onRequest((request) => this.#onRequest(request));
+    await this.#injector.install(this.#plan.faults);
   }
 
   #onRequest(request: RecordedRequest): void {
-    const { activity, leadership, replicas, settings } = this.#stage;
+    const { activity, leadership, replicas, settings } = this.#fixture;
     const replica = replicas.find(({ name }) => name === request.user);
     if (replica !== undefined || request.user === WORKLOAD_USER) activity.noteRequest(request);
     if (replica === undefined) return;
@@ -209,23 +209,23 @@ class Trial {
       needsLead: isWork(request) && !isIgnored && !activity.isForLock(request),
       isStarting: activity.step === 0,
       mayBeLate:
-        this.#disturber.frozen.has(replica.name) || this.#disturber.fired.some(({ kind }) => kind === 'control-plane'),
+        this.#injector.frozen.has(replica.name) || this.#injector.fired.some(({ kind }) => kind === 'control-plane'),
     });
     if (request.isWrite && isForLease(request))
       for (const one of replicas) one.setLeading(one.name === leadership.leader());
   }
 
   #onExit(replica: Replica, { text }: Exit): void {
-    if (this.#disturber.forgive(replica)) return;
-    const name = this.#stage.replicas.length === 1 ? 'the program' : replica.name;
+    if (this.#injector.restartIfExpected(replica)) return;
+    const name = this.#fixture.replicas.length === 1 ? 'the program' : replica.name;
     const exit: Finding = { kind: 'exited', subject: 'the program', text: `${name} ${text}`, output: replica.output };
-    const mayRecover = this.#disturber.fired.length > 0 && this.#waitMs > 0;
-    if (mayRecover && this.#disturber.revive(replica, this.#waitMs)) this.#crash ??= exit;
-    else this.#stage.exited ??= exit;
+    const mayRecover = this.#injector.fired.length > 0 && this.#waitMs > 0;
+    if (mayRecover && this.#injector.restartWithBackoff(replica, this.#waitMs)) this.#crash ??= exit;
+    else this.#fixture.exited ??= exit;
   }
 
   async #step(step: number): Promise<readonly Finding[]> {
-    const { activity, observer, settings, timeline } = this.#stage;
+    const { activity, observer, settings, timeline } = this.#fixture;
     const { reference } = this.#plan;
     const command = settings.workload[step - 1];
     activity.beginStep(step);
@@ -234,10 +234,10 @@ class Trial {
       'step',
       'steps',
     );
-    await this.#disturber.reach({ type: 'start', step });
+    await this.#injector.reach({ type: 'start', step });
     const startMs = timeline.now();
     activity.isCommandRunning = true;
-    const [usualMs, wait] = [reference?.pace[step]?.commandMs, this.#isUndisturbed ? undefined : this.#wait];
+    const [usualMs, wait] = [reference?.pace[step]?.commandMs, this.#isFaultFree ? undefined : this.#wait];
     const failed =
       command === undefined
         ? await this.#startProgram()
@@ -245,16 +245,17 @@ class Trial {
     if (failed === undefined) this.#wait.end({ isRepaired: true });
     activity.isCommandRunning = false;
     const commandMs = timeline.now() - startMs;
-    if (failed !== undefined && this.#isUndisturbed) return [this.#stage.exited ?? failed.finding];
-    await this.#disturber.reach({ type: 'exit', step });
-    let findings = await (this.#isUndisturbed ? this.#settleUndisturbed() : this.#conclude(failed));
+    if (failed !== undefined && this.#isFaultFree) return [this.#fixture.exited ?? failed.finding];
+    await this.#injector.reach({ type: 'exit', step });
+    let findings = await (this.#isFaultFree ? this.#settleFaultFree() : this.#conclude(failed));
     // What happens in a long wait must not prolong the steps of other runs.
     this.#pace.push({ commandMs, workMs: timeline.now() - startMs - activity.idleMs, gapMs: activity.longestGapMs });
-    if (findings.length === 0 && this.#isUndisturbed && step === this.#plan.last?.step) findings = await this.#linger();
+    if (findings.length === 0 && this.#isFaultFree && step === this.#plan.last?.step)
+      findings = await this.#awaitLateChanges();
     endBar();
     const snapshot = observer.snapshot();
     this.#snapshots.push(snapshot);
-    if (!this.#disturber.spansSteps) this.#checkpoint = { step, snapshot };
+    if (!this.#injector.spansSteps) this.#checkpoint = { step, snapshot };
     if (step === 0) {
       this.#firstWatches = [...activity.watchedAtMs.keys()];
       activity.startRevision = observer.revision;
@@ -266,68 +267,68 @@ class Trial {
 
   /** Adds the harm that the state does not show. */
   #withPermanent(findings: readonly Finding[]): readonly Finding[] {
-    const { leadership } = this.#stage;
+    const { leadership } = this.#fixture;
     const { unelectedWrites, electsByKey } = this.#reference ?? {};
     const twoLeaders = leadership.checkLeases(unelectedWrites) ?? (electsByKey ? leadership.checkKeys() : undefined);
     const ofLeaders = twoLeaders === undefined ? [] : [twoLeaders];
-    if (this.#isUndisturbed) this.#warn(ofLeaders);
-    const seen = [...(this.#isUndisturbed ? [] : this.#withoutWarnings(ofLeaders)), ...this.#disturber.findings];
+    if (this.#isFaultFree) this.#warn(ofLeaders);
+    const seen = [...(this.#isFaultFree ? [] : this.#withoutWarnings(ofLeaders)), ...this.#injector.findings];
     return [...seen, ...findings.filter((one) => !overlap(seen, [one]))];
   }
 
   /** Returns the findings that can fail the test. If there are none, the others are recorded as warnings. */
   #withoutWarnings(findings: readonly Finding[]): readonly Finding[] {
-    const rest = findings.filter(({ isWarning }) => !isWarning || this.#stage.settings.isStrict);
+    const rest = findings.filter(({ isWarning }) => !isWarning || this.#fixture.settings.isStrict);
     if (rest.length === 0) this.#warn(findings);
     return rest;
   }
 
   #warn(findings: readonly Finding[]): void {
     for (const finding of findings.filter((one) => !this.#warnings.has(nameOf(one))))
-      this.#warnings.set(nameOf(finding), { finding, faults: [...this.#disturber.fired] });
+      this.#warnings.set(nameOf(finding), { finding, faults: [...this.#injector.fired] });
   }
 
-  #settle({ isPatient }: Pick<SettleOptions, 'isPatient'>): Promise<readonly Finding[]> {
-    const [reference, isUndisturbed] = [this.#reference, this.#isUndisturbed];
+  #settle({ waitsInFull }: Pick<SettleOptions, 'waitsInFull'>): Promise<readonly Finding[]> {
+    const [reference, isFaultFree] = [this.#reference, this.#isFaultFree];
     const isFinal = (one: Finding): boolean =>
       one.isWarning === true && (isPermanent(one) || this.#warnings.has(nameOf(one)));
-    return settle(this.#run, { reference, since: this.#checkpoint, isUndisturbed, isPatient, isFinal });
+    return settle(this.#run, { reference, since: this.#checkpoint, isFaultFree, waitsInFull, isFinal });
   }
 
-  async #settleUndisturbed(isPatient = this.#stage.activity.step === this.#plan.last?.step): Promise<Finding[]> {
-    const findings = this.#withoutWarnings(await this.#settle({ isPatient }));
+  async #settleFaultFree(waitsInFull = this.#fixture.activity.step === this.#plan.last?.step): Promise<Finding[]> {
+    const findings = this.#withoutWarnings(await this.#settle({ waitsInFull }));
     this.#variations.push(...findings.filter(isDifference));
     return findings.filter((finding) => !isDifference(finding));
   }
 
   /** Waits in a control run for changes that the program makes late, without any fault. */
-  async #linger(): Promise<readonly Finding[]> {
-    const { activity } = this.#stage;
+  async #awaitLateChanges(): Promise<readonly Finding[]> {
+    const { activity } = this.#fixture;
     let findings: readonly Finding[] = [];
     while (findings.length === 0 && this.#variations.length === 0) {
       const { changes } = activity;
       const hasChanged = (): boolean => activity.changes > changes;
-      if (!(await this.#wait.endure([], hasChanged))) break;
-      if (hasChanged()) findings = await this.#settleUndisturbed(false);
+      if (!(await this.#wait.waitForChange([], hasChanged))) break;
+      if (hasChanged()) findings = await this.#settleFaultFree(false);
     }
-    return this.#stage.exited === undefined ? findings : [this.#stage.exited];
+    return this.#fixture.exited === undefined ? findings : [this.#fixture.exited];
   }
 
   /** Waits for the end of a step with faults, some of which begin only once it has settled. */
   async #conclude(failed: FailedCommand | undefined): Promise<readonly Finding[]> {
     const findings = await this.#awaitRepair(failed);
     if (findings.length > 0 || this.#inconclusive !== undefined) return findings;
-    const hadMore = await this.#disturber.reach({ type: 'settled', step: this.#stage.activity.step });
+    const hadMore = await this.#injector.reach({ type: 'settled', step: this.#fixture.activity.step });
     return hadMore ? this.#awaitRepair(undefined) : [];
   }
 
   /** Returns the findings that outlast a long wait, unless the workload or a fault is to blame for them. */
   async #awaitRepair(failed: FailedCommand | undefined): Promise<readonly Finding[]> {
-    const { activity } = this.#stage;
+    const { activity } = this.#fixture;
     const changesAtExit = activity.changes;
     for (let isChanged = true; ; ) {
       const reference = this.#reference;
-      const found = await this.#settle({ isPatient: false });
+      const found = await this.#settle({ waitsInFull: false });
       const findings = this.#blame(
         found,
         failed && { ...failed, wasIdle: failed.wasIdle && activity.changes === changesAtExit },
@@ -337,13 +338,13 @@ class Trial {
         return [];
       }
       const { changes } = activity;
-      const isRestless = findings.some(({ kind }) => kind === 'never-settles');
-      const hasNews = (): boolean =>
-        isRestless || activity.changes > changes || this.#disturber.isBusy || this.#reference !== reference;
-      if (!(await this.#wait.endure(findings, hasNews))) return findings;
-      await this.#stage.observer.catchUp();
-      if (!hasNews()) return this.#stage.exited === undefined ? findings : [this.#stage.exited];
-      isChanged = isRestless || activity.changes > changes;
+      const keepsChanging = findings.some(({ kind }) => kind === 'never-settles');
+      const hasChanged = (): boolean =>
+        keepsChanging || activity.changes > changes || this.#injector.isBusy || this.#reference !== reference;
+      if (!(await this.#wait.waitForChange(findings, hasChanged))) return findings;
+      await this.#fixture.observer.catchUp();
+      if (!hasChanged()) return this.#fixture.exited === undefined ? findings : [this.#fixture.exited];
+      isChanged = keepsChanging || activity.changes > changes;
     }
   }
 
@@ -353,13 +354,13 @@ class Trial {
       // The rest of the command did not run, so the differences say nothing about the program.
       if (failed.wasIdle) return [failed.finding];
       this.#inconclusive = `${failed.finding.text} during a fault`;
-    } else this.#inconclusive = this.#disturber.problem ?? (differs ? this.#otherWrites() : undefined);
+    } else this.#inconclusive = this.#injector.problem ?? (differs ? this.#otherWrites() : undefined);
     return this.#inconclusive === undefined ? this.#withoutWarnings(findings) : [];
   }
 
   /** Describes how the workload's writes differ in kind from the baseline's, for example by a missing create. */
   #otherWrites(): string | undefined {
-    const { writes, step: current } = this.#stage.activity;
+    const { writes, step: current } = this.#fixture.activity;
     const kindsOf = (all: readonly Trigger[]): readonly string[] =>
       all.flatMap(({ by, step, verb, resource }) =>
         by === 'workload' && step <= current ? `${verb} of ${resource} in step ${step}` : [],
@@ -370,20 +371,23 @@ class Trial {
   }
 
   async #startProgram(): Promise<undefined> {
-    const { activity, replicas, settings } = this.#stage;
+    const { activity, replicas, settings } = this.#fixture;
     for (const replica of replicas) replica.start();
-    const areConnected = await this.#stage.until(
+    const areConnected = await this.#fixture.until(
       () => replicas.every(({ isConnected }) => isConnected),
       settings.stepTimeoutMs,
     );
-    if (!areConnected && this.#stage.exited === undefined) {
+    if (!areConnected && this.#fixture.exited === undefined) {
       const problem = `the program sent no request within ${settings.stepTimeoutMs / 1000} s (--step-timeout)`;
       const advice =
         'it must use the KUBECONFIG or ETCD_ENDPOINTS variable, or get {kubeconfig} or {etcd} as an argument';
       throw new CannotTest(`${problem}: ${advice}`, replicas.find(({ isConnected }) => !isConnected)?.output);
     }
     const watches = this.#plan.reference?.firstWatches ?? [];
-    await this.#stage.until(() => watches.every((resource) => activity.watchedAtMs.has(resource)), settings.recoveryMs);
+    await this.#fixture.until(
+      () => watches.every((resource) => activity.watchedAtMs.has(resource)),
+      settings.recoveryMs,
+    );
     return undefined;
   }
 }

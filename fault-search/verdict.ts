@@ -1,7 +1,7 @@
-import type { Disturbance } from './disturbance.ts';
+import type { Repair } from './convergence.ts';
 import type { FaultGroup } from './explore.ts';
+import type { Fault } from './fault.ts';
 import type { Finding } from './finding.ts';
-import type { Repair } from './patience.ts';
 import type { TestDefinition } from './settings.ts';
 import type { Timeline } from './timeline.ts';
 
@@ -9,7 +9,7 @@ import type { Timeline } from './timeline.ts';
 export interface RunRecord {
   readonly number: number;
   /** The faults that occurred. */
-  readonly faults: readonly Disturbance[];
+  readonly faults: readonly Fault[];
   /** A run is inconclusive if its workload failed during a fault, or if none of its faults occurred. */
   readonly result: 'passed' | 'repaired' | 'failed' | 'inconclusive' | 'unconfirmed' | 'accepted';
   /** The first finding, or why the run is inconclusive. */
@@ -19,9 +19,9 @@ export interface RunRecord {
 
 /** A problem, with the fewest faults that show it. */
 export interface Failure {
-  /** The run that found it; 0 for an undisturbed run. */
+  /** The run that found it; 0 for a baseline run. */
   readonly run: number;
-  readonly faults: readonly Disturbance[];
+  readonly faults: readonly Fault[];
   readonly findings: readonly Finding[];
   /** The step after which the findings were made. */
   readonly step: number;
@@ -36,13 +36,13 @@ export interface Failure {
 export interface Warning {
   readonly finding: Finding;
   /** The faults that had occurred by then. */
-  readonly faults: readonly Disturbance[];
+  readonly faults: readonly Fault[];
 }
 
 /** Findings that the program repaired late. They do not fail the test. */
 export interface RepairedRun extends Repair {
   readonly run: number;
-  readonly faults: readonly Disturbance[];
+  readonly faults: readonly Fault[];
 }
 
 /** What the program did in a step without faults. */
@@ -62,7 +62,7 @@ export type UntriedReason = 'not reached' | 'did not occur' | 'inconclusive' | '
 export interface Coverage {
   readonly group: FaultGroup;
   readonly tried: number;
-  readonly untried: readonly { readonly fault: Disturbance; readonly reason: UntriedReason }[];
+  readonly untried: readonly { readonly fault: Fault; readonly reason: UntriedReason }[];
 }
 
 /** The result of `keelson chaos run` or `replay`. */
@@ -86,7 +86,7 @@ export interface Verdict {
   readonly baseline: readonly StepSummary[];
   /** Empty for a replay. */
   readonly coverage: readonly Coverage[];
-  /** What differs between undisturbed runs, and is therefore not compared. */
+  /** What differs between baseline runs, and is therefore not compared. */
   readonly notCompared: readonly string[];
   readonly durationMs: number;
 }

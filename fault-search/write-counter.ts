@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { RecordedRequest } from '../fault-injection/types.d.ts';
-import type { Trigger } from './disturbance.ts';
+import type { Trigger } from './fault.ts';
+import type { Fixture } from './fixture.ts';
 import { RUNNER_LIMITS } from './limits.ts';
 import { objectOf, targetOf, WORKLOAD_USER } from './requests.ts';
-import type { Stage } from './stage.ts';
 
 type Kind = Pick<Trigger, 'step' | 'by' | 'verb' | 'resource'>;
 /** Reports whether a request is the write that a trigger names, or a later one that takes its place. */
@@ -25,18 +25,18 @@ interface OpenWrite {
 
 /** Numbers the writes of a run, and records those that change something. */
 export class WriteCounter {
-  readonly #stage: Stage;
+  readonly #fixture: Fixture;
   readonly #tallies = new Map<string, Tally>();
   /** By request ID. */
   readonly #open = new Map<number, OpenWrite>();
 
-  constructor(stage: Stage) {
-    this.#stage = stage;
+  constructor(fixture: Fixture) {
+    this.#fixture = fixture;
   }
 
   /** Counts a write that has arrived, on the assumption that it will change something. */
   begin(request: RecordedRequest): Reaches {
-    const { activity, observer } = this.#stage;
+    const { activity, observer } = this.#fixture;
     const by = request.user === WORKLOAD_USER ? 'workload' : 'program';
     const kind = { step: activity.step, by, verb: request.verb, resource: targetOf(request) } as const;
     const tally = this.#tallies.get(keyOf(kind)) ?? { attempts: 0, changes: 0, open: 0 };
@@ -63,15 +63,15 @@ export class WriteCounter {
     const isChange = isCreate || kind.by === 'workload' || (await this.#hasChanged(request, revision));
     this.end(request);
     if (!isChange) return reachesOf(write, 0);
-    this.#stage.leadership.effective.add(request.id);
+    this.#fixture.leadership.effective.add(request.id);
     const names = { object: objectOf(request), ...(!isCreate && request.name !== '' && { name: request.name }) };
     const condition = request.isConditional && { isConditional: request.isConditional };
-    this.#stage.activity.writes.push({ ...kind, nth: ++tally.changes, counts: 'changes', ...condition, ...names });
+    this.#fixture.activity.writes.push({ ...kind, nth: ++tally.changes, counts: 'changes', ...condition, ...names });
     return reachesOf(write, tally.changes);
   }
 
   async #hasChanged(request: RecordedRequest, revision: number): Promise<boolean> {
-    const { activity, observer } = this.#stage;
+    const { activity, observer } = this.#fixture;
     if (activity.hasChanged(request, revision)) return true;
     const known = observer.catchUp().then(
       () => activity.hasChanged(request, revision),

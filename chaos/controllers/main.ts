@@ -21,7 +21,7 @@ interface Case extends Controller {
   readonly variant: 'correct' | 'buggy';
 }
 
-interface Judged extends Case {
+interface Finished extends Case {
   readonly result: Result;
 }
 
@@ -75,7 +75,7 @@ async function measure({ cases, flags, out, workers, searches }: ReturnType<type
   );
   // Searches that wait for long backoffs start first, so that they do not prolong the end.
   const queue = cases.toSorted((a, b) => b.traits.backoffMs - a.traits.backoffMs);
-  const judged: Judged[] = [];
+  const finished: Finished[] = [];
   let turn = Promise.resolve();
   const work = async (worker: ChildProcess): Promise<void> => {
     for (let one = queue.shift(); one !== undefined; one = queue.shift()) {
@@ -86,14 +86,14 @@ async function measure({ cases, flags, out, workers, searches }: ReturnType<type
       const own = { ...flags, 'report-dir': join(out, `${one.number}-${one.variant}`) };
       const bug = one.variant === 'buggy' ? one.bug : undefined;
       const done = { ...one, result: await ask(worker, { id, traits: one.traits, bug, flags: own }) };
-      judged.push(done);
+      finished.push(done);
       appendFileSync(join(out, 'results.jsonl'), `${JSON.stringify(done)}\n`);
-      console.log(`${judged.length}/${cases.length} ${describe(done)}`);
+      console.log(`${finished.length}/${cases.length} ${describe(done)}`);
     }
   };
   try {
     await Promise.all(Array.from({ length: searches }, () => pool.map(work)).flat());
-    return judged;
+    return finished;
   } finally {
     const running = pool.filter(({ connected }) => connected);
     for (const worker of running) worker.disconnect();
@@ -110,33 +110,33 @@ function ask(worker: ChildProcess, order: Order): Promise<Result> {
 }
 
 /** A failure without any fault does not count as found: it shows that the bug was planted wrongly. */
-function verdictOf({ variant, result: { outcome, failures } }: Judged) {
+function verdictOf({ variant, result: { outcome, failures } }: Finished) {
   if (outcome === 'passed') return variant === 'correct' ? 'passed' : 'missed';
   if (outcome !== 'failed') return 'inconclusive';
   return variant === 'buggy' && failures.every(({ faults }) => faults.length > 0) ? 'found' : 'false alarm';
 }
 
-function describe(one: Judged): string {
+function describe(one: Finished): string {
   const { number, variant, bug, result } = one;
   const causes = result.failures.map(({ faults, findings }) => `\n    ${faults.at(-1)?.text}: ${findings[0]?.text}`);
   return `controller ${number}, ${variant === 'buggy' ? bug : variant}: ${verdictOf(one)} (${result.summary})${causes.join('')}`;
 }
 
 /** Prints the figures, and reports whether they meet the goal. */
-function report(judged: readonly Judged[], repeat: string): boolean {
-  const count = (some: readonly Judged[], verdict: ReturnType<typeof verdictOf>): number =>
+function report(finished: readonly Finished[], repeat: string): boolean {
+  const count = (some: readonly Finished[], verdict: ReturnType<typeof verdictOf>): number =>
     some.filter((one) => verdictOf(one) === verdict).length;
-  const share = (some: readonly Judged[]): string => `${count(some, 'found')} of ${some.length}`;
-  const buggy = judged.filter(({ variant }) => variant === 'buggy');
-  for (const one of judged.filter((one) => !['passed', 'found'].includes(verdictOf(one))))
+  const share = (some: readonly Finished[]): string => `${count(some, 'found')} of ${some.length}`;
+  const buggy = finished.filter(({ variant }) => variant === 'buggy');
+  for (const one of finished.filter((one) => !['passed', 'found'].includes(verdictOf(one))))
     console.log(`\n${describe(one)}\n    repeat: ${repeat} --only ${one.number} --variant ${one.variant}`);
-  console.log(`\ncorrect controllers that passed: ${count(judged, 'passed')} of ${judged.length - buggy.length}`);
-  console.log(`false alarms: ${count(judged, 'false alarm')}`);
-  console.log(`inconclusive: ${count(judged, 'inconclusive')} of ${judged.length} searches`);
+  console.log(`\ncorrect controllers that passed: ${count(finished, 'passed')} of ${finished.length - buggy.length}`);
+  console.log(`false alarms: ${count(finished, 'false alarm')}`);
+  console.log(`inconclusive: ${count(finished, 'inconclusive')} of ${finished.length} searches`);
   console.log(`bugs found: ${share(buggy)}`);
   for (const name of BUG_CLASSES)
     console.log(`  ${name}: ${share(buggy.filter(({ bug }) => BUGS[bug].class === name))}`);
-  return count(judged, 'false alarm') === 0 && count(buggy, 'found') >= GOAL_FOUND * buggy.length;
+  return count(finished, 'false alarm') === 0 && count(buggy, 'found') >= GOAL_FOUND * buggy.length;
 }
 
 async function main(): Promise<number> {

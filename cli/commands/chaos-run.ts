@@ -42,7 +42,7 @@ export function chaosRunCommand(exit: Exit): Command {
     .usage('[options] [-- PROGRAM [ARGUMENT...]]')
     .argument('[PROGRAM...]')
     .description(
-      'Runs the program and the workload on a new cluster, first undisturbed and then many times under faults, and compares the states that they reach. The program gets KUBECONFIG and ETCD_ENDPOINTS; {kubeconfig}, {etcd}, {replica} and {port} in its arguments are replaced. The exit code is 0 if nothing was found, 1 for a failure, and 2 if the test could not run.',
+      'Runs the program and the workload on a new cluster, first without faults and then many times with them, and compares the states that they reach. The program gets KUBECONFIG and ETCD_ENDPOINTS; {kubeconfig}, {etcd}, {replica} and {port} in its arguments are replaced. The exit code is 0 if nothing was found, 1 for a failure, and 2 if the test could not run.',
     );
   command
     .optionsGroup('The test:')

@@ -9,12 +9,12 @@ import { COMMAND_SEPARATOR, TEST_FILE } from '../flags.ts';
 import { RUNNER_LIMITS } from '../limits.ts';
 import { positiveMs } from '../settings.ts';
 import { CHAOS_INIT_FLAGS } from './flags.ts';
+import { generateWorkload } from './generate.ts';
 import { INIT_LIMITS } from './limits.ts';
 import { guessProgram } from './program.ts';
 import { companionsOf, readProject, type Sample } from './project.ts';
 import { sessionOf, type Test } from './session.ts';
 import { type Draft, remarksOf, testFileOf } from './text.ts';
-import { tryOut } from './tryout.ts';
 import { type Environment, likelyUses, scenariosOf } from './workload.ts';
 
 /** Runs `keelson chaos init` in a project's directory, and returns the text to print. Errors: UsageError. */
@@ -66,12 +66,12 @@ async function draftOf(
   const interrupt = (): void => cancel.abort(new CannotTest('init was interrupted'));
   for (const signal of SIGNALS) process.on(signal, interrupt);
   try {
-    const tryout = await tryOut(environments, sessionOf(environments[0], test, cancel.signal));
+    const generated = await generateWorkload(environments, sessionOf(environments[0], test, cancel.signal));
     return {
       ...test,
-      ...tryout.footing,
-      scenarios: tryout.scenarios,
-      remarks: remarksOf(tryout),
+      ...generated.baseline,
+      scenarios: generated.scenarios,
+      remarks: remarksOf(generated),
       next: 'Next: keelson chaos run',
     };
   } catch (error) {

@@ -1,6 +1,6 @@
-import { type Footing, isFatal } from './footing.ts';
+import { isFatal, type SampleBaseline } from './baseline.ts';
 import { INIT_LIMITS } from './limits.ts';
-import { type Reaction, rehearse, type Wait } from './rehearsal.ts';
+import { type Reaction, type Wait, withProbeRun } from './probe-run.ts';
 import type { Session } from './session.ts';
 import { type Variation, varied } from './variations.ts';
 import { commandsOf } from './workload.ts';
@@ -27,29 +27,33 @@ export const except = (items: readonly string[], others: readonly string[]): rea
   items.filter((item) => !others.includes(item));
 
 /** Returns a wait that is short once the program has made the expected writes. */
-export function waitFor(expected: readonly string[], { gapMs }: Footing): Wait {
+export function waitFor(expected: readonly string[], { gapMs }: SampleBaseline): Wait {
   const { quietMs } = INIT_LIMITS;
   return (writes) => (except(expected, writes).length === 0 ? quietMs : 2 * quietMs + gapMs);
 }
 
-/** Creates the sample with a group of variations, reverts and sets them, and deletes it. Errors: as for `rehearse`. */
+/** Creates the sample with a group of variations, reverts and sets them, and deletes it. Errors: as for `withProbeRun`. */
 export function probe(
   group: readonly Variation[],
-  { footing, session, signal }: { readonly footing: Footing; readonly session: Session; readonly signal: AbortSignal },
+  {
+    baseline,
+    session,
+    signal,
+  }: { readonly baseline: SampleBaseline; readonly session: Session; readonly signal: AbortSignal },
 ): Promise<Outcome> {
-  const { environment, habits, creation: usual, deletion: cleanup, gapMs } = footing;
+  const { environment, known, creation: usual, deletion: cleanup, gapMs } = baseline;
   const { first, change, remove } = commandsOf(environment);
   const [on, off] = [varied(environment.sample.object, group), varied(environment.sample.object, group, 'original')];
   const expected = usual.writes.filter(isCreation);
   const wait: Wait = () => INIT_LIMITS.quietMs + gapMs;
-  return rehearse(session.settingsOf(environment), { habits, signal }, async (rehearsal) => {
-    const creation = await rehearsal.step(first(on), waitFor(expected, footing));
+  return withProbeRun(session.settingsOf(environment), { known, signal }, async (run) => {
+    const creation = await run.step(first(on), waitFor(expected, baseline));
     const changes = creation.problem === undefined && !group.some(({ isFixed }) => isFixed);
-    const reverted = changes ? await rehearsal.step(change(on, off), wait) : undefined;
-    const set = reverted && !reverted.problem ? await rehearsal.step(change(off, on), wait) : undefined;
+    const reverted = changes ? await run.step(change(on, off), wait) : undefined;
+    const set = reverted && !reverted.problem ? await run.step(change(off, on), wait) : undefined;
     const isImmutable = [reverted, set].some((one) => one?.problem?.type === 'rejected');
     const problem = creation.problem ?? (isImmutable ? undefined : (reverted?.problem ?? set?.problem));
-    const deletion = problem || isFatal(cleanup) ? undefined : await rehearsal.step(remove, wait);
+    const deletion = problem || isFatal(cleanup) ? undefined : await run.step(remove, wait);
     const changed = isImmutable ? [] : [...(reverted?.writes ?? []), ...(set?.writes ?? [])];
     return {
       created: except(creation.writes.filter(isCreation), expected),

@@ -1,6 +1,6 @@
 import { shellWord } from '../../base/shell-word.ts';
+import type { Fixture } from '../fixture.ts';
 import { nameOf, namespaceOf, ofKind, targetsOf } from '../pod/manifests.ts';
-import type { Stage } from '../stage.ts';
 import { type Json, type Path, type Snapshot, textAt, valueAt } from '../state/entry.ts';
 import { schemaOf } from './values.ts';
 import { type Environment, namespaceFor } from './workload.ts';
@@ -9,7 +9,7 @@ import { type Environment, namespaceFor } from './workload.ts';
 export type Remedy = Partial<Pick<Environment, 'setup' | 'isUnready' | 'exec' | 'companions'>>;
 
 /** Returns the remedies that fit the state in which the program has stopped. */
-export function remediesFor(environment: Environment, { observer, timeline }: Stage): readonly Remedy[] {
+export function remediesFor(environment: Environment, { observer, timeline }: Fixture): readonly Remedy[] {
   const { setup, isUnready, exec, companions } = environment;
   const objects = observer.snapshot();
   const additions = [secretCommands(environment, objects), podCommands(objects)]

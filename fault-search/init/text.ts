@@ -4,10 +4,10 @@ import { CHAOS_TEST_FLAGS } from '../flags.ts';
 import { namespaceOf, targetsOf } from '../pod/manifests.ts';
 import { valueAt } from '../state/entry.ts';
 import { counted } from '../verdict.ts';
-import { flawOf } from './footing.ts';
+import { flawOf } from './baseline.ts';
+import type { GeneratedWorkload } from './generate.ts';
 import { INIT_LIMITS } from './limits.ts';
 import type { Project } from './project.ts';
-import type { Tryout } from './tryout.ts';
 import { describeVariation, type Variation } from './variations.ts';
 import { type Environment, nodesFor, type Scenario, setupOf } from './workload.ts';
 
@@ -29,9 +29,9 @@ export function testFileOf(draft: Draft): string {
   return `${parts.map((lines) => lines.join('\n')).join('\n\n')}\n`;
 }
 
-/** Returns the lines that say what a tryout has covered. */
-export function remarksOf({ footing, tried, dropped, unreached, isVerified }: Tryout): readonly string[] {
-  const flaw = flawOf(footing);
+/** Returns the lines that say what the probe runs have covered. */
+export function remarksOf({ baseline, tried, dropped, unreached, isVerified }: GeneratedWorkload): readonly string[] {
+  const flaw = flawOf(baseline);
   const countOf = (all: readonly Variation[]): number => all.reduce((sum, one) => sum + 1 + countOf(one.inner()), 0);
   const { shownFields, shownLength } = INIT_LIMITS;
   const listed = (lines: readonly string[]): readonly string[] =>
@@ -91,7 +91,7 @@ function workloadLines({ environment, env, scenarios, remarks }: Draft): readonl
     ...items(setupOf(environment)),
     '',
     ...remarks.map(comment),
-    '# After each step, the state is compared with that of undisturbed runs.',
+    '# After each step, the state is compared with that of baseline runs.',
     'workload:',
     ...scenarios.flatMap(({ title, commands }) => [`  ${comment(`${title}.`)}`, ...items(commands)]),
   ];
@@ -122,7 +122,7 @@ function closingLines({ environment: { isUnready, exec }, scenarios, gapMs }: Dr
       : []),
     '# Report every distinct failure that is found in this time.',
     'keep-going: true',
-    // The undisturbed runs take a fifth of it at most.
+    // The baseline runs take a fifth of it at most.
     `timeout: ${Math.max(20, Math.ceil((5 * steps * Math.max(recoverySeconds, USUAL_RECOVERY_SECONDS)) / 60))}m`,
     '',
     '# Known findings that do not fail the test, as the report prints them.',

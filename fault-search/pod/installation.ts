@@ -17,7 +17,7 @@ import { groupOf, nameOf, namespaceOf, objectsAt, ofKind, servicesCalledBy } fro
 import type { Release } from './release.ts';
 import { WebhookRoutes } from './routes.ts';
 
-/** The parts of a `Stage` that an installation uses. */
+/** The parts of a `Fixture` that an installation uses. */
 export interface Site {
   readonly settings: Settings;
   readonly cluster: Cluster;

@@ -1,4 +1,4 @@
-import type { Disturbance } from '../disturbance.ts';
+import type { Fault } from '../fault.ts';
 import type { Failure } from '../verdict.ts';
 
 /** The failures that one kind of event has caused. They usually have one fix. */
@@ -21,7 +21,7 @@ export function groupByCause(failures: readonly Failure[]): readonly Cause[] {
 export const describeCause = ({ faults }: Failure): string =>
   [...new Set(faults.map(describeEvent))].sort().join(', and ') || 'no fault';
 
-function describeEvent(fault: Disturbance): string {
+function describeEvent(fault: Fault): string {
   const { verb, resource } = fault.at;
   switch (fault.kind) {
     case 'kill':

@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Disturbance, describeDisturbance } from '../disturbance.ts';
+import { describeFault, type Fault } from '../fault.ts';
 import { replayText } from '../replay-file.ts';
 import type { Failure, Verdict } from '../verdict.ts';
 import { describeCause } from './causes.ts';
@@ -48,11 +48,11 @@ export async function writeReports(verdict: Verdict, directory: string): Promise
     baseline,
     coverage: verdict.coverage.map(({ untried, ...rest }) => ({
       ...rest,
-      untried: untried.map(({ fault, reason }) => ({ fault: describeDisturbance(fault), reason })),
+      untried: untried.map(({ fault, reason }) => ({ fault: describeFault(fault), reason })),
     })),
     runs: verdict.runs.map((run) => ({
       ...run,
-      faults: run.faults.map(describeDisturbance),
+      faults: run.faults.map(describeFault),
       durationMs: Math.round(run.durationMs),
     })),
     notCompared,
@@ -61,7 +61,7 @@ export async function writeReports(verdict: Verdict, directory: string): Promise
   return { outcome, text: reportText(verdict, { replays, html }), data };
 }
 
-const faultData = (fault: Disturbance) => ({ ...fault, text: describeDisturbance(fault) });
+const faultData = (fault: Fault) => ({ ...fault, text: describeFault(fault) });
 
 const failureData = (failure: Failure, replayFile: string | undefined) => ({
   run: failure.run,

@@ -1,16 +1,16 @@
-import type { Disturbance } from '../disturbance.ts';
+import type { Fault } from '../fault.ts';
 import { FINDING_KINDS, type Finding } from '../finding.ts';
 import { isRead } from '../requests.ts';
 import type { Failure } from '../verdict.ts';
 
-type Hint = readonly [findings: readonly Finding['kind'][], fits: (fault: Disturbance) => boolean, text: string];
+type Hint = readonly [findings: readonly Finding['kind'][], fits: (fault: Fault) => boolean, text: string];
 
 const after =
-  (...kinds: readonly Disturbance['kind'][]) =>
-  ({ kind }: Disturbance): boolean =>
+  (...kinds: readonly Fault['kind'][]) =>
+  ({ kind }: Fault): boolean =>
     kinds.includes(kind);
 const interrupts = after('kill', 'lose-response', 'reject');
-const expires = (fault: Disturbance): boolean => fault.kind === 'hold-watch' && fault.ending === 'expire';
+const expires = (fault: Fault): boolean => fault.kind === 'hold-watch' && fault.ending === 'expire';
 const UNFINISHED = ['missing', 'leaked', 'different'] as const;
 
 /** The first hint that fits both the finding and the fault is given. */

@@ -1,7 +1,7 @@
 import { lineDiff } from '../../kube-client/objects/line-diff.ts';
-import { describeDisturbance } from '../disturbance.ts';
 import { escaped } from '../drawing/drawing.ts';
 import { describeStep } from '../exercise.ts';
+import { describeFault } from '../fault.ts';
 import type { Finding } from '../finding.ts';
 import { COMMAND_SEPARATOR } from '../flags.ts';
 import type { TestDefinition } from '../settings.ts';
@@ -63,14 +63,14 @@ function causeChapters({ failures }: Verdict, replays: readonly string[]): reado
 function otherChapters(verdict: Verdict, replays: readonly string[]): readonly Chapter[] {
   const { failures, warnings, unconfirmed, repaired, accepted, baseline, coverage, runs, notCompared } = verdict;
   const members = unconfirmed.map((failure, i) => ({ failure, index: failures.length + i }));
-  const doubts = members.map(({ failure, index }) =>
+  const unconfirmedParts = members.map(({ failure, index }) =>
     failureHtml(failure, { index, replay: replays[index], isOpen: false }),
   );
   const table = (head: string, rows: readonly string[]): string => `<table><tr>${head}${rows.join('\n')}</table>`;
   const chapters: readonly (readonly [content: readonly unknown[], chapter: Chapter])[] = [
     [warnings, { title: 'Warnings', html: warnings.map(warningHtml).join('\n') }],
     [repaired, { title: 'Repaired late', html: repaired.map(repairHtml).join('\n') }],
-    [unconfirmed, { title: 'Unconfirmed', html: doubts.join('\n'), members }],
+    [unconfirmed, { title: 'Unconfirmed', html: unconfirmedParts.join('\n'), members }],
     [
       coverage,
       { title: 'Coverage', html: table('<th>Faults<th>Notes<th>Tried<th>Untried', coverage.map(coverageHtml)) },
@@ -81,7 +81,7 @@ function otherChapters(verdict: Verdict, replays: readonly string[]): readonly C
       { title: 'The program without faults', html: `<pre>${escaped(baseline.map(describeStep).join('\n'))}</pre>` },
     ],
     [runs, { title: 'Runs', html: table('<th>Run<th>Result<th>Faults<th>Time', runs.map(runHtml)) }],
-    [notCompared, { title: 'Not compared', html: `<p>These differ between undisturbed runs:</p>${list(notCompared)}` }],
+    [notCompared, { title: 'Not compared', html: `<p>These differ between baseline runs:</p>${list(notCompared)}` }],
   ];
   return chapters.flatMap(([content, chapter]) => (content.length === 0 ? [] : chapter));
 }
@@ -112,12 +112,12 @@ function failureHtml(
   const facts = [
     [
       faults.length > 1 ? 'Faults' : 'Fault',
-      faults.map((fault) => escaped(describeDisturbance(fault))).join('<br>') || 'none',
+      faults.map((fault) => escaped(describeFault(fault))).join('<br>') || 'none',
     ],
     [
       'Seen',
       run === 0
-        ? 'in undisturbed runs'
+        ? 'in baseline runs'
         : `${step === 0 ? 'after the start of the program' : `after step ${step}`} of run ${run}. ${isReproduced ? 'It recurred in a second run, and not in a control run.' : NOT_REPRODUCED}`,
     ],
     ['Hint', hint && escaped(hint)],
@@ -134,7 +134,7 @@ const warningHtml = (warning: Warning): string =>
 
 function repairHtml({ run, afterMs, faults, findings }: RepairedRun): string {
   const title = `Repaired after ${seconds(afterMs)} in run ${run}: ${escaped(findings[0]?.text ?? '')}`;
-  const body = `${list(faults.map(describeDisturbance))}${findings.map((finding) => findingHtml(finding, false)).join('')}`;
+  const body = `${list(faults.map(describeFault))}${findings.map((finding) => findingHtml(finding, false)).join('')}`;
   return `<details><summary>${title}</summary>${body}</details>`;
 }
 
@@ -161,7 +161,7 @@ function outputHtml(output: readonly string[]): string {
 
 function coverageHtml(coverage: Coverage): string {
   const { group, tried, untried } = coverage;
-  const faults = list(untried.map(({ fault, reason }) => `${describeDisturbance(fault)}: ${reason}`));
+  const faults = list(untried.map(({ fault, reason }) => `${describeFault(fault)}: ${reason}`));
   const why = explainUntried(coverage);
   const notes = untried.length === 0 ? why : `<details><summary>${why}</summary>${faults}</details>`;
   return `<tr><td>${group}<td>${notes}<td>${tried}<td>${untried.length}`;
@@ -169,7 +169,7 @@ function coverageHtml(coverage: Coverage): string {
 
 function runHtml({ number, result, faults, text, durationMs }: RunRecord): string {
   const what = [
-    ...faults.map((fault) => escaped(describeDisturbance(fault))),
+    ...faults.map((fault) => escaped(describeFault(fault))),
     ...(text === '' ? [] : [`<b>${escaped(text)}</b>`]),
   ];
   return `<tr><td>${number}<td><span class="tag ${result}">${result}</span><td>${what.join('<br>')}<td>${seconds(durationMs)}`;

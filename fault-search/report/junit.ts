@@ -1,5 +1,5 @@
-import { describeDisturbance } from '../disturbance.ts';
 import { escaped } from '../drawing/drawing.ts';
+import { describeFault } from '../fault.ts';
 import type { Failure, RunRecord, Verdict } from '../verdict.ts';
 import { failureText, warningsText } from './text.ts';
 
@@ -10,15 +10,15 @@ export function reportJunit(
 ): string {
   const detailsOf = (run: number): string =>
     failures.flatMap((failure, i) => (failure.run === run ? failureText(failure, replays[i]) : [])).join('\n');
-  const undisturbed: Failure | undefined = failures.find(({ run }) => run === 0);
+  const faultFree: Failure | undefined = failures.find(({ run }) => run === 0);
   const hasError = outcome === 'error' || outcome === 'interrupted';
   const cases = [
-    testCase('undisturbed', 0, undisturbed && element('failure', undisturbed.findings[0]?.text ?? '', detailsOf(0))),
+    testCase('undisturbed', 0, faultFree && element('failure', faultFree.findings[0]?.text ?? '', detailsOf(0))),
     ...runs.map((run) => testCase(nameOf(run), run.durationMs, resultOf(run, detailsOf(run.number)))),
     ...(hasError ? [testCase('verdict', 0, element('error', `${outcome}: ${summary}`, output.join('\n')))] : []),
   ];
   const count = (result: RunRecord['result']): number => runs.filter((run) => run.result === result).length;
-  const failed = count('failed') + (undisturbed === undefined ? 0 : 1);
+  const failed = count('failed') + (faultFree === undefined ? 0 : 1);
   const totals = `tests="${cases.length}" failures="${failed}" errors="${Number(hasError)}" skipped="${runs.length - count('passed') - count('repaired') - count('failed')}" time="${time(durationMs)}"`;
   return `<?xml version="1.0" encoding="UTF-8"?>
 <testsuites ${totals}>
@@ -31,7 +31,7 @@ ${cases.join('\n')}
 }
 
 const nameOf = ({ number, faults }: RunRecord): string =>
-  `run ${number}: ${faults.map(describeDisturbance).join('; ') || 'no fault occurred'}`;
+  `run ${number}: ${faults.map(describeFault).join('; ') || 'no fault occurred'}`;
 
 function resultOf({ result, text }: RunRecord, details: string): string | undefined {
   if (result === 'passed') return undefined;

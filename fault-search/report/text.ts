@@ -1,4 +1,4 @@
-import { describeDisturbance } from '../disturbance.ts';
+import { describeFault } from '../fault.ts';
 import { nameOf } from '../finding.ts';
 import { RUNNER_LIMITS } from '../limits.ts';
 import {
@@ -34,7 +34,7 @@ export function reportText(
     ...(isLong ? [`Cause ${i + 1}: ${cause.text}\n`] : []),
     ...cause.members.map(({ failure, index }) => `${failureText(failure, files.replays[index])}\n`),
   ]);
-  const doubts = unconfirmed.flatMap(({ run, findings }, i) => [
+  const unconfirmedParts = unconfirmed.flatMap(({ run, findings }, i) => [
     `Unconfirmed: run ${run}: ${findings[0]?.text}`,
     `  ${[NOT_REPRODUCED, files.replays[failures.length + i] ?? []].flat().join(' Its faults: ')}`,
   ]);
@@ -52,7 +52,7 @@ export function reportText(
         ]
       : []),
     ...repairedText(verdict.repaired),
-    ...doubts,
+    ...unconfirmedParts,
     ...warningsText(verdict.warnings),
     ...accepted.map((name) => `Accepted: ${name}`),
     ...(failing.length > 0
@@ -83,8 +83,8 @@ export const summaryOf = ({ run, findings: [first, ...more] }: Failure): string 
 /** Returns the occasion of a warning. */
 export function occasionOf({ finding, faults }: Warning): string {
   const last = faults.at(-1);
-  if (finding.kind === 'varies') return 'undisturbed runs differ, probably because of a race; this is not compared';
-  return last === undefined ? 'without any fault' : `last fault: ${describeDisturbance(last)}`;
+  if (finding.kind === 'varies') return 'baseline runs differ, probably because of a race; this is not compared';
+  return last === undefined ? 'without any fault' : `last fault: ${describeFault(last)}`;
 }
 
 /** Groups warnings by their occasion. Those about the cluster's own objects are often consequences, and come last. */
@@ -110,7 +110,7 @@ function repairedText(repaired: readonly RepairedRun[]): readonly string[] {
   return [
     ...shown.flatMap((repair) => [
       `Repaired ${describeRepair(repair)}`,
-      `  run ${repair.run}: ${repair.faults.map(describeDisturbance).join('; ')}`,
+      `  run ${repair.run}: ${repair.faults.map(describeFault).join('; ')}`,
       ...quoted(repair.findings[0]?.output ?? []),
     ]),
     ...(repaired.length > shown.length ? [`Repaired: ${repaired.length - shown.length} more in the report`] : []),
@@ -142,7 +142,7 @@ export function failureText(failure: Failure, replay: string | undefined): strin
   const hint = hintFor(failure);
   const accept = [...new Set(findings.map(nameOf))].flatMap((name) => ['--accept', name]);
   return [
-    ...(faults.length === 0 ? ['Fault:   none'] : faults.map((fault) => `Fault:   ${describeDisturbance(fault)}`)),
+    ...(faults.length === 0 ? ['Fault:   none'] : faults.map((fault) => `Fault:   ${describeFault(fault)}`)),
     ...shown.flatMap(({ kind, text, output = [] }) => [`Finding: ${kind}: ${text}`, ...quoted(output)]),
     ...(findings.length > shown.length ? [`         and ${findings.length - shown.length} more`] : []),
     ...(hint === undefined ? [] : [`Hint:    ${hint}`]),

@@ -32,7 +32,7 @@ interface Step {
   readonly random: RandomValues;
 }
 
-/** The states that undisturbed runs reached after each step. Whatever differs between those runs is not compared. */
+/** The states that baseline runs reached after each step. Whatever differs between those runs is not compared. */
 export class Baseline {
   readonly #ignore: readonly IgnoreRule[];
   /** By kind: the prefixes of names that differ between the runs, longest first. */
@@ -74,10 +74,10 @@ export class Baseline {
     this.#renewed = new Set(renewed.map(titleOf));
   }
 
-  /** Returns the differences between a snapshot and the undisturbed runs after the same step, and the losses since. */
+  /** Returns the differences between a snapshot and the baseline runs after the same step, and the losses since. */
   compare(step: number, snapshot: Snapshot, since?: Checkpoint): readonly Finding[] {
     const expected = this.#steps[step];
-    assert(expected !== undefined, 'the first undisturbed run has every step');
+    assert(expected !== undefined, 'the first baseline run has every step');
     const { groups, uncertain, random } = expected;
     const found = this.#grouped(snapshot);
     const differences = [...new Set([...groups.keys(), ...found.keys()])].flatMap((id) => {
@@ -99,12 +99,12 @@ export class Baseline {
     ];
   }
 
-  /** What differs between the undisturbed runs without being plainly random. */
+  /** What differs between the baseline runs without being plainly random. */
   get races(): readonly Finding[] {
     return [...this.#races.values()];
   }
 
-  /** Lists the names and fields that are not compared because they differ between undisturbed runs. */
+  /** Lists the names and fields that are not compared because they differ between baseline runs. */
   varying(): readonly string[] {
     const title = (id: string): string => id.replace(/\.\S* \/?/, ' ');
     return [

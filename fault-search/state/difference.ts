@@ -20,7 +20,7 @@ export function describeDifference(expected: readonly Normal[], actual: readonly
   if (first.entry.lease !== 0n) return undefined;
   if (expected.length === 0) {
     const isTerminating = valueAt(first.body, 'metadata', 'deletionTimestamp') !== undefined;
-    return finding('leaked', isTerminating ? 'is stuck in deletion' : 'exists, but not in the undisturbed runs');
+    return finding('leaked', isTerminating ? 'is stuck in deletion' : 'exists, but not in the baseline runs');
   }
   if (actual.length !== expected.length) {
     const kind = actual.length < expected.length ? 'missing' : 'duplicated';

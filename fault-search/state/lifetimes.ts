@@ -9,7 +9,7 @@ export interface Interval {
   readonly to: Groups;
 }
 
-/** Reports the objects that a run has replaced although each undisturbed run keeps them, and the reverse. */
+/** Reports the objects that a run has replaced although each baseline run keeps them, and the reverse. */
 export function compareLifetimes(usual: readonly Interval[], actual: Interval): readonly Finding[] {
   return [...actual.from].flatMap(([id, [first]]): Finding | [] => {
     if (first === undefined || first.entry.lease !== 0n || ![actual, ...usual].every(({ to }) => to.has(id))) return [];

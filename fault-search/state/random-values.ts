@@ -29,7 +29,7 @@ export function isPlainlyRandom(values: readonly (Json | undefined)[]): boolean 
   return own.every((mine) => mine.length > 0) && own.flat().some(isNoWord);
 }
 
-/** What holds in all undisturbed runs, after one step, for values that differ in each of them, such as passwords and addresses. */
+/** What holds in all baseline runs, after one step, for values that differ in each of them, such as passwords and addresses. */
 export class RandomValues {
   readonly #places: readonly Place[];
   /** Pairs of which the second contains the first. */
@@ -73,7 +73,7 @@ export class RandomValues {
     ];
   }
 
-  /** Reports values of Secrets that have changed, although they stay in the same steps of each undisturbed run. */
+  /** Reports values of Secrets that have changed, although they stay in the same steps of each baseline run. */
   findRegenerated(usual: readonly Interval[], actual: Interval): readonly Finding[] {
     const stays = ({ from, to }: Interval, place: Place): boolean => read(from, place) === read(to, place);
     return this.#places

@@ -3,9 +3,9 @@ import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it, type TestContext } from 'node:test';
+import { Fixture } from '../../fault-search/fixture.ts';
 import type { Isolation } from '../../fault-search/pod/isolation.ts';
 import { settingsOf } from '../../fault-search/settings.ts';
-import { Stage } from '../../fault-search/stage.ts';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { eventually, run } from '../kit/process.ts';
 import { linkPrograms, MAIN, skip } from './doc-steps.ts';
@@ -72,8 +72,8 @@ items:
           - { name: login, mountPath: /etc/login }
 `;
 
-async function shell(stage: Stage, command: string): Promise<string> {
-  const group = await stage.shell('workload', command);
+async function shell(fixture: Fixture, command: string): Promise<string> {
+  const group = await fixture.shell('workload', command);
   await group.exited;
   return group.output.join('\n');
 }
@@ -85,70 +85,70 @@ describe('keelson chaos run --deploy', { skip, concurrency: 3, timeout: timeoutM
   process.env['PATH'] = `${programs}:${process.env['PATH']}`;
 
   /** Starts the replicas, and checks what each of them finds. */
-  async function deploy(t: TestContext, isolation: Isolation, flags: Record<string, string>): Promise<Stage> {
+  async function deploy(t: TestContext, isolation: Isolation, flags: Record<string, string>): Promise<Fixture> {
     const directory = await mkdtemp(join(folder, 'test-'));
     await writeFile(join(directory, 'all.yaml'), manifests((await freePorts(1))[0]));
     await writeFile(join(directory, 'kustomization.yaml'), 'namespace: shop\nresources: [all.yaml]\n');
     const given = new Map(Object.entries({ workload: 'true', deploy: '.', ...flags }));
     const settings = settingsOf({ directory, program: PROGRAM, flags: given });
     assert.ok(settings.deploy);
-    const stage = await Stage.start({ ...settings, deploy: { ...settings.deploy, isolation } }, 1, t.signal);
-    t.after(() => stage.close());
-    await stage.observer.start();
-    await stage.addReplicas(() => undefined);
+    const fixture = await Fixture.start({ ...settings, deploy: { ...settings.deploy, isolation } }, 1, t.signal);
+    t.after(() => fixture.close());
+    await fixture.observer.start();
+    await fixture.addReplicas(() => undefined);
     const senders = new Set<string>();
-    stage.faults.onRequest(({ user }) => void senders.add(user));
-    for (const replica of stage.replicas) replica.start();
-    await stage.until(() => stage.replicas.every(({ output }) => output.length > 0), timeoutMs);
+    fixture.faults.onRequest(({ user }) => void senders.add(user));
+    for (const replica of fixture.replicas) replica.start();
+    await fixture.until(() => fixture.replicas.every(({ output }) => output.length > 0), timeoutMs);
     const expected = {
       args: ['--level=debug', '--namespace=shop'],
       variables: ['hunter2', '1024'],
       image: 'manager:1',
       isForbidden: true,
     };
-    for (const { name, output } of stage.replicas) {
+    for (const { name, output } of fixture.replicas) {
       assert.deepEqual(output, [JSON.stringify(expected)]);
       assert.ok(senders.has(name));
     }
-    return stage;
+    return fixture;
   }
 
   it('runs two replicas with one port as their Pods, and routes the webhook to one that works', async (t) => {
-    const stage = await deploy(t, 'full', { replicas: '2', nodes: '2' });
-    const ask = (): Promise<string> => shell(stage, 'kubectl create quota q');
+    const fixture = await deploy(t, 'full', { replicas: '2', nodes: '2' });
+    const ask = (): Promise<string> => shell(fixture, 'kubectl create quota q');
     const first = await ask();
     assert.match(first, /manager-\S+ says never/);
-    stage.replicas[0]?.freeze();
+    fixture.replicas[0]?.freeze();
     const second = await ask();
     assert.match(second, /manager-\S+ says never/);
     assert.notEqual(second, first);
-    await stage.replicas[1]?.kill();
-    stage.replicas[1]?.start();
-    await shell(stage, `kubectl patch -n shop secret login -p '{"stringData":{"answer":"later"}}'`);
+    await fixture.replicas[1]?.kill();
+    fixture.replicas[1]?.start();
+    await shell(fixture, `kubectl patch -n shop secret login -p '{"stringData":{"answer":"later"}}'`);
     await eventually('the volume follows its Secret', async () => (await ask()).includes('says later') || undefined, {
       timeoutMs,
     });
-    const nodes = (): Promise<string> => shell(stage, `kubectl get pods -n shop -o 'jsonpath={..nodeName}'`);
+    const nodes = (): Promise<string> => shell(fixture, `kubectl get pods -n shop -o 'jsonpath={..nodeName}'`);
     assert.equal(await nodes(), 'node-1 node-1');
-    await shell(stage, 'kubectl cordon node-1 && kubectl delete pods -n shop --all');
+    await shell(fixture, 'kubectl cordon node-1 && kubectl delete pods -n shop --all');
     await eventually('the Pods avoid the cordoned node', async () => (await nodes()) === 'node-2 node-2' || undefined, {
       timeoutMs,
     });
   });
 
   it('provides files and webhooks without namespaces, and scripts exec over both protocols', async (t) => {
-    const stage = await deploy(t, 'none', {
+    const fixture = await deploy(t, 'none', {
       exec: 'echo "$POD_NAMESPACE $CONTAINER_NAME $2 $(wc -c)"; echo oops >&2; exit 3',
     });
-    assert.match(await shell(stage, 'kubectl create quota q'), /says never/);
+    assert.match(await shell(fixture, 'kubectl create quota q'), /says never/);
     const kubectl = `${process.env['KEELSON_TEST_KUBECTL_NEW']} exec -n shop deploy/manager -c manager`;
     for (const usesWebSocket of [true, false]) {
       const command = `head -c 300000 /dev/zero | KUBECTL_REMOTE_COMMAND_WEBSOCKETS=${usesWebSocket} ${kubectl} -i -- sql 'a b'`;
-      const lines = (await shell(stage, command)).split('\n');
+      const lines = (await shell(fixture, command)).split('\n');
       assert.deepEqual(lines.sort(), ['command terminated with exit code 3', 'oops', 'shop manager a b 300000']);
     }
     const asOperator = '--as system:serviceaccount:shop:manager -n shop $(kubectl get pod -n shop -o name)';
-    assert.match(await shell(stage, `kubectl exec ${asOperator} -- true`), /cannot \w+ resource "pods\/exec"/);
+    assert.match(await shell(fixture, `kubectl exec ${asOperator} -- true`), /cannot \w+ resource "pods\/exec"/);
   });
 
   it('passes the example with init and run, and says what a system without namespaces lacks', async () => {

@@ -17,7 +17,7 @@ after(() => cluster.stop());
 
 let count = 0;
 
-/** Returns a new user, and an undisturbed administrator, in a namespace of their own. */
+/** Returns a new user, and an administrator without faults, in a namespace of their own. */
 async function scene(t: TestContext) {
   const name = `user-${++count}`;
   await cluster.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } });

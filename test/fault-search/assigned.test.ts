@@ -134,7 +134,7 @@ const edited = (snapshot: Snapshot, [kind, name, from, to]: readonly string[]): 
       : entry,
   );
 
-test('assigned values and their copies cause no difference, even if the undisturbed runs agree on them', () => {
+test('assigned values and their copies cause no difference, even if the baseline runs agree on them', () => {
   for (const key of Object.keys(COPIES)) assert.notEqual(new Set(runs.map((one) => copiesOf(one)[key])).size, 1, key);
   for (const usual of runs) for (const actual of runs) assert.deepEqual(findingsOf([usual], actual), []);
 });

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RecordedRequest } from '../../fault-injection/types.d.ts';
 import { type Finding, overlap } from '../../fault-search/finding.ts';
+import type { Fixture } from '../../fault-search/fixture.ts';
 import { onLostObject } from '../../fault-search/lost-objects.ts';
-import type { Stage } from '../../fault-search/stage.ts';
 import type { JsonObject } from '../../fault-search/state/entry.ts';
 import { object } from './entries.ts';
 
@@ -20,7 +20,7 @@ function deleteService(metadata: JsonObject): readonly Finding[] {
     namespace,
     name,
   };
-  const stage = {
+  const fixture = {
     activity: { startRevision: 0 },
     faults: { onRequest: (listener: (request: Partial<RecordedRequest>) => void) => listener(request) },
     observer: { snapshot: () => [entry] },
@@ -28,7 +28,7 @@ function deleteService(metadata: JsonObject): readonly Finding[] {
     settings: { ignore: [] },
   };
   const findings: Finding[] = [];
-  onLostObject(stage as unknown as Stage, (finding) => findings.push(finding));
+  onLostObject(fixture as unknown as Fixture, (finding) => findings.push(finding));
   return findings;
 }
 

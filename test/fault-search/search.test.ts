@@ -2,13 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { RecordedRequest } from '../../fault-injection/types.d.ts';
 import { confirm } from '../../fault-search/confirm.ts';
-import {
-  type Disturbance,
-  describeDisturbance,
-  parseDisturbance,
-  type Trigger,
-} from '../../fault-search/disturbance.ts';
 import { FAULT_GROUPS, randomRuns, systematicRuns, type Trace } from '../../fault-search/explore.ts';
+import { describeFault, type Fault, parseFault, type Trigger } from '../../fault-search/fault.ts';
 import { Leadership } from '../../fault-search/leadership.ts';
 import { type PlanOptions, SearchPlan } from '../../fault-search/plan.ts';
 import { reduce } from '../../fault-search/reduce.ts';
@@ -48,7 +43,7 @@ describe('the choice of runs', () => {
 
   it('starts with a kill after a creation, and with a deletion that the watch misses', () => {
     assert.deepEqual(
-      runs.slice(0, 2).map((run) => run.map(describeDisturbance)),
+      runs.slice(0, 2).map((run) => run.map(describeFault)),
       [
         [
           "SIGKILL right after the program's create of secrets in step 1",
@@ -74,7 +69,7 @@ describe('the choice of runs', () => {
         ),
         new Set(own),
       );
-    assert.equal(new Set(runs.flat().map(describeDisturbance)).size, runs.flat().length);
+    assert.equal(new Set(runs.flat().map(describeFault)).size, runs.flat().length);
     for (const run of runs) assert.equal(new Set(run.map(({ at }) => at.step)).size, run.length);
   });
 
@@ -125,7 +120,7 @@ describe('the choice of runs', () => {
   });
 
   it('fails reads as a real server can, except the first list of an informer', () =>
-    assert.deepEqual(systematicRuns(TRACE, ['read']).flat().map(describeDisturbance), [
+    assert.deepEqual(systematicRuns(TRACE, ['read']).flat().map(describeFault), [
       "the program's get of secrets in step 2 fails with 500",
       "the program's list of pods in step 1 fails with 429",
       "the program's get of secrets in step 2 fails with 429",
@@ -152,13 +147,13 @@ describe('the choice of runs', () => {
   });
 
   it('yields faults that a replay file can hold', () => {
-    for (const fault of runs.flat()) assert.deepEqual(parseDisturbance(JSON.parse(JSON.stringify(fault)), 2), fault);
+    for (const fault of runs.flat()) assert.deepEqual(parseFault(JSON.parse(JSON.stringify(fault)), 2), fault);
   });
 });
 
 describe('a plan', () => {
   /** Returns the untried faults after all runs, in each of which `fire` selects the faults that occur. */
-  function untriedOf(options: Partial<PlanOptions>, fire = (faults: readonly Disturbance[]) => faults) {
+  function untriedOf(options: Partial<PlanOptions>, fire = (faults: readonly Fault[]) => faults) {
     const plan = new SearchPlan(TRACE, {
       runs: undefined,
       groups: FAULT_GROUPS,
@@ -176,7 +171,7 @@ describe('a plan', () => {
 
   it('gives each fault to one shard', () => {
     const left = [1, 2].flatMap((index) => untriedOf({ shard: { index, count: 2 } }));
-    assert.deepEqual(left.map(({ fault }) => describeDisturbance(fault)).sort(), all.map(describeDisturbance).sort());
+    assert.deepEqual(left.map(({ fault }) => describeFault(fault)).sort(), all.map(describeFault).sort());
   });
 
   it('tries the later faults of a run that ended early', () =>
@@ -199,7 +194,7 @@ describe('a plan', () => {
 
 describe('confirming a finding', () => {
   const [faults = []] = systematicRuns(TRACE, ['kill']);
-  const resultOf = (fired: readonly Disturbance[], fails: boolean) => {
+  const resultOf = (fired: readonly Fault[], fails: boolean) => {
     const result: Partial<TrialResult> = {
       fired,
       step: 2,
@@ -218,7 +213,7 @@ describe('confirming a finding', () => {
       it(`${name}, with --jobs ${jobs}`, async () => {
         let isCompared = true;
         let confirmed: TrialResult | undefined;
-        const run = async (fired: readonly Disturbance[]) =>
+        const run = async (fired: readonly Fault[]) =>
           resultOf(fired, isCompared && fired.some((one) => one === cause));
         const control = async () => {
           isCompared = await Promise.resolve(isUpheld);

@@ -76,7 +76,7 @@ describe('the severity of a difference', () => {
   });
 });
 
-describe('undisturbed runs that differ', () => {
+describe('baseline runs that differ', () => {
   it('are reported for every kind of change', () => {
     for (const change of [...HARMFUL, ...HARMLESS])
       assert.equal(baselineOf([stateOf([change], 1), stateOf([change], 2)]).races[0]?.kind, 'varies', change[0]);

@@ -30,14 +30,14 @@ function compare([first, second, actual]: readonly Snapshot[], ignore: readonly 
   return new Baseline([[first ?? []], [second ?? []]], rules).compare(0, actual ?? []);
 }
 
-describe('comparing a state with two undisturbed runs', () => {
+describe('comparing a state with two baseline runs', () => {
   const same = (expected: Snapshot, actual: Snapshot): readonly Snapshot[] => [expected, expected, actual];
   const cases: readonly (readonly [string, readonly Snapshot[], readonly string[]])[] = [
     ['an absent object', same([map('a')], []), ['missing: ConfigMap default/a does not exist']],
     [
       'an additional object',
       same([], [map('a')]),
-      ['leaked: ConfigMap default/a exists, but not in the undisturbed runs'],
+      ['leaked: ConfigMap default/a exists, but not in the baseline runs'],
     ],
     [
       'a stuck finalizer',
@@ -96,10 +96,7 @@ describe('comparing a state with two undisturbed runs', () => {
     [
       'the ordinals of a StatefulSet',
       same([pod('web-0', '10.0.0.1')], [pod('web-1', '10.0.0.1')]),
-      [
-        'missing: Pod default/web-0 does not exist',
-        'leaked: Pod default/web-1 exists, but not in the undisturbed runs',
-      ],
+      ['missing: Pod default/web-0 does not exist', 'leaked: Pod default/web-1 exists, but not in the baseline runs'],
     ],
     [
       'generated objects in another order',

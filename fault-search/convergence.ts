@@ -1,5 +1,5 @@
-import type { Run } from './disturber.ts';
 import type { Finding } from './finding.ts';
+import type { Run } from './injector.ts';
 import { RUNNER_LIMITS } from './limits.ts';
 
 /** Findings that went away without help. */
@@ -14,14 +14,14 @@ export interface WaitOptions {
   /** Returns the length of a wait in the current step. */
   readonly lengthMs: () => number;
   /** Called whenever findings are still there. Reports whether they are worth waiting for. */
-  readonly onDoubt: (findings: readonly Finding[]) => boolean;
+  readonly onDivergence: (findings: readonly Finding[]) => boolean;
   /** Called when they are gone. */
-  readonly onRelief: (repair: Repair | undefined) => void;
+  readonly onConvergence: (repair: Repair | undefined) => void;
   /** Called with true when the run starts to do nothing but wait, and with false when that ends. */
   readonly onIdle: (isIdle: boolean) => void;
 }
 
-interface Doubt {
+interface Divergence {
   readonly findings: readonly Finding[];
   /** The clock's time at the last fault or change before the wait. */
   readonly sinceMs: number;
@@ -29,10 +29,10 @@ interface Doubt {
 }
 
 /** The long wait of a run, in which the program may still repair what looks like a failure. */
-export class LongWait {
+export class ConvergenceWait {
   readonly #run: Run;
   readonly #options: WaitOptions;
-  #doubt: Doubt | undefined;
+  #divergence: Divergence | undefined;
 
   constructor(run: Run, options: WaitOptions) {
     this.#run = run;
@@ -43,20 +43,20 @@ export class LongWait {
    * Waits for news or the deadline, after which the caller looks again. Returns false at once if the findings are
    * final. The calls up to the next `end` share one deadline. Errors: the signal's reason.
    */
-  async endure(findings: readonly Finding[], hasNews: () => boolean): Promise<boolean> {
-    const { stage, disturber } = this.#run;
-    const { activity, timeline } = stage;
-    const { onDoubt, onIdle } = this.#options;
-    const faults = disturber.fired.length;
-    if (this.#doubt?.faults !== faults)
-      this.#doubt = { findings, faults, sinceMs: timeline.clock.nowForSleeper() - activity.idleMs };
-    const doubt = this.#doubt;
-    if (this.#isOver(doubt) || !onDoubt(findings)) return false;
-    if (hasNews()) return true;
+  async waitForChange(findings: readonly Finding[], hasChanged: () => boolean): Promise<boolean> {
+    const { fixture, injector } = this.#run;
+    const { activity, timeline } = fixture;
+    const { onDivergence, onIdle } = this.#options;
+    const faults = injector.fired.length;
+    if (this.#divergence?.faults !== faults)
+      this.#divergence = { findings, faults, sinceMs: timeline.clock.nowForSleeper() - activity.idleMs };
+    const divergence = this.#divergence;
+    if (this.#isOver(divergence) || !onDivergence(findings)) return false;
+    if (hasChanged()) return true;
     onIdle(true);
     try {
-      do await stage.pause(RUNNER_LIMITS.idlePollMs);
-      while (!hasNews() && !this.#isOver(doubt));
+      do await fixture.pause(RUNNER_LIMITS.idlePollMs);
+      while (!hasChanged() && !this.#isOver(divergence));
     } finally {
       onIdle(false);
     }
@@ -65,14 +65,15 @@ export class LongWait {
 
   /** Ends a wait, if there is one, because its findings are gone or prove nothing. */
   end({ isRepaired }: { readonly isRepaired: boolean }): void {
-    const doubt = this.#doubt;
-    this.#doubt = undefined;
-    if (doubt !== undefined) this.#options.onRelief(isRepaired ? repairOf(this.#run, doubt.findings) : undefined);
+    const divergence = this.#divergence;
+    this.#divergence = undefined;
+    if (divergence !== undefined)
+      this.#options.onConvergence(isRepaired ? repairOf(this.#run, divergence.findings) : undefined);
   }
 
   /** A program that makes progress late gets more time, because its next attempt may be as slow. */
-  #isOver({ sinceMs }: Doubt): boolean {
-    const { activity, exited, timeline } = this.#run.stage;
+  #isOver({ sinceMs }: Divergence): boolean {
+    const { activity, exited, timeline } = this.#run.fixture;
     if (exited !== undefined || timeline.clock.starvation !== undefined) return true;
     const [waitedMs, lengthMs] = [timeline.clock.nowForSleeper() - sinceMs, this.#options.lengthMs()];
     return waitedMs >= 2 * lengthMs || (waitedMs >= lengthMs && activity.repeatingMs >= lengthMs / 2);
@@ -80,7 +81,7 @@ export class LongWait {
 }
 
 /** Describes findings that have just gone away. */
-export function repairOf({ stage: { activity, timeline } }: Run, findings: readonly Finding[]): Repair {
+export function repairOf({ fixture: { activity, timeline } }: Run, findings: readonly Finding[]): Repair {
   const faultAtMs = timeline.lines.findLast(({ kind }) => kind === 'fault')?.atMs ?? 0;
   return { findings, step: activity.step, afterMs: Math.max(0, timeline.now() - activity.idleMs - faultAtMs) };
 }

@@ -1,12 +1,12 @@
 import { isHang, runCommand } from '../commands.ts';
-import { Disturber, type Run } from '../disturber.ts';
 import { isError } from '../exercise.ts';
 import { CannotTest, type Finding } from '../finding.ts';
+import { Fixture } from '../fixture.ts';
+import { Injector, type Run } from '../injector.ts';
 import { RUNNER_LIMITS } from '../limits.ts';
 import { WORKLOAD_USER } from '../requests.ts';
 import type { Settings } from '../settings.ts';
 import { withShortDelays } from '../simulation.ts';
-import { Stage } from '../stage.ts';
 import { INIT_LIMITS } from './limits.ts';
 
 /** What the program did after a command. */
@@ -22,7 +22,7 @@ export interface Reaction {
 }
 
 /** What earlier runs of the program have shown. */
-export interface Habits {
+export interface KnownBehavior {
   /** The resources that it watches once it has started. */
   readonly watches: readonly string[];
   /** The errors that it logs with the unchanged sample. */
@@ -33,41 +33,41 @@ export interface Habits {
 export type Wait = (writes: readonly string[]) => number;
 
 /** Starts the program on a new cluster, and calls `script`. Errors: CannotTest, and the signal's reason. */
-export function rehearse<T>(
+export function withProbeRun<T>(
   settings: Settings,
-  { habits, signal }: { readonly habits?: Habits; readonly signal: AbortSignal },
-  script: (rehearsal: Rehearsal) => Promise<T>,
+  { known, signal }: { readonly known?: KnownBehavior; readonly signal: AbortSignal },
+  script: (run: ProbeRun) => Promise<T>,
 ): Promise<T> {
   return withShortDelays(settings, async (quick) => {
     signal.throwIfAborted();
-    const stage = await Stage.start(quick, 1, signal);
-    const stopClock = stage.timeline.clock.keepRunning();
+    const fixture = await Fixture.start(quick, 1, signal);
+    const stopClock = fixture.timeline.clock.keepRunning();
     try {
-      const rehearsal = new Rehearsal(stage, habits);
-      await rehearsal.start();
-      return await script(rehearsal);
+      const run = new ProbeRun(fixture, known);
+      await run.start();
+      return await script(run);
     } finally {
       stopClock();
-      await stage.close();
+      await fixture.close();
     }
   });
 }
 
 /** A run without faults or comparisons, whose next step can depend on the reaction to the last one. */
-export class Rehearsal {
-  readonly stage: Stage;
+export class ProbeRun {
+  readonly fixture: Fixture;
   /** The resources that the program watched when it had started. */
   watches: readonly string[] = [];
   readonly #run: Run;
-  readonly #habits: Habits | undefined;
+  readonly #known: KnownBehavior | undefined;
   /** The current step's first line in the timeline, and the time of its last write of a new kind. */
   #firstLine = 0;
   #newAtMs = 0;
 
-  constructor(stage: Stage, habits: Habits | undefined) {
-    this.stage = stage;
-    this.#run = { stage, disturber: new Disturber(stage) };
-    this.#habits = habits;
+  constructor(fixture: Fixture, known: KnownBehavior | undefined) {
+    this.fixture = fixture;
+    this.#run = { fixture, injector: new Injector(fixture) };
+    this.#known = known;
   }
 
   /** Whether the program keeps logging an error in the current step. */
@@ -77,38 +77,38 @@ export class Rehearsal {
 
   /** Runs the setup and starts the program. Errors: CannotTest. */
   async start(): Promise<void> {
-    const { stage } = this;
-    const { activity, replicas, settings } = stage;
+    const { fixture } = this;
+    const { activity, replicas, settings } = fixture;
     for (const command of settings.setup) {
       const failed = await runCommand(this.#run, command, { user: 'setup' });
       if (failed !== undefined) throw new CannotTest(failed.finding.text, failed.finding.output);
     }
-    await stage.observer.start();
-    await stage.addReplicas(({ output }, { text }) => {
-      stage.exited ??= { kind: 'exited', subject: 'the program', text: `the program ${text}`, output };
+    await fixture.observer.start();
+    await fixture.addReplicas(({ output }, { text }) => {
+      fixture.exited ??= { kind: 'exited', subject: 'the program', text: `the program ${text}`, output };
     });
-    stage.faults.onRequest((request) => {
+    fixture.faults.onRequest((request) => {
       if (replicas.some(({ name }) => name === request.user)) activity.noteRequest(request);
     });
-    await this.#run.disturber.install([]);
+    await this.#run.injector.install([]);
     for (const replica of replicas) replica.start();
     const { watchedAtMs: watched } = activity;
     // A program that polls has no watches.
-    const isUp = (): boolean => this.#habits?.watches.every((one) => watched.has(one)) ?? watched.size > 0;
-    await stage.until(isUp, settings.stepTimeoutMs);
+    const isUp = (): boolean => this.#known?.watches.every((one) => watched.has(one)) ?? watched.size > 0;
+    await fixture.until(isUp, settings.stepTimeoutMs);
     activity.touch();
-    await stage.until(() => this.#isQuiet(INIT_LIMITS.quietMs / (this.#habits ? 3 : 1)), settings.recoveryMs);
+    await fixture.until(() => this.#isQuiet(INIT_LIMITS.quietMs / (this.#known ? 3 : 1)), settings.recoveryMs);
     this.watches = [...watched.keys()];
-    const output = replicas.flatMap((replica) => replica.output).map(stage.redactor.text);
-    if (stage.exited !== undefined) throw new CannotTest(stage.exited.text, output);
-    if (!stage.timeline.lines.some(({ kind }) => kind === 'read'))
+    const output = replicas.flatMap((replica) => replica.output).map(fixture.redactor.text);
+    if (fixture.exited !== undefined) throw new CannotTest(fixture.exited.text, output);
+    if (!fixture.timeline.lines.some(({ kind }) => kind === 'read'))
       throw new CannotTest('the program read no object', output);
   }
 
   /** Runs a command, and waits for the program's reaction. Errors: the signal's reason. */
   async step(command: string, wait: Wait): Promise<Reaction> {
-    const { stage } = this;
-    const { activity, settings, timeline } = stage;
+    const { fixture } = this;
+    const { activity, settings, timeline } = fixture;
     this.#firstLine = timeline.lines.length;
     activity.beginStep(activity.step + 1);
     const failed = (await runCommand(this.#run, command, { user: WORKLOAD_USER }))?.finding;
@@ -130,27 +130,27 @@ export class Rehearsal {
       // Fields that change on a timer must not extend the wait for ever.
       return this.#isQuiet(waitMs) || activity.repeatingMs > waitMs + settings.recoveryMs;
     };
-    if (failed === undefined) await stage.until(isOver, RUNNER_LIMITS.progressFactor * settings.stepTimeoutMs);
+    if (failed === undefined) await fixture.until(isOver, RUNNER_LIMITS.progressFactor * settings.stepTimeoutMs);
     const { errors, lasting } = this.#errors();
     const failing = lasting ?? (isLooping() ? `objects keep changing: ${activity.lastChange?.text}` : undefined);
     const [type, text] =
-      stage.exited !== undefined
-        ? (['exited', stage.exited.output?.find((line) => /panic|Error/.test(line)) ?? stage.exited.text] as const)
+      fixture.exited !== undefined
+        ? (['exited', fixture.exited.output?.find((line) => /panic|Error/.test(line)) ?? fixture.exited.text] as const)
         : failed !== undefined
           ? ([isHang(failed.text) ? 'stuck' : 'rejected', describeFailure(failed, lasting)] as const)
           : (['failing', failing] as const);
-    const problem = text === undefined ? undefined : { type, text: stage.redactor.text(text.trim()) };
+    const problem = text === undefined ? undefined : { type, text: fixture.redactor.text(text.trim()) };
     return { writes: this.#writes(), gapMs, errors, problem };
   }
 
   #isQuiet(ms: number): boolean {
-    const { idleMs, silentMs } = this.stage.activity;
+    const { idleMs, silentMs } = this.fixture.activity;
     // A program that polls is never silent.
     return idleMs >= ms && (silentMs >= INIT_LIMITS.quietMs / 3 || idleMs >= ms + 2 * INIT_LIMITS.quietMs);
   }
 
   #writes(): readonly string[] {
-    const { writes, step: current } = this.stage.activity;
+    const { writes, step: current } = this.fixture.activity;
     const samples = new Set(writes.filter(({ by }) => by === 'workload').map(({ resource }) => resource));
     const own = writes.flatMap(({ by, step, verb, resource, object = '' }) => {
       if (by !== 'program' || step !== current) return [];
@@ -162,11 +162,11 @@ export class Rehearsal {
   }
 
   #errors(): { readonly errors: readonly string[]; readonly lasting?: string | undefined } {
-    const lines = this.stage.timeline.lines
+    const lines = this.fixture.timeline.lines
       .slice(this.#firstLine)
       .filter((line) => isError(line) && !ROUTINE.test(line.text))
       .map((line) => ({ ...line, key: line.text.replace(/[\da-f-]{8,}|\d+/g, '') }))
-      .filter(({ key }) => !this.#habits?.errors.includes(key));
+      .filter(({ key }) => !this.#known?.errors.includes(key));
     const lasting = lines.findLast(
       ({ atMs, key }) =>
         atMs > this.#newAtMs + INIT_LIMITS.errorLateMs &&

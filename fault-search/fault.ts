@@ -19,8 +19,8 @@ export interface Trigger {
   readonly object?: string;
 }
 
-/** Returns a text that is equal for the same write or disturbance in every run. */
-export const identityOf = (value: Trigger | Disturbance): string =>
+/** Returns a text that is equal for the same write or fault in every run. */
+export const identityOf = (value: Trigger | Fault): string =>
   JSON.stringify(value, (field, part: unknown) =>
     ['name', 'object', 'isConditional'].includes(field) ? undefined : part,
   );
@@ -40,7 +40,7 @@ export const REJECTIONS = [500, 409, 429] as const;
 const WATCH_ENDINGS = ['expire', 'deliver', 'cut'] as const;
 
 /** A fault, and the write at which it begins. */
-export type Disturbance = { readonly at: Trigger } & (
+export type Fault = { readonly at: Trigger } & (
   | { readonly kind: 'kill' | 'lose-response' | 'lose-lease' | 'freeze' }
   | { readonly kind: 'reject'; readonly status: (typeof REJECTIONS)[number] }
   | {
@@ -74,27 +74,27 @@ const OUTAGE_TEXTS: Readonly<Record<Outage, string>> = {
 export const ENDING_TEXTS = { expire: 'ends with 410 Gone', deliver: 'catches up', cut: 'is cut' } as const;
 
 /** Returns one sentence, without a full stop. */
-export function describeDisturbance(disturbance: Disturbance): string {
-  const write = describeTrigger(disturbance.at);
-  switch (disturbance.kind) {
+export function describeFault(fault: Fault): string {
+  const write = describeTrigger(fault.at);
+  switch (fault.kind) {
     case 'kill':
       return `SIGKILL right after ${write}`;
     case 'lose-response':
       return `${write} succeeds, but the response is lost`;
     case 'reject':
-      return `${write} fails with ${disturbance.status}${disturbance.status === 409 ? ' after a concurrent write' : ''}`;
+      return `${write} fails with ${fault.status}${fault.status === 409 ? ' after a concurrent write' : ''}`;
     case 'lose-lease':
-      return `the leader cannot renew its lease, from step ${disturbance.at.step} on`;
+      return `the leader cannot renew its lease, from step ${fault.at.step} on`;
     case 'freeze':
       return `the leader freezes after ${write}, until the workload ends`;
     case 'hold-watch': {
-      const through = disturbance.through === undefined ? '' : ` through ${describeTrigger(disturbance.through)}`;
-      return `the watch of ${disturbance.resource} stalls from ${write}${through}, then ${ENDING_TEXTS[disturbance.ending]}`;
+      const through = fault.through === undefined ? '' : ` through ${describeTrigger(fault.through)}`;
+      return `the watch of ${fault.resource} stalls from ${write}${through}, then ${ENDING_TEXTS[fault.ending]}`;
     }
     case 'stale-list':
-      return `after the workload, the program restarts and lists ${disturbance.resource} as they were right after ${write}`;
+      return `after the workload, the program restarts and lists ${fault.resource} as they were right after ${write}`;
     case 'control-plane':
-      return `${OUTAGE_TEXTS[disturbance.outage]} at ${write}`;
+      return `${OUTAGE_TEXTS[fault.outage]} at ${write}`;
   }
 }
 
@@ -109,8 +109,8 @@ const KINDS = [
   'control-plane',
 ] as const;
 
-/** Checks a disturbance of a replay file. Errors: TypeError that names the field. */
-export function parseDisturbance(value: Json, steps: number): Disturbance {
+/** Checks a fault of a replay file. Errors: TypeError that names the field. */
+export function parseFault(value: Json, steps: number): Fault {
   const fields = objectOf(value, 'a fault');
   const kind = oneOf(fields, 'kind', KINDS);
   const at = parseTrigger(objectOf(fields['at'], '"at"'), steps);

@@ -1,17 +1,17 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isError } from '../exercise.ts';
 import { INIT_LIMITS } from './limits.ts';
+import { type KnownBehavior, type Reaction, withProbeRun } from './probe-run.ts';
 import { sortBy } from './project.ts';
-import { type Habits, type Reaction, rehearse } from './rehearsal.ts';
 import { isStuck, operandsIn, type Remedy, remediesFor } from './remedies.ts';
 import { inParallel, type Session } from './session.ts';
 import { varied } from './variations.ts';
 import { commandsOf, type Environment, likelyUses } from './workload.ts';
 
 /** What the program does with the unchanged sample in an environment. */
-export interface Footing {
+export interface SampleBaseline {
   readonly environment: Environment;
-  readonly habits: Habits;
+  readonly known: KnownBehavior;
   /** The reaction to the companions and the sample. */
   readonly creation: Reaction;
   /** Whether the sample added no write to those for its companions. */
@@ -31,14 +31,14 @@ export interface Footing {
  * Returns the environment in which the program gets furthest. The others, and remedies, are tried only if the first one
  * has a flaw. Errors: CannotTest if the program does not start.
  */
-export async function findFooting(
+export async function findBaseline(
   [first, ...others]: readonly [Environment, ...Environment[]],
   session: Session,
-): Promise<Footing> {
+): Promise<SampleBaseline> {
   let best = await tryEnvironment(first, session, session.until(1));
   const signal = session.until(INIT_LIMITS.environmentShare);
   const untried = [...others];
-  for (let last: Footing | undefined; flawOf(best) !== undefined && !signal.aborted; ) {
+  for (let last: SampleBaseline | undefined; flawOf(best) !== undefined && !signal.aborted; ) {
     // Another sample is larger, or needs more from its environment, so remedies come first, unless a companion has
     // shown that the program works.
     const hasBetter = best.isIdle && best.creation.writes.length > 0 && untried.length > 0;
@@ -47,7 +47,7 @@ export async function findFooting(
     if (candidates.length === 0) break;
     if (isNew) last = best;
     session.report(`trying other ${isNew ? 'setups' : 'samples'}, because ${flawOf(best)}`);
-    const results = new Map<Environment, Footing>();
+    const results = new Map<Environment, SampleBaseline>();
     const queue = [...candidates];
     await inParallel(
       () => queue.shift(),
@@ -62,18 +62,18 @@ export async function findFooting(
 }
 
 /** Describes the first sign that the program did not get through its work. */
-export function flawOf(footing: Footing): string | undefined {
-  const { creation, change, deletion, isIdle, hasStuckPods } = footing;
+export function flawOf(baseline: SampleBaseline): string | undefined {
+  const { creation, change, deletion, isIdle, hasStuckPods } = baseline;
   const { problem } = [creation, deletion].find((one) => one?.problem) ?? {};
   if (problem !== undefined) return `${PROBLEMS[problem.type]}: ${problem.text.slice(0, INIT_LIMITS.shownLength)}`;
-  if (isIdle) return explainIdleness(footing);
+  if (isIdle) return explainIdleness(baseline);
   if (hasStuckPods) return 'Pods do not start';
   return change?.writes.length === 0 && change.problem?.type !== 'rejected'
     ? 'the program does not react to a change of the sample'
     : undefined;
 }
 
-function explainIdleness({ environment: { project, sample }, lastError }: Footing): string {
+function explainIdleness({ environment: { project, sample }, lastError }: SampleBaseline): string {
   if (project.objects.some((object) => isDeepStrictEqual(object, sample.written)))
     return 'the first step does nothing, because --deploy already creates the sample; name only the files of the operator';
   const cause = lastError === undefined ? '' : `; its last error: ${lastError.slice(0, INIT_LIMITS.shownLength)}`;
@@ -91,7 +91,13 @@ const PROBLEMS = {
 export const isFatal = (reaction: Reaction | undefined): boolean =>
   reaction === undefined || (reaction.problem !== undefined && reaction.problem.type !== 'failing');
 
-const drawbacksOf = ({ creation, change, deletion, isIdle, hasStuckPods }: Footing): readonly (number | boolean)[] => [
+const drawbacksOf = ({
+  creation,
+  change,
+  deletion,
+  isIdle,
+  hasStuckPods,
+}: SampleBaseline): readonly (number | boolean)[] => [
   isFatal(creation),
   isIdle,
   !change?.writes.length,
@@ -101,32 +107,32 @@ const drawbacksOf = ({ creation, change, deletion, isIdle, hasStuckPods }: Footi
   -creation.writes.length,
 ];
 
-function tryEnvironment(environment: Environment, session: Session, signal: AbortSignal): Promise<Footing> {
+function tryEnvironment(environment: Environment, session: Session, signal: AbortSignal): Promise<SampleBaseline> {
   const { object } = environment.sample;
   const commands = commandsOf(environment);
   const { quietMs } = INIT_LIMITS;
-  return rehearse(session.settingsOf(environment), { signal }, async (rehearsal) => {
-    const { observer, redactor, timeline } = rehearsal.stage;
+  return withProbeRun(session.settingsOf(environment), { signal }, async (run) => {
+    const { observer, redactor, timeline } = run.fixture;
     const longMs = Math.max(2 * quietMs, session.podWaitMs);
-    const prior = commands.prepare === '' ? undefined : await rehearsal.step(commands.prepare, () => 2 * quietMs);
+    const prior = commands.prepare === '' ? undefined : await run.step(commands.prepare, () => 2 * quietMs);
     const own =
       prior && isFatal(prior)
         ? prior
-        : await rehearsal.step(commands.create(object), () =>
-            operandsIn(observer.snapshot(), environment).length > 0 && !rehearsal.isFailing ? longMs : 2 * quietMs,
+        : await run.step(commands.create(object), () =>
+            operandsIn(observer.snapshot(), environment).length > 0 && !run.isFailing ? longMs : 2 * quietMs,
           );
     const creation = prior === undefined ? own : combine(prior, own);
     const objects = observer.snapshot();
-    const remedies = remediesFor(environment, rehearsal.stage);
+    const remedies = remediesFor(environment, run.fixture);
     const step = (command: string): Promise<Reaction> | undefined =>
-      isFatal(creation) ? undefined : rehearsal.step(command, () => 2 * quietMs + creation.gapMs);
+      isFatal(creation) ? undefined : run.step(command, () => 2 * quietMs + creation.gapMs);
     const [likely] = likelyUses(environment.sample);
     const change = likely && (await step(commands.change(object, varied(object, [likely.variation]))));
     const deletion = await step(commands.remove);
     const reactions = [creation, change, deletion].flatMap((one) => one ?? []);
     return {
       environment,
-      habits: { watches: rehearsal.watches, errors: [...creation.errors, ...(deletion?.errors ?? [])] },
+      known: { watches: run.watches, errors: [...creation.errors, ...(deletion?.errors ?? [])] },
       creation,
       isIdle: creation.writes.length === (prior?.writes.length ?? 0),
       change,

@@ -1,47 +1,47 @@
 import type { InjectedFault, Match } from '../fault-injection/types.d.ts';
-import { type Disturbance, ENDING_TEXTS, type Trigger } from './disturbance.ts';
+import { ENDING_TEXTS, type Fault, type Trigger } from './fault.ts';
 import type { FaultContext } from './fault-context.ts';
+import type { Fixture } from './fixture.ts';
 import { RUNNER_LIMITS } from './limits.ts';
 import { onLostObject } from './lost-objects.ts';
 import { scheduleOutage } from './outages.ts';
 import { restart } from './recovery.ts';
 import type { Replica } from './replica.ts';
 import { isRead, matchOf } from './requests.ts';
-import type { Stage } from './stage.ts';
 
-type Of<Kind extends Disturbance['kind']> = Disturbance & { readonly kind: Kind };
+type Of<Kind extends Fault['kind']> = Fault & { readonly kind: Kind };
 
-/** Schedules the faults of `cluster.faults` and the signals that make up a disturbance. */
-export function schedule(disturbance: Disturbance, context: FaultContext): void {
-  switch (disturbance.kind) {
+/** Schedules the calls of `cluster.faults` and the signals that make up a fault. */
+export function schedule(fault: Fault, context: FaultContext): void {
+  switch (fault.kind) {
     case 'kill':
-      kill(disturbance.at, context);
+      kill(fault.at, context);
       break;
     case 'lose-response':
-      loseResponse(disturbance.at, context);
+      loseResponse(fault.at, context);
       break;
     case 'reject':
-      if (disturbance.status === 409) conflict(disturbance.at, context);
-      else reject(disturbance, context);
+      if (fault.status === 409) conflict(fault.at, context);
+      else reject(fault, context);
       break;
     case 'hold-watch':
-      holdWatch(disturbance, context);
+      holdWatch(fault, context);
       break;
     case 'stale-list':
-      staleList(disturbance, context);
+      staleList(fault, context);
       break;
     case 'lose-lease':
-      loseLease(disturbance.at, context);
+      loseLease(fault.at, context);
       break;
     case 'freeze':
-      freeze(disturbance.at, context);
+      freeze(fault.at, context);
       break;
     case 'control-plane':
-      scheduleOutage(disturbance.at, disturbance.outage, context);
+      scheduleOutage(fault.at, fault.outage, context);
   }
 }
 
-const replicaNamed = ({ replicas }: Stage, user: string | undefined): Replica | undefined =>
+const replicaNamed = ({ replicas }: Fixture, user: string | undefined): Replica | undefined =>
   replicas.find(({ name }) => name === user);
 const healAll = (faults: readonly InjectedFault[]): Promise<unknown> =>
   Promise.all(faults.map((fault) => fault.heal()));
@@ -52,25 +52,25 @@ const selectorOf = ({ verb, resource, name }: Trigger): Match => ({
   ...(name && { name }),
 });
 
-function kill(write: Trigger, { stage, at, background, begin }: FaultContext): void {
+function kill(write: Trigger, { fixture, at, background, begin }: FaultContext): void {
   at({ type: 'after', write }, async (request) => {
-    const replica = replicaNamed(stage, request?.user);
+    const replica = replicaNamed(fixture, request?.user);
     if (replica === undefined) return;
     begin(request);
     await replica.kill();
-    background(() => restart(stage, [replica]));
+    background(() => restart(fixture, [replica]));
   });
 }
 
-function loseResponse(write: Trigger, { stage, at, begin }: FaultContext): void {
+function loseResponse(write: Trigger, { fixture, at, begin }: FaultContext): void {
   at({ type: 'before', write }, async (request) => {
     const fault = { kind: 'lose-response', ...selectorOf(write) } as const;
-    if (request !== undefined) await stage.faults.aim(request.user, fault, begin);
+    if (request !== undefined) await fixture.faults.aim(request.user, fault, begin);
   });
 }
 
 /** Writes the object just before the program does. The fault counts only if the server then reports a conflict. */
-function conflict(write: Trigger, { stage: { faults }, at, begin }: FaultContext): void {
+function conflict(write: Trigger, { fixture: { faults }, at, begin }: FaultContext): void {
   at({ type: 'before', write }, async (request) => {
     if (request === undefined || request.name === '') return;
     const { id, user, namespace, name } = request;
@@ -100,8 +100,8 @@ function reject({ at: write, status }: Of<'reject'>, { at, aimAtAll, begin }: Fa
 }
 
 function holdWatch({ at: write, through, resource, ending }: Of<'hold-watch'>, context: FaultContext): void {
-  const { stage, at, background, aimAtAll, begin } = context;
-  const { activity, settings, timeline } = stage;
+  const { fixture, at, background, aimAtAll, begin } = context;
+  const { activity, settings, timeline } = fixture;
   at({ type: 'before', write }, async (request) => {
     begin(request);
     const holds = await aimAtAll({ kind: 'delay-watch', ...matchOf(resource) });
@@ -120,7 +120,7 @@ function holdWatch({ at: write, through, resource, ending }: Of<'hold-watch'>, c
     }
     const release = async (): Promise<void> => {
       // A workload that waits for the program never sends the later write, so idleness ends the stall too.
-      await stage.until(
+      await fixture.until(
         () => activity.idleMs > (isWaiting ? settings.recoveryMs / 3 : settings.settleMs / 2),
         settings.stepTimeoutMs / 2,
       );
@@ -131,7 +131,7 @@ function holdWatch({ at: write, through, resource, ending }: Of<'hold-watch'>, c
       endBar();
       timeline.add({ kind: 'process', source: 'fault', text: `the watch of ${resource} ${ENDING_TEXTS[ending]}` });
       if (endings.some(({ fired }) => fired > 0))
-        await stage.until(() => (activity.watchedAtMs.get(resource) ?? 0) > sinceMs, settings.recoveryMs);
+        await fixture.until(() => (activity.watchedAtMs.get(resource) ?? 0) > sinceMs, settings.recoveryMs);
     };
     background(release, () => isWaiting);
   });
@@ -140,9 +140,9 @@ function holdWatch({ at: write, through, resource, ending }: Of<'hold-watch'>, c
 /** Restarts the program on a server that lags: its first list shows the past, and its watch catches up later. */
 function staleList(
   { at: write, resource }: Of<'stale-list'>,
-  { stage, findings, at, aimAtAll, begin }: FaultContext,
+  { fixture, findings, at, aimAtAll, begin }: FaultContext,
 ): void {
-  const { activity, observer, replicas, settings } = stage;
+  const { activity, observer, replicas, settings } = fixture;
   at({ type: 'after', write }, async (request) => {
     // The response to a deletion has no revision.
     if (request?.revision === undefined) await observer.catchUp();
@@ -150,20 +150,20 @@ function staleList(
     at({ type: 'settled', step: settings.workload.length }, async () => {
       begin(request);
       await Promise.all(replicas.map((replica) => replica.kill()));
-      const stopLooking = onLostObject(stage, (finding) => findings.push(finding));
+      const stopLooking = onLostObject(fixture, (finding) => findings.push(finding));
       const match = matchOf(resource);
       const reads = await aimAtAll({ kind: 'stale-read', revision, verb: ['list', 'watch', 'range'], ...match });
       const holds = await aimAtAll({ kind: 'delay-watch', ...match });
-      const sinceMs = stage.timeline.now();
-      await restart(stage, replicas);
-      await stage.until(() => (activity.watchedAtMs.get(resource) ?? 0) > sinceMs, settings.recoveryMs);
+      const sinceMs = fixture.timeline.now();
+      await restart(fixture, replicas);
+      await fixture.until(() => (activity.watchedAtMs.get(resource) ?? 0) > sinceMs, settings.recoveryMs);
       activity.touch();
       // A program that has just started fills further caches before it acts, and its first attempt may fail.
       const quietMs = (): number => settings.settleMs + (findings.length > 0 ? 0 : settings.recoveryMs / 2);
-      await stage.until(() => activity.idleMs > quietMs(), settings.recoveryMs);
+      await fixture.until(() => activity.idleMs > quietMs(), settings.recoveryMs);
       stopLooking();
       await healAll([...reads, ...holds]);
-      stage.timeline.add({
+      fixture.timeline.add({
         kind: 'process',
         source: 'fault',
         text: `the watch of ${resource} ${ENDING_TEXTS.deliver}`,
@@ -173,10 +173,10 @@ function staleList(
 }
 
 /** Makes the leader lose its lease while it keeps running. The step starts when another replica has taken over. */
-function loseLease({ step }: Trigger, { stage, at, begin, excuseExits }: FaultContext): void {
-  const { faults, leadership, settings } = stage;
+function loseLease({ step }: Trigger, { fixture, at, begin, expectExits }: FaultContext): void {
+  const { faults, leadership, settings } = fixture;
   at({ type: 'start', step }, async () => {
-    const leader = replicaNamed(stage, leadership.leader());
+    const leader = replicaNamed(fixture, leadership.leader());
     if (leader === undefined) return;
     begin();
     const { electsByLease } = leadership;
@@ -187,32 +187,32 @@ function loseLease({ step }: Trigger, { stage, at, begin, excuseExits }: FaultCo
         ? { kind: 'error', code: 500, realistic: true, resource: 'leases', times: 'always' }
         : { kind: 'cut-off' },
     );
-    excuseExits((replica) => {
+    expectExits((replica) => {
       if (replica === leader) void fault.heal();
       return replica === leader;
     });
-    const isReplaced = await stage.until(
+    const isReplaced = await fixture.until(
       () => ![undefined, leader.name].includes(leadership.leader()),
       settings.stepTimeoutMs,
     );
     if (!isReplaced || !electsByLease) await fault.heal();
-    await stage.pause(RUNNER_LIMITS.failoverGraceMs);
+    await fixture.pause(RUNNER_LIMITS.failoverGraceMs);
     // A later fault may stop the new leader, and then the old one must be able to win again.
     at({ type: 'settled', step: settings.workload.length }, () => fault.heal());
   });
 }
 
-function freeze(write: Trigger, { stage, frozen, at, background, begin, excuseExits }: FaultContext): void {
-  const { leadership, settings } = stage;
+function freeze(write: Trigger, { fixture, frozen, at, background, begin, expectExits }: FaultContext): void {
+  const { leadership, settings } = fixture;
   at({ type: 'after', write }, async (request) => {
-    const leader = replicaNamed(stage, request?.user);
+    const leader = replicaNamed(fixture, request?.user);
     if (leader === undefined || leader.name !== leadership.leader()) return;
     begin(request);
     leader.freeze();
     frozen.add(leader.name);
-    excuseExits((replica) => replica === leader);
+    expectExits((replica) => replica === leader);
     background(async () => {
-      const isReplaced = await stage.until(
+      const isReplaced = await fixture.until(
         () => ![undefined, leader.name].includes(leadership.leader()),
         settings.stepTimeoutMs,
       );

@@ -1,8 +1,8 @@
 import { assert } from '../base/assert.ts';
 import { isHang } from './commands.ts';
-import type { Disturbance } from './disturbance.ts';
 import { checkExercised, describeLastError, describeStep, summarize } from './exercise.ts';
 import type { Trace } from './explore.ts';
+import type { Fault } from './fault.ts';
 import { CannotTest, type Finding, isDifference, nameOf } from './finding.ts';
 import { ruleOf } from './heartbeats.ts';
 import { RUNNER_LIMITS } from './limits.ts';
@@ -14,14 +14,14 @@ import { findUnusedRules } from './state/ignore.ts';
 import { runTrial, type TrialPlan, type TrialResult } from './trial.ts';
 import { counted, type StepSummary, seconds, type Warning } from './verdict.ts';
 
-export interface JudgeOptions {
+export interface OracleOptions {
   readonly jobs: number;
   /** Called with each line of progress. */
   readonly report: (line: string) => void;
   readonly signal: AbortSignal;
 }
 
-export interface RunOptions extends Pick<TrialPlan, 'last' | 'withdraws' | 'onDoubt' | 'onRelief'> {
+export interface RunOptions extends Pick<TrialPlan, 'last' | 'withdraws' | 'onDivergence' | 'onConvergence'> {
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -36,15 +36,15 @@ export interface Waits {
 }
 
 /** Records the baseline, compares runs with it, and corrects it by what control runs show. */
-export class Judge {
-  /** How many runs may be in progress. It drops if they seem to disturb one another. */
+export class Oracle {
+  /** How many runs may be in progress. It drops if they seem to interfere with one another. */
   jobs: number;
-  /** What the program did in the first undisturbed run. */
+  /** What the program did in the first baseline run. */
   steps: readonly StepSummary[] = [];
   readonly waits: Waits;
   readonly #signal: AbortSignal;
   readonly #report: (line: string) => void;
-  readonly #undisturbed: TrialResult[] = [];
+  readonly #baselineRuns: TrialResult[] = [];
   /** By name. */
   readonly #warnings = new Map<string, Warning>();
   #settings: Settings;
@@ -53,7 +53,7 @@ export class Judge {
   #running = 0;
   #idle = 0;
 
-  constructor(settings: Settings, { jobs, report, signal }: JudgeOptions) {
+  constructor(settings: Settings, { jobs, report, signal }: OracleOptions) {
     this.jobs = jobs;
     this.#settings = settings;
     this.#report = report;
@@ -67,21 +67,21 @@ export class Judge {
     return this.#running - (this.jobs > 1 ? this.#idle : 0) < this.jobs;
   }
 
-  /** The races of the undisturbed runs, and the distinct warnings of all runs. */
+  /** The races of the baseline runs, and the distinct warnings of all runs. */
   get warnings(): readonly Warning[] {
     const redactor = new Redactor();
-    for (const entry of this.#undisturbed.flatMap(({ snapshots }) => snapshots.flat())) redactor.note(entry);
+    for (const entry of this.#baselineRuns.flatMap(({ snapshots }) => snapshots.flat())) redactor.note(entry);
     const races = this.#reference?.baseline.races ?? [];
     return [...races.map((race) => ({ finding: redactor.finding(race), faults: [] })), ...this.#warnings.values()];
   }
 
   get notCompared(): readonly string[] {
-    const beats = this.#undisturbed.flatMap(({ heartbeats }) => heartbeats);
+    const beats = this.#baselineRuns.flatMap(({ heartbeats }) => heartbeats);
     const texts = beats.map((beat) => `${titleOf(beat)}: ${beat.path || 'whether it exists'} (changes on a timer)`);
     return [...new Set(texts), ...(this.#reference?.baseline.varying() ?? [])];
   }
 
-  /** The writes that every complete undisturbed run made, and the watches of the first one. */
+  /** The writes that every complete baseline run made, and the watches of the first one. */
   get trace(): Trace {
     assert(this.#reference !== undefined, 'the baseline is recorded first');
     return this.#reference.trace;
@@ -92,15 +92,15 @@ export class Judge {
     const { recoveryMs, settleMs, workload } = this.#settings;
     const waitMs = recoveryMs + settleMs;
     this.#report(
-      `undisturbed runs: each step ends after ${seconds(waitMs)} without a change, so they take over ${seconds((workload.length + 1) * waitMs)}`,
+      `baseline runs: each step ends after ${seconds(waitMs)} without a change, so they take over ${seconds((workload.length + 1) * waitMs)}`,
     );
     const problem = this.jobs > 1 ? await this.#recordTogether() : undefined;
     if (problem !== undefined) this.#report(`trying one run alone: ${problem}`);
-    while (this.#undisturbed.length < 2) this.#add([await this.run([])]);
+    while (this.#baselineRuns.length < 2) this.#add([await this.run([])]);
     if (problem !== undefined) this.#limitJobs(1, problem);
-    const [first] = this.#undisturbed;
+    const [first] = this.#baselineRuns;
     for (const text of findUnusedRules(this.#settings.ignore, first?.snapshots.flat() ?? []))
-      this.#report(`note: --ignore ${text} matches nothing in the undisturbed runs`);
+      this.#report(`note: --ignore ${text} matches nothing in the baseline runs`);
     if (first === undefined || this.#settings.replicas === 0) return;
     this.steps = summarize(first, this.#settings);
     for (const step of this.steps) this.#report(`  ${describeStep(step)}`);
@@ -109,19 +109,19 @@ export class Judge {
   }
 
   /** Runs the test, twice if the first run is starved. Errors: CannotTest, and the reason of either signal. */
-  async run(disturbances: readonly Disturbance[], { signal, ...options }: RunOptions = {}): Promise<TrialResult> {
+  async run(faults: readonly Fault[], { signal, ...options }: RunOptions = {}): Promise<TrialResult> {
     for (let chance = 1; ; chance++) {
-      const result = await this.#runOnce({ ...options, disturbances }, signal);
-      if (disturbances.length > 0 && result.findings.some(lacksPort)) this.#limitJobs(1, 'a port was in use');
-      const starvation = result.starvation ?? (disturbances.length === 0 ? describeLostLease(result) : undefined);
+      const result = await this.#runOnce({ ...options, faults }, signal);
+      if (faults.length > 0 && result.findings.some(lacksPort)) this.#limitJobs(1, 'a port was in use');
+      const starvation = result.starvation ?? (faults.length === 0 ? describeLostLease(result) : undefined);
       if (starvation === undefined) {
         for (const warning of result.warnings) this.#noteWarning(warning);
         return result;
       }
-      options.onRelief?.(undefined);
+      options.onConvergence?.(undefined);
       if (chance === RUNNER_LIMITS.chances)
         throw new CannotTest(
-          `inconclusive: the machine is too busy to judge a finding: ${starvation}`,
+          `inconclusive: the machine is too busy to confirm a finding: ${starvation}`,
           result.findings[0]?.output,
         );
       this.#report(`repeating a run, because ${starvation}`);
@@ -130,7 +130,7 @@ export class Judge {
 
   /** Keeps the occurrence with the fewest faults. A comparison with a single run proves nothing. */
   #noteWarning(warning: Warning): void {
-    if (this.#undisturbed.length < 2 && isDifference(warning.finding)) return;
+    if (this.#baselineRuns.length < 2 && isDifference(warning.finding)) return;
     const known = this.#warnings.get(nameOf(warning.finding));
     const isNews = known
       ? warning.faults.length < known.faults.length
@@ -153,7 +153,7 @@ export class Judge {
   }
 
   /**
-   * Reports whether the baseline holds in an undisturbed run that waits long after a step. If not, the baseline is
+   * Reports whether the baseline holds in a fault-free run that waits long after a step. If not, the baseline is
    * corrected, and earlier findings are void. Errors: as for `run`.
    */
   async control(last: NonNullable<TrialPlan['last']>, signal?: AbortSignal): Promise<boolean> {
@@ -174,7 +174,7 @@ export class Judge {
     const what = variation?.text ?? 'a field changes on a timer';
     if (++this.#corrections > RUNNER_LIMITS.baselineCorrections)
       throw new CannotTest(
-        `undisturbed runs keep ending in different states (${what}): use --ignore, or a longer --recovery-time`,
+        `baseline runs keep ending in different states (${what}): use --ignore, or a longer --recovery-time`,
       );
     this.#report(`  this also varies without faults, and is no longer compared: ${what}`);
     const [startMs = 0, changeMs = 0] = ['step', 'change'].map(
@@ -194,12 +194,12 @@ export class Judge {
     else await this.control({ step: result.step, waitMs: this.waits.briefMs }, signal);
   }
 
-  /** Records undisturbed runs at the same time, which shows whether that works. If not, returns the problem. */
+  /** Records baseline runs at the same time, which shows whether that works. If not, returns the problem. */
   async #recordTogether(): Promise<string | undefined> {
     const failed = new AbortController();
     const record = async (): Promise<TrialResult> => {
       const result = await this.run([], { signal: failed.signal });
-      checkUndisturbed(result);
+      checkBaselineRun(result);
       return result;
     };
     const length = Math.min(this.jobs, RUNNER_LIMITS.baselineRuns);
@@ -217,11 +217,11 @@ export class Judge {
   }
 
   #add(results: readonly TrialResult[]): void {
-    for (const result of results) checkUndisturbed(result);
+    for (const result of results) checkBaselineRun(result);
     const ignore = [...this.#settings.ignore, ...results.flatMap(({ heartbeats }) => heartbeats.map(ruleOf))];
     this.#settings = { ...this.#settings, ignore };
-    this.#undisturbed.push(...results);
-    const [first, ...others] = this.#undisturbed;
+    this.#baselineRuns.push(...results);
+    const [first, ...others] = this.#baselineRuns;
     this.#reference = first && referenceOf([first, ...others], ignore);
   }
 
@@ -230,7 +230,7 @@ export class Judge {
   }
 }
 
-function checkUndisturbed({ findings: [finding], timeline }: TrialResult): void {
+function checkBaselineRun({ findings: [finding], timeline }: TrialResult): void {
   if (finding === undefined) return;
   const { kind, text, output = [] } = finding;
   const cause = kind === 'exited' ? [] : describeLastError(timeline);

@@ -37,7 +37,7 @@ const needsBinding = ({ deploy, apiServerFlags }: Settings): boolean =>
   deploy === undefined && !Object.keys(apiServerFlags).some((flag) => flag.startsWith('authorization-'));
 
 /** Everything that exists for one run: a new cluster, the processes that use it, and what is known about them. */
-export class Stage {
+export class Fixture {
   readonly settings: Settings;
   readonly cluster: Cluster;
   readonly timeline = new Timeline();
@@ -58,17 +58,17 @@ export class Stage {
   #lastExclusive: Promise<unknown> = Promise.resolve();
 
   /** Errors: CannotTest if the manifests or the API server's flags are rejected. */
-  static async start(settings: Settings, members: number, signal: AbortSignal): Promise<Stage> {
+  static async start(settings: Settings, members: number, signal: AbortSignal): Promise<Fixture> {
     const { nodes, manifests, apiServerFlags: flags, deploy, exec } = settings;
     const release = await deploy?.release();
     const image = await settings.fork?.();
-    let stage: Stage | undefined;
+    let fixture: Fixture | undefined;
     const script: ExecScript = async (call) => {
-      assert(stage !== undefined, 'a cluster has no clients before its stage exists');
-      return stage.shell('exec', exec, call);
+      assert(fixture !== undefined, 'a cluster has no clients before its fixture exists');
+      return fixture.shell('exec', exec, call);
     };
     const hooks: InterceptorHooks = {
-      senderOf: ({ request }) => stage?.installation?.replicaOf(request.headers.authorization),
+      senderOf: ({ request }) => fixture?.installation?.replicaOf(request.headers.authorization),
       filter: scriptedExec(exec === '' ? undefined : script, () =>
         settings.note('a call of pods/exec failed, because no container runs; --exec scripts the responses'),
       ),
@@ -78,16 +78,16 @@ export class Stage {
         throw new CannotTest(`the cluster did not start: ${messageOf(error)}`);
       },
     );
-    stage = new Stage(settings, cluster, signal);
+    fixture = new Fixture(settings, cluster, signal);
     try {
       if (needsBinding(settings)) await cluster.apply(PROGRAM_BINDING);
-      if (deploy && release) stage.installation = new Installation(stage, release, deploy.isolation);
+      if (deploy && release) fixture.installation = new Installation(fixture, release, deploy.isolation);
       if (deploy && image?.nodes.every(({ name }) => name !== PROGRAM_NODE.metadata.name))
         await cluster.apply(PROGRAM_NODE);
-      await stage.installation?.apply();
-      return stage;
+      await fixture.installation?.apply();
+      return fixture;
     } catch (error) {
-      await stage.close();
+      await fixture.close();
       throw error;
     }
   }

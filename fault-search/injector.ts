@@ -1,50 +1,50 @@
 import { messageOf } from '../base/error-message.ts';
 import type { ClientFault, InjectedFault, RecordedRequest } from '../fault-injection/types.d.ts';
-import { type Disturbance, describeDisturbance } from './disturbance.ts';
+import { describeFault, type Fault } from './fault.ts';
 import type { FaultContext, Moment } from './fault-context.ts';
-import { schedule } from './faults.ts';
 import type { Finding } from './finding.ts';
+import type { Fixture } from './fixture.ts';
 import { RUNNER_LIMITS } from './limits.ts';
 import { restart } from './recovery.ts';
 import type { Replica } from './replica.ts';
 import { isSuccess, isWork, objectOf, WORKLOAD_USER } from './requests.ts';
-import type { Stage } from './stage.ts';
+import { schedule } from './schedule.ts';
 import { WriteCounter } from './write-counter.ts';
 
 /** A run in progress. */
 export interface Run {
-  readonly stage: Stage;
-  readonly disturber: Disturber;
+  readonly fixture: Fixture;
+  readonly injector: Injector;
 }
 
 /** Work that is due at a moment of the run. */
-interface Appointment {
+interface Hook {
   readonly moment: Moment;
-  /** The step in which its disturbance begins. */
+  /** The step in which its fault begins. */
   readonly step: number;
   readonly work: (request: RecordedRequest | undefined) => Promise<void>;
 }
 
-/** Counts the writes of a run, and starts each disturbance when its write occurs. */
-export class Disturber {
-  /** The disturbances that have begun, in order. */
-  readonly fired: Disturbance[] = [];
+/** Counts the writes of a run, and starts each fault when its write occurs. */
+export class Injector {
+  /** The faults that have begun, in order. */
+  readonly fired: Fault[] = [];
   /** Harm that a fault has seen, and that the end state may not show. */
   readonly findings: Finding[] = [];
   /** The replicas that were frozen. */
   readonly frozen = new Set<string>();
   /** Set if a fault could not be carried out, which makes the run worthless. */
   problem: string | undefined;
-  readonly #stage: Stage;
+  readonly #fixture: Fixture;
   readonly #counter: WriteCounter;
-  readonly #appointments = new Set<Appointment>();
+  readonly #hooks = new Set<Hook>();
   readonly #tasks = new Set<{ readonly spansSteps: () => boolean }>();
-  readonly #excuses: ((replica: Replica) => boolean)[] = [];
+  readonly #expectedExits: ((replica: Replica) => boolean)[] = [];
   #restarts = 0;
 
-  constructor(stage: Stage) {
-    this.#stage = stage;
-    this.#counter = new WriteCounter(stage);
+  constructor(fixture: Fixture) {
+    this.#fixture = fixture;
+    this.#counter = new WriteCounter(fixture);
   }
 
   /** Whether a fault is in effect, or the cluster or the program is still coming back from one. */
@@ -57,9 +57,9 @@ export class Disturber {
     return [...this.#tasks].some(({ spansSteps }) => spansSteps());
   }
 
-  /** Installs the hooks at all writes, and schedules the disturbances. */
-  async install(disturbances: readonly Disturbance[]): Promise<void> {
-    const { faults, replicas } = this.#stage;
+  /** Installs the hooks at all writes, and schedules the faults. */
+  async install(planned: readonly Fault[]): Promise<void> {
+    const { faults, replicas } = this.#fixture;
     faults.onRequest((request) => {
       if (!isSuccess(request)) this.#counter.end(request);
     });
@@ -69,52 +69,52 @@ export class Disturber {
       );
       await faults.aim(user, { kind: 'after-write', times: 'always' }, (request) => this.#after(request));
     }
-    for (const disturbance of disturbances) schedule(disturbance, this.#contextOf(disturbance));
+    for (const fault of planned) schedule(fault, this.#contextOf(fault));
   }
 
   /** Runs the work that is due at a boundary of a step, and reports whether there was any. */
   reach(moment: Extract<Moment, { readonly step: number }>): Promise<boolean> {
-    return this.#keep((due) => due.type === moment.type && 'step' in due && due.step === moment.step, undefined);
+    return this.#runHooks((due) => due.type === moment.type && 'step' in due && due.step === moment.step, undefined);
   }
 
   /** Restarts a replica if a fault justifies its exit, as losing a lease does, and reports whether one did. */
-  forgive(replica: Replica): boolean {
+  restartIfExpected(replica: Replica): boolean {
     // Like a container, a program may give up if its start fails.
-    const isStarting = this.#stage.activity.step === 0 && this.fired.length > 0;
-    if (!isStarting && !this.#excuses.some((excuses) => excuses(replica))) return false;
+    const isStarting = this.#fixture.activity.step === 0 && this.fired.length > 0;
+    if (!isStarting && !this.#expectedExits.some((isExpected) => isExpected(replica))) return false;
     return this.#restart(replica, (count) => RUNNER_LIMITS.restartMs * count ** 2);
   }
 
   /** Restarts a replica after delays that double and add up to `withinMs`, and reports whether it did. */
-  revive(replica: Replica, withinMs: number): boolean {
-    return this.#restart(replica, (count) => withinMs / 2 ** (RUNNER_LIMITS.forgivenExits + 1 - count));
+  restartWithBackoff(replica: Replica, withinMs: number): boolean {
+    return this.#restart(replica, (count) => withinMs / 2 ** (RUNNER_LIMITS.maxRestarts + 1 - count));
   }
 
-  /** Cancels the disturbances of later steps. */
+  /** Cancels the faults of later steps. */
   withdraw(): void {
-    for (const due of this.#appointments) if (due.step > this.#stage.activity.step) this.#appointments.delete(due);
+    for (const due of this.#hooks) if (due.step > this.#fixture.activity.step) this.#hooks.delete(due);
   }
 
   #restart(replica: Replica, delayMs: (count: number) => number): boolean {
-    if (++this.#restarts > RUNNER_LIMITS.forgivenExits) return false;
-    this.#background(() => restart(this.#stage, [replica], delayMs(this.#restarts)));
+    if (++this.#restarts > RUNNER_LIMITS.maxRestarts) return false;
+    this.#background(() => restart(this.#fixture, [replica], delayMs(this.#restarts)));
     return true;
   }
 
   async #before(request: RecordedRequest): Promise<void> {
-    if (!isWork(request) || this.#stage.activity.isForLock(request)) return;
+    if (!isWork(request) || this.#fixture.activity.isForLock(request)) return;
     const reaches = this.#counter.begin(request);
-    await this.#keep((due) => due.type === 'before' && reaches(due.write), request);
+    await this.#runHooks((due) => due.type === 'before' && reaches(due.write), request);
   }
 
   async #after(request: RecordedRequest): Promise<void> {
     const reaches = await this.#counter.commit(request);
-    await this.#keep((due) => due.type === 'after' && reaches(due.write), request);
+    await this.#runHooks((due) => due.type === 'after' && reaches(due.write), request);
   }
 
-  async #keep(isDue: (moment: Moment) => boolean, request: RecordedRequest | undefined): Promise<boolean> {
-    const due = [...this.#appointments].filter(({ moment }) => isDue(moment));
-    for (const appointment of due) this.#appointments.delete(appointment);
+  async #runHooks(isDue: (moment: Moment) => boolean, request: RecordedRequest | undefined): Promise<boolean> {
+    const due = [...this.#hooks].filter(({ moment }) => isDue(moment));
+    for (const hook of due) this.#hooks.delete(hook);
     for (const { work } of due) await this.#track(() => work(request));
     return due.length > 0;
   }
@@ -132,26 +132,26 @@ export class Disturber {
       this.problem ??= `a fault could not be carried out: ${messageOf(error)}`;
     }
     this.#tasks.delete(task);
-    this.#stage.activity.touch();
+    this.#fixture.activity.touch();
   }
 
-  #contextOf(disturbance: Disturbance): FaultContext {
-    const { faults, replicas, timeline } = this.#stage;
+  #contextOf(fault: Fault): FaultContext {
+    const { faults, replicas, timeline } = this.#fixture;
     return {
-      stage: this.#stage,
+      fixture: this.#fixture,
       frozen: this.frozen,
       findings: this.findings,
-      at: (moment, work) => void this.#appointments.add({ moment, work, step: disturbance.at.step }),
+      at: (moment, work) => void this.#hooks.add({ moment, work, step: fault.at.step }),
       background: (work, spansSteps) => this.#background(work, spansSteps),
-      excuseExits: (excuses) => void this.#excuses.push(excuses),
+      expectExits: (isExpected) => void this.#expectedExits.push(isExpected),
       aimAtAll: (fault: ClientFault, onFired): Promise<InjectedFault[]> =>
         Promise.all(replicas.map(({ name }) => faults.aim(name, fault, onFired))),
       begin: (request) => {
         const object = request && objectOf(request);
-        const fired = object ? { ...disturbance, at: { ...disturbance.at, object } } : disturbance;
+        const fired = object ? { ...fault, at: { ...fault.at, object } } : fault;
         this.fired.push(fired);
-        timeline.add({ kind: 'fault', source: 'fault', text: describeDisturbance(fired) });
-        this.#stage.activity.touch();
+        timeline.add({ kind: 'fault', source: 'fault', text: describeFault(fired) });
+        this.#fixture.activity.touch();
       },
     };
   }

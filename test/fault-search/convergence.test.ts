@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { describe, it } from 'node:test';
 import { Clock } from '../../fault-search/clock.ts';
-import type { Disturbance } from '../../fault-search/disturbance.ts';
+import type { Fault } from '../../fault-search/fault.ts';
 import type { Finding } from '../../fault-search/finding.ts';
-import { describeLostLease, type RunOptions } from '../../fault-search/judge.ts';
+import { describeLostLease, type RunOptions } from '../../fault-search/oracle.ts';
 import { Search } from '../../fault-search/search.ts';
 import { Timeline } from '../../fault-search/timeline.ts';
 import type { TrialResult } from '../../fault-search/trial.ts';
@@ -55,12 +55,12 @@ it('blames a busy machine only for the exit of a program with a Lease, after a l
 
 describe('a finding that awaits its repair', { concurrency: true }, () => {
   const at = { step: 1, by: 'program', verb: 'create', resource: 'secrets', nth: 1 } as const;
-  const resultOf = (fired: readonly Disturbance[], fields: Partial<TrialResult>): TrialResult =>
+  const resultOf = (fired: readonly Fault[], fields: Partial<TrialResult>): TrialResult =>
     ({ fired, step: 1, findings: [], repairs: [], ...fields }) as TrialResult;
   const missing: Finding = { kind: 'missing', subject: 'a', text: 'a is missing' };
   const leaked: Finding = { kind: 'leaked', subject: 'b', text: 'b is leaked' };
   const repair = { findings: [missing], step: 1, afterMs: 61_000 };
-  const judge = {
+  const oracle = {
     ...{ jobs: 2, hasRoom: true, waits: { fullMs: 8, repeatMs: 0, briefMs: 0 } },
     trace: { writes: [at], reads: [], watched: new Map(), hasElection: false },
     warnings: [],
@@ -77,18 +77,18 @@ describe('a finding that awaits its repair', { concurrency: true }, () => {
   ] as const)
     it(name, async () => {
       const [waitIsOver, lengths, lines] = [new AbortController(), [] as number[], [] as string[]];
-      const run = async (fired: readonly Disturbance[], { last, onDoubt, onRelief }: RunOptions = {}) => {
+      const run = async (fired: readonly Fault[], { last, onDivergence, onConvergence }: RunOptions = {}) => {
         const early = resultOf(fired, { findings: [missing] });
         if (last !== undefined) {
           lengths.push(last.waitMs);
           return early;
         }
-        assert.ok(onDoubt?.(early));
+        assert.ok(onDivergence?.(early));
         await once(waitIsOver.signal, 'abort');
-        if ('repairs' in end) onRelief?.(repair);
+        if ('repairs' in end) onConvergence?.(repair);
         return resultOf(fired, end);
       };
-      const search = new Search({ ...judge, run }, (line) => lines.push(line));
+      const search = new Search({ ...oracle, run }, (line) => lines.push(line));
       const ended = search.explore({ ...options, runs: 1, keepsGoing: false });
       await eventually('the repetition ends', async () => lines.find((line) => line.includes('ends the same way')), {
         timeoutMs: 60_000,
@@ -109,14 +109,14 @@ describe('a finding that awaits its repair', { concurrency: true }, () => {
 
   it('is reported once, even if it also follows an irrelevant fault with further findings', async () => {
     const writes = [at, { ...at, step: 2 }];
-    const run = async (planned: readonly Disturbance[], { last }: RunOptions = {}) => {
-      const [cause, later] = writes.map((write): Disturbance => ({ ...planned[0], at: write }) as Disturbance);
+    const run = async (planned: readonly Fault[], { last }: RunOptions = {}) => {
+      const [cause, later] = writes.map((write): Fault => ({ ...planned[0], at: write }) as Fault);
       assert.ok(cause && later);
       const fired = last !== undefined ? planned : search.results.runs.length === 0 ? [cause] : [cause, later];
       const steps = fired.map((fault) => fault.at.step);
       return resultOf(fired, { findings: steps.includes(1) ? [missing, leaked].slice(0, steps.length) : [] });
     };
-    const search: Search = new Search({ ...judge, trace: { ...judge.trace, writes }, run }, () => {});
+    const search: Search = new Search({ ...oracle, trace: { ...oracle.trace, writes }, run }, () => {});
     await search.explore({ ...options, runs: 2, keepsGoing: true });
     assert.deepEqual(
       [search.results.runs.map(({ result }) => result), search.results.failures.map(({ faults }) => faults.length)],

@@ -1,16 +1,16 @@
 import { CannotTest } from '../finding.ts';
+import { findBaseline, flawOf, isFatal, type SampleBaseline } from './baseline.ts';
 import { type Dropped, Exploration } from './exploration.ts';
-import { type Footing, findFooting, flawOf, isFatal } from './footing.ts';
 import { INIT_LIMITS } from './limits.ts';
 import { probe, waitFor } from './probe.ts';
-import { type Reaction, rehearse } from './rehearsal.ts';
+import { type Reaction, withProbeRun } from './probe-run.ts';
 import { inParallel, type Session } from './session.ts';
 import { describeVariation, type Variation } from './variations.ts';
 import { type Environment, likelyUses, type Scenario, scenariosOf, type Use } from './workload.ts';
 
 /** A workload, and how it was found. */
-export interface Tryout {
-  readonly footing: Footing;
+export interface GeneratedWorkload {
+  readonly baseline: SampleBaseline;
   readonly scenarios: readonly Scenario[];
   readonly tried: number;
   readonly dropped: readonly Dropped[];
@@ -20,25 +20,25 @@ export interface Tryout {
 }
 
 /** Runs the program to find the steps that make it do something new. Errors: CannotTest if it does not start. */
-export async function tryOut(
+export async function generateWorkload(
   environments: readonly [Environment, ...Environment[]],
   session: Session,
-): Promise<Tryout> {
-  const footing = await findFooting(environments, session);
-  if (isFatal(footing.creation)) throw new CannotTest(`with the unchanged sample, ${flawOf(footing)}`);
-  const exploration = new Exploration(footing.environment.sample, session.jobs);
-  await explore(exploration, footing, session);
+): Promise<GeneratedWorkload> {
+  const baseline = await findBaseline(environments, session);
+  if (isFatal(baseline.creation)) throw new CannotTest(`with the unchanged sample, ${flawOf(baseline)}`);
+  const exploration = new Exploration(baseline.environment.sample, session.jobs);
+  await explore(exploration, baseline, session);
   const { tried, unreached } = exploration;
   const dropped = [...exploration.dropped];
   const signal = session.until(1);
   // Even if the time was too short, the workload has the steps that the schema alone suggests.
-  const untried = likelyUses(footing.environment.sample).filter(({ variation }) => unreached.includes(variation));
+  const untried = likelyUses(baseline.environment.sample).filter(({ variation }) => unreached.includes(variation));
   for (let uses = [...exploration.uses(), ...untried]; ; ) {
-    const scenarios = scenariosOf(footing.environment, { uses, canDelete: !isFatal(footing.deletion) });
-    const result = { footing, scenarios, tried, dropped, unreached };
+    const scenarios = scenariosOf(baseline.environment, { uses, canDelete: !isFatal(baseline.deletion) });
+    const result = { baseline, scenarios, tried, dropped, unreached };
     if (uses.length === 0) return { ...result, isVerified: true };
     session.report('running the steps in their order');
-    const failed = await verify(scenarios, footing, session).catch((error: unknown) => {
+    const failed = await verify(scenarios, baseline, session).catch((error: unknown) => {
       if (!signal.aborted && !(error instanceof CannotTest)) throw error;
       return 'unknown' as const;
     });
@@ -52,15 +52,15 @@ export async function tryOut(
   }
 }
 
-async function explore(exploration: Exploration, footing: Footing, session: Session): Promise<void> {
+async function explore(exploration: Exploration, baseline: SampleBaseline, session: Session): Promise<void> {
   const signal = session.until(INIT_LIMITS.variationShare);
   const shown = new Set<Variation>();
-  session.report(`trying the variations of ${footing.environment.sample.file.path}`);
+  session.report(`trying the variations of ${baseline.environment.sample.file.path}`);
   await inParallel(
     () => exploration.next(),
     { session, signal },
     async (group) => {
-      exploration.note(group, await probe(group.members, { footing, session, signal }));
+      exploration.note(group, await probe(group.members, { baseline, session, signal }));
       for (const { variation, writes } of exploration.uses()) {
         if (!shown.has(variation)) session.report(`  ${describeVariation(variation)}: ${writes.join(', ')}`);
         shown.add(variation);
@@ -75,12 +75,16 @@ interface Failed {
 }
 
 /** Runs a workload, and returns its first problem. Variations that work alone may conflict with each other. */
-function verify(scenarios: readonly Scenario[], footing: Footing, session: Session): Promise<Failed | undefined> {
-  const { environment, habits } = footing;
-  return rehearse(session.settingsOf(environment), { habits, signal: session.until(1) }, async (rehearsal) => {
+function verify(
+  scenarios: readonly Scenario[],
+  baseline: SampleBaseline,
+  session: Session,
+): Promise<Failed | undefined> {
+  const { environment, known } = baseline;
+  return withProbeRun(session.settingsOf(environment), { known, signal: session.until(1) }, async (run) => {
     for (const { commands, use } of scenarios)
       for (const command of commands) {
-        const { problem } = await rehearsal.step(command, waitFor([], footing));
+        const { problem } = await run.step(command, waitFor([], baseline));
         if (problem !== undefined) return { use, problem };
       }
     return undefined;
