@@ -25,7 +25,7 @@ export function chaosInitCommand(exit: Exit): Command {
     .usage('[options] [-- PROGRAM [ARGUMENT...]]')
     .argument('[PROGRAM...]')
     .description(
-      `Finds the operator's manifests and samples, runs the program with the variations that a sample's schema allows, and writes those that make it do something new to ${TEST_FILE} for keelson chaos run. The default program is bin/manager, or kopf with the project's handlers.`,
+      `Finds the operator's manifests and samples, runs the program with the variations that the project's examples and schema suggest, and writes those that make it do something new to ${TEST_FILE} for keelson chaos run. The default program is bin/manager, or kopf with the project's handlers.`,
     );
   const flags = addSettings(command, CHAOS_INIT_FLAGS);
   return command.action(async (program: readonly string[]) => {

@@ -1,9 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isError } from '../exercise.ts';
+import type { Snapshot } from '../state/entry.ts';
 import { INIT_LIMITS } from './limits.ts';
 import { type KnownBehavior, type Reaction, withProbeRun } from './probe-run.ts';
 import { sortBy } from './project.ts';
-import { isStuck, operandsIn, type Remedy, remediesFor } from './remedies.ts';
+import { operandsIn, type Remedy, remediesFor } from './remedies.ts';
 import { inParallel, type Session } from './session.ts';
 import { varied } from './variations.ts';
 import { commandsOf, type Environment, likelyUses } from './workload.ts';
@@ -21,29 +22,35 @@ export interface SampleBaseline {
   readonly deletion: Reaction | undefined;
   /** The program's longest pause. */
   readonly gapMs: number;
-  readonly hasStuckPods: boolean;
+  /** A Pod that does not start, and why. */
+  readonly stuckPod: string | undefined;
+  /** The objects that the program created for the sample. */
+  readonly children: Snapshot;
   /** The last error that the program logged or received. */
   readonly lastError: string | undefined;
   readonly remedies: readonly Remedy[];
 }
 
 /**
- * Returns the environment in which the program gets furthest. The others, and remedies, are tried only if the first one
- * has a flaw. Errors: CannotTest if the program does not start.
+ * Returns the environment in which the program gets furthest, and the flaws of the other samples. Those, and remedies,
+ * are tried only if the first one has a flaw. Errors: CannotTest if the program does not start.
  */
 export async function findBaseline(
   [first, ...others]: readonly [Environment, ...Environment[]],
   session: Session,
-): Promise<SampleBaseline> {
+): Promise<{ readonly baseline: SampleBaseline; readonly rejected: readonly string[] }> {
   let best = await tryEnvironment(first, session, session.until(1));
   const signal = session.until(INIT_LIMITS.environmentShare);
   const untried = [...others];
+  const tried = [best];
   for (let last: SampleBaseline | undefined; flawOf(best) !== undefined && !signal.aborted; ) {
     // Another sample is larger, or needs more from its environment, so remedies come first, unless a companion has
     // shown that the program works.
     const hasBetter = best.isIdle && best.creation.writes.length > 0 && untried.length > 0;
     const isNew: boolean = best !== last && best.remedies.length > 0 && !hasBetter;
-    const candidates = isNew ? best.remedies.map((remedy) => ({ ...best.environment, ...remedy })) : untried.splice(0);
+    const candidates = isNew
+      ? best.remedies.map((remedy) => ({ ...best.environment, ...remedy }))
+      : untried.splice(0, INIT_LIMITS.samplesAtOnce);
     if (candidates.length === 0) break;
     if (isNew) last = best;
     session.report(`trying other ${isNew ? 'setups' : 'samples'}, because ${flawOf(best)}`);
@@ -56,18 +63,31 @@ export async function findBaseline(
         results.set(environment, await tryEnvironment(environment, session, signal));
       },
     );
-    best = sortBy([best, ...candidates.flatMap((one) => results.get(one) ?? [])], drawbacksOf)[0] ?? best;
+    tried.push(...candidates.flatMap((one) => results.get(one) ?? []));
+    best = sortBy(tried, drawbacksOf)[0] ?? best;
+    // A lesser flaw is not worth the time of further samples.
+    if (!isNew && isUsable(best)) untried.length = 0;
   }
-  return best;
+  const flaws = new Map(
+    sortBy(tried, drawbacksOf)
+      .toReversed()
+      .map((one) => [one.environment.sample, flawOf(one)]),
+  );
+  flaws.delete(best.environment.sample);
+  return { baseline: best, rejected: [...flaws].flatMap(([{ file }, flaw]) => (flaw ? `${file.path}: ${flaw}` : [])) };
 }
+
+/** Reports whether the program acts on the sample, and its Pods start. */
+export const isUsable = ({ creation, isIdle, stuckPod }: SampleBaseline): boolean =>
+  !isFatal(creation) && !isIdle && stuckPod === undefined;
 
 /** Describes the first sign that the program did not get through its work. */
 export function flawOf(baseline: SampleBaseline): string | undefined {
-  const { creation, change, deletion, isIdle, hasStuckPods } = baseline;
+  const { creation, change, deletion, isIdle, stuckPod } = baseline;
   const { problem } = [creation, deletion].find((one) => one?.problem) ?? {};
   if (problem !== undefined) return `${PROBLEMS[problem.type]}: ${problem.text.slice(0, INIT_LIMITS.shownLength)}`;
   if (isIdle) return explainIdleness(baseline);
-  if (hasStuckPods) return 'Pods do not start';
+  if (stuckPod !== undefined) return `${PROBLEMS.pending}: ${stuckPod.slice(0, INIT_LIMITS.shownLength)}`;
   return change?.writes.length === 0 && change.problem?.type !== 'rejected'
     ? 'the program does not react to a change of the sample'
     : undefined;
@@ -85,6 +105,7 @@ const PROBLEMS = {
   stuck: 'a step fails',
   exited: 'the program exits',
   failing: 'the program keeps failing',
+  pending: 'Pods do not start',
 };
 
 /** Reports whether a step has failed, so that a test with it would have no verdict. */
@@ -96,14 +117,14 @@ const drawbacksOf = ({
   change,
   deletion,
   isIdle,
-  hasStuckPods,
+  stuckPod,
 }: SampleBaseline): readonly (number | boolean)[] => [
   isFatal(creation),
   isIdle,
+  stuckPod !== undefined,
   !change?.writes.length,
   isFatal(deletion),
   creation.problem !== undefined,
-  hasStuckPods,
   -creation.writes.length,
 ];
 
@@ -119,10 +140,12 @@ function tryEnvironment(environment: Environment, session: Session, signal: Abor
       prior && isFatal(prior)
         ? prior
         : await run.step(commands.create(object), () =>
-            operandsIn(observer.snapshot(), environment).length > 0 && !run.isFailing ? longMs : 2 * quietMs,
+            operandsIn(observer.snapshot(), environment).length > 0 && !run.isFailing && !run.stuckPod
+              ? longMs
+              : 2 * quietMs,
           );
     const creation = prior === undefined ? own : combine(prior, own);
-    const objects = observer.snapshot();
+    const { stuckPod, children } = run;
     const remedies = remediesFor(environment, run.fixture);
     const step = (command: string): Promise<Reaction> | undefined =>
       isFatal(creation) ? undefined : run.step(command, () => 2 * quietMs + creation.gapMs);
@@ -132,13 +155,18 @@ function tryEnvironment(environment: Environment, session: Session, signal: Abor
     const reactions = [creation, change, deletion].flatMap((one) => one ?? []);
     return {
       environment,
-      known: { watches: run.watches, errors: [...creation.errors, ...(deletion?.errors ?? [])] },
+      known: {
+        watches: run.watches,
+        hasStuckPods: stuckPod !== undefined,
+        errors: [...creation.errors, ...(deletion?.errors ?? [])],
+      },
       creation,
       isIdle: creation.writes.length === (prior?.writes.length ?? 0),
       change,
       deletion,
       gapMs: Math.max(...reactions.map(({ gapMs }) => gapMs)),
-      hasStuckPods: objects.some(isStuck),
+      stuckPod,
+      children,
       lastError: timeline.masked(redactor.text).lines.findLast(isError)?.text,
       remedies,
     };

@@ -12,6 +12,8 @@ export interface Group {
   readonly seeks?: readonly string[] | undefined;
   /** Whether its only member has been tried alone before. */
   readonly isRepeated?: boolean;
+  /** Whether the members are set and reverted in turn, on a sample that exists already. */
+  readonly isSequence?: boolean;
 }
 
 /** A variation that the API server rejected, or with which the program failed. */
@@ -21,8 +23,9 @@ export interface Dropped {
 }
 
 /**
- * Decides which variations to try next. Likely ones are tried alone, and the others in groups, which are split until
- * each new effect and each problem has one cause. The fields of a block are tried once the block itself has worked.
+ * Decides which variations to try next. Likely and authored ones are first tried as updates, which is fastest. Then the
+ * sample is created with variations: likely ones alone, and the others in groups, which are split until each new effect
+ * and each problem has one cause. The fields of a block are tried once the block itself has worked.
  */
 export class Exploration {
   readonly dropped: Dropped[] = [];
@@ -34,6 +37,8 @@ export class Exploration {
   readonly #open = new Map<Variation, readonly string[]>();
   readonly #found = new Map<Variation, Outcome>();
   readonly #parts: Group[] = [];
+  /** The variations that have been tried as updates. */
+  readonly #updated = new Set<Variation>();
   #waiting: readonly Variation[] = [];
 
   constructor({ object, variations }: Pick<Sample, 'object' | 'variations'>, jobs: number) {
@@ -49,14 +54,30 @@ export class Exploration {
 
   /** Returns the next group, if one can be tried now. */
   next(): Group | undefined {
+    this.#waiting = this.#waiting.toSorted((a, b) => this.#priorityOf(a) - this.#priorityOf(b) || byRank(a, b));
     const [first] = this.#waiting;
-    const rankOf = ({ members }: Group): number => members[0]?.rank ?? 0;
+    const rankOf = ({ members: [member] }: Group): number => (member ? this.#priorityOf(member) : 0);
     const [part] = this.#parts.sort((a, b) => rankOf(a) - rankOf(b) || a.members.length - b.members.length);
-    if (part === undefined || (first !== undefined && first.rank < rankOf(part))) return first && this.#gather(first);
+    if (part === undefined || (first !== undefined && this.#priorityOf(first) < rankOf(part)))
+      return first && this.#gather(first);
     this.#parts.shift();
     if (part.seeks === undefined || except(part.seeks, this.#known()).length > 0) return part;
     for (const member of part.members) this.#pass(member, []);
     return this.next();
+  }
+
+  /** Records the result of one member of a sequence. */
+  noteUpdate(variation: Variation, outcome: Outcome): void {
+    this.#updated.add(variation);
+    const works = outcome.problem === undefined;
+    if (works) this.note({ members: [variation] }, outcome);
+    // It may matter only on creation or deletion, and a problem may come from an earlier member.
+    if (!works || outcome.changed.length === 0) this.#waiting = [...this.#waiting, variation];
+  }
+
+  /** Puts back the members that a sequence did not reach. */
+  endSequence({ members }: Group): void {
+    this.#waiting = [...this.#waiting, ...members.filter((one) => !this.#updated.has(one))];
   }
 
   /** Records the result of a group. */
@@ -82,7 +103,7 @@ export class Exploration {
       const next = withPartner(first, this.#sample, problem.text) ?? first.otherwise;
       if (next === undefined) {
         this.dropped.push({ variation: first, problem });
-        this.tried++;
+        if (this.#open.has(first)) this.tried++;
       } else {
         this.#open.set(next, this.#open.get(first) ?? []);
         this.#parts.push({ members: [next] });
@@ -110,24 +131,45 @@ export class Exploration {
 
   #add(variations: readonly Variation[], excused: readonly string[]): void {
     for (const variation of variations) this.#open.set(variation, excused);
-    this.#waiting = [...this.#waiting, ...variations].sort(byRank);
+    this.#waiting = [...this.#waiting, ...variations];
   }
 
   #pass(variation: Variation, lacking: readonly string[]): void {
+    if (!this.#open.has(variation)) return;
     this.#add(variation.inner(), [...(this.#open.get(variation) ?? []), ...lacking]);
     this.#open.delete(variation);
     this.tried++;
   }
 
+  #needsUpdate(one: Variation): boolean {
+    return (one.isAuthored || one.rank <= RANKS.likely) && !one.isFixed && !this.#updated.has(one);
+  }
+
+  /** Lower is earlier: likely fields that the authors use, their other values, and then what only the schema has. */
+  #priorityOf(one: Variation): number {
+    const isUsed = one.isAuthored || one.type === 'count' || (one.original !== undefined && one.needs.length === 0);
+    if (one.rank <= RANKS.likely) return isUsed && this.#open.has(one) ? one.rank : PRIORITIES.likelyInSchema;
+    return this.#needsUpdate(one) ? Math.min(one.rank, PRIORITIES.rest) : PRIORITIES.rest + one.rank;
+  }
+
   #gather(first: Variation): Group {
+    const isSequence = this.#needsUpdate(first);
+    const alike = this.#waiting.filter((one) => this.#needsUpdate(one) === isSequence);
+    const members = isSequence ? alike.slice(0, INIT_LIMITS.sequenceLength) : this.#combine(first, alike);
+    this.#waiting = this.#waiting.filter((one) => !members.includes(one));
+    return { members, isSequence };
+  }
+
+  #combine(first: Variation, others: readonly Variation[]): readonly Variation[] {
     const size = Math.min(INIT_LIMITS.groupSize, Math.ceil(this.#waiting.length / this.#jobs));
     const members = [first];
-    for (const other of first.rank > RANKS.likely ? this.#waiting : [])
+    for (const other of first.rank > RANKS.likely ? others : [])
       if (members.length < size && members.every((member) => fits(member, other))) members.push(other);
-    this.#waiting = this.#waiting.filter((one) => !members.includes(one));
-    return { members };
+    return members;
   }
 }
+
+const PRIORITIES = { likelyInSchema: 5, rest: 10 } as const;
 
 /** A write is a different effect on deletion than before it. */
 const ON_DELETION = ' on deletion';

@@ -13,7 +13,7 @@ export const CHAOS_INIT_FLAGS = {
   sample: {
     type: 'text',
     value: 'FILE',
-    help: 'custom resource to test with (default: the smallest that can be varied and works)',
+    help: 'custom resource to test with (default: the first that works, beginning with those that a kustomization names)',
   },
   setup: { ...repeated, value: setup.value, help: setup.help },
   env: { ...repeated, value: env.value, help: env.help },

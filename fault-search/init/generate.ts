@@ -1,8 +1,9 @@
 import { CannotTest } from '../finding.ts';
 import { findBaseline, flawOf, isFatal, type SampleBaseline } from './baseline.ts';
-import { type Dropped, Exploration } from './exploration.ts';
+import { type Drift, driftsOf } from './children.ts';
+import { type Dropped, Exploration, type Group } from './exploration.ts';
 import { INIT_LIMITS } from './limits.ts';
-import { probe, waitFor } from './probe.ts';
+import { isRepaired, probe, probeDrifts, probeUpdates, waitFor } from './probe.ts';
 import { type Reaction, withProbeRun } from './probe-run.ts';
 import { inParallel, type Session } from './session.ts';
 import { describeVariation, type Variation } from './variations.ts';
@@ -11,10 +12,15 @@ import { type Environment, likelyUses, type Scenario, scenariosOf, type Use } fr
 /** A workload, and how it was found. */
 export interface GeneratedWorkload {
   readonly baseline: SampleBaseline;
+  /** The other samples that were tried, each with its flaw. */
+  readonly rejected: readonly string[];
   readonly scenarios: readonly Scenario[];
   readonly tried: number;
   readonly dropped: readonly Dropped[];
   readonly unreached: readonly Variation[];
+  /** The variations with an effect that exceed the length of a workload. */
+  readonly surplus: readonly Variation[];
+  readonly unrepaired: readonly Drift[];
   /** Whether all steps have run in their order. */
   readonly isVerified: boolean;
 }
@@ -24,25 +30,33 @@ export async function generateWorkload(
   environments: readonly [Environment, ...Environment[]],
   session: Session,
 ): Promise<GeneratedWorkload> {
-  const baseline = await findBaseline(environments, session);
-  if (isFatal(baseline.creation)) throw new CannotTest(`with the unchanged sample, ${flawOf(baseline)}`);
-  const exploration = new Exploration(baseline.environment.sample, session.jobs);
-  await explore(exploration, baseline, session);
+  const { baseline, rejected } = await findBaseline(environments, session);
+  const { sample } = baseline.environment;
+  if (isFatal(baseline.creation)) throw new CannotTest(`with ${sample.file.path}, ${flawOf(baseline)}`, rejected);
+  const exploration = new Exploration(sample, session.jobs);
+  const repairs = await explore(exploration, baseline, session);
   const { tried, unreached } = exploration;
   const dropped = [...exploration.dropped];
-  const signal = session.until(1);
   // Even if the time was too short, the workload has the steps that the schema alone suggests.
-  const untried = likelyUses(baseline.environment.sample).filter(({ variation }) => unreached.includes(variation));
-  for (let uses = [...exploration.uses(), ...untried]; ; ) {
-    const scenarios = scenariosOf(baseline.environment, { uses, canDelete: !isFatal(baseline.deletion) });
-    const result = { baseline, scenarios, tried, dropped, unreached };
-    if (uses.length === 0) return { ...result, isVerified: true };
-    session.report('running the steps in their order');
-    const failed = await verify(scenarios, baseline, session).catch((error: unknown) => {
-      if (!signal.aborted && !(error instanceof CannotTest)) throw error;
-      return 'unknown' as const;
-    });
+  const found = [...exploration.uses(), ...likelyUses(sample).filter(({ variation }) => unreached.includes(variation))];
+  const extra = found.filter(({ mode }) => mode !== 'initial').slice(INIT_LIMITS.usedVariations);
+  const common = { baseline, rejected, tried, dropped, unreached, surplus: extra.map(({ variation }) => variation) };
+  for (let uses = found.filter((use) => !extra.includes(use)); ; ) {
+    const drifts = ['edit', 'delete'].flatMap((verb) =>
+      [...repairs.keys()].filter((one) => one.verb === verb && repairs.get(one)).slice(0, INIT_LIMITS.usedChildren),
+    );
+    const scenarios = scenariosOf(baseline.environment, { uses, drifts, canDelete: !isFatal(baseline.deletion) });
+    const result = {
+      ...common,
+      scenarios,
+      unrepaired: [...repairs.keys()].filter((one) => repairs.get(one) === false),
+    };
+    const failed = uses.length + drifts.length === 0 ? undefined : await verify(scenarios, baseline, session);
     if (failed === undefined || failed === 'unknown') return { ...result, isVerified: failed === undefined };
+    if ('drift' in failed) {
+      repairs.set(failed.drift, false);
+      continue;
+    }
     const culprit: Use | undefined =
       failed.use ?? uses.findLast(({ mode }) => mode === 'initial' || mode === 'recreate');
     if (culprit === undefined) return { ...result, isVerified: false };
@@ -52,41 +66,64 @@ export async function generateWorkload(
   }
 }
 
-async function explore(exploration: Exploration, baseline: SampleBaseline, session: Session): Promise<void> {
-  const signal = session.until(INIT_LIMITS.variationShare);
+/** Tries the variations and the steps on children. Returns whether the program undid each of the latter, if known. */
+async function explore(
+  exploration: Exploration,
+  baseline: SampleBaseline,
+  session: Session,
+): Promise<Map<Drift, boolean | undefined>> {
+  const context = { baseline, session, signal: session.until(INIT_LIMITS.variationShare) };
+  const children = [...driftsOf(baseline.children)];
+  const repairs = new Map<Drift, boolean | undefined>(children.flat().map((drift) => [drift, undefined]));
   const shown = new Set<Variation>();
+  const tryGroup = async (group: Group): Promise<void> => {
+    if (group.isSequence) {
+      await probeUpdates(group.members, context, (one, outcome) => exploration.noteUpdate(one, outcome));
+      exploration.endSequence(group);
+    } else exploration.note(group, await probe(group.members, context));
+    for (const { variation, writes } of exploration.uses()) {
+      if (!shown.has(variation)) session.report(`  ${describeVariation(variation)}: ${writes.join(', ')}`);
+      shown.add(variation);
+    }
+  };
   session.report(`trying the variations of ${baseline.environment.sample.file.path}`);
+  let started = 0;
   await inParallel(
-    () => exploration.next(),
-    { session, signal },
-    async (group) => {
-      exploration.note(group, await probe(group.members, { baseline, session, signal }));
-      for (const { variation, writes } of exploration.uses()) {
-        if (!shown.has(variation)) session.report(`  ${describeVariation(variation)}: ${writes.join(', ')}`);
-        shown.add(variation);
-      }
-    },
+    () => (started++ % 2 === 1 ? children.shift() : undefined) ?? exploration.next() ?? children.shift(),
+    context,
+    (work) =>
+      'members' in work ? tryGroup(work) : probeDrifts(work, context, (drift, result) => repairs.set(drift, result)),
   );
+  return repairs;
 }
 
-interface Failed {
-  readonly use: Use | undefined;
-  readonly problem: NonNullable<Reaction['problem']>;
-}
+type Failed =
+  | { readonly drift: Drift }
+  | { readonly use: Use | undefined; readonly problem: NonNullable<Reaction['problem']> };
 
-/** Runs a workload, and returns its first problem. Variations that work alone may conflict with each other. */
+/** Runs a workload, and returns its first problem. Steps that work alone may conflict with each other. */
 function verify(
   scenarios: readonly Scenario[],
   baseline: SampleBaseline,
   session: Session,
-): Promise<Failed | undefined> {
-  const { environment, known } = baseline;
-  return withProbeRun(session.settingsOf(environment), { known, signal: session.until(1) }, async (run) => {
-    for (const { commands, use } of scenarios)
-      for (const command of commands) {
-        const { problem } = await run.step(command, waitFor([], baseline));
+): Promise<Failed | 'unknown' | undefined> {
+  const [{ environment, known }, signal] = [baseline, session.until(1)];
+  session.report('running the steps in their order');
+  return withProbeRun(session.settingsOf(environment), { known, signal }, async (run): Promise<Failed | undefined> => {
+    for (const { commands, use, drift } of scenarios) {
+      if (drift !== undefined && !(await isRepaired(drift, run, baseline))) return { drift };
+      for (const command of drift === undefined ? commands : []) {
+        // The steps on children need a complete creation.
+        const { problem } = await run.step(
+          command,
+          use ? waitFor([], baseline) : () => INIT_LIMITS.quietMs + baseline.gapMs,
+        );
         if (problem !== undefined) return { use, problem };
       }
+    }
     return undefined;
+  }).catch((error: unknown) => {
+    if (!signal.aborted && !(error instanceof CannotTest)) throw error;
+    return 'unknown' as const;
   });
 }

@@ -8,6 +8,7 @@ import { CannotTest } from '../finding.ts';
 import { COMMAND_SEPARATOR, TEST_FILE } from '../flags.ts';
 import { RUNNER_LIMITS } from '../limits.ts';
 import { positiveMs } from '../settings.ts';
+import { isUsable } from './baseline.ts';
 import { CHAOS_INIT_FLAGS } from './flags.ts';
 import { generateWorkload } from './generate.ts';
 import { INIT_LIMITS } from './limits.ts';
@@ -72,7 +73,9 @@ async function draftOf(
       ...generated.baseline,
       scenarios: generated.scenarios,
       remarks: remarksOf(generated),
-      next: 'Next: keelson chaos run',
+      next: isUsable(generated.baseline)
+        ? 'Next: keelson chaos run'
+        : 'No sample works. Create what is missing with --setup, or name another with --sample, and repeat with --force.',
     };
   } catch (error) {
     if (!(error instanceof CannotTest || error instanceof UsageError)) throw error;
@@ -83,7 +86,7 @@ async function draftOf(
       ...output.map((line) => `  ${line.slice(0, INIT_LIMITS.shownLength)}`),
     ];
     const next = 'Once that is corrected, repeat: keelson chaos init --force -- PROGRAM [ARGUMENT...]';
-    const scenarios = scenariosOf(environment, { uses: likelyUses(environment.sample), canDelete: true });
+    const scenarios = scenariosOf(environment, { uses: likelyUses(environment.sample), drifts: [], canDelete: true });
     return { ...test, environment, scenarios, gapMs: 0, remarks, next };
   } finally {
     for (const signal of SIGNALS) process.off(signal, interrupt);

@@ -1,13 +1,19 @@
+import { isDeepStrictEqual } from 'node:util';
+import { isPluralOf } from '../activity.ts';
 import { isHang, runCommand } from '../commands.ts';
 import { isError } from '../exercise.ts';
+import type { Trigger } from '../fault.ts';
 import { CannotTest, type Finding } from '../finding.ts';
 import { Fixture } from '../fixture.ts';
 import { Injector, type Run } from '../injector.ts';
 import { RUNNER_LIMITS } from '../limits.ts';
+import { objectsAt } from '../pod/manifests.ts';
 import { WORKLOAD_USER } from '../requests.ts';
 import type { Settings } from '../settings.ts';
 import { withShortDelays } from '../simulation.ts';
+import { type Entry, type Snapshot, valueAt } from '../state/entry.ts';
 import { INIT_LIMITS } from './limits.ts';
+import { describeStuckPod } from './pods.ts';
 
 /** What the program did after a command. */
 export interface Reaction {
@@ -17,8 +23,10 @@ export interface Reaction {
   readonly gapMs: number;
   /** Its errors, without the parts that vary. */
   readonly errors: readonly string[];
-  /** Set if the command failed or did not finish, the program exited, or it keeps failing or changing objects. */
-  readonly problem: { readonly type: 'rejected' | 'stuck' | 'exited' | 'failing'; readonly text: string } | undefined;
+  /** Set if the command failed or did not finish, the program exited or keeps failing, or Pods no longer start. */
+  readonly problem:
+    | { readonly type: 'rejected' | 'stuck' | 'exited' | 'failing' | 'pending'; readonly text: string }
+    | undefined;
 }
 
 /** What earlier runs of the program have shown. */
@@ -27,6 +35,7 @@ export interface KnownBehavior {
   readonly watches: readonly string[];
   /** The errors that it logs with the unchanged sample. */
   readonly errors: readonly string[];
+  readonly hasStuckPods: boolean;
 }
 
 /** Returns the idle time that ends a step, given the writes so far. */
@@ -59,10 +68,13 @@ export class ProbeRun {
   /** The resources that the program watched when it had started. */
   watches: readonly string[] = [];
   readonly #run: Run;
+  readonly #effects = new WeakMap<Trigger, readonly string[]>();
   readonly #known: KnownBehavior | undefined;
   /** The current step's first line in the timeline, and the time of its last write of a new kind. */
   #firstLine = 0;
   #newAtMs = 0;
+  /** The state before the current step, by key. */
+  #before: ReadonlyMap<string, Entry> = new Map();
 
   constructor(fixture: Fixture, known: KnownBehavior | undefined) {
     this.fixture = fixture;
@@ -73,6 +85,17 @@ export class ProbeRun {
   /** Whether the program keeps logging an error in the current step. */
   get isFailing(): boolean {
     return this.#errors().lasting !== undefined;
+  }
+
+  /** Describes a Pod of the steps that has not started. */
+  get stuckPod(): string | undefined {
+    const { activity, observer } = this.fixture;
+    return describeStuckPod(observer.snapshot().filter((one) => one.createRevision > activity.startRevision));
+  }
+
+  /** The objects that the program has created in the current step. */
+  get children(): Snapshot {
+    return this.#ownWrites().flatMap((write) => this.#createdBy(write) ?? []);
   }
 
   /** Runs the setup and starts the program. Errors: CannotTest. */
@@ -99,6 +122,7 @@ export class ProbeRun {
     activity.touch();
     await fixture.until(() => this.#isQuiet(INIT_LIMITS.quietMs / (this.#known ? 3 : 1)), settings.recoveryMs);
     this.watches = [...watched.keys()];
+    activity.startRevision = fixture.observer.revision;
     const output = replicas.flatMap((replica) => replica.output).map(fixture.redactor.text);
     if (fixture.exited !== undefined) throw new CannotTest(fixture.exited.text, output);
     if (!fixture.timeline.lines.some(({ kind }) => kind === 'read'))
@@ -110,6 +134,7 @@ export class ProbeRun {
     const { fixture } = this;
     const { activity, settings, timeline } = fixture;
     this.#firstLine = timeline.lines.length;
+    this.#before = new Map(fixture.observer.snapshot().map((entry) => [entry.key, entry]));
     activity.beginStep(activity.step + 1);
     const failed = (await runCommand(this.#run, command, { user: WORKLOAD_USER }))?.finding;
     activity.touch();
@@ -126,21 +151,26 @@ export class ProbeRun {
       }
       if (activity.repeatingMs < INIT_LIMITS.quietMs) changes = activity.changes;
       if (Math.max(activity.idleMs, activity.repeatingMs) < INIT_LIMITS.quietMs) return false;
-      const waitMs = wait(writes);
+      const waitMs = Math.max(wait(writes), !this.#known?.hasStuckPods && this.stuckPod ? INIT_LIMITS.pendingMs : 0);
       // Fields that change on a timer must not extend the wait for ever.
       return this.#isQuiet(waitMs) || activity.repeatingMs > waitMs + settings.recoveryMs;
     };
     if (failed === undefined) await fixture.until(isOver, RUNNER_LIMITS.progressFactor * settings.stepTimeoutMs);
     const { errors, lasting } = this.#errors();
     const failing = lasting ?? (isLooping() ? `objects keep changing: ${activity.lastChange?.text}` : undefined);
-    const [type, text] =
-      fixture.exited !== undefined
-        ? (['exited', fixture.exited.output?.find((line) => /panic|Error/.test(line)) ?? fixture.exited.text] as const)
-        : failed !== undefined
-          ? ([isHang(failed.text) ? 'stuck' : 'rejected', describeFailure(failed, lasting)] as const)
-          : (['failing', failing] as const);
+    const [type, text] = this.#problemOf(failed, failing);
     const problem = text === undefined ? undefined : { type, text: fixture.redactor.text(text.trim()) };
     return { writes: this.#writes(), gapMs, errors, problem };
+  }
+
+  #problemOf(
+    failed: Finding | undefined,
+    error: string | undefined,
+  ): [NonNullable<Reaction['problem']>['type'], string | undefined] {
+    const { exited } = this.fixture;
+    if (exited !== undefined) return ['exited', exited.output?.find((line) => /panic|Error/.test(line)) ?? exited.text];
+    if (failed !== undefined) return [isHang(failed.text) ? 'stuck' : 'rejected', describeFailure(failed, error)];
+    return error === undefined && this.#known?.hasStuckPods === false ? ['pending', this.stuckPod] : ['failing', error];
   }
 
   #isQuiet(ms: number): boolean {
@@ -149,16 +179,49 @@ export class ProbeRun {
     return idleMs >= ms && (silentMs >= INIT_LIMITS.quietMs / 3 || idleMs >= ms + 2 * INIT_LIMITS.quietMs);
   }
 
-  #writes(): readonly string[] {
+  #ownWrites(): readonly Trigger[] {
     const { writes, step: current } = this.fixture.activity;
-    const samples = new Set(writes.filter(({ by }) => by === 'workload').map(({ resource }) => resource));
-    const own = writes.flatMap(({ by, step, verb, resource, object = '' }) => {
-      if (by !== 'program' || step !== current) return [];
-      if (verb !== 'update' && verb !== 'patch')
-        return `${verb} ${resource} ${object.replace(/.*\//, '').replace(GENERATED, '*')}`;
-      return samples.has(resource.replace(/\/.*/, '')) ? [] : `update ${resource}`;
-    });
-    return [...new Set(own)];
+    return writes.filter(({ by, step }) => by === 'program' && step === current);
+  }
+
+  #writes(): readonly string[] {
+    const own = this.#ownWrites();
+    // Each write is described once, by the state right after it.
+    for (const write of own) if (!this.#effects.has(write)) this.#effects.set(write, this.#effectsOf(write));
+    return [...new Set(own.flatMap((write) => this.#effects.get(write) ?? []))];
+  }
+
+  #effectsOf(write: Trigger): readonly string[] {
+    const { verb, resource, object = '' } = write;
+    const named = `${resource} ${object.replace(/.*\//, '').replace(GENERATED, '*')}`;
+    if (verb !== 'update' && verb !== 'patch') return [`${verb} ${named}`];
+    const isSample = this.fixture.activity.writes.some(
+      (one) => one.by === 'workload' && one.resource === resource.replace(/\/.*/, ''),
+    );
+    if (isSample) return [];
+    if (this.#createdBy(write) !== undefined) return [`create ${named}`];
+    const now = this.#targetOf(write);
+    const [old, template] = [now && this.#before.get(now.key), now].map((one) =>
+      valueAt(one?.body, 'spec', 'template'),
+    );
+    return [
+      `update ${resource}`,
+      ...(old === undefined || isDeepStrictEqual(old, template) ? [] : [`roll out ${resource}`]),
+    ];
+  }
+
+  /** A server-side apply is a patch that can create its object. */
+  #createdBy(write: Trigger): Entry | undefined {
+    const entry = this.#targetOf(write);
+    if (entry === undefined || this.#before.has(entry.key)) return undefined;
+    const isApplied = objectsAt(entry.body, 'metadata', 'managedFields').some(({ operation }) => operation === 'Apply');
+    return write.verb === 'create' || isApplied ? entry : undefined;
+  }
+
+  #targetOf({ resource, object }: Trigger): Entry | undefined {
+    return this.fixture.observer
+      .snapshot()
+      .find(({ key, kind }) => key.endsWith(`/${object}`) && isPluralOf(kind, resource));
   }
 
   #errors(): { readonly errors: readonly string[]; readonly lasting?: string | undefined } {

@@ -1,6 +1,8 @@
+import type { JsonObject } from '../state/entry.ts';
 import { isFatal, type SampleBaseline } from './baseline.ts';
+import type { Drift } from './children.ts';
 import { INIT_LIMITS } from './limits.ts';
-import { type Reaction, type Wait, withProbeRun } from './probe-run.ts';
+import { type ProbeRun, type Reaction, type Wait, withProbeRun } from './probe-run.ts';
 import type { Session } from './session.ts';
 import { type Variation, varied } from './variations.ts';
 import { commandsOf } from './workload.ts';
@@ -20,6 +22,12 @@ export interface Outcome {
   readonly problem: Reaction['problem'];
 }
 
+interface Context {
+  readonly baseline: SampleBaseline;
+  readonly session: Session;
+  readonly signal: AbortSignal;
+}
+
 const isCreation = (write: string): boolean => write.startsWith('create ');
 
 /** Returns the items of a list that another lacks. */
@@ -33,14 +41,7 @@ export function waitFor(expected: readonly string[], { gapMs }: SampleBaseline):
 }
 
 /** Creates the sample with a group of variations, reverts and sets them, and deletes it. Errors: as for `withProbeRun`. */
-export function probe(
-  group: readonly Variation[],
-  {
-    baseline,
-    session,
-    signal,
-  }: { readonly baseline: SampleBaseline; readonly session: Session; readonly signal: AbortSignal },
-): Promise<Outcome> {
+export function probe(group: readonly Variation[], { baseline, session, signal }: Context): Promise<Outcome> {
   const { environment, known, creation: usual, deletion: cleanup, gapMs } = baseline;
   const { first, change, remove } = commandsOf(environment);
   const [on, off] = [varied(environment.sample.object, group), varied(environment.sample.object, group, 'original')];
@@ -64,5 +65,72 @@ export function probe(
       isImmutable,
       problem: problem ?? deletion?.problem,
     };
+  });
+}
+
+/** Sets and reverts variations in turn, until one leaves a problem behind. Errors: as for `withProbeRun`. */
+export function probeUpdates(
+  variations: readonly Variation[],
+  context: Context,
+  note: (variation: Variation, outcome: Outcome) => void,
+): Promise<void> {
+  const { environment, creation, gapMs } = context.baseline;
+  const [{ object }, { change }] = [environment.sample, commandsOf(environment)];
+  const expected = creation.writes.filter(isCreation);
+  return withSample(context, async (run) => {
+    let [now, hadNeeds] = [object, false];
+    const update = async (to: JsonObject): Promise<Reaction> => {
+      const reaction = await run.step(change(now, to), () => INIT_LIMITS.quietMs + gapMs);
+      if (reaction.problem?.type !== 'rejected') now = to;
+      return reaction;
+    };
+    for (const variation of variations) {
+      const [on, off] = [varied(object, [variation]), varied(object, [variation], 'original')];
+      // The effects of the blocks around a field are not its own.
+      const prepared = hadNeeds || variation.needs.length > 0 ? await update(off) : undefined;
+      hadNeeds = variation.needs.length > 0;
+      const set = prepared?.problem ? prepared : await update(on);
+      const { writes, problem } = set.problem ? set : await update(off);
+      note(variation, {
+        created: [],
+        changed: except([...new Set([...set.writes, ...writes])], expected),
+        deleted: [],
+        lacking: expected.filter((write) => writes.includes(write) && !set.writes.includes(write)),
+        grows: set.writes.some(isCreation),
+        isImmutable: false,
+        problem,
+      });
+      if (problem !== undefined && (set === prepared || set.problem?.type !== 'rejected')) return;
+    }
+  });
+}
+
+/** Tries the steps on one child. Errors: as for `withProbeRun`. */
+export function probeDrifts(
+  drifts: readonly Drift[],
+  context: Context,
+  note: (drift: Drift, isRepaired: boolean) => void,
+): Promise<void> {
+  return withSample(context, async (run) => {
+    for (const drift of drifts) note(drift, await isRepaired(drift, run, context.baseline));
+  });
+}
+
+/** Runs a step on a child, and reports whether the program undoes it. */
+export async function isRepaired(drift: Drift, run: ProbeRun, { gapMs }: SampleBaseline): Promise<boolean> {
+  const { observer } = run.fixture;
+  const before = observer.snapshot();
+  const isUndone = (): boolean => drift.isRepaired(before, observer.snapshot());
+  const { problem } = await run.step(drift.command, () =>
+    isUndone() ? INIT_LIMITS.quietMs : INIT_LIMITS.repairMs + gapMs,
+  );
+  return problem === undefined && isUndone();
+}
+
+function withSample({ baseline, session, signal }: Context, script: (run: ProbeRun) => Promise<void>): Promise<void> {
+  const { environment, known, creation } = baseline;
+  return withProbeRun(session.settingsOf(environment), { known, signal }, async (run) => {
+    await run.step(commandsOf(environment).first(environment.sample.object), waitFor(creation.writes, baseline));
+    await script(run);
   });
 }

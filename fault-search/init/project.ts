@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve, sep } from 'node:path';
-import { parseAllDocuments } from 'yaml';
 import { UsageError } from '../../config/usage-error.ts';
 import { groupOf, nameOf, objectsAt, ofKind, renderManifests } from '../pod/manifests.ts';
 import { type Json, type JsonObject, textAt, valueAt } from '../state/entry.ts';
-import { withValue } from './values.ts';
+import { parseLeniently, readExamples } from './examples.ts';
+import { itemsOf, withValue } from './values.ts';
 import { RANKS, type Variation, variationsOf } from './variations.ts';
 
 /** A file of manifests. Its path is relative to the project. */
@@ -39,7 +39,7 @@ const CRD = 'CustomResourceDefinition';
 /** The top-level folders that are searched first, and the depth of a search. */
 const FOLDERS =
   /^(?:config|deploy|deployments?|manifests?|artifacts|install|dist|k8s|kubernetes|crds?|examples?|samples?|docs|charts?|helm|ya?mls?)$/;
-const MAX_DEPTH = 4;
+const MAX_DEPTH = 6;
 
 interface GivenPaths {
   readonly deploy: readonly string[];
@@ -72,10 +72,15 @@ async function readFolders(directory: string, top: RegExp, given: GivenPaths): P
       `found no ${CRD} in ${deploy.join(', ') || directory}: name the operator's manifests with --deploy`,
     );
   const candidates = given.sample === undefined ? files : [{ path: given.sample, objects: await read([given.sample]) }];
-  const examples = await examplesIn(directory, [...new Set([...candidates, ...files])], definitions);
+  const everywhere = await findFiles(directory, { name: /\.(?:ya?ml|md)$/i, top: /./ });
+  const examples = await readExamples(directory, {
+    paths: [...new Set([...[...candidates, ...files].map(({ path }) => path), ...everywhere])],
+    kinds: definitions.map((one) => textAt(one, 'spec', 'names', 'kind')),
+  });
+  const listed = await listedByKustomizations(directory, candidates);
   const [best, ...others] = sortBy(
     candidates.flatMap((file) => samplesIn(file, definitions, examples)),
-    drawbacksOf,
+    (sample) => drawbacksOf(sample, listed),
   );
   if (best === undefined)
     throw new UsageError(
@@ -153,27 +158,15 @@ function runsOperatorOf(file: ManifestFile, definitions: readonly ManifestFile[]
   return hasDeployment(file) && groups.some((group) => granted.includes(group));
 }
 
-/** Returns the custom resources in some files, also as they would be with the lines that are commented out. */
-async function examplesIn(
-  directory: string,
-  files: readonly ManifestFile[],
-  definitions: readonly JsonObject[],
-): Promise<readonly Json[]> {
-  const kinds = definitions.map((one) => textAt(one, 'spec', 'names', 'kind'));
-  const relevant = files.filter(({ objects }) => objects.some((one) => kinds.includes(textAt(one, 'kind'))));
-  const examples: Json[] = relevant.flatMap(({ objects }) => objects);
-  for (const { path } of relevant) {
-    const text = await readFile(resolve(directory, path), 'utf8').catch(() => '');
-    const uncommented = text.replace(/^(?:#( {2,})|( +)# ?( *))(?=- |[a-z][\w./-]*:(?: |$))/gm, '$1$2$3');
-    // The parser returns what it understood of a document with errors.
-    for (const document of parseAllDocuments(uncommented, { uniqueKeys: false, logLevel: 'silent' }))
-      try {
-        examples.push(document.toJS() as Json);
-      } catch {
-        // An alias has no anchor.
-      }
-  }
-  return examples;
+/** Returns the paths that the kustomizations beside some files, or one folder above them, name as resources. */
+async function listedByKustomizations(directory: string, files: readonly ManifestFile[]): Promise<ReadonlySet<string>> {
+  const listed = new Set<string>();
+  for (const folder of new Set(files.flatMap(({ path }) => [dirname(path), dirname(dirname(path))])))
+    for (const name of ['kustomization.yaml', 'kustomization.yml']) {
+      const [kustomization] = parseLeniently(await readFile(resolve(directory, folder, name), 'utf8').catch(() => ''));
+      for (const resource of itemsOf(valueAt(kustomization, 'resources'))) listed.add(join(folder, String(resource)));
+    }
+  return listed;
 }
 
 function samplesIn(
@@ -206,8 +199,8 @@ function withSimulatedNode(object: JsonObject): JsonObject {
 /** Such objects act on the data of another one. */
 const isTask = ({ object }: Sample): boolean => /Backup|Restore|Snapshot/.test(textAt(object, 'kind'));
 
-/** The smallest sample that can be varied needs the least from its environment. */
-function drawbacksOf(sample: Sample): readonly (number | boolean)[] {
+/** The authors keep a listed sample working. Of the others, the smallest needs the least from its environment. */
+function drawbacksOf(sample: Sample, listed: ReadonlySet<string>): readonly (number | boolean)[] {
   const { file, variations } = sample;
   const text = JSON.stringify(file.objects);
   const likely = variations.filter(({ rank }) => rank <= RANKS.likely);
@@ -219,6 +212,7 @@ function drawbacksOf(sample: Sample): readonly (number | boolean)[] {
     isTask(sample),
     isForOtherPlatform,
     !file.path.startsWith('config/samples'),
+    !listed.has(file.path),
     -types.size,
     variations.length === 0,
     text.length,

@@ -2,6 +2,7 @@ import { shellWord } from '../../base/shell-word.ts';
 import type { Fixture } from '../fixture.ts';
 import { nameOf, namespaceOf, ofKind, targetsOf } from '../pod/manifests.ts';
 import { type Json, type Path, type Snapshot, textAt, valueAt } from '../state/entry.ts';
+import { isStuck } from './pods.ts';
 import { schemaOf } from './values.ts';
 import { type Environment, namespaceFor } from './workload.ts';
 
@@ -30,10 +31,6 @@ export function operandsIn(objects: Snapshot, { project }: Environment): Snapsho
   const isOwn = (name: string): boolean => own.includes(name.replace(/(?:-[^-]+){2}$/, ''));
   return objects.filter(({ kind, name }) => kind === 'Pod' && !isOwn(name));
 }
-
-/** Reports whether a Pod has not started. */
-export const isStuck = ({ kind, body }: Snapshot[number]): boolean =>
-  kind === 'Pod' && textAt(body, 'status', 'phase') === 'Pending';
 
 /** Returns commands that provide the StorageClasses, node labels and mounts that Pods wait for. */
 function podCommands(objects: Snapshot): readonly string[] {

@@ -30,7 +30,8 @@ export function testFileOf(draft: Draft): string {
 }
 
 /** Returns the lines that say what the probe runs have covered. */
-export function remarksOf({ baseline, tried, dropped, unreached, isVerified }: GeneratedWorkload): readonly string[] {
+export function remarksOf(generated: GeneratedWorkload): readonly string[] {
+  const { baseline, rejected, tried, dropped, unreached, surplus, unrepaired, isVerified } = generated;
   const flaw = flawOf(baseline);
   const countOf = (all: readonly Variation[]): number => all.reduce((sum, one) => sum + 1 + countOf(one.inner()), 0);
   const { shownFields, shownLength } = INIT_LIMITS;
@@ -46,7 +47,13 @@ export function remarksOf({ baseline, tried, dropped, unreached, isVerified }: G
   return [
     `Tried ${counted(tried, 'variation')} with the program.`,
     ...(flaw === undefined ? [] : [`Even with the unchanged sample, ${flaw}`, ...listed(adviceOn(flaw))]),
+    ...section('Samples that do not work:', rejected),
     ...section(`Dropped ${dropped.length}, with the fields within them:`, reasons),
+    ...section(
+      'Left out, because the program does not undo them:',
+      unrepaired.map(({ title }) => title),
+    ),
+    ...section('Left out to keep the test short, although they have an effect:', surplus.map(describeVariation)),
     ...section(`Did not reach ${countOf(unreached)} (--timeout):`, [...new Set(unreached.map(describeVariation))]),
     ...(isVerified ? [] : ['The steps have not yet passed in this order.']),
   ];

@@ -25,6 +25,8 @@ export interface Variation extends Edit {
   readonly isSmaller: boolean;
   /** Whether it can only be set when the object is created. */
   readonly isFixed: boolean;
+  /** Whether a sample, a test or a page of the project has this value. */
+  readonly isAuthored: boolean;
   /** Lower is more likely to create and delete objects. */
   readonly rank: number;
   /** Returns the variations that need this one. */
@@ -36,7 +38,7 @@ export interface Variation extends Edit {
 /** A place in a sample, which may have no value. */
 interface Field extends Edit, Pick<Variation, 'needs' | 'isFixed' | 'rank'> {
   readonly schema: Json | undefined;
-  /** The values that other samples have here. */
+  /** The values that other samples, tests and pages have here. */
   readonly examples: readonly Json[];
   readonly parent: Json | undefined;
 }
@@ -48,6 +50,9 @@ export const RANKS = { likely: 1, passedOn: 20 } as const;
 const STANDARD_FIELDS = ['apiVersion', 'kind', 'metadata', 'spec', 'status'];
 const COUNT =
   /^(?:size|count|nodes|members|instances|shards|servers|workers)$|replicas$|(?:replica|node|member|instance)count$|clustersize$/i;
+/** A text that a script or the reader must replace. */
+const PLACEHOLDER = /^\$|\$\{|\{\{|^<.*>$|^$/;
+const RELEASE = /(?:image|version|tag)$/i;
 const SWITCH = /^enable|enabled$/i;
 /** Such fields usually stop the operator, or change what it accepts. */
 const NO_FEATURE = /pause|suspend|unmanaged|unsafe|insecure|skip|force|allow|debug|dryrun/i;
@@ -135,7 +140,9 @@ function fieldAt(field: Field, key: string): Field {
     path: [...field.path, key],
     value: valueAt(field.value, key) ?? undefined,
     schema,
-    examples: field.examples.map((one) => valueAt(one, key) ?? []).filter((found) => !isEmpty(found)),
+    examples: field.examples
+      .map((one) => valueAt(one, key) ?? [])
+      .filter((found) => !isEmpty(found) && !(typeof found === 'string' && PLACEHOLDER.test(found))),
     parent: field.value,
     needs: field.needs,
     isFixed: field.isFixed || isFixed,
@@ -181,14 +188,35 @@ function variationsAt(field: Field, parent: Field): readonly Variation[] {
   if (value === undefined || isEmpty(value)) return additionsOf(field);
   const isRequired = itemsOf(valueAt(parent.schema, 'required')).includes(field.path.at(-1) ?? '');
   const removal = variation(field, { type: 'block', value: undefined, isSmaller: true, rank: 4 });
-  return [...(isRequired ? [] : [removal]), ...longerListsOf(field), ...within(field)];
+  return [...(isRequired ? [] : [removal]), ...otherListsOf(field), ...longerListsOf(field), ...within(field)];
 }
 
 function variation(
-  { path, value: original, needs, isFixed, rank }: Field,
+  { path, value: original, needs, isFixed, rank, examples }: Field,
   own: Pick<Variation, 'type' | 'value' | 'rank'> & Partial<Variation>,
 ): Variation {
-  return { path, original, needs, isFixed, isSmaller: false, inner: () => [], ...own, rank: rank + own.rank };
+  const isAuthored = examples.some((one) => isDeepStrictEqual(one, own.value));
+  return {
+    path,
+    original,
+    needs,
+    isFixed,
+    isAuthored,
+    isSmaller: false,
+    inner: () => [],
+    ...own,
+    rank: rank + own.rank,
+  };
+}
+
+/** Returns the commonest value of the examples that differs from the sample's, and has its type. */
+function otherExampleOf({ value, schema, examples }: Field): readonly Json[] {
+  const original = value ?? valueAt(schema, 'default');
+  const others = examples.filter((one) => typeof one === typeof (original ?? one) && !isDeepStrictEqual(one, original));
+  const texts = others.map((one) => JSON.stringify(one));
+  const counts = texts.map((text) => texts.filter((other) => other === text).length);
+  const most = Math.max(...counts);
+  return others.filter((_, i) => counts[i] === most).slice(0, 1);
 }
 
 function switchesOf(field: Field): readonly Variation[] {
@@ -222,7 +250,8 @@ function countsOf(field: Field): readonly Variation[] {
   const choices = valueAt(schema, 'enum');
   // A quorum stays odd.
   const steps = now >= 3 && now % 2 === 1 ? [2, 1, -2, -1] : [1, 2, -1];
-  const others = [...steps.map((step) => now + step), ...itemsOf(choices).map(Number)].filter(
+  const authored = isCount ? [] : otherExampleOf(field).map(Number);
+  const others = [...authored, ...steps.map((step) => now + step), ...itemsOf(choices).map(Number)].filter(
     (n) => n !== now && n >= min && n <= max && (!isList(choices) || choices.includes(n)),
   );
   const rank = isCount ? (value === undefined ? 1 : 0) : 6;
@@ -235,15 +264,16 @@ function countsOf(field: Field): readonly Variation[] {
   );
 }
 
-/** Varies a text that has an enumeration, or that only other samples set. */
+/** Varies a text that has an enumeration, or another value in an example. */
 function choicesOf(field: Field): readonly Variation[] {
-  const { value, schema, examples } = field;
+  const { path, value, schema } = field;
   const original = value ?? valueAt(schema, 'default');
   const choices = itemsOf(valueAt(schema, 'enum'));
-  const others = choices.length > 0 || value !== undefined ? choices : examples.slice(0, 1);
+  const others = choices.length > 0 ? choices : otherExampleOf(field);
+  const rank = RELEASE.test(path.at(-1) ?? '') ? 2 : choices.length > 0 ? 3 : 6;
   return others
     .filter((other) => other !== original && other !== '' && other !== null)
-    .map((other) => variation(field, { type: 'value', value: other, original, rank: choices.length > 0 ? 3 : 6 }));
+    .map((other) => variation(field, { type: 'value', value: other, original, rank }));
 }
 
 /** Adds an absent block as another sample has it, or else as its schema requires. */
@@ -254,11 +284,20 @@ function additionsOf(field: Field): readonly Variation[] {
     .map((value) => (valueAt(value, 'enabled') === false ? (withValue(value, ['enabled'], true) as Json) : value))
     .filter((value, i, all) => all.findIndex((one) => isDeepStrictEqual(one, value)) === i);
   return inTurn(
-    values.map((value) => {
-      const added = variation(field, { type: 'block', value, rank: valueAt(value, 'enabled') ? 1 : 3 });
+    values.map((value, i) => {
+      const isAuthored = i === 0 && examples.length > 0;
+      const added = variation(field, { type: 'block', value, isAuthored, rank: valueAt(value, 'enabled') ? 1 : 3 });
       return { ...added, inner: () => within(inside({ ...field, value }, added)) };
     }),
   );
+}
+
+/** Replaces a list with that of an example. Lists of as many objects are varied field by field instead. */
+function otherListsOf(field: Field): readonly Variation[] {
+  const { value: items } = field;
+  if (!isList(items)) return [];
+  const examples = field.examples.filter((one) => isList(one) && !(isObject(one[0]) && one.length === items.length));
+  return otherExampleOf({ ...field, examples }).map((value) => variation(field, { type: 'value', value, rank: 3 }));
 }
 
 /** Repeats the last item of a list of named objects, such as racks or users, under another name. */
@@ -275,7 +314,9 @@ function finalizersOf(root: Field): readonly Variation[] {
   const field = fieldAt(fieldAt(root, 'metadata'), 'finalizers');
   return [...new Set(field.examples.flatMap(itemsOf))]
     .filter((name) => typeof name === 'string' && !itemsOf(field.value).includes(name))
-    .map((name) => variation({ ...field, isFixed: true, rank: 0 }, { type: 'finalizer', value: [name], rank: 1 }));
+    .map((name) =>
+      variation({ ...field, isFixed: true, rank: 0 }, { type: 'finalizer', value: [name], isAuthored: true, rank: 1 }),
+    );
 }
 
 /** Returns the first variation, with each further one as the fallback of the previous one. */

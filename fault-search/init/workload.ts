@@ -1,6 +1,7 @@
 import { shellWord } from '../../base/shell-word.ts';
 import { groupOf, nameOf, namespaceOf, objectsAt, ofKind, targetsOf } from '../pod/manifests.ts';
 import { type JsonObject, textAt } from '../state/entry.ts';
+import type { Drift } from './children.ts';
 import { INIT_LIMITS } from './limits.ts';
 import type { Project, Sample } from './project.ts';
 import { patchBetween } from './values.ts';
@@ -37,6 +38,7 @@ export interface Scenario {
   readonly title: string;
   readonly commands: readonly string[];
   readonly use?: Use;
+  readonly drift?: Drift;
 }
 
 /** The commands that act on a sample. They refer to its file as `$SAMPLE`. */
@@ -81,10 +83,14 @@ export function commandsOf({ project, sample, companions }: Environment): Comman
   };
 }
 
-/** Returns the workload that creates the sample, deletes and creates it again if it can, and then varies it. */
+/** Returns the workload that creates the sample, creates it again if it can, changes its children, and varies it. */
 export function scenariosOf(
   environment: Environment,
-  { uses, canDelete }: { readonly uses: readonly Use[]; readonly canDelete: boolean },
+  {
+    uses,
+    drifts,
+    canDelete,
+  }: { readonly uses: readonly Use[]; readonly drifts: readonly Drift[]; readonly canDelete: boolean },
 ): readonly Scenario[] {
   const { object } = environment.sample;
   const { first, create, change, remove } = commandsOf(environment);
@@ -102,6 +108,7 @@ export function scenariosOf(
     scenarios.push({ title, use, commands: [remove, create(varied(start, [use.variation]))] });
   }
   if (scenarios.length > 1) scenarios.push({ title: 'Create it as at first', commands: [remove, create(start)] });
+  scenarios.push(...drifts.map((drift) => ({ title: drift.title, commands: [drift.command], drift })));
   let now = start;
   for (const use of using('revert', 'repeat')) {
     const { variation, mode, isAlone } = use;

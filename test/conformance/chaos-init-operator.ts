@@ -9,6 +9,7 @@ interface Shop {
     readonly loginSecret: string;
     readonly replicas: number;
     readonly reclaim?: string;
+    readonly cpu?: string;
     readonly crashes?: boolean;
     readonly web?: { readonly cache?: boolean };
   };
@@ -39,7 +40,9 @@ async function reconcile(shop: Shop): Promise<void> {
   }
   if (!metadata.finalizers) return void (await finalize(['example.com/data']));
   if (!(await call('GET', `${CORE}/secrets/${spec.loginSecret}`))) throw new Error('no login');
-  await ensure('pods', 'shop', { spec: { containers: [{ name: 'shop', image: 'shop' }] } });
+  await ensure('pods', 'shop', {
+    spec: { containers: [{ name: 'shop', image: 'shop', resources: { requests: { cpu: spec.cpu } } }] },
+  });
   const isReady = pods
     .get('shop')
     ?.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True');

@@ -81,8 +81,9 @@ describe('keelson chaos init', { skip, concurrency: true }, async () => {
       web: { type: object, properties: { cache: { type: boolean, default: false } } }
       beta: { type: boolean, default: false, x-kubernetes-validations: [{ rule: "!self", message: not yet }] }`;
     const { stdout, file } = await init('waits', { fields });
-    assert.deepEqual(stdout.split('\n').slice(1, 6), [
+    assert.deepEqual(stdout.split('\n').slice(1, 7), [
       '  Create the Shop with spec.reclaim=Delete, delete it, and create it again',
+      '  Delete the Pod default/shop',
       '  Scale spec.replicas up and down',
       '  Toggle spec.web.cache',
       'Tried 6 variations with the program.',
@@ -90,7 +91,8 @@ describe('keelson chaos init', { skip, concurrency: true }, async () => {
     ]);
     assert.match(stdout, /spec.crashes \(exited\).*\n.*spec.beta \(rejected\).*not yet/);
     assert.match(file.setup[0], /^kubectl create secret generic login -n default /);
-    assert.deepEqual([file.unready, file.workload.length], [[], 9]);
+    assert.deepEqual([file.unready, file.workload.length], [[], 10]);
+    assert.match(stdout, /does not undo them:\n {2}Delete the ConfigMap default\/data\n/);
   });
 
   it('does not credit a sample with the work for a sample of another kind', async () => {
@@ -104,12 +106,23 @@ describe('keelson chaos init', { skip, concurrency: true }, async () => {
       'openshift-shop.yaml': SAMPLE,
     };
     const { stdout } = await init('ignores', { files, flags: ['--setup', 'kubectl create secret generic login'] });
-    assert.match(stdout, /and openshift-shop.yaml:\n {2}Create the Shop.*\n {2}Scale spec.replicas/);
+    assert.match(stdout, /and openshift-shop.yaml:\n {2}Create the Shop.*\n {2}Scale spec.replicas/s);
+  });
+
+  it('takes another sample if the Pods of the first do not start, and says why', async () => {
+    const files = {
+      'shop.yaml': SAMPLE.replace('replicas: 1', 'replicas: 1, cpu: "9000"'),
+      'openshift-shop.yaml': SAMPLE,
+    };
+    const flags = ['--setup', 'kubectl create secret generic login'];
+    const { stdout } = await init('pending', { fields: 'cpu: { type: string }', files, flags });
+    assert.match(stdout, /and openshift-shop.yaml:\n/);
+    assert.match(stdout, /\n {2}shop.yaml: Pods do not start: Pod default\/shop: .*Insufficient cpu/);
   });
 
   it('keeps the Pods unready if the operator fails once they are ready', async () => {
     const { stdout, file } = await init('dials', { args: ['--dials'] });
     assert.deepEqual(file.unready, ['*']);
-    assert.match(stdout, /Scale spec.replicas up and down\nTried 1 variation with the program.\nNext/);
+    assert.match(stdout, /Scale spec.replicas up and down\nTried 1 variation with the program.\nLeft out/);
   });
 });

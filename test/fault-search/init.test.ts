@@ -4,12 +4,13 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { COMMAND_SEPARATOR, TEST_FILE } from '../../fault-search/flags.ts';
-import { Exploration } from '../../fault-search/init/exploration.ts';
+import { Exploration, type Group } from '../../fault-search/init/exploration.ts';
 import { chaosInit } from '../../fault-search/init/init.ts';
 import type { Outcome } from '../../fault-search/init/probe.ts';
 import { guessProgram } from '../../fault-search/init/program.ts';
+import { readProject } from '../../fault-search/init/project.ts';
 import { patchBetween } from '../../fault-search/init/values.ts';
-import { type Variation, variationsOf, varied } from '../../fault-search/init/variations.ts';
+import { describeVariation, type Variation, variationsOf, varied } from '../../fault-search/init/variations.ts';
 import { argumentsOf } from '../../fault-search/pod/container.ts';
 import type { Json } from '../../fault-search/state/entry.ts';
 import { readTestFile } from '../../fault-search/test-file.ts';
@@ -125,12 +126,52 @@ describe('the exploration of many switches', () => {
     it(`tries a switch again with the field that is named in "${text}"`, () => {
       const spec = { proxysql: { enabled: false }, haproxy: { enabled: true }, strategy: 'SmartUpdate' };
       const exploration = explorationOf(spec);
-      exploration.note(exploration.next() ?? assert.fail(), { ...outcomeOf([]), problem: { type: 'failing', text } });
+      const failure: Outcome = { ...outcomeOf([]), problem: { type: 'failing', text } };
+      for (const one of exploration.next()?.members ?? [])
+        exploration.noteUpdate(one, one.value ? failure : outcomeOf([]));
+      exploration.note(exploration.next() ?? assert.fail(), failure);
       const { members } = exploration.next() ?? assert.fail();
       const on = varied({ spec }, members);
       assert.deepEqual(patchBetween(spec, on['spec']), expected);
       assert.deepEqual(varied(on, members, 'original'), { spec });
     });
+
+  it("first tries the authors' values as updates, and those that fail or do nothing again on creation", () => {
+    const object = { spec: { ...flags, image: 'db:1', zones: ['a'] } };
+    const examples = [
+      { image: 'db:3' },
+      { image: 'db:2', f7: true, f9: true },
+      { image: 'db:2', f90: true, zones: ['b'] },
+    ];
+    const exploration = new Exploration(
+      {
+        object,
+        variations: variationsOf(
+          object,
+          undefined,
+          examples.map((spec) => ({ spec })),
+        ),
+      },
+      4,
+    );
+    const first = exploration.next() ?? assert.fail();
+    assert.deepEqual(patchBetween(object, varied(object, first.members)), {
+      spec: { image: 'db:2', f7: true, f9: true, f90: true, zones: ['b'] },
+    });
+    for (let group: Group | undefined = first; group !== undefined; group = exploration.next()) {
+      if (!group.isSequence) exploration.note(group, outcomeOf(group.members));
+      else {
+        for (const one of group.members.slice(0, 2))
+          exploration.noteUpdate(one, { ...outcomeOf([one]), created: [], deleted: [] });
+        exploration.endSequence(group);
+      }
+    }
+    const uses = exploration.uses().map(({ variation, mode }) => `${mode} ${variation.path[1]}`);
+    assert.deepEqual(
+      [uses, exploration.dropped.length, exploration.tried, exploration.unreached],
+      [['repeat f7', 'initial f90'], 1, 203, []],
+    );
+  });
 
   it('counts the members of a group without a result as not reached', () => {
     const exploration = explorationOf(flags);
@@ -228,6 +269,30 @@ describe('the test file', async () => {
     assert.match(text, /from setup\/crd.yaml and test\/a.yaml.*\nOnce that is corrected[^\n]*$/s);
     const { test } = readTestFile(join(project, TEST_FILE), new Map());
     assert.match(test.flags.get('workload') ?? '', /^kubectl patch --local .* '{"spec":{"nodeName":"node-2"}}' \|/);
+  });
+
+  it("is written from the kustomization's sample, with the values of tests and pages", async () => {
+    const project = join(folder, 'authored');
+    await cp('examples/operator/crd.yaml', join(project, 'config/crd/crd.yaml'));
+    const database = (spec: string): string =>
+      `{ apiVersion: example.com/v1, kind: Database, metadata: { name: a }, spec: { ${spec} } }`;
+    for (const [file, text] of Object.entries({
+      'config/samples/kustomization.yaml': 'resources: [./listed.yaml]',
+      'config/samples/listed.yaml': database('image: one, mode: one, zone: one, user: one'),
+      'config/samples/small.yaml': database(''),
+      'tests/e2e/upgrade/01-install.yaml': database('image: two, user: $USER'),
+      'tests/e2e/upgrade/01-assert.yaml': database('zone: two'),
+      'README.md': ['```yaml', database('mode: three'), '```'].join('\r\n'),
+    })) {
+      await mkdir(dirname(join(project, file)), { recursive: true });
+      await writeFile(join(project, file), text);
+    }
+    const [{ file, variations }] = (await readProject(project, { deploy: [], sample: undefined })).samples;
+    assert.equal(file.path, 'config/samples/listed.yaml');
+    assert.deepEqual(variations.filter(({ isAuthored }) => isAuthored).map(describeVariation), [
+      'spec.image=two',
+      'spec.mode=three',
+    ]);
   });
 
   it('yields to the command line, and may be saved as UTF-16', async () => {
