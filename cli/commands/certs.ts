@@ -106,6 +106,7 @@ const ROTATE_FLAGS = {
   ...INSTALLATION_FLAG,
   ca: { type: 'switch', help: 'replace the CAs and the service-account key on all masters; the old ones stay trusted' },
   finish: { type: 'switch', help: 'with --ca: stop trusting the old ones' },
+  force: { type: 'switch', help: 'with --finish: continue even if that locks out nodes' },
   'key-type': {
     type: 'text',
     value: 'TYPE',
@@ -129,8 +130,15 @@ function rotateCommand(): Command {
     const keyType = flags.has('key-type') ? flags.get('key-type') : undefined;
     if (keyType !== undefined && (!flags.get('ca') || flags.get('finish')))
       throw new UsageError('--key-type needs --ca, without --finish');
+    if (flags.get('force') && !flags.get('finish')) throw new UsageError('--force needs --finish');
     if (flags.get('ca')) {
-      const options = { isFinal: flags.get('finish'), keyType, timeoutMs: flags.get('timeout'), say };
+      const options = {
+        isFinal: flags.get('finish'),
+        isForced: flags.get('force'),
+        keyType,
+        timeoutMs: flags.get('timeout'),
+        say,
+      };
       const { rotateAuthorities } = await import('../../server/master/keys/rotate.ts');
       return rotateAuthorities(await localMachine(masterDirectory(given)), options);
     }

@@ -10,6 +10,7 @@ import {
   withRolloutIo,
 } from '../rollout/command.ts';
 import { ROLLOUT_LIMITS } from '../rollout/limits.ts';
+import { apiOf, NOT_FOUND } from '../state/admin-api.ts';
 import { runAudited } from '../state/audit/queue.ts';
 import { type ClusterState, readCluster } from '../state/cluster.ts';
 import type { MasterMachine } from '../state/directory.ts';
@@ -26,15 +27,19 @@ import {
   TRUSTED,
   UNPUBLISHED_CAS,
 } from '../state/keys/rotation.ts';
+import { readCertificates } from '../state/revocations.ts';
 import { commit } from '../state/store.ts';
 import { listTokens, TOKENS } from '../state/token.ts';
 import { isUnused, recipientsIn } from './decide.ts';
 import { PUBLISHING_RECONCILER } from './published-cas.ts';
 import { ROTATION_RECONCILER, stageAction, tokenAction } from './reconciler.ts';
+import { assertNodesRenewed } from './stale-nodes.ts';
 
 export interface RotateOptions extends RotationTarget {
   /** Whether to drop the old keys, which a previous run has replaced. */
   readonly isFinal: boolean;
+  /** Whether to drop them even if nodes depend on them. */
+  readonly isForced?: boolean;
   /** How long it waits without progress. */
   readonly timeoutMs: number;
   readonly say: (line: string) => void;
@@ -106,6 +111,7 @@ async function storeNext(
   const [{ rotation }, target] = [state, findTarget(state, options)];
   if (target === undefined || rotation?.sealed !== options.first) return true;
   assertHasDriver(state);
+  if (target === 'finish' && options.isForced !== true) await checkNodes(machine, io);
   const next: Rotation =
     target === 'begin' || rotation === undefined
       ? await createRotation(machine, io, { ...options, state })
@@ -118,6 +124,12 @@ async function storeNext(
   for (const action of [...tokens.map(({ id }) => tokenAction('master', id)), stageAction(next.stage)])
     await runAudited(machine, action, async () => undefined);
   return true;
+}
+
+async function checkNodes(machine: MasterMachine, { kv }: RolloutIo): Promise<void> {
+  const exists = async (name: string): Promise<boolean> =>
+    (await apiOf(machine)('GET', `/api/v1/nodes/${encodeURIComponent(name)}`, { tolerated: NOT_FOUND })) !== undefined;
+  await assertNodesRenewed(await readCertificates(kv), { caPem: readKeys(machine).authorities['ca.crt'], exists });
 }
 
 /** Masters of release 0.4.0 follow a rotation, but do not advance it. */

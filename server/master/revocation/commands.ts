@@ -27,13 +27,14 @@ import {
   missingFrom,
   REVOCATIONS,
   type Revocation,
+  readCertificates,
   serialOf,
 } from '../state/revocations.ts';
 import { readIntactCopy } from '../state/settings/copy.ts';
 import { onStore } from '../state/store-client.ts';
 import { readCertificateFile } from './certificate-file.ts';
 import { REVOCATION_LIMITS as LIMITS } from './limits.ts';
-import { readCertificates, recordCertificates } from './records.ts';
+import { recordCertificates } from './records.ts';
 
 /** A certificate as `keelson certs list --clients` shows it. */
 export interface ListedClient extends ClientCertificate {

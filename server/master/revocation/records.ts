@@ -1,22 +1,13 @@
-import { prefixEnd, utf8Text } from '../../../base/bytes.ts';
+import { prefixEnd } from '../../../base/bytes.ts';
 import type { CallOptions, KvClient } from '../../../etcd-client/kv-client.ts';
 import { EMPTY_RANGE_REQUEST } from '../../../proto/gen/etcd.ts';
 import { CALL } from '../../host/limits.ts';
 import { RECORDS } from '../state/records.ts';
-import { type ClientCertificate, idOf } from '../state/revocations.ts';
-import { commit, deletionOf, put, readPages, unchangedSince } from '../state/store.ts';
+import { type ClientCertificate, idOf, readCertificates } from '../state/revocations.ts';
+import { commit, deletionOf, put, unchangedSince } from '../state/store.ts';
 import { REVOCATION_LIMITS } from './limits.ts';
 
 const CERTIFICATES = RECORDS.certificates.key;
-const PAGE = 1_000;
-
-/** Returns the recorded certificates, including those that have just expired. Errors: StoreError. */
-export async function readCertificates(kv: KvClient): Promise<readonly ClientCertificate[]> {
-  const found: ClientCertificate[] = [];
-  for await (const page of readPages(kv, CERTIFICATES, { limit: PAGE }))
-    found.push(...page.map(({ value }) => JSON.parse(utf8Text(value))));
-  return found;
-}
 
 /** Records certificates that are not known yet, and reports whether there was space for all. Errors: StoreError. */
 export async function recordCertificates(

@@ -1,7 +1,10 @@
 import type { X509Certificate } from 'node:crypto';
+import { utf8Text } from '../../../base/bytes.ts';
+import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { BACKDATE_MS } from '../../../pki/certificate.ts';
 import { parseChecked } from './checked-files.ts';
-import { StoreRecord } from './store.ts';
+import { RECORDS } from './records.ts';
+import { readPages, StoreRecord } from './store.ts';
 
 /** A client certificate. */
 export interface ClientCertificate {
@@ -22,6 +25,7 @@ export type Revocation = { readonly user: string; readonly expiresMs: number } &
 
 /** A revocation outlasts its certificate by this much, in case of a wrong clock. */
 const MARGIN_MS = 86_400_000;
+const PAGE = 1_000;
 
 /** A master's copy of the revocations, in `pki/`. It exists once there has been one. */
 export const REVOKED_FILE = 'revoked.json';
@@ -83,3 +87,11 @@ export interface RevocationReport {
 export const REVOCATIONS = new StoreRecord<readonly Revocation[]>('revocations');
 /** By peer URL. A master of release 0.3.0 has none. */
 export const REVOCATION_REPORTS = new StoreRecord<RevocationReport>('revocationReports');
+
+/** Returns the recorded certificates, including those that have just expired. Errors: StoreError. */
+export async function readCertificates(kv: KvClient): Promise<readonly ClientCertificate[]> {
+  const found: ClientCertificate[] = [];
+  for await (const page of readPages(kv, RECORDS.certificates.key, { limit: PAGE }))
+    found.push(...page.map(({ value }) => JSON.parse(utf8Text(value))));
+  return found;
+}
