@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { NEWEST_RELEASE } from '../../apiserver/scheme/releases.ts';
 import { loadServerSettings, serverTable } from '../../config/server-sources.ts';
+import { UsageError } from '../../config/usage-error.ts';
 import { startAndRun } from '../../server/process/shutdown.ts';
 import { runRetriable } from '../../server/process/transient.ts';
 import { startComponents } from '../../server/start.ts';
@@ -16,6 +17,10 @@ export function serverCommand(exit: (code: number) => void): Command {
     );
   const given = addSettings(command, serverTable(), 'server');
   command.option('--dry-run', 'with --restore: try it in a temporary directory, print the plan, and exit');
+  command.option(
+    '--exit-when-ready',
+    'with --restore or --init: exit after the first start, so that a service can take over',
+  );
   command.addHelpText(
     'after',
     `
@@ -33,9 +38,12 @@ Examples:
     const { settings, notices } = loadServerSettings(given, environment);
     useDirectory(settings.get('data-dir') || `${settings.get('name')}.etcd`);
     if (command.opts()['dryRun'] === true) return (await import('../backup/drill.ts')).runDryRestore(settings);
+    const exitsWhenReady = command.opts()['exitWhenReady'] === true;
+    if (exitsWhenReady && !(settings.mode === 'master' && (settings.has('restore') || settings.get('init'))))
+      throw new UsageError('--exit-when-ready needs --restore or --init');
     const placement =
       settings.mode === 'master'
-        ? (await import('../../server/master-process/runtime.ts')).nodeMasterPlacement(notices)
+        ? (await import('../../server/master-process/runtime.ts')).nodeMasterPlacement({ notices, exitsWhenReady })
         : (await import('../../server/standalone.ts')).standalonePlacement(notices);
     return startAndRun((signal) => startComponents(settings, { placement, signal }));
   };

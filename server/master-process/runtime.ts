@@ -20,5 +20,5 @@ export const nodeRuntime: MasterRuntime = {
 };
 
 /** Returns the placement of a master on this machine. */
-export const nodeMasterPlacement = (notices: Invocation['notices']): Placement<Service> =>
-  masterPlacement({ host: nodeHost, runtime: nodeRuntime, notices });
+export const nodeMasterPlacement = (invocation: Omit<Invocation, 'host' | 'runtime'>): Placement<Service> =>
+  masterPlacement({ host: nodeHost, runtime: nodeRuntime, ...invocation });

@@ -104,7 +104,7 @@ async function surveyNew(request: Request, facts: Facts): Promise<ClusterView> {
     throw new UsageError('--backup-credentials-file needs --backup-url');
   if (await hasArchive(settings, request))
     throw new UsageError(
-      '--backup-url is not empty; a new cluster needs a prefix or directory of its own. To restore that backup, see docs/backup/replacing-machines.md',
+      '--backup-url is not empty; a new cluster needs a prefix or directory of its own. To restore that backup, see docs/backup/recovery.md',
     );
   const fitting = fittingRanges(address, { isDualStack: settings.get('dual-stack') });
   const ranges = [...settings.get('cluster-cidr'), ...(request.clusterSettings[SERVICES] ?? fitting).split(',')];

@@ -38,13 +38,15 @@ export interface Invocation {
   readonly runtime: MasterRuntime;
   /** Remarks on the settings, for the log. */
   readonly notices: readonly Notice[];
+  /** Whether it only completes its start, as after a restore in a terminal. */
+  readonly exitsWhenReady?: boolean;
 }
 
 /**
  * Returns the placement of a master, which creates or joins a cluster at its first start. This process runs the member,
  * the archiver and the reconcilers, and supervises the API server's. Errors: UsageError before anything is written; ExitError.
  */
-export function masterPlacement({ host, runtime, notices }: Invocation): Placement<Service> {
+export function masterPlacement({ host, runtime, notices, exitsWhenReady = false }: Invocation): Placement<Service> {
   return async (given, components) => {
     const settings = given.on(host.files);
     checkManaged(settings);
@@ -58,7 +60,7 @@ export function masterPlacement({ host, runtime, notices }: Invocation): Placeme
     logNotices(opened.master.logger, notices);
     const preloaded = runtime.preloadApiServer();
     components.defer(() => preloaded.discard());
-    const service = await runMaster(opened, { runtime, components, log, preloaded });
+    const service = await runMaster(opened, { runtime, components, log, preloaded, exitsWhenReady });
     preloaded.discard(); // An adoption may hold the server back.
     return service;
   };
@@ -69,6 +71,7 @@ interface Process {
   readonly components: Components;
   readonly log: LogOptions;
   readonly preloaded: PreloadedApiServer;
+  readonly exitsWhenReady: boolean;
 }
 
 /** Starts the member, the API server, and each reconciler as soon as it has what it needs. */
@@ -110,10 +113,11 @@ async function runMaster({ master: placed, local, preshared }: OpenDirectory, pr
   const ready = server.ready.then(async () => {
     // The founder's flags become the cluster's before any master can join.
     if (isFounder) for (const reconciler of ofSettings) await reconciler.reconcile();
-    machine.print(await completeStart(master, kv, preshared));
+    machine.print(await completeStart(master, kv, { preshared, exits: process.exitsWhenReady }));
   });
   // These need no API server, and may be what repairs it.
   const reconciling = (isFounder ? ready : member.ready).then(() => {
+    if (process.exitsWhenReady && isFounder) return;
     void reconcilers.start(
       ...[reportReconciler(master, statusOf), membersReconciler(master), rotationReconciler(master)],
       ...[adoptionReconciler(master), ...ofSettings, publishingReconciler(master)],
@@ -121,7 +125,7 @@ async function runMaster({ master: placed, local, preshared }: OpenDirectory, pr
     );
   });
   const failed = Promise.all([ready, reconciling]).then(
-    () => stopped,
+    () => (process.exitsWhenReady ? { code: 0, reason: '--exit-when-ready' } : stopped),
     (error: unknown) => ({ code: EXIT.failure, reason: `cannot complete the start: ${String(error)}` }),
   );
   const ended = Promise.race([member.ended, failed, stopped]);

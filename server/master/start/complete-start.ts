@@ -17,13 +17,15 @@ import { adoptPeerUrl, publishMove } from './move.ts';
 export async function completeStart(
   master: Master,
   kv: KvClient,
-  preshared: PresharedToken | undefined,
+  { preshared, exits }: { readonly preshared: PresharedToken | undefined; readonly exits: boolean },
 ): Promise<string> {
   const { machine, record, settings, logger } = master;
   const warn = (message: string) => (err: unknown) => logger.warn({ err }, message);
   const paragraphs = [
     `The master ${record.name} is ready at ${record.apiUrl}.`,
-    `  export KUBECONFIG=${machine.kubeconfig}`,
+    exits
+      ? 'It stops now. To run it as a service: sudo keelson setup master --install'
+      : `  export KUBECONFIG=${machine.kubeconfig}`,
   ];
   const hasChosenAddress = record.state === 'founding' && givenAddress(settings) === undefined;
   if (hasChosenAddress && isLoopback(record.address))
@@ -39,7 +41,7 @@ export async function completeStart(
   if (record.state === 'founding' && record.kubeadm === undefined) {
     // A restored cluster's webhooks may reject these objects; `keelson token create --node` tries again.
     await prepareForNodes(machine).catch(warn("cannot create kubeadm's objects"));
-    if (preshared === undefined)
+    if (preshared === undefined && !exits)
       paragraphs.push(
         'To add a master within 24 hours, run on its machine:',
         `  ${await createJoinCommand(master, kv)}`,

@@ -85,12 +85,12 @@ export const PROBLEMS = {
   'memory-shortage': {
     alert: 'KeelsonShortage',
     remedy:
-      'run keelson top --sort memory and --sort stored, set a quota for the author, and delete its objects or stop its client; if nobody stands out, add memory (docs/operating/load.md)',
+      'run keelson top --sort memory and --sort stored, set a quota for the top consumer, and delete its objects or stop its client; if nobody stands out, add memory (docs/operating/load.md)',
   },
   'store-shortage': {
     alert: 'KeelsonShortage',
     remedy:
-      'run keelson top --sort stored, set a quota for the author, and delete its objects; if nobody stands out, raise --quota-backend-bytes or add memory (docs/operating/load.md)',
+      'run keelson top --sort stored, set a quota for the top consumer, and delete its objects; if nobody stands out, raise --quota-backend-bytes or add memory (docs/operating/load.md)',
   },
   'part-restarting': {
     alert: 'KeelsonPartRestarting',
