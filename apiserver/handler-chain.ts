@@ -65,8 +65,16 @@ export function handlerChain(server: ChainParts): (request: ApiRequest) => Promi
     ],
     serveRoute(server),
   );
-  return (request) => handle(new Exchange(request, server));
+  return (request) => {
+    const exchange = new Exchange(request, server);
+    if (server.refreshKinds === undefined || !mayLackKind(exchange)) return handle(exchange);
+    return server.refreshKinds().then(() => handle(new Exchange(request, server)));
+  };
 }
+
+/** Reports whether the response would show that the server has not received a new CRD yet. */
+const mayLackKind = ({ route, info }: Exchange): boolean =>
+  (route.type === 'none' || route.type === 'document') && /^\/(?:apis|openapi)(?:\/|$)/.test(info.path);
 
 function serveRoute(server: ChainParts): Handler {
   const serveResource = resources(server, VERBS);
@@ -77,7 +85,7 @@ function serveRoute(server: ChainParts): Handler {
     health(server.health),
     version(server.version),
     zPages(server),
-    metrics(server.metrics.registry),
+    metrics(server.metrics.registry, server.scrape),
     ...(server.usage === undefined ? [] : [usage(server.usage)]),
     discovery(server.discovery),
     openApi(server.openApi),
@@ -127,6 +135,10 @@ export type ChainParts = AuthenticationParts &
     /** Limits the requests in flight. */
     readonly limit: Filter;
     readonly usage?: Parameters<typeof usage>[0];
+    /** Returns the contents of /metrics. Default: this process's. */
+    readonly scrape?: () => Promise<string>;
+    /** Lets a worker catch up with a CRD that another one has reported as established. It never rejects. */
+    readonly refreshKinds?: (() => Promise<void>) | undefined;
     readonly interceptor?: Filter | undefined;
     /** Default: the server has started. */
     readonly isStarting?: () => boolean;

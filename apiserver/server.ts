@@ -1,15 +1,17 @@
 import type { Registry } from 'prom-client';
 import type { ServerSettings } from './composition/options.ts';
 import { buildServerCore, type ServerCore } from './composition/server-core.ts';
+import type { WorkerRole } from './composition/worker.ts';
 import type { Presence } from './controller-runner/leadership.ts';
 import type { ApiRequest } from './handlers/api-request.ts';
 import type { Reply } from './handlers/reply.ts';
 import type { GuardedSockets } from './http/guarded-sockets.ts';
-import { serveApi } from './http/serve.ts';
+import { type SharedPort, serveApi } from './http/serve.ts';
 import type { ServingTls } from './http/serving-tls.ts';
 import { QuorumMonitor } from './store/quorum-monitor.ts';
 
 export interface ApiServerOptions extends Omit<ServerSettings, 'clientCaPem' | 'quorum'> {
+  readonly worker?: (WorkerRole & SharedPort) | undefined;
   readonly bindAddress: string;
   /** The port to listen on. With 0, a free port is chosen. */
   readonly port: number;
@@ -82,6 +84,7 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
     port,
     tls,
     guarded: options.guarded,
+    worker: options.worker,
     logger,
     clock,
     accounts: options.clock.afterMicrotasks && core.accounts,

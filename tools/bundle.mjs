@@ -13,6 +13,7 @@ const PROGRAMS = [
   { name: 'member-program', entry: 'cli/member-program.js' },
   { name: 'apiserver-part', entry: 'server/master-process/apiserver-program.js' },
   { name: 'apiserver-program', entry: 'cli/apiserver-program.js' },
+  { name: 'dispatcher-program', entry: 'server/master-process/workers/dispatcher-program.js' },
   { name: 'proof-program', entry: 'server/master-process/proof-program.js' },
   { name: 'workloads-program', entry: 'server/controllers/workloads-program.js' },
 ];

@@ -17,12 +17,24 @@ import { UsageTable } from './usage.ts';
  */
 export type QueueName = 'input' | 'requests' | 'heartbeats' | 'watches';
 
+/** An account's use of one or several workers. */
+export interface AccountUse {
+  readonly heldBytes: number;
+  readonly unsentBytes: number;
+  /** The recent time of its requests. */
+  readonly recentMs: number;
+}
+
+const UNUSED: AccountUse = { heldBytes: 0, unsentBytes: 0, recentMs: 0 };
+
 /** What one user, or the service accounts of one namespace, currently use. */
 export class Account {
   readonly bodies: BodyBudget;
   /** The estimated memory of its requests and watches, and that of its unread responses. */
   heldBytes = 0;
   unsentBytes = 0;
+  /** Its use of the server's other workers. */
+  elsewhere = UNUSED;
   /** The memory of each watch that may be ended, by the function that ends it. */
   readonly watches = new Map<() => void, number>();
   /** The requests that are charged to it. */
@@ -33,6 +45,11 @@ export class Account {
 
   constructor(bodyBytes: number) {
     this.bodies = new BodyBudget(bodyBytes);
+  }
+
+  /** The memory that counts against its limits, on all workers. */
+  total(memory: 'heldBytes' | 'unsentBytes'): number {
+    return this[memory] + this.elsewhere[memory];
   }
 
   flow(queue: QueueName): Flow {
@@ -57,6 +74,8 @@ export class Accounts {
   readonly #accounts = new Map<string, Account>();
   readonly #strangers = { small: new Flow(), large: new Flow() };
   #shedMs = Number.NEGATIVE_INFINITY;
+  readonly #workers: number;
+  #elsewhere: ReadonlyMap<string, AccountUse> = new Map();
   readonly #busyMs: () => number;
   /** The start of the previous and of the current period, and the thread's busy time at each. */
   #periods: readonly [previous: Moment, current: Moment];
@@ -64,13 +83,18 @@ export class Accounts {
   /** `limitBytes` is the server's memory limit, and `busyMs` returns how long the thread has been busy in total. */
   constructor(
     clock: Clock,
-    host: { readonly limitBytes?: number | undefined; readonly busyMs?: (() => number) | undefined } = {},
+    host: {
+      readonly workers?: number;
+      readonly limitBytes?: number | undefined;
+      readonly busyMs?: (() => number) | undefined;
+    } = {},
   ) {
-    const { limitBytes = Number.POSITIVE_INFINITY, busyMs = () => 0 } = host;
+    const { limitBytes = Number.POSITIVE_INFINITY, busyMs = () => 0, workers = 1 } = host;
+    this.#workers = workers;
     this.scheduler = new Scheduler(clock);
     this.clock = clock.afterMicrotasks === undefined ? clock : { ...clock, job: () => this.scheduler.running };
     this.maxHeldBytes = Math.min(ACCOUNT_LIMITS.maxHeldBytes, ACCOUNT_LIMITS.heldShare * limitBytes);
-    this.maxBodyBytes = Math.min(ACCOUNT_LIMITS.maxBodyBytes, ACCOUNT_LIMITS.bodyShare * limitBytes);
+    this.maxBodyBytes = Math.min(ACCOUNT_LIMITS.maxBodyBytes, ACCOUNT_LIMITS.bodyShare * limitBytes) / workers;
     this.#busyMs = busyMs;
     const start = { atMs: clock.nowMs(), busyMs: busyMs() };
     this.#periods = [start, start];
@@ -81,7 +105,10 @@ export class Accounts {
     this.#rotate();
     const name = accountName(user);
     let account = this.#accounts.get(name);
-    if (account === undefined) this.#accounts.set(ownText(name), (account = new Account(this.maxBodyBytes)));
+    if (account === undefined) {
+      this.#accounts.set(ownText(name), (account = new Account(this.maxBodyBytes)));
+      account.elsewhere = this.#elsewhere.get(name) ?? UNUSED;
+    }
     account.isIdle = false;
     return account;
   }
@@ -102,9 +129,10 @@ export class Accounts {
     const nowMs = this.clock.nowMs();
     if (nowMs - this.#shedMs < SHORTAGE_LIMITS.sampleMs) return;
     this.#shedMs = nowMs;
-    for (const { heldBytes, watches } of this.#accounts.values()) {
-      let excessBytes = heldBytes - maxBytes;
-      for (const [end, sizeBytes] of watches) {
+    for (const account of this.#accounts.values()) {
+      // Each worker ends its part of the excess.
+      let excessBytes = account.heldBytes * (1 - maxBytes / Math.max(1, account.total('heldBytes')));
+      for (const [end, sizeBytes] of account.watches) {
         if (excessBytes <= 0) break;
         excessBytes -= sizeBytes;
         end();
@@ -116,6 +144,34 @@ export class Accounts {
   *holdings(): Generator<readonly [name: string, sizeBytes: number]> {
     for (const [name, { heldBytes, unsentBytes }] of this.#accounts)
       if (heldBytes + unsentBytes > 0) yield [name, heldBytes + unsentBytes];
+  }
+
+  /** Returns the use of the accounts that matter to other workers. The thread's time and the memory bound their number. */
+  heaviest(): ReadonlyMap<string, AccountUse> {
+    const [uses, nowMs] = [new Map<string, AccountUse>(), this.clock.nowMs()];
+    for (const [name, account] of this.#accounts) {
+      const { heldBytes, unsentBytes } = account;
+      const recentMs = account.flow('requests').usedMs(nowMs);
+      if (
+        recentMs >= ACCOUNT_LIMITS.sharedMs ||
+        heldBytes + unsentBytes >= ACCOUNT_LIMITS.sharedPart * this.maxHeldBytes
+      )
+        uses.set(name, { heldBytes, unsentBytes, recentMs });
+    }
+    return uses;
+  }
+
+  /** Takes the other workers' use. A user who keeps three of them equally busy gets a third of a share on each. */
+  useElsewhere(uses: ReadonlyMap<string, AccountUse>): void {
+    const nowMs = this.clock.nowMs();
+    for (const name of new Set([...this.#elsewhere.keys(), ...uses.keys()])) {
+      const account = this.#accounts.get(name);
+      if (account === undefined) continue;
+      account.elsewhere = uses.get(name) ?? UNUSED;
+      const flow = account.flow('requests');
+      flow.setCostFactor(Math.min(this.#workers, 1 + account.elsewhere.recentMs / Math.max(1, flow.usedMs(nowMs))));
+    }
+    this.#elsewhere = uses;
   }
 
   report(stored: StoredBytes): Omit<UsageReport, 'server' | 'shortages'> {

@@ -31,6 +31,7 @@ export class Flow {
   readonly #costly = new Waiters();
   #prefersCostly = false;
   #batchSize = 1;
+  #costFactor = 1;
 
   constructor(longTime: RecentTime = new RecentTime()) {
     this.longTime = longTime;
@@ -38,6 +39,21 @@ export class Flow {
 
   get isWaiting(): boolean {
     return this.#cheap.size + this.#costly.size > 0;
+  }
+
+  charge(costMs: number, nowMs: number): void {
+    this.time.add(this.#costFactor * costMs, nowMs);
+  }
+
+  /** Returns its recent time without the factor. */
+  usedMs(nowMs: number): number {
+    return this.time.at(nowMs) / this.#costFactor;
+  }
+
+  /** Makes its past and future time count so many times. */
+  setCostFactor(factor: number): void {
+    this.time.rank += Math.log2(factor / this.#costFactor);
+    this.#costFactor = factor;
   }
 
   /** Queues a job that has used `usedMs` so far. */

@@ -60,6 +60,9 @@ export const ACCOUNT_LIMITS = {
   maxWaitMs: 15_000,
   /** Heartbeats have at most this much in their headers and bodies. */
   smallRequestBytes: 64 * KIB,
+  /** Other workers learn of an account with this recent time, or with this part of its limit on memory. */
+  sharedMs: 30,
+  sharedPart: 1 / 128,
   /** Longer names are cut off. */
   maxNameChars: 256,
   /** Rows in each table of the report. Further names are counted together. */

@@ -31,7 +31,7 @@ export class ScheduledJob implements ChargedJob {
   /** Called for each slice. */
   charge(costMs: number, nowMs: number): void {
     this.costMs += costMs;
-    this.flow.time.add(costMs, nowMs);
+    this.flow.charge(costMs, nowMs);
   }
 }
 

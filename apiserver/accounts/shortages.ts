@@ -24,6 +24,8 @@ export interface ShortageParts {
   readonly logger: Logger;
   /** Default: nothing is ever short. */
   readonly memory: (() => MemoryUse) | undefined;
+  /** The number of processes that divide each reserve. Default: 1. */
+  readonly workers?: number | undefined;
   readonly stores: readonly KvClient[];
   /** Returns the memory that requests hold, by account. */
   readonly holdings: () => Iterable<readonly [string, number]>;
@@ -127,7 +129,7 @@ export class Shortages implements GrowthGuard {
     const { begin, full } = SHORTAGE_LIMITS[resource];
     if (resource === 'memory') this.#evaluate(resource, fullness);
     if (fullness.usedShare < begin || isRemedy(growth)) return false;
-    const reserveBytes = SHORTAGE_LIMITS.reserveShare * fullness.limitBytes;
+    const reserveBytes = (SHORTAGE_LIMITS.reserveShare * fullness.limitBytes) / (this.#parts.workers ?? 1);
     const left = (full - fullness.usedShare) / (full - begin);
     const { namespaces, largestBytes, heaviestBytes } = this.#survey();
     const ownBytes = this.#authors.totals.get(author) ?? 0;

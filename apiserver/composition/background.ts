@@ -31,6 +31,7 @@ import { exportControllers } from './controller-metrics.ts';
 import { controllersOf, type ServicePools } from './controllers.ts';
 import type { ServerSettings } from './options.ts';
 import type { Storage } from './storage.ts';
+import { isPrimary, keepsEndpoint } from './worker.ts';
 
 export interface BackgroundParts {
   readonly settings: ServerSettings;
@@ -68,7 +69,7 @@ export function startBackground(
   signal: AbortSignal,
 ): Background {
   const { settings, storage, services, authorization, aggregation, pools } = parts;
-  const { kv, storeClock: clock = settings.clock } = settings;
+  const { kv, worker, storeClock: clock = settings.clock } = settings;
   const identity = `${settings.identity}-${port}`;
   const host = startHost(parts, () => leadership.stepDown());
   const leadership: Leadership = new Leadership({
@@ -113,9 +114,11 @@ export function startBackground(
   let hasLeft = false;
   const leave = once(() => {
     hasLeft = true;
-    return ownService.close();
+    return ownService.close({ staysListed: worker?.isReplaced === true });
   });
-  const service = once(() => defaults().then(() => (signal.aborted || hasLeft ? undefined : ownService.start())));
+  const service = once(() =>
+    defaults().then(() => (signal.aborted || hasLeft || !keepsEndpoint(worker) ? undefined : ownService.start())),
+  );
   const roles = once(() => persist('reading the roles', async () => authorization.policies?.start()));
   // Create the default objects first, so that controllers process them together rather than one by one.
   const lead = async (fence: LeaderFence): Promise<() => Promise<void>> => {
@@ -140,16 +143,17 @@ export function startBackground(
       }),
       persist('reading the flow schemas', async () => stops.push(await follow(parts))),
       persist('reading the API services', () => followApiServices(aggregation, storage)),
-      leadership.start(lead),
+      isPrimary(worker) && leadership.start(lead),
     ]);
     const { hostname = settings.identity, keepsIdentityLease: isWanted } = settings;
     const keepLease = () =>
       isWanted && keepIdentityLease(servicesOf(BOOTSTRAP, services), { hostname, isWanted }, signal);
-    await Promise.all([service(), isWanted && defaults().then(keepLease)]);
+    await Promise.all([service(), isWanted && isPrimary(worker) && defaults().then(keepLease)]);
   };
-  compact(settings, services, signal);
+  if (isPrimary(worker)) compact(settings, services, signal);
   const reporter = { kv, clock, identity, signal, onFailure: services.onError };
-  void keepPublishing(createRouteReport({ identity, address: presence?.address }, aggregation.routes), reporter);
+  if (isPrimary(worker))
+    void keepPublishing(createRouteReport({ identity, address: presence?.address }, aggregation.routes), reporter);
   void keepReporting({ ...reporter, unreadable: () => storage.caches.unreadable() });
   const report = host && createControllersReport({ identity, address: presence?.address }, () => host.failures);
   if (report !== undefined) void keepPublishing(report, reporter);
@@ -219,7 +223,7 @@ function startHost(
   onFailing: () => void,
 ): ControllerHost | undefined {
   const { controllersProcess, storePrefix, logger } = settings;
-  if (controllersProcess === undefined) return undefined;
+  if (controllersProcess === undefined || !isPrimary(settings.worker)) return undefined;
   const feeds = { ...services, storePrefix, unreadable: () => storage.caches.unreadable() };
   const host = new ControllerHost(controllersProcess, { access: { services, client }, feeds, logger, onFailing });
   services.queues?.include(() => host.samples());

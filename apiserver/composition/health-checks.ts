@@ -7,6 +7,7 @@ import type { OtherStore } from '../store/other-stores.ts';
 import { NO_QUORUM, type QuorumMonitor } from '../store/quorum-monitor.ts';
 import { rangeOf } from '../store/range-request.ts';
 import type { Tuning } from './options.ts';
+import type { WorkerRole } from './worker.ts';
 
 /** Time limit for the read that checks the store. Source: kube-apiserver's --etcd-healthcheck-timeout. */
 const STORE_TIMEOUT_MS = 2_000;
@@ -44,6 +45,7 @@ interface HealthParts {
   readonly storePrefix: string;
   readonly clock: Clock;
   readonly tuning?: Tuning;
+  readonly worker?: WorkerRole | undefined;
   readonly quorum?: QuorumMonitor | undefined;
   readonly hasOwnMember?: boolean;
   readonly checkKms?: HealthCheck['check'];
@@ -82,9 +84,19 @@ export function healthChecks(parts: HealthParts): HealthChecks {
       ...others('etcd-readiness', 'etcd-override-readiness', storeReadyMs),
       ...(parts.hasOwnMember ? [date] : []),
       { name: 'informer-sync', check: started },
-      { name: 'shutdown', check: async () => (stopping.aborted ? 'process is shutting down' : undefined) },
+      {
+        name: 'shutdown',
+        check: async () => (stopping.aborted && !parts.worker?.isReplaced ? 'process is shutting down' : undefined),
+      },
     ],
   };
+}
+
+/** Adds the check that keeps a port unready until all its workers have started. */
+export function withOtherWorkers(checks: HealthChecks, worker: WorkerRole | undefined): HealthChecks {
+  if (worker === undefined) return checks;
+  const check = async () => ((await worker.areOthersStarting()) ? 'still starting' : undefined);
+  return { ...checks, ready: [...checks.ready, { name: 'workers', check }] };
 }
 
 /** Makes a check fail as soon as the quorum counts as lost, so that balancers need not wait for its timeout. */

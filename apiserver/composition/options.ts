@@ -26,6 +26,7 @@ import type { OtherStore } from '../store/other-stores.ts';
 import type { QuorumMonitor } from '../store/quorum-monitor.ts';
 import type { AuthorizationMode, AuthorizationWebhook } from './authorization.ts';
 import type { RemoteIdentitySettings } from './remote-identity.ts';
+import type { WorkerRole } from './worker.ts';
 
 /** Limits, timeouts and features that flags change. Each absent one has kube-apiserver's default. */
 export interface Tuning {
@@ -168,6 +169,8 @@ export interface ServerSettings {
   readonly readinessHeaders?: (() => Readonly<Record<string, string>>) | undefined;
   /** Ends the watches while the store has no quorum. Default: they stay open. */
   readonly quorum?: QuorumMonitor | undefined;
+  /** Default: the server is alone on its port. */
+  readonly worker?: WorkerRole | undefined;
   readonly tuning?: Tuning;
   readonly packing?: PackingLimits;
   readonly logger: Logger;

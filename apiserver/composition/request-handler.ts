@@ -82,6 +82,8 @@ export function buildRequestHandler(
   const endOfWatches = new Cancellation();
   stopping.addEventListener('abort', () => endOfWatches.abort());
   const formCache = new FormCache(clock, endOfWatches);
+  const own = { usage, metrics: () => register.metrics() };
+  const reports = settings.worker?.share(own, accounts) ?? own;
   return handlerChain({
     ...settings.tuning,
     catalog,
@@ -109,7 +111,9 @@ export function buildRequestHandler(
     limit,
     accounts,
     shortages: releasing(formCache, shortages),
-    usage,
+    usage: reports.usage,
+    scrape: reports.metrics,
+    refreshKinds: settings.worker && (() => refreshKinds(settings, storage)),
     metrics,
     health: { ...health, readyHeaders: settings.readinessHeaders },
     isStarting,
@@ -139,6 +143,16 @@ const releasing = (cache: FormCache, shortages: Shortages): AccountParts['shorta
     return memoryRejects;
   },
 });
+
+/** Waits until the server has every CRD that is stored, unless the store is unavailable. */
+async function refreshKinds({ quorum }: ServerSettings, { catalog, caches }: Storage): Promise<void> {
+  const crds = catalog.lookup('apiextensions.k8s.io', 'v1', 'customresourcedefinitions');
+  if (crds !== undefined && !quorum?.isLost)
+    await caches
+      .warm(crds)
+      ?.waitFresh()
+      .catch(() => undefined);
+}
 
 const exposedKinds = (catalog: Catalog, config: RuntimeConfig = new Map()): Catalog =>
   config.size === 0 ? catalog : catalog.filtered((definition) => isExposed(definition, config));

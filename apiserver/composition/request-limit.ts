@@ -6,10 +6,19 @@ import { fairnessMetrics } from '../filters/fairness/metrics.ts';
 import { InFlight, inFlightLimit, type UnderWay } from '../filters/in-flight.ts';
 import type { ServerSettings } from './options.ts';
 import type { Storage } from './storage.ts';
+import { partOf } from './worker.ts';
 
 /** Builds priority and fairness, unless it is disabled or reads or writes are unlimited. */
-export function buildFairness({ clock, maxReads, maxWrites, priorityAndFairness: isOn = true }: ServerSettings) {
-  return isOn && maxReads > 0 && maxWrites > 0 ? new Fairness({ seats: maxReads + maxWrites, clock }) : undefined;
+export function buildFairness({
+  clock,
+  maxReads,
+  maxWrites,
+  priorityAndFairness: isOn = true,
+  worker,
+}: ServerSettings) {
+  return isOn && maxReads > 0 && maxWrites > 0
+    ? new Fairness({ seats: partOf(maxReads + maxWrites, worker), clock })
+    : undefined;
 }
 
 /** Builds the filter that limits the requests in flight, and its counters. */
@@ -22,7 +31,8 @@ export function buildRequestLimit(
   }: { readonly storage: Storage; readonly fairness: Fairness | undefined; readonly metrics: MetricsRegistry },
 ): { readonly limit: Filter; readonly underWay: UnderWay } {
   if (fairness === undefined) {
-    const inFlight = new InFlight(settings);
+    const { maxReads, maxWrites, worker } = settings;
+    const inFlight = new InFlight({ maxReads: partOf(maxReads, worker), maxWrites: partOf(maxWrites, worker) });
     return { limit: inFlightLimit({ inFlight }), underWay: inFlight };
   }
   fairness.observer = fairnessMetrics(metrics, fairness);

@@ -47,7 +47,7 @@ import { buildAggregation, exportAvailability } from './aggregation.ts';
 import { buildAuthorization } from './authorization.ts';
 import { withDurationMetrics } from './certificate-metrics.ts';
 import { exportKeyFetches, reloadMetrics } from './config-metrics.ts';
-import { healthChecks } from './health-checks.ts';
+import { healthChecks, withOtherWorkers } from './health-checks.ts';
 import type { ServerSettings } from './options.ts';
 import { buildRemoteIdentity, type RemoteIdentity } from './remote-identity.ts';
 import { buildRequestHandler } from './request-handler.ts';
@@ -104,7 +104,8 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
   const onError = (what: string, error: unknown): void => logger.warn({ err: withoutStackIfRejected(error) }, what);
   const metrics = new MetricsRegistry();
   const limitBytes = settings.host?.memory().limitBytes;
-  const accounts = new Accounts(clock, { limitBytes, busyMs: settings.host?.busyMs });
+  const workers = settings.worker?.count ?? 1;
+  const accounts = new Accounts(clock, { limitBytes, workers, busyMs: settings.host?.busyMs });
   const shortages = buildShortages(settings, { accounts, caches: () => storage.caches });
   if (settings.host !== undefined) exportUsage(metrics, settings.host, shortages);
 
@@ -119,7 +120,7 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
     metrics,
     onError,
     requestClock,
-    limitBytes,
+    limitBytes: limitBytes && limitBytes / workers,
     growth: shortages,
   });
   const { catalog, registry, store } = storage;
@@ -256,7 +257,7 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
     authorizer,
     metrics,
     stopping: stopping.signal,
-    health,
+    health: withOtherWorkers(health, settings.worker),
     isStarting: () => life.isStarting,
     fairness,
   });

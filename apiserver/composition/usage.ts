@@ -8,13 +8,14 @@ import type { ServerSettings } from './options.ts';
 
 /** Builds a server's guard against shortages. `caches` exists once the storage, which needs the guard, is built. */
 export function buildShortages(
-  { clock, logger, host, kv, otherStores = [] }: ServerSettings,
+  { clock, logger, host, kv, otherStores = [], worker }: ServerSettings,
   { accounts, caches }: { readonly accounts: Accounts; readonly caches: () => CachePool },
 ): Shortages {
   return new Shortages({
     clock,
     logger,
     memory: host?.memory,
+    workers: worker?.count,
     stores: [kv, ...otherStores.map((store) => store.kv)],
     holdings: () => accounts.holdings(),
     cachedBytes: () =>

@@ -80,12 +80,12 @@ export class KubernetesService {
     return this.#running;
   }
 
-  /** Takes this server out of the endpoints. */
-  async close(): Promise<void> {
+  /** Takes this server out of the endpoints, unless other workers keep serving its address. */
+  async close({ staysListed = false } = {}): Promise<void> {
     this.#stop?.();
     await this.#running;
     const { address, keepsEndpoints } = this.#options;
-    if (this.#stop === undefined || address === undefined || !keepsEndpoints) return;
+    if (staysListed || this.#stop === undefined || address === undefined || !keepsEndpoints) return;
     try {
       await this.#leases.remove(address);
       await this.#keepEndpoints(await this.#leases.addresses());

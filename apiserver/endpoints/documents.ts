@@ -38,9 +38,9 @@ export const version =
 
 /** /metrics */
 export const metrics =
-  (registry: MetricsRegistry): Endpoint =>
+  (registry: MetricsRegistry, scrape = () => registry.metrics()): Endpoint =>
   async ({ info }) =>
-    info.path === '/metrics' ? bytesReply(200, registry.contentType, await registry.metrics()) : undefined;
+    info.path === '/metrics' ? bytesReply(200, registry.contentType, await scrape()) : undefined;
 
 /** The report for `keelson top`. */
 export const usage =

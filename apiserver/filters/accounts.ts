@@ -50,7 +50,11 @@ export const chargedRequests =
     if (rejects !== undefined) accounts.shedWatches(maxBytes);
     if (!isAdministrator(user)) {
       if (rejects === 'most' && !isHeartbeat && !isEssential(exchange, { isSmall })) throw shortOf('memory');
-      checkHeld(user, charge.account.heldBytes + sizeBytes, isHeartbeat ? 2 * accounts.maxHeldBytes : maxBytes);
+      checkHeld(
+        user,
+        charge.account.total('heldBytes') + sizeBytes,
+        isHeartbeat ? 2 * accounts.maxHeldBytes : maxBytes,
+      );
     }
     charge.hold(sizeBytes);
     const sinceMs = accounts.clock.nowMs();

@@ -19,7 +19,7 @@ export const limitUnsent: Filter = async (exchange, next) => {
     return { ...reply, run: (sink, onBegun) => reply.run(chargedSink(sink, charge, { isExempt }), onBegun) };
   const heldBytes = reply.type === 'bytes' ? reply.body.length : reply.type === 'chunks' ? reply.heldBytes : 0;
   if (heldBytes < FILTER_LIMITS.minCountedBytes) return reply;
-  if (!isExempt) checkTotal(charge.account.unsentBytes, request.method);
+  if (!isExempt) checkTotal(charge.account.total('unsentBytes'), request.method);
   const countedBytes = Math.min(heldBytes, FILTER_LIMITS.maxCountedBytes);
   charge.holdUnsent(countedBytes);
   whenAborted(request.signal, () => charge.holdUnsent(-countedBytes));
@@ -55,7 +55,8 @@ function chargedSink(sink: Sink, charge: RequestCharge, { isExempt }: { readonly
     async drained() {
       const sizeBytes = waitingBytes;
       waitingBytes = 0;
-      if (!isExempt && sizeBytes > 0 && charge.account.unsentBytes >= FILTER_LIMITS.maxUnsentBytes) sink.destroy();
+      if (!isExempt && sizeBytes > 0 && charge.account.total('unsentBytes') >= FILTER_LIMITS.maxUnsentBytes)
+        sink.destroy();
       charge.holdUnsent(sizeBytes);
       await sink.drained();
       charge.holdUnsent(-sizeBytes);

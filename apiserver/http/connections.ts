@@ -14,6 +14,8 @@ interface Connection {
   readonly busy: Set<ServerResponse | Socket>;
   idleSinceMs: number;
   isDismissed: boolean;
+  /** Whether its next response ends it. */
+  isEnding?: true;
 }
 
 /**
@@ -58,7 +60,7 @@ export class Connections {
     const connection = this.#open.get(socket);
     if (connection === undefined) return;
     connection.busy.add(response);
-    if (!this.#keepsAlive || connection.isDismissed) closeAfter(response);
+    if (!this.#keepsAlive || connection.isDismissed || connection.isEnding) closeAfter(response);
     response.on('close', () => {
       connection.busy.delete(response);
       connection.idleSinceMs = performance.now();
@@ -88,6 +90,12 @@ export class Connections {
   stopKeepingAlive(): void {
     this.#keepsAlive = false;
     for (const { busy } of this.#open.values()) busy.forEach(closeAfter);
+  }
+
+  /** Ends one connection in a way that fails no request. An idle one stays open. */
+  endWithNextResponse(socket: Socket): void {
+    const connection = this.#open.get(socket);
+    if (connection !== undefined) connection.isEnding = true;
   }
 
   /** Ends the open connections, each after its response. New ones are not affected. */

@@ -42,8 +42,8 @@ export class H2Server {
     this.#sessions = new Sessions(scheduler && ((flush) => scheduler.afterRun(flush)));
   }
 
-  /** Takes a connection that has agreed on h2. */
-  accept(socket: Socket): void {
+  /** Takes a connection that has agreed on h2, and returns the function that sends its GOAWAY. */
+  accept(socket: Socket): () => void {
     const inlet = this.#options.accounts && new Inlet(this.#options.accounts);
     const client: H2Client = {
       inlet,
@@ -71,6 +71,7 @@ export class H2Server {
     );
     this.#sessions.add(session);
     if (this.#isDraining) session.drain();
+    return () => session.drain();
   }
 
   /** Sends GOAWAY on the open connections. */

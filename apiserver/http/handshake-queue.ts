@@ -2,6 +2,7 @@ import type { Socket } from 'node:net';
 import { nextTick } from 'node:process';
 import type { Clock } from '../../io/interfaces.ts';
 import { Pacer } from '../../io/pacer.ts';
+import { AddressQueue } from './address-queue.ts';
 import { HTTP_LIMITS } from './limits.ts';
 
 interface Waiting {
@@ -13,17 +14,11 @@ interface Waiting {
 /**
  * Begins TLS handshakes in slices. Each takes about a millisecond, and when a master dies, thousands of clients greet
  * the next one at once. A connection joins the queue with its first bytes, so silent ones delay nobody.
- *
- * Addresses take turns, because no user is known yet. If many connections of one address wait, the newest goes first.
- * A health check then waits only for later arrivals, and clients that may have given up come last: client-go waits ten
- * seconds for its handshake.
  */
 export class HandshakeQueue {
   readonly #begin: (socket: Socket) => void;
   readonly #clock: Clock;
-  /** By address in the order of their turns, each in the order of arrival. No list is empty. */
-  readonly #waiting = new Map<string, Waiting[]>();
-  #size = 0;
+  readonly #waiting = new AddressQueue<Waiting>();
   #isRunning = false;
 
   /** `begin` gets a socket with its first bytes still unread. */
@@ -32,10 +27,7 @@ export class HandshakeQueue {
     this.#begin = begin;
   }
 
-  /**
-   * Takes a new connection, and closes it if its handshake does not begin in time. A full queue closes the oldest
-   * connection of the address that has the most.
-   */
+  /** Takes a new connection, and closes it if its handshake does not begin in time. */
   add(socket: Socket): void {
     const close = (): void => void socket.destroy();
     const { remoteAddress: address = '' } = socket;
@@ -43,17 +35,13 @@ export class HandshakeQueue {
     socket.on('error', close);
     socket.once('close', () => {
       waiting.cancelDeadline();
-      this.#remove(waiting);
+      this.#waiting.remove(waiting);
     });
     socket.once('readable', () => {
       if (socket.readableLength === 0) return close();
-      if (this.#size >= HTTP_LIMITS.maxWaitingHandshakes) this.#displace();
       waiting.cancelDeadline();
       waiting.cancelDeadline = this.#clock.after(HTTP_LIMITS.handshakeWaitMs, close);
-      const own = this.#waiting.get(address) ?? [];
-      own.push(waiting);
-      this.#waiting.set(address, own);
-      this.#size++;
+      this.#waiting.add(waiting);
       if (!this.#isRunning) void this.#run();
     });
   }
@@ -63,7 +51,7 @@ export class HandshakeQueue {
     const pacer = new Pacer(this.#clock);
     // The connections that become readable in this turn share the first slice.
     await pacer.pause();
-    for (let next = this.#take(); next !== undefined; next = this.#take()) {
+    for (let next = this.#waiting.take(); next !== undefined; next = this.#waiting.take()) {
       next.cancelDeadline();
       if (!next.socket.destroyed) this.#begin(next.socket);
       // TLS processes the bytes in the next tick.
@@ -71,31 +59,5 @@ export class HandshakeQueue {
       if (pacer.isDue()) await pacer.pause();
     }
     this.#isRunning = false;
-  }
-
-  #take(): Waiting | undefined {
-    const [own] = this.#waiting.values();
-    const next = own?.at(own.length > HTTP_LIMITS.orderedHandshakes ? -1 : 0);
-    if (own === undefined || next === undefined) return undefined;
-    this.#waiting.delete(next.address);
-    this.#waiting.set(next.address, own);
-    this.#remove(next);
-    return next;
-  }
-
-  #displace(): void {
-    const [oldest] = [...this.#waiting.values()].reduce((a, b) => (b.length > a.length ? b : a));
-    if (oldest === undefined) return;
-    this.#remove(oldest);
-    oldest.socket.destroy();
-  }
-
-  #remove(waiting: Waiting): void {
-    const own = this.#waiting.get(waiting.address) ?? [];
-    const index = own.lastIndexOf(waiting);
-    if (index < 0) return;
-    own.splice(index, 1);
-    this.#size--;
-    if (own.length === 0) this.#waiting.delete(waiting.address);
   }
 }

@@ -4,12 +4,11 @@ import {
   type IncomingMessage,
   type ServerResponse,
 } from 'node:http';
-import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
+import { createServer, type Server, type Socket } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import { createServer as createTlsServer, type TLSSocket, type Server as TlsServer } from 'node:tls';
 import { Cancellation, type CancelSignal } from '../../base/cancel.ts';
 import type { Clock, Logger } from '../../io/interfaces.ts';
-import { IO_LIMITS } from '../../io/limits.ts';
 import { limitRequestWait } from '../../io/request-wait.ts';
 import { takesOnly } from '../../net/http2/upgrade-offers.ts';
 import type { Accounts } from '../accounts/accounts.ts';
@@ -26,12 +25,24 @@ import { headBytes } from './header-budget.ts';
 import { Http1Response } from './http1-response.ts';
 import { HTTP_LIMITS } from './limits.ts';
 import { Pipeline } from './pipelining.ts';
+import { type OpenPort, openOwnPort } from './port.ts';
 import { bodyReader } from './read-body.ts';
 import { applyTls, contextFor, type ServingTls } from './serving-tls.ts';
 import { acceptUpgrades, type UpgradeOptions, wantsUpgrade } from './websocket/upgrade.ts';
 import { writeReply } from './write-reply.ts';
 
+/** A port that another process holds for several workers. */
+export interface SharedPort {
+  readonly openPort: OpenPort;
+  /** Whether this worker stops while the others continue. */
+  readonly isReplaced: boolean;
+  /** Called after each handshake. `dismiss` makes the client send its later requests on a new connection. */
+  addClient(socket: Socket, dismiss: () => void): void;
+}
+
 export interface ServeOptions {
+  /** Default: the server listens itself. */
+  readonly worker?: SharedPort | undefined;
   readonly handler: (request: ApiRequest) => Promise<Reply>;
   readonly host: string;
   /** The port to listen on. With 0, a free port is chosen. */
@@ -81,12 +92,15 @@ export interface ApiServer {
  * Opens the socket of an API server: HTTP/2 and HTTP/1.1 by ALPN over TLS. Errors: those of listen() (EADDRINUSE …).
  */
 export async function serveApi(options: ServeOptions): Promise<ApiServer> {
-  const { shutdownDelayMs = 0 } = options;
-  const connections = new Connections(shutdownDelayMs > 0 ? HTTP_LIMITS.delayedIdleGraceMs : HTTP_LIMITS.idleGraceMs);
+  const { shutdownDelayMs = 0, worker } = options;
+  const connections = new Connections(
+    shutdownDelayMs > 0 || worker ? HTTP_LIMITS.delayedIdleGraceMs : HTTP_LIMITS.idleGraceMs,
+  );
   const protocols = options.disablesHttp2 === true ? ['http/1.1'] : ['h2', 'http/1.1'];
   const h2 = new H2Server(options);
   const http1 = http1Server(options, connections);
-  const secure = options.tls === undefined ? undefined : tlsServer(options.tls, { connections, h2, http1, protocols });
+  const secure =
+    options.tls === undefined ? undefined : tlsServer(options.tls, { connections, h2, http1, protocols, worker });
   secure?.prependListener('secureConnection', (socket) => options.guarded?.add(socket));
   secure?.on('secureConnection', () => options.accounts?.scheduler.expectRequest());
   const server: Server = secure === undefined ? http1 : frontOf(secure, options.clock);
@@ -98,14 +112,13 @@ export async function serveApi(options: ServeOptions): Promise<ApiServer> {
     else connections.handshake(socket);
   });
   acceptInBursts(server, options.clock);
-  await listening(server, options);
-  const { port } = server.address() as AddressInfo;
+  const { port, ...listener } = await (worker?.openPort ?? openOwnPort)(server, options);
   let closing: Promise<void> | undefined;
   const close = async (): Promise<void> => {
     connections.stopKeepingAlive();
-    if (shutdownDelayMs > 0) await pause(shutdownDelayMs);
+    if (shutdownDelayMs > 0 && !worker?.isReplaced) await pause(shutdownDelayMs);
     options.stop();
-    const closed = new Promise<void>((resolve) => server.close(() => resolve()));
+    const closed = listener.close();
     connections.drain();
     const timer = setTimeout(() => {
       h2.destroy();
@@ -117,24 +130,18 @@ export async function serveApi(options: ServeOptions): Promise<ApiServer> {
   const useTls = (tls: ServingTls): void => {
     if (secure !== undefined) applyTls(secure, tls);
   };
-  const open = (): Promise<number> =>
-    new Promise((resolve) => server.getConnections((error, count) => resolve(error === null ? count : 0)));
   const dismissClients = (): void => {
     h2.dismiss();
     connections.dismiss();
   };
-  return { host: options.host, port, dismissClients, connections: open, useTls, close: () => (closing ??= close()) };
-}
-
-function listening(server: Server, { host, port }: ServeOptions): Promise<void> {
-  return new Promise((resolve, reject) => {
-    server.once('error', reject);
-    server.listen({ host, port, backlog: IO_LIMITS.listenBacklog }, () => {
-      server.off('error', reject);
-      server.on('error', () => undefined); // A failed accept affects only that client.
-      resolve();
-    });
-  });
+  return {
+    host: options.host,
+    port,
+    dismissClients,
+    connections: listener.connections,
+    useTls,
+    close: () => (closing ??= close()),
+  };
 }
 
 /** Handlers read the body themselves if they need it; responses are written as bytes. */
@@ -194,6 +201,7 @@ function tlsServer(
     readonly h2: H2Server;
     readonly http1: HttpServer;
     readonly protocols: string[];
+    readonly worker: SharedPort | undefined;
   },
 ): TlsServer {
   const server: TlsServer = createTlsServer(
@@ -207,9 +215,12 @@ function tlsServer(
     },
     (socket: TLSSocket) => {
       to.connections.secured(socket);
-      if (socket.alpnProtocol === 'h2') to.h2.accept(socket);
-      else {
+      if (socket.alpnProtocol === 'h2') {
+        const dismiss = to.h2.accept(socket);
+        to.worker?.addClient(socket, dismiss);
+      } else {
         to.connections.add(socket);
+        to.worker?.addClient(socket, () => to.connections.endWithNextResponse(socket));
         to.http1.emit('connection', socket);
       }
     },

@@ -41,6 +41,15 @@ export const MASTER_SETTINGS = settingsSection(
       secret: true,
     }),
     'token-file': machine({ type: 'file', help: 'a file with that token', secret: true }),
+    'apiserver-workers': machine({
+      type: 'text',
+      value: 'N',
+      modes: ['master'],
+      group: 'Serving',
+      help: "number of the API server's processes, up to 16; auto suits the machine's cores and memory",
+      default: '1',
+      choices: ['auto', ...Array.from({ length: 16 }, (_, i) => String(i + 1))],
+    }),
     'dual-stack': machine({
       type: 'switch',
       help: 'on a machine with IPv4 and IPv6, listen on both, and give a new cluster a Service range of each',

@@ -3,7 +3,7 @@ import type { UsageGap } from './ask.ts';
 
 /** The use of all API servers by one user, namespace or resource. Rates are averages of the last 30 to 60 seconds. */
 export interface Load extends Pick<UsageRow, 'name' | 'watches' | 'memoryBytes' | 'storedBytes'> {
-  /** CPU seconds per second. Each API server has one thread, and so at most 1. */
+  /** CPU seconds per second. Each worker of an API server has one thread, and so adds at most 1. */
   readonly cpu: number;
   readonly requestsPerSecond: number;
   readonly rejectedPerSecond: number;
@@ -54,20 +54,26 @@ export function mergeShortages(
     .flatMap(({ name, shortages }) => shortages.map((shortage) => ({ ...shortage, servers: [name] })))
     .sort((a, b) => b.usedShare - a.usedShare);
   const ofStore = all.filter(({ resource }) => resource === 'store');
-  const [worst] = ofStore;
+  const worst = sumShortages(ofStore);
   if (worst === undefined) return all;
+  return [
+    { ...worst, servers: ofStore.flatMap(({ servers }) => servers).sort() },
+    ...all.filter((shortage) => !ofStore.includes(shortage)),
+  ];
+}
+
+/** Returns one shortage for several reports of the same. */
+export function sumShortages(reports: readonly Shortage[]): Shortage | undefined {
+  const [worst] = reports.toSorted((a, b) => b.usedShare - a.usedShare);
   const sizes = new Map<string, number>();
-  for (const { name, sizeBytes } of ofStore.flatMap((shortage) => shortage.authors)) {
+  for (const { name, sizeBytes } of reports.flatMap((shortage) => shortage.authors)) {
     const known = sizes.get(name) ?? 0;
     sizes.set(name, name.startsWith('user ') ? known + sizeBytes : Math.max(known, sizeBytes));
   }
   const authors = Array.from(sizes, ([name, sizeBytes]) => ({ name, sizeBytes }))
     .sort((a, b) => b.sizeBytes - a.sizeBytes)
     .slice(0, 3);
-  return [
-    { ...worst, authors, servers: ofStore.flatMap(({ servers }) => servers).sort() },
-    ...all.filter((shortage) => !ofStore.includes(shortage)),
-  ];
+  return worst && { ...worst, authors };
 }
 
 /** A server that has just started has a window close to zero. */

@@ -1,20 +1,28 @@
 import type { AuditSettings } from '../../apiserver/audit/audit-log.ts';
 import { Batches } from '../../apiserver/audit/batches.ts';
-import { LogFile } from '../../apiserver/audit/log-file.ts';
-import { type Lines, linesTo, logSink } from '../../apiserver/audit/log-sink.ts';
+import type { LogFileSettings } from '../../apiserver/audit/log-file.ts';
+import { type Lines, logSink } from '../../apiserver/audit/log-sink.ts';
 import { type AuditSink, everySink, ignoringLosses, type OnLoss } from '../../apiserver/audit/sink.ts';
 import { truncating } from '../../apiserver/audit/truncation.ts';
 import { webhookSink } from '../../apiserver/audit/webhook-sink.ts';
 import { WebhookServer } from '../../apiserver/webhooks/webhook-server.ts';
 import type { AuditOptions, SinkOptions } from '../../config/apiserver/audit-options.ts';
-import { isTransientFileError } from '../../config/error-class.ts';
-import { UsageError } from '../../config/usage-error.ts';
 import type { Logger } from '../process/log.ts';
+import { openLines } from './audit-lines.ts';
+
+/** Another process that writes the audit log. */
+export interface AuditWriter {
+  openLines(file: LogFileSettings): Promise<Lines>;
+}
 
 /** Opens the file of the audit log. Errors: UsageError when it cannot be written. */
-export async function openAudit({ rules, faults, log, webhook }: AuditOptions, logger: Logger): Promise<AuditSettings> {
+export async function openAudit(
+  { rules, faults, log, webhook }: AuditOptions,
+  logger: Logger,
+  writer?: AuditWriter,
+): Promise<AuditSettings> {
   if (faults.length > 0) logger.warn({ faults }, 'the audit policy has parts without effect');
-  const lines = log === undefined ? undefined : await openLines(log.file, logger);
+  const lines = log === undefined ? undefined : await (writer?.openLines(log.file) ?? openLines(log.file, logger));
   return {
     rules,
     openSink: (onLoss) => {
@@ -29,18 +37,6 @@ export async function openAudit({ rules, faults, log, webhook }: AuditOptions, l
       return everySink(sinks);
     },
   };
-}
-
-async function openLines(file: (AuditOptions['log'] & object)['file'], logger: Logger): Promise<Lines> {
-  if (file.path === '-') return linesTo(process.stdout);
-  try {
-    return await LogFile.open(file, (what, error) => logger.warn({ err: error }, what));
-  } catch (error) {
-    const why = (error as NodeJS.ErrnoException).code ?? 'unknown error';
-    throw new UsageError(`--audit-log-path: cannot write ${file.path}: ${why}`, {
-      isTransient: isTransientFileError(error),
-    });
-  }
 }
 
 function inMode(sink: AuditSink, { mode, batch, truncation }: SinkOptions, onLoss: OnLoss): AuditSink {

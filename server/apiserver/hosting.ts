@@ -29,8 +29,8 @@ export interface Hosting {
 export interface Supervision {
   /** Called when the controllers' process exits unexpectedly. */
   readonly onControllersExit?: (reason: string) => void;
-  /** Returns the memory of the member's process. */
-  readonly memberBytes?: () => number;
+  /** A monitor that knows the master's other processes. */
+  readonly memory?: MemoryMonitor;
   /** Default: always. */
   readonly keepsIdentityLease?: () => boolean;
 }
@@ -48,10 +48,8 @@ export function hostEmbedded(settings: ApiServerSettings, fork?: ForkSettings): 
 /** Hosts a server in one of Keelson's own processes. */
 export function hostInOwnProcess(
   settings: ApiServerSettings,
-  { onControllersExit, memberBytes, keepsIdentityLease = () => true }: Supervision,
+  { onControllersExit, memory = new MemoryMonitor(), keepsIdentityLease = () => true }: Supervision,
 ): Hosting {
-  const memory = new MemoryMonitor();
-  memory.memberBytes = memberBytes;
   return {
     options: {
       extension: workloads(settings),

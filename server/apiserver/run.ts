@@ -14,7 +14,7 @@ import { openPastArchive } from '../archive/past.ts';
 import { Components } from '../components.ts';
 import type { Logger } from '../process/log.ts';
 import { machineClock } from '../process/machine.ts';
-import { openAudit } from './audit.ts';
+import { type AuditWriter, openAudit } from './audit.ts';
 import { compareCredentials, credentialsOf } from './compare-credentials.ts';
 import { type ClusterKeys, keysIn, loadCredentials } from './credentials.ts';
 import { followEncryption } from './encryption.ts';
@@ -38,6 +38,7 @@ export interface RunOptions extends Supervision {
   readonly silentServers?: ApiServerOptions['silentServers'];
   readonly readinessHeaders?: ApiServerOptions['readinessHeaders'];
   readonly guarded?: ApiServerOptions['guarded'];
+  readonly worker?: (ApiServerOptions['worker'] & AuditWriter) | undefined;
   readonly takePort?: ApiServerOptions['takePort'];
   /** Changes what the audit log records. */
   readonly wrapAudit?: (audit: AuditSettings) => AuditSettings;
@@ -66,7 +67,7 @@ export async function runApiServer(
   if (settings.idle.length > 0)
     logger.warn({ flags: settings.idle }, 'ignoring flags for features that are not implemented');
   const credentials = await loadCredentials(settings, keys, logger);
-  const audit = settings.audit && wrapAudit(await openAudit(settings.audit, logger));
+  const audit = settings.audit && wrapAudit(await openAudit(settings.audit, logger, options.worker));
   const hosting = options.isEmbedded ? hostEmbedded(settings, options.fork) : hostInOwnProcess(settings, options);
   const store = await kv;
   const components = new Components();
@@ -130,6 +131,7 @@ export function plainOptions(settings: ApiServerSettings, options: RunOptions) {
     bindAddress: settings.bindAddress,
     port: settings.port,
     guarded: options.guarded,
+    worker: options.worker,
     takePort: options.takePort,
     presence: (port) => presenceOf(settings, port),
     compactionIntervalMs: settings.compactionIntervalMs,

@@ -1,5 +1,7 @@
 import type { ChildProcess } from 'node:child_process';
+import { availableParallelism } from 'node:os';
 import type { Duplex } from 'node:stream';
+import { memoryLimitBytes } from '../../io/node/memory.ts';
 import type {
   ApiServerChild,
   ApiServerParent,
@@ -12,28 +14,28 @@ import { HeadStart } from '../process/head-start.ts';
 import { MemoryMonitor } from '../process/memory-monitor.ts';
 import { FIRST_PIPE, HEARTBEAT, killIfHung, spawnPart } from '../process/part-process.ts';
 import { SupervisedChild } from '../process/supervisor.ts';
+import type { MemberState } from './assigned.ts';
 import { serveStore } from './store-link/server.ts';
-
-/** The master's answer to each heartbeat. It is also sent when `silent` changes. */
-export interface MemberState {
-  readonly memberBytes: number;
-  /** The members that the master's own reports as silent, in hexadecimal. */
-  readonly silent: readonly string[];
-  /** The SHA-256 that the file with the keys of the stored objects must have. */
-  readonly encryptionDigest: string;
-}
+import { countWorkers } from './workers/balance.ts';
+import { isCallMessage, openChannel } from './workers/channel.ts';
+import type { MasterCalls, PoolCalls } from './workers/protocol.ts';
 
 const SCRIPT = new URL('./apiserver-main.js', import.meta.url);
+const DISPATCHER = new URL('./workers/dispatcher-main.js', import.meta.url);
+
+type Replace = NonNullable<ApiServerChild['replace']>;
 
 /** Creates the API server's process, which loads its code while the member starts. */
-export function preloadApiServer(): PreloadedApiServer {
-  const processes = new HeadStart(() => spawnPart(SCRIPT, { pipes: 1 }));
-  return { discard: () => processes.discard(), supervise: (parent) => supervise(processes, parent) };
+export function preloadApiServer(setting: string): PreloadedApiServer {
+  const workers = countWorkers(setting, { cores: availableParallelism(), memoryBytes: memoryLimitBytes() });
+  const processes = new HeadStart(() => (workers > 1 ? spawnPart(DISPATCHER) : spawnPart(SCRIPT, { pipes: 1 })));
+  return { discard: () => processes.discard(), supervise: (parent) => supervise(processes, parent, workers) };
 }
 
-function supervise(processes: HeadStart, parent: ApiServerParent): ApiServerChild {
+function supervise(processes: HeadStart, parent: ApiServerParent, workers: number): ApiServerChild {
   const memory = new MemoryMonitor();
   let isHung = false;
+  let replace: Replace | undefined;
   const supervised = new SupervisedChild({
     spawn: () => processes.take(),
     onExit: (exit) => parent.onExit(isHung ? { ...exit, how: 'it stopped responding' } : exit),
@@ -43,38 +45,67 @@ function supervise(processes: HeadStart, parent: ApiServerParent): ApiServerChil
     killIfHung(child, () => {
       isHung = true;
     });
-    connect(child, parent, { memory, isCurrent: () => supervised.pid === child.pid });
+    const untilHandled = connect(child, parent, { memory, workers, isCurrent: () => supervised.pid === child.pid });
+    if (workers > 1) replace = connectDispatcher(child, parent, untilHandled);
+    else serveStore(parent.member.kv, child.stdio[FIRST_PIPE] as Duplex);
   });
   return {
     start: () => supervised.start(),
+    get replace() {
+      return replace;
+    },
     kill: () => supervised.kill(),
     stop: (graceMs) => supervised.stop('SIGTERM', graceMs),
   };
 }
 
+function connectDispatcher(
+  child: ChildProcess,
+  parent: ApiServerParent,
+  untilHandled: () => Promise<unknown>,
+): Replace {
+  // An assignment may repair files, so they are made one at a time.
+  let previous: Promise<unknown> = Promise.resolve();
+  const call = openChannel<MasterCalls, PoolCalls>(child, {
+    assign: (_, link) => {
+      if (link !== undefined) serveStore(parent.member.kv, link);
+      const assigned = previous.then(parent.assign);
+      previous = assigned.catch(() => undefined);
+      return assigned;
+    },
+  });
+  // Each step has a deadline in the dispatcher, which is killed if it hangs.
+  return (options) => call('replace', options, { timeoutMs: Number.POSITIVE_INFINITY }).finally(untilHandled);
+}
+
+/** Exchanges the messages with a process. Returns a function that waits until its reports so far have been handled. */
 function connect(
   child: ChildProcess,
   parent: ApiServerParent,
-  { memory, isCurrent }: { readonly memory: MemoryMonitor; readonly isCurrent: () => boolean },
-): void {
+  {
+    memory,
+    workers,
+    isCurrent,
+  }: { readonly memory: MemoryMonitor; readonly workers: number; readonly isCurrent: () => boolean },
+): () => Promise<unknown> {
   const send = (message: Assignment | MemberState): void => void child.send(message, () => undefined);
   let silent: readonly string[] = [];
   const sendState = (): void =>
     send({ memberBytes: memory.measure().sizeBytes, silent, encryptionDigest: parent.digestEncryption() });
   const assign = (assignment: Assignment): void => {
     if (!isCurrent()) return;
-    send(assignment);
+    send({ ...assignment, workers });
     parent.member.followSilence((peers) => {
       silent = peers;
       sendState();
     });
   };
   const handle = (report: ServerReport): unknown => isCurrent() && parent.onReport(report);
-  serveStore(parent.member.kv, child.stdio[FIRST_PIPE] as Duplex);
   const assigned = parent.assign().then(assign, (error: unknown) => handle({ type: 'failed', ...causeOf(error) }));
   let handled: Promise<unknown> = assigned;
   child.on('message', (report: ServerReport | typeof HEARTBEAT) => {
     if (report === HEARTBEAT) void assigned.then(sendState);
-    else handled = handled.then(() => handle(report));
+    else if (!isCallMessage(report)) handled = handled.then(() => handle(report));
   });
+  return () => handled;
 }

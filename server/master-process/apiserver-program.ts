@@ -1,77 +1,57 @@
-import { once } from 'node:events';
 import { Socket } from 'node:net';
 import { join } from 'node:path';
-import { VERSION } from '../../base/version.ts';
 import type { ApiServerSettings } from '../../config/apiserver/options.ts';
 import { readPem } from '../../config/files.ts';
-import { EXIT, ExitError } from '../../config/usage-error.ts';
+import { EXIT } from '../../config/usage-error.ts';
 import { checkKeyPair } from '../../pki/pem.ts';
 import { checkReloads } from '../apiserver/encryption.ts';
 import { runApiServer } from '../apiserver/run.ts';
 import { generationHeader } from '../balance/headers.ts';
-import { Components } from '../components.ts';
+import type { Components } from '../components.ts';
 import { servingHost } from '../host/serving.ts';
-import type { Assignment, ServerReport } from '../master/run/runtime.ts';
+import type { Assignment } from '../master/run/runtime.ts';
 import { type ServingProcess, serveAssignment } from '../master/run/serve-api.ts';
 import { pathsOf } from '../master/state/directory.ts';
-import { causeOf } from '../process/ending.ts';
 import { createLogger, type Logger } from '../process/log.ts';
-import { attachToParent, FIRST_PIPE, sendHeartbeats } from '../process/part-process.ts';
+import { MemoryMonitor } from '../process/memory-monitor.ts';
+import { FIRST_PIPE } from '../process/part-process.ts';
 import { reread } from '../process/reread.ts';
-import type { MemberState } from './apiserver-child.ts';
+import { followMember, report, runAssigned } from './assigned.ts';
 import { SilentMasters } from './silent-masters.ts';
 import { connectStore } from './store-link/client.ts';
+import { WorkerLink } from './workers/worker-link.ts';
 
-/** Runs a master's API server in this process, and resolves when it has drained after SIGTERM. */
-export async function main(): Promise<void> {
-  attachToParent('apiserver');
-  sendHeartbeats();
-  const components = new Components();
-  let isStopping = false;
-  process.once('message', (assignment: Assignment) => {
-    serve(assignment, components).catch(
-      (error: unknown) => isStopping || report({ type: 'failed', ...causeOf(error) }),
-    );
-  });
-  await once(process, 'SIGTERM');
-  isStopping = true;
-  await components.stop();
-}
-
-function report(message: ServerReport): void {
-  process.send?.(message, () => undefined);
-}
+/** Runs a master's API server, or one of its workers, and resolves when it has drained after SIGTERM. */
+export const main = (): Promise<void> => runAssigned('apiserver', serve);
 
 async function serve(assignment: Assignment, components: Components): Promise<void> {
-  const { version, root, record, log, member } = assignment;
-  if (version !== VERSION)
-    throw new ExitError(EXIT.failure, `Keelson ${VERSION} is installed, but ${version} runs: restart this master`);
-  const logger = createLogger(log, { server: record.address });
+  const { root, record, log, member } = assignment;
+  const logger = createLogger(log, {
+    server: record.address,
+    ...(assignment.worker && { worker: String(assignment.worker.index) }),
+  });
   // Only a new process gets a new link.
   const kv = connectStore(new Socket({ fd: FIRST_PIPE }).once('close', () => process.exit(EXIT.failure)));
   const silentMasters = new SilentMasters(kv, member);
-  const memberState = followMember(silentMasters);
+  const memory = new MemoryMonitor();
+  const worker = assignment.worker && new WorkerLink(assignment.worker, memory);
+  let encryptionDigest: string | undefined;
+  followMember((state) => {
+    [encryptionDigest, memory.memberBytes] = [state.encryptionDigest, state.memberBytes];
+    silentMasters.update(state.silent);
+  });
   const start: ServingProcess['start'] = (settings, options) => {
     const kubelets = followKubeletCertificate(settings.kubelets, { pki: pathsOf(root).pki, logger });
-    const encryption = settings.encryption && checkReloads(settings.encryption, () => memberState()?.encryptionDigest);
+    const encryption = settings.encryption && checkReloads(settings.encryption, () => encryptionDigest);
     return runApiServer({ ...settings, ...(encryption && { encryption }), kubelets }, kv, logger, {
       ...options,
-      memberBytes: () => memberState()?.memberBytes ?? 0,
+      memory,
+      worker,
       silentServers: silentMasters.servers,
       readinessHeaders: () => ({ ...silentMasters.headers, ...generationHeader(record.lineage?.generation) }),
     });
   };
-  await serveAssignment(assignment, { host: servingHost, kv, logger, components, report, start });
-}
-
-/** Follows the member's state, and returns a function that returns the latest. */
-function followMember(silentMasters: SilentMasters): () => MemberState | undefined {
-  let latest: MemberState | undefined;
-  process.on('message', (state: MemberState) => {
-    latest = state;
-    silentMasters.update(state.silent);
-  });
-  return () => latest;
+  await serveAssignment(assignment, { host: servingHost, kv, logger, components, report, start, enforcement: worker });
 }
 
 /** The API server reads the returned object for each connection, so it uses a renewed certificate. */

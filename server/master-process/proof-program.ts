@@ -22,7 +22,7 @@ export type Report = Verdict | { readonly obstacle: string };
 
 /** Runs one drill for the parent process. */
 export function main(): void {
-  attachToParent('backup proof', { isExpendable: true });
+  attachToParent('backup proof', { oom: 'first' });
   const send = (report: Report): unknown => process.send?.(report);
   process.once('message', (assignment: ProofAssignment) =>
     Promise.race([enforceBudget(assignment), prove(assignment)]).then(send, (error: unknown) =>

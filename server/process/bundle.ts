@@ -12,7 +12,13 @@ export interface Program {
 }
 
 export type ProgramName = 'program' | 'member-program' | 'apiserver-program';
-type BundleName = ProgramName | 'apiserver-part' | 'workloads-program' | 'proof-program' | 'embed-program';
+type BundleName =
+  | ProgramName
+  | 'apiserver-part'
+  | 'workloads-program'
+  | 'dispatcher-program'
+  | 'proof-program'
+  | 'embed-program';
 
 /** The globals and built-in modules that a bundle uses in place of those of the process. */
 export interface Surroundings {

@@ -30,8 +30,10 @@ const UNUSED: MemoryUsage = { sizeBytes: 0, heapShare: 0 };
 export class MemoryMonitor {
   /** The last report of the other process, while that runs. */
   other: MemoryUsage | undefined;
-  /** Returns the memory of the master's member, if that has a process of its own. */
-  memberBytes: (() => number) | undefined;
+  /** The memory of the master's member, if that has a process of its own. */
+  memberBytes = 0;
+  /** The total memory and the fullest heap of the server's other workers, whose caches grow by this one's writes. */
+  workers = UNUSED;
   readonly #limitBytes = memoryLimitBytes();
   readonly #tightestBytes = Math.min(this.#limitBytes, oldLimitBytes());
   #own = UNUSED;
@@ -42,7 +44,8 @@ export class MemoryMonitor {
   use(): MemoryUse {
     const own = this.measure();
     const limitBytes = this.#tightestBytes;
-    return { usedShare: this.#shareOf(own, this.other), ownShare: this.#shareOf(own), limitBytes };
+    const usedShare = Math.max(this.#shareOf(own, this.other), this.workers.heapShare);
+    return { usedShare, ownShare: this.#shareOf(own), limitBytes };
   }
 
   /** Measures this process. Near a limit, it collects garbage first, so that garbage does not count as pressure. */
@@ -61,7 +64,7 @@ export class MemoryMonitor {
   }
 
   #shareOf(own: MemoryUsage, other = UNUSED): number {
-    const sizeBytes = own.sizeBytes + other.sizeBytes + (this.memberBytes?.() ?? 0);
+    const sizeBytes = own.sizeBytes + other.sizeBytes + this.memberBytes + this.workers.sizeBytes;
     return Math.max(own.heapShare, other.heapShare, sizeBytes / this.#limitBytes);
   }
 }

@@ -45,12 +45,14 @@ function findLauncher(): readonly string[] {
   return launcher;
 }
 
+/** When the OOM killer should choose a part. */
+type OomRank = 'first' | 'before-parent' | 'with-parent';
+
 /**
- * Makes this process a part of its parent: it has a name in the process list, ends with the parent, and precedes it
- * for the OOM killer. Signals to the whole process group do not end it, so that the parts can stop in order.
- * An expendable part gets the highest score of the OOM killer.
+ * Makes this process a part of its parent: it has a name in the process list, and ends with the parent. Signals to the
+ * whole process group do not end it, so that the parts can stop in order.
  */
-export function attachToParent(name: string, { isExpendable = false } = {}): void {
+export function attachToParent(name: string, { oom = 'before-parent' }: { readonly oom?: OomRank } = {}): void {
   process.title = `keelson: ${name}`;
   for (const [path, descriptor] of JSON.parse(process.env[LENT] ?? '[]'))
     lendFile(path, { descriptor, names: undefined });
@@ -59,11 +61,12 @@ export function attachToParent(name: string, { isExpendable = false } = {}): voi
   process.once('disconnect', end);
   if (!process.connected) end();
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => undefined);
+  if (oom === 'with-parent') return;
   try {
     const path = '/proc/self/oom_score_adj';
     const { oomScoreStep, protectedOomScoreStep, maxOomScore } = PROCESS_LIMITS;
     const inherited = Number(readFileSync(path, 'latin1'));
-    const score = isExpendable ? maxOomScore : inherited + (inherited < 0 ? protectedOomScoreStep : oomScoreStep);
+    const score = oom === 'first' ? maxOomScore : inherited + (inherited < 0 ? protectedOomScoreStep : oomScoreStep);
     writeFileSync(path, String(Math.min(score, maxOomScore)));
   } catch {
     // Only Linux has the file, and a sandbox may protect it.
@@ -79,13 +82,17 @@ export function sendHeartbeats(): void {
  * Kills a child that has stopped sending messages. It counts its own timer's ticks instead of reading a clock, so a
  * pause of the whole machine counts as one interval.
  */
-export function killIfHung(child: ChildProcess, onHung: () => void): void {
+export function killIfHung(
+  child: ChildProcess,
+  onHung: () => void,
+  heartbeats: number = PROCESS_LIMITS.silentHeartbeats,
+): void {
   let silent = 0;
   child.on('message', () => {
     silent = 0;
   });
   const timer = setInterval(() => {
-    if (++silent !== PROCESS_LIMITS.silentHeartbeats) return;
+    if (++silent !== heartbeats) return;
     onHung();
     child.kill('SIGKILL');
   }, PROCESS_LIMITS.heartbeatMs).unref();

@@ -41,6 +41,7 @@ export function masterConfig({ request, cluster }: Situation, further: Texts): F
     'data-dir': DATA_DIRECTORY,
     name: request.name,
     'advertise-address': cluster.address,
+    'apiserver-workers': 'auto',
     'shutdown-delay-duration': '2s',
     ...request.machineSettings,
     ...further,

@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { isPrimary, type WorkerSlot } from '../../../apiserver/composition/worker.ts';
 import type { CertificateGuard } from '../../../apiserver/http/guarded-sockets.ts';
 import { BoundedMap } from '../../../base/bounded-map.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
@@ -28,7 +29,15 @@ import { pruneCertificates, recordCertificates } from './records.ts';
 
 const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2';
 
+/** The revisions of the revocations that the workers of an API server enforce. */
+export interface SharedEnforcement extends WorkerSlot {
+  enforcedRevision: number;
+  /** The oldest among the other workers. */
+  readonly enforcedByOthers: number;
+}
+
 interface GuardedMaster {
+  readonly workers?: SharedEnforcement | undefined;
   readonly kv: KvClient;
   readonly machine: MasterMachine;
   readonly peerUrl: string;
@@ -66,19 +75,23 @@ export class MasterGuard implements CertificateGuard {
 
   /** `dropRevoked` closes the connections of revoked certificates. The file and the report do not depend on each other. */
   reconcilers(dropRevoked: () => void): readonly Reconciler[] {
-    const { kv, machine } = this.#master;
-    return [
+    const { kv, machine, workers } = this.#master;
+    const ofEachWorker: readonly Reconciler[] = [
       {
         name: 'revocations',
-        inputs: { records: [REVOCATIONS], local: () => this.#read('admin.crt') },
+        inputs: { records: [REVOCATIONS], local: () => [this.#read('admin.crt'), workers?.enforcedByOthers] },
         reconcile: () => this.#follow(dropRevoked),
       },
+      { name: 'client-certificates', inputs: { local: () => this.#pending[0] }, reconcile: () => this.#record() },
+    ];
+    if (!isPrimary(workers)) return ofEachWorker;
+    return [
+      ...ofEachWorker,
       {
         name: 'revocations-file',
         inputs: { local: () => this.#revocations.length, everyMs: MASTER_LIMITS.fileCheckMs },
         reconcile: () => this.#save(),
       },
-      { name: 'client-certificates', inputs: { local: () => this.#pending[0] }, reconcile: () => this.#record() },
       {
         name: 'expired-certificates',
         inputs: { everyMs: LIMITS.pruneMs },
@@ -101,11 +114,15 @@ export class MasterGuard implements CertificateGuard {
   }
 
   async #follow(dropRevoked: () => void): Promise<void> {
-    const { kv, peerUrl } = this.#master;
+    const { kv, peerUrl, workers } = this.#master;
     const seen = await fetchRecords(kv, [{ key: REVOCATIONS.key, keysOnly: true }, REVOCATION_REPORTS], {
       serializable: true,
     });
     if (this.#revision !== REVOCATIONS.revisionIn(seen)) await this.#merge(dropRevoked);
+    if (workers !== undefined) {
+      workers.enforcedRevision = this.#revision;
+      if (!isPrimary(workers) || workers.enforcedByOthers < this.#revision) return;
+    }
     const report = {
       revision: this.#revision,
       admin: describeCertificate(new X509Certificate(this.#read('admin.crt'))),

@@ -101,24 +101,18 @@ export class MasterApiServer implements OwnApiServer {
 
   async restart({ mustBeReady }: { readonly mustBeReady: boolean }): Promise<void> {
     const { clock } = this.#master.machine;
-    const within = (timeoutMs: number, event: 'ready' | 'healthy'): Promise<void> => {
-      const late = () => new Error(`the API server is not ready after ${timeoutMs / 1000} s: ${this.#problem}`);
-      return this.#waitFor(event, 'down').finally(clock.after(timeoutMs, () => this.#events.emit('down', late())));
-    };
     // The reconciler `files` cannot run during a rollout's step. It reports damage that remains.
     await repairFiles(this.#master, this.#local).catch(() => undefined);
     // From here on, a failure is this caller's to handle, even if `start` is still waiting.
     this.#events.removeAllListeners('rejected');
     this.#before = this.readiness;
     try {
-      await this.stop();
-      if (this.#isClosed) throw new StoreError('STOPPED');
-      if (this.#isHeld) throw new Error(HELD);
-      const started = within(PROCESS_LIMITS.readyMs, 'ready');
-      this.#child.start();
-      await started;
-      if (mustBeReady && this.#problem !== undefined) await within(ROLLOUT_LIMITS.readyMs, 'healthy');
+      const { replace } = this.#child;
+      if (replace !== undefined && this.#problem === undefined) await replace({ mustBeReady });
+      else await this.#restartProcess({ mustBeReady });
       this.#watchUntilMs = clock.nowMs() + (mustBeReady ? ROLLOUT_LIMITS.worseMs : 0);
+    } catch (error) {
+      throw this.#isClosed ? new StoreError('STOPPED') : error;
     } finally {
       this.#before = undefined;
     }
@@ -134,6 +128,21 @@ export class MasterApiServer implements OwnApiServer {
   async stop(): Promise<void> {
     await this.#child.stop(this.delayMs + PROCESS_LIMITS.drainMs);
     [this.isUp, this.#problem, this.#cause] = [false, STARTING, undefined];
+  }
+
+  async #restartProcess({ mustBeReady }: { readonly mustBeReady: boolean }): Promise<void> {
+    const { clock } = this.#master.machine;
+    const within = (timeoutMs: number, event: 'ready' | 'healthy'): Promise<void> => {
+      const late = () => new Error(`the API server is not ready after ${timeoutMs / 1000} s: ${this.#problem}`);
+      return this.#waitFor(event, 'down').finally(clock.after(timeoutMs, () => this.#events.emit('down', late())));
+    };
+    await this.stop();
+    if (this.#isClosed) throw new StoreError('STOPPED');
+    if (this.#isHeld) throw new Error(HELD);
+    const started = within(PROCESS_LIMITS.readyMs, 'ready');
+    this.#child.start();
+    await started;
+    if (mustBeReady && this.#problem !== undefined) await within(ROLLOUT_LIMITS.readyMs, 'healthy');
   }
 
   get #isHeld(): boolean {
@@ -161,6 +170,11 @@ export class MasterApiServer implements OwnApiServer {
         this.#cause = report.message;
         this.#child.kill();
         return this.#events.emit('rejected', new ExitError(report.code, report.message, report));
+      case 'workerExited': {
+        const { worker, reason, againMs } = report;
+        this.#master.logger.error({ worker, reason, againMs }, 'a worker of the API server exited; restarting it');
+        return this.#countExit('apiserver', `worker ${worker}: ${reason}`);
+      }
       case 'controllersExited':
         return this.#countExit('controllers', report.reason);
     }

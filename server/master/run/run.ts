@@ -7,7 +7,7 @@ import { withTimeout } from '../../host/wait.ts';
 import { logNotices } from '../../process/log.ts';
 import type { Ending, Service } from '../../process/shutdown.ts';
 import type { Placement } from '../../start.ts';
-import { followingEtcd, retirementReconciler } from '../adopt/local.ts';
+import { followingEtcd, portTakerOf, retirementReconciler } from '../adopt/local.ts';
 import { adoptionReconciler } from '../adopt/reconciler.ts';
 import { backupReconcilers } from '../backup/reconcilers.ts';
 import { publishingReconciler } from '../keys/published-cas.ts';
@@ -58,7 +58,9 @@ export function masterPlacement({ host, runtime, notices, exitsWhenReady = false
       { components, runtime, loggerOf: (base) => runtime.createLogger(log, base) },
     );
     logNotices(opened.master.logger, notices);
-    const preloaded = runtime.preloadApiServer();
+    // Only a single process can take the port from a running kube-apiserver.
+    const isAdopting = portTakerOf(opened.master.record, host) !== undefined;
+    const preloaded = runtime.preloadApiServer(isAdopting ? '1' : settings.get('apiserver-workers'));
     components.defer(() => preloaded.discard());
     const service = await runMaster(opened, { runtime, components, log, preloaded, exitsWhenReady });
     preloaded.discard(); // An adoption may hold the server back.

@@ -1,3 +1,4 @@
+import type { WorkerSlot } from '../../../apiserver/composition/worker.ts';
 import type { LogOptions } from '../../../config/member/log-options.ts';
 import type { SettingsJson } from '../../../config/settings.ts';
 import type { OpenMember } from '../../member/open.ts';
@@ -13,7 +14,8 @@ import type { MasterRecord } from '../state/directory.ts';
 /** The parts of a master that have sockets or processes of their own. `server/master-process` has the real ones. */
 export interface MasterRuntime extends MemberRuntime {
   createLogger(options: LogOptions, base: Readonly<Record<string, string>>): Logger;
-  preloadApiServer(): PreloadedApiServer;
+  /** Takes the value of --apiserver-workers. */
+  preloadApiServer(workers: string): PreloadedApiServer;
   readonly runDrill: RunDrill;
   /** A real process loads this code only when it restores. */
   readonly restoreMaster: typeof restoreMaster;
@@ -30,6 +32,8 @@ export interface PreloadedApiServer {
 export interface ApiServerChild {
   start(): void;
   kill(): unknown;
+  /** Replaces its workers one at a time, if it has several. Errors: Error if a new one fails. */
+  readonly replace?: ((options: { readonly mustBeReady: boolean }) => Promise<void>) | undefined;
   /** Drains it, and resolves when it has exited. It stays down until `start`. */
   stop(graceMs: number): Promise<void>;
 }
@@ -57,6 +61,9 @@ export interface Assignment {
   readonly log: LogOptions;
   /** The ID of the master's member, in hexadecimal. */
   readonly member: string;
+  /** The number of workers that a dispatcher starts, and the place that it gives each. */
+  readonly workers?: number;
+  readonly worker?: WorkerSlot;
 }
 
 /** A message from the API server's process to its master. */
@@ -73,4 +80,5 @@ export type ServerReport =
     }
   /** It cannot start, and waits to be killed, so that this message arrives before the exit. */
   | ({ readonly type: 'failed' } & Failure)
+  | { readonly type: 'workerExited'; readonly worker: number; readonly reason: string; readonly againMs: number }
   | { readonly type: 'controllersExited'; readonly reason: string };

@@ -1,5 +1,6 @@
 /** What a master adds to its API server, in that server's process. */
 
+import { isPrimary } from '../../../apiserver/composition/worker.ts';
 import { type CertificateGuard, GuardedSockets } from '../../../apiserver/http/guarded-sockets.ts';
 import type { ApiServer } from '../../../apiserver/server.ts';
 import { pemBlocks } from '../../../base/pem.ts';
@@ -17,7 +18,7 @@ import { portTakerOf } from '../adopt/local.ts';
 import { joinRoutes } from '../membership/routes.ts';
 import { RECONCILER_LIMITS } from '../reconciler/limits.ts';
 import { AGAIN, type Reconciler, Reconcilers } from '../reconciler/reconciler.ts';
-import { MasterGuard } from '../revocation/guard.ts';
+import { MasterGuard, type SharedEnforcement } from '../revocation/guard.ts';
 import { ROLLOUT_LIMITS } from '../rollout/limits.ts';
 import { upgradeReconciler } from '../settings/upgrade/command.ts';
 import { isOnEtcd } from '../state/adoption.ts';
@@ -38,6 +39,7 @@ export interface ServingProcess {
   readonly kv: KvClient;
   readonly logger: Logger;
   readonly components: Components;
+  readonly enforcement?: SharedEnforcement | undefined;
   report(message: ServerReport): void;
   /** Starts the server, and resolves when it listens. */
   start(
@@ -63,7 +65,7 @@ export async function serveAssignment(assignment: Assignment, process: ServingPr
     ...pemBlocks(authorities['sa.pub']).map(({ pem }) => pem),
     ...(settings.serviceAccountKeys ?? []),
   ];
-  const guard = new MasterGuard({ kv, machine, peerUrl, logger });
+  const guard = new MasterGuard({ kv, machine, peerUrl, logger, workers: process.enforcement });
   const guarded = new GuardedSockets(guard);
   const reconcilers = new Reconcilers({ clock: host.clock, logger, kv });
   components.defer(() => reconcilers.stop());
@@ -90,14 +92,15 @@ export async function serveAssignment(assignment: Assignment, process: ServingPr
   );
   report({ type: 'listening', port: Number(new URL(server.url).port || 443), digest: digestOf(authorities) });
   await server.ready;
+  report({ type: 'ready' });
+  void reconcilers.start(healthReconciler(server, { reconcilers, report }));
+  if (!isPrimary(assignment.worker)) return;
   let { audit } = server;
   components.defer(() => {
     audit = undefined;
   });
   components.add(() => server.followSigned((pem) => guard.noteSigned(pem)));
-  report({ type: 'ready' });
   void reconcilers.start(
-    healthReconciler(server, { reconcilers, report }),
     {
       name: 'audit',
       inputs: { everyMs: RECONCILER_LIMITS.tickMs },

@@ -1,0 +1,32 @@
+const GIB = 1024 ** 3;
+
+/** The limits of an API server with several workers. */
+export const WORKER_LIMITS = {
+  /** `auto` starts one worker for so many cores and so much memory. Beyond `maxWorkers`, the member limits the writes. */
+  auto: { cores: 2, memoryBytes: 3.5 * GIB, maxWorkers: 4 },
+  /** How often a worker exchanges its state with the dispatcher. */
+  exchangeMs: 200,
+  /** A worker is killed after so many missed heartbeats. It is fewer than for a single process, because others serve. */
+  silentHeartbeats: 10,
+  /** The default deadline of a call between the processes. */
+  callMs: 60_000,
+  /** How long /metrics and the usage report wait for a worker. */
+  reportMs: 1_500,
+  /** A worker gets no connections while it has been silent, or has not taken the previous one, for so long. */
+  silentMs: 1_000,
+  handOverMs: 100,
+  /** With more connections waiting, each goes to the best worker that can take it at once. */
+  burstConnections: 32,
+  /** Older busy time of a thread counts half after this. */
+  halfLifeMs: 5_000,
+  /** A thread is overloaded if it is busy for `share` of the time, and for `lead` more than another. */
+  overload: { share: 0.7, lead: 0.3 },
+  /** A worker has too many connections with this `factor` and `extra` more than one that is at most `busier`. */
+  crowding: { factor: 1.25, extra: 2, busier: 0.1 },
+  /** At each interval, a worker gives up at most `maxMoved` connections, and an overloaded one this share of them. */
+  rebalanceMs: 5_000,
+  maxMoved: 100,
+  movedShare: 0.1,
+  /** How long a worker that is being replaced keeps serving after its last new connection. */
+  lingerMs: 500,
+} as const;

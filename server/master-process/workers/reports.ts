@@ -1,0 +1,64 @@
+import { hostname } from 'node:os';
+import type { ServerReports } from '../../../apiserver/composition/worker.ts';
+import { sumWorkers } from '../../../kube-client/usage/workers.ts';
+import { WORKER_LIMITS } from './limits.ts';
+import { MergedMetrics } from './merged-metrics.ts';
+import type { WorkerProcess } from './worker-process.ts';
+
+const OF_EACH: readonly (readonly [
+  name: string,
+  type: string,
+  help: string,
+  read: (worker: WorkerProcess) => number,
+])[] = [
+  ['keelson_apiserver_worker_connections', 'gauge', "A worker's connections.", ({ connections }) => connections],
+  [
+    'keelson_apiserver_worker_thread_seconds_total',
+    'counter',
+    "Time in which a worker's thread was busy.",
+    ({ state }) => state.busyMs / 1000,
+  ],
+  [
+    'keelson_apiserver_worker_memory_bytes',
+    'gauge',
+    "A worker's heap and buffers.",
+    ({ state }) => state.memory.sizeBytes,
+  ],
+];
+
+/** Returns the reports of all workers together. */
+export function poolReports(running: () => readonly WorkerProcess[]): ServerReports {
+  const merged = new MergedMetrics();
+  const gather = <Name extends keyof ServerReports>(name: Name) =>
+    Promise.all(
+      running().map(async (worker) => {
+        const isAsked = worker.listening !== undefined && !worker.isSilent;
+        const asked = isAsked ? worker.call(name, null, { timeoutMs: WORKER_LIMITS.reportMs }) : undefined;
+        return [worker, await asked?.catch(() => undefined)] as const;
+      }),
+    );
+  return {
+    metrics: coalesce(async () => merged.merge(new Map(await gather('metrics'))) + describeEach(running())),
+    usage: coalesce(async () => {
+      const reports = (await gather('usage')).flatMap(([, report]) => report ?? []);
+      if (reports.length === 0) throw new Error('no worker has reported its use in time');
+      return sumWorkers(`${hostname()}-${process.pid}`, reports);
+    }),
+  };
+}
+
+function describeEach(workers: readonly WorkerProcess[]): string {
+  return OF_EACH.flatMap(([name, type, help, read]) => [
+    `\n# HELP ${name} ${help}\n# TYPE ${name} ${type}\n`,
+    ...workers.map((worker) => `${name}{worker="${worker.index}"} ${read(worker)}\n`),
+  ]).join('');
+}
+
+/** Concurrent calls share one result. */
+function coalesce<T>(work: () => Promise<T>): () => Promise<T> {
+  let running: Promise<T> | undefined;
+  return () =>
+    (running ??= work().finally(() => {
+      running = undefined;
+    }));
+}
