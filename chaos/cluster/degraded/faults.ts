@@ -1,8 +1,8 @@
-import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { assert } from '../../../base/assert.ts';
 import { sendOnce } from '../../../kube-client/connections.ts';
-import { freeze, type Heal, makeReadOnly } from '../../../test/kit/machine-faults.ts';
+import { freeze, type Heal, listProcessTree, makeReadOnly } from '../../../test/kit/machine-faults.ts';
+import { readProc } from '../../../test/kit/process.ts';
 import { diskOf, FAULTS, type Fault, type Victim } from '../site/faults.ts';
 import { apiUrl, TOKEN } from '../site/masters.ts';
 import { CALL, DEGRADED_LIMITS } from './limits.ts';
@@ -17,6 +17,7 @@ export const DEGRADED_FAULTS: readonly Fault[] = [
   { name: 'clock-behind', text: "leader's clock is a day behind", inject: (victim) => shiftClock(victim, '-1d') },
   { name: 'frozen-member', text: "leader's member alone is frozen", inject: ({ pids }) => freeze(pids.slice(0, 1)) },
   { name: 'frozen-api', text: "leader's API server alone is frozen", inject: freezeApiServer },
+  { name: 'killed-workers', text: "leader's API server loses a process every few seconds", inject: killWorkers },
 ];
 
 export const needsDisks = ({ name }: Fault): boolean => name.endsWith('-disk');
@@ -42,7 +43,20 @@ async function exhaustDisk(victim: Victim): Promise<Heal> {
 }
 
 function freezeApiServer({ pids }: Victim): Promise<Heal> {
-  const pid = pids.find((each) => readFileSync(`/proc/${each}/cmdline`, 'utf8').startsWith('keelson: apiserver'));
+  const pid = pids.find(isApiServer);
   assert(pid !== undefined, 'a ready master has an API server');
   return freeze([pid]);
 }
+
+/** Kills the oldest each time, so that all workers get their turn. */
+async function killWorkers({ pids }: Victim): Promise<Heal> {
+  const kill = async (): Promise<void> => {
+    const oldest = (await listProcessTree(pids.slice(0, 1))).find(isApiServer);
+    if (oldest !== undefined) process.kill(oldest, 'SIGKILL');
+  };
+  await kill();
+  const timer = setInterval(kill, DEGRADED_LIMITS.killEveryMs);
+  return async () => clearInterval(timer);
+}
+
+const isApiServer = (pid: number): boolean => readProc(pid, 'cmdline').startsWith('keelson: apiserver');

@@ -5,6 +5,7 @@ export const DEGRADED_LIMITS = {
   leaseEveryMs: 1_000,
   /** Source: the kubelet's timeout for its heartbeats. */
   callMs: 10_000,
+  killEveryMs: 4_000,
   largeObjectBytes: 1_000_000,
   abandonedTtlSeconds: 2,
   /** A fault, and the TTL of a renewed lease, exceed their bounds by at least this. */

@@ -10,6 +10,7 @@ import { LIBFAKETIME } from './wrong-clock.ts';
 
 export interface DegradedOptions extends Pick<Round, 'seconds' | 'bounds'> {
   readonly rounds: readonly Pick<Round, 'fault' | 'role'>[];
+  readonly workers: number;
   readonly restarts: boolean;
   readonly logs: string | undefined;
 }
@@ -17,6 +18,7 @@ export interface DegradedOptions extends Pick<Round, 'seconds' | 'bounds'> {
 const FLAGS = {
   fault: { type: 'string', default: DEGRADED_FAULTS.map(({ name }) => name).join() },
   victim: { type: 'string', default: 'leader' },
+  workers: { type: 'string', default: '1' },
   seconds: { type: 'string' },
   bound: { type: 'string' },
   'no-restart': { type: 'boolean', default: false },
@@ -30,6 +32,7 @@ export const USAGE = `Runs three masters behind a balancer, and checks that clie
   --fault LIST      faults to inject, one after the other (all)
 ${listed(DEGRADED_FAULTS.map(({ name, text }) => ({ name, summary: text.replace('leader', 'victim') })))}
   --victim LIST     the roles that get each fault in turn: ${ROLES.join(', ')} (${FLAGS.victim.default})
+  --workers N       the processes of each API server (${FLAGS.workers.default})
   --seconds S       the duration of each fault (${DEGRADED_LIMITS.marginSeconds} more than the longest bound)
   --bound S         one bound for all clients, instead of those in the manual
   --no-restart      leave a master down when it exits, as without a service manager
@@ -53,7 +56,8 @@ export function parseOptions(args: readonly string[]): DegradedOptions {
   if (faults.some(needsClocks) && !existsSync(LIBFAKETIME))
     throw new Error(`a wrong clock needs ${LIBFAKETIME}; install libfaketime, or set LIBFAKETIME to its path`);
   const rounds = faults.flatMap((fault) => roles.map(({ name }) => ({ fault, role: name })));
-  return { rounds, seconds, bounds, restarts: !values['no-restart'], logs: values.logs };
+  const workers = numberOf('workers', values.workers, 1, 16);
+  return { rounds, workers, seconds, bounds, restarts: !values['no-restart'], logs: values.logs };
 }
 
 const equalBounds = (ms: number): ProgressBounds => ({ write: ms, read: ms, watch: ms, lease: ms, controller: ms });

@@ -14,7 +14,7 @@ import { runRound } from './round.ts';
 import { superviseMaster } from './service-manager.ts';
 import { prepareClock } from './wrong-clock.ts';
 
-const { rounds, seconds, bounds, restarts, logs } = parseOptions(process.argv.slice(2));
+const { rounds, workers, seconds, bounds, restarts, logs } = parseOptions(process.argv.slice(2));
 const stopped = new AbortController();
 process.once('disconnect', () => stopped.abort());
 process.stdout.on('error', () => stopped.abort());
@@ -45,7 +45,7 @@ async function createMachine(host: Host): Promise<Master> {
   const path = join(folder.path, host.address);
   const env = faults.some(needsClocks) ? await prepareClock(`${path}.clock`) : {};
   const disk = faults.some(needsDisks) ? await SmallDisk.make(folder.path, host.address) : { path };
-  return { host, disk, env, processes: [] };
+  return { host, disk, env: { ...env, KEELSON_APISERVER_WORKERS: String(workers) }, processes: [] };
 }
 
 async function runRounds(site: Site): Promise<void> {
