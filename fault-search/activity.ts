@@ -34,8 +34,6 @@ export class Activity {
   readonly reads: Trigger[] = [];
   /** When the program last opened a watch of each resource. */
   readonly watchedAtMs = new Map<string, number>();
-  /** The store's revision when the program had started. */
-  startRevision = 0;
   readonly #timeline: Timeline;
   readonly #ignore: IgnoreRule[];
   /** The revision of the last change, by `namespace/name` and kind. The name '' stands for any object. */

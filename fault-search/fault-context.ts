@@ -1,6 +1,5 @@
 import type { ClientFault, FaultHook, InjectedFault, RecordedRequest } from '../fault-injection/types.d.ts';
 import type { Trigger } from './fault.ts';
-import type { Finding } from './finding.ts';
 import type { Fixture } from './fixture.ts';
 import type { Replica } from './replica.ts';
 
@@ -15,7 +14,6 @@ export type Moment =
 export interface FaultContext {
   readonly fixture: Fixture;
   readonly frozen: Set<string>;
-  readonly findings: Finding[];
   /** Schedules work. It gets the request if the moment is a write. */
   at(moment: Moment, work: (request: RecordedRequest | undefined) => Promise<void>): void;
   /** Starts work that the current step waits for, except while `spansSteps` returns true. */

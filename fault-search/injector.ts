@@ -2,7 +2,6 @@ import { messageOf } from '../base/error-message.ts';
 import type { ClientFault, InjectedFault, RecordedRequest } from '../fault-injection/types.d.ts';
 import { describeFault, type Fault } from './fault.ts';
 import type { FaultContext, Moment } from './fault-context.ts';
-import type { Finding } from './finding.ts';
 import type { Fixture } from './fixture.ts';
 import { RUNNER_LIMITS } from './limits.ts';
 import { restart } from './recovery.ts';
@@ -29,8 +28,6 @@ interface Hook {
 export class Injector {
   /** The faults that have begun, in order. */
   readonly fired: Fault[] = [];
-  /** Harm that a fault has seen, and that the end state may not show. */
-  readonly findings: Finding[] = [];
   /** The replicas that were frozen. */
   readonly frozen = new Set<string>();
   /** Set if a fault could not be carried out, which makes the run worthless. */
@@ -140,7 +137,6 @@ export class Injector {
     return {
       fixture: this.#fixture,
       frozen: this.frozen,
-      findings: this.findings,
       at: (moment, work) => void this.#hooks.add({ moment, work, step: fault.at.step }),
       background: (work, spansSteps) => this.#background(work, spansSteps),
       expectExits: (isExpected) => void this.#expectedExits.push(isExpected),

@@ -3,7 +3,6 @@ import { ENDING_TEXTS, type Fault, type Trigger } from './fault.ts';
 import type { FaultContext } from './fault-context.ts';
 import type { Fixture } from './fixture.ts';
 import { RUNNER_LIMITS } from './limits.ts';
-import { onLostObject } from './lost-objects.ts';
 import { scheduleOutage } from './outages.ts';
 import { restart } from './recovery.ts';
 import type { Replica } from './replica.ts';
@@ -138,10 +137,7 @@ function holdWatch({ at: write, through, resource, ending }: Of<'hold-watch'>, c
 }
 
 /** Restarts the program on a server that lags: its first list shows the past, and its watch catches up later. */
-function staleList(
-  { at: write, resource }: Of<'stale-list'>,
-  { fixture, findings, at, aimAtAll, begin }: FaultContext,
-): void {
+function staleList({ at: write, resource }: Of<'stale-list'>, { fixture, at, aimAtAll, begin }: FaultContext): void {
   const { activity, observer, replicas, settings } = fixture;
   at({ type: 'after', write }, async (request) => {
     // The response to a deletion has no revision.
@@ -150,7 +146,6 @@ function staleList(
     at({ type: 'settled', step: settings.workload.length }, async () => {
       begin(request);
       await Promise.all(replicas.map((replica) => replica.kill()));
-      const stopLooking = onLostObject(fixture, (finding) => findings.push(finding));
       const match = matchOf(resource);
       const reads = await aimAtAll({ kind: 'stale-read', revision, verb: ['list', 'watch', 'range'], ...match });
       const holds = await aimAtAll({ kind: 'delay-watch', ...match });
@@ -159,9 +154,7 @@ function staleList(
       await fixture.until(() => (activity.watchedAtMs.get(resource) ?? 0) > sinceMs, settings.recoveryMs);
       activity.touch();
       // A program that has just started fills further caches before it acts, and its first attempt may fail.
-      const quietMs = (): number => settings.settleMs + (findings.length > 0 ? 0 : settings.recoveryMs / 2);
-      await fixture.until(() => activity.idleMs > quietMs(), settings.recoveryMs);
-      stopLooking();
+      await fixture.until(() => activity.idleMs > settings.settleMs + settings.recoveryMs / 2, settings.recoveryMs);
       await healAll([...reads, ...holds]);
       fixture.timeline.add({
         kind: 'process',

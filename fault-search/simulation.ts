@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { RUNNER_LIMITS } from './limits.ts';
 import type { Settings } from './settings.ts';
-import { type Entry, isList, textAt, valueAt } from './state/entry.ts';
+import { type Entry, objectsAt, textAt, valueAt } from './state/entry.ts';
 
 /** Calls `work` with settings under which Pods skip the delays of probes and hooks, unless the test has own rules. */
 export async function withShortDelays<T>(settings: Settings, work: (settings: Settings) => Promise<T>): Promise<T> {
@@ -28,7 +28,7 @@ export function isPending({ kind, group, body }: Entry): boolean {
   if (kind !== 'Pod') return false;
   const isStopping = textAt(body, 'metadata', 'deletionTimestamp') !== '';
   if (!isStopping && textAt(body, 'metadata', 'annotations', 'simulation.keelson/ready') === 'false') return false;
-  return [status('initContainerStatuses'), status('containerStatuses')]
-    .flatMap((list) => (isList(list) ? list : []))
+  return ['initContainerStatuses', 'containerStatuses']
+    .flatMap((field) => objectsAt(body, 'status', field))
     .some((one) => valueAt(one, 'state', 'running') !== undefined && (isStopping || !valueAt(one, 'ready')));
 }

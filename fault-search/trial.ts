@@ -2,7 +2,7 @@ import type { RecordedRequest } from '../fault-injection/types.d.ts';
 import { type FailedCommand, runChecks, runCommand } from './commands.ts';
 import { ConvergenceWait, type Repair, repairOf } from './convergence.ts';
 import type { Fault, Trigger } from './fault.ts';
-import { CannotTest, type Finding, isDifference, isPermanent, nameOf, overlap } from './finding.ts';
+import { CannotTest, type Finding, isDifference, isPermanent, nameOf } from './finding.ts';
 import { Fixture } from './fixture.ts';
 import { Injector, type Run } from './injector.ts';
 import type { Exit } from './process-group.ts';
@@ -253,16 +253,17 @@ class Trial {
     if (findings.length === 0 && this.#isFaultFree && step === this.#plan.last?.step)
       findings = await this.#awaitLateChanges();
     endBar();
-    const snapshot = observer.snapshot();
-    this.#snapshots.push(snapshot);
-    if (!this.#injector.spansSteps) this.#checkpoint = { step, snapshot };
-    if (step === 0) {
-      this.#firstWatches = [...activity.watchedAtMs.keys()];
-      activity.startRevision = observer.revision;
-    }
+    this.#snapshots.push(observer.snapshot());
+    this.#setCheckpoint();
+    if (step === 0) this.#firstWatches = [...activity.watchedAtMs.keys()];
     const all = this.#withPermanent(findings);
     if (all.length === 0) this.#noteCrash();
     return all;
+  }
+
+  #setCheckpoint(): void {
+    const { activity, observer } = this.#fixture;
+    if (!this.#injector.spansSteps) this.#checkpoint = { step: activity.step, snapshot: observer.snapshot() };
   }
 
   /** Adds the harm that the state does not show. */
@@ -272,8 +273,7 @@ class Trial {
     const twoLeaders = leadership.checkLeases(unelectedWrites) ?? (electsByKey ? leadership.checkKeys() : undefined);
     const ofLeaders = twoLeaders === undefined ? [] : [twoLeaders];
     if (this.#isFaultFree) this.#warn(ofLeaders);
-    const seen = [...(this.#isFaultFree ? [] : this.#withoutWarnings(ofLeaders)), ...this.#injector.findings];
-    return [...seen, ...findings.filter((one) => !overlap(seen, [one]))];
+    return [...(this.#isFaultFree ? [] : this.#withoutWarnings(ofLeaders)), ...findings];
   }
 
   /** Returns the findings that can fail the test. If there are none, the others are recorded as warnings. */
@@ -318,6 +318,8 @@ class Trial {
   async #conclude(failed: FailedCommand | undefined): Promise<readonly Finding[]> {
     const findings = await this.#awaitRepair(failed);
     if (findings.length > 0 || this.#inconclusive !== undefined) return findings;
+    // A stale list can make the program replace what this step has created. A restore does that by itself.
+    if (!this.#plan.faults.some((one) => 'outage' in one && one.outage === 'restore')) this.#setCheckpoint();
     const hadMore = await this.#injector.reach({ type: 'settled', step: this.#fixture.activity.step });
     return hadMore ? this.#awaitRepair(undefined) : [];
   }

@@ -1,5 +1,4 @@
-import { objectsAt } from '../pod/manifests.ts';
-import { type Entry, type Snapshot, textAt, titleOf, valueAt } from '../state/entry.ts';
+import { type Entry, objectsAt, type Snapshot, textAt, titleOf, valueAt } from '../state/entry.ts';
 
 /** Reports whether a Pod has not started. */
 export const isStuck = ({ kind, body }: Entry): boolean =>

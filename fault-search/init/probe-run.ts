@@ -7,11 +7,10 @@ import { CannotTest, type Finding } from '../finding.ts';
 import { Fixture } from '../fixture.ts';
 import { Injector, type Run } from '../injector.ts';
 import { RUNNER_LIMITS } from '../limits.ts';
-import { objectsAt } from '../pod/manifests.ts';
 import { WORKLOAD_USER } from '../requests.ts';
 import type { Settings } from '../settings.ts';
 import { withShortDelays } from '../simulation.ts';
-import { type Entry, type Snapshot, valueAt } from '../state/entry.ts';
+import { type Entry, objectsAt, type Snapshot, valueAt } from '../state/entry.ts';
 import { INIT_LIMITS } from './limits.ts';
 import { describeStuckPod } from './pods.ts';
 
@@ -73,6 +72,8 @@ export class ProbeRun {
   /** The current step's first line in the timeline, and the time of its last write of a new kind. */
   #firstLine = 0;
   #newAtMs = 0;
+  /** The store's revision before the first step. */
+  #startRevision = 0;
   /** The state before the current step, by key. */
   #before: ReadonlyMap<string, Entry> = new Map();
 
@@ -89,8 +90,7 @@ export class ProbeRun {
 
   /** Describes a Pod of the steps that has not started. */
   get stuckPod(): string | undefined {
-    const { activity, observer } = this.fixture;
-    return describeStuckPod(observer.snapshot().filter((one) => one.createRevision > activity.startRevision));
+    return describeStuckPod(this.fixture.observer.snapshot().filter((one) => one.createRevision > this.#startRevision));
   }
 
   /** The objects that the program has created in the current step. */
@@ -122,7 +122,7 @@ export class ProbeRun {
     activity.touch();
     await fixture.until(() => this.#isQuiet(INIT_LIMITS.quietMs / (this.#known ? 3 : 1)), settings.recoveryMs);
     this.watches = [...watched.keys()];
-    activity.startRevision = fixture.observer.revision;
+    this.#startRevision = fixture.observer.revision;
     const output = replicas.flatMap((replica) => replica.output).map(fixture.redactor.text);
     if (fixture.exited !== undefined) throw new CannotTest(fixture.exited.text, output);
     if (!fixture.timeline.lines.some(({ kind }) => kind === 'read'))

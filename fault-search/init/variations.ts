@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { objectsAt } from '../pod/manifests.ts';
-import { isList, isObject, type Json, type JsonObject, type Path, textAt, valueAt } from '../state/entry.ts';
+import { isList, isObject, type Json, type JsonObject, objectsAt, type Path, textAt, valueAt } from '../state/entry.ts';
 import { itemsOf, keysOf, schemaOf, valueFor, withValue } from './values.ts';
 
 interface Edit {

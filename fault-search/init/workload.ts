@@ -1,6 +1,6 @@
 import { shellWord } from '../../base/shell-word.ts';
-import { groupOf, nameOf, namespaceOf, objectsAt, ofKind, targetsOf } from '../pod/manifests.ts';
-import { type JsonObject, textAt } from '../state/entry.ts';
+import { groupOf, nameOf, namespaceOf, ofKind, targetsOf } from '../pod/manifests.ts';
+import { type JsonObject, objectsAt, textAt } from '../state/entry.ts';
 import type { Drift } from './children.ts';
 import { INIT_LIMITS } from './limits.ts';
 import type { Project, Sample } from './project.ts';

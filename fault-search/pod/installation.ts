@@ -7,13 +7,13 @@ import { CannotTest } from '../finding.ts';
 import type { Observer } from '../observer.ts';
 import type { Launch } from '../replica.ts';
 import type { Settings } from '../settings.ts';
-import { type Entry, type Json, textAt, valueAt } from '../state/entry.ts';
+import { type Entry, type Json, objectsAt, textAt, valueAt } from '../state/entry.ts';
 import type { Timeline } from '../timeline.ts';
 import { runsScript } from './container.ts';
 import type { Isolation } from './isolation.ts';
 import { POD_LIMITS } from './limits.ts';
 import { LocalPod } from './local-pod.ts';
-import { groupOf, nameOf, namespaceOf, objectsAt, ofKind, servicesCalledBy } from './manifests.ts';
+import { groupOf, nameOf, namespaceOf, ofKind, servicesCalledBy } from './manifests.ts';
 import type { Release } from './release.ts';
 import { WebhookRoutes } from './routes.ts';
 

@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { UsageError } from '../../config/usage-error.ts';
 import { readManifests } from '../../embed/manifest-files.ts';
 import { itemsOf, parseManifests } from '../../embed/manifests.ts';
-import { isList, isObject, type Json, type JsonObject, textAt, valueAt } from '../state/entry.ts';
+import { isObject, type Json, type JsonObject, objectsAt, textAt, valueAt } from '../state/entry.ts';
 import { POD_LIMITS } from './limits.ts';
 
 /** Returns a manifest's name. */
@@ -17,12 +17,6 @@ export const groupOf = (object: Json): string => textAt(object, 'apiVersion').re
 /** Returns the manifests of one kind. */
 export const ofKind = (objects: readonly JsonObject[], kind: string): readonly JsonObject[] =>
   objects.filter((object) => object['kind'] === kind);
-
-/** Returns the objects in the list at a path; none if there is no list. */
-export function objectsAt(value: Json | undefined, ...path: readonly string[]): readonly JsonObject[] {
-  const list = valueAt(value, ...path);
-  return isList(list) ? list.filter(isObject) : [];
-}
 
 /** Reads files and folders, and builds kustomizations with kubectl. Errors: UsageError. */
 export async function renderManifests(paths: readonly string[]): Promise<readonly JsonObject[]> {

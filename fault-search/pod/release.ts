@@ -2,17 +2,8 @@ import { applyMergePatch } from '../../apiserver/patch/merge-patch.ts';
 import type { Json as MutableJson } from '../../apiserver/scheme/json.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { createCa, issueServing } from '../../pki/certificate.ts';
-import { type JsonObject, textAt, valueAt } from '../state/entry.ts';
-import {
-  nameOf,
-  namespaceOf,
-  objectsAt,
-  ofKind,
-  selects,
-  servicesCalledBy,
-  type Target,
-  targetsOf,
-} from './manifests.ts';
+import { type JsonObject, objectsAt, textAt, valueAt } from '../state/entry.ts';
+import { nameOf, namespaceOf, ofKind, selects, servicesCalledBy, type Target, targetsOf } from './manifests.ts';
 
 /** An operator's manifests, adapted to a test. All runs install the same release, so its certificate is no difference. */
 export interface Release {

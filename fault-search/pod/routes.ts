@@ -3,10 +3,10 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LOCAL_PORT } from '../../apiserver/api/simulation.ts';
 import { type KubeClient, successOf } from '../../kube-client/client.ts';
-import { type JsonObject, type Snapshot, textAt } from '../state/entry.ts';
+import { type JsonObject, objectsAt, type Snapshot, textAt } from '../state/entry.ts';
 import { POD_LIMITS } from './limits.ts';
 import type { LocalPod } from './local-pod.ts';
-import { objectsAt, selects, servicesCalledBy } from './manifests.ts';
+import { selects, servicesCalledBy } from './manifests.ts';
 import { splice } from './sockets.ts';
 
 /** Routes the API servers' calls of a Deployment's webhooks to the replicas of the program. */

@@ -1,32 +1,28 @@
 import { isIP } from 'node:net';
-import { type Entry, isList, isObject, type Json, type JsonObject, type Snapshot, textAt, valueAt } from './entry.ts';
-import { mapByOrigin, type Scalar } from './origin.ts';
-
-/** The default of --service-node-port-range. Ports of another range differ between all runs, and are learned. */
-const NODE_PORTS = { first: 30_000, last: 32_767 } as const;
-
-const isAllocatable = (value: Json | undefined): boolean =>
-  typeof value === 'number'
-    ? value >= NODE_PORTS.first && value <= NODE_PORTS.last
-    : typeof value === 'string' && /^[\da-f]*[.:]/.test(value) && isIP(value) !== 0;
-
-const hasAllocatable = (value: Json | undefined): boolean =>
-  isList(value) || isObject(value) ? Object.values(value).some(hasAllocatable) : isAllocatable(value);
+import { type Entry, objectsAt, type Path, type Snapshot, textAt, valueAt } from './entry.ts';
 
 /**
  * Returns an entry with the addresses and ports that the cluster has allocated to it: those that no writer gave it.
  * Those of its previous version stay allocated, although a client that applies what it has read becomes their manager.
  */
 export function withAllocated(entry: Entry, before?: Entry): Entry {
-  const [{ body }, earlier] = [entry, before?.allocated ?? []];
-  if (!hasAllocatable(body)) return entry;
-  const [found, given] = [new Set<string>(), new Set<string>()];
-  mapByOrigin(body, (value, origin) => {
-    if (!isAllocatable(value)) return undefined;
-    (origin === 'cluster' || earlier.includes(String(value)) ? found : given).add(String(value));
-    return undefined;
-  });
-  return { ...entry, allocated: [...found].filter((value) => !given.has(value)) };
+  const { body, group } = entry;
+  if (group !== '') return entry;
+  const managers = objectsAt(body, 'metadata', 'managedFields');
+  const unlessGiven = (value: unknown, ...field: Path): readonly string[] => {
+    const isGiven = managers.some((one) => valueAt(one, 'fieldsV1', 'f:spec', ...field));
+    return [value ?? []]
+      .flat()
+      .map(String)
+      .filter((one) => !isGiven || before?.allocated?.includes(one));
+  };
+  const ports = objectsAt(body, 'spec', 'ports').flatMap(({ port, protocol, nodePort }) =>
+    unlessGiven(nodePort, 'f:ports', `k:${JSON.stringify({ port, protocol })}`, 'f:nodePort'),
+  );
+  const healthPort = unlessGiven(valueAt(body, 'spec', 'healthCheckNodePort'), 'f:healthCheckNodePort');
+  const inStatus = JSON.stringify(body['status'] ?? '').split('"');
+  const addresses = [...unlessGiven(valueAt(body, 'spec', 'clusterIPs'), 'f:clusterIP'), ...inStatus].filter(isIP);
+  return { ...entry, allocated: [...ports, ...healthPort, ...addresses] };
 }
 
 /**
@@ -63,20 +59,8 @@ const isStaticVolume = ({ kind, group, body }: Entry): boolean =>
   group === '' &&
   valueAt(body, 'metadata', 'annotations', 'pv.kubernetes.io/provisioned-by') === undefined;
 
-/**
- * Returns an object without the cluster's own choices:
- * - Of the statuses that the cluster writes, only counts, switches and the API's constants remain. Their other texts are
- *   IDs, messages, and copies of what is compared elsewhere.
- * - A node or a static volume loses the record of what it was chosen for.
- */
-export function withoutChoices(entry: Entry, part: JsonObject): JsonObject {
-  const [isVolume, isChosen] = [isStaticVolume(entry), isNode(entry)];
-  return mapByOrigin(part, (value, origin, path) => {
-    if (origin === 'client') return value;
-    if (path[0] !== 'status') return isVolume && origin === 'controller' ? undefined : value;
-    return isVolume || isChosen ? undefined : isConstant(value) ? value : '<assigned>';
-  });
-}
-
-/** Source: Kubernetes API conventions, "Constants". */
-const isConstant = (value: Scalar): boolean => typeof value !== 'string' || /^(?:[A-Z][A-Za-z\d]*)?$/.test(value);
+/** Reports whether a field records which claim the cluster has chosen a static volume for, or which Pods a node for. */
+export const isChoice = (entry: Entry, path: string): boolean =>
+  isNode(entry)
+    ? /^status\.(?:images|volumes)/.test(path)
+    : /^(?:status|spec\.claimRef)$|bound-by-controller$/.test(path) && isStaticVolume(entry);

@@ -77,6 +77,12 @@ export function textAt(value: Json | undefined, ...path: readonly string[]): str
   return typeof found === 'string' ? found : '';
 }
 
+/** Returns the objects in the list at a path; none if there is no list. */
+export function objectsAt(value: Json | undefined, ...path: readonly string[]): readonly JsonObject[] {
+  const list = valueAt(value, ...path);
+  return isList(list) ? list.filter(isObject) : [];
+}
+
 /** The fields and list indexes that lead to a value. */
 export type Path = readonly string[];
 

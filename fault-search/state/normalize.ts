@@ -1,4 +1,4 @@
-import { placeholdersOf, staticVolumesOf, withoutChoices } from './assigned.ts';
+import { isChoice, placeholdersOf, staticVolumesOf } from './assigned.ts';
 import {
   type Entry,
   ETCD_KEY,
@@ -48,8 +48,8 @@ export function normalize(snapshot: Snapshot, { ignore, prefixOf, cache }: Norma
     const name = prefix === undefined ? constant(entry.name) : `${constant(prefix)}*`;
     const [{ kind, group }, namespace] = [entry, constant(entry.namespace)];
     const isDropped = (path: string): boolean =>
-      DROPPED_PATH.test(path) || (kind === 'PodDisruptionBudget' && path === 'status');
-    const kept = without(withoutChoices(entry, part), isDropped);
+      DROPPED_PATH.test(path) || isChoice(entry, path) || (kind === 'PodDisruptionBudget' && path === 'status');
+    const kept = without(part, isDropped);
     const generation = valueAt(entry.body, 'metadata', 'generation');
     const body = normalObject(mapSecretData(kept, constant), { constant, volumes, generation });
     const normal = { id: `${kind}.${group} ${namespace}/${name}`, kind, namespace, name, body, entry };
@@ -64,6 +64,7 @@ export function normalize(snapshot: Snapshot, { ignore, prefixOf, cache }: Norma
 /** Identities, and records of the way to a state. `test/fault-search/detours.test.ts` finds those of the controllers. */
 const DROPPED = [
   'metadata.uid',
+  'metadata.managedFields',
   'metadata.generation',
   'metadata.creationTimestamp',
   'metadata.annotations.deployment.kubernetes.io/revision*',
@@ -72,6 +73,7 @@ const DROPPED = [
   'metadata.annotations.simulation.keelson/from-file',
   'metadata.annotations.simulation.keelson/max-delay-seconds',
   'metadata.labels.pod-template-generation',
+  'status.*.containerID',
   'resourceVersion',
   '*.resourceVersion',
 ];

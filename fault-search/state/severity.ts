@@ -1,4 +1,4 @@
-import { type Entry, isList, type JsonObject, type Path, textAt, valueAt } from './entry.ts';
+import { type Entry, type JsonObject, objectsAt, type Path, valueAt } from './entry.ts';
 
 /** The metadata that selectors and the garbage collector act on. It counts as part of the spec. */
 const EFFECTIVE_METADATA = ['labels', 'ownerReferences', 'deletionTimestamp'];
@@ -33,7 +33,5 @@ export const isReplaceable = ({ kind, body }: Pick<Entry, 'kind' | 'body'>): boo
 const isFromTemplate = (body: JsonObject): boolean =>
   body['kind'] === 'Pod' && ownersOf(body).some((owner) => /^(?:apps|batch)\//.test(owner));
 
-function ownersOf(body: JsonObject): readonly string[] {
-  const owners = valueAt(body, 'metadata', 'ownerReferences');
-  return isList(owners) ? owners.map((owner) => `${textAt(owner, 'apiVersion')} ${textAt(owner, 'kind')}`) : [];
-}
+const ownersOf = (body: JsonObject): readonly string[] =>
+  objectsAt(body, 'metadata', 'ownerReferences').map(({ apiVersion, kind }) => `${apiVersion} ${kind}`);

@@ -147,7 +147,7 @@ test('a copy must name the value that it names without faults, and what the clus
     [['ConfigMap', 'copies', address, '10.200.0.1'], /^different: ConfigMap default\/copies differs in data.address$/],
     [['ConfigMap', 'copies', address, other], /^diverged: data.address of ConfigMap default\/copies/],
     [['ConfigMap', 'copies', `"${port}"`, '"80"'], /^different: ConfigMap default\/copies differs in data.port$/],
-    [['Pod', 'db-0', 'main:1', 'main:0'], /^different: Pod default\/db-0 differs in spec.containers.0.image$/],
+    [['Pod', 'db-0', 'main:1', 'main:0'], /^different: Pod default\/db-0 differs in spec.containers.0.image,/],
     [['Pod', 'db-0', '"Running"', '"Failed"'], /^different: Pod default\/db-0 differs in status.phase$/],
   ] as const)
     assert.match(findingsOf([first, second], edited(third, edit))[0] ?? '', expected);
