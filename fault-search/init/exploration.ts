@@ -12,7 +12,7 @@ export interface Group {
   readonly seeks?: readonly string[] | undefined;
   /** Whether its only member has been tried alone before. */
   readonly isRepeated?: boolean;
-  /** Whether the members are set and reverted in turn, on a sample that exists already. */
+  /** Whether the run sets and reverts its only member, and then those of `nextUpdate`, on an existing sample. */
   readonly isSequence?: boolean;
 }
 
@@ -40,6 +40,8 @@ export class Exploration {
   /** The variations that have been tried as updates. */
   readonly #updated = new Set<Variation>();
   #waiting: readonly Variation[] = [];
+  /** The number of sequences in progress. */
+  #sequences = 0;
 
   constructor({ object, variations }: Pick<Sample, 'object' | 'variations'>, jobs: number) {
     this.#sample = object;
@@ -54,8 +56,7 @@ export class Exploration {
 
   /** Returns the next group, if one can be tried now. */
   next(): Group | undefined {
-    this.#waiting = this.#waiting.toSorted((a, b) => this.#priorityOf(a) - this.#priorityOf(b) || byRank(a, b));
-    const [first] = this.#waiting;
+    const first = this.#sorted().find((one) => !this.#needsUpdate(one) || this.#sequences < INIT_LIMITS.sequences);
     const rankOf = ({ members: [member] }: Group): number => (member ? this.#priorityOf(member) : 0);
     const [part] = this.#parts.sort((a, b) => rankOf(a) - rankOf(b) || a.members.length - b.members.length);
     if (part === undefined || (first !== undefined && this.#priorityOf(first) < rankOf(part)))
@@ -72,12 +73,21 @@ export class Exploration {
     const works = outcome.problem === undefined;
     if (works) this.note({ members: [variation] }, outcome);
     // It may matter only on creation or deletion, and a problem may come from an earlier member.
-    if (!works || outcome.changed.length === 0) this.#waiting = [...this.#waiting, variation];
+    if (!works) this.#parts.push({ members: [variation] });
+    else if (outcome.changed.length === 0) this.#waiting = [...this.#waiting, variation];
   }
 
-  /** Puts back the members that a sequence did not reach. */
-  endSequence({ members }: Group): void {
-    this.#waiting = [...this.#waiting, ...members.filter((one) => !this.#updated.has(one))];
+  /** Returns the variation with which a sequence continues, unless other runs are more promising. */
+  nextUpdate(): Variation | undefined {
+    const next = this.#sorted().find(
+      (one, i) => this.#needsUpdate(one) && (i === 0 || this.#priorityOf(one) < PRIORITIES.rest),
+    );
+    this.#waiting = this.#waiting.filter((one) => one !== next);
+    return next;
+  }
+
+  endSequence(): void {
+    this.#sequences--;
   }
 
   /** Records the result of a group. */
@@ -141,6 +151,11 @@ export class Exploration {
     this.tried++;
   }
 
+  #sorted(): readonly Variation[] {
+    this.#waiting = this.#waiting.toSorted((a, b) => this.#priorityOf(a) - this.#priorityOf(b) || byRank(a, b));
+    return this.#waiting;
+  }
+
   #needsUpdate(one: Variation): boolean {
     return (one.isAuthored || one.rank <= RANKS.likely) && !one.isFixed && !this.#updated.has(one);
   }
@@ -149,27 +164,27 @@ export class Exploration {
   #priorityOf(one: Variation): number {
     const isUsed = one.isAuthored || one.type === 'count' || (one.original !== undefined && one.needs.length === 0);
     if (one.rank <= RANKS.likely) return isUsed && this.#open.has(one) ? one.rank : PRIORITIES.likelyInSchema;
-    return this.#needsUpdate(one) ? Math.min(one.rank, PRIORITIES.rest) : PRIORITIES.rest + one.rank;
+    return one.isAuthored && this.#open.has(one) ? Math.min(one.rank, PRIORITIES.passedOn) : PRIORITIES.rest + one.rank;
   }
 
   #gather(first: Variation): Group {
     const isSequence = this.#needsUpdate(first);
-    const alike = this.#waiting.filter((one) => this.#needsUpdate(one) === isSequence);
-    const members = isSequence ? alike.slice(0, INIT_LIMITS.sequenceLength) : this.#combine(first, alike);
+    if (isSequence) this.#sequences++;
+    const members = isSequence ? [first] : this.#combine(first);
     this.#waiting = this.#waiting.filter((one) => !members.includes(one));
     return { members, isSequence };
   }
 
-  #combine(first: Variation, others: readonly Variation[]): readonly Variation[] {
+  #combine(first: Variation): readonly Variation[] {
     const size = Math.min(INIT_LIMITS.groupSize, Math.ceil(this.#waiting.length / this.#jobs));
     const members = [first];
-    for (const other of first.rank > RANKS.likely ? others : [])
+    for (const other of first.rank > RANKS.likely ? this.#waiting.filter((one) => !this.#needsUpdate(one)) : [])
       if (members.length < size && members.every((member) => fits(member, other))) members.push(other);
     return members;
   }
 }
 
-const PRIORITIES = { likelyInSchema: 5, rest: 10 } as const;
+const PRIORITIES = { likelyInSchema: 5, rest: 10, passedOn: 14 } as const;
 
 /** A write is a different effect on deletion than before it. */
 const ON_DELETION = ' on deletion';

@@ -1,3 +1,4 @@
+import { messageOf } from '../../base/error-message.ts';
 import { CannotTest } from '../finding.ts';
 import { findBaseline, flawOf, isFatal, type SampleBaseline } from './baseline.ts';
 import { type Drift, driftsOf } from './children.ts';
@@ -21,8 +22,8 @@ export interface GeneratedWorkload {
   /** The variations with an effect that exceed the length of a workload. */
   readonly surplus: readonly Variation[];
   readonly unrepaired: readonly Drift[];
-  /** Whether all steps have run in their order. */
-  readonly isVerified: boolean;
+  /** Why the steps have not passed in their order, if so. */
+  readonly unverified: string | undefined;
 }
 
 /** Runs the program to find the steps that make it do something new. Errors: CannotTest if it does not start. */
@@ -52,14 +53,14 @@ export async function generateWorkload(
       unrepaired: [...repairs.keys()].filter((one) => repairs.get(one) === false),
     };
     const failed = uses.length + drifts.length === 0 ? undefined : await verify(scenarios, baseline, session);
-    if (failed === undefined || failed === 'unknown') return { ...result, isVerified: failed === undefined };
+    if (failed === undefined || typeof failed === 'string') return { ...result, unverified: failed };
     if ('drift' in failed) {
       repairs.set(failed.drift, false);
       continue;
     }
     const culprit: Use | undefined =
       failed.use ?? uses.findLast(({ mode }) => mode === 'initial' || mode === 'recreate');
-    if (culprit === undefined) return { ...result, isVerified: false };
+    if (culprit === undefined) return { ...result, unverified: failed.problem.text };
     const retries = !culprit.isAlone && ['revert', 'repeat'].includes(culprit.mode);
     if (!retries) dropped.push({ variation: culprit.variation, problem: failed.problem });
     uses = uses.flatMap((use) => (use !== culprit ? use : retries ? { ...use, isAlone: true } : []));
@@ -76,15 +77,23 @@ async function explore(
   const children = [...driftsOf(baseline.children)];
   const repairs = new Map<Drift, boolean | undefined>(children.flat().map((drift) => [drift, undefined]));
   const shown = new Set<Variation>();
-  const tryGroup = async (group: Group): Promise<void> => {
-    if (group.isSequence) {
-      await probeUpdates(group.members, context, (one, outcome) => exploration.noteUpdate(one, outcome));
-      exploration.endSequence(group);
-    } else exploration.note(group, await probe(group.members, context));
+  const showProgress = (): void => {
     for (const { variation, writes } of exploration.uses()) {
       if (!shown.has(variation)) session.report(`  ${describeVariation(variation)}: ${writes.join(', ')}`);
       shown.add(variation);
     }
+  };
+  const queue = {
+    nextUpdate: () => {
+      showProgress();
+      return exploration.nextUpdate();
+    },
+    noteUpdate: exploration.noteUpdate.bind(exploration),
+  };
+  const tryGroup = async (group: Group): Promise<void> => {
+    if (group.isSequence) await probeUpdates(group.members[0], context, queue).finally(() => exploration.endSequence());
+    else exploration.note(group, await probe(group.members, context));
+    showProgress();
   };
   session.report(`trying the variations of ${baseline.environment.sample.file.path}`);
   let started = 0;
@@ -101,12 +110,12 @@ type Failed =
   | { readonly drift: Drift }
   | { readonly use: Use | undefined; readonly problem: NonNullable<Reaction['problem']> };
 
-/** Runs a workload, and returns its first problem. Steps that work alone may conflict with each other. */
+/** Runs a workload, and returns its first problem or why it was stopped. Steps that work alone may conflict. */
 function verify(
   scenarios: readonly Scenario[],
   baseline: SampleBaseline,
   session: Session,
-): Promise<Failed | 'unknown' | undefined> {
+): Promise<Failed | string | undefined> {
   const [{ environment, known }, signal] = [baseline, session.until(1)];
   session.report('running the steps in their order');
   return withProbeRun(session.settingsOf(environment), { known, signal }, async (run): Promise<Failed | undefined> => {
@@ -124,6 +133,6 @@ function verify(
     return undefined;
   }).catch((error: unknown) => {
     if (!signal.aborted && !(error instanceof CannotTest)) throw error;
-    return 'unknown' as const;
+    return messageOf(signal.aborted ? signal.reason : error);
   });
 }

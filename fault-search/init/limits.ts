@@ -20,8 +20,8 @@ export const INIT_LIMITS = {
   /** Variations in one run, and the parts into which a group with an effect is split. */
   groupSize: 32,
   parts: 3,
-  /** Variations that one run sets and reverts in turn. */
-  sequenceLength: 8,
+  /** Runs at a time that set and revert one variation after another. */
+  sequences: 4,
   /** Variations that get steps of their own. Each step makes every run of the search longer. */
   usedVariations: 8,
   /** Children that are edited and deleted in probe runs, and in the workload. */

@@ -230,9 +230,11 @@ export class ProbeRun {
       .filter((line) => isError(line) && !ROUTINE.test(line.text))
       .map((line) => ({ ...line, key: line.text.replace(/[\da-f-]{8,}|\d+/g, '') }))
       .filter(({ key }) => !this.#known?.errors.includes(key));
+    // A message that is only logged stops with the cluster's progress. A retry may come much later than that.
+    const progressAtMs = Math.max(this.#newAtMs, this.fixture.timeline.now() - this.fixture.activity.repeatingMs);
     const lasting = lines.findLast(
-      ({ atMs, key }) =>
-        atMs > this.#newAtMs + INIT_LIMITS.errorLateMs &&
+      ({ atMs, key, kind }) =>
+        atMs > (kind === 'output' && !RETRIED.test(key) ? progressAtMs : this.#newAtMs) + INIT_LIMITS.errorLateMs &&
         lines.filter((other) => other.key === key).length >= INIT_LIMITS.errorRepeats,
     );
     return {
@@ -253,3 +255,4 @@ const GENERATED = /\b(?:[a-z]*\d[a-z\d]*|[b-df-hj-np-tv-xz]{5,})\b/g;
 /** The error in a line of a structured log. */
 const ERROR_FIELD = /\berr(?:or)?"?[=:] ?"((?:\\.|[^"\\])+)/;
 const ROUTINE = /has been modified|already exists/;
+const RETRIED = /Reconciler error|requeu|retry|error syncing/i;

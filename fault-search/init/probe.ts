@@ -68,12 +68,13 @@ export function probe(group: readonly Variation[], { baseline, session, signal }
   });
 }
 
+interface UpdateQueue {
+  nextUpdate(): Variation | undefined;
+  noteUpdate(variation: Variation, outcome: Outcome): void;
+}
+
 /** Sets and reverts variations in turn, until one leaves a problem behind. Errors: as for `withProbeRun`. */
-export function probeUpdates(
-  variations: readonly Variation[],
-  context: Context,
-  note: (variation: Variation, outcome: Outcome) => void,
-): Promise<void> {
+export function probeUpdates(first: Variation | undefined, context: Context, queue: UpdateQueue): Promise<void> {
   const { environment, creation, gapMs } = context.baseline;
   const [{ object }, { change }] = [environment.sample, commandsOf(environment)];
   const expected = creation.writes.filter(isCreation);
@@ -84,14 +85,14 @@ export function probeUpdates(
       if (reaction.problem?.type !== 'rejected') now = to;
       return reaction;
     };
-    for (const variation of variations) {
+    for (let variation = first; variation !== undefined; variation = queue.nextUpdate()) {
       const [on, off] = [varied(object, [variation]), varied(object, [variation], 'original')];
       // The effects of the blocks around a field are not its own.
       const prepared = hadNeeds || variation.needs.length > 0 ? await update(off) : undefined;
       hadNeeds = variation.needs.length > 0;
       const set = prepared?.problem ? prepared : await update(on);
       const { writes, problem } = set.problem ? set : await update(off);
-      note(variation, {
+      queue.noteUpdate(variation, {
         created: [],
         changed: except([...new Set([...set.writes, ...writes])], expected),
         deleted: [],
@@ -101,6 +102,8 @@ export function probeUpdates(
         problem,
       });
       if (problem !== undefined && (set === prepared || set.problem?.type !== 'rejected')) return;
+// A program that has failed once may ignore the sample until its next retry.
+if (set.errors.length > 0 && writes.length === 0) return;
     }
   });
 }

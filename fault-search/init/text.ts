@@ -31,7 +31,7 @@ export function testFileOf(draft: Draft): string {
 
 /** Returns the lines that say what the probe runs have covered. */
 export function remarksOf(generated: GeneratedWorkload): readonly string[] {
-  const { baseline, rejected, tried, dropped, unreached, surplus, unrepaired, isVerified } = generated;
+  const { baseline, rejected, tried, dropped, unreached, surplus, unrepaired, unverified } = generated;
   const flaw = flawOf(baseline);
   const countOf = (all: readonly Variation[]): number => all.reduce((sum, one) => sum + 1 + countOf(one.inner()), 0);
   const { shownFields, shownLength } = INIT_LIMITS;
@@ -55,7 +55,9 @@ export function remarksOf(generated: GeneratedWorkload): readonly string[] {
     ),
     ...section('Left out to keep the test short, although they have an effect:', surplus.map(describeVariation)),
     ...section(`Did not reach ${countOf(unreached)} (--timeout):`, [...new Set(unreached.map(describeVariation))]),
-    ...(isVerified ? [] : ['The steps have not yet passed in this order.']),
+    ...(unverified === undefined
+      ? []
+      : [`The steps have not yet passed in this order: ${unverified.slice(0, shownLength)}`]),
   ];
 }
 

@@ -135,6 +135,9 @@ function fieldAt(field: Field, key: string): Field {
       .map((rule) => textAt(rule, 'rule'))
       .join(' ');
   const isFixed = rulesOf(field.schema).includes(`oldSelf.${key}`) || /oldSelf(?!\.)/.test(rulesOf(schema));
+  const isInPodSpec =
+    field.path.length > 1 && field.path.at(-1) === 'spec' && keysOf(field.value).includes('containers');
+  const isPassedOn = isInPodSpec || PASSED_ON.test(key);
   return {
     path: [...field.path, key],
     value: valueAt(field.value, key) ?? undefined,
@@ -145,7 +148,7 @@ function fieldAt(field: Field, key: string): Field {
     parent: field.value,
     needs: field.needs,
     isFixed: field.isFixed || isFixed,
-    rank: field.rank + (PASSED_ON.test(key) && field.rank < RANKS.passedOn ? RANKS.passedOn : 0),
+    rank: field.rank + (isPassedOn && field.rank < RANKS.passedOn ? RANKS.passedOn : 0),
   };
 }
 

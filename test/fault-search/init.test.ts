@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { COMMAND_SEPARATOR, TEST_FILE } from '../../fault-search/flags.ts';
-import { Exploration, type Group } from '../../fault-search/init/exploration.ts';
+import { Exploration } from '../../fault-search/init/exploration.ts';
 import { chaosInit } from '../../fault-search/init/init.ts';
 import type { Outcome } from '../../fault-search/init/probe.ts';
 import { guessProgram } from '../../fault-search/init/program.ts';
@@ -127,8 +127,7 @@ describe('the exploration of many switches', () => {
       const spec = { proxysql: { enabled: false }, haproxy: { enabled: true }, strategy: 'SmartUpdate' };
       const exploration = explorationOf(spec);
       const failure: Outcome = { ...outcomeOf([]), problem: { type: 'failing', text } };
-      for (const one of exploration.next()?.members ?? [])
-        exploration.noteUpdate(one, one.value ? failure : outcomeOf([]));
+      for (const one of exploration.next()?.members ?? []) exploration.noteUpdate(one, failure);
       exploration.note(exploration.next() ?? assert.fail(), failure);
       const { members } = exploration.next() ?? assert.fail();
       const on = varied({ spec }, members);
@@ -154,17 +153,20 @@ describe('the exploration of many switches', () => {
       },
       4,
     );
-    const first = exploration.next() ?? assert.fail();
-    assert.deepEqual(patchBetween(object, varied(object, first.members)), {
-      spec: { image: 'db:2', f7: true, f9: true, f90: true, zones: ['b'] },
-    });
-    for (let group: Group | undefined = first; group !== undefined; group = exploration.next()) {
-      if (!group.isSequence) exploration.note(group, outcomeOf(group.members));
-      else {
-        for (const one of group.members.slice(0, 2))
-          exploration.noteUpdate(one, { ...outcomeOf([one]), created: [], deleted: [] });
-        exploration.endSequence(group);
+    const updates: Variation[] = [];
+    for (let group = exploration.next(); group !== undefined; group = exploration.next()) {
+      if (!group.isSequence) {
+        assert.deepEqual(patchBetween(object, varied(object, updates)), {
+          spec: { image: 'db:2', f7: true, f9: true, f90: true, zones: ['b'] },
+        });
+        exploration.note(group, outcomeOf(group.members));
+        continue;
       }
+      for (let [one] = group.members; one !== undefined; one = exploration.nextUpdate()) {
+        updates.push(one);
+        exploration.noteUpdate(one, { ...outcomeOf([one]), created: [], deleted: [] });
+      }
+      exploration.endSequence();
     }
     const uses = exploration.uses().map(({ variation, mode }) => `${mode} ${variation.path[1]}`);
     assert.deepEqual(
