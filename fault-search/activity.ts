@@ -26,6 +26,7 @@ export class Activity {
   /** The longest idle time before a change of this step, while no command was running. */
   longestGapMs = 0;
   isCommandRunning = false;
+  lastChange: { readonly entry: Entry; readonly text: string } | undefined;
   /** The fields that this run has found to change on a timer. */
   readonly heartbeats: Heartbeat[] = [];
   /** The effective writes, which faults can be aimed at. */
@@ -45,7 +46,6 @@ export class Activity {
   readonly #stepsByKind = new Map<string, Set<number>>();
   #lastChangeMs = 0;
   #lastRequestMs = 0;
-  #lastChange: { readonly entry: Entry; readonly text: string } | undefined;
 
   constructor(timeline: Timeline, ignore: readonly IgnoreRule[]) {
     this.#timeline = timeline;
@@ -60,10 +60,6 @@ export class Activity {
   /** The time since the last request of the program, apart from those for its lease. */
   get silentMs(): number {
     return this.#now() - this.#lastRequestMs;
-  }
-
-  get lastChange(): { readonly entry: Entry; readonly text: string } | undefined {
-    return this.#lastChange;
   }
 
   /** The time for which the changes of this step have only repeated themselves. */
@@ -134,7 +130,7 @@ export class Activity {
       bar: { lane: entry.kind, kind: 'answered', toMs: this.#timeline.now() },
     });
     this.#stepsByKind.set(type, (this.#stepsByKind.get(type) ?? new Set<number>()).add(this.step));
-    this.#lastChange = { entry, text };
+    this.lastChange = { entry, text };
     if (!this.isCommandRunning) this.longestGapMs = Math.max(this.longestGapMs, this.idleMs);
     this.changes++;
     this.touch();

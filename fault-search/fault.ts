@@ -25,17 +25,19 @@ export const identityOf = (value: Trigger | Fault): string =>
     ['name', 'object', 'isConditional'].includes(field) ? undefined : part,
   );
 
-export const OUTAGES = [
-  'kill-leader',
-  'lose-quorum',
-  'compact',
-  'freeze-leader',
-  'restart-all',
-  'partition-leader',
-  'fill-disk',
-  'restore',
-] as const;
-export type Outage = (typeof OUTAGES)[number];
+/** In the order in which a search tries them. */
+const OUTAGE_TEXTS = {
+  'kill-leader': 'the leading master is killed',
+  'lose-quorum': 'the control plane loses its quorum',
+  compact: 'the store is compacted',
+  'freeze-leader': 'the leading master freezes',
+  'restart-all': 'all masters restart',
+  'partition-leader': 'the leading master is cut off from the others',
+  'fill-disk': "the masters' disks are full",
+  restore: 'a backup is taken, and restored a moment later,',
+};
+export type Outage = keyof typeof OUTAGE_TEXTS;
+export const OUTAGES = Object.keys(OUTAGE_TEXTS) as readonly Outage[];
 export const REJECTIONS = [500, 409, 429] as const;
 const WATCH_ENDINGS = ['expire', 'deliver', 'cut'] as const;
 
@@ -59,17 +61,6 @@ export function describeTrigger({ step, by, verb, resource, nth, object }: Trigg
   const suffix = nth % 100 >= 11 && nth % 100 <= 13 ? 'th' : (['th', 'st', 'nd', 'rd'][nth % 10] ?? 'th');
   return `the ${by}'s ${nth === 1 ? '' : `${nth}${suffix} `}${verb} of ${resource} ${step === 0 ? 'at its start' : `in step ${step}`}${object ? ` (${object})` : ''}`;
 }
-
-const OUTAGE_TEXTS: Readonly<Record<Outage, string>> = {
-  'kill-leader': 'the leading master is killed',
-  'freeze-leader': 'the leading master freezes',
-  'partition-leader': 'the leading master is cut off from the others',
-  'restart-all': 'all masters restart',
-  'lose-quorum': 'the control plane loses its quorum',
-  'fill-disk': "the masters' disks are full",
-  compact: 'the store is compacted',
-  restore: 'a backup is taken, and restored a moment later,',
-};
 
 export const ENDING_TEXTS = { expire: 'ends with 410 Gone', deliver: 'catches up', cut: 'is cut' } as const;
 

@@ -92,11 +92,9 @@ async function session(
   for (const signal of SIGNALS) process.on(signal, interrupt);
   const timer = setTimeout(() => cancel.abort(TIMED_OUT), timeoutMs);
   const deadlineMs = performance.now() + timeoutMs;
-  const options = { jobs: flags.get('jobs') ?? defaultJobs(settings), report: progress, signal: cancel.signal };
+  const options = { jobs: flags.get('jobs') ?? defaultJobs(settings), signal: cancel.signal, deadlineMs };
   try {
-    const found = await withShortDelays(settings, (quick) =>
-      conduct(new Oracle(quick, options), work, { signal: cancel.signal, deadlineMs, isStrict: settings.isStrict }),
-    );
+    const found = await withShortDelays(settings, (quick) => conduct(quick, work, options));
     // The report names its files as the user named the folder.
     return await writeReports(
       { ...what, ...found },
@@ -109,15 +107,12 @@ async function session(
 }
 
 async function conduct(
-  oracle: Oracle,
+  settings: Settings,
   work: (search: Search) => Promise<void>,
-  {
-    signal,
-    deadlineMs,
-    isStrict,
-  }: { readonly signal: AbortSignal; readonly deadlineMs: number; readonly isStrict: boolean },
+  { jobs, signal, deadlineMs }: { readonly jobs: number; readonly signal: AbortSignal; readonly deadlineMs: number },
 ): Promise<Omit<Verdict, 'command' | 'test'>> {
   const startMs = performance.now();
+  const oracle = new Oracle(settings, { jobs, report: progress, signal });
   const search = new Search(oracle, progress, deadlineMs);
   const abandoned = once(signal, 'abort')
     .then(() => sleep(RUNNER_LIMITS.stopMs))
@@ -128,13 +123,13 @@ async function conduct(
   );
   const { undecided, unconfirmed, failures, warnings, ...results } = search.results;
   // With --strict, only baseline runs still have warnings.
-  const findings = isStrict ? warnings.map(({ finding }) => finding) : [];
+  const findings = settings.isStrict ? warnings.map(({ finding }) => finding) : [];
   const faultFree = { run: 0, step: 0, faults: [], findings, isReproduced: false, timeline: new Timeline() };
   const found = {
     output: error instanceof CannotTest ? error.output : [],
     ...results,
     failures: findings.length > 0 ? [...failures, faultFree] : failures,
-    warnings: isStrict ? [] : warnings,
+    warnings: settings.isStrict ? [] : warnings,
     unconfirmed: [...unconfirmed, ...undecided],
     baseline: oracle.steps,
     coverage: search.plan?.coverage() ?? [],
@@ -153,13 +148,7 @@ function createDirectory(path: string): void {
 }
 
 function conclusion(
-  {
-    results: {
-      undecided: [suspect],
-    },
-    plan,
-    isOutOfTime,
-  }: Search,
+  { results, plan, isOutOfTime }: Search,
   error: unknown,
   found: Omit<Verdict, 'command' | 'test' | 'outcome' | 'summary'>,
 ): Pick<Verdict, 'outcome' | 'summary'> {
@@ -170,6 +159,7 @@ function conclusion(
     return { outcome: 'failed', summary: `${counted(failures.length, 'failure')} after ${done}` };
   if (error === INTERRUPTED) return { outcome: 'interrupted', summary: `no failure in ${done}` };
   if (error !== undefined && error !== TIMED_OUT) return { outcome: 'error', summary: messageOf(error) };
+  const [suspect] = results.undecided;
   if (suspect !== undefined)
     return {
       outcome: 'error',

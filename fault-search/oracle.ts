@@ -139,14 +139,15 @@ export class Oracle {
   }
 
   async #runOnce(plan: Omit<TrialPlan, 'reference'>, signal: AbortSignal | undefined): Promise<TrialResult> {
-    const reference = this.#reference;
-    const corrected = (): Reference | undefined => reference && this.#reference;
+    const isCompared = this.#reference !== undefined;
+    const reference = (): Reference | undefined => (isCompared ? this.#reference : undefined);
     const onIdle = (isIdle: boolean): void => {
       this.#idle += isIdle ? 1 : -1;
     };
+    const either = AbortSignal.any([this.#signal, signal ?? []].flat());
     this.#running++;
     try {
-      return await runTrial(this.#settings, { ...plan, reference, corrected, onIdle }, this.#or(signal));
+      return await runTrial(this.#settings, { ...plan, reference, onIdle }, either);
     } finally {
       this.#running--;
     }
@@ -159,12 +160,8 @@ export class Oracle {
   async control(last: NonNullable<TrialPlan['last']>, signal?: AbortSignal): Promise<boolean> {
     const { jobs } = this;
     const result = await this.run([], { last, signal });
-    const {
-      findings: [finding],
-      variations: [variation],
-      heartbeats,
-      timeline,
-    } = result;
+    const { findings, variations, heartbeats, timeline } = result;
+    const [[finding], [variation]] = [findings, variations];
     if (finding === undefined && variation === undefined && heartbeats.length === 0) return true;
     if (finding !== undefined && jobs > 1) {
       this.#limitJobs(Math.floor(jobs / 2), finding.text);
@@ -223,10 +220,6 @@ export class Oracle {
     this.#baselineRuns.push(...results);
     const [first, ...others] = this.#baselineRuns;
     this.#reference = first && referenceOf([first, ...others], ignore);
-  }
-
-  #or(signal: AbortSignal | undefined): AbortSignal {
-    return AbortSignal.any([this.#signal, signal ?? []].flat());
   }
 }
 

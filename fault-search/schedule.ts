@@ -11,34 +11,21 @@ import { isRead, matchOf } from './requests.ts';
 type Of<Kind extends Fault['kind']> = Fault & { readonly kind: Kind };
 
 /** Schedules the calls of `cluster.faults` and the signals that make up a fault. */
-export function schedule(fault: Fault, context: FaultContext): void {
-  switch (fault.kind) {
-    case 'kill':
-      kill(fault.at, context);
-      break;
-    case 'lose-response':
-      loseResponse(fault.at, context);
-      break;
-    case 'reject':
-      if (fault.status === 409) conflict(fault.at, context);
-      else reject(fault, context);
-      break;
-    case 'hold-watch':
-      holdWatch(fault, context);
-      break;
-    case 'stale-list':
-      staleList(fault, context);
-      break;
-    case 'lose-lease':
-      loseLease(fault.at, context);
-      break;
-    case 'freeze':
-      freeze(fault.at, context);
-      break;
-    case 'control-plane':
-      scheduleOutage(fault.at, fault.outage, context);
-  }
+export function schedule<Kind extends Fault['kind']>(fault: Of<Kind>, context: FaultContext): void {
+  const kind: Kind = fault.kind;
+  SCHEDULERS[kind](fault, context);
 }
+
+const SCHEDULERS: { readonly [Kind in Fault['kind']]: (fault: Of<Kind>, context: FaultContext) => void } = {
+  kill,
+  'lose-response': loseResponse,
+  reject: (fault, context) => (fault.status === 409 ? conflict : reject)(fault, context),
+  'hold-watch': holdWatch,
+  'stale-list': staleList,
+  'lose-lease': loseLease,
+  freeze,
+  'control-plane': ({ at, outage }, context) => scheduleOutage(at, outage, context),
+};
 
 const replicaNamed = ({ replicas }: Fixture, user: string | undefined): Replica | undefined =>
   replicas.find(({ name }) => name === user);
@@ -51,7 +38,7 @@ const selectorOf = ({ verb, resource, name }: Trigger): Match => ({
   ...(name && { name }),
 });
 
-function kill(write: Trigger, { fixture, at, background, begin }: FaultContext): void {
+function kill({ at: write }: Fault, { fixture, at, background, begin }: FaultContext): void {
   at({ type: 'after', write }, async (request) => {
     const replica = replicaNamed(fixture, request?.user);
     if (replica === undefined) return;
@@ -61,7 +48,7 @@ function kill(write: Trigger, { fixture, at, background, begin }: FaultContext):
   });
 }
 
-function loseResponse(write: Trigger, { fixture, at, begin }: FaultContext): void {
+function loseResponse({ at: write }: Fault, { fixture, at, begin }: FaultContext): void {
   at({ type: 'before', write }, async (request) => {
     const fault = { kind: 'lose-response', ...selectorOf(write) } as const;
     if (request !== undefined) await fixture.faults.aim(request.user, fault, begin);
@@ -69,7 +56,7 @@ function loseResponse(write: Trigger, { fixture, at, begin }: FaultContext): voi
 }
 
 /** Writes the object just before the program does. The fault counts only if the server then reports a conflict. */
-function conflict(write: Trigger, { fixture: { faults }, at, begin }: FaultContext): void {
+function conflict({ at: write }: Fault, { fixture: { faults }, at, begin }: FaultContext): void {
   at({ type: 'before', write }, async (request) => {
     if (request === undefined || request.name === '') return;
     const { id, user, namespace, name } = request;
@@ -138,7 +125,7 @@ function holdWatch({ at: write, through, resource, ending }: Of<'hold-watch'>, c
 
 /** Restarts the program on a server that lags: its first list shows the past, and its watch catches up later. */
 function staleList({ at: write, resource }: Of<'stale-list'>, { fixture, at, aimAtAll, begin }: FaultContext): void {
-  const { activity, observer, replicas, settings } = fixture;
+  const { activity, observer, replicas, settings, timeline } = fixture;
   at({ type: 'after', write }, async (request) => {
     // The response to a deletion has no revision.
     if (request?.revision === undefined) await observer.catchUp();
@@ -149,24 +136,20 @@ function staleList({ at: write, resource }: Of<'stale-list'>, { fixture, at, aim
       const match = matchOf(resource);
       const reads = await aimAtAll({ kind: 'stale-read', revision, verb: ['list', 'watch', 'range'], ...match });
       const holds = await aimAtAll({ kind: 'delay-watch', ...match });
-      const sinceMs = fixture.timeline.now();
+      const sinceMs = timeline.now();
       await restart(fixture, replicas);
       await fixture.until(() => (activity.watchedAtMs.get(resource) ?? 0) > sinceMs, settings.recoveryMs);
       activity.touch();
       // A program that has just started fills further caches before it acts, and its first attempt may fail.
       await fixture.until(() => activity.idleMs > settings.settleMs + settings.recoveryMs / 2, settings.recoveryMs);
       await healAll([...reads, ...holds]);
-      fixture.timeline.add({
-        kind: 'process',
-        source: 'fault',
-        text: `the watch of ${resource} ${ENDING_TEXTS.deliver}`,
-      });
+      timeline.add({ kind: 'process', source: 'fault', text: `the watch of ${resource} ${ENDING_TEXTS.deliver}` });
     });
   });
 }
 
 /** Makes the leader lose its lease while it keeps running. The step starts when another replica has taken over. */
-function loseLease({ step }: Trigger, { fixture, at, begin, expectExits }: FaultContext): void {
+function loseLease({ at: { step } }: Fault, { fixture, at, begin, expectExits }: FaultContext): void {
   const { faults, leadership, settings } = fixture;
   at({ type: 'start', step }, async () => {
     const leader = replicaNamed(fixture, leadership.leader());
@@ -184,10 +167,7 @@ function loseLease({ step }: Trigger, { fixture, at, begin, expectExits }: Fault
       if (replica === leader) void fault.heal();
       return replica === leader;
     });
-    const isReplaced = await fixture.until(
-      () => ![undefined, leader.name].includes(leadership.leader()),
-      settings.stepTimeoutMs,
-    );
+    const isReplaced = await awaitSuccessor(fixture, leader);
     if (!isReplaced || !electsByLease) await fault.heal();
     await fixture.pause(RUNNER_LIMITS.failoverGraceMs);
     // A later fault may stop the new leader, and then the old one must be able to win again.
@@ -195,7 +175,7 @@ function loseLease({ step }: Trigger, { fixture, at, begin, expectExits }: Fault
   });
 }
 
-function freeze(write: Trigger, { fixture, frozen, at, background, begin, expectExits }: FaultContext): void {
+function freeze({ at: write }: Fault, { fixture, frozen, at, background, begin, expectExits }: FaultContext): void {
   const { leadership, settings } = fixture;
   at({ type: 'after', write }, async (request) => {
     const leader = replicaNamed(fixture, request?.user);
@@ -205,12 +185,13 @@ function freeze(write: Trigger, { fixture, frozen, at, background, begin, expect
     frozen.add(leader.name);
     expectExits((replica) => replica === leader);
     background(async () => {
-      const isReplaced = await fixture.until(
-        () => ![undefined, leader.name].includes(leadership.leader()),
-        settings.stepTimeoutMs,
-      );
+      const isReplaced = await awaitSuccessor(fixture, leader);
       if (!isReplaced) leader.thaw();
     });
     at({ type: 'settled', step: settings.workload.length }, async () => leader.thaw());
   });
 }
+
+/** Reports whether another replica takes over in time. */
+const awaitSuccessor = (fixture: Fixture, { name }: Replica): Promise<boolean> =>
+  fixture.until(() => ![undefined, name].includes(fixture.leadership.leader()), fixture.settings.stepTimeoutMs);

@@ -213,19 +213,16 @@ export class Search {
   }
 }
 
-const RESULT_WORDS = {
+const RESULT_WORDS: Partial<Record<RunRecord['result'], string>> = {
   passed: 'ok',
-  repaired: 'repaired',
   failed: 'FAILED',
   unconfirmed: 'suspect',
-  accepted: 'accepted',
-  inconclusive: 'inconclusive',
-} as const;
+};
 
 function describeRun(
   { result, durationMs, faults, text }: RunRecord,
   planned: readonly Fault[],
-  state: string = `${RESULT_WORDS[result]} (${seconds(durationMs)})`,
+  state: string = `${RESULT_WORDS[result] ?? result} (${seconds(durationMs)})`,
 ): string {
   const shown = faults.at(-1) ?? planned[0];
   const more = faults.length > 1 ? ` (and ${faults.length - 1} more)` : '';

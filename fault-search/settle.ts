@@ -86,10 +86,6 @@ function givesUp(
 
 function neverSettles({ activity, settings }: Fixture): Finding {
   const { entry, text = 'none' } = activity.lastChange ?? {};
-  const subject = entry === undefined ? 'the cluster' : entry.kind;
-  return {
-    kind: 'never-settles',
-    subject,
-    text: `objects still change after ${settings.stepTimeoutMs / 1000} s; the last change: ${text}`,
-  };
+  const problem = `objects still change after ${settings.stepTimeoutMs / 1000} s; the last change: ${text}`;
+  return { kind: 'never-settles', subject: entry?.kind ?? 'the cluster', text: problem };
 }

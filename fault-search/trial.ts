@@ -18,10 +18,8 @@ import type { Warning } from './verdict.ts';
 
 export interface TrialPlan {
   readonly faults: readonly Fault[];
-  /** Without it, every step waits for the whole recovery time. */
-  readonly reference: Reference | undefined;
-  /** Returns the reference with the corrections that were made since the run began. */
-  readonly corrected?: () => Reference | undefined;
+  /** Returns the reference with its latest corrections. Without one, every step waits for the whole recovery time. */
+  readonly reference: () => Reference | undefined;
   /** The step after which to stop, and the length of a long wait in it. A baseline run waits there in any state. */
   readonly last?: { readonly step: number; readonly waitMs: number } | undefined;
   /** Whether a long wait cancels the faults of later steps, so that other runs can try them meanwhile. */
@@ -122,10 +120,6 @@ class Trial {
     return this.#plan.faults.length === 0;
   }
 
-  get #reference(): Reference | undefined {
-    return this.#plan.corrected?.() ?? this.#plan.reference;
-  }
-
   get #waitMs(): number {
     const { activity, settings } = this.#fixture;
     return this.#plan.last?.step === activity.step ? this.#plan.last.waitMs : settings.patienceMs;
@@ -188,7 +182,7 @@ class Trial {
       if (failed !== undefined) throw new CannotTest(failed.finding.text, failed.finding.output);
     }
     await fixture.observer.start();
-    const known = [...fixture.observer.snapshot(), ...(this.#plan.reference?.secrets ?? [])];
+    const known = [...fixture.observer.snapshot(), ...(this.#plan.reference()?.secrets ?? [])];
     for (const entry of known) fixture.redactor.note(entry);
     await fixture.addReplicas((replica, exit) => this.#onExit(replica, exit));
     fixture.faults.onRequest((request) => this.#onRequest(request));
@@ -226,7 +220,7 @@ class Trial {
 
   async #step(step: number): Promise<readonly Finding[]> {
     const { activity, observer, settings, timeline } = this.#fixture;
-    const { reference } = this.#plan;
+    const reference = this.#plan.reference();
     const command = settings.workload[step - 1];
     activity.beginStep(step);
     const endBar = timeline.begin(
@@ -269,7 +263,7 @@ class Trial {
   /** Adds the harm that the state does not show. */
   #withPermanent(findings: readonly Finding[]): readonly Finding[] {
     const { leadership } = this.#fixture;
-    const { unelectedWrites, electsByKey } = this.#reference ?? {};
+    const { unelectedWrites, electsByKey } = this.#plan.reference() ?? {};
     const twoLeaders = leadership.checkLeases(unelectedWrites) ?? (electsByKey ? leadership.checkKeys() : undefined);
     const ofLeaders = twoLeaders === undefined ? [] : [twoLeaders];
     if (this.#isFaultFree) this.#warn(ofLeaders);
@@ -289,7 +283,7 @@ class Trial {
   }
 
   #settle({ waitsInFull }: Pick<SettleOptions, 'waitsInFull'>): Promise<readonly Finding[]> {
-    const [reference, isFaultFree] = [this.#reference, this.#isFaultFree];
+    const [reference, isFaultFree] = [this.#plan.reference(), this.#isFaultFree];
     const isFinal = (one: Finding): boolean =>
       one.isWarning === true && (isPermanent(one) || this.#warnings.has(nameOf(one)));
     return settle(this.#run, { reference, since: this.#checkpoint, isFaultFree, waitsInFull, isFinal });
@@ -329,7 +323,7 @@ class Trial {
     const { activity } = this.#fixture;
     const changesAtExit = activity.changes;
     for (let isChanged = true; ; ) {
-      const reference = this.#reference;
+      const reference = this.#plan.reference();
       const found = await this.#settle({ waitsInFull: false });
       const findings = this.#blame(
         found,
@@ -342,7 +336,7 @@ class Trial {
       const { changes } = activity;
       const keepsChanging = findings.some(({ kind }) => kind === 'never-settles');
       const hasChanged = (): boolean =>
-        keepsChanging || activity.changes > changes || this.#injector.isBusy || this.#reference !== reference;
+        keepsChanging || activity.changes > changes || this.#injector.isBusy || this.#plan.reference() !== reference;
       if (!(await this.#wait.waitForChange(findings, hasChanged))) return findings;
       await this.#fixture.observer.catchUp();
       if (!hasChanged()) return this.#fixture.exited === undefined ? findings : [this.#fixture.exited];
@@ -367,7 +361,7 @@ class Trial {
       all.flatMap(({ by, step, verb, resource }) =>
         by === 'workload' && step <= current ? `${verb} of ${resource} in step ${step}` : [],
       );
-    const [usual, made] = [new Set(kindsOf(this.#plan.reference?.trace.writes ?? [])), new Set(kindsOf(writes))];
+    const [usual, made] = [new Set(kindsOf(this.#plan.reference()?.trace.writes ?? [])), new Set(kindsOf(writes))];
     const other = [...usual, ...made].find((kind) => usual.has(kind) !== made.has(kind));
     return other && `the workload made other writes than without faults (${other})`;
   }
@@ -385,7 +379,7 @@ class Trial {
         'it must use the KUBECONFIG or ETCD_ENDPOINTS variable, or get {kubeconfig} or {etcd} as an argument';
       throw new CannotTest(`${problem}: ${advice}`, replicas.find(({ isConnected }) => !isConnected)?.output);
     }
-    const watches = this.#plan.reference?.firstWatches ?? [];
+    const watches = this.#plan.reference()?.firstWatches ?? [];
     await this.#fixture.until(
       () => watches.every((resource) => activity.watchedAtMs.has(resource)),
       settings.recoveryMs,

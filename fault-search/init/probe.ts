@@ -102,8 +102,8 @@ export function probeUpdates(first: Variation | undefined, context: Context, que
         problem,
       });
       if (problem !== undefined && (set === prepared || set.problem?.type !== 'rejected')) return;
-// A program that has failed once may ignore the sample until its next retry.
-if (set.errors.length > 0 && writes.length === 0) return;
+      // A program that has failed once may ignore the sample until its next retry.
+      if (set.errors.length > 0 && writes.length === 0) return;
     }
   });
 }

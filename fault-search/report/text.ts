@@ -1,3 +1,4 @@
+import { shellWord } from '../../base/shell-word.ts';
 import { describeFault } from '../fault.ts';
 import { nameOf } from '../finding.ts';
 import { RUNNER_LIMITS } from '../limits.ts';
@@ -163,6 +164,4 @@ export function excerpt(output: readonly string[], count: number): readonly stri
 }
 
 /** Quotes words for a shell. */
-export function commandLine(words: readonly string[]): string {
-  return words.map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)).join(' ');
-}
+export const commandLine = (words: readonly string[]): string => words.map(shellWord).join(' ');

@@ -16,7 +16,7 @@ import {
 } from './entry.ts';
 import type { IgnoreRule } from './ignore.ts';
 import { compareLifetimes } from './lifetimes.ts';
-import { type Groups, type Normal, type NormalizeOptions, normalize, sorted } from './normalize.ts';
+import { type Groups, type Normal, type NormalizeOptions, normalize } from './normalize.ts';
 import { isPlainlyRandom, RandomValues } from './random-values.ts';
 
 /** The last state of a run that matched the baseline. */
@@ -202,12 +202,22 @@ export class Baseline {
 }
 
 /** Sorts by the content first, so that a difference in the records does not pair the wrong objects. */
-const inOrder = (group: readonly Normal[]): readonly Normal[] =>
-  group.length < 2
-    ? group
-    : sorted(group, ({ body: { metadata, status, ...content } }) =>
-        JSON.stringify([content, valueAt(metadata, 'labels'), valueAt(metadata, 'ownerReferences'), status, metadata]),
-      );
+function inOrder(group: readonly Normal[]): readonly Normal[] {
+  if (group.length < 2) return group;
+  const keyOf = ({ metadata, status, ...content }: JsonObject): string =>
+    [content, valueAt(metadata, 'labels'), valueAt(metadata, 'ownerReferences'), status, metadata]
+      .map(canonical)
+      .join();
+  const keyed = group.map((one) => ({ one, key: keyOf(one.body) }));
+  return keyed.sort((a, b) => (a.key < b.key ? -1 : Number(a.key > b.key))).map(({ one }) => one);
+}
+
+/** Returns a text that is equal for values which differ only in the order of their lists. */
+function canonical(value: Json | undefined): string {
+  if (isList(value)) return `[${value.map(canonical).sort()}]`;
+  if (!isObject(value)) return JSON.stringify(value ?? null);
+  return `{${Object.entries(value).map(([key, inner]) => canonical(key) + canonical(inner))}}`;
+}
 
 /** Returns a group in which each list that has the same items as in `models` also has the same order. */
 function reordered(group: readonly Normal[], models: readonly Normal[]): readonly Normal[] {
@@ -221,8 +231,7 @@ function withOrderOf(model: Json | undefined, value: Json): Json {
       Object.entries(value).map(([key, inner]) => [key, withOrderOf(valueAt(model, key), inner ?? null)]),
     );
   if (!isList(value) || !isList(model) || value.length !== model.length) return value;
-  const [usual, actual] = [model, value].map((list) => String(list.map((item) => JSON.stringify(item)).sort()));
-  return usual === actual ? model : value.map((item, i) => withOrderOf(model[i], item));
+  return canonical(model) === canonical(value) ? model : value.map((item, i) => withOrderOf(model[i], item));
 }
 
 /** Returns the longest prefix that ends with a separator and that `name` shares with one of `others`. */

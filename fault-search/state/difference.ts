@@ -23,11 +23,9 @@ export function describeDifference(expected: readonly Normal[], actual: readonly
     return finding('leaked', isTerminating ? 'is stuck in deletion' : 'exists, but not in the baseline runs');
   }
   if (actual.length !== expected.length) {
+    const count = actual.length === 1 ? 'once' : `${actual.length} times`;
     const kind = actual.length < expected.length ? 'missing' : 'duplicated';
-    return finding(
-      kind,
-      `exists ${actual.length === 1 ? 'once' : `${actual.length} times`} instead of ${expected.length === 1 ? 'once' : expected.length}`,
-    );
+    return finding(kind, `exists ${count} instead of ${expected.length === 1 ? 'once' : expected.length}`);
   }
   const all = expected.flatMap(({ body }, i) => {
     const other = actual[i]?.body ?? {};

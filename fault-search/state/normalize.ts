@@ -94,16 +94,6 @@ function mapSecretData(body: JsonObject, change: (text: string) => string): Json
   return data.length === 0 ? body : { ...body, data: Object.fromEntries(data) };
 }
 
-/** Lists whose order varies often. They are sorted, so that a finding names the same path in every run. */
-const UNORDERED: ReadonlySet<string> = new Set([
-  'finalizers',
-  'ownerReferences',
-  'endpoints',
-  'addresses',
-  'notReadyAddresses',
-  'subsets',
-]);
-
 const DATE_TIME = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z| ?[+-]\d\d:?\d\d(?: \w+ m=\+[\d.]+)?)?/g;
 const DATE = /(?<!\d)2\d{3}-[01]\d-[0-3]\d(?!\d)/g;
 const UNIX_TIME = /\b\d{10}(?:\.\d+|(?:\d{3}){0,3})\b/g;
@@ -189,8 +179,7 @@ function normalValue(field: string, value: Json, context: Context): Json {
   if (isObject(value)) return normalObject(value, context);
   if (!isList(value)) return value;
   const items = value.map((item) => normalValue('', item, context));
-  if (field === 'conditions' && items.every((item) => textAt(item, 'type') !== '')) return byType(items);
-  return UNORDERED.has(field) ? sorted(items, (item) => JSON.stringify(item)) : items;
+  return field === 'conditions' && items.every((item) => textAt(item, 'type') !== '') ? byType(items) : items;
 }
 
 /** A type that occurs several times, as in a history, has a list. */
@@ -202,9 +191,4 @@ function byType(conditions: readonly Json[]): JsonObject {
       return [type, same.length === 1 ? same[0] : same];
     }),
   );
-}
-
-export function sorted<T>(items: readonly T[], keyOf: (item: T) => string): readonly T[] {
-  const keyed = items.map((item) => ({ item, key: keyOf(item) }));
-  return keyed.sort((a, b) => (a.key < b.key ? -1 : Number(a.key > b.key))).map(({ item }) => item);
 }
