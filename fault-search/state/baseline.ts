@@ -79,18 +79,23 @@ export class Baseline {
     const expected = this.#steps[step];
     assert(expected !== undefined, 'the first baseline run has every step');
     const { groups, uncertain, random } = expected;
-    const found = this.#grouped(snapshot);
+    const [found, from] = [this.#grouped(snapshot), this.#grouped(since?.snapshot ?? [])];
+    const previous = since && this.#steps[Math.max(since.step, step - 1)];
     const differences = [...new Set([...groups.keys(), ...found.keys()])].flatMap((id) => {
       if (uncertain.has(id)) return [];
       const [usual = [], actual = []] = [groups.get(id), found.get(id)];
       const differenceOf = (group: readonly Normal[]): Finding | undefined =>
         describeDifference(this.#stable(usual), this.#stable(group));
       // Reordering costs time, and most objects are equal without it.
-      return (differenceOf(actual) && differenceOf(reordered(actual, usual))) ?? [];
+      const finding = differenceOf(actual) && differenceOf(reordered(actual, usual));
+      if (finding?.kind !== 'missing' || previous?.uncertain.has(id)) return finding ?? [];
+      // A step that a stalled watch has hidden may leave objects behind, as scaling up leaves claims.
+      const skipped = (previous?.groups.get(id)?.length ?? 0) - (from.get(id)?.length ?? 0);
+      return warningIf(usual.length - actual.length <= skipped, finding);
     });
     if (since === undefined) return [...differences, ...random.compare(found)];
     const usual = this.#runs.flatMap(({ [since.step]: start, [step]: to }) => (start && to ? { from: start, to } : []));
-    const actual = { from: this.#grouped(since.snapshot), to: found };
+    const actual = { from, to: found };
     const losses = [...compareLifetimes(usual, actual), ...random.findRegenerated(usual, actual)];
     return [
       ...losses.map((one) => warningIf(this.#renewed.has(one.subject), one)),

@@ -76,6 +76,23 @@ describe('the severity of a difference', () => {
   });
 });
 
+describe('a missing object that step 1 creates', () => {
+  const claim = stateOf([], 1, 'PersistentVolumeClaim');
+  for (const [name, step, since, isWarning] of [
+    ['fails that step', 1, { step: 0, snapshot: [] }, undefined],
+    ['fails a step that loses it', 3, { step: 1, snapshot: claim }, undefined],
+    ['is a warning if the program never saw that step', 2, { step: 0, snapshot: [] }, true],
+    ['stays a warning', 3, { step: 2, snapshot: [] }, true],
+  ] as const)
+    it(name, () => {
+      const findings = new Baseline([[[], claim, claim, claim]], []).compare(step, [], since);
+      assert.deepEqual(
+        findings.map((one) => [one.kind, one.isWarning]),
+        [['missing', isWarning]],
+      );
+    });
+});
+
 describe('baseline runs that differ', () => {
   it('are reported for every kind of change', () => {
     for (const change of [...HARMFUL, ...HARMLESS])
