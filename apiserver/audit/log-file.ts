@@ -138,7 +138,8 @@ export class LogFile {
     this.#handle = undefined;
     let nowMs = Date.now();
     while (await exists(this.#backupPath(nowMs))) nowMs++;
-    await rename(path, this.#backupPath(nowMs));
+    // Another program, such as logrotate, may have moved the file.
+    if (await exists(path)) await rename(path, this.#backupPath(nowMs));
     await this.#open();
     this.#tidy();
   }

@@ -48,6 +48,15 @@ describe('the file of the audit log', { timeout: 30_000 }, () => {
     return LogFile.open({ path: join(folder, name), ...settings }, (_, error) => failures.push(error));
   };
 
+  it('begins a new file at the next rotation if the old one was taken away', async () => {
+    const file = await open('taken.log', { maxBytes: 5 });
+    await file.append(Buffer.from('one\n'));
+    await rm(join(folder, 'taken.log'));
+    await file.append(Buffer.from('two\n'));
+    await file.close();
+    assert.equal(await readFile(join(folder, 'taken.log'), 'utf8'), 'two\n');
+  });
+
   it('continues where it ended, with whole lines in order', async () => {
     for (const round of [0, 1]) {
       const file = await open('deep/down.log');
