@@ -52,7 +52,7 @@ export type UsageReport = {
   readonly server: string;
   /** The length of the period that ends now: 30 to 60 seconds; less after a start, and more on an idle server. */
   readonly windowSeconds: number;
-  /** Time in which the thread was busy within the window, including work that no request caused. */
+  /** Time in which the thread was busy within the window, including work that no request caused; for workers, their mean. */
   readonly busySeconds: number;
   readonly shortages: readonly Shortage[];
   readonly users: readonly UsageRow[];

@@ -240,6 +240,7 @@ function kubernetesService({ settings, storage, services, network }: BackgroundP
     address: endpoint?.address ?? settings.extension?.simulation?.apiServerAddress,
     port,
     silentServers: settings.silentServers,
+    keepsOnlyAddress: !isPrimary(settings.worker),
     keepsEndpoints: endpoint?.isKept === true,
   });
 }

@@ -38,8 +38,6 @@ export const CONTROLLER_LIMITS = {
   migrationRetryMs: 1_000,
   /** A migration's conditions quote this much of an error. */
   migrationMessageCharacters: 4_096,
-  /** The interval of a full resync, which recovers from lost events and failed calls. */
-  resyncMs: 300_000,
   /** How long leadership outlives an API server that crashed, and how often the others campaign. */
   leadershipTtlSeconds: 6,
   leadershipRenewMs: 2_000,

@@ -32,6 +32,8 @@ export interface KubernetesServiceOptions {
   readonly port: number;
   /** False if something else maintains the endpoints (--endpoint-reconciler-type none). */
   readonly keepsEndpoints: boolean;
+  /** Leaves the Service and its range to another worker. */
+  readonly keepsOnlyAddress?: boolean;
   /** The servers that are removed from the endpoints before their leases expire. Each returns with its next renewal. */
   readonly silentServers?: SilentServers | undefined;
 }
@@ -95,6 +97,7 @@ export class KubernetesService {
   }
 
   async #reconcile(): Promise<void> {
+    if (this.#options.keepsOnlyAddress) return this.#keepAddress();
     const parts = [() => this.#keepRange().then(() => this.#keepService()), () => this.#keepAddress()];
     await forEachBounded(parts, parts.length, (keep) => keep());
   }

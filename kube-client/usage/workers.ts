@@ -24,7 +24,7 @@ export function sumWorkers(server: string, reports: readonly UsageReport[]): Usa
   return {
     server,
     windowSeconds,
-    busySeconds: merged.servers.reduce((sum, { cpu }) => sum + cpu * windowSeconds, 0),
+    busySeconds: merged.servers.reduce((sum, { cpu }) => sum + cpu * windowSeconds, 0) / reports.length,
     shortages: (['memory', 'store'] as const).flatMap(
       (resource) =>
         sumShortages(reports.flatMap(({ shortages }) => shortages.filter((one) => one.resource === resource))) ?? [],

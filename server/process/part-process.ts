@@ -85,14 +85,14 @@ export function sendHeartbeats(): void {
 export function killIfHung(
   child: ChildProcess,
   onHung: () => void,
-  heartbeats: number = PROCESS_LIMITS.silentHeartbeats,
+  heartbeats = (): number => PROCESS_LIMITS.silentHeartbeats,
 ): void {
   let silent = 0;
   child.on('message', () => {
     silent = 0;
   });
   const timer = setInterval(() => {
-    if (++silent !== heartbeats) return;
+    if (++silent !== heartbeats()) return;
     onHung();
     child.kill('SIGKILL');
   }, PROCESS_LIMITS.heartbeatMs).unref();

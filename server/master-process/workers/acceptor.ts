@@ -80,7 +80,9 @@ export class Acceptor {
     }
   }
 
+  /** If all are silent, the machine is probably just slow. */
   #responsive(): readonly WorkerProcess[] {
-    return this.#serving().filter(({ isSilent }) => !isSilent);
+    const responsive = this.#serving().filter(({ isSilent }) => !isSilent);
+    return responsive.length > 0 ? responsive : this.#serving();
   }
 }

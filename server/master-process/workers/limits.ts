@@ -6,12 +6,12 @@ export const WORKER_LIMITS = {
   auto: { cores: 2, memoryBytes: 3.5 * GIB, maxWorkers: 4 },
   /** How often a worker exchanges its state with the dispatcher. */
   exchangeMs: 200,
-  /** A worker is killed after so many missed heartbeats. It is fewer than for a single process, because others serve. */
+  /** A started worker is killed after so many missed heartbeats: sooner than a single process, because others serve. */
   silentHeartbeats: 10,
   /** The default deadline of a call between the processes. */
   callMs: 60_000,
-  /** How long /metrics and the usage report wait for a worker. */
-  reportMs: 1_500,
+  /** How long /metrics and the usage report wait for further workers after the first. */
+  reportMs: 1_000,
   /** A worker gets no connections while it has been silent, or has not taken the previous one, for so long. */
   silentMs: 1_000,
   handOverMs: 100,

@@ -1,4 +1,5 @@
 import { hostname } from 'node:os';
+import { setTimeout as pause } from 'node:timers/promises';
 import type { ServerReports } from '../../../apiserver/composition/worker.ts';
 import { sumWorkers } from '../../../kube-client/usage/workers.ts';
 import { WORKER_LIMITS } from './limits.ts';
@@ -29,19 +30,23 @@ const OF_EACH: readonly (readonly [
 /** Returns the reports of all workers together. */
 export function poolReports(running: () => readonly WorkerProcess[]): ServerReports {
   const merged = new MergedMetrics();
-  const gather = <Name extends keyof ServerReports>(name: Name) =>
-    Promise.all(
-      running().map(async (worker) => {
-        const isAsked = worker.listening !== undefined && !worker.isSilent;
-        const asked = isAsked ? worker.call(name, null, { timeoutMs: WORKER_LIMITS.reportMs }) : undefined;
-        return [worker, await asked?.catch(() => undefined)] as const;
-      }),
+  // The others' deadline begins with the first response, so that a slow machine does not yield an empty report.
+  const gather = async <Name extends keyof ServerReports>(name: Name) => {
+    const asked = running()
+      .filter(({ listening }) => listening)
+      .map((worker) => ({ worker, report: worker.call(name, null) }));
+    await Promise.any(asked.map(({ report }) => report));
+    const late = pause(WORKER_LIMITS.reportMs, undefined);
+    return Promise.all(
+      asked.map(
+        async ({ worker, report }) => [worker, await Promise.race([report, late]).catch(() => undefined)] as const,
+      ),
     );
+  };
   return {
     metrics: coalesce(async () => merged.merge(new Map(await gather('metrics'))) + describeEach(running())),
     usage: coalesce(async () => {
       const reports = (await gather('usage')).flatMap(([, report]) => report ?? []);
-      if (reports.length === 0) throw new Error('no worker has reported its use in time');
       return sumWorkers(`${hostname()}-${process.pid}`, reports);
     }),
   };

@@ -1,6 +1,7 @@
 import type { ChildProcess } from 'node:child_process';
 import type { Socket } from 'node:net';
 import type { Assignment, ServerReport } from '../../master/run/runtime.ts';
+import { PROCESS_LIMITS } from '../../process/limits.ts';
 import { killIfHung } from '../../process/part-process.ts';
 import type { MemberState } from '../assigned.ts';
 import type { WorkerLoad } from './balance.ts';
@@ -33,7 +34,9 @@ export class WorkerProcess implements WorkerLoad {
   constructor(index: number, child: ChildProcess, serve: (worker: WorkerProcess) => Handlers<DispatcherCalls>) {
     [this.index, this.#child] = [index, child];
     this.call = openChannel<DispatcherCalls, WorkerCalls>(child, serve(this));
-    killIfHung(child, () => this.kill('it stopped responding'), WORKER_LIMITS.silentHeartbeats);
+    // Loading the code blocks the event loop, for long on a starved machine.
+    const heartbeats = (): number => (this.health === undefined ? PROCESS_LIMITS : WORKER_LIMITS).silentHeartbeats;
+    killIfHung(child, () => this.kill('it stopped responding'), heartbeats);
   }
 
   get isSilent(): boolean {

@@ -172,7 +172,10 @@ export class MasterApiServer implements OwnApiServer {
         return this.#events.emit('rejected', new ExitError(report.code, report.message, report));
       case 'workerExited': {
         const { worker, reason, againMs } = report;
-        this.#master.logger.error({ worker, reason, againMs }, 'a worker of the API server exited; restarting it');
+        this.#master.logger.error(
+          { worker: String(worker), reason, againMs },
+          'a worker of the API server exited; restarting it',
+        );
         return this.#countExit('apiserver', `worker ${worker}: ${reason}`);
       }
       case 'controllersExited':
