@@ -1,5 +1,5 @@
 # /etc/keelson/config.yaml: the settings of `keelson server`. The keys are the names of its flags.
-# All masters can have the same file. See docs/operating/masters.md.
+# All masters can have the same file. See docs/reference/without-setup.md.
 data-dir: /var/lib/keelson
 
 # The addresses or names of all masters, in the same order on each. For a sole master, write `init: true` instead.

@@ -38,6 +38,8 @@ export const LONG = [
   'recovery-pairs',
   'restore-source',
   'rotation-upgrade',
+  // Procedures that `status` and `masters` follow without systemd.
+  'machines/recovery',
   // Other installations than that of `machines/`, and upgrades of the package.
   'automation',
   'machines/setup',

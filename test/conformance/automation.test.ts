@@ -24,7 +24,7 @@ const load = new Load(network.outside, masters);
 const [configFile, tokenFile] = [join(folder.path, 'config.yaml'), join(folder.path, 'token')];
 const SERVER = ['server', '--config-file', configFile];
 const reader = new ManualReader(masters, await linkPrograms(folder.path));
-const MOVING = 'operating/masters.md#Moving to new addresses';
+const MOVING = 'reference/without-setup.md#Moving to new addresses';
 
 async function configure(addresses: readonly string[]): Promise<void> {
   const shipped = await readFile(join(import.meta.dirname, '../../../packaging/config.yaml'), 'utf8');

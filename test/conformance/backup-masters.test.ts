@@ -80,7 +80,7 @@ test('three masters are destroyed under load, and one command restores the contr
   for (const { dataDir } of old) await rm(dataDir, { recursive: true });
 
   await reader.configure(blank, { init: true });
-  const steps = { prompt: 'm1', on: blank, only: /^(?!.*(?:mv|status))/ };
+  const steps = { on: blank, only: /^sudo keelson/ };
   const restored = await reader.follow('backup/recovery.md#From the archive', steps);
   assert.equal((await stat(join(blank.dataDir, 'pki', 'ca.key'))).mode & 0o777, 0o600);
   const stored = new Set((await output(blank.kubectl('get configmaps -o name'))).split('\n'));
@@ -101,7 +101,8 @@ test('three masters are destroyed under load, and one command restores the contr
     assert.deepEqual(gone, all.slice(all.length - gone.length), 'only the last writes may be lost');
   }
 
-  for (const machine of [first, second]) await machine.start(joinArgs(restored));
+  const joining = joinArgs(await output(blank.keelson('token', 'create')));
+  for (const machine of [first, second]) await machine.start(joining);
   const roles = async (): Promise<string> => String((await statusOn(blank)).members.map(({ role }) => role).sort());
   await eventually('three voters', async () => (await roles()) === 'follower,follower,leader' || undefined, WAIT);
   assert.deepEqual(await readFile(join(first.dataDir, 'pki', 'ca.crt')), await readFile(at('old-ca.crt')));

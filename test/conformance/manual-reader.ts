@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Machine, WAIT } from '../kit/masters.ts';
@@ -22,7 +23,7 @@ export interface Choices {
 /**
  * Types the manual's commands into the machines that their prompts name: `m1$` is the first. The addresses `10.0.0.N`
  * become those of the test's network, and an abbreviated join token becomes the one that was printed last.
- * It also stands in for systemd and sudo: the unit's files are in each machine's working directory.
+ * It also stands in for systemd, sudo and `setup master`: the unit's files are in each machine's working directory.
  */
 export class ManualReader {
   readonly #machines: readonly Machine[];
@@ -65,10 +66,12 @@ export class ManualReader {
     let printed = '';
     for (const step of steps) {
       const machine = on ?? this.#machineOf(step);
-      const isServer = /^(?:sudo (?:-u keelson )?)?keelson server/.test(step.command);
+      const isServer = /^(?:sudo )?keelson server(?!.*--exit-when-ready)/.test(step.command);
       if (!isServer || step.command.includes('…')) printed += await this.#untilStarted();
-      const command = this.#adapt(step, replace);
-      const verb = /^sudo systemctl (start|stop) keelson-server$/.exec(step.command)?.[1];
+      const command = this.#adapt(step, machine, replace);
+      const verb = step.command.includes('keelson setup master')
+        ? 'start'
+        : /^sudo systemctl (start|stop) keelson-server$/.exec(step.command)?.[1];
       if (this.#standsIn && verb !== undefined) printed += await this.#control(machine, verb);
       else if (isServer) this.#start(machine, { ...step, command });
       else printed += await this.#run(machine, { ...step, command });
@@ -83,7 +86,7 @@ export class ManualReader {
     assert.ok(step && !second, `${place} must have one command that matches ${only}`);
     const machine = on ?? this.#machineOf(step);
     this.#followed.add(step.command);
-    return machine.host.start(...this.#shell(machine, `exec ${this.#adapt(step, replace)}`));
+    return machine.host.start(...this.#shell(machine, `exec ${this.#adapt(step, machine, replace)}`));
   }
 
   /** Runs a command that the page describes in words, and returns its output. It must succeed. */
@@ -103,9 +106,8 @@ export class ManualReader {
     return this.#check(step, stdout + stderr, code);
   }
 
-  /** A server that still runs in the terminal is interrupted first, as the manual says. */
   async #control(machine: Machine, verb: string): Promise<string> {
-    await machine.server?.stop(verb === 'stop' ? 'SIGTERM' : 'SIGINT', WAIT.timeoutMs);
+    await machine.server?.stop('SIGTERM', WAIT.timeoutMs);
     if (verb === 'stop') return '';
     this.startUnit(machine);
     return machine.untilReady();
@@ -136,14 +138,13 @@ export class ManualReader {
     return ['unshare', ['--uts', 'bash', '-eo', 'pipefail', '-c', script], { cwd: machine.home, env, ...WAIT }];
   }
 
-  #adapt({ command }: Step, replace: Choices['replace']): string {
+  #adapt({ command }: Step, { home }: Machine, replace: Choices['replace']): string {
+    const config = existsSync(join(home, CONFIG)) ? CONFIG : 'none';
     const unit = {
-      'sudo -u keelson ': `env KEELSON_CONFIG_FILE=${CONFIG} `,
-      'sudo keelson ': `env KEELSON_CONFIG_FILE=${CONFIG} keelson `,
+      'sudo keelson ': `env KEELSON_CONFIG_FILE=${config} keelson `,
       'sudo ': '',
       '/var/lib/keelson': 'keelson-server',
       '/etc/keelson/': '',
-      '/srv/backup/': '',
     };
     return Object.entries({
       ...replace,

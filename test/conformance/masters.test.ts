@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { cp, mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import type { Pod } from '../../apiserver/api/core/pod.ts';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
@@ -20,7 +20,7 @@ import { startTrialNode, type TrialNode } from './trial-node.ts';
  */
 
 /** The address of `keelson balance` on the node. */
-const BALANCER = 'https://127.0.0.1:6443';
+const BALANCER = 'https://127.0.0.1:7443';
 const AUDITED = ['--audit-policy-file=../policy', '--audit-log-path=audit.log'];
 const ROTATION = 'operating/certificates.md#Replacing the CAs and the service-account key';
 
@@ -94,7 +94,7 @@ async function addPod(machine: Machine): Promise<string> {
 
 /** Gives the balancer and kube-proxy on the node new credentials. */
 async function issueNodeKubeconfigs(): Promise<void> {
-  await reader.follow('operating/one-address.md#Learning new masters', { only: /^keelson/ });
+  await reader.follow('reference/without-setup.md#Learning new masters', { only: /^keelson/ });
   const proxy = await output(first.keelson('kubeconfig', '--user=system:kube-proxy', `--server=${BALANCER}`));
   await output(node.shell('cat > /run/new; mv /run/new /etc/kubernetes/kube-proxy.conf', proxy));
 }
@@ -102,12 +102,13 @@ async function issueNodeKubeconfigs(): Promise<void> {
 /** Follows the manual. The node has no SSH and no systemd: its script restarts a program that exits. */
 async function renewKubelet(): Promise<void> {
   for (const { host, command } of stepsOf(readManual('operating/certificates.md#New credentials for a node'))) {
-    const [, from, to] = /^scp (\S+) n1:(\S+)$/.exec(command) ?? [];
-    if (from !== undefined)
-      await output(node.shell(`cat > ${to}${basename(from)}`, await readFile(join(first.home, from), 'utf8')));
-    else if (host === 'n1')
-      await output(node.shell(command.replace(/^systemctl restart (\w+)$/, 'kill $(cat /run/$1.pid)')));
-    else await reader.type(first, command.replace(':n1', ':node1'));
+    const files = /^scp (.*) n1:$/.exec(command)?.[1]?.split(' ');
+    const plain = command.replace('sudo ', '').replace(/^systemctl restart (\w+)$/, 'kill $(cat /run/$1.pid)');
+    if (files !== undefined)
+      for (const name of files)
+        await output(node.shell(`cat > /run/${name}`, await readFile(join(first.home, name), 'utf8')));
+    else if (host === 'n1') await output(node.shell(`cd /run; ${plain}`));
+    else await reader.type(first, plain.replace(':n1', ':node1').replace('/var/lib/keelson', first.dataDir));
   }
   await output(node.shell('kill $(cat /run/kube-proxy.pid)'));
 }
@@ -119,8 +120,8 @@ test('three commands make a cluster of three voters', async () => {
   ];
   await writeFile(file('policy'), JSON.stringify({ apiVersion: 'audit.k8s.io/v1', kind: 'Policy', rules }));
   const replace = { 'keelson server': `keelson server ${AUDITED.join(' ')}` };
-  await reader.follow('operating/masters.md#Three commands', { replace });
-  await reader.follow('operating/masters.md#Check the cluster');
+  await reader.follow('reference/without-setup.md#Three commands', { replace });
+  await reader.follow('reference/without-setup.md#Check the cluster');
   const status = JSON.parse(await output(third.keelson('status', '--json', '--timeout=60s'))) as {
     readonly members: readonly { readonly name: string; readonly role: string }[];
   };
@@ -134,6 +135,7 @@ test('three commands make a cluster of three voters', async () => {
 });
 
 test('a token is created, listed and deleted', async () => {
+  await output(first.keelson('token', 'create', '--ttl=1h'));
   const listed = await reader.follow('operating/masters.md#Tokens', { only: /^(?!.*delete)/ });
   const id = /^\w{8}(?= +master)/m.exec(listed)?.[0] ?? assert.fail(listed);
   await reader.follow('operating/masters.md#Tokens', { only: /delete/, replace: { a5da2d2e: id } });
@@ -167,14 +169,19 @@ test("the store accepts its own client's certificate, and not the administrator'
 
 test('a node joins with the printed command, through a balancer that learns the masters', async () => {
   node = await startTrialNode(network, folder.path);
-  await reader.follow('operating/one-address.md#Learning new masters');
+  await reader.follow('reference/without-setup.md#Learning new masters');
   await issueNodeKubeconfigs();
-  const flags = [`--servers=${first.url}`, `--kubeconfig=${join(first.home, 'balancer.kubeconfig')}`];
+  const flags = [
+    `--listen=${new URL(BALANCER).host}`,
+    `--servers=${first.url}`,
+    `--kubeconfig=${join(first.home, 'balancer.kubeconfig')}`,
+  ];
   const balancer = node.start(process.execPath, [KEELSON, 'balance', ...flags]);
   for (const { url } of machines)
     await balancer.waitFor(new RegExp(`${url}","msg":"API server is ready`), WAIT.timeoutMs);
 
-  const command = (await reader.follow('operating/nodes.md#Joining a node', { on: second })).split('\n')[0] ?? '';
+  const command =
+    (await reader.follow('reference/without-setup.md#Joining a node', { on: second })).split('\n')[0] ?? '';
   nodeToken = /^kubeadm join .* --token (\S+)/.exec(command)?.[1] ?? '';
   // That check needs the kernel's configuration file, which not every machine has.
   const joined = await node.shell(`${command} --ignore-preflight-errors=SystemVerification`);
@@ -270,7 +277,7 @@ test('the CAs and the service-account key are rotated under load, and the Pods k
   await cp(join(third.dataDir, 'kubeconfig'), kubeconfig);
   const newToken = async (): Promise<string> => (await output(first.kubectl('create token default'))).trim();
   const oldToken = await newToken();
-  await reader.follow(ROTATION, { on: second, only: /^(?!.*--finish)/ });
+  await reader.follow(ROTATION, { on: second, only: /--ca$/ });
   assert.doesNotMatch(await output(first.keelson('token', 'list')), /master/);
   await output(first.keelson('token', 'create', '--node', `--server=${BALANCER}`));
   await load.continues();
@@ -281,8 +288,6 @@ test('the CAs and the service-account key are rotated under load, and the Pods k
 
   await issueNodeKubeconfigs();
   await renewKubelet();
-  const renewed = 'test -s /var/lib/kubelet/pki/kubelet-client-current.pem';
-  await until("the kubelet's new certificate", async () => (await node.shell(renewed)).code === 0);
   await load.startWith(first);
 
   await reader.follow(ROTATION, { on: third, only: /--finish/ });

@@ -43,7 +43,7 @@ async function send(method: string, path: string, body?: object, master = first)
 
 async function follow(heading: string): Promise<void> {
   for (const step of stepsOf(readManual(`${PAGE}#${heading}`))) {
-    const { code, stdout, stderr } = await keelson(...step.command.split(' ').slice(1));
+    const { code, stdout, stderr } = await keelson(...step.command.split(' ').slice(2));
     const isBlocked = step.shown.some((line) => line.startsWith('blocker: '));
     assertAsShown(step, stdout + stderr, code === Number(isBlocked) ? 0 : 1);
   }

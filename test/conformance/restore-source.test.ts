@@ -73,7 +73,7 @@ test('a master from before a restore serves nothing, and its status does not adv
 
 test('a trial restore stops nothing, both sides report it, and a balancer uses one of them', async () => {
   await output(source.keelson('snapshot', 'save', join(folder.path, 'trial.db')));
-  await reader.follow(OLD_MASTER, { only: /mv/, on: copy });
+  await reader.follow('backup/recovery.md#Set old data aside', { only: /mv/, on: copy });
   await output(copy.keelson('snapshot', 'restore', join(folder.path, 'trial.db'), `--pki=${source.dataDir}/pki`));
   await copy.start(['server', '--init']);
   for (const [machine, expected] of [
@@ -104,7 +104,7 @@ test('a master that hears of its successor only after its start stops, and one c
   await copy.server?.stop();
   assert.equal((await source.keelson('server')).code, 3);
   await reader.configure(source, { init: true });
-  await reader.follow(OLD_MASTER, { only: /^(?!.*mv)/, on: source });
+  await reader.follow(OLD_MASTER, { on: source });
   await output(source.kubectl('get configmap kept'));
   assert.equal((await statusOf(source)).generation, 5);
   assert.equal((await copy.keelson('server')).code, 3);

@@ -18,6 +18,7 @@ import { ManualReader } from './manual-reader.ts';
 const RULES = join(import.meta.dirname, '../../../docs/operating/prometheus-rules.yml');
 const NIGHTLY = join(RULES, '../keelson-backup.sh');
 const RECOVERY = 'backup/recovery.md';
+const SET_ASIDE = `${RECOVERY}#Set old data aside`;
 
 /** Waits until the kinds of the problems match, and checks the exit code. */
 async function waitForProblems({ host, home }: Machine, kinds: RegExp, env = {}): Promise<Observation> {
@@ -64,6 +65,7 @@ test('masters are inspected, repaired and restored with the commands of the manu
   await reader.configure(m1, { ...shared, 'backup-url': `file://${archive}`, 'backup-key-file': key });
   for (const machine of [m1, m2, m3]) reader.startUnit(machine);
   await Promise.all([m1, m2, m3].map((machine) => machine.untilReady()));
+  const joinMaster = (on: Machine) => reader.follow(`${RECOVERY}#Join a master`, { on, prompt: 'm3' });
   const topOfLaptop = async (): Promise<readonly string[]> => {
     await cp(join(m1.dataDir, 'kubeconfig'), join(blank.home, 'copy'));
     return serversOfTop(blank, '--kubeconfig=copy');
@@ -127,12 +129,15 @@ test('masters are inspected, repaired and restored with the commands of the manu
   await t.test('the survivor is recovered, and the others join it', async () => {
     await rm(m3.dataDir, { recursive: true });
     await reader.follow(`${RECOVERY}#A majority is lost`);
+    await reader.follow(SET_ASIDE, { on: m2 });
+    for (const machine of [m2, m3]) await joinMaster(machine);
     await output(m3.kubectl('get secret kept'));
   });
 
   await t.test('a lost master is replaced, and the backup has continued', async () => {
     await m3.server?.stop('SIGKILL');
     await reader.follow(`${RECOVERY}#A master is lost`);
+    await joinMaster(blank);
     const { members, backup } = await waitForProblems(blank, /^$/);
     assert.deepEqual(members.map(({ name }) => name).sort(), ['m1', 'm2', 'm4']);
     assert.equal(backup?.proof?.last?.ok, true);
@@ -141,7 +146,8 @@ test('masters are inspected, repaired and restored with the commands of the manu
   await t.test('a snapshot and pki/ restore the cluster on another machine', async () => {
     await Promise.all(machines.map(({ server }) => server?.stop('SIGKILL')));
     await reader.type(blank, `cp -a '${m2.home}'/{backup.db,saved} .`);
-    await reader.follow(`${RECOVERY}#From a snapshot`, { prompt: 'm1', on: blank, only: /^(?!.*status)/ });
+    await reader.follow(SET_ASIDE, { on: blank });
+    await reader.follow(`${RECOVERY}#From a snapshot`, { on: blank });
     const kubeconfig = join(m1.dataDir, 'kubeconfig');
     assert.match(
       await output(blank.kubectl(`--server=${blank.url} get secret kept -o yaml`, { kubeconfig })),

@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { eventually } from '../../kit/process.ts';
-import { assertAsShown, readManual, type Step, stepsOf } from '../doc-steps.ts';
+import { readManual, type Step, stepsOf } from '../doc-steps.ts';
 import { S3_SECRET } from '../minio.ts';
 import { Application, assertGaps, WAIT } from './application.ts';
 import { MACHINE_FAULTS, SERVICE_FAULTS } from './faults.ts';
 import type { SystemdMachine } from './machine.ts';
-import { buildPackage, inContainer } from './package.ts';
+import { buildPackage } from './package.ts';
 import { bootMachines } from './rack.ts';
+import { Reader } from './reader.ts';
 import { startS3 } from './s3.ts';
 
 /** Follows the manual's page, and judges the cluster by its application. The tests build on each other. */
@@ -22,7 +23,7 @@ after(() => machines.close());
 const [m1, n1] = [machines.get('m1'), machines.get('n1')];
 const application = new Application(machines.all);
 const [credentials, deb] = await Promise.all([startS3(machines), buildPackage(machines)]);
-let transcript = '';
+const reader = new Reader(machines, credentials);
 let isRunning = false;
 
 test('the page has at most 15 commands for five machines, and no file to edit', () => {
@@ -36,9 +37,8 @@ test('its commands lead from blank machines to an application', async () => {
   const joins = steps.filter(({ command }) => command.includes('--join'));
   for (const step of steps) {
     // All join at once, so the worker knows only the first master.
-    if (step === joins[0]) await Promise.all(joins.map(follow));
-    else if (/keelson status|wget/.test(step.command)) await eventually(step.command, () => follow(step), WAIT);
-    else if (!joins.includes(step)) await follow(step);
+    if (step === joins[0]) await Promise.all(joins.map(join));
+    else if (!joins.includes(step)) await reader.type(step);
   }
   assert.equal(await m1.type('kubectl get pods -o jsonpath={..nodeName}'), 'n1 n1');
   await application.start(m1);
@@ -46,7 +46,7 @@ test('its commands lead from blank machines to an application', async () => {
 });
 
 test('no secret is in a journal or in a file that everyone can read', async () => {
-  const tokens = [...transcript.matchAll(/echo keelson[\w.-]+\.(\w+)/g)].map(([, secret]) => secret);
+  const tokens = [...reader.transcript.matchAll(/echo keelson[\w.-]+\.(\w+)/g)].map(([, secret]) => secret);
   const secrets = [S3_SECRET, m1.read('/etc/keelson/backup.key').trim(), ...tokens];
   const pattern = `${secrets.join('\n')}\nkeelson1.\nkeelson2.\n`;
   const search = `cat > secrets; sudo journalctl --all | grep -Ff secrets || true
@@ -56,7 +56,7 @@ test('no secret is in a journal or in a file that everyone can read', async () =
 });
 
 test("a worker's token gives no control", async () => {
-  const token = /keelson-worker\.\w+\.(\S+)/.exec(transcript)?.[1];
+  const token = /keelson-worker\.\w+\.(\S+)/.exec(reader.transcript)?.[1];
   const codeOf = (request: string) =>
     n1.type(`curl -sk -o /dev/null -w '%{http_code}' --oauth2-bearer ${token} https://127.0.0.1:7443${request}`);
   assert.equal(await codeOf('/api/v1/secrets'), '403');
@@ -106,16 +106,8 @@ function judge(what: string, fault: () => Promise<void>, lost?: SystemdMachine):
   });
 }
 
-async function follow(step: Step): Promise<true> {
-  const command = step.command
-    .replace(/AWS_ACCESS_KEY_ID=.*AWS_REGION=\S+/, credentials)
-    .replace(/(keelson[\w-]+)\.\w+…/, (_, kind) => new RegExp(`${kind}\\.\\S+`).exec(transcript)?.[0] ?? '');
-  if (command.includes('--join')) assert.ok(transcript.includes(`  ${command}\n`), `setup did not print ${command}`);
-  const type = async (machine: SystemdMachine): Promise<void> => {
-    const { code, stdout, stderr } = await machine.attempt(inContainer(command));
-    assertAsShown(step, stdout + stderr, code);
-    transcript += stdout;
-  };
-  await Promise.all(machines.all.filter(({ name }) => step.host === 'all' || step.host === name).map(type));
-  return true;
+function join(step: Step): Promise<void> {
+  const printed = reader.transcript.replace(/(keelson[\w-]+)\.\S+/g, '$1.3e6b…');
+  assert.ok(printed.includes(`  ${step.command}\n`), `setup did not print ${step.command}`);
+  return reader.type(step);
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
-import { mkdir, writeFile } from 'node:fs/promises';
+import { existsSync, readFileSync } from 'node:fs';
+import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { clientAt } from '../../kit/cluster.ts';
 import type { Host } from '../../kit/hosts.ts';
@@ -65,7 +65,8 @@ export class SystemdMachine {
 
   /** Starts the machine, and resolves when it has its address. */
   async powerOn(): Promise<void> {
-    if (this.#boots++ === 0) await this.#createDisk();
+    this.#boots++;
+    if (!existsSync(this.#folder)) await this.#createDisk();
     const { outside, shared } = this.#rack;
     const cgroup = join(this.#rack.cgroup, this.#port);
     await mkdir(cgroup);
@@ -84,6 +85,11 @@ export class SystemdMachine {
     await this.setLink('down');
     process.kill(this.#init, 'SIGKILL');
     await this.#container?.exited;
+  }
+
+  /** Deletes the disk of a machine that is off. Its next start is that of a blank one. */
+  erase(): Promise<void> {
+    return rm(this.#folder, { recursive: true, maxRetries: 10 });
   }
 
   /** Shuts down in order, and starts again. */

@@ -12,7 +12,7 @@ export async function buildPackage({ shared }: Rack, { name = 'new', checkout = 
 
 /** Adds the flags that a machine without cgroup controllers and Flannel's images needs to a command of setup. */
 export function inContainer(command: string): string {
-  if (!command.includes('keelson setup')) return command;
+  if (!/keelson setup (?:master|worker)/.test(command)) return command;
   const addons = command.includes('--join') ? '' : ' --addons coredns,kube-proxy';
   return `${command} --ignore-preflight-errors SystemVerification,Swap${addons}`;
 }

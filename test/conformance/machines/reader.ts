@@ -1,0 +1,65 @@
+import assert from 'node:assert/strict';
+import { eventually } from '../../kit/process.ts';
+import { assertAsShown, readManual, type Step, stepsOf } from '../doc-steps.ts';
+import { WAIT } from './application.ts';
+import { inContainer } from './package.ts';
+import type { Machines } from './rack.ts';
+
+/** What a reader does differently from the page. */
+interface Choices {
+  readonly only?: RegExp;
+  /** Other machines for the page's examples, in prompts and commands. */
+  readonly names?: Readonly<Record<string, string>>;
+}
+
+/** Types the manual's commands into the machines that their prompts name. */
+export class Reader {
+  /** The standard output of all commands. */
+  transcript = '';
+  readonly #machines: Machines;
+  readonly #credentials: string;
+
+  constructor(machines: Machines, credentials: string) {
+    this.#machines = machines;
+    this.#credentials = credentials;
+  }
+
+  /** Runs the commands of `PAGE` or `PAGE#Heading`. */
+  async follow(place: string, { only = /^/, names = {} }: Choices = {}): Promise<void> {
+    const text = readManual(place).replace(/\b[mn]\d\b/g, (name) => names[name] ?? name);
+    const steps = stepsOf(text).filter(({ command }) => only.test(command));
+    assert.ok(steps.length > 0, `${place} has no command that matches ${only}`);
+    for (const step of steps) await this.type(step);
+  }
+
+  /** Runs one command, and asserts that it behaves as shown. A mere check is repeated until it does. */
+  async type(step: Step): Promise<void> {
+    const command = step.command
+      .replace(/AWS_ACCESS_KEY_ID=.*AWS_REGION=\S+/, this.#credentials)
+      .replace(
+        /(keelson[\w-]+)\.\w+…/,
+        (_, kind) => this.transcript.match(new RegExp(`${kind}\\.\\S+`, 'g'))?.at(-1) ?? '',
+      );
+    const attempt = () => this.#attempt({ ...step, command });
+    await (/keelson status|wget/.test(command) ? eventually(command, attempt, WAIT) : attempt());
+  }
+
+  #attempt(step: Step): Promise<unknown> {
+    const [, files, target] = /^scp (.*) (\w+):$/.exec(step.command) ?? [];
+    if (files !== undefined && target !== undefined) return this.#copy(files, [step.host, target]);
+    const named = this.#machines.all.filter(({ name }) => step.host === 'all' || step.host === name);
+    return Promise.all(
+      named.map(async (machine) => {
+        const { code, stdout, stderr } = await machine.attempt(inContainer(step.command));
+        assertAsShown(step, stdout + stderr, code);
+        this.transcript += stdout;
+      }),
+    );
+  }
+
+  /** The machines have no SSH. */
+  async #copy(files: string, [from, to]: readonly [string, string]): Promise<void> {
+    const packed = await this.#machines.get(from).type(`tar -c ${files} | base64`);
+    await this.#machines.get(to).type('base64 -d | tar -x', packed);
+  }
+}
