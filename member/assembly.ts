@@ -10,6 +10,7 @@ import { ClientActivity } from './clients/client-activity.ts';
 import type { LinearizableReads } from './clients/linearizable-reads.ts';
 import type { Proposals } from './clients/proposals.ts';
 import type { WatchService } from './clients/watch-service.ts';
+import type { MemberFoundation } from './components.ts';
 import {
   makeCompactor,
   makeDriver,
@@ -36,14 +37,13 @@ import type { LogCompactor } from './log/log-compactor.ts';
 import type { SnapshotTransfer } from './log/snapshot-transfer.ts';
 import { MemberEvents } from './member-events.ts';
 import type { MemberMetrics } from './metrics.ts';
-import type { MemberFoundation } from './parts.ts';
 import type { Peers } from './peers/peers.ts';
 import type { Founding } from './start/founding.ts';
 import { makeFounding } from './start/founding-calls.ts';
 import type { StartElection } from './start/start-election.ts';
 import type { OpenedMember } from './start/startup.ts';
 
-/** Creates and holds the parts of one member. `composition.ts` connects each of them to the others. */
+/** Creates and holds the components of one member. `composition.ts` connects each of them to the others. */
 export class MemberAssembly implements MemberContext {
   readonly member: LocalMember;
   readonly opened: OpenedMember;
@@ -71,8 +71,8 @@ export class MemberAssembly implements MemberContext {
   readonly background: BackgroundTasks;
 
   /**
-   * Creates the parts in the order of their dependencies; nothing runs yet. Until this returns, a part may read only
-   * the identity, configuration, limits and I/O interfaces of `member`.
+   * Creates the components in the order of their dependencies; nothing runs yet. Until this returns, a component may
+   * read only the identity, configuration, limits and I/O interfaces of `member`.
    */
   constructor(member: LocalMember, { opened, metrics, disk }: MemberFoundation) {
     this.member = member;

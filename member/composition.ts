@@ -32,8 +32,8 @@ import { answerFounding } from './start/founding-calls.ts';
 import { StartElection } from './start/start-election.ts';
 
 /**
- * Connects the parts of a member. Each function creates one part of the context. Dependencies that a part needs only at
- * run time are looked up in the context when they are used.
+ * Connects the components of a member. Each function creates one of them. Dependencies that a component
+ * needs only at run time are looked up in the context when they are used.
  */
 
 export function makeRaft({ member, opened }: MemberContext): RaftNode {

@@ -1,13 +1,13 @@
 import { type MemberId, NO_MEMBER } from '../base/brand.ts';
 import { StoreError } from '../base/store-error.ts';
 import { type Deadline, pause } from './clients/deadline.ts';
+import type { MemberComponents } from './components.ts';
 import { MEMBER_LIMITS } from './limits.ts';
-import type { MemberParts } from './parts.ts';
 
 /**
  * Transfers leadership to another member. Errors: NOT_LEADER, BAD_LEADER_TRANSFEREE, UNKNOWN if the transfer times out.
  */
-export async function moveLeader(context: MemberParts, to: MemberId, deadline: Deadline): Promise<void> {
+export async function moveLeader(context: MemberComponents, to: MemberId, deadline: Deadline): Promise<void> {
   const { member } = context;
   const { clock } = member.io;
   if (!member.isLeader) throw new StoreError('NOT_LEADER');
@@ -24,7 +24,7 @@ export async function moveLeader(context: MemberParts, to: MemberId, deadline: D
  * Transfers leadership before a clean stop, so that clients need not wait for an election. If the successor is stopping
  * too, tries the next one, and gives up when none is left.
  */
-export async function handOver(context: MemberParts): Promise<void> {
+export async function handOver(context: MemberComponents): Promise<void> {
   const { member } = context;
   const { clock } = member.io;
   const untilMs = clock.nowMs() + MEMBER_LIMITS.transferElectionTimeouts * member.times.electionMs;
@@ -36,13 +36,13 @@ export async function handOver(context: MemberParts): Promise<void> {
   }
 }
 
-function transfer({ raft, driver }: MemberParts, to: MemberId): void {
+function transfer({ raft, driver }: MemberComponents, to: MemberId): void {
   raft.transferLeader(to);
   driver.schedule();
 }
 
 /** Returns the most up-to-date connected voter, or undefined if there is none or this member is not the leader. */
-function successorOf(context: MemberParts): MemberId | undefined {
+function successorOf(context: MemberComponents): MemberId | undefined {
   if (!context.member.isLeader) return undefined;
   return context.raft
     .status()
@@ -51,6 +51,6 @@ function successorOf(context: MemberParts): MemberId | undefined {
 }
 
 /** Reports whether a peer is connected. Returns false for this member itself. */
-function isConnected({ peers }: MemberParts, other: MemberId): boolean {
+function isConnected({ peers }: MemberComponents, other: MemberId): boolean {
   return peers.connectedSinceMs(other) !== undefined;
 }

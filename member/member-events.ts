@@ -5,10 +5,10 @@ import { followsEtcd } from '../storage/machine/commands/takeover.ts';
 import type { ActiveAlarm, Applied, Divergence } from '../storage/machine/machine.ts';
 import { alarmEvents } from './background/tasks.ts';
 import { pause } from './clients/deadline.ts';
+import type { MemberComponents } from './components.ts';
 import { peerAddressOf } from './config.ts';
 import { failureOf } from './failure.ts';
 import type { MemberEvent, StepDownReason } from './observer.ts';
-import type { MemberParts } from './parts.ts';
 import { rolledBackText } from './start/forgotten.ts';
 import { markRemoved } from './start/removed.ts';
 
@@ -19,7 +19,7 @@ import { markRemoved } from './start/removed.ts';
 export class MemberEvents {
   /** Resolves with the reason if the member stops by itself. */
   readonly ended: Promise<MemberEvent>;
-  readonly #context: MemberParts;
+  readonly #context: MemberComponents;
   #end: (event: MemberEvent) => void = () => undefined;
   #alarms: readonly ActiveAlarm[] = [];
   #hasAlarmChanges = false;
@@ -27,7 +27,7 @@ export class MemberEvents {
   #isRemoved = false;
   #fenced: string | undefined;
 
-  constructor(context: MemberParts) {
+  constructor(context: MemberComponents) {
     this.#context = context;
     this.ended = new Promise((resolve) => {
       this.#end = resolve;

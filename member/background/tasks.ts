@@ -166,6 +166,7 @@ export class BackgroundTasks {
         .then((status) => {
           metrics.roundTrip(ID, clock.nowMs() - startMs);
           this.#format.heard(ID, status);
+          // Every release after 0.2.0 reports its fitness.
           this.#upgraded[status.fitness === undefined ? 'delete' : 'add'](ID);
           this.fitness.heard(ID, { sent, report: status.fitness });
         })

@@ -21,7 +21,7 @@ import type { Founding } from './start/founding.ts';
 import type { StartElection } from './start/start-election.ts';
 import type { OpenedMember } from './start/startup.ts';
 
-/** The state that exists before a member's parts are created. */
+/** The state that exists before a member's components are created. */
 export interface MemberFoundation {
   /** The identity, log, backend and state that were read at startup. */
   readonly opened: OpenedMember;
@@ -30,8 +30,8 @@ export interface MemberFoundation {
   readonly disk: DiskWatch;
 }
 
-/** The parts of one member. `assembly.ts` creates them. */
-export interface MemberParts extends MemberFoundation {
+/** The components of one member. `assembly.ts` creates them. */
+export interface MemberComponents extends MemberFoundation {
   readonly member: LocalMember;
 
   /** Consensus, and the loop that executes its Ready batches. */
