@@ -7,6 +7,7 @@ import { anyText, isGiven, parseFlags, positive, UsageError } from '../flags.ts'
 import { machineText, stampOf, thisMachine } from '../report/machine.ts';
 import { jsonOf } from '../report/results.ts';
 import { readSaved, writeSaved } from '../report/save.ts';
+import { choosePanels, drawChart } from './chart.ts';
 import { runPart } from './isolate.ts';
 import { formatPage, formatRow } from './page.ts';
 import { updateReadme } from './readme.ts';
@@ -71,6 +72,7 @@ function save(folder: string, measured: Headline): void {
   // The pages have the rounded figures of the JSON, so that --render reproduces them.
   const results: Headline = JSON.parse(jsonOf(measured));
   writeSaved(folder, 'results', { results, page: formatPage(results) });
+  writeFileSync(`${folder}/results.svg`, drawChart(choosePanels(results)));
   if (folder === PUBLISHED) writeFileSync('README.md', updateReadme(readFileSync('README.md', 'utf8'), results));
 }
 

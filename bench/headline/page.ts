@@ -69,7 +69,8 @@ export function formatRow(sample: Sample): readonly string[] {
   return [name, formatValues(ours, unit), formatValues(theirs, unit), formatRatio(ratioOf(sample))];
 }
 
-function formatValues(values: Figures | undefined, unit: Unit): string {
+/** Formats the median with its unit, and the range of several figures. */
+export function formatValues(values: Figures | undefined, unit: Unit): string {
   if (values === undefined) return '–';
   const numbers = numbersOf(values);
   if (!Number.isFinite(median(numbers))) return 'no recovery';

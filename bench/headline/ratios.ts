@@ -20,7 +20,7 @@ export function formatRatio(ratio: number): string {
 }
 
 /** Returns the rows that have a ratio, the weakest first. */
-export const rankSamples = (samples: readonly Sample[]): readonly Sample[] =>
+export const rankSamples = <T extends Sample>(samples: readonly T[]): readonly T[] =>
   samples.filter((sample) => Number.isFinite(ratioOf(sample))).sort((a, b) => ratioOf(a) - ratioOf(b));
 
 /** Returns a row for each write load. Its ratio is the number of cores that Kubernetes needs to match one master. */

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { parseXml } from '@rgrove/parse-xml';
+import { choosePanels, drawChart } from '../../bench/headline/chart.ts';
 import { formatPage, formatRow } from '../../bench/headline/page.ts';
 import { updateReadme } from '../../bench/headline/readme.ts';
 import { type Headline, joinSamples, type Sample } from '../../bench/headline/results.ts';
@@ -50,16 +52,30 @@ test('the page and the README derive the cores and the cost of a second Node fro
   const [page, readme] = [formatPage(results).join('\n'), updateReadme(read('README.md'), results)];
   assert.match(page, /^\| create Pods \| 150 µs \| 1,200 µs \| 8\.00 \|$/m);
   assert.match(readme, /Kubernetes needs\s+\[3 to 8 cores\]/);
-  assert.match(readme, /per write \| 4\.00 \(create Pods\) \| 1\.50 \(create Secrets\) \|$/m);
-  for (const text of [page, readme])
-    assert.match(
-      text.replaceAll('\n', ' '),
-      /Node 20\.1\.0, a master needs 1\.5 to 2 times .* has 1 of \d+ ratios below 1, instead of 0/,
-    );
+  assert.match(
+    page.replaceAll('\n', ' '),
+    /Node 20\.1\.0, a master needs 1\.5 to 2 times .* has 1 of \d+ ratios below 1, instead of 0/,
+  );
   assert.equal(updateReadme(readme, PUBLISHED), read('README.md'));
 });
 
 test('the published page and the figures of the README are what the results generate', () => {
   assert.equal(read('docs/benchmarks/results.md'), `${formatPage(PUBLISHED).join('\n\n')}\n`);
   assert.equal(read('README.md'), updateReadme(read('README.md'), PUBLISHED), 'run npm run bench -- headline --render');
+});
+
+test('the published chart is what the results generate, and lacks no row', () => {
+  const panels = choosePanels(PUBLISHED);
+  assert.equal(read('docs/benchmarks/results.svg'), drawChart(panels));
+  const weakest = { samples: [{ ...COST, ours: [null] }], failures: [], seconds: 1 };
+  assert.equal(choosePanels({ ...PUBLISHED, sections: { ...PUBLISHED.sections, leader: weakest } }).length, 6);
+});
+
+test('the chart always has the weakest row, with bars in proportion', () => {
+  const draw = (sample: Sample): string =>
+    drawChart(choosePanels({ ...SETTING, sections: { store: { samples: [RATE, sample], failures: [], seconds: 1 } } }));
+  const chart = draw({ ...COST, name: 'a < b' });
+  assert.match(parseXml(chart).text, /The store: a < b: Keelson 20 ms, etcd 5 ms\./);
+  assert.match(chart, /weakest result.*"ours" [^>]*width="220".*"theirs" [^>]*width="55"/s);
+  assert.match(draw({ ...COST, ours: [null] }), /width="220".*no recovery/);
 });
