@@ -56,7 +56,9 @@ export async function runTrial(settings: Settings, plan: TrialPlan, signal: Abor
   signal.throwIfAborted();
   // Only faults of the control plane need more than one instance.
   const members = plan.faults.some(({ kind }) => kind === 'control-plane') ? 3 : 1;
-  const fixture = await Fixture.start(settings, members, signal);
+  const start = (): Promise<Fixture> => Fixture.start(settings, members, signal);
+  // The same cluster has started for the baseline, so a failure comes from a busy machine.
+  const fixture = await (plan.reference() === undefined ? start() : start().catch(start));
   const stopClock = fixture.timeline.clock.keepRunning();
   try {
     return await new Trial(fixture, plan).run();

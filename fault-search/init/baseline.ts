@@ -40,10 +40,13 @@ export async function findBaseline(
   session: Session,
 ): Promise<{ readonly baseline: SampleBaseline; readonly rejected: readonly string[] }> {
   let best = await tryEnvironment(first, session, session.until(1));
-  const signal = session.until(INIT_LIMITS.environmentShare);
+  const [early, late] = [session.until(INIT_LIMITS.environmentShare), session.until(1)];
   const untried = [...others];
   const tried = [best];
-  for (let last: SampleBaseline | undefined; flawOf(best) !== undefined && !signal.aborted; ) {
+  for (let last: SampleBaseline | undefined; flawOf(best) !== undefined; ) {
+    // Variations are worthless without a usable sample, so it may take their time.
+    const signal = isUsable(best) ? early : late;
+    if (signal.aborted) break;
     // Another sample is larger, or needs more from its environment, so remedies come first, unless a companion has
     // shown that the program works.
     const hasBetter = best.isIdle && best.creation.writes.length > 0 && untried.length > 0;
@@ -73,6 +76,8 @@ export async function findBaseline(
       .toReversed()
       .map((one) => [one.environment.sample, flawOf(one)]),
   );
+  for (const { sample } of isUsable(best) ? [] : others)
+    if (!flaws.has(sample)) flaws.set(sample, 'not tried; raise --timeout, or name it with --sample');
   flaws.delete(best.environment.sample);
   return { baseline: best, rejected: [...flaws].flatMap(([{ file }, flaw]) => (flaw ? `${file.path}: ${flaw}` : [])) };
 }

@@ -13,7 +13,7 @@ import { type Environment, likelyUses, type Scenario, scenariosOf, type Use } fr
 /** A workload, and how it was found. */
 export interface GeneratedWorkload {
   readonly baseline: SampleBaseline;
-  /** The other samples that were tried, each with its flaw. */
+  /** Other samples, each with its flaw. */
   readonly rejected: readonly string[];
   readonly scenarios: readonly Scenario[];
   readonly tried: number;
@@ -21,7 +21,8 @@ export interface GeneratedWorkload {
   readonly unreached: readonly Variation[];
   /** The variations with an effect that exceed the length of a workload. */
   readonly surplus: readonly Variation[];
-  readonly unrepaired: readonly Drift[];
+  /** Whether the program undid each step on a child; undefined if it was not tried. */
+  readonly repairs: ReadonlyMap<Drift, boolean | undefined>;
   /** Why the steps have not passed in their order, if so. */
   readonly unverified: string | undefined;
 }
@@ -47,11 +48,7 @@ export async function generateWorkload(
       [...repairs.keys()].filter((one) => one.verb === verb && repairs.get(one)).slice(0, INIT_LIMITS.usedChildren),
     );
     const scenarios = scenariosOf(baseline.environment, { uses, drifts, canDelete: !isFatal(baseline.deletion) });
-    const result = {
-      ...common,
-      scenarios,
-      unrepaired: [...repairs.keys()].filter((one) => repairs.get(one) === false),
-    };
+    const result = { ...common, scenarios, repairs };
     const failed = uses.length + drifts.length === 0 ? undefined : await verify(scenarios, baseline, session);
     if (failed === undefined || typeof failed === 'string') return { ...result, unverified: failed };
     if ('drift' in failed) {

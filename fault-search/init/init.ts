@@ -75,7 +75,7 @@ async function draftOf(
       remarks: remarksOf(generated),
       next: isUsable(generated.baseline)
         ? 'Next: keelson chaos run'
-        : 'No sample works. Create what is missing with --setup, or name another with --sample, and repeat with --force.',
+        : 'Found no sample that works. Add what it needs with --setup, or name another with --sample, and repeat with --force.',
     };
   } catch (error) {
     if (!(error instanceof CannotTest || error instanceof UsageError)) throw error;

@@ -20,7 +20,7 @@ export function remediesFor(environment: Environment, { observer, timeline }: Fi
   return [
     ...additions.map((commands) => ({ setup: [...setup, ...commands] })),
     ...(callsExec && exec === '' ? [{ exec: 'true' }] : []),
-    ...(!isUnready && operandsIn(objects, environment).length > 0 ? [{ isUnready: true }] : []),
+    ...(!isUnready && operandsIn(objects, environment).some((pod) => !isStuck(pod)) ? [{ isUnready: true }] : []),
     ...(companions.length > 0 ? [{ companions: [] }] : []),
   ];
 }

@@ -31,7 +31,7 @@ export function testFileOf(draft: Draft): string {
 
 /** Returns the lines that say what the probe runs have covered. */
 export function remarksOf(generated: GeneratedWorkload): readonly string[] {
-  const { baseline, rejected, tried, dropped, unreached, surplus, unrepaired, unverified } = generated;
+  const { baseline, rejected, tried, dropped, unreached, surplus, repairs, unverified } = generated;
   const flaw = flawOf(baseline);
   const countOf = (all: readonly Variation[]): number => all.reduce((sum, one) => sum + 1 + countOf(one.inner()), 0);
   const { shownFields, shownLength } = INIT_LIMITS;
@@ -39,6 +39,8 @@ export function remarksOf(generated: GeneratedWorkload): readonly string[] {
     [...lines.slice(0, shownFields), ...(lines.length > shownFields ? ['and others'] : [])].map((line) => `  ${line}`);
   const section = (title: string, lines: readonly string[]): readonly string[] =>
     lines.length === 0 ? [] : [title, ...listed(lines)];
+  const drifts = (result: false | undefined): readonly string[] =>
+    [...repairs].flatMap(([{ title }, one]) => (one === result ? title : []));
   const reasons = dropped
     .toSorted((a, b) => Number(b.problem.type === 'exited') - Number(a.problem.type === 'exited'))
     .map(({ variation, problem }) =>
@@ -47,12 +49,10 @@ export function remarksOf(generated: GeneratedWorkload): readonly string[] {
   return [
     `Tried ${counted(tried, 'variation')} with the program.`,
     ...(flaw === undefined ? [] : [`Even with the unchanged sample, ${flaw}`, ...listed(adviceOn(flaw))]),
-    ...section('Samples that do not work:', rejected),
+    ...section('Other samples:', rejected),
     ...section(`Dropped ${dropped.length}, with the fields within them:`, reasons),
-    ...section(
-      'Left out, because the program does not undo them:',
-      unrepaired.map(({ title }) => title),
-    ),
+    ...section('Left out, because the program does not undo them:', drifts(false)),
+    ...section('Did not reach these steps on children (--timeout):', drifts(undefined)),
     ...section('Left out to keep the test short, although they have an effect:', surplus.map(describeVariation)),
     ...section(`Did not reach ${countOf(unreached)} (--timeout):`, [...new Set(unreached.map(describeVariation))]),
     ...(unverified === undefined

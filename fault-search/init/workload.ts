@@ -119,7 +119,8 @@ export function scenariosOf(
       now = varied(from, [variation], side);
       return JSON.stringify(patchBetween(before, now)) === '{}' ? [] : change(before, now);
     });
-    scenarios.push({ title: TITLES[variation.type](describeVariation(variation)), commands, use });
+    const title = TITLES[variation.type](describeVariation(variation));
+    scenarios.push({ title: use.writes.length > 0 ? title : `${title} (a guess from the schema)`, commands, use });
   }
   return scenarios;
 }
