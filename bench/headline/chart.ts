@@ -1,4 +1,3 @@
-import { escaped } from '../../fault-search/drawing/drawing.ts';
 import { median } from '../report.ts';
 import { formatValues } from './page.ts';
 import { numbersOf, rankSamples } from './ratios.ts';
@@ -85,3 +84,5 @@ function drawPanel({ label, note, bars }: Panel, index: number): string {
 ${lines.join('\n')}
 </g>`;
 }
+
+const escaped = (text: string): string => text.replaceAll('&', '&amp;').replaceAll('<', '&lt;');
