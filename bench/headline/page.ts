@@ -5,6 +5,8 @@ import type { Figures, Headline, Sample, SectionResult, Unit } from './results.t
 import { SECTIONS, type Section } from './sections.ts';
 
 const EXTREMES = 5;
+/** Runs differ by a third, so further digits would be noise. */
+const DIGITS = 2;
 
 /** Returns the paragraphs of results.md. */
 export function formatPage(results: Headline): readonly string[] {
@@ -57,9 +59,16 @@ function formatCores(samples: readonly Sample[]): readonly string[] {
   if (samples.length === 0) return [];
   return [
     '### Cores that match one master',
-    `Kubernetes uses every core, whereas one thread limits a master. The last column divides Kubernetes' CPU time per write
-by that of Keelson's busiest thread. On a machine with more cores than that, Kubernetes can be faster.`,
-    markdown(['load', "Keelson's busiest thread", 'Kubernetes', 'cores'], samples.map(formatRow)),
+    `A master's busiest thread limits its writes, whereas Kubernetes uses every core. The last two columns are
+[derived](method.md#cpu-time-and-cores) from these CPU times per write: the cores that Kubernetes needs to keep up, and
+Keelson's rate where each thread has a core.`,
+    markdown(
+      ['load', "the member's thread", 'the busiest thread', 'Kubernetes', 'cores', 'rate'],
+      samples.map((sample) => [
+        ...formatRow(sample).toSpliced(1, 0, formatValues(sample.memberThread, 'µs')),
+        formatValues([1e6 / median(numbersOf(sample.ours ?? []))], '/s'),
+      ]),
+    ),
   ];
 }
 
@@ -74,6 +83,7 @@ export function formatValues(values: Figures | undefined, unit: Unit): string {
   if (values === undefined) return '–';
   const numbers = numbersOf(values);
   if (!Number.isFinite(median(numbers))) return 'no recovery';
-  const range = numbers.length > 1 ? ` (${figure([Math.min(...numbers)])}–${figure([Math.max(...numbers)])})` : '';
-  return `${figure(numbers)}${unit === '/s' ? '' : ' '}${unit}${range}`;
+  const range =
+    numbers.length > 1 ? ` (${figure([Math.min(...numbers)], DIGITS)}–${figure([Math.max(...numbers)], DIGITS)})` : '';
+  return `${figure(numbers, DIGITS)}${unit === '/s' ? '' : ' '}${unit}${range}`;
 }

@@ -16,7 +16,7 @@ export function ratioOf({ unit, ours, theirs }: Sample): number {
 /** Formats a ratio, in bold if it is below 1. */
 export function formatRatio(ratio: number): string {
   if (!Number.isFinite(ratio)) return '–';
-  return ratio < 1 ? `**${ratio.toFixed(2)}**` : ratio.toFixed(ratio < 10 ? 2 : 0);
+  return ratio < 1 ? `**${ratio.toFixed(2)}**` : ratio.toFixed(ratio < 9.95 ? 1 : 0);
 }
 
 /** Returns the rows that have a ratio, the weakest first. */
@@ -25,12 +25,18 @@ export const rankSamples = <T extends Sample>(samples: readonly T[]): readonly T
 
 /** Returns a row for each write load. Its ratio is the number of cores that Kubernetes needs to match one master. */
 export const coreSamples = (samples: readonly Sample[] = []): readonly Sample[] =>
-  samples.flatMap(({ name, unit, theirs, busiestThread }) =>
-    theirs && busiestThread ? [{ name: name.replace(CPU_SUFFIX, ''), unit, ours: busiestThread, theirs }] : [],
+  samples.flatMap(({ name, unit, theirs, busiestThread, memberThread }) =>
+    theirs && busiestThread && memberThread
+      ? [{ name: name.replace(CPU_SUFFIX, ''), unit, ours: busiestThread, theirs, memberThread }]
+      : [],
   );
 
 /** Ends the name of a row that has the servers' CPU time of a write load. */
 export const CPU_SUFFIX = ': CPU time per write';
+
+/** Returns the name of a row that depends on the API server's workers. */
+export const withWorkers = (name: string, workers: number): string =>
+  `${name}, ${workers === 1 ? '1 worker' : `${workers} workers`}`;
 
 /** Formats the lowest and the highest of some ratios. */
 export const rangeText = (ratios: readonly number[]): string =>

@@ -4,7 +4,7 @@ import { coreSamples, rangeText, rankSamples, ratioOf } from './ratios.ts';
 import type { Headline } from './results.ts';
 
 const RESULTS = 'docs/benchmarks/results.md';
-const LIMIT = "- A master's API server has one thread";
+const LIMIT = "- A master's busiest thread limits its writes";
 
 /** Returns the README with its section "Performance" and the limit of one thread generated from the results. */
 export function updateReadme(readme: string, results: Headline): string {
@@ -14,11 +14,12 @@ export function updateReadme(readme: string, results: Headline): string {
 }
 
 function formatLimit({ sections }: Headline): string {
-  const cores = rankSamples(coreSamples(sections['ordinary']?.samples)).map(ratioOf);
+  const cores = rankSamples(coreSamples(sections['sustained']?.samples)).map(ratioOf);
   const limit = `${LIMIT}, whereas kube-apiserver uses every core.`;
   if (cores.length === 0) return limit;
-  return `${limit} To match its writes, Kubernetes needs
-  [${rangeText(cores)} cores](${RESULTS}#cores-that-match-one-master), depending on the load.`;
+  return `${limit} To match one, Kubernetes needs
+  [${rangeText(cores)} cores](${RESULTS}#cores-that-match-one-master), depending on the load and the
+  number of [workers](docs/operating/apiserver-workers.md).`;
 }
 
 function formatPerformance(results: Headline): string {

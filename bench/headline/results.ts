@@ -12,12 +12,14 @@ export interface Sample {
   readonly theirs?: Figures;
   /** For a row of CPU time, the part of `ours` that the busiest thread used. */
   readonly busiestThread?: Figures;
+  /** The same for the member's thread. */
+  readonly memberThread?: Figures;
 }
 
 /** Returns a row with the figures of both samples. */
 export function joinSamples(earlier: Sample | undefined, later: Sample): Sample {
   const joined = { ...earlier, ...later };
-  for (const column of ['ours', 'theirs', 'busiestThread'] as const)
+  for (const column of ['ours', 'theirs', 'busiestThread', 'memberThread'] as const)
     if (earlier?.[column] && later[column]) joined[column] = [...earlier[column], ...later[column]];
   return joined;
 }
@@ -53,15 +55,15 @@ export interface Run {
 }
 
 /** Records a row of one side. */
-export type Recorder = (name: string, unit: Unit, values: Figures, busiestThread?: Figures) => void;
+export type Recorder = (name: string, unit: Unit, values: Figures) => void;
 
 /** Returns the recorder for the column of a side. */
 export const recorderOf =
   ({ record }: Run, side: string): Recorder =>
-  (name, unit, values, busiestThread) =>
+  (name, unit, values) =>
     side === 'etcd' || side === 'kubernetes'
       ? record({ name, unit, theirs: values })
-      : record({ name, unit, ours: values, ...(busiestThread && { busiestThread }) });
+      : record({ name, unit, ours: values });
 
 /** Formats a number for the name of a row. */
 export const countText = (count: number): string => count.toLocaleString('en');

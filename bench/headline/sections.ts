@@ -1,5 +1,6 @@
 import type { SideName } from '../kube/servers.ts';
 import { measureOrdinary } from '../ordinary/loads.ts';
+import { measureSustained } from '../ordinary/sustained.ts';
 import { measureFill, measureRollout, measureTestCluster } from './clusters.ts';
 import { measureFaults, measureLostLeader, measureLostMaster } from './failover.ts';
 import type { Run } from './results.ts';
@@ -45,6 +46,13 @@ export const SECTIONS: Readonly<Record<string, Section>> = {
     ...onBothSides(measureOrdinary),
     limitSeconds: 360,
     rounds: 3,
+  },
+  sustained: {
+    title: 'Writes on a warm master',
+    text: '64 clients write over 16 HTTP/2 connections. The rates are measured; more workers raise them only with more cores.',
+    sides: ['Keelson', 'Kubernetes'],
+    parts: { writes: measureSustained },
+    limitSeconds: 600,
   },
   rollout: {
     title: "Kubernetes' own controllers",

@@ -8,7 +8,7 @@ import { nameOf } from '../kube/objects.ts';
 import { podStatus, podsPath } from '../kube/pods.ts';
 import type { SideName } from '../kube/servers.ts';
 import { runWatchFanOut } from '../kube/watchers.ts';
-import { threadCpuSeconds, usageOf } from '../usage.ts';
+import { usageOf } from '../usage.ts';
 import { LISTS, type List } from './lists.ts';
 import { disconnect, send, startMaster, TARGET, writeMasterCaches } from './master.ts';
 import { crdOf, podOf, ROUTES, routeOf, secretOf } from './objects.ts';
@@ -167,18 +167,11 @@ interface Writes {
 const measureWrites = (column: Column, writes: Writes, act: () => Promise<void>): Promise<void> =>
   measureCpu(column, writes, () => time(column, writes.name, act));
 
-/** Records the CPU time per write of all programs of the master, and of their busiest thread. */
+/** Records the CPU time per write of all programs of the master. */
 async function measureCpu({ record, pids }: Column, { name, count }: Writes, act: () => Promise<void>): Promise<void> {
-  const [threadsBefore, before] = [threadCpuSeconds(pids), usageOf(pids)];
+  const before = usageOf(pids);
   await act();
-  const threads = [...threadCpuSeconds(pids)].map(([thread, seconds]) => seconds - (threadsBefore.get(thread) ?? 0));
-  const perWrite = (seconds: number): readonly number[] => [(1e6 * seconds) / count];
-  record(
-    name + CPU_SUFFIX,
-    'µs',
-    perWrite(usageOf(pids).cpuSeconds - before.cpuSeconds),
-    perWrite(Math.max(...threads)),
-  );
+  record(name + CPU_SUFFIX, 'µs', [(1e6 * (usageOf(pids).cpuSeconds - before.cpuSeconds)) / count]);
 }
 
 async function shareAmongClients<T>(items: readonly T[], act: (item: T) => Promise<unknown>): Promise<void> {

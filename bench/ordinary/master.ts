@@ -21,16 +21,25 @@ import type { SideName } from '../kube/servers.ts';
 export const ADVERTISED = '192.0.2.10';
 /** The master has a network namespace to itself, and so uses the default ports. */
 export const TARGET = { host: '127.0.0.1', port: 6443, token: ADMIN_TOKEN };
-const SERVER = `https://${TARGET.host}:${TARGET.port}`;
+const urlOf = (port = TARGET.port): string => `https://${TARGET.host}:${port}`;
 
 /** Starts a master with default settings, and returns its programs when its controllers work. */
-export async function startMaster(side: SideName, folder: string): Promise<readonly Running[]> {
+export async function startMaster(
+  side: SideName,
+  folder: string,
+  { port = TARGET.port, flags: further = [] }: { readonly port?: number; readonly flags?: readonly string[] } = {},
+): Promise<readonly Running[]> {
   await writeCredentials(folder, 0);
   const dataDir = join(folder, 'data');
-  const flags = [`--advertise-address=${ADVERTISED}`, `--token-auth-file=${join(folder, 'tokens')}`];
+  const flags = [
+    `--advertise-address=${ADVERTISED}`,
+    `--token-auth-file=${join(folder, 'tokens')}`,
+    `--secure-port=${port}`,
+    ...further,
+  ];
   const programs: Running[] = [];
   const about = (): string => programs.map((program) => program.errors().slice(-1000)).join('\n');
-  const waitFor = (path: string) => eventually(path, () => send(path), { timeoutMs: 120_000, about });
+  const waitFor = (path: string) => eventually(path, () => send(path, { port }), { timeoutMs: 120_000, about });
   if (side === 'keelson') {
     programs.push(
       new Machine(LOOPBACK, { folder, dataDir, flags, env: PROCESS_SETTINGS }).launch(['server', '--init']),
@@ -39,7 +48,7 @@ export async function startMaster(side: SideName, folder: string): Promise<reado
     flags.push('--etcd-servers=http://127.0.0.1:2379', `--cert-dir=${folder}`, '--authorization-mode=Node,RBAC');
     programs.push(start(client('ETCD'), [`--data-dir=${dataDir}`]), spawnKubeApiserver(folder, flags));
     await waitFor('/readyz');
-    const kubeconfig = writeKubeconfig(join(folder, 'kubeconfig'), { server: SERVER, token: ADMIN_TOKEN });
+    const kubeconfig = writeKubeconfig(join(folder, 'kubeconfig'), { server: urlOf(port), token: ADMIN_TOKEN });
     const common = [`--kubeconfig=${kubeconfig}`, '--secure-port=0'];
     programs.push(spawnKubeProgram('kube-controller-manager', common), spawnKubeProgram('kube-scheduler', common));
   }
@@ -57,6 +66,7 @@ export async function writeMasterCaches(folder: string): Promise<void> {
 
 /** A request. The default is a GET of JSON. */
 export interface Call {
+  readonly port?: number;
   readonly method?: Method;
   /** The media type of the body and of the response. */
   readonly type?: string;
@@ -77,9 +87,10 @@ export async function send(path: string, call: Call = {}): Promise<readonly Buff
     'accept-encoding': encoding,
     ...(body && { 'content-type': type }),
   };
-  const [response] = (await once(request(SERVER + path, { method, headers, agent }).end(body), 'response')) as [
-    IncomingMessage,
-  ];
+  const [response] = (await once(
+    request(urlOf(call.port) + path, { method, headers, agent }).end(body),
+    'response',
+  )) as [IncomingMessage];
   const pieces: Buffer[] = [];
   for await (const piece of response) {
     pieces.push(piece);

@@ -3,8 +3,8 @@ import { marked } from '../rounds.ts';
 import { type Machine, machineText, type Stamp } from './machine.ts';
 
 /** Returns the median with three significant digits, or a dash if there are no values. */
-export function figure(values: readonly number[]): string {
-  return values.length === 0 ? '–' : median(values).toLocaleString('en', { maximumSignificantDigits: 3 });
+export function figure(values: readonly number[], digits = 3): string {
+  return values.length === 0 ? '–' : median(values).toLocaleString('en', { maximumSignificantDigits: digits });
 }
 
 /** Wraps a paragraph at 120 columns. */

@@ -14,7 +14,7 @@ const read = (path: string): string => readFileSync(new URL(`../../../${path}`, 
 const PUBLISHED: Headline = JSON.parse(read('docs/benchmarks/results.json'));
 
 test('a ratio above 1 favours Keelson, for rates and for costs', () => {
-  assert.deepEqual(formatRow(RATE), ['rate', '2,000/s (1,000–3,000)', '500/s', '4.00']);
+  assert.deepEqual(formatRow(RATE), ['rate', '2,000/s (1,000–3,000)', '500/s', '4.0']);
   assert.deepEqual(formatRow(COST), ['cost', '20 ms', '5 ms', '**0.25**']);
   assert.deepEqual(formatRow({ ...COST, ours: [null] }), ['cost', 'no recovery', '5 ms', '**0.00**']);
   assert.deepEqual(formatRow({ ...COST, theirs: [null] }), ['cost', '20 ms', 'no recovery', '–']);
@@ -24,7 +24,7 @@ test('a ratio above 1 favours Keelson, for rates and for costs', () => {
 test('a row has the figures of all rounds of both sides', () => {
   const rounds = [{ ours: [90] }, { theirs: [40] }, { ours: [10] }, { theirs: [30] }, { ours: [20] }, { theirs: [50] }];
   const samples = rounds.map((figures): Sample => ({ name: 'cost', unit: 'ms', ...figures }));
-  assert.deepEqual(formatRow(samples.reduce(joinSamples)), ['cost', '20 ms (10–90)', '40 ms (30–50)', '2.00']);
+  assert.deepEqual(formatRow(samples.reduce(joinSamples)), ['cost', '20 ms (10–90)', '40 ms (30–50)', '2.0']);
 });
 
 test('the page shows the weakest row, failures, missing sections and a reduced scale', () => {
@@ -32,7 +32,7 @@ test('the page shows the weakest row, failures, missing sections and a reduced s
     ...SETTING,
     sections: { store: { samples: [RATE, COST], failures: ['memory: too slow'], seconds: 120 } },
   }).join('\n');
-  assert.match(page, /^\| The store: cost \| \*\*0\.25\*\* \| The store: rate \| 4\.00 \|$/m);
+  assert.match(page, /^\| The store: cost \| \*\*0\.25\*\* \| The store: rate \| 4\.0 \|$/m);
   assert.match(page, /\*\*Failed\.\*\* memory: too slow\n\| measure \| Keelson \| etcd \| ratio \|/);
   assert.match(page, /## A restore\n\*\*Not measured/);
   assert.match(page, /scale 0\.5\. These figures are not results/);
@@ -41,16 +41,17 @@ test('the page shows the weakest row, failures, missing sections and a reduced s
 test('the page and the README derive the cores and the cost of a second Node from the CPU time', () => {
   const write = (name: string, ours: number): Sample => ({
     ...{ name: `${name}: CPU time per write`, unit: 'µs' },
-    ...{ ours: [ours], theirs: [1200], busiestThread: [ours / 2] },
+    ...{ ours: [ours], theirs: [1200], busiestThread: [ours / 2], memberThread: [ours / 10] },
   });
   const result = (...samples: readonly Sample[]) => ({ samples, failures: [], seconds: 1 });
+  const measured = result(write('create Pods', 300), write('create Secrets', 800));
   const results: Headline = {
     ...SETTING,
-    sections: { ordinary: result(write('create Pods', 300), write('create Secrets', 800)) },
+    sections: { ordinary: measured, sustained: measured },
     secondNode: { ...result(write('create Pods', 450), write('create Secrets', 1600)), version: '20.1.0' },
   };
   const [page, readme] = [formatPage(results).join('\n'), updateReadme(read('README.md'), results)];
-  assert.match(page, /^\| create Pods \| 150 µs \| 1,200 µs \| 8\.00 \|$/m);
+  assert.match(page, /^\| create Pods \| 30 µs \| 150 µs \| 1,200 µs \| 8\.0 \| 6,700\/s \|$/m);
   assert.match(readme, /Kubernetes needs\s+\[3 to 8 cores\]/);
   assert.match(
     page.replaceAll('\n', ' '),
