@@ -8,7 +8,7 @@ const MODULES = ['apiserver', 'console', 'fault-injection', 'io', 'member', 'net
 const EVICTS_BY_COUNT = {
   'apiserver/controller-runner/process/suspects.ts': 'tasks, which go when their objects change',
   'apiserver/errors.ts': 'the values of one request',
-  'apiserver/http/handshake-queue.ts': 'handshakes, which have a deadline',
+  'apiserver/http/address-queue.ts': 'new connections, which have a deadline',
   'net/http2/stream-table.ts': 'stream IDs',
   'fault-injection/record.ts': 'requests with shortened texts',
   'io/node/tls/server.ts': 'handshakes, which have a deadline',

@@ -115,8 +115,8 @@ export class WorkerPool {
     const { count, assign, serve } = this.#options;
     const worker = new WorkerProcess(slot.index, child, serve);
     slot.worker = worker;
-    child.on('message', (message: ServerReport | typeof HEARTBEAT) => {
-      if (message !== HEARTBEAT && !isCallMessage(message)) this.#onReport(worker, message);
+    child.on('message', (report: ServerReport | typeof HEARTBEAT) => {
+      if (report !== HEARTBEAT && !isCallMessage(report)) this.#onReport(worker, report);
     });
     assign(child.stdio[FIRST_PIPE] as Socket).then(
       (assignment) => {
