@@ -134,7 +134,8 @@ function rotateCommand(): Command {
     if (flags.get('ca')) {
       const options = {
         isFinal: flags.get('finish'),
-        isForced: flags.get('force'),
+        // A script that responds to a leaked CA must not leave it trusted.
+        isForced: flags.get('force') || !process.stdin.isTTY,
         keyType,
         timeoutMs: flags.get('timeout'),
         say,

@@ -1,5 +1,6 @@
 /** `keelson certs rotate --ca`. */
 
+import { messageOf } from '../../../base/error-message.ts';
 import { createFailure } from '../../../config/usage-error.ts';
 import {
   awaitCluster,
@@ -38,7 +39,7 @@ import { assertNodesRenewed } from './stale-nodes.ts';
 export interface RotateOptions extends RotationTarget {
   /** Whether to drop the old keys, which a previous run has replaced. */
   readonly isFinal: boolean;
-  /** Whether to drop them even if nodes depend on them. */
+  /** Whether nodes that depend on them cause only a warning. */
   readonly isForced?: boolean;
   /** How long it waits without progress. */
   readonly timeoutMs: number;
@@ -111,7 +112,11 @@ async function storeNext(
   const [{ rotation }, target] = [state, findTarget(state, options)];
   if (target === undefined || rotation?.sealed !== options.first) return true;
   assertHasDriver(state);
-  if (target === 'finish' && options.isForced !== true) await checkNodes(machine, io);
+  if (target === 'finish')
+    await checkNodes(machine, io).catch((cause: unknown) => {
+      if (options.isForced) return machine.warn(messageOf(cause));
+      throw createFailure(`${messageOf(cause)}. Nothing was changed; --force continues anyway`, { cause });
+    });
   const next: Rotation =
     target === 'begin' || rotation === undefined
       ? await createRotation(machine, io, { ...options, state })

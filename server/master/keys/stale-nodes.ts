@@ -24,6 +24,6 @@ export async function assertNodesRenewed(
   if (stale.length === 0) return;
   const names = stale.slice(0, MAX_NAMED).join(', ') + (stale.length > MAX_NAMED ? ' and others' : '');
   throw createFailure(
-    `these nodes have no certificate of the new CA, and would be locked out: ${names}. Give them new credentials (docs/operating/certificates.md), or add --force. Nothing was changed`,
+    `these nodes have no certificate of the new CA, and would be locked out: ${names}. Give them new credentials (docs/operating/certificates.md)`,
   );
 }

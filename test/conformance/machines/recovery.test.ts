@@ -42,7 +42,10 @@ procedure('a master is rebuilt, and another is replaced', async () => {
 
 procedure('the CAs are replaced only when all kubelets have new credentials', async () => {
   await reader.follow(ROTATION, { only: /--ca$/ });
-  assert.match((await m1.attempt('sudo keelson certs rotate --ca --finish')).stderr, /locked out: m1, m2, m3, n1\./);
+  assert.match(
+    (await m1.attempt('script -qec "sudo keelson certs rotate --ca --finish" /dev/null')).stdout,
+    /locked out: m1, m2, m3, n1\./,
+  );
   for (const { name } of machines.all)
     await reader.follow('operating/certificates.md#New credentials for a node', { names: { n1: name } });
   for (const { name } of [m1, m2, m3]) await reader.follow(ROTATION, { only: /setup/, names: { m1: name } });
