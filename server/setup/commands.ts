@@ -88,8 +88,12 @@ export function undo({ isDryRun, say }: { readonly isDryRun: boolean; readonly s
     const { name, role } = setup.choices;
     const hasData = role === 'master' && facts.master !== 'none';
     say("\nThe setup is undone. A reboot also removes the Pod network's interfaces and packet filters.");
-    if (hasData) say(`The data stays in ${DATA_DIRECTORY}, and sudo keelson setup master starts it again.`);
-    if (hasData || facts.isNode) say('To remove this machine from its cluster for good, run on a remaining master:');
+    if (hasData)
+      say(
+        `The data stays in ${DATA_DIRECTORY}. Unless the master was removed, sudo keelson setup master starts it again.`,
+      );
+    if (hasData || facts.isNode)
+      say('If this machine is still in its cluster and should leave it for good, run on a remaining master:');
     if (hasData) say(`  sudo keelson cluster remove ${name}`);
     if (facts.isNode) say(`  kubectl delete node ${name}`);
   });

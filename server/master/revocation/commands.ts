@@ -107,7 +107,7 @@ export async function revoke(machine: MasterMachine, target: Target, say: (line:
   say('All masters enforce this.');
   if (readIntactCopy(machine)?.settings?.values['backup-url'] === undefined) return;
   // In an incident, the next step may be to stop the masters and restore an earlier time.
-  say('waiting for the next upload to the archive');
+  say(`waiting ${LIMITS.archiveMs / 1000} s, in which the masters upload this to the archive`);
   await sleep(clock, LIMITS.archiveMs);
 }
 

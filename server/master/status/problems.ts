@@ -6,7 +6,7 @@ export const PROBLEMS = {
     alert: 'EtcdMemberDown',
     actions: ['start', 'remove'],
     remedy:
-      'start it, read its log (a full disk, a wrong date), or open its client port; if it is gone for good, run keelson cluster remove',
+      'start it, read its log (a full disk, a wrong date), or open its client port; if it is gone for good and the others have a quorum, run keelson cluster remove',
   },
   'member-frozen': {
     alert: 'EtcdMemberDown',
