@@ -6,8 +6,11 @@ export const WORKER_LIMITS = {
   auto: { cores: 2, memoryBytes: 3.5 * GIB, maxWorkers: 4 },
   /** How often a worker exchanges its state with the dispatcher. */
   exchangeMs: 200,
-  /** A started worker is killed after so many missed heartbeats: sooner than a single process, because others serve. */
-  silentHeartbeats: 10,
+  /**
+   * A started worker is killed after so many missed heartbeats. That is much sooner than a single process, because
+   * balancers find the master ready, and so leave the worker's clients waiting.
+   */
+  silentHeartbeats: 6,
   /** The default deadline of a call between the processes. */
   callMs: 60_000,
   /** How long /metrics and the usage report wait for further workers after the first. */
