@@ -13,6 +13,8 @@ export interface InterceptorHooks {
   readonly senderOf?: (exchange: Exchange) => string | undefined;
   /** Sees the requests that the injector lets pass. */
   readonly filter?: Filter;
+  /** Keeps the built-in controllers from taking over while a fault stops the program that has replaced them. */
+  readonly staysPaused?: boolean;
 }
 
 /** Returns the filter that reports an API server's requests to the injector and applies its decisions. */

@@ -68,6 +68,7 @@ export class Fixture {
       return fixture.shell('exec', exec, call);
     };
     const hooks: InterceptorHooks = {
+      staysPaused: true,
       senderOf: ({ request }) => fixture?.installation?.replicaOf(request.headers.authorization),
       filter: scriptedExec(exec === '' ? undefined : script, () =>
         settings.note('a call of pods/exec failed, because no container runs; --exec scripts the responses'),

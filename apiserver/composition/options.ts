@@ -138,6 +138,8 @@ export interface ServerSettings {
   readonly runtimeConfig?: RuntimeConfig;
   /** Names of controllers/names.ts. */
   readonly controllers: readonly string[];
+  /** Whether controllers that have paused for a live kube-controller-manager or kube-scheduler never resume. */
+  readonly staysPaused?: boolean | undefined;
   /** Additional controllers and kinds: the workloads. */
   readonly extension?: Extension;
   /** The process that runs the extension's controllers and role aggregation. Default: they run in this one. */

@@ -164,6 +164,7 @@ export function buildServerCore(settings: ServerSettings): ServerCore {
   const audit = settings.audit === undefined ? undefined : new AuditLog(settings.audit, { metrics, logger });
   const registryOf = controllerRegistries({ registry, catalog, authorizer, audit, clock, random, accounts, features });
   const services: RecordServices = {
+    staysPaused: settings.staysPaused,
     features,
     registry,
     registryOf,

@@ -10,7 +10,7 @@ import type { RunnerServices } from './workbench.ts';
 /** The namespace of the programs' leases. */
 export const LEASE_NAMESPACE = 'kube-system';
 
-type StandInServices = Pick<RunnerServices, 'caches' | 'clock' | 'onError'>;
+type StandInServices = Pick<RunnerServices, 'caches' | 'clock' | 'onError' | 'staysPaused'>;
 
 /**
  * Runs a controller only while no kube-controller-manager (or kube-scheduler: `holder` names the lease) does the same
@@ -33,7 +33,7 @@ export function standIn(
       const unsubscribe = cache.subscribe((events) => {
         for (const { type, object } of events)
           if (object.namespace === LEASE_NAMESPACE && object.name === holder)
-            runner.leaseSeen(type === 'DELETED' ? undefined : object);
+            runner.leaseChanged(type === 'DELETED' ? undefined : object);
       });
       runner.leaseSeen(cache.get(LEASE_NAMESPACE, holder));
       return async () => {
@@ -71,6 +71,7 @@ class Runner {
   #stop: (() => Promise<void>) | undefined;
   #wanted = false;
   #renewal = '';
+  #isFinal = false;
   #expiry: (() => void) | undefined;
   #retry: (() => void) | undefined;
   #retryMs: number = CONTROLLER_LIMITS.firstRetryMs;
@@ -79,6 +80,14 @@ class Runner {
   constructor(services: StandInServices, controller: Controller) {
     this.#services = services;
     this.#controller = controller;
+  }
+
+  /** Only a change shows that the program runs: a copied cluster has the lease too. */
+  leaseChanged(lease: EncodedObject | undefined): void {
+    if (this.#isFinal) return;
+    this.leaseSeen(lease);
+    this.#isFinal = this.#services.staysPaused === true && !this.#wanted;
+    if (this.#isFinal) this.#expiry?.();
   }
 
   leaseSeen(lease: EncodedObject | undefined): void {

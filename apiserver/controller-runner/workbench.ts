@@ -20,6 +20,8 @@ export interface RunnerServices extends Omit<ControllerServices, 'registry' | 'c
   readonly caches: SharedCaches;
   readonly calls: ObjectCalls;
   readonly events: Pick<EventRecorder, 'record'>;
+  /** See `ServerSettings`. */
+  readonly staysPaused?: boolean | undefined;
   /** Decides whether and how each call of `reconcile` runs. Default: it runs directly. */
   readonly guard?: (call: GuardedCall) => Promise<void>;
 }

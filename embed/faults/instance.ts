@@ -63,6 +63,7 @@ export class EmbeddedInstance implements Instance {
           ...world.serverIo,
           clock: this.#freezable(clock ?? world.clock),
           storeClock: this.#freezable(storeClock),
+          staysPaused: parts.hooks.staysPaused,
           interceptor: apiInterceptor(parts.link, parts.hooks),
         },
       },

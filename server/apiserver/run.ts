@@ -43,6 +43,7 @@ export interface RunOptions extends Supervision {
   /** Changes what the audit log records. */
   readonly wrapAudit?: (audit: AuditSettings) => AuditSettings;
   readonly interceptor?: ApiServerOptions['interceptor'];
+  readonly staysPaused?: ApiServerOptions['staysPaused'];
   readonly isTrial?: ApiServerOptions['isTrial'];
   /** The archive that history, diff and undelete read. */
   readonly archive?: ArchiveSettings | undefined;
@@ -121,6 +122,7 @@ export function plainOptions(settings: ApiServerSettings, options: RunOptions) {
     ...(ownRoutes && { ownRoutes }),
     ...(storeServers && { storeServers }),
     interceptor: options.interceptor,
+    staysPaused: options.staysPaused,
     isTrial: options.isTrial,
     listMasters: options.listMasters,
     silentServers: options.silentServers,

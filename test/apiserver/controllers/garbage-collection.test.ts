@@ -203,6 +203,14 @@ describe('the garbage collector', () => {
       await cluster.registry.cache(leases).waitFresh();
     };
     await cluster.run(standIn({ ...cluster, caches, clock }, collector));
+    const paused: Controller = {
+      name: 'paused',
+      async start() {
+        changes.push('resumed');
+        return async () => undefined;
+      },
+    };
+    await cluster.run(standIn({ ...cluster, caches, clock, staysPaused: true }, paused));
     await create('d -> ghost');
     for (let second = 2; second < 5; second++) {
       await clock.advance(999);
