@@ -136,7 +136,7 @@ export class ProbeRun {
     this.#firstLine = timeline.lines.length;
     this.#before = new Map(fixture.observer.snapshot().map((entry) => [entry.key, entry]));
     activity.beginStep(activity.step + 1);
-    const failed = (await runCommand(this.#run, command, { user: WORKLOAD_USER }))?.finding;
+    const failed = await this.#runStep(command);
     activity.touch();
     this.#newAtMs = timeline.now();
     let [count, gapMs, sinceMs, changes] = [0, 0, timeline.clock.now(), activity.changes];
@@ -161,6 +161,17 @@ export class ProbeRun {
     const [type, text] = this.#problemOf(failed, failing);
     const problem = text === undefined ? undefined : { type, text: fixture.redactor.text(text.trim()) };
     return { writes: this.#writes(), gapMs, errors, problem };
+  }
+
+  /** A program may watch its resources before its webhooks have their certificates, so the first step waits for those. */
+  async #runStep(command: string): Promise<Finding | undefined> {
+    const { activity, settings, timeline } = this.fixture;
+    const endMs = timeline.clock.now() + settings.recoveryMs;
+    for (; ; await this.fixture.pause(INIT_LIMITS.quietMs)) {
+      const failed = (await runCommand(this.#run, command, { user: WORKLOAD_USER }))?.finding;
+      const isEarly = activity.step === 1 && failed?.output?.some((line) => line.includes('failed calling webhook'));
+      if (!isEarly || timeline.clock.now() > endMs) return failed;
+    }
   }
 
   #problemOf(

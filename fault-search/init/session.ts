@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import { availableParallelism } from 'node:os';
 import { CannotTest } from '../finding.ts';
 import { COMMAND_SEPARATOR } from '../flags.ts';
@@ -56,7 +57,9 @@ export function sessionOf(
         () => late.abort(new CannotTest('--timeout has passed')),
         Math.max(0, endMs(share) - performance.now()),
       ).unref();
-      return AbortSignal.any([cancel, late.signal]);
+      const signal = AbortSignal.any([cancel, late.signal]);
+      setMaxListeners(0, signal); // each run listens
+      return signal;
     },
     report: (line) => void process.stderr.write(`${line}\n`),
   };
