@@ -1,6 +1,7 @@
 import { Cancellation } from '../../base/cancel.ts';
 import type { Accounts } from '../accounts/accounts.ts';
 import { RequestCharge } from '../accounts/charge.ts';
+import { isObjectHeartbeat } from '../accounts/heartbeats.ts';
 import type { AuditLog } from '../audit/audit-log.ts';
 import { type AuditRecord, microTime } from '../audit/record.ts';
 import { authorize } from '../authz/authorize.ts';
@@ -141,8 +142,8 @@ export class ControllerRegistry implements Registry {
     const auditId = this.#parts.audit === undefined ? '' : this.#parts.random.uuid();
     const audit = await this.#beginRecord(info, auditId);
     const { accounts } = this.#parts;
-    const charge =
-      accounts && new RequestCharge(accounts, user, { queue: 'requests', definition: target.definition, verb });
+    const queue = isObjectHeartbeat(info) ? 'heartbeats' : 'requests';
+    const charge = accounts && new RequestCharge(accounts, user, { queue, definition: target.definition, verb });
     charge?.addNamespace(info.namespace);
     let status = verb === 'create' ? 201 : 200;
     try {

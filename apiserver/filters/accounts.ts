@@ -3,6 +3,7 @@ import { sizeText } from '../../base/size-text.ts';
 import { USAGE_PATH } from '../../base/usage-report.ts';
 import type { Accounts } from '../accounts/accounts.ts';
 import { RequestCharge } from '../accounts/charge.ts';
+import { isObjectHeartbeat } from '../accounts/heartbeats.ts';
 import { ACCOUNT_LIMITS } from '../accounts/limits.ts';
 import { accountName, isAdministrator, isComponent } from '../accounts/parties.ts';
 import { type Shortages, shortOf } from '../accounts/shortages.ts';
@@ -82,10 +83,7 @@ const HEALTH = /^\/(?:healthz|livez|readyz)(?:\/|$)/;
 /** Reports whether a request shows that its sender or this server is alive. */
 function isHeartbeatRoute({ route, info }: Exchange): boolean {
   if (route.type === 'document') return HEALTH.test(info.path) || info.path === USAGE_PATH;
-  if (route.type !== 'objects' || route.verb === 'list' || route.verb === 'watch') return false;
-  const { group, plural } = route.definition;
-  if (group === 'coordination.k8s.io') return plural === 'leases' && route.verb !== 'deletecollection';
-  return group === '' && plural === 'nodes' && info.subresource === 'status';
+  return route.type === 'objects' && isObjectHeartbeat(info);
 }
 
 /** Reports whether a request is served while memory is critical. Whether a write may add data is decided later. */
