@@ -61,7 +61,7 @@ export const CONTROLLER_LIMITS = {
    * A server that is not the leader waits this long for the leader to create the default objects before it does so
    * itself.
    */
-  bootstrapPatienceMs: 5_000,
+  bootstrapWaitMs: 5_000,
   /** A controller waits this long for its own writes to appear in the caches. */
   ownWritesMs: 10_000,
   /** Maximum number of queued events. Further ones are dropped. */

@@ -43,7 +43,7 @@ async function awaitLeader(
   { isLeader, signal }: { readonly isLeader: () => boolean; readonly signal: AbortSignal },
 ): Promise<boolean> {
   const { clock } = services;
-  const untilMs = clock.nowMs() + CONTROLLER_LIMITS.bootstrapPatienceMs;
+  const untilMs = clock.nowMs() + CONTROLLER_LIMITS.bootstrapWaitMs;
   const isComplete = await policyCheck(services);
   while (clock.nowMs() < untilMs && !isLeader() && !signal.aborted) {
     if (isComplete()) return true;

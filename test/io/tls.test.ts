@@ -45,7 +45,10 @@ suite('which clients TLS accepts', { skip: NO_OPENSSL }, () => {
   after(() => folder.remove());
 
   /** Starts a server that greets accepted clients, and returns a function that connects to it. */
-  async function doorOf(more: Partial<TlsSettings>, options: Partial<SecureServerOptions> = {}): Promise<Door> {
+  async function startEndpoint(
+    more: Partial<TlsSettings>,
+    options: Partial<SecureServerOptions> = {},
+  ): Promise<Endpoint> {
     const events: TlsEvent[] = [];
     const rejected: RejectedConnection[] = [];
     const source = new TlsSource({ ...settings, ...more }, (event) => events.push(event));
@@ -63,8 +66,8 @@ suite('which clients TLS accepts', { skip: NO_OPENSSL }, () => {
       listener,
       events,
       rejected,
-      knock: async (who, more = {}) =>
-        knock({ port, host: '127.0.0.1', ca: await readFile(authority.ca), ...(who && (await pemOf(who))), ...more }),
+      dial: async (who, more = {}) =>
+        dial({ port, host: '127.0.0.1', ca: await readFile(authority.ca), ...(who && (await pemOf(who))), ...more }),
       close: () => {
         for (const socket of sockets) socket.destroy();
         listener.close();
@@ -73,7 +76,7 @@ suite('which clients TLS accepts', { skip: NO_OPENSSL }, () => {
   }
 
   test('a certificate of the CA, and nothing else', TIMEOUT, async () => {
-    const door = await doorOf({});
+    const endpoint = await startEndpoint({});
     const rows: readonly (readonly [string, Identity | undefined, boolean])[] = [
       ['of the CA', alice, true],
       ['without any', undefined, false],
@@ -85,21 +88,25 @@ suite('which clients TLS accepts', { skip: NO_OPENSSL }, () => {
     ];
     for (const [what, who, mayEnter] of rows) {
       for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const)
-        assert.equal((await door.knock(who, { maxVersion })).greeting === 'hello', mayEnter, `${what}, ${maxVersion}`);
+        assert.equal(
+          (await endpoint.dial(who, { maxVersion })).greeting === 'hello',
+          mayEnter,
+          `${what}, ${maxVersion}`,
+        );
     }
-    const reasons = door.rejected.map(({ reason }) => reason);
+    const reasons = endpoint.rejected.map(({ reason }) => reason);
     const why = [/did not return a certificate/, /^UNABLE_TO/, /^CERT_HAS_EXPIRED$/, /^INVALID_PURPOSE$/];
     assert.equal(reasons.length, 8);
     for (const [i, reason] of reasons.entries()) assert.match(reason, why[Math.floor(i / 2)] ?? /never/);
-    door.close();
+    endpoint.close();
   });
 
   test('an intermediate alone is a CA, as in Go', TIMEOUT, async () => {
     const between = await authority.intermediate(folder.path, 'between');
-    const door = await doorOf({ trustedCaFile: between.ca });
-    assert.equal((await door.knock(await between.issue('carol', { commonName: 'carol' }))).greeting, 'hello');
-    assert.notEqual((await door.knock(alice)).greeting, 'hello', 'the root above it is not trusted');
-    door.close();
+    const endpoint = await startEndpoint({ trustedCaFile: between.ca });
+    assert.equal((await endpoint.dial(await between.issue('carol', { commonName: 'carol' }))).greeting, 'hello');
+    assert.notEqual((await endpoint.dial(alice)).greeting, 'hello', 'the root above it is not trusted');
+    endpoint.close();
   });
 
   test('a connection ends when its CA is no longer trusted', TIMEOUT, async (t) => {
@@ -176,9 +183,9 @@ suite('which clients TLS accepts', { skip: NO_OPENSSL }, () => {
       [{ allowedHostnames: ['127.0.0.2'] }, server, false],
     ];
     for (const [more, who, mayEnter] of rows) {
-      const door = await doorOf(more);
-      assert.equal((await door.knock(who)).greeting === 'hello', mayEnter, JSON.stringify(more));
-      door.close();
+      const endpoint = await startEndpoint(more);
+      assert.equal((await endpoint.dial(who)).greeting === 'hello', mayEnter, JSON.stringify(more));
+      endpoint.close();
     }
   });
 
@@ -189,7 +196,7 @@ suite('which clients TLS accepts', { skip: NO_OPENSSL }, () => {
       namesOf: async () => ['host.example'],
       addressesOf: async (name) => (name === 'alice.example' ? ['127.0.0.1'] : ['10.0.0.1']),
     };
-    const door = await doorOf({ checkRemoteAddress: true }, { resolver });
+    const endpoint = await startEndpoint({ checkRemoteAddress: true }, { resolver });
     for (const [who, mayEnter] of [
       [server, true],
       [bob, true],
@@ -198,30 +205,30 @@ suite('which clients TLS accepts', { skip: NO_OPENSSL }, () => {
       [elsewhere, false],
       [await authority.issue('far', { commonName: 'f', names: ['DNS:far.example', 'IP:10.9.8.7'] }), false],
     ] as const)
-      assert.equal((await door.knock(who)).greeting === 'hello', mayEnter, who.cert);
-    assert.match(door.rejected[0]?.reason ?? '', /"127\.0\.0\.1" does not match any of "10\.9\.8\.7"/);
-    door.close();
+      assert.equal((await endpoint.dial(who)).greeting === 'hello', mayEnter, who.cert);
+    assert.match(endpoint.rejected[0]?.reason ?? '', /"127\.0\.0\.1" does not match any of "10\.9\.8\.7"/);
+    endpoint.close();
   });
 
   test('a revoked certificate is rejected from the next handshake on, by PEM or DER', TIMEOUT, async () => {
     const crlFile = join(folder.path, 'list.crl');
     await authority.writeCrl(crlFile);
-    const door = await doorOf({ crlFile });
+    const endpoint = await startEndpoint({ crlFile });
     const carol = await authority.issue('carol', { commonName: 'carol' });
-    assert.equal((await door.knock(carol)).greeting, 'hello');
+    assert.equal((await endpoint.dial(carol)).greeting, 'hello');
     await authority.revoke(carol);
     await authority.writeCrl(crlFile, 'PEM');
-    assert.notEqual((await door.knock(carol)).greeting, 'hello');
-    assert.match(door.rejected[0]?.reason ?? '', /^certificate serial [0-9a-f]+ revoked$/);
-    assert.equal((await door.knock(alice)).greeting, 'hello');
+    assert.notEqual((await endpoint.dial(carol)).greeting, 'hello');
+    assert.match(endpoint.rejected[0]?.reason ?? '', /^certificate serial [0-9a-f]+ revoked$/);
+    assert.equal((await endpoint.dial(alice)).greeting, 'hello');
     // Earlier sessions are not resumed: every handshake is verified again.
     const dave = await authority.issue('dave', { commonName: 'dave' });
-    const { session } = await door.knock(dave, { maxVersion: 'TLSv1.2' });
+    const { session } = await endpoint.dial(dave, { maxVersion: 'TLSv1.2' });
     await authority.revoke(dave);
     await authority.writeCrl(crlFile);
-    const again = await door.knock(dave, { maxVersion: 'TLSv1.2', ...(session === undefined ? {} : { session }) });
+    const again = await endpoint.dial(dave, { maxVersion: 'TLSv1.2', ...(session === undefined ? {} : { session }) });
     assert.notEqual(again.greeting, 'hello');
-    door.close();
+    endpoint.close();
     assert.equal(revokedSerials(Buffer.from('no list')), undefined);
     assert.equal(revokedSerials(await readFile(server.cert)), undefined);
     assert.equal(revokedSerials(await readFile(crlFile))?.size, 2);
@@ -234,54 +241,54 @@ suite('which clients TLS accepts', { skip: NO_OPENSSL }, () => {
     const trustedCaFile = join(folder.path, 'live-ca.crt');
     await Promise.all([copyFile(server.cert, files.certFile), copyFile(server.key, files.keyFile)]);
     await copyFile(authority.ca, trustedCaFile);
-    const door = await doorOf({ ...files, trustedCaFile });
+    const endpoint = await startEndpoint({ ...files, trustedCaFile });
     const next = await authority.issue('next', { commonName: 'next', names: ['IP:127.0.0.1'] });
-    assert.equal((await door.knock(alice)).server, 'server');
+    assert.equal((await endpoint.dial(alice)).server, 'server');
     await copyFile(next.cert, files.certFile); // the key is still the old one
-    assert.equal((await door.knock(alice)).server, 'server');
+    assert.equal((await endpoint.dial(alice)).server, 'server');
     await copyFile(next.key, files.keyFile);
-    assert.equal((await door.knock(alice)).server, 'next');
+    assert.equal((await endpoint.dial(alice)).server, 'next');
     await writeFile(files.certFile, 'garbage');
-    assert.equal((await door.knock(alice)).server, 'next');
+    assert.equal((await endpoint.dial(alice)).server, 'next');
     await copyFile(next.cert, files.certFile);
     await copyFile(stranger.ca, trustedCaFile);
-    assert.notEqual((await door.knock(alice)).greeting, 'hello');
+    assert.notEqual((await endpoint.dial(alice)).greeting, 'hello');
     const known = await stranger.issue('known', { commonName: 'known' });
-    assert.equal((await door.knock(known)).greeting, 'hello');
+    assert.equal((await endpoint.dial(known)).greeting, 'hello');
     assert.deepEqual(
-      door.events.map(({ type }) => type),
+      endpoint.events.map(({ type }) => type),
       ['reloadFailed', 'reloaded', 'reloadFailed', 'reloaded'],
     );
-    door.close();
+    endpoint.close();
   });
 
   test('stalled handshakes are closed, and do not block others', TIMEOUT, async () => {
-    const door = await doorOf({}, { handshakeTimeoutMs: 400, maxHandshakes: 20 });
-    const hanging = Array.from({ length: 60 }, () => connectTcp(door.port, '127.0.0.1'));
+    const endpoint = await startEndpoint({}, { handshakeTimeoutMs: 400, maxHandshakes: 20 });
+    const hanging = Array.from({ length: 60 }, () => connectTcp(endpoint.port, '127.0.0.1'));
     for (const socket of hanging) socket.on('error', () => undefined);
     hanging[59]?.write(Buffer.from([0x16, 0x03, 0x01, 0x02, 0x00])); // starts a ClientHello
     await Promise.all(hanging.map((socket) => once(socket, 'connect')));
-    await eventually('all but the newest are ended', () => (door.rejected.length >= 40 ? true : undefined), {
+    await eventually('all but the newest are ended', () => (endpoint.rejected.length >= 40 ? true : undefined), {
       timeoutMs: 2_000,
     });
-    assert.equal((await door.knock(alice)).greeting, 'hello');
-    await eventually('the rest are ended as well', () => (door.rejected.length === 60 ? true : undefined), {
+    assert.equal((await endpoint.dial(alice)).greeting, 'hello');
+    await eventually('the rest are ended as well', () => (endpoint.rejected.length === 60 ? true : undefined), {
       timeoutMs: 2_000,
     });
-    const reasons = new Set(door.rejected.map(({ reason }) => reason));
+    const reasons = new Set(endpoint.rejected.map(({ reason }) => reason));
     assert.deepEqual([...reasons].sort(), ['no handshake within 400 ms', 'too many handshakes at once']);
     for (const socket of hanging) socket.destroy();
-    door.close();
+    endpoint.close();
   });
 
   test('neither old versions nor renegotiation nor other ciphers', TIMEOUT, async () => {
-    const strict = await doorOf({ minVersion: 'TLS1.3' });
-    assert.equal((await strict.knock(alice, { maxVersion: 'TLSv1.2' })).greeting, undefined);
-    assert.equal((await strict.knock(alice)).greeting, 'hello');
+    const strict = await startEndpoint({ minVersion: 'TLS1.3' });
+    assert.equal((await strict.dial(alice, { maxVersion: 'TLSv1.2' })).greeting, undefined);
+    assert.equal((await strict.dial(alice)).greeting, 'hello');
     strict.close();
-    const usual = await doorOf({});
+    const usual = await startEndpoint({});
     const old = { minVersion: 'TLSv1', maxVersion: 'TLSv1.1', ciphers: 'DEFAULT@SECLEVEL=0' } as const;
-    assert.equal((await usual.knock(alice, old)).greeting, undefined);
+    assert.equal((await usual.dial(alice, old)).greeting, undefined);
     usual.close();
     const talks = (socket: Socket): void => void socket.on('error', () => undefined).resume();
     const ours = createSecureServer(
@@ -298,9 +305,9 @@ suite('which clients TLS accepts', { skip: NO_OPENSSL }, () => {
       listener.close();
     }
     assert.deepEqual(outcomes, [false, true]);
-    const only = await doorOf({ ciphers: 'ECDHE-ECDSA-AES256-GCM-SHA384', maxVersion: 'TLS1.2' });
-    assert.equal((await only.knock(alice, { ciphers: 'ECDHE-ECDSA-AES128-GCM-SHA256' })).greeting, undefined);
-    assert.equal((await only.knock(alice)).greeting, 'hello');
+    const only = await startEndpoint({ ciphers: 'ECDHE-ECDSA-AES256-GCM-SHA384', maxVersion: 'TLS1.2' });
+    assert.equal((await only.dial(alice, { ciphers: 'ECDHE-ECDSA-AES128-GCM-SHA256' })).greeting, undefined);
+    assert.equal((await only.dial(alice)).greeting, 'hello');
     only.close();
     assert.deepEqual(cipherOf('TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256'), { cipher: 'ECDHE-RSA-AES128-GCM-SHA256' });
     assert.match(JSON.stringify(cipherOf('TLS_RSA_WITH_RC4_128_SHA')), /is broken/);
@@ -354,12 +361,12 @@ suite('which clients TLS accepts', { skip: NO_OPENSSL }, () => {
   });
 });
 
-interface Door {
+interface Endpoint {
   readonly port: number;
   readonly listener: Server;
   readonly events: readonly TlsEvent[];
   readonly rejected: readonly RejectedConnection[];
-  knock(who: Identity | undefined, more?: ConnectionOptions): Promise<Knock>;
+  dial(who: Identity | undefined, more?: ConnectionOptions): Promise<Knock>;
   close(): void;
 }
 
@@ -372,7 +379,7 @@ interface Knock {
 }
 
 /** A client that reads until the server closes the connection. */
-function knock(options: ConnectionOptions): Promise<Knock> {
+function dial(options: ConnectionOptions): Promise<Knock> {
   return new Promise((resolve) => {
     let greeting: string | undefined;
     let server: string | undefined;

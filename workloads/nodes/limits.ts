@@ -9,9 +9,9 @@ export const NODE_LIMITS = {
   /** A lease that was renewed this recently is skipped. */
   freshMs: 5_000,
   /** Nodes whose leases are renewed at the same time. */
-  crew: 25,
+  groupSize: 25,
   /** Few, so that the start of a cluster does not wait behind its nodes. */
-  crewsAtOnce: 2,
+  groupsAtOnce: 2,
   /** The retry delay while the leases' namespace is missing. */
   namespaceMs: 1_000,
   /** Pods whose state is written at the same time. */

@@ -18,10 +18,10 @@ import { POWER } from './simulation.ts';
 const LEASES = 'kube-node-lease';
 
 /** A group of nodes whose leases are renewed together, so that their writes share disk syncs. */
-interface Crew {
+interface NodeGroup {
   readonly name: string;
   readonly nodes: readonly SimulatedNode[];
-  /** When in each period its leases are renewed, so that the crews of a large cluster follow each other. */
+  /** When in each period its leases are renewed, so that the groups of a large cluster follow each other. */
   readonly phaseMs: number;
 }
 
@@ -30,53 +30,53 @@ interface Crew {
  * updating the status. These are the server's own writes and bypass admission, so nodes are ready when they appear.
  */
 export function nodeHeartbeat(nodes: readonly SimulatedNode[]): ControllerRecord {
-  const crews = crewsOf(nodes);
-  const byName = new Map(crews.map((crew) => [crew.name, crew]));
-  const crewOf = new Map(crews.flatMap((crew) => crew.nodes.map(({ name }) => [name, crew.name])));
+  const groups = groupsOf(nodes);
+  const byName = new Map(groups.map((group) => [group.name, group]));
+  const groupOf = new Map(groups.flatMap((group) => group.nodes.map(({ name }) => [name, group.name])));
   return defineController({
     name: 'simulated-nodes',
     component: 'kubelet',
     fieldManager: 'kubelet',
-    concurrency: NODE_LIMITS.crewsAtOnce,
+    concurrency: NODE_LIMITS.groupsAtOnce,
     watches: [
-      always(crews),
+      always(groups),
       related(nodeShape, ({ metadata: { name = '' } }, _, { now, before }) => {
-        const crew = crewOf.get(name);
+        const group = groupOf.get(name);
         // Its own heartbeats must not wake it.
         const isNews =
           now === undefined ||
           hasNewResources(now) ||
           now.metadata.annotations?.[POWER] !== before?.metadata.annotations?.[POWER];
-        return crew !== undefined && isNews ? [{ namespace: '', name: crew }] : [];
+        return group !== undefined && isNews ? [{ namespace: '', name: group }] : [];
       }),
     ],
     async reconcile({ name }, tools) {
-      const crew = byName.get(name);
-      if (crew === undefined) return;
-      tools.again(untilNextMs(crew, tools.clock.wallMs()));
-      await forEachBounded(crew.nodes, NODE_LIMITS.crew, (node) => keepAlive(tools, node, nodes.length));
+      const group = byName.get(name);
+      if (group === undefined) return;
+      tools.again(untilNextMs(group, tools.clock.wallMs()));
+      await forEachBounded(group.nodes, NODE_LIMITS.groupSize, (node) => keepAlive(tools, node, nodes.length));
     },
   });
 }
 
-function crewsOf(nodes: readonly SimulatedNode[]): readonly Crew[] {
-  const count = Math.ceil(nodes.length / NODE_LIMITS.crew);
+function groupsOf(nodes: readonly SimulatedNode[]): readonly NodeGroup[] {
+  const count = Math.ceil(nodes.length / NODE_LIMITS.groupSize);
   return Array.from({ length: count }, (_, i) => {
-    const own = nodes.slice(i * NODE_LIMITS.crew, (i + 1) * NODE_LIMITS.crew);
+    const own = nodes.slice(i * NODE_LIMITS.groupSize, (i + 1) * NODE_LIMITS.groupSize);
     return { name: own[0]?.name ?? '', nodes: own, phaseMs: (i / count) * NODE_LIMITS.renewMs };
   });
 }
 
-/** Until the next moment of the crew that is not too soon: between a quarter of the period and five. */
-function untilNextMs({ phaseMs }: Crew, nowMs: number): number {
+/** Until the next moment of the group that is not too soon: between a quarter of the period and five. */
+function untilNextMs({ phaseMs }: NodeGroup, nowMs: number): number {
   const { renewMs, freshMs } = NODE_LIMITS;
   const leftMs = renewMs - ((nowMs - phaseMs) % renewMs);
   return leftMs < freshMs ? leftMs + renewMs : leftMs;
 }
 
-/** Waits for the caches of the existing objects, and also wakes the crews whose nodes do not exist yet. */
+/** Waits for the caches of the existing objects, and also wakes the groups whose nodes do not exist yet. */
 const always =
-  (crews: readonly Crew[]): Watch =>
+  (groups: readonly NodeGroup[]): Watch =>
   (caches) => {
     const used = [caches.of(nodeShape), caches.of(leaseShape), caches.of(namespaceShape)];
     if (used.includes(undefined)) return undefined;
@@ -85,7 +85,7 @@ const always =
         await Promise.all(used.map((cache) => cache?.cache.ready()));
       },
       start: (add) => {
-        for (const { name } of crews) add({ namespace: '', name });
+        for (const { name } of groups) add({ namespace: '', name });
         return () => undefined;
       },
     };
