@@ -1,3 +1,4 @@
+import { counted } from '../base/counted.ts';
 import { writeJson } from './scheme/exact-json.ts';
 import type { JsonObject } from './scheme/json.ts';
 import { countWork } from './scheme/work.ts';
@@ -238,10 +239,10 @@ export const fieldDuplicate = (field: string, value: unknown): FieldError =>
 export const fieldNotFound = (field: string, value: unknown, detail = ''): FieldError =>
   fieldError('FieldValueNotFound', field, `Not found: ${quote(value)}${detail === '' ? '' : `: ${detail}`}`);
 export const fieldTooLong = (field: string, maxBytes: number): FieldError =>
-  fieldError('FieldValueTooLong', field, `Too long: may not be more than ${maxBytes} byte${maxBytes === 1 ? '' : 's'}`);
+  fieldError('FieldValueTooLong', field, `Too long: may not be more than ${counted(maxBytes, 'byte')}`);
 
 export const fieldTooMany = (field: string, found: number, most: number): FieldError =>
-  fieldError('FieldValueTooMany', field, `Too many: ${found}: must have at most ${most} item${most === 1 ? '' : 's'}`);
+  fieldError('FieldValueTooMany', field, `Too many: ${found}: must have at most ${counted(most, 'item')}`);
 export const fieldTypeInvalid = (field: string, value: unknown, detail: string): FieldError =>
   fieldError('FieldValueTypeInvalid', field, `Invalid value: ${quote(value)}: ${detail}`);
 

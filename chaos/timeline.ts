@@ -1,3 +1,4 @@
+import { counted } from '../base/counted.ts';
 import { drawing, escaped } from '../fault-search/drawing/drawing.ts';
 import type { Picture } from '../fault-search/drawing/picture.ts';
 
@@ -51,8 +52,7 @@ const KEY = [
  */
 export function renderTimeline({ title, summary, replay, findings, picture, lines }: Timeline): string {
   const found = findings.map(({ checker, text }) => `<li><b>${escaped(checker)}</b>: ${escaped(text)}</li>`);
-  const verdict =
-    findings.length === 0 ? 'nothing was found' : `${findings.length} finding${findings.length === 1 ? '' : 's'}`;
+  const verdict = findings.length === 0 ? 'nothing was found' : counted(findings.length, 'finding');
   return `<!doctype html><meta charset="utf-8"><title>${title}</title><style>${STYLE}</style>
 <h1>${title}: <span class="${findings.length === 0 ? 'good' : 'bad'}">${verdict}</span></h1>
 <div>${escaped(summary)}; replay: <code>${escaped(replay)}</code></div>

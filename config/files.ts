@@ -1,3 +1,4 @@
+import { messageOf } from '../base/error-message.ts';
 import { pemText, userText } from '../base/user-text.ts';
 import type { ClientTls } from '../etcd-client/channel.ts';
 import type { FileReader } from '../io/interfaces.ts';
@@ -27,7 +28,7 @@ export function readBytes(path: string, flag: string, files = nodeFiles): Buffer
     return files.read(path);
   } catch (error) {
     // Drop the path from `ENOENT: no such file or directory, open '/path'`: the message already has it.
-    const [reason] = (error as Error).message.split(', ');
+    const [reason] = messageOf(error).split(', ');
     throw new UsageError(`${flag}: cannot read ${path}: ${reason}`, {
       setting: flag.slice(2),
       isTransient: isTransientFileError(error),

@@ -1,10 +1,11 @@
+import { counted } from '../base/counted.ts';
 import type { Fault } from './fault.ts';
 import { type Finding, isPermanent, overlap } from './finding.ts';
 import { RUNNER_LIMITS } from './limits.ts';
 import type { Oracle } from './oracle.ts';
 import { reduce } from './reduce.ts';
 import type { TrialResult } from './trial.ts';
-import { counted, type Failure } from './verdict.ts';
+import type { Failure } from './verdict.ts';
 
 type Runner = Pick<Oracle, 'jobs' | 'waits' | 'run' | 'control'>;
 

@@ -1,8 +1,9 @@
+import { counted } from '../base/counted.ts';
 import { CannotTest } from './finding.ts';
 import type { Settings } from './settings.ts';
 import type { Line, Timeline } from './timeline.ts';
 import type { TrialResult } from './trial.ts';
-import { counted, type StepSummary, seconds } from './verdict.ts';
+import { type StepSummary, seconds } from './verdict.ts';
 
 /** An error as klog, zap, slog and logrus print it. */
 const LOGGED_ERROR = /^E\d{4} |\bERROR\b|level"?[=:] ?"?error|Reconciler error|^\w*Error: /;

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { counted } from '../base/counted.ts';
 import { messageOf } from '../base/error-message.ts';
 import { type Given, givenOf } from '../config/flag.ts';
 import { invalidValue, UsageError } from '../config/usage-error.ts';
@@ -18,7 +19,7 @@ import { positiveMs, type Settings, settingsOf, type TestDefinition } from './se
 import { withShortDelays } from './simulation.ts';
 import { glob } from './state/ignore.ts';
 import { Timeline } from './timeline.ts';
-import { counted, seconds, type Verdict } from './verdict.ts';
+import { seconds, type Verdict } from './verdict.ts';
 
 /** Runs `keelson chaos run`. `flags` has the search's and the session's flags. Errors: UsageError. */
 export function chaosRun(test: TestDefinition, flags: Given): Promise<SearchReport> {
@@ -143,7 +144,7 @@ function createDirectory(path: string): void {
   try {
     mkdirSync(path, { recursive: true });
   } catch (error) {
-    throw new UsageError(`--report-dir: cannot create ${path}: ${(error as Error).message.split(', ')[0]}`);
+    throw new UsageError(`--report-dir: cannot create ${path}: ${messageOf(error).split(', ')[0]}`);
   }
 }
 

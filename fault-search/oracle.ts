@@ -1,4 +1,5 @@
 import { assert } from '../base/assert.ts';
+import { counted } from '../base/counted.ts';
 import { isHang } from './commands.ts';
 import { checkExercised, describeLastError, describeStep, summarize } from './exercise.ts';
 import type { Trace } from './explore.ts';
@@ -12,7 +13,7 @@ import type { Settings } from './settings.ts';
 import { titleOf } from './state/entry.ts';
 import { findUnusedRules } from './state/ignore.ts';
 import { runTrial, type TrialPlan, type TrialResult } from './trial.ts';
-import { counted, type StepSummary, seconds, type Warning } from './verdict.ts';
+import { type StepSummary, seconds, type Warning } from './verdict.ts';
 
 export interface OracleOptions {
   readonly jobs: number;

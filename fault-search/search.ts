@@ -1,3 +1,4 @@
+import { counted } from '../base/counted.ts';
 import { isAccepted } from './accept.ts';
 import { confirm } from './confirm.ts';
 import type { Repair } from './convergence.ts';
@@ -22,7 +23,7 @@ import {
   type TriageEvent,
 } from './triage.ts';
 import type { TrialResult } from './trial.ts';
-import { counted, describeRepair, type Failure, type RepairedRun, type RunRecord, seconds } from './verdict.ts';
+import { describeRepair, type Failure, type RepairedRun, type RunRecord, seconds } from './verdict.ts';
 
 export interface SearchOptions extends PlanOptions {
   readonly keepsGoing: boolean;

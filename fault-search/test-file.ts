@@ -1,5 +1,6 @@
 import { dirname, resolve } from 'node:path';
 import { parseYamlDocuments } from '../apiserver/scheme/yaml-text.ts';
+import { messageOf } from '../base/error-message.ts';
 import { readText } from '../config/files.ts';
 import { type Given, givenOf } from '../config/flag.ts';
 import { rowOf } from '../config/setting.ts';
@@ -36,7 +37,7 @@ export function readTestFile(path: string, given: Given): { readonly test: TestD
     const test = { directory, program: textsOf(program, 'program'), flags: givenOf(CHAOS_TEST_FLAGS, flags) };
     return { test, flags: givenOf(RUN_FLAGS, flags) };
   } catch (error) {
-    throw new UsageError(`${path}: ${(error as Error).message}`);
+    throw new UsageError(`${path}: ${messageOf(error)}`);
   }
 }
 

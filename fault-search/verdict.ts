@@ -91,7 +91,6 @@ export interface Verdict {
   readonly durationMs: number;
 }
 
-export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
 export const describeRepair = ({ afterMs, findings: [finding] }: Repair): string =>
   `after ${seconds(afterMs)}: ${finding?.kind}: ${finding?.text}`;
 export const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;

@@ -10,6 +10,7 @@ import {
   selectContext,
   withoutEmpty,
 } from '../apiserver/webhooks/kubeconfig-entries.ts';
+import { messageOf } from '../base/error-message.ts';
 import { pemText, userText } from '../base/user-text.ts';
 import { certificatesOf, PemError } from '../pki/pem.ts';
 import type { ApiServers, Identity } from './access.ts';
@@ -78,7 +79,7 @@ function readBytes(path: string): Buffer {
   try {
     return readFileSync(path);
   } catch (error) {
-    throw new KubeconfigError(`cannot read ${path}: ${(error as Error).message.split(', ')[0]}`, { cause: error });
+    throw new KubeconfigError(`cannot read ${path}: ${messageOf(error).split(', ')[0]}`, { cause: error });
   }
 }
 

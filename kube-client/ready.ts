@@ -1,5 +1,6 @@
 import { connect } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
+import { messageOf } from '../base/error-message.ts';
 import type { Access } from './access.ts';
 import { Connections, type HttpRequest } from './connections.ts';
 import { KUBE_CLIENT_LIMITS } from './limits.ts';
@@ -23,7 +24,7 @@ export async function probeReadiness(connections: Pick<Connections, 'send'>, req
     const problem = failed === null ? `/readyz returned ${status}` : `failed checks: ${failed.join(', ')}`;
     return { url, state: 'not ready', problem, ...(failed && { failedChecks: failed }) };
   } catch (error) {
-    return { url, state: 'down', problem: (error as Error).message };
+    return { url, state: 'down', problem: messageOf(error) };
   }
 }
 

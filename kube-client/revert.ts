@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { consequenceLines } from '../apiserver/past/harms.ts';
 import type { Consequences, ObjectName, RevertPlan, RevertStep, UndeleteReport } from '../apiserver/past/reports.ts';
 import { resourceText } from '../apiserver/past/reports.ts';
+import { counted } from '../base/counted.ts';
 import { type ApiAnswer, type KubeClient, successOf } from './client.ts';
 import { KUBE_CLIENT_LIMITS } from './limits.ts';
 import { changesBetween } from './objects/changes.ts';
@@ -95,7 +96,7 @@ async function undelete(api: KubeClient, step: RevertStep, { parameters, dryRun 
   const { objects, blocked } = (await askPast(api, 'undelete', request)) as UndeleteReport;
   const others = objects.slice(1).filter(({ outcome }) => outcome === 'restored').length;
   const notes = [
-    ...(others === 0 || blocked ? [] : [`with ${others} other object${others === 1 ? '' : 's'}`]),
+    ...(others === 0 || blocked ? [] : [`with ${counted(others, 'other object')}`]),
     ...objects.flatMap((one) => one.notes.map((note) => `${resourceText(one)}/${one.name}: ${note}`)),
   ];
   const restored = objects.filter(({ outcome }) => outcome === 'restored');

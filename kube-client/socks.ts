@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { unescape as decodeLossy } from 'node:querystring';
+import { messageOf } from '../base/error-message.ts';
 import { hostOf } from '../net/proxy.ts';
 import { KUBE_CLIENT_LIMITS } from './limits.ts';
 
@@ -34,7 +35,7 @@ export async function openSocksTunnel(proxy: URL, { host, port }: { host: string
     return socket.off('end', onEnd);
   } catch (error) {
     socket.destroy();
-    throw new Error(`socks connect ${proxy.host}: ${(error as Error).message}`);
+    throw new Error(`socks connect ${proxy.host}: ${messageOf(error)}`);
   } finally {
     clearTimeout(timer);
   }

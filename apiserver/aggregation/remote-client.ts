@@ -1,5 +1,6 @@
 import type { OutgoingHttpHeaders } from 'node:http';
 import type { CancelSignal } from '../../base/cancel.ts';
+import { messageOf } from '../../base/error-message.ts';
 import type { Received } from '../../net/http-response.ts';
 import { authorityOf, endpointOf } from '../admission/extensions/service-endpoint.ts';
 import type { APIService } from '../api/apiregistration/api-service.ts';
@@ -86,7 +87,7 @@ export class RemoteClient {
       return { url, status, text: body };
     } catch (error) {
       this.#objects.onCallFailure?.(serviceOf(api));
-      throw new RemoteFailure(url, (error as Error).message);
+      throw new RemoteFailure(url, messageOf(error));
     }
   }
 

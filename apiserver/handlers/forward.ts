@@ -2,6 +2,7 @@ import { lookup } from 'node:dns';
 import { type IncomingMessage, type OutgoingHttpHeaders, request as requestHttp } from 'node:http';
 import { request as requestHttps } from 'node:https';
 import type { LookupFunction } from 'node:net';
+import { messageOf } from '../../base/error-message.ts';
 import { type Received, readBeginning, receiveResponse, UnaskedUpgrade } from '../../net/http-response.ts';
 import { RESPONSE_LIMITS } from '../../net/limits.ts';
 import { trustOptions } from '../../net/trust.ts';
@@ -71,7 +72,7 @@ export async function beginningOf(answer: IncomingMessage): Promise<string> {
   try {
     return (await readBeginning(answer, HANDLER_LIMITS.maxForeignErrorBytes)).toString();
   } catch (error) {
-    throw internalError((error as Error).message);
+    throw internalError(messageOf(error));
   }
 }
 

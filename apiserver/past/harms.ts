@@ -1,3 +1,4 @@
+import { counted } from '../../base/counted.ts';
 import { groupBy } from '../scheme/lists.ts';
 import { PAST_LIMITS } from './limits.ts';
 import type { Consequence, Consequences, Harm } from './reports.ts';
@@ -37,7 +38,5 @@ export function consequenceLines({ consequences = [], hidden = 0, harms = [] }: 
     const more = group.length > names.length ? ` and ${group.length - names.length} more` : '';
     return group.slice(0, 1).map((one) => lineOf(one, names.join(', ') + more));
   });
-  return hidden === 0
-    ? lines
-    : [...lines, `${uncertain} ${hidden} object${hidden === 1 ? '' : 's'} that you may not read`];
+  return hidden === 0 ? lines : [...lines, `${uncertain} ${counted(hidden, 'object')} that you may not read`];
 }

@@ -1,3 +1,4 @@
+import { messageOf } from '../../base/error-message.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { sleep } from '../../io/timers.ts';
 import { namespaces } from '../api/core/namespace.ts';
@@ -254,7 +255,7 @@ async function newestChanges(
 }
 
 function unreadable(error: unknown): never {
-  throw serviceUnavailable(`cannot read the archive: ${error instanceof Error ? error.message : String(error)}`);
+  throw serviceUnavailable(`cannot read the archive: ${messageOf(error)}`);
 }
 
 const iso = (timeMs: number): string => new Date(timeMs).toISOString();

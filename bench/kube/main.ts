@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { messageOf } from '../../base/error-message.ts';
 import { temporaryFolder } from '../../test/kit/cluster.ts';
 import { anyText, notNegative, oneOf, parseFlags, positives, saveFolder } from '../flags.ts';
 import { machineText, stampOf, thisMachine } from '../report/machine.ts';
@@ -68,7 +69,7 @@ export async function benchKube(args: readonly string[]): Promise<number> {
       // A server that fails under one load is reported, and still measured under the next ones.
       const comparison = await compare(sides, workload, scale, plan).catch((error: unknown) => {
         failed.push(workload.name);
-        print(`${workload.name} failed: ${error instanceof Error ? error.message : String(error)}`);
+        print(`${workload.name} failed: ${messageOf(error)}`);
       });
       if (comparison !== undefined) comparisons.push(comparison);
     }

@@ -1,4 +1,5 @@
 import { parseArgs } from 'node:util';
+import { messageOf } from '../../base/error-message.ts';
 import { FAULTS } from './faults/catalogue.ts';
 import type { RunOptions } from './run.ts';
 import { WORKLOADS } from './workloads/catalogue.ts';
@@ -82,7 +83,7 @@ export function optionsOf(args: readonly string[]): ChaosOptions | string | unde
       replay: `npm run chaos -- ${common} --minutes ${values.minutes} --every ${values.every} --seed ${seed}`,
     };
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    return messageOf(error);
   }
 }
 

@@ -1,6 +1,7 @@
 import type { Index } from '../../base/brand.ts';
 import { byteString } from '../../base/bytes.ts';
 import { crc32c } from '../../base/crc32c.ts';
+import { messageOf } from '../../base/error-message.ts';
 import { Prng } from '../../base/prng.ts';
 import type { InitialMember, MemberConfig } from '../../member/config.ts';
 import type { MemberEvent } from '../../member/observer.ts';
@@ -137,7 +138,7 @@ export class World {
     try {
       running?.member.check();
     } catch (error) {
-      this.violations.push(`${name} has a broken invariant: ${error instanceof Error ? error.message : String(error)}`);
+      this.violations.push(`${name} has a broken invariant: ${messageOf(error)}`);
     }
   }
 

@@ -16,6 +16,7 @@ import {
   storedResources,
   unreadableText,
 } from '../../apiserver/store-check/stored-resources.ts';
+import { counted } from '../../base/counted.ts';
 import { printable } from '../../base/printable.ts';
 import { readTransformers } from '../../config/apiserver/encryption-options.ts';
 import { storePrefix } from '../../config/apiserver/options.ts';
@@ -71,7 +72,7 @@ export async function inspectSnapshot(
   else
     await writeObjects(decoded(found, selection, report), { output, isList: name === undefined || found.length > 1 });
   if (problems.size === 0) return;
-  const texts = [...problems].map(([problem, count]) => `${problem} (${count} object${count === 1 ? '' : 's'})`);
+  const texts = [...problems].map(([problem, count]) => `${problem} (${counted(count, 'object')})`);
   throw new ExitError(EXIT.failure, printable(`not shown in full: ${texts.join('; ')}`));
 }
 

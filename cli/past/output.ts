@@ -10,6 +10,7 @@ import {
   type UndeleteReport,
 } from '../../apiserver/past/reports.ts';
 import type { KubeObject } from '../../apiserver/scheme/json.ts';
+import { counted } from '../../base/counted.ts';
 import { printable } from '../../base/printable.ts';
 import { type Change, changesBetween } from '../../kube-client/objects/changes.ts';
 import { masked } from '../../kube-client/objects/secrets.ts';
@@ -132,7 +133,7 @@ function table(head: readonly string[], rows: readonly (readonly string[])[], no
 
 export const titleOf = (object: ObjectName): string => `${resourceText(object)}/${object.name}`;
 export const noteText = (note: string): string => `Note: ${note}.`;
-export const countText = (count: number): string => `${count} object${count === 1 ? '' : 's'}`;
+export const countText = (count: number): string => counted(count, 'object');
 /** Returns a change as one line, or as its path and the changed lines of a long value. */
 export const changeLines = ({ path, before = '(none)', after = '(none)', lines }: Change): readonly string[] =>
   lines === undefined ? [`${path}: ${before} -> ${after}`] : [`${path}:`, ...lines.map((line) => `  ${line}`)];

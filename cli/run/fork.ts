@@ -1,6 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { counted } from '../../base/counted.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import type { Given } from '../../config/flag.ts';
 import { FORK_MARKER } from '../../config/fork-flags.ts';
@@ -11,7 +12,6 @@ import { serveControl } from '../../fault-injection/control-socket.ts';
 import { Injector } from '../../fault-injection/injector.ts';
 import { parseApiServerFlags } from '../../fault-search/settings.ts';
 import { writePrivate } from '../../pki/store.ts';
-import { counted } from '../../server/archive/reports.ts';
 import { Components } from '../../server/components.ts';
 import type { ForkImage } from '../../server/fork/image.ts';
 import { checkForkFlags } from '../../server/fork/load.ts';

@@ -2,6 +2,7 @@ import { statfsSync } from 'node:fs';
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { counted } from '../../base/counted.ts';
 import { browserGuardFlags } from '../../config/member/exposure.ts';
 import { variableOf } from '../../config/member/sources.ts';
 import { type Settings, settingNames } from '../../config/settings.ts';
@@ -88,7 +89,7 @@ export class LocalCluster {
     await mkdir(join(dataDir, 'logs'), { recursive: true, mode: 0o700 });
     const faults = await this.#prepareFaults(components);
     const generating = ensurePki(join(dataDir, 'pki'));
-    say(`starting ${plan.members.length} member${plan.members.length === 1 ? '' : 's'} ...`);
+    say(`starting ${counted(plan.members.length, 'member')} ...`);
     components.add(() => startAll(this.#members));
     const pki = await generating;
     const { ca, admin } = pki;

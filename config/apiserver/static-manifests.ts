@@ -9,6 +9,7 @@ import type {
 } from '../../apiserver/admission/configuration/settings.ts';
 import { parseStaticManifests } from '../../apiserver/admission/configuration/static-manifests.ts';
 import { type Features, isAvailable } from '../../apiserver/scheme/features.ts';
+import { messageOf } from '../../base/error-message.ts';
 import { readText } from '../files.ts';
 
 /** Reads the plugins' `staticManifestsDir`. Returns undefined if none has one. Errors: ConfigurationError, UsageError. */
@@ -39,6 +40,6 @@ function manifestPaths(directory: string): readonly string[] {
       .map((name) => join(directory, name))
       .filter((path) => !statSync(path).isDirectory());
   } catch (error) {
-    throw new ConfigurationError(`staticManifestsDir: unable to read: ${(error as Error).message}`, { cause: error });
+    throw new ConfigurationError(`staticManifestsDir: unable to read: ${messageOf(error)}`, { cause: error });
   }
 }

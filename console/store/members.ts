@@ -1,3 +1,4 @@
+import { messageOf } from '../../base/error-message.ts';
 import { StoreError } from '../../base/store-error.ts';
 import { connectKvClient, type KvClientOptions } from '../../etcd-client/grpc-client.ts';
 import type { KvClient } from '../../etcd-client/kv-client.ts';
@@ -116,5 +117,5 @@ function stateOf(
 
 function textOf(error: unknown): string {
   if (error instanceof StoreError) return /^(?:TIMEOUT|DEADLINE)/.test(error.code) ? 'no answer' : statusOf(error).text;
-  return error instanceof Error ? error.message : String(error);
+  return messageOf(error);
 }

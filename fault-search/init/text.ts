@@ -1,9 +1,9 @@
 import { stringify } from 'yaml';
+import { counted } from '../../base/counted.ts';
 import { adviceOn } from '../exercise.ts';
 import { CHAOS_TEST_FLAGS } from '../flags.ts';
 import { namespaceOf, targetsOf } from '../pod/manifests.ts';
 import { valueAt } from '../state/entry.ts';
-import { counted } from '../verdict.ts';
 import { flawOf } from './baseline.ts';
 import type { GeneratedWorkload } from './generate.ts';
 import { INIT_LIMITS } from './limits.ts';

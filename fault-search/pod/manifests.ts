@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
+import { messageOf } from '../../base/error-message.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { readManifests } from '../../embed/manifest-files.ts';
 import { itemsOf, parseManifests } from '../../embed/manifests.ts';
@@ -28,7 +29,7 @@ export async function renderManifests(paths: readonly string[]): Promise<readonl
   try {
     return (await readManifests(paths, { build: kustomize })) as JsonObject[];
   } catch (error) {
-    throw new UsageError((error as Error).message);
+    throw new UsageError(messageOf(error));
   }
 }
 

@@ -1,3 +1,4 @@
+import { counted } from '../../base/counted.ts';
 import { lineDiff } from '../../kube-client/objects/line-diff.ts';
 import { escaped } from '../drawing/drawing.ts';
 import { describeStep } from '../exercise.ts';
@@ -7,7 +8,6 @@ import { COMMAND_SEPARATOR } from '../flags.ts';
 import type { TestDefinition } from '../settings.ts';
 import {
   type Coverage,
-  counted,
   type Failure,
   type RepairedRun,
   type RunRecord,

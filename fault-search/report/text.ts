@@ -1,10 +1,10 @@
+import { counted } from '../../base/counted.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { describeFault } from '../fault.ts';
 import { nameOf } from '../finding.ts';
 import { RUNNER_LIMITS } from '../limits.ts';
 import {
   type Coverage,
-  counted,
   describeRepair,
   type Failure,
   type RepairedRun,

@@ -1,7 +1,7 @@
+import { counted } from '../../base/counted.ts';
 import { drawing, escaped } from '../drawing/drawing.ts';
 import type { Lane, Moment, Picture, Span } from '../drawing/picture.ts';
 import type { Line, Timeline } from '../timeline.ts';
-import { counted } from '../verdict.ts';
 
 const KEY = [
   ['#b6d4f2', 'running'],

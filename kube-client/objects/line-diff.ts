@@ -1,3 +1,4 @@
+import { counted } from '../../base/counted.ts';
 import { diffHunks } from '../../base/line-diff.ts';
 
 /** A line of a diff, or the count of omitted lines. */
@@ -16,7 +17,7 @@ export function lineDiff(before: string, after: string): readonly DiffLine[] {
   let shown = 0;
   const skipTo = (line: number): void => {
     const count = line - shown;
-    if (count > 0) add('skipped', [`${count} line${count === 1 ? '' : 's'} the same`]);
+    if (count > 0) add('skipped', [`${counted(count, 'line')} the same`]);
   };
   for (const { isEqual, a, b } of diffHunks(old, now).flat()) {
     skipTo(a[0]);

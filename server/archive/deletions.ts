@@ -4,12 +4,13 @@ import { ARCHIVER_LIMITS, CLOCK_LIMITS } from '../../backup/limits.ts';
 import { listTimeline, planPruning, prune, type Retention, removeTimeline } from '../../backup/prune.ts';
 import { findTimelines } from '../../backup/read/plan.ts';
 import { findRunningSource } from '../../backup/read/source.ts';
+import { counted } from '../../base/counted.ts';
 import { sizeText } from '../../base/size-text.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import type { Clock } from '../../io/interfaces.ts';
 import { nodeClock } from '../../io/node/clock.ts';
 import { progressOf, TERMINAL, whileWaiting } from './progress.ts';
-import { bytesOf, counted, pointData, type Report } from './reports.ts';
+import { bytesOf, pointData, type Report } from './reports.ts';
 
 /** The flags of a command that changes an archive. */
 export interface Scope {

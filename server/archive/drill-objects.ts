@@ -5,6 +5,7 @@ import { checkStore, type Finding } from '../../apiserver/store-check/check-stor
 import type { CheckOptions } from '../../apiserver/store-check/stored-resources.ts';
 import type { Files } from '../../backup/files.ts';
 import { utf8Text } from '../../base/bytes.ts';
+import { counted } from '../../base/counted.ts';
 import { storePrefix } from '../../config/apiserver/options.ts';
 import { combine } from '../master/recovery/evidence.ts';
 import { findSettings } from '../master/recovery/settings.ts';
@@ -17,7 +18,6 @@ import { releaseOfData, releaseStateOf } from '../master/state/settings/release.
 import { type ClusterSettings, textIn } from '../master/state/settings/values.ts';
 import type { BackendValues } from './current-values.ts';
 import { archivedCopy, textOf } from './drill-keys.ts';
-import { counted } from './reports.ts';
 
 /** A report lists this many different reasons. */
 const MAX_REASONS = 10;

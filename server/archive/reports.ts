@@ -7,6 +7,7 @@ import { isDisordered, listArchive, listedNotes, listedProblems } from '../../ba
 import { verifyArchive } from '../../backup/read/verify.ts';
 import { planRepairs } from '../../backup/repair/plan.ts';
 import { isSplit } from '../../backup/split.ts';
+import { counted } from '../../base/counted.ts';
 import { sizeText } from '../../base/size-text.ts';
 import { progressOf, TERMINAL, whileWaiting } from './progress.ts';
 
@@ -110,10 +111,6 @@ async function findMixed(archive: Archive, listings: readonly Listing[]): Promis
     ({ listing, histories }) =>
       `timeline ${listing.timeline.number} has ${histories.length + 1} histories, as after cluster recover on two masters; keelson backup repair separates them`,
   );
-}
-
-export function counted(count: number, one: string, many = `${one}s`): string {
-  return `${count} ${count === 1 ? one : many}`;
 }
 
 export function bytesOf(objects: readonly StoredObject[]): number {

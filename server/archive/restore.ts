@@ -9,6 +9,7 @@ import { type Plan, planRestore } from '../../backup/read/plan.ts';
 import { fromAnyBase, type Restored, raisedRevision, restoreInto } from '../../backup/read/restore.ts';
 import { started } from '../../backup/read/row-state.ts';
 import { findRunningSource } from '../../backup/read/source.ts';
+import { counted } from '../../base/counted.ts';
 import type { BackupRestoreSettings } from '../../config/backup-command-options.ts';
 import type { CertDirectory } from '../../config/backup-options.ts';
 import type { RestoreSettings } from '../../config/snapshot-options.ts';
@@ -24,7 +25,7 @@ import { firstRevision } from '../master/recovery/revision.ts';
 import { assertNotForeign, pathsOf } from '../master/state/directory.ts';
 import { checkCertificates, layoutOf, writeCertificates } from './certificates.ts';
 import { progressOf, whileWaiting } from './progress.ts';
-import { counted, pointData, type Report } from './reports.ts';
+import { pointData, type Report } from './reports.ts';
 import { restoreConfig } from './snapshot-restore.ts';
 
 export const LACKS_KEYS =

@@ -1,3 +1,4 @@
+import { counted } from '../../../base/counted.ts';
 import type { ClusterObjects } from '../../api/cluster-objects.ts';
 import type { Pod } from '../../api/core/pod.ts';
 import { same } from '../../api/meta/rules.ts';
@@ -79,7 +80,7 @@ function warningsAbout(
     ...[...violating]
       .map(([reasons, group]) => {
         const [first = '', ...others] = group.map(({ metadata }) => metadata.name).sort();
-        const more = others.length === 0 ? '' : ` (and ${others.length} other pod${others.length === 1 ? '' : 's'})`;
+        const more = others.length === 0 ? '' : ` (and ${counted(others.length, 'other pod')})`;
         return `${first}${more}: ${reasons}`;
       })
       .sort(),

@@ -1,5 +1,6 @@
 import { randomBytes, randomUUID } from 'node:crypto';
 import { BoundedMap } from '../../../base/bounded-map.ts';
+import { messageOf } from '../../../base/error-message.ts';
 import { KeyPending, withKeys } from '../../scheme/pending-key.ts';
 import { aesGcm, derivedAesGcm } from './ciphers.ts';
 import type { PluginAddress, WrappedSeed } from './kms-protocol.ts';
@@ -130,7 +131,7 @@ export class KmsProvider implements ValueTransformer {
   }
 
   #failure(what: string, error: unknown): Outcome {
-    const problem = `KMS plugin ${this.#settings.name} ${what}: ${(error as Error).message}`;
+    const problem = `KMS plugin ${this.#settings.name} ${what}: ${messageOf(error)}`;
     return { problem, untilMs: this.#nowMs() + KMS_LIMITS.failureMs };
   }
 

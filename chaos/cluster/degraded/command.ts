@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
+import { messageOf } from '../../../base/error-message.ts';
 import { parseOptions, USAGE } from './options.ts';
 
 /** Runs `npm run chaos -- masters` in new network and mount namespaces, and returns the exit code. */
@@ -13,7 +14,7 @@ export async function runMastersCommand(args: readonly string[]): Promise<number
     parseOptions(args);
     if (process.platform !== 'linux' || process.getuid?.() !== 0) throw new Error('masters need root on Linux');
   } catch (error) {
-    process.stderr.write(`keelson chaos: ${(error as Error).message} (see masters --help)\n`);
+    process.stderr.write(`keelson chaos: ${messageOf(error)} (see masters --help)\n`);
     return 2;
   }
   const command = ['--net', '--mount', process.execPath, join(import.meta.dirname, 'run.js'), ...args];

@@ -1,6 +1,8 @@
 // The process that runs all rounds on one cluster, in namespaces of its own. It cleans up when its parent disconnects.
+
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { messageOf } from '../../../base/error-message.ts';
 import { temporaryFolder } from '../../../test/kit/cluster.ts';
 import { createNetwork, type Host } from '../../../test/kit/hosts.ts';
 import { run } from '../../../test/kit/process.ts';
@@ -28,7 +30,7 @@ try {
   for (const host of network.hosts) masters.push(await createMachine(host));
   await runRounds({ side: 'keelson', folder: folder.path, masters, outside: network.outside });
 } catch (error) {
-  journal.note('finding', `the run cannot continue: ${(error as Error).message}`);
+  journal.note('finding', `the run cannot continue: ${messageOf(error)}`);
 } finally {
   stopped.abort();
   await network.close();

@@ -1,6 +1,6 @@
 /** Presents a plan. It shows no key and no value of a setting. */
 
-import { counted } from '../../archive/reports.ts';
+import { counted } from '../../../base/counted.ts';
 import { TRUSTED } from '../state/keys/rotation.ts';
 import { RECORDS } from '../state/records.ts';
 import { REVOCATIONS } from '../state/revocations.ts';

@@ -1,3 +1,4 @@
+import { messageOf } from '../../../base/error-message.ts';
 import { classOf } from '../../../config/error-class.ts';
 import { EXIT, ExitError } from '../../../config/usage-error.ts';
 import type { KvClientOptions } from '../../../etcd-client/grpc-client.ts';
@@ -56,7 +57,7 @@ export async function probeMember(target: StoreTarget, member: Member): Promise<
       isDisplaced = published !== undefined;
     } catch (failure) {
       if (error === '' && failure instanceof CallError) kind = failure.kind;
-      error ||= (failure as Error).message;
+      error ||= messageOf(failure);
     }
   }
   return {

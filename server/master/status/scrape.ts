@@ -1,5 +1,6 @@
 import type { TLSSocket } from 'node:tls';
 import { METRIC_PREFIX } from '../../../backup/write/status.ts';
+import { messageOf } from '../../../base/error-message.ts';
 import type { ClientTls } from '../../../etcd-client/channel.ts';
 import type { Host } from '../../host/host.ts';
 import { FAILING_METRIC } from '../reconciler/reconciler.ts';
@@ -45,7 +46,7 @@ export async function scrapeMember(
       certificate: first && { name: first[0], expires: new Date(first[1] * 1000).toISOString() },
     };
   } catch (error) {
-    return { metricsError: (error as Error).message };
+    return { metricsError: messageOf(error) };
   }
 }
 

@@ -9,6 +9,7 @@ import type { Informers } from '../../../apiserver/controller-api/informer.ts';
 import { type ControllerRecord, defineController, type Tools } from '../../../apiserver/controller-api/record.ts';
 import { changesOf, each, type Key, keyOf, relatedByName } from '../../../apiserver/controller-api/watches.ts';
 import { groupBy } from '../../../apiserver/scheme/lists.ts';
+import { counted } from '../../../base/counted.ts';
 import {
   claimNamesOf,
   DEVICE_EVICTION,
@@ -110,5 +111,3 @@ function countPublished(tools: Tools, rule: DeviceTaintRule): number {
       );
   }).length;
 }
-
-const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
