@@ -8,15 +8,7 @@ import { conform, decodeBody, type WantedKind } from '../../../apiserver/scheme/
 import { decodeEnvelope, encodeEnvelope } from '../../../apiserver/scheme/envelope.ts';
 import { writeJson } from '../../../apiserver/scheme/exact-json.ts';
 import type { KubeObject } from '../../../apiserver/scheme/json.ts';
-import {
-  createOptions,
-  deleteOptions,
-  getOptions,
-  listOptions,
-  patchOptions,
-  status,
-  updateOptions,
-} from '../../../apiserver/scheme/meta-v1.ts';
+import { deleteOptions, status } from '../../../apiserver/scheme/meta-v1.ts';
 import type { Schema } from '../../../apiserver/scheme/schema.ts';
 import { finish } from '../../../apiserver/scheme/steps.ts';
 import { defaultKinds } from '../../apiserver/services.ts';
@@ -30,11 +22,6 @@ const kinds: readonly WantedKind[] = [
   { group: 'autoscaling', version: 'v1', kind: 'Scale', schema: scale, builtIn: true },
   ...OLD_VERSIONS,
   core('DeleteOptions', deleteOptions),
-  core('CreateOptions', createOptions),
-  core('UpdateOptions', updateOptions),
-  core('PatchOptions', patchOptions),
-  core('GetOptions', getOptions),
-  core('ListOptions', listOptions),
   core('Status', status),
 ];
 
