@@ -7,10 +7,10 @@ export interface Objects {
   readonly gaps: readonly Gap[];
 }
 
-/** A stretch of a timeline in which every point can be restored: from its first base to `end`. */
+/** A span of a timeline in which every point can be restored: from its first base to `end`. */
 export interface Chain {
   readonly start: Base;
-  /** All bases of the stretch, oldest first. */
+  /** All bases of the span, oldest first. */
   readonly bases: readonly Base[];
   readonly end: Point;
 }
@@ -21,7 +21,7 @@ export interface Hole {
   readonly last: number;
 }
 
-/** Returns the restorable stretches of a timeline, oldest first, based on the names of its objects. */
+/** Returns the restorable spans of a timeline, oldest first, based on the names of its objects. */
 export function chainsOf({ bases, segments }: Pick<Objects, 'bases' | 'segments'>): readonly Chain[] {
   const chains: { start: Base; bases: Base[]; end: Point }[] = [];
   const waiting = byFirst(segments).reverse();

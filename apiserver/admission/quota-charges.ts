@@ -29,7 +29,7 @@ interface Waiting extends Charge {
   readonly done: () => void;
 }
 
-const PATIENCE_MS = 10_000;
+const TIMEOUT_MS = 10_000;
 
 /**
  * Charges writes to the ResourceQuotas of their namespace before they are performed. Quotas are updated by
@@ -63,7 +63,7 @@ export class QuotaCharges {
 
   #wait(namespace: string, charge: Charge): Promise<Waiting> {
     return new Promise((resolve, reject) => {
-      const cancel = this.#services.clock.after(PATIENCE_MS, () =>
+      const cancel = this.#services.clock.after(TIMEOUT_MS, () =>
         reject(internalError('resource quota evaluation timed out')),
       );
       const waiting: Waiting = {
@@ -145,7 +145,7 @@ export class QuotaCharges {
       quota.status = { ...quota.status, used: textsOf(usedOf(quota)) };
       return quota as KubeObject;
     };
-    const untilMs = this.#services.clock.wallMs() + PATIENCE_MS;
+    const untilMs = this.#services.clock.wallMs() + TIMEOUT_MS;
     for (;;) {
       try {
         await registry.update(definition, metadata.namespace ?? '', metadata.name ?? '', change, {

@@ -23,7 +23,7 @@ export interface Repair {
 }
 
 /** The states from the root of a tree to one of its descendants. */
-interface Stretch {
+interface Span {
   readonly root: State;
   readonly last: State;
 }
@@ -48,7 +48,7 @@ function findRivals(leaves: readonly State[]): readonly History[] {
     .map((branch) => ({ ...branch, isRestorable: branch.path.some(hasBase) }))
     .sort((a, b) => Number(b.isRestorable) - Number(a.isRestorable) || lastTimeMs(b.leaf) - lastTimeMs(a.leaf));
   const kept = new Set<State>();
-  const stretches: Stretch[] = [];
+  const spans: Span[] = [];
   const rivals: History[] = [];
   for (const { leaf, path } of branches) {
     const [root = leaf] = path;
@@ -56,10 +56,10 @@ function findRivals(leaves: readonly State[]): readonly History[] {
     const leadsTo = (last: State, next: State): boolean =>
       precedes(last, next) && (last === leaf || last.mark.term < next.mark.term);
     const fits = (last: State): boolean =>
-      kept.has(last) || stretches.every((other) => leadsTo(last, other.root) || precedes(other.last, root));
+      kept.has(last) || spans.every((other) => leadsTo(last, other.root) || precedes(other.last, root));
     const common = path.slice(0, path.findLastIndex(fits) + 1);
     const last = common.at(-1);
-    if (last !== undefined) stretches.push({ root, last });
+    if (last !== undefined) spans.push({ root, last });
     for (const state of common) kept.add(state);
     const own = path.slice(common.length);
     const moved = own.flatMap(({ bases, segments }) => [...segments, ...bases]);

@@ -25,7 +25,7 @@ export interface Options {
 }
 
 /** The time that a control plane gets to recover from a kill, or to finish a rollout or a deletion. */
-export const PATIENCE_MS = 120_000;
+export const STEP_TIMEOUT_MS = 120_000;
 
 export const ENVELOPE_HELP = `keelson bench envelope: one master at Kubernetes' full size, beside etcd and Kubernetes' own programs
 

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { markdown } from '../report.ts';
 import { REPLICAS, rollOut } from './deployments.ts';
-import { type Options, PATIENCE_MS } from './options.ts';
+import { type Options, STEP_TIMEOUT_MS } from './options.ts';
 import type { ControlPlane } from './plane.ts';
 import { countExits, fillCluster, megabytes, seconds } from './table.ts';
 
@@ -23,7 +23,7 @@ export async function soak(plane: ControlPlane, options: Options): Promise<{ tab
   const counts = { started: 0, finished: 0, unfinished: 0 };
   const keepRolling = async (): Promise<void> => {
     while (performance.now() < startMs + soakMs) {
-      const rolledOut = rollOut(client, counts.started++ % deployments, PATIENCE_MS);
+      const rolledOut = rollOut(client, counts.started++ % deployments, STEP_TIMEOUT_MS);
       const [isFinished] = await Promise.all([rolledOut, pause(ROLLOUT_EVERY_MS)]);
       counts[isFinished ? 'finished' : 'unfinished']++;
     }

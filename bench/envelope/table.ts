@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { until } from './client.ts';
 import { deleteNamespace, deploy, fill } from './deployments.ts';
-import { type Options, PATIENCE_MS } from './options.ts';
+import { type Options, STEP_TIMEOUT_MS } from './options.ts';
 import type { ControlPlane } from './plane.ts';
 import type { Latencies } from './probe.ts';
 
@@ -97,7 +97,7 @@ async function measureList({ client, probe }: ControlPlane, path: string, report
 async function measureDeletion({ client, probe }: ControlPlane, report: RowRecorder): Promise<void> {
   probe.take();
   const startMs = performance.now();
-  report('time', since(startMs, await deleteNamespace(client, PATIENCE_MS)));
+  report('time', since(startMs, await deleteNamespace(client, STEP_TIMEOUT_MS)));
   report('longest small read', seconds(probe.take().maxMs));
 }
 
@@ -111,7 +111,7 @@ async function measureKill(
   const startMs = performance.now();
   kill();
   const [{ acceptedMs, readyMs }, connectedMs] = await Promise.all([
-    deploy(client, name, PATIENCE_MS),
+    deploy(client, name, STEP_TIMEOUT_MS),
     missingKubelets && reconnected(missingKubelets, startMs),
   ]);
   report('a write is accepted', since(startMs, acceptedMs));
@@ -123,13 +123,13 @@ async function measureKill(
 
 /** Returns when all kubelet clients had lost their connections and were back, unless that took too long. */
 async function reconnected(missingKubelets: () => Promise<number>, startMs: number): Promise<number | undefined> {
-  await until(async () => (await missingKubelets()) > 0, PATIENCE_MS);
+  await until(async () => (await missingKubelets()) > 0, STEP_TIMEOUT_MS);
   const progress = progressLog(startMs);
   return until(async () => {
     const missing = await missingKubelets();
     progress(() => `${missing} kubelets are not connected`);
     return missing === 0;
-  }, PATIENCE_MS);
+  }, STEP_TIMEOUT_MS);
 }
 
 /** Returns a function that logs a text if enough time has passed since the last one. */

@@ -40,7 +40,7 @@ interface Change {
 }
 
 /** The revisions between a list and a later point, of which a watch reported every change: (from, through]. */
-interface Stretch {
+interface Span {
   readonly informer: string;
   readonly from: number;
   through: number;
@@ -62,9 +62,9 @@ export function checkInformers(
   const violations: string[] = [];
   const replays = records.map((record) => new Replay(record, changes));
   for (const replay of replays) violations.push(...replay.violations);
-  const stretches = replays.flatMap((replay) => replay.stretches);
-  violations.push(...checkMissing(stretches, changes, writes));
-  violations.push(...checkLists(records, stretches, changes));
+  const spans = replays.flatMap((replay) => replay.spans);
+  violations.push(...checkMissing(spans, changes, writes));
+  violations.push(...checkLists(records, spans, changes));
   if (trueState !== undefined)
     for (const [i, replay] of replays.entries())
       violations.push(...checkEnd(records[i]?.name ?? '', replay.objects, trueState));
@@ -77,7 +77,7 @@ export function checkInformers(
  */
 class Replay {
   readonly violations: string[] = [];
-  readonly stretches: Stretch[] = [];
+  readonly spans: Span[] = [];
   objects = new Map<string, HeldObject>();
   readonly #name: string;
   readonly #changes: Map<number, Change>;
@@ -96,7 +96,7 @@ class Replay {
           this.#say(`was listed ${step.revision} after it had come to ${this.#revision}`);
         this.objects = new Map(step.objects.map((object) => [object.name, object]));
         this.#revision = step.revision;
-        this.stretches.push({ informer: this.#name, from: step.revision, through: step.revision, received: new Set() });
+        this.spans.push({ informer: this.#name, from: step.revision, through: step.revision, received: new Set() });
         return;
       case 'event':
         this.#event(step.kind, step.object);
@@ -126,7 +126,7 @@ class Replay {
     this.#agree(kind, object);
     if (kind === 'DELETED') this.objects.delete(name);
     else this.objects.set(name, object);
-    this.stretches.at(-1)?.received.add(resourceVersion);
+    this.spans.at(-1)?.received.add(resourceVersion);
     this.#comeTo(resourceVersion);
   }
 
@@ -141,8 +141,8 @@ class Replay {
 
   #comeTo(revision: number): void {
     this.#revision = Math.max(this.#revision, revision);
-    const stretch = this.stretches.at(-1);
-    if (stretch !== undefined) stretch.through = Math.max(stretch.through, revision);
+    const span = this.spans.at(-1);
+    if (span !== undefined) span.through = Math.max(span.through, revision);
   }
 
   #say(what: string): void {
@@ -151,7 +151,7 @@ class Replay {
 }
 
 function checkMissing(
-  stretches: readonly Stretch[],
+  spans: readonly Span[],
   changes: ReadonlyMap<number, Change>,
   writes: readonly AcknowledgedChange[],
 ): Violations {
@@ -165,7 +165,7 @@ function checkMissing(
     known.set(revision, text);
   }
   const revisions = [...known.keys()].sort((a, b) => a - b);
-  for (const { informer, from, through, received } of stretches)
+  for (const { informer, from, through, received } of spans)
     for (const revision of revisions)
       if (revision > from && revision <= through && !received.has(revision))
         violations.push(
@@ -177,7 +177,7 @@ function checkMissing(
 /** Checks that a list within a period covered by a watch equals the period's initial state plus the changes since. */
 function checkLists(
   records: readonly InformerRecord[],
-  stretches: readonly Stretch[],
+  spans: readonly Span[],
   changes: ReadonlyMap<number, Change>,
 ): Violations {
   const begins = new Map<number, readonly HeldObject[]>();
@@ -187,7 +187,7 @@ function checkLists(
   for (const { revision, objects } of lists) if (!begins.has(revision)) begins.set(revision, objects);
   const ordered = [...changes].sort(([a], [b]) => a - b);
   return lists.flatMap(({ name, revision, objects }) => {
-    const cover = stretches.find(({ from, through }) => from <= revision && revision <= through);
+    const cover = spans.find(({ from, through }) => from <= revision && revision <= through);
     const begin = cover === undefined ? undefined : begins.get(cover.from);
     if (cover === undefined || begin === undefined) return [];
     const state = new Map(begin.map((object) => [object.name, object]));

@@ -10,7 +10,7 @@ import type { Life, Status } from './life.ts';
 import { joinBox, rebuild } from './membership.ts';
 
 /** How long a problem may last before the operator acts, and before the next remedy is tried. */
-const PATIENCE_MS = { first: 4000, next: 25_000 };
+const REMEDY_DELAY_MS = { first: 4000, next: 25_000 };
 const GIVE_UP_MS = 240_000;
 
 interface Remedy {
@@ -106,7 +106,7 @@ export async function repair(life: Life): Promise<Status | undefined> {
     // A slow remedy must not keep the others from being tried.
     const attemptsOf = ({ key }: Advised): number => seen.get(key)?.attempts ?? 0;
     for (const { key, box, text, actions } of advice.toSorted((a, b) => attemptsOf(a) - attemptsOf(b))) {
-      const known = seen.get(key) ?? { atMs: lab.clock.nowMs() + PATIENCE_MS.first, attempts: 0 };
+      const known = seen.get(key) ?? { atMs: lab.clock.nowMs() + REMEDY_DELAY_MS.first, attempts: 0 };
       seen.set(key, known);
       if (lab.clock.nowMs() < known.atMs || actions.length === 0) continue;
       await follow(
@@ -115,7 +115,7 @@ export async function repair(life: Life): Promise<Status | undefined> {
         { message: text, action: actions[Math.min(known.attempts++, actions.length - 1)] },
         status,
       );
-      known.atMs = lab.clock.nowMs() + PATIENCE_MS.next;
+      known.atMs = lab.clock.nowMs() + REMEDY_DELAY_MS.next;
       break;
     }
   }

@@ -87,7 +87,7 @@ export function serviceAccount({
 const isMirror = ({ metadata }: Pod): boolean => metadata.annotations?.[MIRROR_ANNOTATION] !== undefined;
 const isTrue = (text: string | undefined): boolean => ['1', 't', 'T', 'true', 'TRUE', 'True'].includes(text ?? '');
 
-const PATIENCE = { attempts: 10, pauseMs: 150 };
+const RETRIES = { attempts: 10, pauseMs: 150 };
 
 /** A controller creates the account `default` after its namespace, so a Pod that arrives earlier waits for it. */
 async function findPatiently(
@@ -97,8 +97,8 @@ async function findPatiently(
 ): Promise<ServiceAccount | undefined> {
   for (let attempt = 1; ; attempt++) {
     const account = await objects.find<ServiceAccount>('serviceaccounts', namespace, name);
-    if (account !== undefined || name !== 'default' || attempt === PATIENCE.attempts) return account;
-    await sleep(clock, PATIENCE.pauseMs);
+    if (account !== undefined || name !== 'default' || attempt === RETRIES.attempts) return account;
+    await sleep(clock, RETRIES.pauseMs);
   }
 }
 
