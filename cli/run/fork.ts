@@ -51,7 +51,7 @@ export async function runFork(source: Given, flags: Flags<typeof FORK_FLAGS>): P
   });
   const components = new Components();
   try {
-    const lock = await lockedDirectory(dataDir, 'give each fork its own');
+    const lock = await lockedDirectory(dataDir);
     components.defer(() => lock.release());
     await writeFile(join(dataDir, FORK_MARKER), '');
     const options = { members, flags: serverFlags, faults: members > 1, logFile: join(dataDir, 'fork.log') };

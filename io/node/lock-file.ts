@@ -98,11 +98,7 @@ async function linked(from: string, to: string): Promise<boolean> {
 }
 
 function lockedBy(path: string, holder: Owner): DiskError {
-  return new DiskError(
-    'LOCKED',
-    dirname(path),
-    `process ${holder.pid} uses this directory; stop it first, or choose another directory`,
-  );
+  return new DiskError('LOCKED', dirname(path), `process ${holder.pid} uses this directory; stop it first`);
 }
 
 async function isAlive(holder: Owner): Promise<boolean> {

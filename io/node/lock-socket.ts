@@ -89,7 +89,7 @@ function isStronger({ state, token }: Claim, own: { readonly token: string }): b
 }
 
 function lockedBy(directory: string, { who }: Claim): DiskError {
-  return new DiskError('LOCKED', directory, `${who} uses this directory; stop it first, or choose another directory`);
+  return new DiskError('LOCKED', directory, `${who} uses this directory; stop it first`);
 }
 
 /** This process's lock socket. It sends the process's identity to every connection. */

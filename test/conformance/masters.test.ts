@@ -314,7 +314,7 @@ test('the CAs and the service-account key are rotated under load, and the Pods k
 });
 
 test('one survivor is recovered, and starts with its usual command line', async () => {
-  assert.match((await first.keelson('cluster', 'recover')).stderr, /stop this master first/);
+  assert.match((await first.keelson('cluster', 'recover')).stderr, /uses this directory; stop it first/);
   await load.assertStoredOn(first);
   await first.server?.stop();
   assert.match((await first.keelson('cluster', 'recover')).stderr, /is running.*Nothing was done/);

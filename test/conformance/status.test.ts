@@ -101,7 +101,7 @@ test('masters are inspected, repaired and restored with the commands of the manu
   });
 
   await t.test('a master with a damaged log sees the others, and is rebuilt', async () => {
-    assert.match((await m1.keelson('cluster', 'rebuild')).stderr, /stop this master first/);
+    assert.match((await m1.keelson('cluster', 'rebuild')).stderr, /uses this directory; stop it first/);
     await m1.server?.stop('SIGKILL');
     const wal = join(m1.dataDir, 'store', 'wal');
     for (const name of (await readdir(wal)).filter((each) => each.endsWith('.wal')))

@@ -49,7 +49,7 @@ async function killed({ child }: { readonly child: ChildProcess }): Promise<void
 const refusal = (dir: string, who: string) => (error: unknown) =>
   error instanceof DiskError &&
   error.code === 'LOCKED' &&
-  error.message === `${dir}: ${who} uses this directory; stop it first, or choose another directory`;
+  error.message === `${dir}: ${who} uses this directory; stop it first`;
 
 test('the lock ends with its process, also when that was killed, and nothing is left behind', TIMEOUT, async () => {
   const dir = await directory('killed');
@@ -128,7 +128,7 @@ test('the lock holds across namespaces of processes, mounts, networks and host n
   const [text] = (await once(refused.stdout ?? refused, 'data')) as [Buffer];
   assert.equal(
     String(text),
-    `${mounted}: process ${here.child.pid} on host ${hostname()} uses this directory; stop it first, or choose another directory\n`,
+    `${mounted}: process ${here.child.pid} on host ${hostname()} uses this directory; stop it first\n`,
   );
   await killed(here);
   const there = container();

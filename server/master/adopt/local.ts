@@ -82,7 +82,7 @@ export const retirementReconciler = (machine: MasterMachine, end: (ending: Endin
 export async function retire(machine: MasterMachine): Promise<void> {
   await writeText(retiredFile(machine), `${retiredText(machine)}\n`, machine.disk);
   const lock = await pollUntil(machine.clock, { timeoutMs: ADOPT_LIMITS.stepMs }, (isLast) =>
-    lockedDirectory(machine.root, 'stop it, and run this command again', machine.disk).catch((error: unknown) =>
+    lockedDirectory(machine.root, machine.disk).catch((error: unknown) =>
       error instanceof UsageError && !isLast ? undefined : Promise.reject(error),
     ),
   );

@@ -43,7 +43,7 @@ export async function openDirectory(
   const settings = withKubeadmSettings(command.settings, plan.record.kubeadm);
   const logger = loggerOf({ server: plan.record.address });
   await components.start(
-    () => lockedDirectory(machine.root, undefined, machine.disk),
+    () => lockedDirectory(machine.root, machine.disk),
     (lock) => lock.release(),
   );
   assertNotRetired(machine);

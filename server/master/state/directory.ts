@@ -205,7 +205,7 @@ export const restoringFileOf = ({ root }: MasterPaths): string => join(root, 're
 /** Runs a command's `work` on a stopped master, with its directory locked. Errors: UsageError; those of `work`. */
 export async function whileStopped<T>(paths: MasterMachine, work: (record: MasterRecord) => Promise<T>): Promise<T> {
   requireRecord(paths);
-  const lock = await lockedDirectory(paths.root, 'stop this master first', paths.disk);
+  const lock = await lockedDirectory(paths.root, paths.disk);
   try {
     return await work(requireRecord(paths));
   } finally {
