@@ -123,7 +123,7 @@ export async function askInTurn(
     }
     const awaited = failures.map(({ text }) => text).join('; ');
     if (clock.nowMs() >= untilMs || !failures.some(({ isTransient }) => isTransient))
-      throw createFailure(`cannot join ${awaited}`);
+      throw createFailure(`cannot join ${awaited}; --join takes the address of any running master`);
     if (attempt === 1) onWaiting(awaited);
     await sleep(clock, MASTER_LIMITS.retryMs);
   }

@@ -39,6 +39,7 @@ export function findNotes({ members, rejectedBalancer }: Observation, nowMs: num
         .map(nameOf)
         .join(', ')}`,
   );
+  if (members.length === 2) notes.push('two members survive no failure; add a third');
   if (rejectedBalancer !== undefined)
     notes.push(
       `kube-proxy does not leave a master without a quorum, because a node could not connect to the balancer at ${rejectedBalancer}; make it reachable on every node, and run kubectl delete configmap --namespace kube-system keelson-addon-kube-proxy`,
