@@ -39,6 +39,7 @@ export const LONG = [
   'restore-source',
   'rotation-upgrade',
   // Procedures that `status` and `masters` follow without systemd.
+  'machines/maintenance',
   'machines/recovery',
   // Other installations than that of `machines/`, and upgrades of the package.
   'automation',

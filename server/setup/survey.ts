@@ -81,7 +81,8 @@ async function surveyOwn(request: Request, { record, master }: Facts): Promise<C
   const url = textIn(values, 'backup-url');
   // Wrong credentials must not replace working ones.
   if (request.credentials && url !== '') await hasArchive(Settings.of('master', { 'backup-url': url }), request);
-  const apiUrls = record.setup?.cluster.apiUrls ?? apiUrlsOf(own);
+  const recorded = record.setup?.cluster;
+  const apiUrls = recorded?.address === own.address ? recorded.apiUrls : apiUrlsOf(own);
   return { ...viewOf(values), address: own.address, apiUrls, caHash: own.tokenCaHash };
 }
 

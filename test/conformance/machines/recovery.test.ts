@@ -1,31 +1,15 @@
 import assert from 'node:assert/strict';
-import { after, test } from 'node:test';
 import { eventually } from '../../kit/process.ts';
 import { WAIT } from './application.ts';
 import type { SystemdMachine } from './machine.ts';
-import { buildPackage } from './package.ts';
-import { bootMachines } from './rack.ts';
-import { Reader } from './reader.ts';
-import { startS3 } from './s3.ts';
+import { onFirstCluster } from './procedures.ts';
 
-/** The manual's pages on recovery and maintenance, on its first cluster. The tests build on each other. */
+/** The manual's pages on recovery, on its first cluster. The tests build on each other. */
 
-const FIRST = 'start/first-cluster.md';
 const RECOVERY = 'backup/recovery.md';
 const ROTATION = 'operating/certificates.md#Replacing the CAs and the service-account key';
 
-const machines = await bootMachines(['m1', 'm2', 'm3', 'n1']);
-after(() => machines.close());
-const [m1, m2, m3] = [machines.get('m1'), machines.get('m2'), machines.get('m3')];
-const [credentials, deb] = await Promise.all([startS3(machines), buildPackage(machines)]);
-const reader = new Reader(machines, credentials);
-let isRunning = true;
-
-procedure('the first cluster is set up', async () => {
-  await Promise.all(machines.all.map((machine) => machine.type(`ln -s ${deb} .`)));
-  await reader.follow(FIRST);
-  await m1.type('kubectl create secret generic kept --from-literal=a=b');
-});
+const { machines, m1, m2, m3, credentials, deb, reader, procedure } = await onFirstCluster();
 
 procedure('two masters are lost, and blank machines join the survivor', async () => {
   await Promise.all([m2, m3].map(reinstall));
@@ -36,6 +20,22 @@ procedure('two masters are lost, and blank machines join the survivor', async ()
 procedure('a master is rebuilt, and another is replaced', async () => {
   await reader.follow(`${RECOVERY}#A disk is damaged`);
   await reinstall(m3);
+  await reader.follow(`${RECOVERY}#A master is lost`);
+  await join(m3);
+});
+
+procedure('the others resume after a recovery that was a mistake', async () => {
+  await Promise.all([m1, m2].map((machine) => machine.powerOff()));
+  await reader.follow(`${RECOVERY}#A majority is lost`, { names: { m1: 'm3' } });
+  for (const machine of [m1, m2]) {
+    await machine.powerOn();
+    const find = () => machine.type('sudo journalctl --unit keelson-server | grep "has replaced this cluster"');
+    await eventually(`${machine.name} stops`, find, WAIT);
+  }
+  await setAside(m3);
+  await Promise.all(
+    [m1, m2].map(({ name }) => reader.follow(`${RECOVERY}#An old master returns`, { names: { m2: name } })),
+  );
   await reader.follow(`${RECOVERY}#A master is lost`);
   await join(m3);
 });
@@ -67,22 +67,6 @@ procedure('a snapshot is restored on an old master', async () => {
   await reader.follow(`${RECOVERY}#From a snapshot`);
   for (const machine of [m2, m3]) await join(machine);
 });
-
-/** After each procedure, the cluster is healthy, has its data, and replaces the application's Pods. */
-function procedure(name: string, work: () => Promise<void>): void {
-  test(name, async () => {
-    assert.ok(isRunning, 'an earlier test has left no working cluster');
-    isRunning = false;
-    await work();
-    await reader.follow(FIRST, { only: /keelson status/ });
-    assert.match(await m2.type('sudo keelson status'), /^3 of 3 members/);
-    const read = () => m2.type('kubectl get secret kept -o jsonpath={.data.a}');
-    assert.equal(await eventually('the Secret', read, WAIT), btoa('b'));
-    await m3.type('kubectl rollout restart deployment/web');
-    await reader.follow(FIRST, { only: /rollout status|wget/ });
-    isRunning = true;
-  });
-}
 
 async function reinstall(machine: SystemdMachine): Promise<void> {
   await machine.powerOff();
