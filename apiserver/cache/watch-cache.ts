@@ -352,14 +352,14 @@ export class WatchCache implements ResourceCache, FeedTarget {
         this.#silentSinceMs = undefined;
         return;
       }
-      this.#doubt();
+      this.#restartIfSilent();
       this.#askProgress();
     });
     this.#feed.requestProgress();
   }
 
   /** Detects a silent watch: a member can hang while its connection appears healthy. */
-  #doubt(): void {
+  #restartIfSilent(): void {
     const now = this.#options.clock.nowMs();
     if (this.#silentSinceMs === undefined || now - this.#silentSinceMs < this.#silenceTimeoutMs) return;
     this.#silentSinceMs = now;

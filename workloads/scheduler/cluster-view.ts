@@ -31,7 +31,7 @@ export class ClusterView {
   #nodes: readonly NodeInfo[] | undefined;
   #layout = 0;
 
-  /** The nodes that exist, with those of each zone spread evenly, so that every stretch represents all zones. */
+  /** The nodes that exist, with those of each zone spread evenly, so that every range represents all zones. */
   get nodes(): readonly NodeInfo[] {
     return (this.#nodes ??= interleaveZones([...this.nodeInfos.values()].filter(({ node }) => node !== undefined)));
   }

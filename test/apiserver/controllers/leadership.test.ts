@@ -141,14 +141,14 @@ test('a server whose controllers cannot run leads only while no other does', asy
   const shared = { kv, clock, key: '/k', onError: (_: string, error: unknown) => assert.ifError(error) };
   const unfit = new Leadership({ ...shared, identity: 'a', isFit: () => false });
   const fit = new Leadership({ ...shared, identity: 'b' });
-  const patienceMs = CONTROLLER_LIMITS.unfitVacancies * CONTROLLER_LIMITS.leadershipAskMs;
+  const waitMs = CONTROLLER_LIMITS.unfitVacancies * CONTROLLER_LIMITS.leadershipAskMs;
   for (const each of [unfit, fit]) {
     await each.start(async () => async () => undefined);
-    await clock.advance(patienceMs);
+    await clock.advance(waitMs);
   }
   assert.deepEqual([unfit.isLeader, fit.isLeader], [true, false]);
   unfit.stepDown();
-  await clock.advance(patienceMs);
+  await clock.advance(waitMs);
   assert.deepEqual([unfit.isLeader, fit.isLeader], [false, true]);
   await Promise.all([unfit.close(), fit.close()]);
 });

@@ -141,10 +141,10 @@ describe('a request that is forwarded to a misbehaving server', { timeout: 120_0
 
   /** Returns the status, or `cut`. The client gives up on a response that would never end. */
   async function outcomeOf(get: Get, path: string, effect: Effect): Promise<string> {
-    const patience = new AbortController();
-    plain.onAct = secure.onAct = () => effect === 'stalled' && patience.abort();
+    const cancellation = new AbortController();
+    plain.onAct = secure.onAct = () => effect === 'stalled' && cancellation.abort();
     try {
-      const [status, body] = await get(path, patience.signal);
+      const [status, body] = await get(path, cancellation.signal);
       if (status === 101 || effect === 'slow' || effect === 'endless') body.destroy();
       else if ((await body.toArray()) && body.rstCode) return 'cut';
       return String(status);

@@ -25,7 +25,7 @@ function shorten(scenario: Scenario): Scenario {
 it('generated scenarios agree, and a planted difference is noticed', { skip: SKIP, timeout: 400_000 }, async () => {
   const scenarios = FAMILY_NAMES.map((_, number) => shorten(generate(1, number)));
   const [planted, ...outcomes] = await withPair(
-    (pair) => Promise.all([play(pair, PLANTED, { patienceMs: 0 }), ...scenarios.map((one) => play(pair, one))]),
+    (pair) => Promise.all([play(pair, PLANTED, { waitMs: 0 }), ...scenarios.map((one) => play(pair, one))]),
     [PLANTED_FLAG],
   );
   assert.deepEqual(

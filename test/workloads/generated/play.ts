@@ -10,10 +10,10 @@ import { patch, type Scenario, type Write } from './steps.ts';
 /** Ticks without a change after which equal states are settled. Upstream batches some work for a second. */
 const QUIET_TICKS = 2;
 /** Unequal states are a difference after both this many ticks and this time. */
-const PATIENCE_TICKS = 12;
-const PATIENCE_MS = 20_000;
+const WAIT_TICKS = 12;
+const WAIT_MS = 20_000;
 /** Upstream backs off for up to 40 s when the Pods of a Job are deleted before they have run. */
-const JOB_PATIENCE_MS = 60_000;
+const JOB_WAIT_MS = 60_000;
 const MAX_ROUNDS = 16;
 
 /** The normalized objects of both clusters, and the responses to the last step. */
@@ -39,7 +39,7 @@ interface Player {
 export async function play(
   pair: Pair,
   scenario: Scenario,
-  { patienceMs = scenario.family === 'jobs' ? JOB_PATIENCE_MS : PATIENCE_MS } = {},
+  { waitMs = scenario.family === 'jobs' ? JOB_WAIT_MS : WAIT_MS } = {},
 ): Promise<Outcome> {
   const open = async (side: Side): Promise<Player> => ({ side, state: await side.open(scenario.namespace) });
   const players = await Promise.all([open(pair.own), open(pair.real)]);
@@ -48,7 +48,7 @@ export async function play(
     for (const [step, { writes, rounds }] of scenario.steps.entries()) {
       const codes = await Promise.all(players.map((player) => send(player, writes)));
       for (let round = 0; ; round++) {
-        await settle(pair, players, patienceMs);
+        await settle(pair, players, waitMs);
         const [own = [], real = []] = players.map(({ state }, i) => [
           JSON.stringify({ kind: 'Responses', metadata: { name: 'step' }, codes: codes[i] }),
           ...state.snapshot(),
@@ -87,14 +87,14 @@ function resolveTarget(state: State, write: Write): readonly Write[] {
   return objects.length === 0 ? [] : [{ ...write, target: objects[write.target % objects.length].metadata.name }];
 }
 
-async function settle(pair: Pair, [own, real]: readonly [Player, Player], patienceMs: number): Promise<void> {
+async function settle(pair: Pair, [own, real]: readonly [Player, Player], waitMs: number): Promise<void> {
   const countChanges = (): number => own.state.changes + real.state.changes;
-  const untilMs = Date.now() + patienceMs;
-  for (let ticks = 0, quiet = 0, isResynced = false; ticks < PATIENCE_TICKS || Date.now() < untilMs; ticks++) {
+  const untilMs = Date.now() + waitMs;
+  for (let ticks = 0, quiet = 0, isResynced = false; ticks < WAIT_TICKS || Date.now() < untilMs; ticks++) {
     const before = countChanges();
     await pair.tick();
     quiet = countChanges() === before ? quiet + 1 : 0;
-    if (await awaitSilence([own.state, real.state])) return settle(pair, [own, real], patienceMs);
+    if (await awaitSilence([own.state, real.state])) return settle(pair, [own, real], waitMs);
     if (quiet !== QUIET_TICKS) continue;
     if (isDeepStrictEqual(own.state.snapshot(), real.state.snapshot())) return;
     if (!isResynced) await resync(real);
