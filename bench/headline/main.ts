@@ -17,7 +17,7 @@ import { type Measurement, SECOND_NODE, SECTIONS } from './sections.ts';
 const PUBLISHED = 'docs/benchmarks';
 
 /** The text of `--help`. */
-export const HEADLINE_HELP = `keelson bench headline: the published results, in about 45 minutes. Needs root on Linux.
+export const HEADLINE_HELP = `keelson bench headline: the published results, in about an hour. Needs root on Linux.
 
   npm run bench -- headline [SECTION...] [FLAGS]
 

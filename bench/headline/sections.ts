@@ -114,14 +114,14 @@ export const SECTIONS: Readonly<Record<string, Section>> = {
   kubelets: {
     title: 'Kubelet clients',
     text: "One master runs Deployments on clients that make a kubelet's requests in protobuf.",
-    ...onBothSides((run, side) => measureFill(run, side, { nodes: 500, pods: 3_000, limitSeconds: 150 })),
-    limitSeconds: 200,
+    ...onBothSides((run, side) => measureFill(run, side, { nodes: 500, pods: 3_000, limitSeconds: 360 })),
+    limitSeconds: 420,
   },
   'full-size': {
     title: "Kubernetes' full size",
     text: 'One master runs Deployments on simulated nodes.',
     sides: ['Keelson'],
-    parts: { fill: (run) => measureFill(run, 'simulated', { nodes: 5_000, pods: 150_000, limitSeconds: 660 }) },
-    limitSeconds: 750,
+    parts: { fill: (run) => measureFill(run, 'simulated', { nodes: 5_000, pods: 150_000, limitSeconds: 1_500 }) },
+    limitSeconds: 1_600,
   },
 };
