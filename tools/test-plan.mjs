@@ -27,6 +27,7 @@ export const SLOW = [
 /** The files that `--short` leaves to the scheduled workflow. Name them when you change what they cover. */
 export const LONG = [
   // Samples of tools that are meant to run much longer.
+  'chaos-planted',
   'extremes',
   'kube-components/node-histories',
   'mutations',
@@ -36,8 +37,14 @@ export const LONG = [
   'cluster-settings',
   'master-files/damage',
   'recovery-pairs',
+  'recovery-trust',
   'restore-source',
   'rotation-upgrade',
+  // Bounds on real time. `chaos/sim-degraded` and `apiserver/accounts` check the same behavior on a simulated clock.
+  'costs',
+  'degraded-masters',
+  // Whole searches. `chaos-verdicts`, `chaos-deploy` and `chaos-init` run short ones.
+  'chaos-run',
   // Procedures that `status` and `masters` follow without systemd.
   'machines/maintenance',
   'machines/recovery',
