@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { formatStatus } from '../../cli/status/text.ts';
 import { locateApiServers } from '../../server/master/state/registration.ts';
-import { findProblems } from '../../server/master/status/diagnose.ts';
+import { findNotes, findProblems } from '../../server/master/status/diagnose.ts';
 import type { MemberStatus, Observation } from '../../server/master/status/observation.ts';
 import { PROBLEMS, type ProblemKind } from '../../server/master/status/problems.ts';
 
@@ -167,4 +167,10 @@ test('the port of an unregistered master is assumed, unless it shares its host',
       unknown: ['m1'],
     },
   );
+});
+
+test('two members are a note, and not a problem', () => {
+  const two = { ...HEALTHY, members: HEALTHY.members.slice(0, 2) };
+  assert.deepEqual(findNotes(two, NOW_MS), ['two members survive no failure; add a third']);
+  assert.deepEqual([findProblems(two, NOW_MS), findNotes(HEALTHY, NOW_MS)], [[], []]);
 });
