@@ -9,6 +9,7 @@ import { partOf } from '../../apiserver/composition/worker.ts';
 import { Prng } from '../../base/prng.ts';
 import { AuditFiles, remoteLines } from '../../server/master-process/workers/audit-files.ts';
 import { chooseMoved, chooseWorker, countSurplus, countWorkers } from '../../server/master-process/workers/balance.ts';
+import { mergeHealth } from '../../server/master-process/workers/health.ts';
 import { MergedMetrics } from '../../server/master-process/workers/merged-metrics.ts';
 import { combineStates, UNREPORTED } from '../../server/master-process/workers/shared-state.ts';
 import { ManualClock } from '../apiserver/kit/manual-clock.ts';
@@ -155,4 +156,20 @@ it('writes each audit line once while the log rotates, and workers change or fai
   const texts = readdirSync(folder.path).map((name) => readFileSync(join(folder.path, name), 'utf8'));
   assert.ok(texts.every(({ length }) => length <= 200));
   assert.deepEqual(texts.join('').trim().split('\n').sort(), expected.sort());
+});
+
+it('reports a missing worker and the failing reconciler of any worker, and stays ready', () => {
+  const workerWith = (failures: number, error?: string) => ({
+    isHealthy: true,
+    isProven: true,
+    health: { type: 'health', reconcilers: [{ name: 'revocations', failures, error }] } as const,
+  });
+  const running = [workerWith(1), workerWith(5, 'refused')];
+  const reconcilers = [{ name: 'revocations', failures: 6, error: 'refused' }];
+  const whole = { type: 'health', problem: undefined, lacksWorker: false, reconcilers };
+  assert.deepEqual(mergeHealth(running, 2), whole);
+  const starting = { isHealthy: false, isProven: false, health: undefined };
+  for (const workers of [running, [starting, ...running]])
+    assert.deepEqual(mergeHealth(workers, 3), { ...whole, lacksWorker: true });
+  assert.equal(mergeHealth([starting], 3).problem, 'no worker has started');
 });

@@ -11,6 +11,7 @@ import { FIRST_PIPE, HEARTBEAT, spawnPart } from '../../process/part-process.ts'
 import { type ChildExit, SupervisedChild } from '../../process/supervisor.ts';
 import type { MemberState } from '../assigned.ts';
 import { type Handlers, isCallMessage } from './channel.ts';
+import { mergeHealth } from './health.ts';
 import { WORKER_LIMITS } from './limits.ts';
 import type { DispatcherCalls } from './protocol.ts';
 import { WorkerProcess } from './worker-process.ts';
@@ -152,11 +153,11 @@ export class WorkerPool {
     this.#summarize();
   }
 
-  /** The server has keys, and has started, when all workers have. It is healthy while any of them is. */
+  /** The server has keys, and has started, when all workers have. */
   #summarize(): void {
     const [{ running }, { count, report }] = [this, this.#options];
     const all = (test: (worker: WorkerProcess) => boolean): boolean => running.filter(test).length === count;
-    const { listening, health } = running.find((worker) => worker.health) ?? running[0] ?? {};
+    const { listening } = running.find((worker) => worker.health) ?? running[0] ?? {};
     if (listening && listening.digest !== this.#digest && all((each) => each.listening?.digest === listening.digest)) {
       this.#digest = listening.digest;
       report(listening);
@@ -164,10 +165,7 @@ export class WorkerPool {
     if (this.isStarting && !all((each) => each.health !== undefined)) return;
     if (this.isStarting) report({ type: 'ready' });
     this.isStarting = false;
-    const problem = running.some(({ isHealthy }) => isHealthy)
-      ? undefined
-      : (health?.problem ?? 'no worker has started');
-    report({ type: 'health', problem, reconcilers: health?.reconcilers ?? [] });
+    report(mergeHealth(running, count));
   }
 }
 

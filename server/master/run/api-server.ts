@@ -54,6 +54,7 @@ export class MasterApiServer implements OwnApiServer {
   #before: ServerReadiness | undefined;
   /** Until then, a problem counts as the consequence of the last restart. */
   #watchUntilMs = Number.NEGATIVE_INFINITY;
+  #lacksWorker = false;
   #isClosed = false;
 
   constructor(master: Master, { member, log, preloaded, local }: Dependencies) {
@@ -82,8 +83,10 @@ export class MasterApiServer implements OwnApiServer {
   }
 
   get readiness(): ServerReadiness {
-    const isWorse = this.#problem !== undefined && this.#master.machine.clock.nowMs() < this.#watchUntilMs;
-    return this.#before ?? { problem: this.#problem, isWorse: isWorse || undefined };
+    const isWatched = this.#master.machine.clock.nowMs() < this.#watchUntilMs;
+    // A change that keeps one worker from running must not reach the other masters.
+    const problem = this.#problem ?? (isWatched && this.#lacksWorker ? 'a worker has exited' : undefined);
+    return this.#before ?? { problem, isWorse: (isWatched && problem !== undefined) || undefined };
   }
 
   /** How long it keeps serving after it is asked to stop. */
@@ -165,6 +168,7 @@ export class MasterApiServer implements OwnApiServer {
         return this.#events.emit('ready');
       case 'health':
         [this.#problem, this.reconcilers] = [report.problem, report.reconcilers];
+        this.#lacksWorker = report.lacksWorker === true;
         return report.problem === undefined && this.#events.emit('healthy');
       case 'failed':
         this.#cause = report.message;

@@ -76,6 +76,8 @@ export type ServerReport =
   | {
       readonly type: 'health';
       readonly problem?: string | undefined;
+      /** Whether one of several workers has exited, and its successor has not been ready yet. */
+      readonly lacksWorker?: boolean;
       readonly reconcilers: readonly ReconcilerStatus[];
     }
   /** It cannot start, and waits to be killed, so that this message arrives before the exit. */
