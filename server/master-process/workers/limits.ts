@@ -30,6 +30,8 @@ export const WORKER_LIMITS = {
   rebalanceMs: 5_000,
   maxMoved: 100,
   movedShare: 0.1,
+  /** Workers are replaced in at most so many batches, because a rollout gives each master a fixed time. */
+  maxBatches: 4,
   /** How long a worker that is being replaced keeps serving after its last new connection. */
   lingerMs: 500,
 } as const;

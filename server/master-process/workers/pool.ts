@@ -77,18 +77,16 @@ export class WorkerPool {
   }
 
   /**
-   * Replaces one worker after the other: first those that do not serve, and last the one with the controllers.
+   * Replaces the workers in batches: first those that do not serve, and last the one with the controllers.
    * Errors: Error if a new one fails, in which case the rest keep running.
    */
-  async replace({ mustBeReady }: { readonly mustBeReady: boolean }): Promise<void> {
+  async replace(options: { readonly mustBeReady: boolean }): Promise<void> {
     const serves = ({ worker }: Slot): number => Number(this.serving.some((each) => each === worker && !each.isSilent));
-    for (const slot of this.#slots.toReversed().sort((a, b) => serves(a) - serves(b))) {
-      await this.#retire(slot);
-      if (this.isStopping) throw new Error('the API server is stopping');
-      slot.worker = undefined;
-      slot.child.start();
-      await waitFor(slot.worker, PROCESS_LIMITS.readyMs, ({ health }) => health !== undefined);
-      if (mustBeReady) await waitFor(slot.worker, ROLLOUT_LIMITS.readyMs, ({ isProven }) => isProven);
+    const slots = this.#slots.toReversed().sort((a, b) => serves(a) - serves(b));
+    const batchSize = Math.ceil(slots.length / WORKER_LIMITS.maxBatches);
+    while (slots.length > 0) {
+      const batch = slots.splice(0, batchSize).map((slot) => this.#replaceOne(slot, options));
+      for (const result of await Promise.allSettled(batch)) if (result.status === 'rejected') throw result.reason;
     }
   }
 
@@ -98,6 +96,15 @@ export class WorkerPool {
     // Before the port is open, workers wait for each other and have nothing to drain.
     const signal = this.#digest === undefined ? 'SIGKILL' : 'SIGTERM';
     await Promise.all(this.#slots.map(({ child }) => child.stop(signal, graceMs)));
+  }
+
+  async #replaceOne(slot: Slot, { mustBeReady }: { readonly mustBeReady: boolean }): Promise<void> {
+    await this.#retire(slot);
+    if (this.isStopping) throw new Error('the API server is stopping');
+    slot.worker = undefined;
+    slot.child.start();
+    await waitFor(slot.worker, PROCESS_LIMITS.readyMs, ({ health }) => health !== undefined);
+    if (mustBeReady) await waitFor(slot.worker, ROLLOUT_LIMITS.readyMs, ({ isProven }) => isProven);
   }
 
   async #retire({ child, worker }: Slot): Promise<void> {
