@@ -85,7 +85,9 @@ export function settingsReconcilers(
     await local.noteCommon(state);
     return reconciler.isAtRest(state) || AGAIN;
   };
-  const reload = (): Promise<void> => local.reloadFiles(reconciler.running, { isAlone: state?.masters.length === 1 });
+  // Workers reload a file at different times, as masters do.
+  const isAlone = (): boolean => state?.masters.length === 1 && master.settings.get('apiserver-workers') === '1';
+  const reload = (): Promise<void> => local.reloadFiles(reconciler.running, { isAlone: isAlone() });
   const own = () => [server.isProven, server.digest, local.overrides];
   return [
     {
