@@ -10,9 +10,9 @@ export async function buildPackage({ shared }: Rack, { name = 'new', checkout = 
   return `/srv/${name}/${(await readdir(join(shared, name))).find((file) => file.endsWith('.deb'))}`;
 }
 
-/** Adds the flags that a machine without cgroup controllers and Flannel's images needs to a command of setup. */
+/** Adds the flags that a machine without cgroup controllers and Flannel's images needs for setup or kubeadm. */
 export function inContainer(command: string): string {
-  if (!/keelson setup (?:master|worker)/.test(command)) return command;
-  const addons = command.includes('--join') ? '' : ' --addons coredns,kube-proxy';
+  if (!/keelson setup (?:master|worker)|kubeadm upgrade/.test(command)) return command;
+  const addons = /--join|kubeadm/.test(command) ? '' : ' --addons coredns,kube-proxy';
   return `${command} --ignore-preflight-errors SystemVerification,Swap${addons}`;
 }
