@@ -194,7 +194,12 @@ async function installed(folder: string, what: string): Promise<string> {
 }
 
 function npm(cwd: string, ...args: readonly string[]): void {
-  execFileSync('npm', [...args, ...QUIET], { cwd, stdio: ['ignore', 'ignore', 'inherit'] });
+  execFileSync('npm', [...args, ...QUIET], {
+    cwd,
+    stdio: ['ignore', 'ignore', 'inherit'],
+    timeout: 300_000,
+    killSignal: 'SIGKILL',
+  });
 }
 
 function versionOf(folder: string): string {
