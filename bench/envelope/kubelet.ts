@@ -12,7 +12,7 @@ const RESOURCES = { cpu: '32', memory: '256Gi', pods: '110' };
 interface ApiObject {
   readonly metadata: { name?: string; namespace?: string; resourceVersion?: string; deletionTimestamp?: string };
   readonly spec?: { readonly containers?: readonly { readonly name: string; readonly image: string }[] };
-  readonly status?: { readonly phase?: string; readonly conditions?: readonly object[] };
+  readonly status?: { readonly conditions?: readonly { readonly type: string; readonly status: string }[] };
 }
 
 /**
@@ -41,13 +41,11 @@ export class Kubelet {
   /** Registers the node, and then works until the thread ends. */
   async start(): Promise<void> {
     const name = this.#name;
-    const now = new Date().toISOString();
-    const ready = { type: 'Ready', status: 'True', lastHeartbeatTime: now, lastTransitionTime: now };
     await this.#client.create('/api/v1/nodes', {
       apiVersion: 'v1',
       kind: 'Node',
       metadata: { name, labels: { 'kubernetes.io/hostname': name, 'kubernetes.io/os': 'linux' } },
-      status: { capacity: RESOURCES, allocatable: RESOURCES, conditions: [ready] },
+      status: nodeStatus(),
     });
     await this.#client.create(LEASES, {
       apiVersion: 'coordination.k8s.io/v1',
@@ -56,8 +54,8 @@ export class Kubelet {
       spec: { holderIdentity: name, leaseDurationSeconds: 40 },
     });
     void this.#keepLease();
-    void this.#follow(`/api/v1/pods?fieldSelector=spec.nodeName%3D${name}`, (pod) => void this.#sync(pod));
-    void this.#follow(`/api/v1/nodes?fieldSelector=metadata.name%3D${name}`);
+    void this.#follow(`/api/v1/pods?fieldSelector=spec.nodeName%3D${name}`, (pod) => void this.#syncPod(pod));
+    void this.#follow(`/api/v1/nodes?fieldSelector=metadata.name%3D${name}`, (node) => void this.#syncNode(node));
     void this.#follow('/api/v1/services?fieldSelector=spec.clusterIP%21%3DNone');
   }
 
@@ -121,15 +119,28 @@ export class Kubelet {
     return status === 410 ? undefined : version;
   }
 
-  /** A conflict needs no retry, because the watch delivers the newer Pod. */
-  async #sync(pod: ApiObject): Promise<void> {
+  /** After a late heartbeat, the node controller marks the node and its Pods as not ready. Only a kubelet undoes that. */
+  async #syncNode(node: ApiObject): Promise<void> {
+    if (isReady(node)) return;
+    await this.#write('PUT', `/api/v1/nodes/${this.#name}/status`, {
+      ...node,
+      apiVersion: 'v1',
+      kind: 'Node',
+      status: nodeStatus(),
+    });
+  }
+
+  async #syncPod(pod: ApiObject): Promise<void> {
     const { namespace, name, deletionTimestamp } = pod.metadata;
-    if (deletionTimestamp === undefined && pod.status?.phase === 'Running') return;
     const path = `/api/v1/namespaces/${namespace}/pods/${name}`;
+    if (deletionTimestamp !== undefined) await this.#write('DELETE', `${path}?gracePeriodSeconds=0`);
+    else if (!isReady(pod)) await this.#write('PUT', `${path}/status`, running(pod));
+  }
+
+  /** A conflict needs no retry, because the watch delivers the newer object. */
+  async #write(...request: Parameters<Client['send']>): Promise<void> {
     for (let failures = 0; ; await backOff(REFLECTOR, failures++)) {
-      const { status } = await (deletionTimestamp === undefined
-        ? this.#client.send('PUT', `${path}/status`, running(pod))
-        : this.#client.send('DELETE', `${path}?gracePeriodSeconds=0`));
+      const { status } = await this.#client.send(...request);
       if (status === 200 || status === 404 || status === 409) return;
     }
   }
@@ -138,6 +149,15 @@ export class Kubelet {
 /** Waits for one to two times a delay that doubles with each failure. */
 const backOff = ({ firstMs, longestMs }: typeof LEASE, failures: number): Promise<void> =>
   pause(Math.min(firstMs * 2 ** failures, longestMs) * (1 + Math.random()));
+
+const isReady = ({ status }: ApiObject): boolean =>
+  status?.conditions?.find(({ type }) => type === 'Ready')?.status === 'True';
+
+function nodeStatus(): object {
+  const now = new Date().toISOString();
+  const ready = { type: 'Ready', status: 'True', lastHeartbeatTime: now, lastTransitionTime: now };
+  return { capacity: RESOURCES, allocatable: RESOURCES, conditions: [ready] };
+}
 
 function running(pod: ApiObject): object {
   const now = new Date().toISOString();
@@ -150,7 +170,7 @@ function running(pod: ApiObject): object {
   const status = {
     ...pod.status,
     ...{ phase: 'Running', hostIP: '192.0.2.1', podIP: '198.51.100.1', startTime: now, containerStatuses },
-    conditions: [...(pod.status?.conditions ?? []), ...conditions],
+    conditions: [...(pod.status?.conditions ?? []).filter(({ type }) => !types.includes(type)), ...conditions],
   };
   return { ...pod, apiVersion: 'v1', kind: 'Pod', status };
 }

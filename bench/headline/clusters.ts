@@ -91,7 +91,7 @@ export async function measureTestCluster(run: Run, name: SideName): Promise<void
   );
 }
 
-/** Measures the first phase of `envelope`. A cluster that is not full in time keeps its figures, and fails. */
+/** Measures the first phase of `envelope`. An unfinished fill has no figures, because the deadline would decide them. */
 export function measureFill(
   run: Run,
   side: EnvelopeSide,
@@ -102,10 +102,10 @@ export function measureFill(
   const record = recorderOf(run, side);
   return withControlPlane(side, options, async (plane) => {
     const { ready, elapsedMs, after, p99Ms } = await fillCluster(plane, options);
+    assert(ready >= pods, `only ${countText(ready)} Pods were ready after ${size.limitSeconds} s`);
     record(`${countText(pods)} Pods made ready on ${countText(nodes)} nodes`, '/s', [(1000 * ready) / elapsedMs]);
     record('99th percentile of a small read meanwhile', 'ms', [p99Ms]);
     record('memory when full', 'MB', [(after.api.residentBytes + after.store.residentBytes) / 1e6]);
-    assert(ready >= pods, `only ${countText(ready)} Pods were ready after ${size.limitSeconds} s`);
     assert(countExits(plane) === 0, 'a program of the master exited');
   });
 }
