@@ -21,6 +21,7 @@ const { values: options, positionals: prefixes } = parseArgs({
     isolate: flag,
     name: { type: 'string' },
     'no-skips': flag,
+    release: flag,
     short: flag,
     times: flag,
     watch: flag,
@@ -57,6 +58,7 @@ process.on('exit', () => {
 if (options.conformance) fetchClients();
 cleanEnvironment();
 process.env['KEELSON_TEST_SHORT'] = String(options.short);
+process.env['KEELSON_TEST_RELEASE'] = String(options.release);
 for (const { groups, concurrency } of phases) run(groups.map(writeEntry), concurrency);
 
 /**

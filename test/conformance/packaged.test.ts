@@ -9,7 +9,7 @@ import { after, before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { freePorts } from '../../io/node/free-ports.ts';
-import { IS_SHORT, variants } from '../kit/variants.ts';
+import { IS_RELEASE_RUN, variants } from '../kit/variants.ts';
 
 /**
  * The package as users install it, outside of a checkout, on every Node that it supports. npm fetches packages for it.
@@ -95,7 +95,7 @@ await cluster.stop();
   assert.equal(execFileSync(process.execPath, ['common.cjs'], { cwd: folder, encoding: 'utf8' }), 'function\n');
 });
 
-if (!IS_SHORT)
+if (IS_RELEASE_RUN)
   test('a git URL installs a program that runs', { timeout: 300_000 }, async () => {
     const installedProgram = await installed('from-git', `git+file://${ROOT}`);
     assert.match(execFileSync(installedProgram, ['member', '--help'], { encoding: 'utf8' }), /etcd v3 API/);

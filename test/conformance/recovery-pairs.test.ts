@@ -10,7 +10,7 @@ import { temporaryFolder } from '../kit/cluster.ts';
 import { createNetwork } from '../kit/hosts.ts';
 import { Machine, WAIT } from '../kit/masters.ts';
 import { eventually, output, type Running } from '../kit/process.ts';
-import { IS_SHORT } from '../kit/variants.ts';
+import { IS_RELEASE_RUN } from '../kit/variants.ts';
 import { releaseFlag, SCHEDULER } from './kube-components/kit.ts';
 
 /** Takes three masters and a real kube-scheduler through every ordered pair of the commands that begin a generation. */
@@ -58,7 +58,7 @@ const COMMANDS = {
 
 /** A de Bruijn sequence, in which each of the 16 pairs occurs once. */
 const ALL_PAIRS = '00102031121322330';
-const SEQUENCE = [...(IS_SHORT ? '0123' : ALL_PAIRS)].map(
+const SEQUENCE = [...(IS_RELEASE_RUN ? ALL_PAIRS : '0123')].map(
   (digit) => (['recover', 'restore', 'snapshot', 'resume'] as const)[Number(digit)] ?? 'recover',
 );
 

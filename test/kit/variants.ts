@@ -1,5 +1,5 @@
-/** Set by `--short`, with which CI keeps to its time. The scheduled workflow runs without it. */
-export const IS_SHORT = process.env['KEELSON_TEST_SHORT'] === 'true';
+/** Set by `--release`, which runs every variant and asserts the published bounds on real time. */
+export const IS_RELEASE_RUN = process.env['KEELSON_TEST_RELEASE'] === 'true';
 
-/** Returns the variants of a long test, or only the first in a short run. */
-export const variants = <T>(all: readonly T[]): readonly T[] => (IS_SHORT ? all.slice(0, 1) : all);
+/** Returns the first `count` variants of a test, or all of them before a release. */
+export const variants = <T>(all: readonly T[], count = 1): readonly T[] => (IS_RELEASE_RUN ? all : all.slice(0, count));
