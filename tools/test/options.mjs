@@ -1,0 +1,68 @@
+// Reads the runner's command line.
+import process from 'node:process';
+import { parseArgs } from 'node:util';
+import { affectedBy, changedSince, listTests } from './dependencies.mjs';
+import { filesNamed, isAcceptance, isConformance } from './plan.mjs';
+
+const FLAG = /** @type {const} */ ({ type: 'boolean', default: false });
+
+/** @typedef {ReturnType<typeof parseOptions>} Options */
+
+/** Returns the options, or exits. @param {string[]} args */
+export function parseOptions(args) {
+  try {
+    const { values, positionals } = parseArgs({
+      args,
+      allowPositionals: true,
+      options: {
+        acceptance: FLAG,
+        changed: FLAG,
+        isolate: FLAG,
+        list: FLAG,
+        name: { type: 'string' },
+        'no-skips': FLAG,
+        record: FLAG,
+        release: FLAG,
+        since: { type: 'string' },
+        watch: FLAG,
+      },
+    });
+    if (values.name !== undefined) RegExp(values.name);
+    if (values.record && (values.release || values.name !== undefined))
+      reject('--record measures whole files as CI runs them; omit --name and --release');
+    return { ...values, prefixes: positionals };
+  } catch (error) {
+    return reject(`${/** @type {Error} */ (error).message.split('. ')[0]}; test/README.md lists the options`);
+  }
+}
+
+/** Returns the test files that the options select, or exits. @param {Options} options */
+export function selectFiles({ acceptance, changed, prefixes, since }) {
+  const all = listTests();
+  const isByChange = changed || since !== undefined;
+  if (prefixes.length === 0 && !isByChange) return all.filter((file) => isAcceptance(file) === acceptance);
+  const canRun = (/** @type {string} */ file) => acceptance || !isConformance(file);
+  const named = prefixes.flatMap((prefix) => {
+    const files = filesNamed(all, prefix);
+    if (files.length === 0) reject(`no test file matches ${prefix}`);
+    if (!files.some(canRun)) reject(`${prefix} needs real programs: npm run acceptance -- ${prefix}`);
+    return files;
+  });
+  const candidates = prefixes.length === 0 ? all : all.filter((file) => named.includes(file));
+  if (!isByChange) return candidates.filter(canRun);
+  const paths = changedSince(since ?? 'HEAD') ?? reject(`git knows no commit ${since ?? 'HEAD'}`);
+  const affected = affectedBy(paths).filter((file) => candidates.includes(file));
+  const files = affected.filter(canRun);
+  process.stderr.write(`keelson: changed files: ${paths.length}; affected test files: ${affected.length}\n`);
+  if (files.length < affected.length)
+    process.stderr.write(
+      `keelson: only npm run acceptance runs the ${affected.length - files.length} in conformance/\n`,
+    );
+  return files;
+}
+
+/** @param {string} line @returns {never} */
+function reject(line) {
+  process.stderr.write(`keelson: ${line}\n`);
+  process.exit(2);
+}

@@ -1,0 +1,38 @@
+// The program of a test process. Usage: process.mjs file|suites FILE...
+import module from 'node:module';
+import process from 'node:process';
+import { describe, test } from 'node:test';
+import { pathToFileURL } from 'node:url';
+import { PLACEHOLDER } from './reporter.mjs';
+
+const SUITE_TIMEOUT_MS = 300_000;
+const EXIT_TIMEOUT_MS = 60_000;
+
+const [mode, ...files] = process.argv.splice(2);
+const isByName = process.execArgv.some((flag) => flag.startsWith('--test-name-pattern'));
+const load = (/** @type {string} */ file) => import(pathToFileURL(`dist/test/${file}.test.js`).href);
+
+// Node 20 has no such cache.
+/** @type {{ enableCompileCache?(folder: string): void }} */ (module).enableCompileCache?.('.cache/compiled');
+const { configureGlobal } = await import('fast-check');
+configureGlobal({ seed: Number(process.env['KEELSON_SEED'] ?? 1) });
+
+if (mode === 'file') await load(files[0] ?? '');
+else await runSuites();
+
+/**
+ * Runs each file as a suite with the file's name, so that the modules under test are loaded and optimized only once. A
+ * file is loaded when the one before it has ended.
+ */
+async function runSuites() {
+  for (const file of files)
+    await describe(`test/${file}.test.ts`, { timeout: SUITE_TIMEOUT_MS }, async () => {
+      // Node 22 and newer drop a suite that has no matching test yet, without waiting for the import.
+      if (isByName) test.skip(PLACEHOLDER);
+      await load(file);
+    });
+  setTimeout(() => {
+    process.stderr.write(`keelson: a test left running: ${process.getActiveResourcesInfo()}; find it with --isolate\n`);
+    process.exit(1);
+  }, EXIT_TIMEOUT_MS).unref();
+}

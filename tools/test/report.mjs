@@ -1,0 +1,91 @@
+// Prints results as they arrive, and all failures again at the end, each with the command that repeats it.
+import process from 'node:process';
+import { isConformance } from './plan.mjs';
+
+const MARKS = { pass: '✔', fail: '✖', skip: 'skipped', note: 'ℹ' };
+
+/** @typedef {import('./plan.mjs').Job} Job */
+
+/** The results of one run. */
+export class Report {
+  #options;
+  #print;
+  #counts = { pass: 0, skip: 0 };
+  #cpuSeconds = 0;
+  /** @type {{ job: Job, files: string[], text: string }[]} */
+  #failures = [];
+  /** The jobs that have reported all their tests. @type {Set<Job>} */
+  #complete = new Set();
+
+  /** @param {import('./options.mjs').Options} options @param {(text: string) => void} print */
+  constructor(options, print) {
+    this.#options = options;
+    this.#print = print;
+  }
+
+  /** Adds the result of a test. @param {Job} job @param {import('./reporter.mjs').Result} result */
+  add(job, { kind, names, text }) {
+    if (kind === 'end') return void this.#complete.add(job);
+    const suite = job.files.find((file) => names[0] === `test/${file}.test.ts`);
+    const files = suite === undefined ? job.files : [suite];
+    const title = (suite === undefined ? [job.name, ...names] : names.with(0, suite)).join(' > ');
+    if (kind === 'fail') return this.#fail({ job, files, text: `${title}\n${indent(text)}` });
+    // Only recorded data that is not part of the project may be missing.
+    if (kind === 'skip' && this.#options['no-skips'] && !text.startsWith('no data'))
+      return this.#fail({ job, files, text: `${title}\n${indent(`skipped despite --no-skips: ${text}`)}` });
+    if (kind !== 'note') this.#counts[kind]++;
+    const isVerbose = this.#options.prefixes.length > 0 || this.#options.name !== undefined;
+    if (kind !== 'pass' || isVerbose) this.#print(`${MARKS[kind]} ${title}: ${text}\n`);
+  }
+
+  /** Adds the end of a process, and reports whether it passed. @param {Job} job @param {import('./job.mjs').Outcome} outcome */
+  end(job, { failure, output, seconds, usage }) {
+    const hasFailed = () => this.#failures.some((each) => each.job === job);
+    if (!this.#complete.has(job) || (failure !== undefined && !hasFailed())) {
+      const text = `${job.name}: ${failure ?? 'the process exited without reporting all tests'}\n${indent(output)}`;
+      this.#fail({ job, files: job.files, text });
+    } else this.#print(output);
+    this.#cpuSeconds += usage?.cpuSeconds ?? 0;
+    this.#print(`${hasFailed() ? 'FAIL' : 'ok  '} ${job.name} (${times(seconds, usage?.cpuSeconds)})\n`);
+    return !hasFailed();
+  }
+
+  /** Prints the summary, and reports whether the run passed. */
+  close() {
+    const { pass, skip } = this.#counts;
+    const failed = this.#failures.length;
+    if (failed > 0) {
+      // Some CI systems keep only the end of a long output.
+      this.#print(`\nFailures:\n${this.#failures.map(({ text }) => `\n${MARKS.fail} ${text}`).join('')}`);
+      const commands = new Set(this.#failures.map(({ files }) => this.#commandFor(files)));
+      this.#print(`\nTo repeat them, on Node ${process.versions.node}:\n${indent([...commands].join('\n'))}`);
+    }
+    if (pass + skip + failed === 0) this.#print('keelson: no test has run\n');
+    this.#print(`\n${times(process.uptime(), this.#cpuSeconds)}\n${pass} passed, ${failed} failed, ${skip} skipped\n`);
+    return failed === 0 && pass + skip > 0;
+  }
+
+  /** @param {{ job: Job, files: string[], text: string }} failure */
+  #fail(failure) {
+    this.#failures.push(failure);
+    this.#print(`${MARKS.fail} ${failure.text}`);
+  }
+
+  /** Names whole files, because the tests of a file may build on each other. @param {string[]} files */
+  #commandFor(files) {
+    const seed = process.env['KEELSON_SEED'];
+    return [
+      ...(seed === undefined ? [] : [`KEELSON_SEED=${seed}`]),
+      files.some(isConformance) ? 'npm run acceptance --' : 'npm test --',
+      ...(this.#options.release ? ['--release'] : []),
+      ...(this.#options['no-skips'] ? ['--no-skips'] : []),
+      ...files.map((file) => `test/${file}.test.ts`),
+    ].join(' ');
+  }
+}
+
+/** @param {string} text */
+const indent = (text) => `${text.trimEnd().replace(/^(?=.)/gm, '    ')}\n`;
+
+/** @param {number} seconds @param {number | undefined} cpuSeconds */
+const times = (seconds, cpuSeconds) => `${seconds.toFixed(0)} s${cpuSeconds ? `, CPU ${cpuSeconds.toFixed(0)} s` : ''}`;
