@@ -63,6 +63,21 @@ export function checkProgress(history: ProgressHistory, bounds = PROGRESS_BOUNDS
   ];
 }
 
+/**
+ * Checks without a bound that each client has started and completed an operation since `startMs`, and that exactly the
+ * abandoned leases have expired.
+ */
+export function checkProgressSince({ clients, leases }: Omit<ProgressHistory, 'periods'>, startMs: number): Violations {
+  const stalled = clients.filter(({ successes }) => !successes.some((success) => success.startMs > startMs));
+  const wrong = leases.filter(({ isAbandoned, goneMs }) => isAbandoned === (goneMs === undefined));
+  return [
+    ...stalled.map(({ kind, name }) => `${kind} client ${name} made no progress`),
+    ...wrong.map(({ isAbandoned, name }) =>
+      isAbandoned ? `abandoned lease ${name} has not expired` : `renewed lease ${name} has expired`,
+    ),
+  ];
+}
+
 /** Returns the longest part of `period` that contains no whole success. */
 export function findLongestStall(successes: readonly Span[], period: Span): Span {
   const inside = successes.filter(({ endMs }) => endMs <= period.endMs).sort((a, b) => a.endMs - b.endMs);

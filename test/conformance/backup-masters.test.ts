@@ -1,48 +1,25 @@
 import assert from 'node:assert/strict';
-import { copyFile, mkdir, readFile, rm, stat } from 'node:fs/promises';
+import { copyFile, readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import type { Observation } from '../../server/master/status/observation.ts';
-import { temporaryFolder } from '../kit/cluster.ts';
-import { createNetwork } from '../kit/hosts.ts';
-import { joinArgs, Machine, WAIT } from '../kit/masters.ts';
-import { eventually, output } from '../kit/process.ts';
+import { createInstallation } from '../kit/installation.ts';
+import { type Status, untilArchived, untilStatus } from '../kit/master-status.ts';
+import { joinArgs, type Machine } from '../kit/masters.ts';
+import { output } from '../kit/process.ts';
 import { linkPrograms } from './doc-steps.ts';
 import { ManualReader } from './manual-reader.ts';
 import { Load } from './masters-kit.ts';
 import { S3_SECRET, startMinio } from './minio.ts';
 
-const statusOn = async (machine: Machine): Promise<Observation> =>
-  JSON.parse((await machine.keelson('status', '--json')).stdout) as Observation;
-
-/** Waits until the archive has everything that the cluster has acknowledged so far, and returns its timeline. */
-async function archived(machine: Machine): Promise<number> {
-  const { revision } = await eventually('the status', () => statusOn(machine), WAIT);
-  const reached = async (): Promise<number | undefined> => {
-    const { backup } = await statusOn(machine);
-    return backup !== undefined && backup.revision >= revision ? backup.timeline : undefined;
-  };
-  return eventually(`the upload of revision ${revision}`, reached, {
-    ...WAIT,
-    about: () => `${machine.server?.errors()}`,
-  });
-}
-
 test('three masters are destroyed under load, and one command restores the control plane from S3', async (t) => {
-  const folder = await temporaryFolder();
-  const network = await createNetwork(4);
-  t.after(async () => {
-    await network.close();
-    await folder.remove();
-  });
-  const at = (name: string): string => join(folder.path, name);
-  const { outside, hosts } = network;
-  const minio = await startMinio(folder.path, { address: outside.address, port: 9000, spawn: outside.start });
+  const installation = await createInstallation(4);
+  t.after(installation.close);
+  const { at, folder, machines } = installation;
+  const { outside } = installation.network;
+  const minio = await startMinio(folder, { address: outside.address, port: 9000, spawn: outside.start });
   Object.assign(process.env, minio.env);
-  const machines = hosts.map((host) => new Machine(host, { folder: folder.path, clients: outside }));
-  for (const { home } of machines) await mkdir(home);
   const [first, second, third, blank] = machines as [Machine, Machine, Machine, Machine];
-  const reader = new ManualReader(machines, await linkPrograms(folder.path));
+  const reader = new ManualReader(machines, await linkPrograms(folder));
   const old = [first, second, third];
   const logs: string[] = [];
   const kill = async ({ server }: Machine): Promise<void> => {
@@ -50,9 +27,15 @@ test('three masters are destroyed under load, and one command restores the contr
     logs.push(`${server?.output()}${server?.errors()}`);
   };
 
-  const founded = await first.start(['server', '--init', '--service-cluster-ip-range=10.200.0.0/24']);
+  const founded = await first.start([
+    'server',
+    '--init',
+    '--secrets-encryption',
+    '--service-cluster-ip-range=10.200.0.0/24',
+  ]);
   for (const machine of [second, third]) await machine.start(joinArgs(founded));
   await reader.follow('backup/continuous.md#Turn it on');
+  await installation.assertInEffect(old);
   await copyFile(join(first.home, 'backup.key'), join(blank.home, 'backup.key'));
   await copyFile(join(first.dataDir, 'kubeconfig'), at('old.kubeconfig'));
   await copyFile(join(first.dataDir, 'pki', 'ca.crt'), at('old-ca.crt'));
@@ -62,17 +45,14 @@ test('three masters are destroyed under load, and one command restores the contr
   await load.startWith(first);
 
   // The archive continues across a change of leader.
-  await archived(first);
-  const leader = await eventually(
-    'the leader',
-    () => statusOn(first).then((status) => old.find(({ name }) => name === status.leader)),
-    WAIT,
-  );
+  await untilArchived(first);
+  const status = await untilStatus(first, 'a leader', ({ leader }) => leader !== null);
+  const leader = old.find(({ name }) => name === status.leader) ?? assert.fail(`${status.leader} is no master`);
   const earlier = new Date().toISOString();
   await kill(leader);
   await leader.start();
   const safe = load.acknowledged();
-  assert.equal(await archived(first), 1);
+  assert.equal(await untilArchived(first), 1);
   await load.continues();
   const destroyedMs = Date.now();
   await Promise.all(old.map(kill));
@@ -103,15 +83,17 @@ test('three masters are destroyed under load, and one command restores the contr
 
   const joining = joinArgs(await output(blank.keelson('token', 'create')));
   for (const machine of [first, second]) await machine.start(joining);
-  const roles = async (): Promise<string> => String((await statusOn(blank)).members.map(({ role }) => role).sort());
-  await eventually('three voters', async () => (await roles()) === 'follower,follower,leader' || undefined, WAIT);
+  const hasVoters = ({ members }: Status): boolean =>
+    String(members.map(({ role }) => role).sort()) === 'follower,follower,leader';
+  await untilStatus(blank, 'three voters', hasVoters);
+  await installation.assertInEffect([blank, first, second]);
   assert.deepEqual(await readFile(join(first.dataDir, 'pki', 'ca.crt')), await readFile(at('old-ca.crt')));
   const create = 'create service clusterip web --tcp=80 -o jsonpath={.spec.clusterIP}';
   assert.match(await output(first.kubectl(create, { kubeconfig: at('old.kubeconfig') })), /^10\.200\.0\./);
   const asRobot = `--certificate-authority=${at('old-ca.crt')} --token=${token} --server=${blank.url} auth whoami`;
   assert.match(await output(blank.kubectl(asRobot, { kubeconfig: '/dev/null' })), /serviceaccount:default:robot/);
 
-  assert.equal(await archived(blank), 2);
+  assert.equal(await untilArchived(blank), 2);
   await Promise.all([blank, first, second].map(kill));
   const printed = await reader.follow('backup/continuous.md#Restore', { replace: { '10m ago': earlier } });
   assert.match(printed, /Timeline 2 \(.*, from timeline 1\)/);

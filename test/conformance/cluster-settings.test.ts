@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
-import { copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { copyFile, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { client, temporaryFolder } from '../kit/cluster.ts';
-import { createNetwork } from '../kit/hosts.ts';
-import { joinArgs, Machine, WAIT } from '../kit/masters.ts';
+import { client } from '../kit/cluster.ts';
+import { createInstallation } from '../kit/installation.ts';
+import { joinArgs, type Machine, WAIT } from '../kit/masters.ts';
 import { eventually, output } from '../kit/process.ts';
 import { linkPrograms } from './doc-steps.ts';
 import { ManualReader } from './manual-reader.ts';
@@ -27,15 +26,9 @@ const pullsAlways = async (machine: Machine): Promise<boolean> =>
   (await output(machine.kubectl('run p --image=a:1 --dry-run=server -o jsonpath={..imagePullPolicy}'))) === 'Always';
 
 test('masters share their settings, change them together, and are restored with them', async (t) => {
-  const folder = await temporaryFolder();
-  const network = await createNetwork(4);
-  t.after(async () => {
-    await network.close();
-    await folder.remove();
-  });
-  const at = (name: string): string => join(folder.path, name);
-  const machines = network.hosts.map((host) => new Machine(host, { folder: folder.path, clients: network.outside }));
-  for (const { home } of machines) await mkdir(home);
+  const installation = await createInstallation(4);
+  t.after(installation.close);
+  const { at, folder, machines } = installation;
   const [first, second, third, blank] = machines as [Machine, Machine, Machine, Machine];
   const masters = [first, second, third];
   const restart = async (machine: Machine, ...flags: readonly string[]): Promise<void> => {
@@ -50,7 +43,6 @@ test('masters share their settings, change them together, and are restored with 
         kubeconfig: '/dev/null',
       }),
     );
-  await writeFile(at('key'), randomBytes(32).toString('base64'));
   const backup = [`backup-url=file://${at('archive')}`, `backup-key-file=${at('key')}`];
 
   await t.test("a joining master receives the founder's settings and files", async () => {
@@ -94,7 +86,7 @@ test('masters share their settings, change them together, and are restored with 
   await t.test('a change that a master cannot start with is reverted', async () => {
     await writeFile(at('policy.yaml'), 'apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [{level: None}]\n');
     for (const change of [
-      [`audit-policy-file=${at('policy.yaml')}`, `audit-log-path=${folder.path}`],
+      [`audit-policy-file=${at('policy.yaml')}`, `audit-log-path=${folder}`],
       [`backup-url=file://${at('key')}/below`],
     ]) {
       const { code, stderr } = await first.keelson('config', 'set', ...change);
@@ -106,7 +98,7 @@ test('masters share their settings, change them together, and are restored with 
   });
 
   await t.test("the manual's change is applied", async () => {
-    const reader = new ManualReader(masters, await linkPrograms(folder.path));
+    const reader = new ManualReader(masters, await linkPrograms(folder));
     await reader.follow("operating/configuration.md#The cluster's settings");
   });
 
@@ -114,6 +106,7 @@ test('masters share their settings, change them together, and are restored with 
     await output(first.kubectl('create secret generic db --from-literal=a=hidden'));
     await output(second.keelson('config', 'set', 'secrets-encryption=true', ...backup));
     assert.match(await readStored(first), /^k8s:enc:aesgcm:v1:key1:/);
+    await installation.assertInEffect(masters);
     await output(third.keelson('secrets', 'rotate'));
     assert.match(await readStored(first), /^k8s:enc:aesgcm:v1:key2:/);
     for (const machine of masters)
@@ -142,5 +135,6 @@ test('masters share their settings, change them together, and are restored with 
     await blank.start(['server', '--restore=latest', ...backup.map((each) => `--${each}`)]);
     assert.deepEqual([await readSecret(blank), await pullsAlways(blank)], ['hidden', true]);
     assert.match(await whoIs(blank), /ali/);
+    await installation.assertInEffect([blank]);
   });
 });

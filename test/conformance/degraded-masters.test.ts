@@ -3,12 +3,16 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { type RunResult, run } from '../kit/process.ts';
+import { IS_RELEASE_RUN } from '../kit/variants.ts';
 
 const CHAOS = join(import.meta.dirname, '../../chaos/cluster/main.js');
 
-// Timeouts stall clients for about 4 s and controllers for 10 s. A client that stays on the master exceeds any bound.
 test('clients make progress while a master is cut off or its member is frozen, and the master returns', async (t) => {
-  const flags = ['--fault=cut-off,frozen-member', '--victim=controllers', '--bound=21'];
+  const flags = [
+    '--fault=cut-off,frozen-member',
+    '--victim=controllers',
+    ...(IS_RELEASE_RUN ? [] : ['--until-progress']),
+  ];
   const { code, stdout, stderr } = await run(process.execPath, [CHAOS, 'masters', ...flags], { timeoutMs: 480_000 });
   t.diagnostic(stdout);
   assert.equal(code, 0, stdout + stderr);

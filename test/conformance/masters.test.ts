@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { cp, mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { cp, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { after, test } from 'node:test';
 import type { Pod } from '../../apiserver/api/core/pod.ts';
-import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
-import { createNetwork, type Host, type Network } from '../kit/hosts.ts';
-import { joinArgs, Machine, WAIT } from '../kit/masters.ts';
+import { KEELSON } from '../kit/cluster.ts';
+import type { Host } from '../kit/hosts.ts';
+import { createInstallation } from '../kit/installation.ts';
+import { joinArgs, type Machine, WAIT } from '../kit/masters.ts';
 import { eventually, output, type RunResult } from '../kit/process.ts';
 import { linkPrograms, readManual, stepsOf } from './doc-steps.ts';
 import { ManualReader } from './manual-reader.ts';
@@ -24,32 +25,15 @@ const BALANCER = 'https://127.0.0.1:7443';
 const AUDITED = ['--audit-policy-file=../policy', '--audit-log-path=audit.log'];
 const ROTATION = 'operating/certificates.md#Replacing the CAs and the service-account key';
 
-let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-let network: Network;
-let machines: readonly Machine[];
-let first: Machine;
-let second: Machine;
-let third: Machine;
+const installation = await createInstallation(3);
+after(installation.close);
+const { at: file, folder, machines, network } = installation;
+const [first, second, third] = machines as [Machine, Machine, Machine];
+const load = new Load(network.outside, machines);
+const reader = new ManualReader(machines, await linkPrograms(folder));
 let node: TrialNode;
 let nodeToken: string;
-let load: Load;
-let reader: ManualReader;
 
-before(async () => {
-  folder = await temporaryFolder();
-  network = await createNetwork(3);
-  machines = network.hosts.map((host) => new Machine(host, { folder: folder.path, clients: network.outside }));
-  for (const { home } of machines) await mkdir(home);
-  [first, second, third] = machines as [Machine, Machine, Machine];
-  load = new Load(network.outside, machines);
-  reader = new ManualReader(machines, await linkPrograms(folder.path));
-});
-after(async () => {
-  await network?.close();
-  await folder?.remove();
-});
-
-const file = (name: string): string => join(folder.path, name);
 const pki = (name: string): string => join(first.dataDir, 'pki', name);
 
 const curl = (args: readonly string[], host: Host = network.outside): Promise<RunResult> =>
@@ -119,8 +103,12 @@ test('three commands make a cluster of three voters', async () => {
     { level: 'RequestResponse', resources: [{ resources: ['secrets'] }] },
   ];
   await writeFile(file('policy'), JSON.stringify({ apiVersion: 'audit.k8s.io/v1', kind: 'Policy', rules }));
-  const replace = { 'keelson server': `keelson server ${AUDITED.join(' ')}` };
+  const replace = {
+    'keelson server': `keelson server ${AUDITED.join(' ')}`,
+    '--init': `--init ${installation.founderFlags.join(' ')}`,
+  };
   await reader.follow('reference/without-setup.md#Three commands', { replace });
+  await installation.assertInEffect(machines);
   await reader.follow('reference/without-setup.md#Check the cluster');
   const status = JSON.parse(await output(third.keelson('status', '--json', '--timeout=60s'))) as {
     readonly members: readonly { readonly name: string; readonly role: string }[];
@@ -168,7 +156,7 @@ test("the store accepts its own client's certificate, and not the administrator'
 });
 
 test('a node joins with the printed command, through a balancer that learns the masters', async () => {
-  node = await startTrialNode(network, folder.path);
+  node = await startTrialNode(network, folder);
   await reader.follow('reference/without-setup.md#Learning new masters');
   await issueNodeKubeconfigs();
   const flags = [
@@ -236,7 +224,7 @@ test('containers run: Deployment, ClusterIP, logs, exec, cp, port-forward', asyn
 });
 
 test('each master is killed and replaced under load, and nothing is lost', async () => {
-  const haproxy = await startHaproxy(network.outside, folder.path);
+  const haproxy = await startHaproxy(network.outside, folder);
   await load.startWith(first);
   for (const [i, victim] of machines.entries()) {
     const helper = machines[(i + 1) % 3] ?? first;
@@ -261,6 +249,7 @@ test('each master is killed and replaced under load, and nothing is lost', async
   assert.equal(new Set(machines.map(({ name }) => name)).size, 3, 'the new masters have one host name');
   await load.continues();
   for (const machine of machines) await load.assertStoredOn(machine);
+  await installation.assertInEffect(machines);
 });
 
 test('rotated certificates are used without a restart', async () => {

@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { API_SERVER_PROCESSES } from '../kit/installation.ts';
 import { run } from '../kit/process.ts';
 
 test('a life on real processes ends healthy', async () => {
   const main = join(import.meta.dirname, '../../chaos/cluster/life/main.js');
   const { code, stdout, stderr } = await run('unshare', ['--net', process.execPath, main, '28'], {
+    env: { KEELSON_APISERVER_WORKERS: String(API_SERVER_PROCESSES) },
     timeoutMs: 900_000,
   });
   assert.equal(code, 0, stdout + stderr);

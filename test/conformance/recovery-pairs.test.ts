@@ -6,42 +6,38 @@ import { after, before, test } from 'node:test';
 import { planRestore } from '../../backup/read/plan.ts';
 import { findArchive } from '../../cli/flags/drill-options.ts';
 import { withArchive } from '../../server/archive/open.ts';
-import { temporaryFolder } from '../kit/cluster.ts';
-import { createNetwork } from '../kit/hosts.ts';
-import { Machine, WAIT } from '../kit/masters.ts';
+import { createInstallation } from '../kit/installation.ts';
+import { untilHealthy } from '../kit/master-status.ts';
+import { type Machine, WAIT } from '../kit/masters.ts';
 import { eventually, output, type Running } from '../kit/process.ts';
 import { IS_RELEASE_RUN } from '../kit/variants.ts';
 import { releaseFlag, SCHEDULER } from './kube-components/kit.ts';
 
-/** Takes three masters and a real kube-scheduler through every ordered pair of the commands that begin a generation. */
+/**
+ * Takes three masters and a real kube-scheduler through each command that begins a generation, and before a release
+ * through every ordered pair of them.
+ */
 
-const folder = await temporaryFolder();
-const network = await createNetwork(3);
-after(() => network.close().then(folder.remove));
-const at = (name: string): string => join(folder.path, name);
-const ARCHIVE = [`--backup-url=file://${at('archive')}`, `--backup-key-file=${at('key')}`];
-const flags = [
-  ...ARCHIVE,
-  `--token-file=${at('token')}`,
+const installation = await createInstallation(3, [
+  '--token-file=../token',
   '--controllers=',
   '--backup-proof-interval=0',
   '--disable-admission-plugins=ServiceAccount',
-];
-const machines = network.hosts.map(
-  (host) => new Machine(host, { folder: folder.path, clients: network.outside, flags }),
-);
+]);
+after(installation.close);
+const { archiveFlags: ARCHIVE, at, machines, network } = installation;
 const [first, second, third] = machines as [Machine, Machine, Machine];
 const PODS = '/api/v1/namespaces/default/pods';
 
 /** Each starts the first master on data that lacks the last writes, and leaves the others to start or join. */
 const COMMANDS = {
   async restore(point: number): Promise<void> {
-    await first.start(['server', `--restore=${point}`]);
+    await first.start(['server', `--restore=${point}`, ...ARCHIVE]);
   },
   /** Always the same snapshot, with the keys from before all revocations. */
   async snapshot(): Promise<void> {
     await output(first.keelson('snapshot', 'restore', at('snapshot.db'), `--pki=${at('pki')}`));
-    await first.start(['server', '--init']);
+    await first.start(['server', '--init', ...ARCHIVE]);
   },
   async recover(): Promise<void> {
     await cp(`${first.dataDir}.last`, first.dataDir, { recursive: true });
@@ -67,10 +63,10 @@ before(async () => {
     new Set([...ALL_PAIRS.slice(1)].map((to, i) => ALL_PAIRS[i] + to)).size,
     Object.keys(COMMANDS).length ** 2,
   );
-  await mkdir(at('archive'));
-  for (const name of ['key', 'token']) await writeFile(at(name), randomBytes(32).toString('hex'), { mode: 0o600 });
-  await first.start(['server', '--init', releaseFlag()]);
+  await writeFile(at('token'), randomBytes(32).toString('hex'), { mode: 0o600 });
+  await first.start(['server', '--init', releaseFlag(), ...installation.founderFlags]);
   await startOthers();
+  await installation.assertInEffect(machines);
   await create([{ kind: 'Node', metadata: { name: 'node' }, status: { allocatable: { pods: '1000' } } }]);
   await output(first.keelson('snapshot', 'save', at('snapshot.db')));
   await cp(join(first.dataDir, 'pki'), at('pki'), { recursive: true });
@@ -107,6 +103,7 @@ for (const [step, name] of SEQUENCE.entries())
     await startOthers();
     scheduler.child.kill('SIGCONT');
 
+    await installation.assertInEffect(machines);
     await schedulePods(`new-${step}`, scheduler);
     assert.match(
       await output(third.kubectl(`get --raw ${PODS}?watch=1&timeoutSeconds=30&resourceVersion=${seen}`)),
@@ -117,7 +114,7 @@ for (const [step, name] of SEQUENCE.entries())
   });
 
 test('the cluster is healthy, and each generation has written a sound timeline', async () => {
-  await eventually('a healthy status', () => output(first.keelson('status', '--check')), WAIT);
+  await untilHealthy(first);
   await output(first.keelson('backup', 'drill', ...ARCHIVE));
   const { latest } = JSON.parse(await output(first.keelson('backup', 'verify', ...ARCHIVE, '-o', 'json')));
   assert.equal(latest.timeline, SEQUENCE.length + 1);
@@ -160,7 +157,9 @@ async function schedulePods(prefix: string, scheduler: Running): Promise<void> {
 }
 
 async function listPending(): Promise<{ items: readonly object[]; metadata: { resourceVersion: string } }> {
-  return JSON.parse(await output(second.kubectl(`get --raw ${PODS}?fieldSelector=spec.nodeName%3D`)));
+  const { code, body } = await second.send('GET', `${PODS}?fieldSelector=spec.nodeName%3D`);
+  assert.equal(code, 200, JSON.stringify(body));
+  return body;
 }
 
 async function readRevision(): Promise<number> {

@@ -2,23 +2,19 @@ import assert from 'node:assert/strict';
 import { hash, randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { cp, rename, rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import type { PlanSummary } from '../../server/master/recovery/describe.ts';
-import { temporaryFolder } from '../kit/cluster.ts';
+import { createInstallation } from '../kit/installation.ts';
+import { untilHealthy } from '../kit/master-status.ts';
 import { Machine, WAIT } from '../kit/masters.ts';
 import { eventually, output } from '../kit/process.ts';
 
 /** Returns to a time before a revocation and a rotation of the CAs. The tests build on each other. */
 
-const folder = await temporaryFolder();
-const at = (...names: readonly string[]): string => join(folder.path, ...names);
-const master = await Machine.onLoopback(at('master'));
-after(async () => {
-  await master.server?.stop('SIGKILL');
-  await folder.remove();
-});
-const ARCHIVE = [`--backup-url=file://${at('archive')}`, `--backup-key-file=${at('key')}`];
+const installation = await createInstallation(0);
+after(installation.close);
+const { archiveFlags: ARCHIVE, at, folder, network } = installation;
+const master = await Machine.onLoopback(at('master'), { host: { ...network.outside, address: '127.0.0.1' } });
 const keelson = (...args: readonly string[]): Promise<string> => output(master.keelson(...args, '--data-dir=master'));
 const accepts = async (user: string): Promise<boolean> =>
   (await master.kubectl('get --raw /api', { kubeconfig: at(user) })).code === 0;
@@ -32,8 +28,7 @@ const issue = async (user: string) => writeFile(at(user), await keelson('kubecon
 let newCa = '';
 
 before(async () => {
-  await writeFile(at('key'), randomBytes(32).toString('hex'), { mode: 0o600 });
-  await master.start(['server', '--init', ...ARCHIVE]);
+  await installation.start([master]);
   await issue('early');
   await keelson('backup', 'now');
   await output(master.kubectl('create configmap deleted --from-literal=key=value'));
@@ -58,7 +53,7 @@ async function undelete(): Promise<void> {
 }
 
 const digestFiles = (): readonly string[] =>
-  readdirSync(folder.path, { recursive: true, encoding: 'utf8' })
+  readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .filter((name) => statSync(at(name)).isFile())
     .map((name) => `${name} ${hash('sha256', readFileSync(at(name)))}`);
 
@@ -120,7 +115,8 @@ test('a resumed master takes the CAs and the revocations of the generation that 
   await master.start();
   assert.deepEqual(await Promise.all(['early', 'good', 'leaked'].map(accepts)), [false, true, false]);
   await untilPublished(newCa);
-  await eventually('a healthy status', () => keelson('status', '--check'), WAIT);
+  await untilHealthy(master);
+  await installation.assertInEffect([master]);
 });
 
 test('undelete reaches back before a resume', undelete);

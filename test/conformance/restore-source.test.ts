@@ -1,38 +1,31 @@
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
-import { mkdir, readdir, rename, writeFile } from 'node:fs/promises';
+import { readdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import type { Observation } from '../../server/master/status/observation.ts';
-import type { Problem } from '../../server/master/status/problems.ts';
-import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
-import { createNetwork } from '../kit/hosts.ts';
-import { joinArgs, Machine, WAIT } from '../kit/masters.ts';
+import { KEELSON } from '../kit/cluster.ts';
+import { createInstallation } from '../kit/installation.ts';
+import { type Status, untilStatus } from '../kit/master-status.ts';
+import { joinArgs, type Machine, WAIT } from '../kit/masters.ts';
 import { eventually, output } from '../kit/process.ts';
 import { linkPrograms } from './doc-steps.ts';
 import { ManualReader } from './manual-reader.ts';
 
 /** Restores of an archive whose idle cluster still exists. The tests build on each other. */
 
-const folder = await temporaryFolder();
-const network = await createNetwork(2);
-after(() => network.close().then(folder.remove));
-const machines = network.hosts.map((host) => new Machine(host, { folder: folder.path, clients: network.outside }));
+const installation = await createInstallation(2);
+after(installation.close);
+const { archiveFlags: ARCHIVE, folder, machines, network } = installation;
 const [source, copy] = machines as [Machine, Machine];
-const keyFile = join(folder.path, 'key');
-const ARCHIVE = [`--backup-url=file://${folder.path}/archive`, `--backup-key-file=${keyFile}`];
 const OLD_MASTER = 'backup/recovery.md#An old master returns';
-const reader = new ManualReader(machines, await linkPrograms(folder.path));
+const reader = new ManualReader(machines, await linkPrograms(folder));
 
-const statusOf = async (machine: Machine): Promise<Observation & { readonly problems: readonly Problem[] }> =>
+const statusOf = async (machine: Machine): Promise<Status> =>
   JSON.parse((await machine.keelson('status', '-o', 'json')).stdout);
 
 before(async () => {
-  for (const { home } of machines) await mkdir(home);
-  await writeFile(keyFile, randomBytes(32).toString('hex'), { mode: 0o600 });
-  await source.start(['server', '--init', ...ARCHIVE]);
+  await installation.start([source]);
   const isArchived = async (): Promise<true | undefined> => {
-    const names = await readdir(join(folder.path, 'archive/00000001'), { recursive: true });
+    const names = await readdir(join(folder, 'archive/00000001'), { recursive: true });
     return [/^base\/\d/, /^files\/\d/].every((wanted) => names.some((name) => wanted.test(name))) || undefined;
   };
   await eventually('a base and the keys in the archive', isArchived, WAIT);
@@ -55,7 +48,7 @@ test('a restore that starts nothing warns of its source', async () => {
 test('a master from before a restore serves nothing, and its status does not advise to start the others', async () => {
   await copy.start(joinArgs(await output(source.keelson('token', 'create'))));
   await Promise.all(machines.map(({ server }) => server?.stop('SIGKILL')));
-  await rename(source.dataDir, join(folder.path, 'killed'));
+  await rename(source.dataDir, join(folder, 'killed'));
   await source.start(['server', '--restore=latest', ...ARCHIVE]);
   const { code, stderr } = await copy.keelson('server');
   assert.match(stderr, /replaced this cluster: this master belongs to generation 1, and generation 2 /);
@@ -63,7 +56,7 @@ test('a master from before a restore serves nothing, and its status does not adv
   assert.match((await copy.keelson('cluster', 'recover')).stderr, /has replaced this cluster already/);
   await output(source.keelson('backup', 'now'));
   // The founder was killed so soon that only its log has the second member.
-  const plan = source.keelson('cluster', 'resume', '--dry-run', `--data-dir=${folder.path}/killed`);
+  const plan = source.keelson('cluster', 'resume', '--dry-run', `--data-dir=${folder}/killed`);
   assert.match(await output(plan), /would let .* in the place of generation 2/);
   const { problems } = await statusOf(copy);
   const ofMembers = problems.filter(({ kind }) => kind === 'no-quorum' || kind === 'member-down');
@@ -72,16 +65,17 @@ test('a master from before a restore serves nothing, and its status does not adv
 });
 
 test('a trial restore stops nothing, both sides report it, and a balancer uses one of them', async () => {
-  await output(source.keelson('snapshot', 'save', join(folder.path, 'trial.db')));
+  await output(source.keelson('snapshot', 'save', join(folder, 'trial.db')));
   await reader.follow('backup/recovery.md#Set old data aside', { only: /mv/, on: copy });
-  await output(copy.keelson('snapshot', 'restore', join(folder.path, 'trial.db'), `--pki=${source.dataDir}/pki`));
+  await output(copy.keelson('snapshot', 'restore', join(folder, 'trial.db'), `--pki=${source.dataDir}/pki`));
   await copy.start(['server', '--init']);
   for (const [machine, expected] of [
     [source, /is generation 2, and generation 3 .* accepts writes too/],
     [copy, /is generation 3, and generation 2 .* accepts writes too/],
   ] as const) {
-    const findConflict = async () => (await statusOf(machine)).problems.find(({ problem }) => expected.test(problem));
-    assert.equal((await eventually('the conflict', findConflict, WAIT)).kind, 'two-generations');
+    await untilStatus(machine, 'the conflict', ({ problems }) =>
+      problems.some(({ kind, problem }) => kind === 'two-generations' && expected.test(problem)),
+    );
   }
   const flags = ['--listen=127.0.0.1:0', `--servers=${source.url},${copy.url}`];
   const balancer = network.outside.start(process.execPath, [KEELSON, 'balance', ...flags]);

@@ -1,11 +1,9 @@
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
-import { mkdir, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { temporaryFolder } from '../kit/cluster.ts';
-import { createNetwork } from '../kit/hosts.ts';
-import { Machine, startMasters, WAIT } from '../kit/masters.ts';
+import { createInstallation } from '../kit/installation.ts';
+import { type Machine, WAIT } from '../kit/masters.ts';
 import { eventually, output } from '../kit/process.ts';
 import { linkPrograms } from './doc-steps.ts';
 import { ManualReader } from './manual-reader.ts';
@@ -13,20 +11,12 @@ import { ManualReader } from './manual-reader.ts';
 const PAGE = 'security/revoking.md';
 
 test('a revoked certificate stays rejected after a restart, a join and a restore to an earlier time', async (t) => {
-  const folder = await temporaryFolder();
-  const network = await createNetwork(4);
-  t.after(async () => {
-    await network.close();
-    await folder.remove();
-  });
-  const at = (...names: readonly string[]): string => join(folder.path, ...names);
-  const machines = network.hosts.map((host) => new Machine(host, { folder: folder.path, clients: network.outside }));
+  const installation = await createInstallation(4);
+  t.after(installation.close);
+  const { archiveFlags, at, folder, machines } = installation;
   const [first, second, third, blank] = machines as [Machine, Machine, Machine, Machine];
-  const reader = new ManualReader(machines, await linkPrograms(folder.path));
-  await mkdir(at('archive'));
-  await writeFile(at('key'), randomBytes(32).toString('base64'));
-  const backup = [`--backup-url=file://${at('archive')}`, `--backup-key-file=${at('key')}`];
-  await startMasters([first, second], backup);
+  const reader = new ManualReader(machines, await linkPrograms(folder));
+  await installation.start([first, second]);
   const issue = async (name: string, user: string): Promise<string> => {
     await writeFile(at(name), await output(first.keelson('kubeconfig', `--user=${user}`, '--group=system:masters')));
     return at(name);
@@ -67,7 +57,7 @@ test('a revoked certificate stays rejected after a restart, a join and a restore
   await assertEnforced(second);
 
   await Promise.all([first, second, third].map(({ server }) => server?.stop('SIGKILL')));
-  await blank.start(['server', `--restore=${revision}`, ...backup]);
+  await blank.start(['server', `--restore=${revision}`, ...archiveFlags]);
   await assertEnforced(blank);
   assert.match(await output(blank.keelson('certs', 'list', '--clients')), /alice .* revoked\n/);
 });

@@ -1,15 +1,14 @@
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
-import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { VERSION } from '../../base/version.ts';
 import type { ClusterUsage } from '../../kube-client/usage/merge.ts';
 import type { Observation } from '../../server/master/status/observation.ts';
-import type { Problem } from '../../server/master/status/problems.ts';
-import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
-import { createNetwork } from '../kit/hosts.ts';
-import { Machine, WAIT } from '../kit/masters.ts';
+import { KEELSON } from '../kit/cluster.ts';
+import { createInstallation } from '../kit/installation.ts';
+import { type Status, untilStatus } from '../kit/master-status.ts';
+import { type Machine, WAIT } from '../kit/masters.ts';
 import { eventually, output } from '../kit/process.ts';
 import { assertDocumented } from '../reference/documented.ts';
 import { linkPrograms } from './doc-steps.ts';
@@ -21,15 +20,18 @@ const RECOVERY = 'backup/recovery.md';
 const SET_ASIDE = `${RECOVERY}#Set old data aside`;
 
 /** Waits until the kinds of the problems match, and checks the exit code. */
-async function waitForProblems({ host, home }: Machine, kinds: RegExp, env = {}): Promise<Observation> {
+async function waitForProblems(machine: Machine, kinds: RegExp, env = {}): Promise<Observation> {
+  const { host, home } = machine;
+  const matches = ({ problems }: Status): boolean => kinds.test(problems.map(({ kind }) => kind).join(' '));
+  await untilStatus(machine, `the problems ${kinds}`, matches);
   let printed = '';
   const probe = async (): Promise<Observation | undefined> => {
     const args = [KEELSON, 'status', '--check', '-o', 'json', '--timeout=1500ms'];
     const { code, stdout, stderr } = await host.run(process.execPath, args, { cwd: home, env, ...WAIT });
     printed = stdout + stderr;
-    const { problems, ...cluster } = JSON.parse(stdout) as Observation & { readonly problems: readonly Problem[] };
-    assert.equal(code, Math.min(1, problems.length));
-    return kinds.test(problems.map(({ kind }) => kind).join(' ')) ? cluster : undefined;
+    const status: Status = JSON.parse(stdout);
+    assert.equal(code, Math.min(1, status.problems.length));
+    return matches(status) ? status : undefined;
   };
   return eventually(`the problems ${kinds}`, probe, { ...WAIT, about: () => printed });
 }
@@ -43,21 +45,15 @@ async function serversOfTop({ host, home }: Machine, ...args: readonly string[])
 }
 
 test('masters are inspected, repaired and restored with the commands of the manual', async (t) => {
-  const folder = await temporaryFolder();
-  const network = await createNetwork(4);
-  t.after(async () => {
-    await network.close();
-    await folder.remove();
-  });
-  const machines = network.hosts.map((host) => new Machine(host, { folder: folder.path, clients: network.outside }));
-  for (const { home } of machines) await mkdir(home);
+  const installation = await createInstallation(4);
+  t.after(installation.close);
+  const { at, folder, machines } = installation;
   const [m1, m2, m3, blank] = machines as [Machine, Machine, Machine, Machine];
   const metricsUrl = 'http://127.0.0.1:2381';
-  const [archive, key] = [join(folder.path, 'archive'), join(folder.path, 'key')];
-  await writeFile(key, randomBytes(32).toString('base64'));
+  const [archive, key] = [at('archive'), at('key')];
   const urls = [m1.url, m2.url, m3.url.replace('6443', '7443')];
-  const reader = new ManualReader(machines, await linkPrograms(folder.path));
-  const token = join(folder.path, 'token');
+  const reader = new ManualReader(machines, await linkPrograms(folder));
+  const token = at('token');
   await writeFile(token, await output(m1.keelson('token', 'generate')));
   const shared = { join: urls, 'token-file': token, 'secrets-encryption': true, 'listen-metrics-urls': metricsUrl };
   for (const machine of machines)
@@ -65,6 +61,7 @@ test('masters are inspected, repaired and restored with the commands of the manu
   await reader.configure(m1, { ...shared, 'backup-url': `file://${archive}`, 'backup-key-file': key });
   for (const machine of [m1, m2, m3]) reader.startUnit(machine);
   await Promise.all([m1, m2, m3].map((machine) => machine.untilReady()));
+  await installation.assertInEffect([m1, m2]);
   const joinMaster = (on: Machine) => reader.follow(`${RECOVERY}#Join a master`, { on, prompt: 'm3' });
   const topOfLaptop = async (): Promise<readonly string[]> => {
     await cp(join(m1.dataDir, 'kubeconfig'), join(blank.home, 'copy'));
@@ -91,11 +88,11 @@ test('masters are inspected, repaired and restored with the commands of the manu
   await t.test('backup now archives a base, which a master proves', async () => {
     const { revision } = JSON.parse(await output(m3.keelson('backup', 'now', '-o', 'json'))) as { revision: number };
     assert.ok((await readdir(join(archive, '00000001', 'base'))).some((name) => name.endsWith(`-${revision}`)));
-    const findProof = async () => {
-      const last = (await waitForProblems(m2, /^$/)).backup?.proof?.last;
-      return last?.ok && last.revision >= revision ? last : undefined;
-    };
-    assert.ok((await eventually('a proof of the base', findProof, WAIT)).objects > 100);
+    const isProved = ({ backup }: Status): boolean =>
+      backup?.proof?.last?.ok === true && backup.proof.last.revision >= revision;
+    await untilStatus(m2, 'a proof of the base', isProved);
+    const proof = (await waitForProblems(m2, /^$/)).backup?.proof?.last;
+    assert.ok(proof?.ok && proof.objects > 100);
     assert.match(await output(m1.keelson('status')), /^Proof: m\d restored revision \d+ with \d+ objects/m);
     for (const { dataDir } of [m1, m2, m3]) assert.ok(!(await readdir(dataDir)).includes('proof'));
   });
@@ -132,6 +129,7 @@ test('masters are inspected, repaired and restored with the commands of the manu
     await reader.follow(SET_ASIDE, { on: m2 });
     for (const machine of [m2, m3]) await joinMaster(machine);
     await output(m3.kubectl('get secret kept'));
+    await installation.assertInEffect([m1, m2]);
   });
 
   await t.test('a lost master is replaced, and the backup has continued', async () => {

@@ -8,7 +8,7 @@ import { type Host, LOOPBACK } from './hosts.ts';
 import { eventually, type Running, type RunResult } from './process.ts';
 
 /** The deadline of anything that a master does, which allows for a busy machine. */
-export const WAIT = { timeoutMs: 120_000, everyMs: 250 };
+export const WAIT = { timeoutMs: 120_000, everyMs: 250, maxEveryMs: 2000 };
 const READY = /The master (\S+) is ready at (\S+)\.\n/;
 const DEFAULT_PORTS = { api: 6443, client: 2379, peer: 2380 };
 

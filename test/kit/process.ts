@@ -131,22 +131,34 @@ export function start(command: string, args: readonly string[], options: RunOpti
   };
 }
 
-/** Calls `probe` at once, and then every `everyMs` until it returns a value. `about` is added to a timeout's error. */
+export interface PollOptions {
+  readonly timeoutMs: number;
+  /** The pause between two probes. Default: 50. */
+  readonly everyMs?: number;
+  /** Lets the pause grow to twice the probe's duration, up to this, so that probes leave the CPU to the cluster. */
+  readonly maxEveryMs?: number;
+  /** Returns details for a timeout's error. */
+  readonly about?: () => string;
+}
+
+/** Calls `probe` at once, and then repeatedly until it returns a value. */
 export async function eventually<T>(
   what: string,
   probe: () => Promise<T | undefined> | T | undefined,
-  options: { readonly timeoutMs: number; readonly everyMs?: number; readonly about?: () => string },
+  options: PollOptions,
 ): Promise<T> {
   const deadline = Date.now() + options.timeoutMs;
+  const { everyMs = 50, maxEveryMs = 0 } = options;
   let last: unknown;
   do {
+    const startMs = Date.now();
     try {
       const found = await probe();
       if (found !== undefined) return found;
     } catch (error) {
       last = error;
     }
-    await delay(options.everyMs ?? 50);
+    await delay(Math.max(everyMs, Math.min(2 * (Date.now() - startMs), maxEveryMs)));
   } while (Date.now() < deadline);
   const about = options.about === undefined ? '' : `\n${options.about()}`;
   throw new Error(
@@ -156,7 +168,7 @@ export async function eventually<T>(
 
 /** Repeats `check` until its assertions hold. */
 export async function soon(what: string, check: () => Promise<void>): Promise<void> {
-  await eventually(what, () => check().then(() => true), { timeoutMs: 60_000, everyMs: 250 });
+  await eventually(what, () => check().then(() => true), { timeoutMs: 60_000, everyMs: 250, maxEveryMs: 2000 });
 }
 
 /** Returns '' for a process that is gone. */

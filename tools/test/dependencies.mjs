@@ -1,7 +1,7 @@
 // Finds the files on which tests depend. Paths are relative to the working directory, which is a built checkout.
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path/posix';
+import { dirname, join } from 'node:path/posix';
 
 /** The files that decide how every test is built or run. */
 const AFFECTS_ALL =
@@ -33,6 +33,9 @@ export function mayRunBundle(tests) {
   }
   return false;
 }
+
+/** Reports whether a test joins the network of its masters (test/kit/installation.ts). @param {string} test */
+export const needsOwnNetwork = (test) => /\bcreateInstallation\(/.test(codeOf(`test/${test}.test.ts`));
 
 /**
  * Returns the files that were edited, added or deleted since this branch left `commit`, or undefined if git fails.

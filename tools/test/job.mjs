@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { createInterface } from 'node:readline';
 import { enterCgroup } from './cgroup.mjs';
+import { needsOwnNetwork } from './dependencies.mjs';
 import { isAcceptance } from './plan.mjs';
 import { PLACEHOLDER } from './reporter.mjs';
 
@@ -32,7 +33,9 @@ const MAX_OUTPUT_CHARS = 20_000;
  */
 export async function runJob({ files, priority }, { pattern, signal, onResult }) {
   const { weight, timeoutMinutes } = LIMITS[priority];
-  const args = [
+  const [command = '', ...args] = [
+    ...(files.some(needsOwnNetwork) ? ['unshare', '--net'] : []),
+    process.execPath,
     `--test-reporter=${new URL('reporter.mjs', import.meta.url)}`,
     ...(pattern === undefined ? [] : [pattern, PLACEHOLDER]).map((each) => `--test-name-pattern=${each}`),
     join(import.meta.dirname, 'process.mjs'),
@@ -40,7 +43,7 @@ export async function runJob({ files, priority }, { pattern, signal, onResult })
     ...files,
   ];
   const startMs = performance.now();
-  const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe', 'pipe'] });
+  const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe', 'pipe'] });
   await once(child, 'spawn');
   const pid = Number(child.pid);
   const leaveCgroup = enterCgroup(pid, weight);

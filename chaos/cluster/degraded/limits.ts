@@ -10,6 +10,8 @@ export const DEGRADED_LIMITS = {
   abandonedTtlSeconds: 2,
   /** A fault, and the TTL of a renewed lease, exceed their bounds by at least this. */
   marginSeconds: 3,
+  /** Without bounds, how long a fault waits for progress. A client that stays on the victim never makes any. */
+  progressMs: 120_000,
   /** How long a healed master may take to return, and the harness to prepare a fault. */
   returnMs: 180_000,
 } as const;

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { PROGRESS_BOUNDS_MS, type ProgressBounds } from '../../checkers/progress.ts';
+import { API_SERVER_PROCESSES } from '../../../test/kit/installation.ts';
+import { PROGRESS_BOUNDS_MS } from '../../checkers/progress.ts';
 import { chosen, listed, numberOf } from '../options.ts';
 import { ROLES } from './admin.ts';
 import { DEGRADED_FAULTS, needsClocks } from './faults.ts';
@@ -8,7 +9,7 @@ import { DEGRADED_LIMITS } from './limits.ts';
 import type { Round } from './round.ts';
 import { LIBFAKETIME } from './wrong-clock.ts';
 
-export interface DegradedOptions extends Pick<Round, 'seconds' | 'bounds'> {
+export interface DegradedOptions extends Pick<Round, 'seconds'> {
   readonly rounds: readonly Pick<Round, 'fault' | 'role'>[];
   readonly workers: number;
   readonly restarts: boolean;
@@ -18,9 +19,9 @@ export interface DegradedOptions extends Pick<Round, 'seconds' | 'bounds'> {
 const FLAGS = {
   fault: { type: 'string', default: DEGRADED_FAULTS.map(({ name }) => name).join() },
   victim: { type: 'string', default: 'leader' },
-  workers: { type: 'string', default: '1' },
+  workers: { type: 'string', default: String(API_SERVER_PROCESSES) },
   seconds: { type: 'string' },
-  bound: { type: 'string' },
+  'until-progress': { type: 'boolean', default: false },
   'no-restart': { type: 'boolean', default: false },
   logs: { type: 'string' },
 } as const;
@@ -34,7 +35,7 @@ ${listed(DEGRADED_FAULTS.map(({ name, text }) => ({ name, summary: text.replace(
   --victim LIST     the roles that get each fault in turn: ${ROLES.join(', ')} (${FLAGS.victim.default})
   --workers N       the processes of each API server (${FLAGS.workers.default})
   --seconds S       the duration of each fault (${DEGRADED_LIMITS.marginSeconds} more than the longest bound)
-  --bound S         one bound for all clients, instead of those in the manual
+  --until-progress  hold each fault until all clients have made progress, and check no bound; for a busy machine
   --no-restart      leave a master down when it exits, as without a service manager
   --logs DIR        save the masters' logs
 `;
@@ -48,16 +49,15 @@ export function parseOptions(args: readonly string[]): DegradedOptions {
     ROLES.map((name) => ({ name })),
     values.victim,
   );
-  const bounds =
-    values.bound === undefined ? PROGRESS_BOUNDS_MS : equalBounds(1000 * numberOf('bound', values.bound, 1, 600));
-  const shortest = Math.max(...Object.values(bounds)) / 1000 + DEGRADED_LIMITS.marginSeconds;
+  const shortest = Math.max(...Object.values(PROGRESS_BOUNDS_MS)) / 1000 + DEGRADED_LIMITS.marginSeconds;
+  if (values['until-progress'] && values.seconds !== undefined) throw new Error('--until-progress excludes --seconds');
   // The clients' tokens are valid for an hour.
-  const seconds = numberOf('seconds', values.seconds ?? String(shortest), shortest, 1800);
+  const seconds = values['until-progress']
+    ? undefined
+    : numberOf('seconds', values.seconds ?? String(shortest), shortest, 1800);
   if (faults.some(needsClocks) && !existsSync(LIBFAKETIME))
     throw new Error(`a wrong clock needs ${LIBFAKETIME}; install libfaketime, or set LIBFAKETIME to its path`);
   const rounds = faults.flatMap((fault) => roles.map(({ name }) => ({ fault, role: name })));
   const workers = numberOf('workers', values.workers, 1, 16);
-  return { rounds, workers, seconds, bounds, restarts: !values['no-restart'], logs: values.logs };
+  return { rounds, workers, seconds, restarts: !values['no-restart'], logs: values.logs };
 }
-
-const equalBounds = (ms: number): ProgressBounds => ({ write: ms, read: ms, watch: ms, lease: ms, controller: ms });

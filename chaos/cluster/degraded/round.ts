@@ -1,12 +1,14 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { listProcessTree } from '../../../test/kit/machine-faults.ts';
+import type { Violations } from '../../checkers/operation.ts';
 import {
   checkProgress,
+  checkProgressSince,
   findLongestStall,
   lengthOf,
+  PROGRESS_BOUNDS_MS,
   PROGRESS_KINDS,
-  type ProgressBounds,
   type ProgressClient,
   type Span,
 } from '../../checkers/progress.ts';
@@ -20,27 +22,28 @@ import { Workload } from './workload.ts';
 export interface Round {
   readonly fault: Fault;
   readonly role: Role;
-  readonly seconds: number;
-  readonly bounds: ProgressBounds;
+  /** The fault's duration. Without one, it lasts until all clients have made progress, and no bound applies. */
+  readonly seconds: number | undefined;
   readonly journal: Journal;
   readonly signal: AbortSignal;
 }
 
 /** Runs clients under one fault, heals it, and yields the violations. Errors: Error if a master does not return. */
 export async function* runRound(admin: Admin, round: Round): AsyncGenerator<string> {
-  const { fault, role, bounds, journal } = round;
+  const { fault, role, seconds, journal } = round;
   const { masters } = admin.site;
   const namespace = randomUUID();
   const workload = new Workload(admin);
-  await workload.start(namespace, Math.ceil(bounds.lease / 1000) + DEGRADED_LIMITS.marginSeconds);
+  const leaseMs = seconds === undefined ? DEGRADED_LIMITS.progressMs : PROGRESS_BOUNDS_MS.lease;
+  await workload.start(namespace, leaseMs / 1000 + DEGRADED_LIMITS.marginSeconds);
   const roles = await admin.findRoles();
   const victim = roles[role];
   const starts = masters.map(({ processes }) => processes.length);
   await workload.observeLeases(victim);
   journal.say(`${fault.name} on ${victim.host.address} (${ROLES.filter((each) => roles[each] === victim).join(', ')})`);
-  const period = await holdFault(admin, victim, round);
+  const period = await holdFault(admin, victim, { ...round, workload });
   journal.say(`longest stalls: ${formatStalls(workload.clients, period)}`);
-  yield* checkProgress({ periods: [period], clients: workload.clients, leases: workload.leases }, bounds);
+  yield* period.violations;
   await admin.awaitReturn(victim);
   journal.say(`${victim.host.address} returned ${formatSeconds(performance.now() - period.endMs)} after healing`);
   workload.stop();
@@ -54,14 +57,27 @@ export async function* runRound(admin: Admin, round: Round): AsyncGenerator<stri
   }
 }
 
-async function holdFault({ site }: Admin, victim: Master, { fault, seconds, signal }: Round): Promise<Span> {
+async function holdFault(
+  { site }: Admin,
+  victim: Master,
+  { fault, seconds, signal, workload }: Round & { readonly workload: Workload },
+): Promise<Span & { readonly violations: Violations }> {
   const pids = await listProcessTree(victim.processes.slice(-1).map(({ pid }) => pid));
   const peers = site.masters.filter((master) => master !== victim).map(({ host }) => host);
   const heal = await fault.inject({ ...victim, pids, peers, outside: site.outside });
   try {
     const startMs = performance.now();
-    await pause(seconds * 1000, undefined, { signal });
-    return { startMs, endMs: performance.now() };
+    const isWaiting = (): boolean =>
+      seconds === undefined
+        ? performance.now() - startMs < DEGRADED_LIMITS.progressMs && checkProgressSince(workload, startMs).length > 0
+        : performance.now() - startMs < seconds * 1000;
+    while (isWaiting()) await pause(DEGRADED_LIMITS.everyMs, undefined, { signal });
+    const period = { startMs, endMs: performance.now() };
+    const history = { periods: [period], clients: workload.clients, leases: workload.leases };
+    return {
+      ...period,
+      violations: seconds === undefined ? checkProgressSince(history, startMs) : checkProgress(history),
+    };
   } finally {
     await heal?.();
   }

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { messageOf } from '../../../base/error-message.ts';
 import { temporaryFolder } from '../../../test/kit/cluster.ts';
 import { createNetwork, type Host } from '../../../test/kit/hosts.ts';
+import { createArchive } from '../../../test/kit/installation.ts';
 import { run } from '../../../test/kit/process.ts';
 import { SmallDisk } from '../../../test/kit/small-disk.ts';
 import { Journal } from '../journal.ts';
@@ -16,7 +17,7 @@ import { runRound } from './round.ts';
 import { superviseMaster } from './service-manager.ts';
 import { prepareClock } from './wrong-clock.ts';
 
-const { rounds, workers, seconds, bounds, restarts, logs } = parseOptions(process.argv.slice(2));
+const { rounds, workers, seconds, restarts, logs } = parseOptions(process.argv.slice(2));
 const stopped = new AbortController();
 process.once('disconnect', () => stopped.abort());
 process.stdout.on('error', () => stopped.abort());
@@ -28,7 +29,8 @@ const folder = await temporaryFolder();
 const masters: Master[] = [];
 try {
   for (const host of network.hosts) masters.push(await createMachine(host));
-  await runRounds({ side: 'keelson', folder: folder.path, masters, outside: network.outside });
+  const flags = ['--secrets-encryption', ...(await createArchive(folder.path))];
+  await runRounds({ side: 'keelson', flags, folder: folder.path, masters, outside: network.outside });
 } catch (error) {
   journal.note('finding', `the run cannot continue: ${messageOf(error)}`);
 } finally {
@@ -55,7 +57,7 @@ async function runRounds(site: Site): Promise<void> {
   const admin = new Admin(site, await startSite(site));
   for (const master of masters) void superviseMaster(site, master, { journal, restarts, signal });
   for (const round of rounds)
-    for await (const violation of runRound(admin, { ...round, seconds, bounds, journal, signal }))
+    for await (const violation of runRound(admin, { ...round, seconds, journal, signal }))
       journal.note('finding', `FOUND ${round.fault.name} on the ${round.role}: ${violation}`);
 }
 

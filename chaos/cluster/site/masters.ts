@@ -30,6 +30,8 @@ export interface Master<Disk = Pick<SmallDisk, 'path'>> {
 export interface Site {
   readonly side: 'keelson' | 'kubernetes';
   readonly folder: string;
+  /** Additional flags for Keelson. */
+  readonly flags?: readonly string[];
   readonly masters: readonly Master[];
   /** The host of the balancer and the clients. */
   readonly outside: Host;
@@ -65,7 +67,7 @@ export function launchKeelson(site: Site, master: Master): Machine {
   const index = site.masters.indexOf(master);
   const [founder, machine] = [machines[0], machines[index]];
   assert.ok(founder && machine);
-  const own = [`--name=m${index}`, `--listen-metrics-urls=${metricsUrl(master)}`];
+  const own = [`--name=m${index}`, `--listen-metrics-urls=${metricsUrl(master)}`, ...(site.flags ?? [])];
   master.processes.push(machine.launch([...machine.argsWith(founder), ...apiFlags(site, master), ...own]));
   return machine;
 }

@@ -1,11 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
-import { temporaryFolder } from '../../kit/cluster.ts';
-import { createNetwork, type Network } from '../../kit/hosts.ts';
-import { Machine, WAIT } from '../../kit/masters.ts';
+import { createInstallation } from '../../kit/installation.ts';
+import { type Machine, WAIT } from '../../kit/masters.ts';
 import { output } from '../../kit/process.ts';
 import { startTrialNode, type TrialNode } from '../trial-node.ts';
 import { CsiController, DISKS } from './controller.ts';
@@ -38,34 +36,27 @@ spec:
     - metadata: {name: data}
       spec: {storageClassName: folders, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}`;
 
-let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-let network: Network;
-let master: Machine;
+const installation = await createInstallation(1);
+const { folder, network } = installation;
+const [master] = installation.machines as [Machine];
 let node: TrialNode;
 let driver: CsiController;
 let stopPlugin: (() => void) | undefined;
 
 before(async () => {
-  folder = await temporaryFolder();
-  network = await createNetwork(0);
-  master = new Machine(network.outside, { folder: folder.path, clients: network.outside });
-  await mkdir(master.home);
-  // The bridge has no carrier while the node's port is down, and a master would not find its address then.
-  const init = ['server', '--init', `--advertise-address=${network.outside.address}`];
-  [node] = await Promise.all([startTrialNode(network, folder.path), master.start(init)]);
+  [node] = await Promise.all([startTrialNode(network, folder), installation.start([master])]);
   // The kubelet reports the volumes in use with its status, by default every ten seconds.
   await output(node.shell('echo "nodeStatusUpdateFrequency: 1s" >> /etc/kubernetes/kubelet.d/trial.conf'));
   const command = (await output(master.keelson('token', 'create', '--node'))).trim();
   await output(node.shell(`${command} --ignore-preflight-errors=SystemVerification`));
   driver = new CsiController(master, node);
   await untilPrinted('get nodes', /node1 +Ready/);
-  stopPlugin = await serveNodePlugin(node, join(folder.path, 'csi.sock'));
+  stopPlugin = await serveNodePlugin(node, join(folder, 'csi.sock'));
   await untilPrinted('get csinodes', /node1 +1 /);
 });
 after(async () => {
   stopPlugin?.();
-  await network?.close();
-  await folder?.remove();
+  await installation.close();
 });
 
 /** Runs the driver's controller until kubectl prints `wanted`. Any error of the driver fails the test. */

@@ -4,12 +4,15 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { temporaryFolder } from '../../kit/cluster.ts';
 import { createNetwork } from '../../kit/hosts.ts';
+import { API_SERVER_PROCESSES, assertApiServers } from '../../kit/installation.ts';
 import { WAIT } from '../../kit/masters.ts';
 import { eventually, output } from '../../kit/process.ts';
 import type { TrialNode } from '../trial-node.ts';
 import { ADOPT, assertRejected, startKeelson, Writer, workloadOf } from './adoption-kit.ts';
 import { joinNode, startKubeadmCluster, untilReady } from './cluster.ts';
 import { HISTORY } from './history.ts';
+
+const PROCESSES = `--apiserver-workers=${API_SERVER_PROCESSES}`;
 
 const folder = await temporaryFolder();
 const network = await createNetwork(3);
@@ -83,7 +86,7 @@ test('the check finds no blocker, and changes no file', async (t) => {
 
 test('the masters are adopted one at a time', async (t) => {
   writer = await Writer.start(m1);
-  servers.push(await startKeelson(m1, ADOPT));
+  servers.push(await startKeelson(m1, `${ADOPT} ${PROCESSES}`));
   await assertRejected(m1, 'adopt --finish', /not adopted yet: 192.0.2.2, 192.0.2.3;/);
   assert.match(await output(m1.shell('keelson status')), /Adoption: etcd is still the store/);
   await assertRejected(m1, 'config set secrets-encryption=true', /only after keelson adopt --finish/);
@@ -111,7 +114,8 @@ test('the cluster works without one master', async (t) => {
   await writer.assertStored();
   t.diagnostic(`longest pause of writes after the kill: ${writer.takeLongestPauseMs()} ms`);
   await assertRejected(m2, 'adopt --export back.db', /the master m1 does not respond/);
-  servers[0] = await startKeelson(m1, 'server');
+  servers[0] = await startKeelson(m1, `server ${PROCESSES}`);
+  await assertApiServers(servers[0].pid);
   await assertUndisturbed('on-keelson');
 });
 

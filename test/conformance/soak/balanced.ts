@@ -2,20 +2,12 @@ import { once } from 'node:events';
 import { type ClientHttp2Session, connect } from 'node:http2';
 import { leaderKey, parseLeader } from '../../../apiserver/controller-runner/leadership.ts';
 import { rangeOf } from '../../../apiserver/store/range-request.ts';
-import { connectKvClient } from '../../../etcd-client/grpc-client.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { decodeKeyValue } from '../../../proto/gen/etcd.ts';
-import { pathsOf, requireRecord, storeAccess } from '../../../server/master/state/directory.ts';
 import { type Machine, WAIT } from '../../kit/masters.ts';
 import { eventually } from '../../kit/process.ts';
 
 export const CALL = { timeoutMs: 10_000 };
-
-/** Returns a client of one master's member. */
-export function connectMember(machine: Machine): KvClient {
-  const paths = pathsOf(machine.dataDir);
-  return connectKvClient(storeAccess(paths, { ...requireRecord(paths), others: [] }));
-}
 
 /** Returns the URL of the API server that runs the controllers, and the lease of its leadership. */
 export function findControllers(kv: KvClient): Promise<{ readonly url: string; readonly lease: bigint }> {

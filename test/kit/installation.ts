@@ -1,0 +1,122 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { rangeOf } from '../../apiserver/store/range-request.ts';
+import { sendOnce } from '../../kube-client/connections.ts';
+import { decodeKeyValue } from '../../proto/gen/etcd.ts';
+import { temporaryFolder } from './cluster.ts';
+import { createNetwork, type Network } from './hosts.ts';
+import { listProcessTree } from './machine-faults.ts';
+import { connectMember, untilArchived } from './master-status.ts';
+import { Machine, startBalancer, startMasters, WAIT } from './masters.ts';
+import { eventually, readProc, soon } from './process.ts';
+
+/** Setup's `auto` gives a small machine one process, and then no dispatcher runs. */
+export const API_SERVER_PROCESSES = 2;
+const SECRETS = '/api/v1/namespaces/kube-system/secrets';
+const CALL = { timeoutMs: 10_000 };
+
+/**
+ * The usual fixture for masters, with what `keelson setup` installs: encryption, an archive, a balancer and several
+ * API-server processes. The test's process is on their network, so it can poll them without starting a program.
+ */
+export interface Installation {
+  readonly folder: string;
+  readonly network: Network;
+  /** One for each host. None has started. */
+  readonly machines: readonly Machine[];
+  /** The flags that name the archive `at('archive')` and its key `at('key')`. */
+  readonly archiveFlags: readonly string[];
+  /** The flags of the first master, which the others receive from it. */
+  readonly founderFlags: readonly string[];
+  /** Returns a path in the temporary folder. */
+  at(...names: readonly string[]): string;
+  /** Starts a cluster, whose first master also gets `flags`, and calls `assertInEffect`. */
+  start(masters: readonly Machine[], flags?: readonly string[]): Promise<void>;
+  /** Returns the balancer of these masters, which starts at the first call. */
+  balancerOf(masters: readonly Machine[]): ReturnType<typeof startBalancer>;
+  /** Asserts that running masters have all four features. Call it again after a recovery. */
+  assertInEffect(masters: readonly Machine[]): Promise<void>;
+  close(): Promise<void>;
+}
+
+/**
+ * Creates the machines. A process can do so once, as root and in a new network namespace, which the runner gives every
+ * test file that calls this function. `flags` apply to every start.
+ */
+export async function createInstallation(count: number, flags: readonly string[] = []): Promise<Installation> {
+  // A variable also reaches the masters that the manual's commands start.
+  process.env['KEELSON_APISERVER_WORKERS'] = String(API_SERVER_PROCESSES);
+  const network = await createNetwork(count, { includesSelf: true });
+  const { path: folder, remove } = await temporaryFolder();
+  const machines = network.hosts.map((host) => new Machine(host, { folder, clients: network.outside, flags }));
+  for (const { home } of machines) await mkdir(home);
+  const archiveFlags = await createArchive(folder);
+  const balancers = new Map<string, ReturnType<typeof startBalancer>>();
+  const installation: Installation = {
+    folder,
+    network,
+    machines,
+    archiveFlags,
+    founderFlags: ['--secrets-encryption', ...archiveFlags],
+    at: (...names) => join(folder, ...names),
+    async start(masters, further = []) {
+      const [founder = assert.fail('there is no master'), ...others] = masters;
+      await startMasters([founder], [...installation.founderFlags, ...further]);
+      for (const master of others) await master.start(master.argsWith(founder));
+      await installation.assertInEffect(masters);
+    },
+    balancerOf(masters) {
+      const urls = masters.map(({ url }) => url);
+      const balancer = balancers.get(urls.join()) ?? startBalancer(network.outside, urls);
+      balancers.set(urls.join(), balancer);
+      return balancer;
+    },
+    assertInEffect: async (masters) => assertInstalled(masters, (await installation.balancerOf(masters)).url),
+    close: () => network.close().then(remove),
+  };
+  return installation;
+}
+
+/** Creates an empty archive and its key in a folder, and returns the flags that name them. */
+export async function createArchive(folder: string): Promise<readonly string[]> {
+  await mkdir(join(folder, 'archive'));
+  await writeFile(join(folder, 'key'), randomBytes(32).toString('hex'), { mode: 0o600 });
+  return [`--backup-url=file://${join(folder, 'archive')}`, `--backup-key-file=${join(folder, 'key')}`];
+}
+
+/** Returns the API-server processes below a master's. */
+export async function findApiServers(pid: number | undefined): Promise<readonly number[]> {
+  const family = await listProcessTree([pid ?? assert.fail('the master has not started')]);
+  return family.filter((each) => readProc(each, 'cmdline').startsWith('keelson: apiserver'));
+}
+
+/** Asserts that a master runs `API_SERVER_PROCESSES`. */
+export function assertApiServers(pid: number | undefined): Promise<void> {
+  return soon('the API-server processes', async () =>
+    assert.equal((await findApiServers(pid)).length, API_SERVER_PROCESSES),
+  );
+}
+
+/** Writes a Secret through the balancer, and follows it into the store and the archive. */
+async function assertInstalled(masters: readonly Machine[], balancerUrl: string): Promise<void> {
+  for (const { server } of masters) await assertApiServers(server?.pid);
+  const [master = assert.fail('there is no master')] = masters;
+  const create = async (): Promise<string> => {
+    const body = { metadata: { generateName: 'installed-' }, stringData: { a: 'b' } };
+    const { status, text } = await sendOnce(master.credentials(), {
+      url: balancerUrl + SECRETS,
+      method: 'POST',
+      body,
+      ...CALL,
+    });
+    assert.equal(status, 201, text);
+    return JSON.parse(text).metadata.name;
+  };
+  const key = `/registry/secrets/kube-system/${await eventually('a write through the balancer', create, WAIT)}`;
+  const kv = connectMember(master);
+  const { kvs } = await eventually('a read', () => kv.range(rangeOf({ key }), CALL), WAIT).finally(() => kv.close());
+  assert.match(kvs.map((each) => Buffer.from(decodeKeyValue(each).value)).join(), /^k8s:enc:aesgcm:/);
+  await untilArchived(master);
+}
