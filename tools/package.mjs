@@ -1,6 +1,6 @@
 // `npm run package [-- FOLDER] [--only=tar,deb,rpm]`: builds an archive, a Debian package and an RPM that install Keelson
 // without Node or npm. All have the same tree, and the Node that runs this program. It downloads nothing. The manual is
-// docs/start/install.md.
+// docs/start/install.md. `--tarball=FILE` saves time if `npm pack` has already written FILE from this checkout.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -20,7 +20,10 @@ const FORMATS = [
   { name: 'rpm', program: 'rpmbuild', write: writeRpm },
 ];
 
-const { values, positionals } = parseArgs({ options: { only: { type: 'string' } }, allowPositionals: true });
+const { values, positionals } = parseArgs({
+  options: { only: { type: 'string' }, tarball: { type: 'string' } },
+  allowPositionals: true,
+});
 const formats = chooseFormats(values.only?.split(','));
 if (process.platform !== 'linux' || !['x64', 'arm64'].includes(process.arch))
   fail('packages are built on Linux, on x64 or arm64');
@@ -33,7 +36,8 @@ process.umask(0o022);
 mkdirSync(output, { recursive: true });
 const prefix = join(scratch, 'usr');
 const components = listComponents(root);
-await fillTree(prefix, { scratch, components });
+const tarball = resolve(values.tarball ?? (await pack()));
+await fillTree(prefix, { tarball, components });
 /** @type {string[]} */
 const packages = [];
 // In turn, because tar fails if a file gets a hard link while it is read.
@@ -61,6 +65,12 @@ function chooseFormats(names) {
     process.stderr.write(`keelson: no ${name} file is built, because ${program} is not installed\n`);
     return false;
   });
+}
+
+/** Writes the npm package, and returns its path. */
+async function pack() {
+  await run('npm', ['pack', '--pack-destination', scratch, '--loglevel=error']);
+  return join(scratch, `keelson-${version}.tgz`);
 }
 
 /** It has no entries for shared folders such as bin/, so unpacking it leaves their owners and modes alone. */

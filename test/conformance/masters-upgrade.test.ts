@@ -7,10 +7,10 @@ import { VERSION } from '../../base/version.ts';
 import { client, temporaryFolder } from '../kit/cluster.ts';
 import { createNetwork } from '../kit/hosts.ts';
 import { joinArgs, Machine, WAIT } from '../kit/masters.ts';
-import { eventually, type Running, run } from '../kit/process.ts';
+import { eventually, output, type Running, run } from '../kit/process.ts';
 import { assertAsShown, readManual, stepsOf } from './doc-steps.ts';
 import { ManualReader } from './manual-reader.ts';
-import { buildCommit } from './old-version.ts';
+import { buildRelease } from './old-version.ts';
 import { bootSystem, SYSTEM_PATH } from './system-host.ts';
 
 /**
@@ -19,7 +19,7 @@ import { bootSystem, SYSTEM_PATH } from './system-host.ts';
  */
 
 /** Version 0.2.0, whose masters are one process and have no record of the cluster's settings. */
-const OLD_COMMIT = '7df6e1bd';
+const OLD_RELEASE = '0.2.0';
 const PACKAGE = `keelson-${VERSION}.tgz`;
 const DATA = '/var/lib/keelson';
 const BY_HAND = 'reference/by-hand.md';
@@ -56,7 +56,10 @@ test('the package is built, and installed in a project', async () => {
 });
 
 test('three masters are upgraded one at a time under load, and no request fails', async (t) => {
-  const program = await buildCommit(OLD_COMMIT, at('old'));
+  // The service's user may be unable to read the checkout.
+  await output(run('cp', ['-R', await buildRelease(OLD_RELEASE), at('old')], WAIT));
+  await chmod(at('old'), 0o755);
+  const program = at('old/dist/cli/main.js');
   await startOldMasters();
   const load = await startLoad(program);
   const names = (): readonly string[] => load.output().split('\n').slice(0, -1);

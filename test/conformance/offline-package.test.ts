@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { temporaryFolder } from '../kit/cluster.ts';
 import { LOOPBACK } from '../kit/hosts.ts';
 import { Machine, startMasters } from '../kit/masters.ts';
+import { buildPackages } from './packages.ts';
 
 /** The archive and the packages of `npm run package`. It needs no real clients, so it also runs on arm64. */
 
@@ -18,8 +19,8 @@ const built = (suffix: string): string => at('out', readdirSync(at('out')).find(
 const run = (command: string, ...args: readonly string[]): string => execFileSync(command, args, { encoding: 'utf8' });
 const needs = (program: string) => ({ skip: spawnSync(program, ['--version']).status !== 0 && `needs ${program}` });
 
-before(() => {
-  run(process.execPath, join(ROOT, 'tools', 'package.mjs'), at('out'));
+before(async () => {
+  symlinkSync(await buildPackages(), at('out'));
   for (const name of ['local', 'path']) mkdirSync(at(name));
   run('tar', '-C', at('local'), '-xzf', built('.tar.gz'));
   run('dpkg-deb', '--extract', built('.deb'), at('root'));

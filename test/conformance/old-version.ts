@@ -1,16 +1,69 @@
-import { mkdir } from 'node:fs/promises';
+import { createHash } from 'node:crypto';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { BUILD_TIMEOUT_MS, buildOnce } from '../kit/build-cache.ts';
 import { output, run } from '../kit/process.ts';
+import { RELEASES, type Release } from '../kit/releases.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
 
-/** Builds a commit of this repository with its own packages in a new folder, and returns the path of its program. */
-export async function buildCommit(commit: string, folder: string): Promise<string> {
-  const archive = join(folder, 'sources.tar');
-  await mkdir(folder);
-  await output(run('git', ['archive', `--output=${archive}`, commit, '.', ':!test', ':!docs'], { cwd: ROOT }));
-  await output(run('tar', ['-xf', archive], { cwd: folder }));
-  const env = { npm_config_prefer_offline: 'true' };
-  await output(run(process.execPath, ['tools/ensure.mjs'], { cwd: folder, env, timeoutMs: 600_000 }));
-  return join(folder, 'dist', 'cli', 'main.js');
+/** Returns the path of a release's program. */
+export async function releaseProgram(release: Release): Promise<string> {
+  return join(await buildRelease(release), 'dist', 'cli', 'main.js');
+}
+
+/** Returns a built checkout of a release, with the dependencies of its own lock file. */
+export async function buildRelease(release: Release): Promise<string> {
+  return buildOnce({ name: `release-${release}`, key: await keyOf(release) }, async (folder) => {
+    const archive = join(folder, 'sources.tar');
+    await runIn(ROOT, ['git', 'archive', `--output=${archive}`, RELEASES[release], '.', ':!test', ':!bench']);
+    await runIn(folder, ['tar', '-xf', archive]);
+    await rm(archive);
+    await installDependencies(folder);
+    // During `prepare`, the build uses the installed dependencies.
+    await runIn(folder, ['env', 'npm_lifecycle_event=prepare', process.execPath, 'tools/ensure.mjs']);
+    // Otherwise `npm pack` would rebuild the renamed folder while other tests run its program.
+    await writeFile(join(folder, 'tools', 'prepare.mjs'), '');
+  });
+}
+
+/** Returns a folder with the Debian package of a release, which includes this Node. Packages exist since 0.4.0. */
+export async function buildReleasePackage(release: Release): Promise<string> {
+  const key = `${await keyOf(release)}-${process.version}`;
+  return buildOnce({ name: `package-${release}`, key }, async (folder) => {
+    const checkout = await buildRelease(release);
+    // 0.4.0 ignores --only, and spends most of its time on compression. These edits change no installed file.
+    const tool = await readFile(join(checkout, 'tools', 'package.mjs'), 'utf8');
+    const faster = tool.replace('[writeArchive(), ', '[').replace("'-Zgzip', '-z6'", "'-Znone'");
+    await writeFile(join(checkout, 'tools', 'package-deb.mjs'), faster);
+    await runIn(checkout, [process.execPath, 'tools/package-deb.mjs', folder, '--only=deb']);
+  });
+}
+
+async function keyOf(release: Release): Promise<string> {
+  const recipe = await readFile(import.meta.filename);
+  return `${RELEASES[release]}-${process.arch}-${createHash('sha256').update(recipe).digest('hex').slice(0, 8)}`;
+}
+
+/** Copies this checkout's dependencies if they include all of the release's, which is much cheaper than `npm ci`. */
+async function installDependencies(folder: string): Promise<void> {
+  const installed = new Set(await lockedDependencies(ROOT));
+  const needed = await lockedDependencies(folder);
+  if (needed.every((dependency) => installed.has(dependency)))
+    await runIn(folder, ['cp', '-RH', join(ROOT, 'node_modules'), '.']);
+  else await runIn(folder, ['npm', 'ci', '--include=dev', '--ignore-scripts', '--no-audit', '--prefer-offline']);
+  // The linter and the type checker are half of the size.
+  await runIn(folder, ['rm', '-rf', 'node_modules/@biomejs', 'node_modules/@typescript']);
+}
+
+async function lockedDependencies(checkout: string): Promise<readonly string[]> {
+  const text = await readFile(join(checkout, 'package-lock.json'), 'utf8');
+  const lock: { packages: Record<string, { version: string }> } = JSON.parse(text);
+  return Object.entries(lock.packages)
+    .filter(([path]) => path !== '')
+    .map(([path, { version }]) => `${path}@${version}`);
+}
+
+async function runIn(cwd: string, [command, ...args]: readonly [string, ...string[]]): Promise<void> {
+  await output(run(command, args, { cwd, timeoutMs: BUILD_TIMEOUT_MS }));
 }

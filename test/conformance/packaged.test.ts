@@ -10,6 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { freePorts } from '../../io/node/free-ports.ts';
 import { IS_RELEASE_RUN, variants } from '../kit/variants.ts';
+import { buildTarball } from './packages.ts';
 
 /**
  * The package as users install it, outside of a checkout, on every Node that it supports. npm fetches packages for it.
@@ -21,18 +22,18 @@ const NODES = ['20', '22', '24', '26'].filter((line) => !process.versions.node.s
 const QUIET = ['--no-audit', '--no-fund', '--loglevel=error'];
 const WAIT_MS = 30_000;
 
+const tarball = await buildTarball();
 let scratch = '';
 let program = '';
 
 before(async () => {
   scratch = await mkdtemp(join(tmpdir(), 'keelson-packaged-'));
-  npm(ROOT, 'pack', '--pack-destination', scratch);
-  program = await installed('app', join(scratch, `keelson-${versionOf(ROOT)}.tgz`));
+  program = await installed('app', tarball);
 });
 after(() => rm(scratch, { recursive: true, force: true }));
 
 test('the package has the program, its manual and its licence, and no tests', () => {
-  const files = execFileSync('tar', ['tzf', join(scratch, `keelson-${versionOf(ROOT)}.tgz`)], {
+  const files = execFileSync('tar', ['tzf', tarball], {
     encoding: 'utf8',
   }).split('\n');
   const operating = ['masters.md', 'prometheus-rules.yml', 'grafana-dashboard.json', 'keelson-backup.sh'];
@@ -200,11 +201,6 @@ function npm(cwd: string, ...args: readonly string[]): void {
     timeout: 300_000,
     killSignal: 'SIGKILL',
   });
-}
-
-function versionOf(folder: string): string {
-  const { version }: { version: string } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
-  return version;
 }
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');

@@ -6,18 +6,17 @@ import { LOOPBACK } from '../kit/hosts.ts';
 import { Machine, startBalancer, WAIT } from '../kit/masters.ts';
 import { eventually, output, type Running, run, start } from '../kit/process.ts';
 import { assertAsShown, readManual, stepsOf } from './doc-steps.ts';
-import { buildCommit } from './old-version.ts';
+import { releaseProgram } from './old-version.ts';
 
 /** Three masters of 0.3.0 go to this version, to Kubernetes 1.37 and back, under load. The tests build on each other. */
 
-const OLD_COMMIT = 'e19d2df6';
 const PAGE = 'operating/upgrading-kubernetes.md';
 const SETS = '/apis/apps/v1/namespaces/default/statefulsets';
 const RULES = '/apis/resource.k8s.io/v1/devicetaintrules';
 
 const folder = await temporaryFolder();
 const at = (name: string): string => join(folder.path, name);
-const OLD = await buildCommit(OLD_COMMIT, at('old'));
+const OLD = await releaseProgram('0.3.0');
 const machines = await Promise.all(
   ['m1', 'm2', 'm3', 'm4'].map((name) =>
     Machine.onLoopback(at(name), { flags: [`--name=${name}`, '--shutdown-delay-duration=2s'] }),

@@ -8,15 +8,14 @@ import { KEELSON, temporaryFolder } from '../kit/cluster.ts';
 import { Machine, startMasters, WAIT } from '../kit/masters.ts';
 import { eventually, output } from '../kit/process.ts';
 import { variants } from '../kit/variants.ts';
-import { buildCommit } from './old-version.ts';
+import { releaseProgram } from './old-version.ts';
 
-const OLD_COMMIT = 'd13e4f8e';
 const ROTATE = ['certs', 'rotate', '--ca'];
 const SECRETS = '/api/v1/namespaces/default/secrets';
 
 const folder = await temporaryFolder();
 after(() => folder.remove());
-const program = await buildCommit(OLD_COMMIT, join(folder.path, 'old'));
+const program = await releaseProgram('0.4.0');
 
 for (const step of variants([1, 2, 3, undefined]))
   test(`masters are upgraded ${step ? `after the command was killed in step ${step}` : 'between the commands'}`, async (t) => {

@@ -2,7 +2,7 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symli
 import { dirname, join } from 'node:path';
 import process from 'node:process';
 import { runtimePackages } from '../components.mjs';
-import { root, run, version } from './common.mjs';
+import { root, run } from './common.mjs';
 import { allowOlderLibstdcxx } from './libstdcxx.mjs';
 
 const UNITS = ['keelson-server.service', 'keelson-balance.service'].map((name) => `lib/systemd/system/${name}`);
@@ -23,13 +23,12 @@ const LAUNCHER = '#!/bin/sh\n\':\' //; file=$(readlink -f "$0"); exec "${file%/*
 
 /**
  * Writes the files that all formats share into `prefix`.
- * @param {string} prefix @param {{ scratch: string, components: string }} options
+ * @param {string} prefix @param {{ tarball: string, components: string }} options
  */
-export async function fillTree(prefix, { scratch, components }) {
+export async function fillTree(prefix, { tarball, components }) {
   const home = join(prefix, 'lib', 'keelson');
   for (const path of ['bin', 'lib/keelson', 'share/doc/keelson']) mkdirSync(join(prefix, path), { recursive: true });
-  await run('npm', ['pack', '--pack-destination', scratch, '--loglevel=error']);
-  await run('tar', ['-xzf', join(scratch, `keelson-${version}.tgz`), '-C', home, '--strip-components=1']);
+  await run('tar', ['-xzf', tarball, '-C', home, '--strip-components=1']);
   await addPackages(home);
   addNode(home);
   writeFileSync(join(home, 'components.cdx.json'), components);

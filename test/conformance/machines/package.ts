@@ -1,13 +1,18 @@
-import { readdir } from 'node:fs/promises';
+import assert from 'node:assert/strict';
+import { cp, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { output, run } from '../../kit/process.ts';
+import type { Release } from '../../kit/releases.ts';
+import { buildReleasePackage } from '../old-version.ts';
+import { buildPackages } from '../packages.ts';
 import type { Rack } from './machine.ts';
 
-/** Builds the Debian package of a checkout in the shared folder `name`, and returns its path on the machines. */
-export async function buildPackage({ shared }: Rack, { name = 'new', checkout = '.' } = {}): Promise<string> {
-  const args = ['tools/package.mjs', join(shared, name), '--only=deb'];
-  await output(run(process.execPath, args, { cwd: checkout, timeoutMs: 600_000 }));
-  return `/srv/${name}/${(await readdir(join(shared, name))).find((file) => file.endsWith('.deb'))}`;
+/** Shares the Debian package of this checkout or of a release with the machines, and returns its path on them. */
+export async function buildPackage({ shared }: Rack, release?: Release): Promise<string> {
+  const built = release === undefined ? await buildPackages() : await buildReleasePackage(release);
+  const name = (await readdir(built)).find((file) => file.endsWith('.deb')) ?? assert.fail('needs dpkg-deb');
+  const path = join(release ?? 'new', name);
+  await cp(join(built, name), join(shared, path));
+  return join('/srv', path);
 }
 
 /** Adds the flags that a machine without cgroup controllers and Flannel's images needs for setup or kubeadm. */
