@@ -3,7 +3,9 @@
 # conda-forge and npm. Only debootstrap is installed on the system, and a second run does nothing.
 #   clients.sh          prints the folder
 #   clients.sh --env    prints the variables that name each program
-# A row of `wanted` is a folder: its name, the suite, the packages that are unpacked into it together.
+# A row of `wanted` is a folder: its name, the suite, the packages that are unpacked into it together. A released suite
+# fixes the versions of its packages, except that of Chromium. `PACKAGE=VERSION` rejects any other upstream version.
+# Debian deletes replaced packages from sid, so its rows name only the minor version.
 # shellcheck disable=SC2086,SC2116 # Lists of packages are split into words, and echo joins their lines.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
@@ -38,12 +40,12 @@ chromium='chromium-headless-shell chromium-common libasound2 libasyncns0 libatk1
 node='containerd runc libseccomp2 containernetworking-plugins busybox-static iptables libip4tc2 libip6tc2 libxtables12 netbase'
 haproxy='haproxy libcrypt1 liblua5.3-0 libopentracing-c-wrapper0 libopentracing1 libpcre2-8-0 libssl3 libsystemd0 libcap2 libgcrypt20 libgpg-error0
   liblz4-1 liblzma5 libzstd1'
-wanted="etcd|trixie|etcd-server
-etcdctl|trixie|etcd-client
-etcd-3.4|bookworm|etcd-server etcd-client
-etcd-new|sid|etcd-server etcd-client
-kubectl|trixie|kubectl
-kubectl-new|sid|kubectl
+wanted="etcd|trixie|etcd-server=3.5.16
+etcdctl|trixie|etcd-client=3.5.16
+etcd-3.4|bookworm|etcd-server=3.4.23 etcd-client=3.4.23
+etcd-new|sid|etcd-server=3.5 etcd-client=3.5
+kubectl|trixie|kubectl=1.32.3
+kubectl-new|sid|kubectl=1.36
 python|bookworm|$(echo $python $etcd_python $patroni)
 python-kubernetes|bookworm|$(echo $kubernetes_python)
 postgres|bookworm|$(echo $postgres)
@@ -62,11 +64,15 @@ index() { # suite -> path of its package index, fetched once a run
   echo "$file"
 }
 
-unpack() { # folder suite package
+unpack() { # folder suite package[=version]
   local file path sum
   file=$(index "$2")
-  read -r path sum < <(awk -v p="$3" 'BEGIN{RS="";FS="\n"} $1=="Package: " p {for(i=1;i<=NF;i++){if($i~/^Filename: /)f=substr($i,11);if($i~/^SHA256: /)s=substr($i,9)} print f, s; exit}' "$file") || true
+  read -r path sum < <(awk -v p="${3%=*}" 'BEGIN{RS="";FS="\n"} $1=="Package: " p {for(i=1;i<=NF;i++){if($i~/^Filename: /)f=substr($i,11);if($i~/^SHA256: /)s=substr($i,9)} print f, s; exit}' "$file") || true
   [ -n "${path:-}" ] || { echo "clients: $2 has no package $3" >&2; exit 1; }
+  if [[ $3 == *=* && $path != */"${3/=/_}"[.+~-]* ]]; then
+    echo "clients: $2 now has ${path##*/}; change $3 in test/conformance/clients.sh, and run the acceptance tests" >&2
+    exit 1
+  fi
   echo "clients: fetching $path" >&2
   curl -fsS --retry 3 -m 300 "$mirror/$path" -o "$scratch/package.deb"
   echo "$sum  $scratch/package.deb" | sha256sum --quiet -c - >&2
@@ -97,51 +103,32 @@ scratch=$(mktemp -d "$cache/.fetching-XXXXXX")
 trap 'rm -rf "$scratch"' EXIT
 while IFS='|' read -r name suite packages; do fetch "$name" "$suite" "$packages"; done <<< "$wanted"
 
-# npm packages that are not dependencies of the project are unpacked beside the others: clients, a test runner, and
-# the official test data of CEL.
-npm_packages='etcd3@1.1.2 @kubernetes/client-node@1.4.0 @bufbuild/cel-spec@0.6.1 vitest@3.2.4'
-if [ "$(cat "$cache/npm/.done" 2>/dev/null)" != "$npm_packages" ]; then
-  echo "clients: fetching the npm packages $npm_packages" >&2
-  mkdir -p "$cache/npm"
-  npm install --prefix "$cache/npm" --no-save --no-audit --no-fund --silent $npm_packages >&2
-  echo "$npm_packages" > "$cache/npm/.done"
-fi
+# Each folder is fetched again when its packages change.
+from_npm() { # name packages
+  [ "$(cat "$cache/$1/.done" 2>/dev/null)" != "$2" ] || return 0
+  echo "clients: fetching the npm packages $2" >&2
+  mkdir -p "$cache/$1"
+  # The date fixes the versions of their dependencies.
+  npm install --prefix "$cache/$1" --before 2027-01-01 --no-save --no-audit --no-fund --ignore-scripts --loglevel=error $2 >&2
+  echo "$2" > "$cache/$1/.done"
+}
 
-# Debian has no Kubernetes servers; conda-forge does.
-conda_packages='minio-server kubernetes-server=1.34 kubernetes-node=1.34 kubernetes-client=1.34'
-if [ "$(cat "$cache/conda/.done" 2>/dev/null)" != "$conda_packages" ]; then
-  if command -v micromamba >/dev/null; then
-    echo "clients: fetching the conda-forge packages $conda_packages" >&2
-    rm -rf "$cache/conda"
-    micromamba create --yes --quiet --prefix "$cache/conda" --override-channels --channel conda-forge $conda_packages >&2
-    echo "$conda_packages" > "$cache/conda/.done"
-  else
-    echo 'clients: micromamba is not installed, so the tests of the Kubernetes components are skipped' >&2
-  fi
-fi
+from_conda() { # name packages
+  [ "$(cat "$cache/$1/.done" 2>/dev/null)" != "$2" ] || return 0
+  command -v micromamba >/dev/null || { echo "clients: micromamba is not installed, so the tests lack $2" >&2; return 0; }
+  echo "clients: fetching the conda-forge packages $2" >&2
+  rm -rf "${cache:?}/$1"
+  micromamba create --yes --quiet --prefix "$cache/$1" --override-channels --channel conda-forge $2 >&2
+  echo "$2" > "$cache/$1/.done"
+}
 
-# Helm and Jest have folders of their own, so that a change of one does not fetch the others again.
-helm_package='kubernetes-helm=4.2'
-if [ "$(cat "$cache/helm/.done" 2>/dev/null)" != "$helm_package" ] && command -v micromamba >/dev/null; then
-  echo "clients: fetching the conda-forge package $helm_package" >&2
-  rm -rf "$cache/helm"
-  micromamba create --yes --quiet --prefix "$cache/helm" --override-channels --channel conda-forge $helm_package >&2
-  echo "$helm_package" > "$cache/helm/.done"
-fi
-if [ ! -e "$cache/rclone/.done" ] && command -v micromamba >/dev/null; then
-  echo 'clients: fetching the conda-forge package rclone' >&2
-  rm -rf "$cache/rclone"
-  micromamba create --yes --quiet --prefix "$cache/rclone" --override-channels --channel conda-forge rclone=1.73 >&2
-  touch "$cache/rclone/.done"
-fi
+from_npm npm 'etcd3@1.1.2 @kubernetes/client-node@1.4.0 @bufbuild/cel-spec@0.6.1 vitest@3.2.4'
+from_npm jest jest@30.5.2
+from_conda conda 'minio-server=2025.01.20.14.49.07 kubernetes-server=1.34.3 kubernetes-node=1.34.3 kubernetes-client=1.34.3'
+from_conda helm kubernetes-helm=4.2.0
+from_conda rclone rclone=1.73.3
+from_conda argocd 'argocd-cli=3.4.3 redis-server=8.8.0'
 if [ -e "$cache/conda/.done" ] && [ "$EUID" = 0 ]; then bash test/conformance/machines/root.sh "$cache" "$mirror"; fi
-jest_package='jest@30.5.2'
-if [ "$(cat "$cache/jest/.done" 2>/dev/null)" != "$jest_package" ]; then
-  echo "clients: fetching the npm package $jest_package" >&2
-  mkdir -p "$cache/jest"
-  npm install --prefix "$cache/jest" --no-save --no-audit --no-fund --ignore-scripts --silent $jest_package >&2
-  echo "$jest_package" > "$cache/jest/.done"
-fi
 
 # A variable that is already set names another build of the program.
 program() { # variable file

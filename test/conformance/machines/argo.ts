@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { clientAt, KEELSON } from '../../kit/cluster.ts';
@@ -18,7 +17,7 @@ const REPOSITORY = 'git://127.0.0.1/manifests';
 /** Starts Argo CD's programs beside the machines, behind a balancer. They end with the machines. */
 export async function startArgo(machines: Machines, servers: string): Promise<Argo> {
   const [master, home, { outside }] = [machines.get('m1'), join(machines.folder, 'argo'), machines];
-  const [programs, cwd] = [await fetchArgo(), join(home, 'manifests')];
+  const [programs, cwd] = [clientAt('argocd/bin'), join(home, 'manifests')];
   const env = { HOME: home, TMPDIR: home, KUBECONFIG: join(home, 'kubeconfig'), ARGOCD_GPG_ENABLED: 'false' };
   const git = (...args: string[]) =>
     output(run('git', ['-c', 'user.name=test', '-c', 'user.email=test@localhost', ...args], { cwd, env }));
@@ -60,17 +59,6 @@ export async function startArgo(machines: Machines, servers: string): Promise<Ar
       await eventually(`Argo CD's delivery of ${value}`, isSynced, { ...WAIT, everyMs: 2_000, about });
     },
   };
-}
-
-/** Only the long form needs these large packages, so `clients.sh` does not fetch them. */
-async function fetchArgo(): Promise<string> {
-  const prefix = clientAt('argocd');
-  if (!existsSync(join(prefix, '.done'))) {
-    const args = ['create', '--yes', '--quiet', '--prefix', prefix, '--override-channels', '--channel', 'conda-forge'];
-    await output(run('micromamba', [...args, 'argocd-cli', 'redis-server'], { timeoutMs: 600_000 }));
-    await writeFile(join(prefix, '.done'), '');
-  }
-  return join(prefix, 'bin');
 }
 
 /** The package has no manifests, so the kinds have no schemas. */

@@ -15,7 +15,7 @@ umask 022
 command -v debootstrap >/dev/null || { apt-get update -qq && apt-get install -y -qq --no-install-recommends debootstrap; } >&2
 rm -rf "$target" && mkdir -p "$root/etc/dpkg/dpkg.cfg.d"
 echo force-unsafe-io > "$root/etc/dpkg/dpkg.cfg.d/unsafe-io"
-micromamba create --yes --quiet --prefix "$target/coredns" --override-channels --channel conda-forge coredns >&2
+micromamba create --yes --quiet --prefix "$target/coredns" --override-channels --channel conda-forge coredns=1.8.4 >&2
 # The namespace takes debootstrap's mounts along, even if it is killed.
 unshare --mount debootstrap --variant=minbase --include="$packages" bookworm "$root" "$mirror" > "$target/log" 2>&1 ||
   { tail "$target/log" >&2; exit 1; }
