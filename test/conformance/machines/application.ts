@@ -14,7 +14,10 @@ export interface Gaps {
 }
 
 const WEB = '/apis/apps/v1/namespaces/default/deployments/web';
-export const WAIT = { timeoutMs: 180_000, everyMs: 500 };
+export const WAIT = { timeoutMs: 180_000, everyMs: 500, maxEveryMs: 3000 };
+/** The pauses of these probes count in the gaps. */
+const MEASURED = { timeoutMs: WAIT.timeoutMs, everyMs: 100 };
+const CLIENTS = 'test/conformance/machines/clients.yaml';
 
 /** The manual's application with a Pod on every machine, and the clients of `clients.yaml`. */
 export class Application {
@@ -22,6 +25,8 @@ export class Application {
   #watched: readonly SystemdMachine[];
   #token = '';
   #port = 8000;
+  /** When the last change of the beacon began that has reached all watched machines. */
+  #lastMove = 0;
 
   constructor(all: readonly SystemdMachine[]) {
     this.#all = all;
@@ -30,12 +35,19 @@ export class Application {
 
   /** Spreads the running application, and starts its clients. */
   async start(master: SystemdMachine): Promise<void> {
-    await master.type('kubectl apply -f -', readFileSync('test/conformance/machines/clients.yaml', 'utf8'));
+    await master.type('kubectl apply -f -', readFileSync(CLIENTS, 'utf8'));
     this.#token = (await master.type('kubectl create token default')).trim();
     const template = { spec: { tolerations: [{ key: 'node-role.kubernetes.io/control-plane', operator: 'Exists' }] } };
     const strategy = { rollingUpdate: { maxSurge: '100%', maxUnavailable: 0 } };
     await this.#send(WEB, { spec: { replicas: this.#all.length, strategy, template } });
     await this.settle();
+  }
+
+  /** Removes the clients, and returns the application to the manual's form. */
+  async stop(master: SystemdMachine): Promise<void> {
+    await master.type('kubectl delete -f -', readFileSync(CLIENTS, 'utf8'));
+    await master.type('kubectl delete deployment web --cascade=foreground');
+    await master.type('kubectl apply -f /usr/lib/keelson/docs/start/web.yaml; kubectl rollout status deployment/web');
   }
 
   /** Begins to replace all Pods. */
@@ -57,9 +69,16 @@ export class Application {
     await eventually('the rollout', isRolled, WAIT);
     const now = uptime();
     for (const machine of this.#all) {
-      await eventually(`a call on ${machine.name}`, () => callsOn(machine).find((at) => at > now), WAIT);
+      await awaitCall(machine, now);
       await this.#awaitBeacon(machine);
     }
+  }
+
+  /** During `measure`, waits until every watched machine has made a new call and has received new endpoints. */
+  async awaitProgress(): Promise<void> {
+    const now = uptime();
+    await eventually('new endpoints', () => this.#lastMove > now || undefined, WAIT);
+    for (const machine of this.#watched) await awaitCall(machine, now);
   }
 
   /** Waits until a failed machine's Pods have left their Services. No rollout removes the client's Pod earlier. */
@@ -97,6 +116,7 @@ export class Application {
       const spec = { ports: [{ port: 80, targetPort: this.#port }] };
       await this.#send('/api/v1/namespaces/default/services/beacon', { spec });
       for (const machine of this.#watched) await this.#awaitBeacon(machine);
+      this.#lastMove = from;
       longest = Math.max(longest, uptime() - from);
     } while (!signal.aborted);
     return longest;
@@ -104,7 +124,7 @@ export class Application {
 
   #awaitBeacon(machine: SystemdMachine): Promise<true> {
     const isCurrent = () => machine.read('/var/log/client/beacon').endsWith(`${this.#port}\n`) || undefined;
-    return eventually(`new endpoints on ${machine.name}`, isCurrent, { ...WAIT, everyMs: 100 });
+    return eventually(`new endpoints on ${machine.name}`, isCurrent, MEASURED);
   }
 
   /** Gets or patches an object through a machine's balancer, with retries. */
@@ -112,19 +132,12 @@ export class Application {
     const machine = this.#watched.at(-1) ?? assert.fail('no machine is left');
     const write = patch === undefined ? '' : '-X PATCH -H Content-Type:application/merge-patch+json -d @-';
     const command = `curl -fsSk -m 3 --oauth2-bearer ${this.#token} ${write} https://127.0.0.1:7443${path}`;
-    return eventually(path, () => machine.type(command, JSON.stringify(patch)), { ...WAIT, everyMs: 100 });
+    return eventually(path, () => machine.type(command, JSON.stringify(patch)), MEASURED);
   }
 }
 
-/** Prints the gaps, and compares them with their bounds, or with one bound for both. */
-export function assertGaps(t: { diagnostic(line: string): void }, gaps: Gaps, bounds: Gaps | number): void {
-  const text = `gaps: ${gaps.callSeconds.toFixed(1)} s in calls, ${gaps.endpointSeconds.toFixed(1)} s in new endpoints`;
-  t.diagnostic(text);
-  for (const name of ['callSeconds', 'endpointSeconds'] as const) {
-    const bound = typeof bounds === 'number' ? bounds : bounds[name];
-    assert.ok(gaps[name] <= bound, `${text}; the bound of ${name} is ${bound}`);
-  }
-}
+const awaitCall = (machine: SystemdMachine, since: number): Promise<number> =>
+  eventually(`a call on ${machine.name}`, () => callsOn(machine).find((at) => at > since), WAIT);
 
 const callsOn = (machine: SystemdMachine): readonly number[] =>
   (machine.read('/var/log/client/calls').match(/^\S+ /gm) ?? []).map(Number);

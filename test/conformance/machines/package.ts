@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { cp, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { API_SERVER_PROCESSES } from '../../kit/installation.ts';
 import type { Release } from '../../kit/releases.ts';
 import { buildReleasePackage } from '../old-version.ts';
 import { buildPackages } from '../packages.ts';
@@ -15,9 +16,10 @@ export async function buildPackage({ shared }: Rack, release?: Release): Promise
   return join('/srv', path);
 }
 
-/** Adds the flags that a machine without cgroup controllers and Flannel's images needs for setup or kubeadm. */
+/** Adds the flags that setup and kubeadm need on a small machine without cgroup controllers and Flannel's images. */
 export function inContainer(command: string): string {
   if (!/keelson setup (?:master|worker)|kubeadm upgrade/.test(command)) return command;
   const addons = /--join|kubeadm/.test(command) ? '' : ' --addons coredns,kube-proxy';
-  return `${command} --ignore-preflight-errors SystemVerification,Swap${addons}`;
+  const processes = command.includes('setup master') ? ` --set apiserver-workers=${API_SERVER_PROCESSES}` : '';
+  return `${command} --ignore-preflight-errors SystemVerification,Swap${addons}${processes}`;
 }

@@ -1,21 +1,15 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { eventually } from '../../kit/process.ts';
-import { buildCommit } from '../old-version.ts';
-import { Application, assertGaps, WAIT } from './application.ts';
+import { Application, WAIT } from './application.ts';
 import { startArgo } from './argo.ts';
 import { SERVICE_FAULTS } from './faults.ts';
+import { reportGaps } from './gaps.ts';
 import { buildPackage } from './package.ts';
 import { bootMachines } from './rack.ts';
 
 /** A cluster that was set up by hand with 0.4.0 gets this package, under an application and Argo CD. */
-
-const OLD_COMMIT = 'd13e4f8e';
-const BOUND_SECONDS = 5;
-/** A node gets no new endpoints while its balancer restarts, or while its kube-proxy is replaced. */
-const UPGRADE_BOUNDS = { callSeconds: BOUND_SECONDS, endpointSeconds: 20 };
 
 const machines = await bootMachines(['m1', 'm2', 'm3', 'n1']);
 after(() => machines.close());
@@ -39,7 +33,7 @@ test('a cluster of 0.4.0 is upgraded', async (t) => {
         await machine.type('sudo systemctl restart keelson-balance');
         await Promise.all([application.settle(), argo.deliver(machine.name)]);
       });
-      assertGaps(t, gaps, UPGRADE_BOUNDS);
+      reportGaps(t, gaps, 'upgrade');
     });
 
   await t.test('CoreDNS is spread, and kube-proxy leaves a master without a quorum', async (t) => {
@@ -50,17 +44,15 @@ test('a cluster of 0.4.0 is upgraded', async (t) => {
     assert.ok(new Set(nodes.split(' ')).size > 1, nodes);
     const during = async (): Promise<void> => {
       await application.roll();
-      await Promise.all([application.settle(), argo.deliver('cut')]);
+      await Promise.all([application.settle(), application.awaitProgress(), argo.deliver('cut')]);
     };
-    assertGaps(t, await application.measure(() => SERVICE_FAULTS['is cut from its peers'](m1, during)), BOUND_SECONDS);
+    reportGaps(t, await application.measure(() => SERVICE_FAULTS['is cut from its peers'](m1, during)), 'service');
   });
 });
 
 /** Takes the steps of that version's manual. */
 async function setUpOldCluster(): Promise<void> {
-  const checkout = join(machines.folder, 'old');
-  await buildCommit(OLD_COMMIT, checkout);
-  const deb = await buildPackage(machines, { name: 'old', checkout });
+  const deb = await buildPackage(machines, '0.4.0');
   const prepare = `dpkg --install ${deb}
     echo 'DAEMON_ARGS="--listen 127.0.0.1:7443 --servers ${servers}"' > /etc/default/keelson-balance
     sysctl net.ipv4.ip_forward=1

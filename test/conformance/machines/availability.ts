@@ -1,0 +1,71 @@
+import { eventually } from '../../kit/process.ts';
+import { IS_RELEASE_RUN } from '../../kit/variants.ts';
+import { Application, WAIT } from './application.ts';
+import { MACHINE_FAULTS, SERVICE_FAULTS } from './faults.ts';
+import type { FirstCluster } from './first-cluster.ts';
+import { reportGaps } from './gaps.ts';
+import type { SystemdMachine } from './machine.ts';
+
+const LEADER = "the store's leader";
+const CONTROLLERS = "the controllers' leader";
+/** The victim of each fault. The worker has joined through `m1`. Before a release, every machine gets every fault. */
+const VICTIMS = {
+  'is cut from its peers': 'm1',
+  'is killed': CONTROLLERS,
+  'is powered off': LEADER,
+  'loses its network': 'n1',
+  reboots: 'm2',
+} satisfies Record<keyof typeof SERVICE_FAULTS | keyof typeof MACHINE_FAULTS | 'reboots', string>;
+type FaultName = keyof typeof VICTIMS;
+
+const isOfService = (name: FaultName): name is keyof typeof SERVICE_FAULTS => name in SERVICE_FAULTS;
+
+/** Adds a test that judges the cluster by its application while machines fail. */
+export function testAvailability({ machines, m1, m2, m3, n1, onCluster }: FirstCluster): void {
+  const application = new Application(machines.all);
+
+  onCluster('the application continues during faults', async (t) => {
+    await application.start(m1);
+    for (const [name, usual] of Object.entries(VICTIMS) as [FaultName, string][]) {
+      const possible = isOfService(name) ? [m1, m2, m3] : machines.all;
+      for (const victim of IS_RELEASE_RUN ? possible.map((machine) => machine.name) : [usual]) {
+        const title = `${isOfService(name) ? 'the service on ' : ''}${victim} ${name}`;
+        const machine = await find(victim);
+        const gaps = await application
+          .measure(() => inject(name, machine).then(recover), isOfService(name) ? undefined : machine)
+          .catch((cause: unknown) => Promise.reject(new Error(title, { cause })));
+        // A missed bound leaves a working cluster, so it fails only its own test.
+        await t.test(title, (t) => reportGaps(t, gaps, isOfService(name) ? 'service' : 'machine'));
+      }
+    }
+    await application.stop(m1);
+  });
+
+  function find(victim: string): Promise<SystemdMachine> | SystemdMachine {
+    if (victim !== LEADER && victim !== CONTROLLERS) return machines.get(victim);
+    const probe = async (): Promise<SystemdMachine> => {
+      const status = JSON.parse(await m1.type('sudo keelson status -o json'));
+      return machines.get(victim === LEADER ? status.leader : status.controllers.leader);
+    };
+    return eventually(victim, probe, WAIT);
+  }
+
+  /** Holds a fault until the application has made progress. */
+  function inject(name: FaultName, machine: SystemdMachine): Promise<void> {
+    if (name === 'reboots') return application.roll().then(() => machine.reboot());
+    return (isOfService(name) ? SERVICE_FAULTS[name] : MACHINE_FAULTS[name])(machine, async () => {
+      await application.roll();
+      await (isOfService(name) ? application.settle() : application.awaitRemoval(machine));
+      await application.awaitProgress();
+    });
+  }
+
+  async function recover(): Promise<void> {
+    await eventually(
+      'all masters',
+      () => n1.type('curl -fsSk --fail-early -m 5 https://10.0.0.[1-3]:6443/readyz'),
+      WAIT,
+    );
+    await application.settle();
+  }
+}

@@ -1,0 +1,83 @@
+import assert from 'node:assert/strict';
+import { eventually } from '../../kit/process.ts';
+import { WAIT } from './application.ts';
+import type { FirstCluster } from './first-cluster.ts';
+import type { SystemdMachine } from './machine.ts';
+
+const RECOVERY = 'backup/recovery.md';
+const ROTATION = 'operating/certificates.md#Replacing the CAs and the service-account key';
+
+/** Adds the tests of the manual's pages on recovery. */
+export function testRecovery({ machines, m1, m2, m3, credentials, deb, reader, procedure }: FirstCluster): void {
+  procedure('two masters are lost, and blank machines join the survivor', async () => {
+    await Promise.all([m2, m3].map(reinstall));
+    await reader.follow(`${RECOVERY}#A majority is lost`);
+    for (const machine of [m2, m3]) await join(machine);
+  });
+
+  procedure('a master is rebuilt, and another is replaced', async () => {
+    await reader.follow(`${RECOVERY}#A disk is damaged`);
+    await reinstall(m3);
+    await reader.follow(`${RECOVERY}#A master is lost`);
+    await join(m3);
+  });
+
+  procedure('the others resume after a recovery that was a mistake', async () => {
+    await Promise.all([m1, m2].map((machine) => machine.powerOff()));
+    await reader.follow(`${RECOVERY}#A majority is lost`, { names: { m1: 'm3' } });
+    for (const machine of [m1, m2]) {
+      await machine.powerOn();
+      const find = () => machine.type('sudo journalctl --unit keelson-server | grep "has replaced this cluster"');
+      await eventually(`${machine.name} stops`, find, WAIT);
+    }
+    await setAside(m3);
+    await Promise.all(
+      [m1, m2].map(({ name }) => reader.follow(`${RECOVERY}#An old master returns`, { names: { m2: name } })),
+    );
+    await reader.follow(`${RECOVERY}#A master is lost`);
+    await join(m3);
+  });
+
+  procedure('the CAs are replaced only when all kubelets have new credentials', async () => {
+    await reader.follow(ROTATION, { only: /--ca$/ });
+    assert.match(
+      (await m1.attempt('script -qec "sudo keelson certs rotate --ca --finish" /dev/null')).stdout,
+      /locked out: m1, m2, m3, n1\./,
+    );
+    for (const { name } of machines.all)
+      await reader.follow('operating/certificates.md#New credentials for a node', { names: { n1: name } });
+    for (const { name } of [m1, m2, m3]) await reader.follow(ROTATION, { only: /setup/, names: { m1: name } });
+    await reader.follow(ROTATION, { only: /kubectl|--finish/ });
+  });
+
+  procedure('the archive is restored on a blank machine, and the old masters join it', async () => {
+    const key = m1.read('/etc/keelson/backup.key');
+    await Promise.all([reinstall(m1), setAside(m2), setAside(m3)]);
+    await m1.type('umask 077; cat > backup.key', key);
+    await m1.type('umask 077; cat > s3.env', credentials.replaceAll(' ', '\n'));
+    await reader.follow(`${RECOVERY}#From the archive`);
+    for (const machine of [m2, m3]) await join(machine);
+  });
+
+  procedure('a snapshot is restored on an old master', async () => {
+    await reader.follow('backup/snapshots.md#Save');
+    await Promise.all([m1, m2, m3].map(setAside));
+    await reader.follow(`${RECOVERY}#From a snapshot`);
+    for (const machine of [m2, m3]) await join(machine);
+  });
+
+  async function reinstall(machine: SystemdMachine): Promise<void> {
+    await machine.powerOff();
+    await machine.erase();
+    await machine.powerOn();
+    await machine.type(`sudo apt-get install --yes ${deb}`);
+  }
+
+  function setAside({ name }: SystemdMachine): Promise<void> {
+    return reader.follow(`${RECOVERY}#Set old data aside`, { names: { m3: name } });
+  }
+
+  function join({ name }: SystemdMachine): Promise<void> {
+    return reader.follow(`${RECOVERY}#Join a master`, { names: { m3: name } });
+  }
+}
