@@ -1,8 +1,10 @@
 import { clientAt } from './cluster.ts';
 
 /** Returns the command and environment for Debian's Python and its libraries in the clients folder. */
-export function python(): { readonly command: string; readonly env: Readonly<Record<string, string>> } {
-  const root = clientAt('python');
+export function python(root = clientAt('python')): {
+  readonly command: string;
+  readonly env: Readonly<Record<string, string>>;
+} {
   const libraries = ['usr/lib', 'lib'].map((folder) => `${root}/${folder}/${TRIPLET}`);
   return {
     command: `${root}/usr/bin/python3.11`,

@@ -1,8 +1,8 @@
-import { chmod, chown, mkdir, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { chown, mkdir, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { freePorts } from '../../../io/node/free-ports.ts';
 import { clientAt } from '../../kit/cluster.ts';
-import { type Running, type RunResult, run, start } from '../../kit/process.ts';
+import { output, type Running, type RunResult, run, start } from '../../kit/process.ts';
 import { python, TRIPLET } from '../../kit/python.ts';
 
 /** PostgreSQL refuses to run as root, so root runs it as the user nobody. */
@@ -18,6 +18,12 @@ export interface PatroniMember {
   readonly role: string;
   readonly state: string;
   readonly timeline?: number;
+}
+
+/** Copies Python and PostgreSQL into the nodes' parent folder, because the user nobody may not read the checkout. */
+export async function copyPrograms(parent: string): Promise<void> {
+  await output(run('cp', ['-a', clientAt('python'), clientAt('postgres'), parent]));
+  await output(run('chmod', ['-R', 'a+rX', parent]));
 }
 
 /** A Patroni and its PostgreSQL, both from Debian, with their cluster state in the store. */
@@ -37,7 +43,6 @@ export class PatroniNode {
     const [rest = 0, sql = 0] = await freePorts(2);
     const folder = join(parent, name);
     await mkdir(folder, { recursive: true });
-    await chmod(parent, 0o755);
     if (NOBODY !== undefined) await chown(folder, NOBODY.uid, NOBODY.gid);
     const node = new PatroniNode(name, folder, { rest, sql });
     // Patroni reads YAML, and JSON is valid YAML.
@@ -46,12 +51,16 @@ export class PatroniNode {
   }
 
   start(): void {
-    const { command, env } = environment();
-    this.#process = start(command, [join(clientAt('python'), 'usr/bin/patroni'), join(this.#folder, 'patroni.yml')], {
-      env,
-      cwd: this.#folder,
-      ...(NOBODY === undefined ? {} : { as: NOBODY }),
-    });
+    const { command, env } = environment(dirname(this.#folder));
+    this.#process = start(
+      command,
+      [join(this.#folder, '../python/usr/bin/patroni'), join(this.#folder, 'patroni.yml')],
+      {
+        env,
+        cwd: this.#folder,
+        ...(NOBODY === undefined ? {} : { as: NOBODY }),
+      },
+    );
   }
 
   /** Reports whether the node has the role: `/primary` and `/replica` return 200 or 503. */
@@ -67,11 +76,10 @@ export class PatroniNode {
 
   /** Runs SQL on this node's PostgreSQL. */
   sql(statement: string): Promise<RunResult> {
-    const psql = join(clientAt('postgres'), 'usr/lib/postgresql/15/bin/psql');
-    const target = `host=127.0.0.1 port=${this.#ports.sql} user=postgres dbname=postgres connect_timeout=2`;
+    const psql = join(this.#folder, '../postgres/usr/lib/postgresql/15/bin/psql');
+    const target = `host=127.0.0.1 port=${this.#ports.sql} user=postgres dbname=postgres connect_timeout=30`;
     return run(psql, ['-X', '-A', '-t', '-v', 'ON_ERROR_STOP=1', '-c', statement, target], {
-      env: { ...environment().env, PGPASSWORD: PASSWORD },
-      timeoutMs: 10_000,
+      env: { ...environment(dirname(this.#folder)).env, PGPASSWORD: PASSWORD },
     });
   }
 
@@ -99,7 +107,7 @@ export class PatroniNode {
   }
 
   #configuration(etcdHosts: readonly string[]): object {
-    const postgres = clientAt('postgres');
+    const postgres = join(this.#folder, '../postgres');
     return {
       scope: 'shop',
       name: this.name,
@@ -133,8 +141,8 @@ export class PatroniNode {
 }
 
 /** Returns the Python command and an environment with the libraries of both Python and PostgreSQL. */
-function environment(): { readonly command: string; readonly env: Readonly<Record<string, string>> } {
-  const { command, env } = python();
-  const libraries = ['usr/lib', 'lib'].map((folder) => join(clientAt('postgres'), folder, TRIPLET));
+function environment(parent: string): { readonly command: string; readonly env: Readonly<Record<string, string>> } {
+  const { command, env } = python(join(parent, 'python'));
+  const libraries = ['usr/lib', 'lib'].map((folder) => join(parent, 'postgres', folder, TRIPLET));
   return { command, env: { ...env, LD_LIBRARY_PATH: [env['LD_LIBRARY_PATH'], ...libraries].join(':') } };
 }

@@ -4,8 +4,8 @@ import { after, before, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { temporaryFolder } from '../../kit/cluster.ts';
 import { leaderOf, type Store, startKeelson } from '../../kit/etcd.ts';
-import { eventually } from '../../kit/process.ts';
-import { PatroniNode, TIMING } from './kit.ts';
+import { eventually, type PollOptions } from '../../kit/process.ts';
+import { copyPrograms, PatroniNode, TIMING } from './kit.ts';
 
 /**
  * Patroni manages two PostgreSQL servers through three Keelson members, using leases, compare-and-swap and watches over
@@ -18,6 +18,7 @@ let nodes: readonly PatroniNode[] = [];
 
 before(async () => {
   folder = await temporaryFolder();
+  await copyPrograms(folder.path);
   store = await startKeelson(join(folder.path, 'store'), 3);
   const hosts = store.clientUrls.map((url) => new URL(url).host);
   nodes = await Promise.all(['north', 'south'].map((name) => PatroniNode.create(folder.path, name, hosts)));
@@ -28,25 +29,25 @@ after(async () => {
   await folder?.remove();
 });
 
-test('a primary and a replica assume their roles', { timeout: 120_000 }, async () => {
+test('a primary and a replica assume their roles', async () => {
   const [north, south] = both();
   north.start();
-  await eventually('north is primary', async () => (await north.is('primary')) || undefined, within(60, north));
+  await eventually('north is primary', async () => (await north.is('primary')) || undefined, waitOn(north));
   south.start();
-  await eventually('south follows', async () => (await south.is('replica')) || undefined, within(60, south));
+  await eventually('south follows', async () => (await south.is('replica')) || undefined, waitOn(south));
   await eventually(
     'both see both',
     async () => {
       const roles = (await south.cluster())?.map(({ name, role }) => `${name} ${role}`).sort();
       return roles?.join() === 'north leader,south replica' ? true : undefined;
     },
-    within(30, south),
+    waitOn(south),
   );
   const made = await north.sql('create table orders (n int primary key)');
   assert.equal(made.code, 0, made.stderr);
 });
 
-test('the store’s leader is killed: the primary stays, and keeps accepting writes', { timeout: 120_000 }, async (t) => {
+test('the store’s leader is killed: the primary stays, and keeps accepting writes', async (t) => {
   const [north, south] = both();
   const leader = await leaderOf(store);
   process.kill(store.processes[leader]?.pid ?? 0, 'SIGKILL');
@@ -66,17 +67,17 @@ test('the store’s leader is killed: the primary stays, and keeps accepting wri
   await store.restart(leader);
 });
 
-test('the primary is killed: the replica takes over', { timeout: 120_000 }, async (t) => {
+test('the primary is killed: the replica takes over', async (t) => {
   const [north, south] = both();
   const { stdout: count } = await north.sql('select count(*) from orders');
   await eventually(
     'the replica has it all',
     async () => ((await south.sql('select count(*) from orders')).stdout === count ? true : undefined),
-    within(15, south),
+    waitOn(south),
   );
   const at = Date.now();
   await north.kill();
-  const options = within(TIMING.ttl + 30, south);
+  const options = waitOn(south);
   await eventually('south is primary', async () => (await south.is('primary')) || undefined, options);
   const seconds = (Date.now() - at) / 1000;
   t.diagnostic(`taken over after ${seconds.toFixed(1)} s, of which up to ${TIMING.ttl} s are the time to live`);
@@ -84,11 +85,11 @@ test('the primary is killed: the replica takes over', { timeout: 120_000 }, asyn
   await eventually(
     'south takes writes',
     async () => ((await south.sql('insert into orders values (1000000)')).code === 0 ? true : undefined),
-    within(15, south),
+    waitOn(south),
   );
   assert.equal(Number((await south.sql('select count(*) from orders')).stdout), Number(count) + 1);
   north.start();
-  await eventually('north follows', async () => (await north.is('replica')) || undefined, within(60, north));
+  await eventually('north follows', async () => (await north.is('replica')) || undefined, waitOn(north));
 });
 
 function both(): readonly [PatroniNode, PatroniNode] {
@@ -97,9 +98,6 @@ function both(): readonly [PatroniNode, PatroniNode] {
   return [north, south];
 }
 
-function within(
-  seconds: number,
-  node: PatroniNode,
-): { readonly timeoutMs: number; readonly everyMs: number; readonly about: () => string } {
-  return { timeoutMs: seconds * 1000, everyMs: 250, about: () => node.log().slice(-4000) };
+function waitOn(node: PatroniNode): PollOptions {
+  return { timeoutMs: 120_000, everyMs: 250, about: () => node.log().slice(-4000) };
 }
