@@ -6,9 +6,11 @@ import process from 'node:process';
 import { checkCaches } from './caches.mjs';
 import { checkLayers } from './layers.mjs';
 import { checkMessages } from './messages.mjs';
+import { checkCosts } from './test/costs.mjs';
 import { checkTypedReads } from './typed-reads.mjs';
 
 const root = join(import.meta.dirname, '..');
+process.chdir(root);
 const fix = process.argv.includes('--fix');
 /** @param {string} name */
 const bin = (name) => join(root, 'node_modules', '.bin', name);
@@ -62,6 +64,7 @@ const results = [
   step('layers', () => report(checkLayers(root))),
   step('caches', () => report(checkCaches(root))),
   step('messages', () => report(checkMessages(root))),
+  step('costs of the tests', () => report(checkCosts())),
   step('typed reads', () => report(checkTypedReads(root))),
 ];
 process.exit(results.every(Boolean) ? 0 : 1);

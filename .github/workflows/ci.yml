@@ -4,8 +4,6 @@ on:
   push:
     branches: [main]
   pull_request:
-  schedule:
-    - cron: '17 3 * * *'
 
 permissions:
   contents: read
@@ -20,9 +18,9 @@ jobs:
           - test
           - check
           - newest-node
-          - ${{ github.event_name == 'schedule' && 'long' || 'acceptance' }}
+          - acceptance
     runs-on: ubuntu-latest
-    timeout-minutes: 180
+    timeout-minutes: 90
     container:
       # The acceptance tests unpack Debian packages, and create mount and network namespaces as root.
       image: node:20-bookworm
@@ -30,7 +28,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: mamba-org/setup-micromamba@v2
-        if: matrix.stage == 'acceptance' || matrix.stage == 'long'
+        if: matrix.stage == 'acceptance'
         with:
           init-shell: none
       - run: |

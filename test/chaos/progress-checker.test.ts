@@ -1,6 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { checkProgress, PROGRESS_KINDS, type ProgressHistory, type Span } from '../../chaos/checkers/progress.ts';
+import {
+  checkProgress,
+  checkProgressSince,
+  PROGRESS_KINDS,
+  type ProgressHistory,
+  type Span,
+} from '../../chaos/checkers/progress.ts';
 
 const span = (start: number, end: number): Span => ({ startMs: start * 1000, endMs: end * 1000 });
 const STEADY = Array.from({ length: 100 }, (_, i) => span(i, i + 0.5));
@@ -35,3 +41,12 @@ const CASES: readonly (readonly [string, Partial<ProgressHistory>, RegExp])[] = 
 
 for (const [name, change, expected] of CASES)
   test(`progress checker: ${name}`, () => assert.match(checkProgress({ ...GOOD, ...change }).join('\n'), expected));
+
+for (const [name, change, expected] of [
+  ['a long gap', GAP, []],
+  ['an operation that began before the fault', withWatch([span(39, 41)]), ['watch client w made no progress']],
+  ['a renewed lease that expires', LOST, ['renewed lease k has expired']],
+  ['a lease that stays', { leases: [{ ...ABANDONED, goneMs: undefined }] }, ['abandoned lease a has not expired']],
+] as const)
+  test(`progress without a bound: ${name}`, () =>
+    assert.deepEqual(checkProgressSince({ ...GOOD, ...change }, 40_000), expected));
