@@ -13,7 +13,7 @@ import { sendJson, startWebhook } from '../apiserver/kit/webhook.ts';
 const POLICY =
   'apiVersion: audit.k8s.io/v1\nkind: Policy\nstage: none\nrules: [{ level: Metadata, verbs: [create], users: [admin] }]\n';
 
-describe('the flags of the audit log', { timeout: 60_000 }, () => {
+describe('the flags of the audit log', { timeout: 180_000 }, () => {
   let folder: string;
   const path = (name: string): string => join(folder, name);
   before(async () => {

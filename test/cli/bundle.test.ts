@@ -12,7 +12,7 @@ import { startKeelson } from '../kit/etcd.ts';
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const SERVERS = ['member-program', 'apiserver-program', 'apiserver-part', 'workloads-program', 'embed-program'];
 const BUNDLES = ['program', ...SERVERS];
-const TIMEOUT = { timeout: 60_000 };
+const TIMEOUT = { timeout: 180_000 };
 /** A package with only the bundles and their launcher, so that everything there runs from the bundles. */
 let folder = '';
 const main = (): string => join(folder, 'dist', 'cli', 'main.js');

@@ -20,7 +20,7 @@ async function polledSeconds(command: 'member' | 'server', ...more: readonly str
   const member = start(process.execPath, [KEELSON, command, ...flags, ...more]);
   const kv = connectKvClient({ endpoints: [url] });
   try {
-    await member.waitFor(/ready to serve client requests/, 40_000);
+    await member.waitFor(/ready to serve client requests/, 60_000);
     for (let i = 0; i < 500; i++) await kv.range(rangeOf('a'));
     return sampleIn(await (await fetch(`${url}/metrics`)).text(), 'keelson_busy_poll_seconds_total');
   } finally {

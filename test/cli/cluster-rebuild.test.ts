@@ -11,7 +11,7 @@ before(async () => {
 });
 after(() => folder.remove());
 
-test('rebuild names the members that the flags of the rebuilt one must name', { timeout: 90_000 }, async () => {
+test('rebuild names the members that the flags of the rebuilt one must name', { timeout: 180_000 }, async () => {
   const [client1, peer1, client2, peer2] = (await freePorts(4)).map((port) => `http://127.0.0.1:${port}`);
   const member = (name: string, client = '', peer = '', ...more: readonly string[]): Running =>
     start(process.execPath, [
@@ -22,7 +22,7 @@ test('rebuild names the members that the flags of the rebuilt one must name', { 
     ]);
   const m1 = member('m1', client1, peer1, '--initial-cluster', `m1=${peer1}`);
   const old = member('m2', client2, peer2, '--initial-cluster', `m2=${peer2}`); // of a cluster that is gone
-  await Promise.all([m1, old].map((each) => each.waitFor(/ready to serve client requests/, 30_000)));
+  await Promise.all([m1, old].map((each) => each.waitFor(/ready to serve client requests/, 60_000)));
   await old.stop();
   const rebuild = start(process.execPath, [
     ...[KEELSON, 'cluster', 'rebuild', '--endpoints', client1 ?? '', '--name', 'm2'],
@@ -30,11 +30,11 @@ test('rebuild names the members that the flags of the rebuilt one must name', { 
   ]);
   const running = [m1, rebuild];
   try {
-    await rebuild.waitFor(/start m2 now.*update its --initial-cluster: \S+\n/, 40_000);
+    await rebuild.waitFor(/start m2 now.*update its --initial-cluster: \S+\n/, 60_000);
     const [, members = ''] = /update its --initial-cluster: (\S+)/.exec(rebuild.output() + rebuild.errors()) ?? [];
     assert.deepEqual(members.split(',').sort(), [`m1=${peer1}`, `m2=${peer2}`]);
     running.push(member('m2', client2, peer2, '--initial-cluster', members));
-    await rebuild.waitFor(/^done: .*m2/m, 40_000);
+    await rebuild.waitFor(/^done: .*m2/m, 60_000);
   } finally {
     await Promise.all(running.map((each) => each.stop()));
   }

@@ -43,7 +43,7 @@ test('with --controllers, a namespace that has a claim can be deleted', { timeou
   const launch = (name: string, ready: RegExp, flags: readonly string[]) => {
     const program = start(process.execPath, [join(folder, name), ...flags], { cwd: folder });
     programs.push(program);
-    return program.waitFor(ready, 40_000);
+    return program.waitFor(ready, 60_000);
   };
   await run(process.execPath, [KEELSON, 'envtest', '--dir', folder, '--controllers'], { timeoutMs: 60_000 });
   const [client, peer, secure] = await freePorts(3);

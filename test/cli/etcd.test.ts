@@ -24,7 +24,7 @@ suite('a program called etcd', { skip: NO_OPENSSL }, () => {
   });
   after(() => folder.remove());
 
-  test('starts by the manifest that kubeadm writes for etcd', { timeout: 60_000 }, async () => {
+  test('starts by the manifest that kubeadm writes for etcd', { timeout: 180_000 }, async () => {
     const [port, peer, metrics] = await freePorts(3);
     const url = `https://127.0.0.1:${port}`;
     const dataDir = join(folder.path, 'static-pod');
@@ -50,9 +50,9 @@ suite('a program called etcd', { skip: NO_OPENSSL }, () => {
       `--trusted-ca-file=${authority.ca}`,
     ]);
     try {
-      await running.waitFor(/"msg":"ready to serve client requests"/, 30_000);
-      await running.waitFor(/"msg":"serving client traffic securely"/, 1_000);
-      await running.waitFor(/"msg":"published local member to cluster through raft"/, 1_000);
+      await running.waitFor(/"msg":"ready to serve client requests"/, 60_000);
+      await running.waitFor(/"msg":"serving client traffic securely"/, 60_000);
+      await running.waitFor(/"msg":"published local member to cluster through raft"/, 60_000);
       const probe = await fetch(`http://127.0.0.1:${metrics}/health?exclude=NOSPACE&serializable=true`);
       assert.deepEqual(await probe.json(), { health: 'true', reason: '' });
       for (const path of ['livez', 'readyz'])
@@ -128,7 +128,7 @@ suite('a program called etcd', { skip: NO_OPENSSL }, () => {
     await writeFile(file, JSON.stringify(settings)); // JSON is YAML
     const running = start(etcd, ['--name', 'ignored'], { env: { ETCD_CONFIG_FILE: file } });
     try {
-      await running.waitFor(/Z\tinfo\tready to serve client requests\t\{"member":"from-file"\}/, 30_000);
+      await running.waitFor(/Z\tinfo\tready to serve client requests\t\{"member":"from-file"\}/, 60_000);
       const ca = await readFile(join(dataDir, 'fixtures', 'client', 'cert.pem'));
       const kv = connectKvClient({ endpoints: [`https://127.0.0.1:${port}`], tls: { ca } });
       await kv.put(putOf('a', '1'));

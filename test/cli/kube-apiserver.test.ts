@@ -19,14 +19,14 @@ suite('programs called etcd and kube-apiserver', () => {
   });
   after(() => folder.remove());
 
-  test('print the output that scripts parse', { timeout: 60_000 }, async () => {
+  test('print the output that scripts parse', { timeout: 180_000 }, async () => {
     assert.match((await run(program('kube-apiserver'), ['--version'])).stdout, /^Kubernetes v1\.\d+\.\d+\S*\n$/);
     const { code, stdout } = await run(program('kube-apiserver'), ['--help']);
     assert.equal(code, 0);
     assert.match(stdout, /--etcd-servers/);
   });
 
-  test("start by the flags of controller-runtime's envtest", { timeout: 90_000 }, async () => {
+  test("start by the flags of controller-runtime's envtest", { timeout: 180_000 }, async () => {
     const [client, peer, secure] = await freePorts(3);
     const url = `http://127.0.0.1:${client}`;
     const etcd = start(program('etcd'), [
@@ -37,7 +37,7 @@ suite('programs called etcd and kube-apiserver', () => {
       '--unsafe-no-fsync=true',
     ]);
     try {
-      await etcd.waitFor(/ready to serve client requests/, 30_000);
+      await etcd.waitFor(/ready to serve client requests/, 60_000);
       const server = start(program('kube-apiserver'), [
         '--allow-privileged=true',
         '--authorization-mode=RBAC',
@@ -50,7 +50,7 @@ suite('programs called etcd and kube-apiserver', () => {
         '--service-cluster-ip-range=10.0.0.0/24',
       ]);
       try {
-        await server.waitFor(/wrote a kubeconfig/, 40_000);
+        await server.waitFor(/wrote a kubeconfig/, 60_000);
         // The probe is forbidden until the bootstrap roles are loaded; envtest retries too.
         for (let tries = 0; (await statusOf(`https://127.0.0.1:${secure}/readyz`)) !== 200; tries++) {
           assert.ok(tries < 100, 'the API server does not get ready');

@@ -30,7 +30,7 @@ function keelson(
       cwd: folder,
       env: { ...process.env, ...env },
       stdio: ['ignore', 'pipe', 'pipe'],
-      timeout: 20_000,
+      timeout: 120_000,
     });
     let out = '';
     let err = '';

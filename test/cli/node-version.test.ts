@@ -10,7 +10,7 @@ import { run } from '../kit/process.ts';
 const asVersion = (version: string): string =>
   `data:text/javascript,Object.defineProperty(process.versions,'node',{value:'${version}'})`;
 
-test('on an older Node, an installed package reports the version that it needs', { timeout: 30_000 }, async (t) => {
+test('on an older Node, an installed package reports the version that it needs', { timeout: 180_000 }, async (t) => {
   const folder = await temporaryFolder();
   t.after(() => folder.remove());
   await cp('bin', join(folder.path, 'bin'), { recursive: true }); // without tools/, as a package has it

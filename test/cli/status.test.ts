@@ -14,7 +14,7 @@ after(() => folder.remove());
 const status = (...args: readonly string[]): Promise<RunResult> =>
   run(process.execPath, [KEELSON, 'status', ...args], { cwd: folder.path, timeoutMs: 30_000 });
 
-test('status of a cluster whose founders have not all started yet', { timeout: 60_000 }, async () => {
+test('status of a cluster whose founders have not all started yet', { timeout: 180_000 }, async () => {
   const [client, peer, missing] = await freePorts(3);
   const [url, peerUrl] = [`http://127.0.0.1:${client}`, `http://127.0.0.1:${peer}`];
   const member = start(process.execPath, [

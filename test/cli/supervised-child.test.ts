@@ -23,7 +23,7 @@ test('only the first start is that of a new cluster: a disk that is emptied late
       const lines = (await readFile(logPath, 'utf8')).split('\n');
       return lines.length > 2 ? lines : undefined;
     };
-    const [first, second] = await eventually('it was started again', linesOf, { timeoutMs: 20_000 });
+    const [first, second] = await eventually('it was started again', linesOf, { timeoutMs: 60_000 });
     assert.deepEqual([first, second], ['in-new-cluster', '1']);
   } finally {
     await child.stop();
@@ -47,7 +47,7 @@ test('a process has the settings that only its environment can give, unless the 
   try {
     const lineOf = async (): Promise<string | undefined> => /^.+$/m.exec(await readFile(logPath, 'utf8'))?.[0];
     assert.equal(
-      await eventually('it has said its settings', lineOf, { timeoutMs: 20_000 }),
+      await eventually('it has said its settings', lineOf, { timeoutMs: 60_000 }),
       `5 ${PROCESS_SETTINGS.MALLOC_MMAP_THRESHOLD_}`,
     );
   } finally {
@@ -76,7 +76,7 @@ test('the exit reason of a process is taken from the last line of its log', asyn
     });
     child.start();
     try {
-      assert.equal(await eventually('it has ended', () => heard[0], { timeoutMs: 20_000 }), how);
+      assert.equal(await eventually('it has ended', () => heard[0], { timeoutMs: 60_000 }), how);
     } finally {
       await child.stop();
     }

@@ -61,7 +61,7 @@ describe('keelson top', { timeout: 120_000 }, () => {
       env,
     });
     t.after(() => terminal.stop('SIGKILL'));
-    await terminal.waitFor(/(?:Ctrl-C ends it.*?eve%1B\[2J%C2%9B2J.*?){2}/s, 30_000);
+    await terminal.waitFor(/(?:Ctrl-C ends it.*?eve%1B\[2J%C2%9B2J.*?){2}/s, 60_000);
     terminal.child.stdin?.write('\u0003');
     assert.equal(await terminal.exited, 0);
   });

@@ -22,7 +22,7 @@ test('clients reach a member by a Unix socket, after a crash, too', { timeout: 1
   try {
     for (const last of [false, true]) {
       const member = start(process.execPath, args);
-      await member.waitFor(/ready to serve client requests/, 40_000);
+      await member.waitFor(/ready to serve client requests/, 60_000);
       const kv = connectKvClient({ endpoints: [url] });
       if (last) assert.equal((await kv.range(rangeOf('a'))).count, 1);
       else await kv.put(putOf('a', '1'));

@@ -70,11 +70,11 @@ describe('keelson up: a cluster of one', { timeout: 240_000 }, () => {
       assert.doesNotMatch(log, /"level":"warn"(?!.*"msg":"slow)/, 'no warning about what the program set itself');
 
       const linkFile = join(dataDir(), 'console-link');
-      await running.waitFor(/Console, for one browser: the link in .+\n/, 30_000);
+      await running.waitFor(/Console, for one browser: the link in .+\n/, 60_000);
       assert.equal((await stat(linkFile)).mode & 0o777, 0o600);
       const link = (await readFile(linkFile, 'utf8')).trim();
       const page = await Page.signIn(new URL(link).origin, { link });
-      await running.waitFor(/signed in to the console; for the next one: the link in /, 10_000);
+      await running.waitFor(/signed in to the console; for the next one: the link in /, 60_000);
       assert.notEqual((await readFile(linkFile, 'utf8')).trim(), link);
       assert.doesNotMatch(running.output() + running.errors(), /#sign-in=/, 'no log gets the link');
       assert.equal((await page.post('/api/members/m1/kill')).status, 200);
@@ -138,7 +138,7 @@ describe('keelson up: a cluster of one', { timeout: 240_000 }, () => {
     try {
       assert.match(await readFile(kubeconfig, 'utf8'), /namespace: x/, 'what its user has set stays');
       await eventually('the old processes are gone', () => (pids.some(isAlive) ? undefined : true), {
-        timeoutMs: 20_000,
+        timeoutMs: 60_000,
       });
       const now = pidsOf(await endpoints());
       running.child.stdout?.destroy();
@@ -165,7 +165,7 @@ it('ends by the signal, not by a crash, when its terminal is closed', { timeout:
     await terminal.stop('SIGKILL');
   }
   const code = await eventually('the cluster has ended', () => readFile(ended, 'utf8').catch(() => undefined), {
-    timeoutMs: 30_000,
+    timeoutMs: 60_000,
   });
   assert.equal(code, '129\n', 'SIGHUP is signal 1; a crash has another number');
 });

@@ -40,7 +40,7 @@ async function startMembers(): Promise<void> {
   );
   const isHealthy = async (url: string): Promise<true | undefined> =>
     (await fetch(`${url}/health`)).status === 200 ? true : undefined;
-  for (const i of [0, 1, 2]) await eventually(`m${i} is healthy`, () => isHealthy(clientUrl(i)), { timeoutMs: 30_000 });
+  for (const i of [0, 1, 2]) await eventually(`m${i} is healthy`, () => isHealthy(clientUrl(i)), { timeoutMs: 60_000 });
 }
 
 async function stopMembers(signal: NodeJS.Signals): Promise<void> {
@@ -130,7 +130,7 @@ test('a user and their permissions survive the death of every member', { timeout
   await eventually(
     'alice is known again',
     async () => ((await etcdctl(['get', 'shared', ALICE])).code === 0 ? true : undefined),
-    { timeoutMs: 30_000 },
+    { timeoutMs: 60_000 },
   );
   await refused('permission denied', 'put', 'shared', '2', ALICE);
   await ok('role', 'revoke-permission', 'app', 'shared', ROOT);

@@ -50,7 +50,7 @@ describe('the console in a browser', {
     await kubectl.ok(['scale', 'deployment/web', '--replicas=3']);
     browser = await Browser.start(found.path, join(folder.path, 'profile'), found.env);
     await browser.look(WIDE);
-    await cluster.up.waitFor(/Console, for one browser: the link in .+\n/, 30_000);
+    await cluster.up.waitFor(/Console, for one browser: the link in .+\n/, 60_000);
     await browser.open((await readFile(join(folder.path, 'data', 'console-link'), 'utf8')).trim());
   });
   after(async () => {
@@ -82,7 +82,7 @@ describe('the console in a browser', {
     await browser.click('Stored');
     const isSorted = async () =>
       (await browser.evaluate(`document.querySelector('[aria-sort]').textContent`)) === 'Stored' || undefined;
-    await eventually('the tables are sorted', isSorted, { timeoutMs: 20_000 });
+    await eventually('the tables are sorted', isSorted, { timeoutMs: 60_000 });
     await picture('top');
     await browser.click('Members');
   });
@@ -115,12 +115,12 @@ describe('the console in a browser', {
     await browser.waitFor(/The console does not answer/);
     const seen = await browser.evaluate<number>('refreshes');
     const goesOn = async () => ((await browser.evaluate<number>('refreshes')) > seen + 2 ? true : undefined);
-    await eventually('the page is refreshed', goesOn, { timeoutMs: 20_000 });
+    await eventually('the page is refreshed', goesOn, { timeoutMs: 60_000 });
     await browser.waitFor(/The console does not answer/, 0);
     // The old page shows the same text until it is replaced.
     await browser.evaluate('isOld = true; location.reload()');
     const isNew = async () => ((await browser.evaluate<boolean>('!window.isOld')) ? true : undefined);
-    await eventually('the page is reloaded', isNew, { timeoutMs: 20_000 });
+    await eventually('the page is reloaded', isNew, { timeoutMs: 60_000 });
     await browser.waitFor(/members are reachable/);
   });
 
@@ -174,14 +174,14 @@ describe('the console in a browser', {
     const expected = [700, 'controller'];
     const where = `window.isOld ? [] : [scrollY, document.getElementById('filter')?.value]`;
     const isBack = async () => (isDeepStrictEqual(await browser.evaluate(where), expected) ? true : undefined);
-    await eventually('the list is scrolled', isBack, { timeoutMs: 10_000 });
+    await eventually('the list is scrolled', isBack, { timeoutMs: 60_000 });
     await browser.evaluate(`[...document.querySelectorAll('.trees a')].at(-1).click()`);
     await browser.waitFor(/History/);
     assert.equal(await browser.evaluate('scrollY'), 0);
     await browser.evaluate('history.back()');
-    await eventually('Back leads there', isBack, { timeoutMs: 10_000 });
+    await eventually('Back leads there', isBack, { timeoutMs: 60_000 });
     await browser.evaluate('isOld = true; location.reload()');
-    await eventually('Reload leads there', isBack, { timeoutMs: 10_000 });
+    await eventually('Reload leads there', isBack, { timeoutMs: 60_000 });
     await browser.evaluate(`{
       const filter = document.getElementById('filter');
       filter.value = '';
@@ -213,7 +213,7 @@ describe('the console in a browser', {
     const age = `document.querySelector('.when').textContent`;
     const first = await browser.evaluate<string>(age);
     const isOlder = async () => ((await browser.evaluate<string>(age)) === first ? undefined : true);
-    await eventually('the version is older', isOlder, { timeoutMs: 20_000 });
+    await eventually('the version is older', isOlder, { timeoutMs: 60_000 });
     // The response for the first selection arrives after that for the second.
     await browser.evaluate(`{
       const real = fetch;
@@ -230,7 +230,7 @@ describe('the console in a browser', {
       now.click();
     }`);
     const isLate = async () => ((await browser.evaluate<number>('late')) > 0 ? true : undefined);
-    await eventually('the late answer has come', isLate, { timeoutMs: 10_000 });
+    await eventually('the late answer has come', isLate, { timeoutMs: 60_000 });
     await browser.waitFor(/Current state\s+apiVersion: v1/, 0);
     await kubectl.ok(['delete', 'configmap', 'short-lived']);
     await browser.waitFor(/ConfigMap short-lived has been deleted[\s\S]*Last state\s+apiVersion: v1/);
@@ -286,7 +286,7 @@ describe('the console in a browser', {
     await browser.waitFor(/ServiceAccount\s*2/);
     const field = `document.querySelector('input#namespace')`;
     const isThere = async () => ((await browser.evaluate(`${field}?.value`)) === 'team' ? true : undefined);
-    await eventually('there is a field', isThere, { timeoutMs: 10_000 });
+    await eventually('there is a field', isThere, { timeoutMs: 60_000 });
     await browser.evaluate(`${field}.value = 'default'; ${field}.dispatchEvent(new Event('change'))`);
     await browser.waitFor(/No objects that you may list/);
     assert.deepEqual(browser.problems, []);

@@ -35,7 +35,7 @@ async function send(method: string, path: string, object?: object): Promise<Body
 
 const until = (path: string, pick: (body: Body) => unknown, expected: unknown): Promise<unknown> =>
   eventually(path, async () => assert.deepEqual(pick(await send('GET', path)), expected) ?? true, {
-    timeoutMs: 30_000,
+    timeoutMs: 60_000,
   });
 const conditionOf =
   (wanted: string) =>

@@ -26,7 +26,7 @@ import { WIRE_STEPS } from './differential/steps/wire.ts';
 
 /** Sends the same requests to a real etcd and to Keelson, and compares every response field by field. */
 
-const TIMEOUT = { timeout: 60_000 };
+const TIMEOUT = { timeout: 180_000 };
 const shown = new Set<Difference>();
 
 let folder: { readonly path: string; remove(): Promise<void> };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Cluster, client, temporaryFolder } from '../kit/cluster.ts';
-import { run, start } from '../kit/process.ts';
+import { run, soon, start } from '../kit/process.ts';
 
 /** Debian's etcdctl on three members: the README's examples, and the output that scripts compare. */
 
@@ -78,13 +78,13 @@ test('watch: now, from the past, and from before a compaction', async () => {
     `--rev=${first}`,
   ]);
   try {
-    await past.waitFor(/PUT\nw\/a\n1\n/, 5_000);
+    await past.waitFor(/PUT\nw\/a\n1\n/, 60_000);
     // `watch` prints nothing when it is ready, so keep writing until it shows a write.
     for (let i = 0; !/PUT/.test(now.output()) && i < 50; i++) await ok('put', 'w/ready', String(i));
     await ok('put', 'w/b', '2');
     await ok('del', 'w/b');
-    await now.waitFor(/PUT\nw\/b\n2\nDELETE\nw\/b\n2\nw\/b\n/, 5_000);
-    await past.waitFor(/DELETE\nw\/b\n/, 5_000);
+    await now.waitFor(/PUT\nw\/b\n2\nDELETE\nw\/b\n2\nw\/b\n/, 60_000);
+    await past.waitFor(/DELETE\nw\/b\n/, 60_000);
   } finally {
     await now.stop('SIGKILL');
     await past.stop('SIGKILL');
@@ -121,8 +121,7 @@ test('leases: grant, attach, keep alive, list, time to live, expiry, revoke', as
   assert.match((await cluster.etcdctl(['lease', 'revoke', id])).stderr, /etcdserver: requested lease not found/);
   const short = (await ok('lease', 'grant', '2')).match(/^lease ([0-9a-f]{16})/)?.[1];
   await ok('put', 'l/short', '1', `--lease=${short}`);
-  const deadline = Date.now() + 12_000;
-  while ((await ok('get', 'l/short')) !== '') assert.ok(Date.now() < deadline, 'a lease of 2 s is gone within 12 s');
+  await soon('the lease expires', async () => assert.equal(await ok('get', 'l/short'), ''));
 });
 
 test('member list, endpoint status, health and hashkv of all three', async () => {

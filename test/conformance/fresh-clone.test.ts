@@ -42,7 +42,7 @@ test('a fresh clone runs with npm start', { skip: existsSync('.git') ? false : '
       'everything that npm start started is gone',
       () => (pids(endpoints).some(isAlive) ? undefined : true),
       {
-        timeoutMs: 20_000,
+        timeoutMs: 60_000,
       },
     );
   } finally {

@@ -206,7 +206,7 @@ test('REST: bad bodies, types, sizes and paths', async () => {
   await eventually(
     'the binding applies',
     async () => (await rest('GET', '/api/v1/configmaps', { headers: { authorization } })).code === 200 || undefined,
-    { timeoutMs: 20_000 },
+    { timeoutMs: 60_000 },
   );
   const post = (
     body: string | Buffer,

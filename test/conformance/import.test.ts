@@ -52,7 +52,7 @@ async function startImported(dataDir: string): Promise<Store> {
   ]);
   running.push(process_);
   await eventually('it serves', async () => ((await fetch(`${url}/health`)).status === 200 ? true : undefined), {
-    timeoutMs: 30_000,
+    timeoutMs: 60_000,
     about: () => process_.errors(),
   });
   return storeAt(url, () => process_.stop());

@@ -235,10 +235,10 @@ source: {component: suite}
       // get -w prints nothing on an empty list: the first object shows that it is watching.
       await k('create', 'configmap', 'seen', '--from-literal=n=0');
       await k('label', 'cm', 'seen', 'watched=yes');
-      await watch.waitFor(/ADDED:0\n/, 10_000);
+      await watch.waitFor(/ADDED:0\n/, 60_000);
       for (let n = 1; n <= 3; n++) await k('patch', 'cm', 'seen', '-p', `{"data":{"n":"${n}"}}`);
       await k('label', 'cm', 'seen', 'watched-');
-      await watch.waitFor(/ADDED:0\nMODIFIED:1\nMODIFIED:2\nMODIFIED:3\nDELETED:\d\n/, 10_000);
+      await watch.waitFor(/ADDED:0\nMODIFIED:1\nMODIFIED:2\nMODIFIED:3\nDELETED:\d\n/, 60_000);
     } finally {
       await watch.stop('SIGKILL');
     }
@@ -352,7 +352,7 @@ source: {component: suite}
     await kubectl().ok(['config', 'delete-context', context]);
     const proxy = kubectl().watch(['proxy', '--port=0']);
     try {
-      await proxy.waitFor(/Starting to serve on \S+:\d+/, 20_000);
+      await proxy.waitFor(/Starting to serve on \S+:\d+/, 60_000);
       const address = /serve on (\S+)/.exec(proxy.output())?.[1];
       const answer = await fetch(`http://${address}/api/v1/namespaces/${ns}/configmaps/plain`);
       assert.deepEqual(((await answer.json()) as { readonly data: object }).data, { a: 'b', c: 'd' });

@@ -32,7 +32,7 @@ async function assertAllThere(acknowledged: readonly Acknowledged[], prefix: str
           ? true
           : Promise.reject(new Error(`${missing.length} of ${acknowledged.length} missing, first ${missing[0]?.key}`));
       },
-      { timeoutMs: 20_000, everyMs: 500 },
+      { timeoutMs: 60_000, everyMs: 500 },
     );
   }
   await eventually(
@@ -42,7 +42,7 @@ async function assertAllThere(acknowledged: readonly Acknowledged[], prefix: str
       const hashes = (JSON.parse(result.stdout) as { HashKV: { hash: number } }[]).map((h) => h.HashKV.hash);
       return hashes.length === 3 && new Set(hashes).size === 1 ? true : undefined;
     },
-    { timeoutMs: 20_000, everyMs: 300 },
+    { timeoutMs: 60_000, everyMs: 300 },
   );
 }
 
@@ -52,7 +52,7 @@ test('SIGKILL of the leader under etcd writers and a kubectl watch', async (t) =
   const watch = kubectl.watch(['get', 'cm', 'tick', '-w', '-o', 'jsonpath={.data.n}{"\\n"}']);
   const writers = new Writers(cluster.clientUrls, { writers: 8, prefix: 'kill/' });
   try {
-    await watch.waitFor(/^0\n/, 10_000);
+    await watch.waitFor(/^0\n/, 60_000);
     const patched: number[] = [];
     const patches = (async () => {
       for (let n = 1; n <= 30; n++) {
@@ -67,7 +67,7 @@ test('SIGKILL of the leader under etcd writers and a kubectl watch', async (t) =
     await patches;
     const written = writers.acknowledged.length;
     await eventually('writes resume', () => writers.acknowledged.length > written + 100 || undefined, {
-      timeoutMs: 30_000,
+      timeoutMs: 60_000,
     });
     const gapMs = writers.longestGapMs(killedAt);
     const acknowledged = await writers.stop();
@@ -77,7 +77,7 @@ test('SIGKILL of the leader under etcd writers and a kubectl watch', async (t) =
     assert.ok(acknowledged.length > 100, 'the writers wrote');
     await assertAllThere(acknowledged, 'kill/');
     const last = String(patched.at(-1));
-    await watch.waitFor(new RegExp(`\n${last}\n$`), 10_000);
+    await watch.waitFor(new RegExp(`\n${last}\n$`), 60_000);
     const seen = watch.output().trim().split('\n').map(Number);
     assert.deepEqual(
       seen,

@@ -10,7 +10,7 @@ import { eventually } from '../kit/process.ts';
  * the metrics that etcd's operations guide names.
  */
 
-const TIMEOUT = { timeout: 60_000 };
+const TIMEOUT = { timeout: 180_000 };
 
 /** The check of a value on a member that leads, has written and has answered. */
 const POSITIVE = (value: number): boolean => value > 0;

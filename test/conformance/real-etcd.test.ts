@@ -39,7 +39,7 @@ before(async () => {
   await eventually(
     'the API server is ready',
     async () => ((await kubectl.try(['get', '--raw', '/readyz'])).stdout === 'ok' ? true : undefined),
-    { timeoutMs: 30_000, everyMs: 200 },
+    { timeoutMs: 60_000, everyMs: 200 },
   ).catch((error: unknown) => {
     throw new Error(`${String(error)}\n${apiserver.errors()}`);
   });

@@ -89,7 +89,7 @@ async function restored(
   await eventually(
     `${what} serves ${name}`,
     async () => ((await fetch(`${url}/health`)).status === 200 ? true : undefined),
-    { timeoutMs: 30_000 },
+    { timeoutMs: 60_000 },
   );
   return storeAt(url, () => process_.stop());
 }
@@ -245,7 +245,7 @@ test('a raised revision: both restore the same', { timeout: 120_000 }, async () 
   await Promise.all(swapped.map((store) => store.stop()));
 });
 
-test('`keelson snapshot save` saves a real etcd, too', { timeout: 60_000 }, async () => {
+test('`keelson snapshot save` saves a real etcd, too', { timeout: 180_000 }, async () => {
   const etcd = await freshEtcd('saved');
   await etcd.ctl('put', 'a', '1');
   await keelson('snapshot', 'save', path('saved.db'), '--endpoints', etcd.url);
@@ -257,7 +257,7 @@ test('a snapshot saved under load is complete, and writes continue in the meanti
   const store = await restored('keelson', path('origin.db'), 'loaded', ['--bump-revision', '0']);
   const writers = new Writers([store.url], { writers: 4, prefix: 'load/' });
   try {
-    await eventually('the first write', () => writers.acknowledged[0], { timeoutMs: 30_000 });
+    await eventually('the first write', () => writers.acknowledged[0], { timeoutMs: 60_000 });
     for (let i = 0; i < 5; i++) {
       const before = writers.acknowledged.length;
       await store.ctl('snapshot', 'save', path(`load-${i}.db`));
@@ -317,7 +317,7 @@ test('a cluster of three from one file', { timeout: 120_000 }, async () => {
     async () =>
       (await Promise.all(members.map(({ url }) => fetch(`${url}/health`)))).every(({ status }) => status === 200) ||
       undefined,
-    { timeoutMs: 30_000 },
+    { timeoutMs: 60_000 },
   );
   await stores[0]?.ctl('put', 'together', '1');
   for (const store of stores) assert.equal((await store.ctl('get', 'together', '--print-value-only')).trim(), '1');

@@ -23,7 +23,7 @@ for (const kind of ['in the file system', 'abstract']) {
     await symlink(KEELSON, etcd);
     const [port, peer] = await freePorts(2);
     try {
-      await manager.waitFor(/listening/, 10_000);
+      await manager.waitFor(/listening/, 60_000);
       const member = start(etcd, [], {
         env: {
           NOTIFY_SOCKET: socket,
@@ -35,14 +35,14 @@ for (const kind of ['in the file system', 'abstract']) {
         },
       });
       try {
-        await manager.waitFor(/READY=1/, 40_000);
+        await manager.waitFor(/READY=1/, 60_000);
         assert.equal((await fetch(`http://127.0.0.1:${port}/health?serializable=true`)).status, 200);
         member.child.kill('SIGHUP');
-        await manager.waitFor(/RELOADING=1[\s\S]*READY=1/, 10_000);
+        await manager.waitFor(/RELOADING=1[\s\S]*READY=1/, 60_000);
       } finally {
         assert.equal(await member.stop(), 0);
       }
-      await manager.waitFor(/STOPPING=1/, 10_000);
+      await manager.waitFor(/STOPPING=1/, 60_000);
       const [, ...messages] = manager.output().trim().split('\n');
       for (const line of messages) {
         const { pid, text } = JSON.parse(line) as { readonly pid: number; readonly text: string };

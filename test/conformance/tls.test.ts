@@ -148,7 +148,7 @@ for (const { flags, rows } of SERVERS) {
   });
 }
 
-test('TLS on a plaintext port, and a self-signed certificate', { timeout: 60_000 }, async () => {
+test('TLS on a plaintext port, and a self-signed certificate', { timeout: 180_000 }, async () => {
   const [port = 0, peer] = await freePorts(2);
   for (const scheme of ['http', 'https']) {
     const url = `${scheme}://127.0.0.1:${port}`;

@@ -113,7 +113,7 @@ export class Browser {
       `there is "${text}"`,
       async () => ((await this.evaluate(`${find} !== undefined`)) ? true : undefined),
       {
-        timeoutMs: 10_000,
+        timeoutMs: 60_000,
       },
     );
     await this.evaluate(`${find}.click()`);

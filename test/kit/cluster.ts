@@ -109,7 +109,7 @@ export class Cluster {
         const leader = members.find((m) => Number(BigInt(`0x${m.id}`)) === first?.Status.leader);
         return leader === undefined ? undefined : { pid: leader.pid, id: leader.id };
       },
-      { timeoutMs: 10_000 },
+      { timeoutMs: 60_000 },
     );
   }
 

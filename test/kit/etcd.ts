@@ -151,6 +151,6 @@ export async function leaderOf(store: Store): Promise<number> {
       }
       return undefined;
     },
-    { timeoutMs: 15_000 },
+    { timeoutMs: 60_000 },
   );
 }

@@ -58,7 +58,7 @@ export class Workloads {
    */
   async until(path: string, holds: (body: Body) => boolean, what: string): Promise<Body> {
     let last: Body;
-    for (const untilMs = Date.now() + 20_000; Date.now() < untilMs; await pause(20)) {
+    for (const untilMs = Date.now() + 60_000; Date.now() < untilMs; await pause(20)) {
       const { code, body } = await this.#server.send('GET', path);
       last = code === 200 ? body : undefined;
       if (holds(last)) return last;

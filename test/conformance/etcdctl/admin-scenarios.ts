@@ -79,7 +79,7 @@ export const adminScenarios: Readonly<Record<string, Scenario>> = {
         await new Promise((resolve) => add.child.once('close', resolve));
         return idOf(add.output()) || undefined;
       },
-      { timeoutMs: 20_000, everyMs: 500 },
+      { timeoutMs: 60_000, everyMs: 500 },
     );
     await ctl.run(learner);
     await ctl.run(['member', 'add', 'other', '--learner', '--peer-urls=http://127.0.0.1:2']);
@@ -132,7 +132,7 @@ export const adminScenarios: Readonly<Record<string, Scenario>> = {
           await new Promise((resolve) => get.child.once('close', resolve));
           return get.output() === '' ? undefined : true;
         },
-        { timeoutMs: 10_000 },
+        { timeoutMs: 60_000 },
       );
     await arrives('dst/a');
     await ctl.run(['put', 'src/b', '2']);

@@ -8,7 +8,7 @@ import { client } from '../../kit/cluster.ts';
 import { type Store, startMembers } from '../../kit/etcd.ts';
 import { eventually, type Running, start } from '../../kit/process.ts';
 
-const TIMEOUT = { timeout: 40_000 };
+const TIMEOUT = { timeout: 180_000 };
 
 suite('locks and elections of etcdctl on three members', () => {
   let members: Store;

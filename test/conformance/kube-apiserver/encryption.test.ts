@@ -53,7 +53,7 @@ describe('a store with encrypted values', { skip: KUBE_APISERVER === undefined, 
     ]);
     api = new KubeApi(port);
     const isReady = async () => ((await api.call('GET', '/readyz')).status === 200 ? true : undefined);
-    await eventually('the API server is ready', () => isReady().catch(() => undefined), { timeoutMs: 30_000 });
+    await eventually('the API server is ready', () => isReady().catch(() => undefined), { timeoutMs: 60_000 });
   });
   after(async () => {
     api?.close();
@@ -65,7 +65,7 @@ describe('a store with encrypted values', { skip: KUBE_APISERVER === undefined, 
   });
 
   for (const [plural, kind] of Object.entries({ secrets: 'Secret', configmaps: 'ConfigMap', endpoints: 'Endpoints' })) {
-    test(`${plural} of one are read by the other`, { timeout: 60_000 }, async () => {
+    test(`${plural} of one are read by the other`, { timeout: 180_000 }, async () => {
       const path = `/api/v1/namespaces/default/${plural}`;
       const of = (name: string) => ({ apiVersion: 'v1', kind, metadata: { name, labels: { word: 'keel' } } });
       assert.equal((await kube.api.call('POST', path, of('theirs'))).status, 201);

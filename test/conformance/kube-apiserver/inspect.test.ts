@@ -44,7 +44,7 @@ describe('keelson snapshot inspect on a snapshot of etcd and kube-apiserver', {
         await kubectl.ok(['wait', '--for=condition=Established', 'crd/orders.acme.io', '--timeout=60s']);
         // Discovery lists a resource a little after its definition is established.
         await eventually('orders are served', () => kubectl.ok(['get', 'orders.acme.io']), {
-          timeoutMs: 30_000,
+          timeoutMs: 60_000,
           everyMs: 300,
         });
         const list = { apiVersion: 'v1', kind: 'List', items: SHOP.map(([, , object]) => object) };

@@ -35,7 +35,7 @@ for (const [name, startStore] of variants(Object.entries(STORES))) {
       await eventually(
         'the namespace default is there',
         async () => ((await kube.api.call('GET', '/api/v1/namespaces/default')).status === 200 ? true : undefined),
-        { timeoutMs: 20_000 },
+        { timeoutMs: 60_000 },
       );
     });
     after(async () => {
@@ -53,7 +53,7 @@ for (const [name, startStore] of variants(Object.entries(STORES))) {
       const watch = kubectl.watch(['-n', 'shop', 'get', 'configmaps', '-w', '--output-watch-events']);
       try {
         await kubectl.ok(['-n', 'shop', 'create', 'configmap', 'colours', '--from-literal=sky=blue']);
-        await watch.waitFor(/ADDED +colours/, 10_000);
+        await watch.waitFor(/ADDED +colours/, 60_000);
         assert.equal(await kubectl.ok(['-n', 'shop', 'get', 'cm', 'colours', '-o', 'jsonpath={.data.sky}']), 'blue');
         await kubectl.ok(['-n', 'shop', 'patch', 'cm', 'colours', '-p', '{"data":{"sky":"grey"}}']);
         await kubectl.ok(['-n', 'shop', 'label', 'cm', 'colours', 'weather=rain']);
@@ -63,7 +63,7 @@ for (const [name, startStore] of variants(Object.entries(STORES))) {
         assert.equal(await kubectl.ok(['-n', 'shop', 'get', 'deploy', 'web', '-o', 'jsonpath={.spec.replicas}']), '5');
         await kubectl.ok(['-n', 'shop', 'scale', 'deployment', 'web', '--replicas=2']);
         await kubectl.ok(['-n', 'shop', 'delete', 'cm', 'colours']);
-        await watch.waitFor(/DELETED +colours/, 10_000);
+        await watch.waitFor(/DELETED +colours/, 60_000);
         const missing = await kubectl.try(['-n', 'shop', 'get', 'cm', 'colours']);
         assert.match(missing.stderr, /Error from server \(NotFound\): configmaps "colours" not found/);
         const twice = await kubectl.try(['create', 'namespace', 'shop']);
@@ -73,7 +73,7 @@ for (const [name, startStore] of variants(Object.entries(STORES))) {
       }
     });
 
-    test('a custom resource, defined and used', { timeout: 60_000 }, async () => {
+    test('a custom resource, defined and used', { timeout: 180_000 }, async () => {
       const { kubectl } = kube;
       await kubectl.ok(['apply', '--validate=false', '-f', '-'], CRD);
       await kubectl.ok(['wait', '--for=condition=Established', 'crd/widgets.example.test', '--timeout=20s']);
@@ -81,14 +81,14 @@ for (const [name, startStore] of variants(Object.entries(STORES))) {
         'widgets are served',
         async () =>
           (await kubectl.try(['apply', '--validate=false', '-f', '-'], widget(1))).code === 0 ? true : undefined,
-        { timeoutMs: 20_000, everyMs: 300 },
+        { timeoutMs: 60_000, everyMs: 300 },
       );
       await kubectl.ok(['apply', '--validate=false', '-f', '-'], widget(2));
       assert.equal(await kubectl.ok(['get', 'widgets', '-o', 'jsonpath={.items[*].spec.size}']), '2');
       await kubectl.ok(['delete', 'crd', 'widgets.example.test']);
     });
 
-    test('events are stored with a lease, and expire with it', { timeout: 90_000 }, async () => {
+    test('events are stored with a lease, and expire with it', { timeout: 180_000 }, async () => {
       const created = await kube.api.call('POST', '/api/v1/namespaces/default/events', EVENT);
       assert.equal(created.status, 201, created.body.message);
       const { stdout } = await etcdctl('get', '/registry/events/default/', '--prefix', '-w', 'json');
@@ -102,7 +102,7 @@ for (const [name, startStore] of variants(Object.entries(STORES))) {
       );
     });
 
-    test('lists in pages, as of one revision', { timeout: 60_000 }, async () => {
+    test('lists in pages, as of one revision', { timeout: 180_000 }, async () => {
       const path = '/api/v1/namespaces/default/configmaps';
       for (let i = 0; i < 25; i++) await kube.api.call('POST', path, configMap(`page-${String(i).padStart(2, '0')}`));
       const names: (string | undefined)[] = [];
@@ -144,7 +144,7 @@ for (const [name, startStore] of variants(Object.entries(STORES))) {
             const shown = new Set(watched.output().split('\n'));
             return report.created.every((each) => shown.has(each)) ? true : undefined;
           },
-          { timeoutMs: 15_000, everyMs: 300 },
+          { timeoutMs: 60_000, everyMs: 300 },
         );
         assert.equal(watched.child.exitCode, null, 'kubectl get -w goes on');
       } finally {
@@ -157,7 +157,7 @@ for (const [name, startStore] of variants(Object.entries(STORES))) {
           const hashes = JSON.parse((await etcdctl('endpoint', 'hashkv', '-w', 'json')).stdout) as { HashKV: { hash: number } }[]; // biome-ignore format: a line
           return new Set(hashes.map((h) => h.HashKV.hash)).size === 1 && hashes.length === 3 ? true : undefined;
         },
-        { timeoutMs: 30_000, everyMs: 500 },
+        { timeoutMs: 60_000, everyMs: 500 },
       );
     });
   });

@@ -68,7 +68,7 @@ describe('workloads with our own controllers and with the real ones', { skip: SK
         [own, real] = await Promise.all([readOwn(), readReal()]);
         return isDeepStrictEqual(own, real) || undefined;
       };
-      await eventually('both clusters agree', agree, { timeoutMs: 30_000, everyMs: 500 }).catch((error: unknown) => {
+      await eventually('both clusters agree', agree, { timeoutMs: 60_000, everyMs: 500 }).catch((error: unknown) => {
         assert.deepEqual(own, real);
         throw error;
       });

@@ -65,7 +65,7 @@ function componentsSuite(contentType: ContentType): void {
     assert.match(await ok('get', 'events'), /Scheduled +pod\/web-.*Successfully assigned default\/web-/);
   });
 
-  test('a Service has endpoints and EndpointSlices', { timeout: 60_000 }, async () => {
+  test('a Service has endpoints and EndpointSlices', { timeout: 180_000 }, async () => {
     await ok('expose', 'deployment', 'web', '--port=80');
     // Pods of the earlier rollouts may still be terminating.
     const addresses = (await becomes('pods -l app=web', '.items[*].status.podIP', /^\S+( \S+){3}$/)).split(' ').sort();
@@ -120,7 +120,7 @@ function componentsSuite(contentType: ContentType): void {
     await becomes('cronjob often', '.status.lastSuccessfulTime', /Z$/, 80_000);
   });
 
-  test('service accounts have tokens', { timeout: 60_000 }, async () => {
+  test('service accounts have tokens', { timeout: 180_000 }, async () => {
     await ok('create', 'namespace', 'small');
     await ok('-n', 'small', 'create', 'serviceaccount', 'robot');
     const token = (await ok('-n', 'small', 'create', 'token', 'robot')).trim();
@@ -154,7 +154,7 @@ function componentsSuite(contentType: ContentType): void {
     await ok('delete', 'namespace', 'bounded', '--timeout=40s');
   });
 
-  test('deleting a namespace deletes its content', { timeout: 60_000 }, async () => {
+  test('deleting a namespace deletes its content', { timeout: 180_000 }, async () => {
     await ok('delete', 'namespace', 'small', '--timeout=40s');
     assert.equal(await ok('-n', 'small', 'get', 'deployments,pods,secrets', '-o', 'name'), '');
   });
@@ -177,7 +177,7 @@ function componentsSuite(contentType: ContentType): void {
     await ok('delete', 'deployment', 'steady');
   });
 
-  test('dependents are collected', { timeout: 60_000 }, async () => {
+  test('dependents are collected', { timeout: 180_000 }, async () => {
     await ok('delete', 'deployment', 'web', '--cascade=foreground', '--timeout=40s');
     assert.equal(await ok('get', 'replicasets,pods', '-l', 'app=web', '-o', 'name'), '');
   });

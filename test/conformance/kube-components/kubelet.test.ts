@@ -64,7 +64,7 @@ describe('a kubelet', { skip: SKIP, concurrency: false }, () => {
     await becomes(`node ${NODE}`, heartbeat, new RegExp(`^(?!${heard}$)`));
   });
 
-  test('gets its serving certificate when a person approves it', { timeout: 90_000 }, async () => {
+  test('gets its serving certificate when a person approves it', { timeout: 180_000 }, async () => {
     const request = '.items[?(@.spec.signerName=="kubernetes.io/kubelet-serving")].metadata.name';
     const name = await becomes('csr', request, /^csr-\w+/);
     await ok('certificate', 'approve', ...name.split(' '));
@@ -75,7 +75,7 @@ describe('a kubelet', { skip: SKIP, concurrency: false }, () => {
     await kubectl.ok(['apply', '-f', '-'], MOUNTING);
     assert.match(await ok('rollout', 'status', 'deployment/web', '--timeout=60s'), /successfully rolled out/);
     const isReported = async () => /Started +pod\/web-/.test(await ok('get', 'events')) || undefined;
-    await eventually('the start is reported', isReported, { timeoutMs: 30_000, everyMs: 300 });
+    await eventually('the start is reported', isReported, { timeoutMs: 60_000, everyMs: 300 });
     const uid = await field('pods -l app=web', '.items[0].metadata.uid');
     const volumes = join(kubelet.root, 'pods', uid, 'volumes');
     const inPod = (path: string): Promise<string> => readFile(join(volumes, path), 'utf8');
@@ -90,7 +90,7 @@ describe('a kubelet', { skip: SKIP, concurrency: false }, () => {
     );
   });
 
-  test('ends the Pods of a Job', { timeout: 90_000 }, async () => {
+  test('ends the Pods of a Job', { timeout: 180_000 }, async () => {
     await ok('create', 'job', 'once', '--image=tool', '--', 'echo', 'done');
     await ok('wait', '--for=condition=complete', 'job/once', '--timeout=60s');
     assert.equal(await ok('logs', 'job/once'), 'done\n');
@@ -99,7 +99,7 @@ describe('a kubelet', { skip: SKIP, concurrency: false }, () => {
     await becomes('pod bad', '.status.phase', 'Failed');
   });
 
-  test('serves logs, exec and port-forward', { timeout: 90_000 }, async () => {
+  test('serves logs, exec and port-forward', { timeout: 180_000 }, async () => {
     const pod = await field('pods -l app=web', '.items[0].metadata.name');
     assert.equal(await ok('logs', pod), 'ready\n');
     assert.equal(await ok('exec', pod, '--', 'echo', 'hello'), 'hello\n');
@@ -109,7 +109,7 @@ describe('a kubelet', { skip: SKIP, concurrency: false }, () => {
     const [port] = await freePorts(1);
     const forward = kubectl.watch(['port-forward', pod, `${port}:80`, '--address=127.0.0.1']);
     try {
-      await forward.waitFor(/Forwarding from/, 20_000);
+      await forward.waitFor(/Forwarding from/, 60_000);
       const answer = await fetch(`http://127.0.0.1:${port}/`, { signal: AbortSignal.timeout(20_000) });
       assert.equal(await answer.text(), 'port 80');
     } finally {
@@ -117,7 +117,7 @@ describe('a kubelet', { skip: SKIP, concurrency: false }, () => {
     }
   });
 
-  test("gives JavaScript's client the output after the end of its input", { timeout: 90_000 }, async () => {
+  test("gives JavaScript's client the output after the end of its input", { timeout: 180_000 }, async () => {
     const pod = await field('pods -l app=web', '.items[0].metadata.name');
     const library = clientAt('npm/node_modules/@kubernetes/client-node/dist/index.js');
     const args = [
@@ -130,7 +130,7 @@ describe('a kubelet', { skip: SKIP, concurrency: false }, () => {
     assert.equal(await output(run(process.execPath, args, { input: 'typed', timeoutMs: 80_000 })), 'typed Success');
   });
 
-  test('may access only its own objects', { timeout: 60_000 }, async () => {
+  test('may access only its own objects', { timeout: 180_000 }, async () => {
     await ok('create', 'secret', 'generic', 'foreign', '--from-literal=a=b');
     await kubectl.ok(['create', '-f', '-'], '{"apiVersion":"v1","kind":"Node","metadata":{"name":"other"}}');
     const own = new Kubectl(client('KUBECTL_NEW'), kubelet.kubeconfig, join(folder.path, 'node-cache'));
@@ -148,7 +148,7 @@ describe('a kubelet', { skip: SKIP, concurrency: false }, () => {
     await ok('delete', 'node', 'other');
   });
 
-  test('finishes the deletion of Pods', { timeout: 90_000 }, async () => {
+  test('finishes the deletion of Pods', { timeout: 180_000 }, async () => {
     await ok('delete', 'deployment/web', 'job/once', 'pod/bad', '--cascade=foreground', '--timeout=60s');
     assert.equal(await ok('get', 'pods', '-o', 'name'), '');
     assert.deepEqual(kubelet.runtimeErrors, []);

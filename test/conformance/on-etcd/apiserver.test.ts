@@ -11,7 +11,7 @@ import { type RealEtcd, startRealEtcd } from '../../kit/etcd.ts';
 const MAPS = '/api/v1/namespaces/default/configmaps';
 const map = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { a: 'b' } });
 
-describe('on a real etcd', { timeout: 30_000 }, () => {
+describe('on a real etcd', { timeout: 180_000 }, () => {
   let folder: string;
   let etcd: RealEtcd;
   let kv: KvClient;

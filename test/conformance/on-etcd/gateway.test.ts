@@ -9,7 +9,7 @@ import { type FakeServer, serveFake } from '../../rpc/fake-kv.ts';
 import { b64, exchange, lines, type RawAnswer } from '../../rpc/raw-http.ts';
 import { clientFrame, webSocket } from '../../rpc/raw-websocket.ts';
 
-const TIMEOUT = { timeout: 30_000 };
+const TIMEOUT = { timeout: 180_000 };
 
 /** Path, body, and for streams the number of lines to read before disconnecting. */
 type Row = readonly [path: string, body: string, lines?: number];

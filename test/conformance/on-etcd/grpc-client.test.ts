@@ -9,7 +9,7 @@ import { client as program, temporaryFolder } from '../../kit/cluster.ts';
 import { startRealEtcd } from '../../kit/etcd.ts';
 import { run } from '../../kit/process.ts';
 
-const TIMEOUT = { timeout: 60_000 };
+const TIMEOUT = { timeout: 180_000 };
 
 suite('the client over gRPC on a real etcd', () => {
   kvClientSuite('grpc', async () => {

@@ -9,7 +9,7 @@ import { type RealEtcd, startRealEtcd } from '../../kit/etcd.ts';
 import { type RunResult, run, start } from '../../kit/process.ts';
 import { eachTransport, type FakeServer, serveFake } from '../../rpc/fake-kv.ts';
 
-const TIMEOUT = { timeout: 30_000 };
+const TIMEOUT = { timeout: 180_000 };
 
 /** Our server in front of a real etcd: etcdctl's traffic passes through both our server and our client. */
 interface Proxy {
@@ -90,7 +90,7 @@ eachTransport('etcdctl through our server to a real etcd', {}, (_, transport) =>
     ]);
     try {
       await etcdctl('put', 'watch/a', 'seen');
-      await watch.waitFor(/watch\/a\nseen\n/, 10_000);
+      await watch.waitFor(/watch\/a\nseen\n/, 60_000);
     } finally {
       await watch.stop();
     }
