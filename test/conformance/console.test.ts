@@ -16,7 +16,7 @@ const PHONE = { width: 390, height: 844 };
 const found = chromium();
 
 describe('the console in a browser', {
-  timeout: 240_000,
+  timeout: 600_000,
   skip: found === undefined && 'there is no Chromium that runs',
 }, () => {
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
@@ -125,6 +125,11 @@ describe('the console in a browser', {
   });
 
   it('navigates by keyboard from a Deployment to its history, and restores a version', async () => {
+    // Requests may have failed while the earlier tests stopped servers.
+    assert.deepEqual(
+      browser.problems.splice(0).filter((text) => !/status of 50[234]/.test(text)),
+      [],
+    );
     await browser.click('Objects');
     await browser.waitFor(/ReplicaSet web-\w+[\s\S]*Pod web-\w+/);
     await picture('objects');

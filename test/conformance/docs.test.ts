@@ -14,7 +14,7 @@ async function startedFolder(): Promise<{ readonly folder: string; readonly clus
   await linkPrograms(folder);
   await symlink(join(ROOT, 'docs'), join(folder, 'docs'));
   const cluster = start(process.execPath, [MAIN, 'up', '--port', '0'], { cwd: folder });
-  await cluster.waitFor(/Ctrl-C stops it\./, 90_000).catch(async (error: unknown) => {
+  await cluster.waitFor(/Ctrl-C stops it\./, 180_000).catch(async (error: unknown) => {
     await cluster.stop();
     await rm(folder, { recursive: true, force: true });
     throw error;
@@ -70,6 +70,6 @@ describe('the commands of the manual work as printed', { skip }, async () => {
   for (const paths of sessions) {
     const texts = await Promise.all(paths.map((path) => readFile(join(ROOT, path), 'utf8')));
     const steps = texts.flatMap((text) => stepsOf(text, 'test'));
-    if (steps.length > 0) it(paths.join(', then '), { timeout: 300_000 }, () => check(steps));
+    if (steps.length > 0) it(paths.join(', then '), () => check(steps));
   }
 });

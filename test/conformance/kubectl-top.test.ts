@@ -36,7 +36,7 @@ let kubectl: Kubectl;
 
 before(async () => {
   folder = await temporaryFolder();
-  cluster = await Cluster.start(join(folder.path, 'data'));
+  cluster = await Cluster.start(join(folder.path, 'data'), ['--members', '1']);
   kubectl = new Kubectl(client('KUBECTL_NEW'), cluster.endpoints.kubeconfig, join(folder.path, 'cache'));
   metrics = await startExtension(
     (request, _body, response) => {

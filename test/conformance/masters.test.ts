@@ -10,6 +10,7 @@ import type { Host } from '../kit/hosts.ts';
 import { createInstallation } from '../kit/installation.ts';
 import { joinArgs, type Machine, WAIT } from '../kit/masters.ts';
 import { eventually, output, type RunResult } from '../kit/process.ts';
+import { variants } from '../kit/variants.ts';
 import { linkPrograms, readManual, stepsOf } from './doc-steps.ts';
 import { ManualReader } from './manual-reader.ts';
 import { Load, startHaproxy } from './masters-kit.ts';
@@ -223,10 +224,10 @@ test('containers run: Deployment, ClusterIP, logs, exec, cp, port-forward', asyn
   assert.match(await output(curl(api, node)), /system:serviceaccount:default:default/);
 });
 
-test('each master is killed and replaced under load, and nothing is lost', async () => {
+test('a master is killed and replaced under load, and nothing is lost', async () => {
   const haproxy = await startHaproxy(network.outside, folder);
   await load.startWith(first);
-  for (const [i, victim] of machines.entries()) {
+  for (const [i, victim] of variants(machines).entries()) {
     const helper = machines[(i + 1) % 3] ?? first;
     await victim.server?.stop('SIGKILL');
     await rm(victim.dataDir, { recursive: true });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { cp, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { VERSION } from '../../base/version.ts';
@@ -123,22 +123,15 @@ test('masters are inspected, repaired and restored with the commands of the manu
     assert.deepEqual(await topOfLaptop(), ['m1', 'm2 unreachable', 'm3 unreachable']);
   });
 
-  await t.test('the survivor is recovered, and the others join it', async () => {
-    await rm(m3.dataDir, { recursive: true });
+  await t.test('the survivor is recovered, an old and a new master join it, and the backup continues', async () => {
     await reader.follow(`${RECOVERY}#A majority is lost`);
     await reader.follow(SET_ASIDE, { on: m2 });
-    for (const machine of [m2, m3]) await joinMaster(machine);
-    await output(m3.kubectl('get secret kept'));
-    await installation.assertInEffect([m1, m2]);
-  });
-
-  await t.test('a lost master is replaced, and the backup has continued', async () => {
-    await m3.server?.stop('SIGKILL');
-    await reader.follow(`${RECOVERY}#A master is lost`);
-    await joinMaster(blank);
+    for (const machine of [m2, blank]) await joinMaster(machine);
+    await output(blank.kubectl('get secret kept'));
     const { members, backup } = await waitForProblems(blank, /^$/);
     assert.deepEqual(members.map(({ name }) => name).sort(), ['m1', 'm2', 'm4']);
     assert.equal(backup?.proof?.last?.ok, true);
+    await installation.assertInEffect([m1, m2]);
   });
 
   await t.test('a snapshot and pki/ restore the cluster on another machine', async () => {

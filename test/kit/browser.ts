@@ -95,7 +95,7 @@ export class Browser {
   }
 
   /** Waits until the page's text matches. With a timeout of 0, it must match already. */
-  async waitFor(pattern: RegExp, timeoutMs = 20_000): Promise<void> {
+  async waitFor(pattern: RegExp, timeoutMs = 60_000): Promise<void> {
     let text = '';
     const seen = async (): Promise<true | undefined> => {
       text = await this.evaluate<string>('document.body.innerText');

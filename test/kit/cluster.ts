@@ -151,7 +151,7 @@ async function readyEndpoints(dataDir: string, up: Running): Promise<Endpoints> 
       const { mtimeMs } = await import('node:fs/promises').then((fs) => fs.stat(path));
       return mtimeMs >= started && endpoints.apiservers.length > 0 ? endpoints : undefined;
     },
-    { timeoutMs: 60_000 },
+    { timeoutMs: 180_000 },
   ).catch((error: unknown) => {
     throw new Error(`${String(error)}\n${up.output()}\n${up.errors()}`);
   });

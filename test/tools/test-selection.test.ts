@@ -38,6 +38,7 @@ for (const [what, running, waiting, spareCores, expected] of [
   ['busy jobs do not', 'normal:1 normal:1', 'normal:1', 0, undefined],
   ['idle time overrules the records', 'normal:1 normal:1', 'normal:1', 1, 'normal:1'],
   ['the number of jobs has a limit', 'normal:0 normal:0 normal:0 normal:0', 'normal:0', 2, undefined],
+  ['timed jobs share no core', 'high:0.1 high:0.1', 'high:0.1 normal:1', 2, 'normal:1'],
   ['a job larger than the machine runs', '', 'normal:9', 0, 'normal:9'],
   ['a simulation runs beside busy jobs', 'normal:2', 'normal:1 low:1', 0, 'low:1'],
   ['a second one waits', 'normal:2 low:1', 'normal:1 low:1', 0, undefined],

@@ -14,8 +14,8 @@ import { PLACEHOLDER } from './reporter.mjs';
 const LIMITS = {
   low: { weight: 15, timeoutMinutes: 120 },
   normal: { weight: 100, timeoutMinutes: 30 },
-  high: { weight: 300, timeoutMinutes: 50 },
-  exclusive: { weight: 300, timeoutMinutes: 120 },
+  high: { weight: 200, timeoutMinutes: 50 },
+  exclusive: { weight: 200, timeoutMinutes: 120 },
 };
 const MAX_OUTPUT_CHARS = 20_000;
 

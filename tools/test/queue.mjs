@@ -6,7 +6,7 @@ const SAMPLE_MS = 2000;
 /** The unused share of a core from which a job starts, although the recorded loads fill the machine. */
 const SPARE_CORES = 0.4;
 /** Limits how much the jobs slow each other when all stop waiting at once. */
-const MAX_JOBS_PER_CORE = 2.5;
+const MAX_JOBS_PER_CORE = 2;
 const BYTES_PER_JOB = 2 * 2 ** 30;
 const UNKNOWN_COST = { seconds: 30, cpuSeconds: 24 };
 
@@ -54,7 +54,8 @@ export async function runQueue(jobs, { costs, run, signal }) {
 export function nextJob(waiting, running, { cores, maxJobs, spareCores }) {
   if (running.some(({ priority }) => priority === 'exclusive')) return undefined;
   const foreground = running.filter(({ priority }) => priority !== 'low');
-  const next = waiting.find(({ priority }) => priority === 'normal' || priority === 'high');
+  const admitsHigh = running.filter(({ priority }) => priority === 'high').length < cores;
+  const next = waiting.find(({ priority }) => priority === 'normal' || (priority === 'high' && admitsHigh));
   const load = foreground.reduce((sum, job) => sum + job.load, 0);
   const fits = foreground.length === 0 || load + (next?.load ?? 0) / 2 <= cores || spareCores >= SPARE_CORES;
   if (next !== undefined && fits && foreground.length < maxJobs) return next;

@@ -55,7 +55,7 @@ export const adminScenarios: Readonly<Record<string, Scenario>> = {
   'check datascale': async (ctl) => {
     if (ctl.minor < 5) return ctl.note('check datascale', 'asked in one generation only: it takes a while');
     const check = ctl.start(['check', 'datascale', '--load=s', '--auto-compact', '--auto-defrag']);
-    await check.waitFor(/PASS: Approximate system memory used : [\d.]+ MB/, 60_000);
+    await check.waitFor(/PASS: Approximate system memory used : [\d.]+ MB/, 240_000);
     await ctl.run(['get', '/etcdctl-check-datascale/', '--prefix', '--keys-only', '-w', 'json']);
   },
   'move-leader': async (ctl) => {

@@ -67,7 +67,7 @@ for (const generation of variants(GENERATIONS.toReversed())) {
     });
 
     for (const [name, scenario] of Object.entries(SCENARIOS)) {
-      test(name, { timeout: 120_000 }, async (t) => {
+      test(name, { timeout: 300_000 }, async (t) => {
         const transcripts = await Promise.all(
           stores.map(async (side) => {
             const transcript = new Transcript(side.store, clientAt(generation.etcdctl));

@@ -84,6 +84,7 @@ export async function joinNode(network: Network, master: KubeadmMaster): Promise
   );
   // That check needs the kernel's configuration file, which not every machine has.
   await output(node.shell(`${command.trim()} --ignore-preflight-errors=SystemVerification`));
+  await eventually('the registration of node1', () => output(master.shell('kubectl get node node1')), WAIT);
   return node;
 }
 
