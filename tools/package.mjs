@@ -37,7 +37,7 @@ mkdirSync(output, { recursive: true });
 const prefix = join(scratch, 'usr');
 const components = listComponents(root);
 const tarball = resolve(values.tarball ?? (await pack()));
-await fillTree(prefix, { tarball, components });
+await fillTree(prefix, { tarball, scratch, components });
 /** @type {string[]} */
 const packages = [];
 // In turn, because tar fails if a file gets a hard link while it is read.

@@ -1,5 +1,7 @@
+import { channel } from 'node:diagnostics_channel';
 import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { dirname } from 'node:path';
 import { setTimeout } from 'node:timers';
 import { fileURLToPath } from 'node:url';
 import { cachedDataVersionTag } from 'node:v8';
@@ -26,10 +28,22 @@ export interface Surroundings {
   readonly modules: ReadonlyMap<string, object>;
 }
 
+/** The message on the diagnostics channel `keelson:bundle`, with which the packages' caches are built and tested. */
+export interface CompiledBundle {
+  /** The name of the cache, such as `program-server`. */
+  readonly name: string;
+  /** The cache that V8 has accepted. */
+  readonly cache: 'local' | 'precompiled' | 'none';
+  /** Saves the code that has been compiled so far as the package's cache. */
+  savePrecompiled(): void;
+}
+
 const DIRECTORY = fileURLToPath(new URL('../../bundle/', import.meta.url));
 const CACHES = `${DIRECTORY}caches/`;
+/** The caches of a package that includes its Node. Only the package's build writes them. */
+const PRECOMPILED = `${DIRECTORY}precompiled/`;
 /** Commands that start often enough for a cache of their own; the others share one. */
-const COMMANDS: readonly (string | undefined)[] = ['server', 'up'];
+const COMMANDS: readonly (string | undefined)[] = ['server', 'up', 'balance'];
 /** Time after which a process is assumed to have run all of its startup code. */
 const SETTLED_MS = 2000;
 /** Each Node version and each set of V8 flags needs its own cache. */
@@ -40,9 +54,10 @@ const CHECKSUM_BYTES = 4;
 const HEAD_BYTES = 18;
 
 /**
- * Loads the program from a single file with V8's code cache from an earlier run, which halves the startup time. Returns
- * undefined if no bundle can be read, if KEELSON_NO_BUNDLE is set, or under a profiler or debugger, which need the
- * original files. The cache is stored next to the bundle; an unwritable, unreadable or foreign cache only costs time.
+ * Loads the program from a single file with V8's code cache from an earlier run or from the package, which halves the
+ * startup time. Returns undefined if no bundle can be read, if KEELSON_NO_BUNDLE is set, or under a profiler or
+ * debugger, which need the original files. The cache is stored next to the bundle; an unwritable, unreadable or foreign
+ * cache only costs time.
  * `started` resolves when a short-lived process has run its startup code.
  */
 export function openBundle<T = Program>(
@@ -67,10 +82,21 @@ export function openBundle<T = Program>(
  */
 function compile(source: string, path: string, cacheName: string, started: Promise<void> | undefined): Script {
   // The name includes the bundle's digest, because V8 checks only the length of the source.
-  const cachePath = `${CACHES}${cacheName}-${source.slice(2, HEAD_BYTES)}-${cachedDataVersionTag().toString(16)}`;
-  const cachedData = readCache(cachePath);
+  const file = `${cacheName}-${source.slice(2, HEAD_BYTES)}`;
+  const localPath = `${CACHES}${file}-${cachedDataVersionTag().toString(16)}`;
+  // That tag depends on the processor's features, which the bytecode does not. V8 itself checks its version and flags.
+  const precompiledPath = `${PRECOMPILED}${file}`;
+  const local = readCache(localPath);
+  const cachedData = local ?? readCache(precompiledPath);
   const script = new Script(source, { filename: path, ...(cachedData !== undefined && { cachedData }) });
-  if (cachedData === undefined || script.cachedDataRejected === true) keepCode(script, cachePath, started);
+  const isAccepted = cachedData !== undefined && script.cachedDataRejected !== true;
+  if (!isAccepted) keepCode(script, localPath, started);
+  const offered = local === undefined ? 'precompiled' : 'local';
+  channel('keelson:bundle').publish({
+    name: cacheName,
+    cache: isAccepted ? offered : 'none',
+    savePrecompiled: () => writeCache(precompiledPath, script.createCachedData()),
+  } satisfies CompiledBundle);
   return script;
 }
 
@@ -113,8 +139,8 @@ function keepCode(script: Script, path: string, started: Promise<void> | undefin
 
 function writeCache(path: string, code: Buffer): void {
   try {
-    mkdirSync(CACHES, { recursive: true });
-    if (readdirSync(CACHES).length >= MAX_CACHES) return;
+    mkdirSync(dirname(path), { recursive: true });
+    if (readdirSync(dirname(path)).length >= MAX_CACHES) return;
     const checksum = Buffer.alloc(CHECKSUM_BYTES);
     checksum.writeUInt32LE(crc32(code));
     const scratch = `${path}.${process.pid}`;

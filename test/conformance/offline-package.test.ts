@@ -1,17 +1,20 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { temporaryFolder } from '../kit/cluster.ts';
-import { LOOPBACK } from '../kit/hosts.ts';
-import { Machine, startMasters } from '../kit/masters.ts';
+import { type Host, LOOPBACK } from '../kit/hosts.ts';
+import { Machine, WAIT } from '../kit/masters.ts';
+import { eventually, type Running, type RunOptions } from '../kit/process.ts';
 import { buildPackages } from './packages.ts';
 
 /** The archive and the packages of `npm run package`. It needs no real clients, so it also runs on arm64. */
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
+const PROBE = new URL('offline-package-probe.js', import.meta.url);
 const folder = await temporaryFolder();
 after(() => folder.remove());
 const at = (...names: readonly string[]): string => join(folder.path, ...names);
@@ -94,19 +97,55 @@ test('a link with the name etcd runs a member', () => {
   );
 });
 
-test('three masters run without Node and npm on the path', { timeout: 300_000 }, async (t) => {
-  const start: typeof LOOPBACK.start = (_node, [command = '', ...args], options) =>
-    LOOPBACK.start('env', ['-i', `PATH=${at('path')}`, command, ...args], options);
-  const host = { ...LOOPBACK, start };
-  const machines = await Promise.all(
-    ['local', 'root/usr', 'root/usr'].map((prefix, i) =>
-      Machine.onLoopback(at(`m${i}`), { host, program: at(prefix, 'bin', 'keelson') }),
-    ),
-  );
-  t.after(() => Promise.all(machines.map(({ server }) => server?.stop('SIGKILL'))));
-  await startMasters(machines);
-  const [first, , last] = machines as [Machine, Machine, Machine];
+test('masters, the balancer and commands run without Node and npm on the path, from precompiled code', async (t) => {
+  const env = ['-i', `PATH=${at('path')}`, 'KEELSON_CONFIG_FILE=none', `NODE_OPTIONS=--import=${PROBE}`];
+  const started: Running[] = [];
+  t.after(() => Promise.all(started.map((each) => each.stop('SIGKILL'))));
+  const launch = (line: readonly string[], options?: RunOptions): Running => {
+    const running = LOOPBACK.start('env', [...env, ...line], options);
+    started.push(running);
+    return running;
+  };
+  const host: Host = { ...LOOPBACK, start: (_node, line, options) => launch(line, options) };
+  const ofArchive = at('local/bin/keelson');
+  const ofDebian = at('root/usr/bin/keelson');
+  const first = await Machine.onLoopback(at('m1'), { host, program: ofArchive, flags: ['--apiserver-workers=2'] });
+  const second = await Machine.onLoopback(at('m2'), { host, program: ofDebian });
+  const third = await Machine.onLoopback(at('m3'), { host, program: ofDebian });
+  writeFileSync(at('backup.key'), randomBytes(32).toString('base64'));
+  const backup = [`--backup-url=file://${at('archive')}`, `--backup-key-file=${at('backup.key')}`];
+  for (const master of [first, second, third])
+    await master.start([...master.argsWith(first), '--secrets-encryption', ...backup]);
   assert.equal((await first.send('POST', '/api/v1/namespaces', { metadata: { name: 'offline' } })).code, 201);
-  await first.server?.stop();
-  assert.equal((await last.send('GET', '/api/v1/namespaces/offline')).code, 200);
+  const balancer = launch([ofDebian, 'balance', '--listen=127.0.0.1:0', `--servers=${first.url}`]);
+  await balancer.waitFor(/API server is ready/, WAIT.timeoutMs);
+  assert.equal(await launch([ofDebian, 'token', 'list', `--data-dir=${first.dataDir}`]).exited, 0);
+
+  const reports = () => new Set(started.flatMap((each) => each.errors().match(/(?<=code cache of ).*/g) ?? []));
+  const expected = [
+    'apiserver-part: precompiled',
+    'dispatcher-program: precompiled',
+    'program-balance: precompiled',
+    'program-server: precompiled',
+    'program: precompiled',
+    'proof-program: precompiled',
+    'workloads-program: precompiled',
+  ];
+  const about = (): string => [...reports()].join('\n');
+  await eventually('every process has started', () => reports().size >= expected.length || undefined, {
+    ...WAIT,
+    about,
+  });
+  assert.deepEqual([...reports()].sort(), expected);
+
+  await first.server?.stop('SIGTERM', WAIT.timeoutMs);
+  await third.untilServing();
+  assert.equal((await third.send('GET', '/api/v1/namespaces/offline')).code, 200);
+});
+
+test('a command also runs with V8 flags that do not match the precompiled code', () => {
+  const env = { PATH: at('path'), NODE_OPTIONS: `--import=${PROBE} --interpreted-frames-native-stack` };
+  const { status, stderr } = spawnSync(at('local/bin/keelson'), ['version'], { env, encoding: 'utf8' });
+  assert.equal(stderr, 'code cache of program: none\n');
+  assert.equal(status, 0);
 });

@@ -2,6 +2,7 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symli
 import { dirname, join } from 'node:path';
 import process from 'node:process';
 import { runtimePackages } from '../components.mjs';
+import { addCodeCaches } from './code-cache.mjs';
 import { root, run } from './common.mjs';
 import { allowOlderLibstdcxx } from './libstdcxx.mjs';
 
@@ -23,14 +24,15 @@ const LAUNCHER = '#!/bin/sh\n\':\' //; file=$(readlink -f "$0"); exec "${file%/*
 
 /**
  * Writes the files that all formats share into `prefix`.
- * @param {string} prefix @param {{ tarball: string, components: string }} options
+ * @param {string} prefix @param {{ tarball: string, scratch: string, components: string }} options
  */
-export async function fillTree(prefix, { tarball, components }) {
+export async function fillTree(prefix, { tarball, scratch, components }) {
   const home = join(prefix, 'lib', 'keelson');
   for (const path of ['bin', 'lib/keelson', 'share/doc/keelson']) mkdirSync(join(prefix, path), { recursive: true });
   await run('tar', ['-xzf', tarball, '-C', home, '--strip-components=1']);
   await addPackages(home);
   addNode(home);
+  await addCodeCaches(home, join(scratch, 'code-cache'));
   writeFileSync(join(home, 'components.cdx.json'), components);
   symlinkSync('../lib/keelson/bin/keelson.mjs', join(prefix, 'bin/keelson'));
   for (const name of readdirSync(join(home, 'docs')))

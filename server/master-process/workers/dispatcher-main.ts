@@ -1,7 +1,9 @@
 // The entry point of the process that `apiserver-child.ts` starts for several workers.
 
+import { clearHeapFlag } from '../../../io/node/collector.ts';
 import { openBundle } from '../../process/bundle.ts';
 
+clearHeapFlag();
 const program =
   openBundle<{ main(): Promise<void> }>('dispatcher-program', undefined) ?? (await import('./dispatcher-program.ts'));
 await program.main();
