@@ -51,7 +51,8 @@ test('masters are inspected, repaired and restored with the commands of the manu
   const [m1, m2, m3, blank] = machines as [Machine, Machine, Machine, Machine];
   const metricsUrl = 'http://127.0.0.1:2381';
   const [archive, key] = [at('archive'), at('key')];
-  const urls = [m1.url, m2.url, m3.url.replace('6443', '7443')];
+  m3.url = m3.url.replace('6443', '7443');
+  const urls = [m1.url, m2.url, m3.url];
   const reader = new ManualReader(machines, await linkPrograms(folder));
   const token = at('token');
   await writeFile(token, await output(m1.keelson('token', 'generate')));
@@ -61,7 +62,7 @@ test('masters are inspected, repaired and restored with the commands of the manu
   await reader.configure(m1, { ...shared, 'backup-url': `file://${archive}`, 'backup-key-file': key });
   for (const machine of [m1, m2, m3]) reader.startUnit(machine);
   await Promise.all([m1, m2, m3].map((machine) => machine.untilReady()));
-  await installation.assertInEffect([m1, m2]);
+  await installation.assertInEffect([m1, m2, m3]);
   const joinMaster = (on: Machine) => reader.follow(`${RECOVERY}#Join a master`, { on, prompt: 'm3' });
   const topOfLaptop = async (): Promise<readonly string[]> => {
     await cp(join(m1.dataDir, 'kubeconfig'), join(blank.home, 'copy'));
@@ -131,7 +132,7 @@ test('masters are inspected, repaired and restored with the commands of the manu
     const { members, backup } = await waitForProblems(blank, /^$/);
     assert.deepEqual(members.map(({ name }) => name).sort(), ['m1', 'm2', 'm4']);
     assert.equal(backup?.proof?.last?.ok, true);
-    await installation.assertInEffect([m1, m2]);
+    await installation.assertInEffect([m1, m2, blank]);
   });
 
   await t.test('a snapshot and pki/ restore the cluster on another machine', async () => {

@@ -8,7 +8,7 @@ import { decodeKeyValue } from '../../proto/gen/etcd.ts';
 import { temporaryFolder } from './cluster.ts';
 import { createNetwork, type Network } from './hosts.ts';
 import { listProcessTree } from './machine-faults.ts';
-import { connectMember, untilArchived } from './master-status.ts';
+import { connectMember } from './master-status.ts';
 import { Machine, startBalancer, startMasters, WAIT } from './masters.ts';
 import { eventually, readProc, soon } from './process.ts';
 
@@ -36,7 +36,7 @@ export interface Installation {
   start(masters: readonly Machine[], flags?: readonly string[]): Promise<void>;
   /** Returns the balancer of these masters, which starts at the first call. */
   balancerOf(masters: readonly Machine[]): ReturnType<typeof startBalancer>;
-  /** Asserts that running masters have all four features. Call it again after a recovery. */
+  /** Asserts that the running masters of a cluster have all four features. Call it again after a recovery. */
   assertInEffect(masters: readonly Machine[]): Promise<void>;
   close(): Promise<void>;
 }
@@ -64,7 +64,7 @@ export async function createInstallation(count: number, flags: readonly string[]
     async start(masters, further = []) {
       const [founder = assert.fail('there is no master'), ...others] = masters;
       await startMasters([founder], [...installation.founderFlags, ...further]);
-      for (const master of others) await master.start(master.argsWith(founder));
+      await Promise.all(others.map((master) => master.start(master.argsWith(founder))));
       await installation.assertInEffect(masters);
     },
     balancerOf(masters) {
@@ -117,6 +117,11 @@ async function assertInstalled(masters: readonly Machine[], balancerUrl: string)
   const key = `/registry/secrets/kube-system/${await eventually('a write through the balancer', create, WAIT)}`;
   const kv = connectMember(master);
   const { kvs } = await eventually('a read', () => kv.range(rangeOf({ key }), CALL), WAIT).finally(() => kv.close());
-  assert.match(kvs.map((each) => Buffer.from(decodeKeyValue(each).value)).join(), /^k8s:enc:aesgcm:/);
-  await untilArchived(master);
+  const [stored = assert.fail(`${key} is missing`)] = kvs.map(decodeKeyValue);
+  assert.match(Buffer.from(stored.value).toString(), /^k8s:enc:aesgcm:/);
+  const isArchived = async (): Promise<true | undefined> => {
+    const revisions = await Promise.all(masters.map((each) => each.metric('keelson_backup_revision')));
+    return revisions.some((revision) => revision >= stored.modRevision) || undefined;
+  };
+  await eventually('the Secret is in the archive', isArchived, { ...WAIT, everyMs: 1000 });
 }

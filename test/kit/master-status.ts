@@ -25,7 +25,7 @@ export function untilStatus(machine: Machine, what: string, holds: (status: Stat
     status = { ...cluster, problems: findProblems(cluster, Date.now()) };
     return holds(status) ? status : undefined;
   };
-  return eventually(what, probe, { ...WAIT, everyMs: 1000, about: () => JSON.stringify(status) });
+  return eventually(what, probe, { ...WAIT, everyMs: 2000, maxEveryMs: 4000, about: () => JSON.stringify(status) });
 }
 
 /** Waits until the status has no problem, and `keelson status --check` agrees. */

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { uptime } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { eventually } from '../../kit/process.ts';
+import { IS_RELEASE_RUN } from '../../kit/variants.ts';
 import type { SystemdMachine } from './machine.ts';
 
 /** The longest times on any watched machine. */
@@ -17,6 +18,8 @@ const WEB = '/apis/apps/v1/namespaces/default/deployments/web';
 export const WAIT = { timeoutMs: 180_000, everyMs: 500, maxEveryMs: 3000 };
 /** The pauses of these probes count in the gaps. */
 const MEASURED = { timeoutMs: WAIT.timeoutMs, everyMs: 100 };
+/** Each change makes every node rewrite its rules. A gap is measured too short by at most this pause. */
+const MOVE_PAUSE_MS = IS_RELEASE_RUN ? 300 : 2000;
 const CLIENTS = 'test/conformance/machines/clients.yaml';
 
 /** The manual's application with a Pod on every machine, and the clients of `clients.yaml`. */
@@ -110,7 +113,7 @@ export class Application {
   async #moveBeacon(signal: AbortSignal): Promise<number> {
     let longest = 0;
     do {
-      await delay(300);
+      await delay(MOVE_PAUSE_MS);
       const from = uptime();
       this.#port ^= 1;
       const spec = { ports: [{ port: 80, targetPort: this.#port }] };

@@ -7,15 +7,14 @@ import { reportGaps } from './gaps.ts';
 import type { SystemdMachine } from './machine.ts';
 
 const LEADER = "the store's leader";
-const CONTROLLERS = "the controllers' leader";
-/** The victim of each fault. The worker has joined through `m1`. Before a release, every machine gets every fault. */
+/** The victims of each fault. The worker has joined through `m1`. Before a release, every machine gets every fault. */
 const VICTIMS = {
-  'is cut from its peers': 'm1',
-  'is killed': CONTROLLERS,
-  'is powered off': LEADER,
-  'loses its network': 'n1',
-  reboots: 'm2',
-} satisfies Record<keyof typeof SERVICE_FAULTS | keyof typeof MACHINE_FAULTS | 'reboots', string>;
+  'is cut from its peers': ['m1'],
+  'is killed': [],
+  'is powered off': [LEADER],
+  'loses its network': [],
+  reboots: ['n1'],
+} satisfies Record<keyof typeof SERVICE_FAULTS | keyof typeof MACHINE_FAULTS | 'reboots', string[]>;
 type FaultName = keyof typeof VICTIMS;
 
 const isOfService = (name: FaultName): name is keyof typeof SERVICE_FAULTS => name in SERVICE_FAULTS;
@@ -26,11 +25,11 @@ export function testAvailability({ machines, m1, m2, m3, n1, onCluster }: FirstC
 
   onCluster('the application continues during faults', async (t) => {
     await application.start(m1);
-    for (const [name, usual] of Object.entries(VICTIMS) as [FaultName, string][]) {
+    for (const [name, usual] of Object.entries(VICTIMS) as [FaultName, string[]][]) {
       const possible = isOfService(name) ? [m1, m2, m3] : machines.all;
-      for (const victim of IS_RELEASE_RUN ? possible.map((machine) => machine.name) : [usual]) {
+      for (const victim of IS_RELEASE_RUN ? possible.map((machine) => machine.name) : usual) {
         const title = `${isOfService(name) ? 'the service on ' : ''}${victim} ${name}`;
-        const machine = await find(victim);
+        const machine = victim === LEADER ? await eventually(victim, findLeader, WAIT) : machines.get(victim);
         const gaps = await application
           .measure(() => inject(name, machine).then(recover), isOfService(name) ? undefined : machine)
           .catch((cause: unknown) => Promise.reject(new Error(title, { cause })));
@@ -41,13 +40,8 @@ export function testAvailability({ machines, m1, m2, m3, n1, onCluster }: FirstC
     await application.stop(m1);
   });
 
-  function find(victim: string): Promise<SystemdMachine> | SystemdMachine {
-    if (victim !== LEADER && victim !== CONTROLLERS) return machines.get(victim);
-    const probe = async (): Promise<SystemdMachine> => {
-      const status = JSON.parse(await m1.type('sudo keelson status -o json'));
-      return machines.get(victim === LEADER ? status.leader : status.controllers.leader);
-    };
-    return eventually(victim, probe, WAIT);
+  async function findLeader(): Promise<SystemdMachine> {
+    return machines.get(JSON.parse(await m1.type('sudo keelson status -o json')).leader);
   }
 
   /** Holds a fault until the application has made progress. */

@@ -45,8 +45,9 @@ export async function bootFirstCluster() {
   }
 
   async function assertHealthy(): Promise<void> {
+    const { length } = reader.transcript;
     await reader.follow(FIRST, { only: /keelson status/ });
-    assert.match(await m2.type('sudo keelson status'), /^3 of 3 members.*^Proof: /ms);
+    assert.match(reader.transcript.slice(length), /^3 of 3 members.*^Proof: /ms);
     const read = () => m2.type('kubectl get secret kept -o jsonpath={.data.a}');
     assert.equal(await eventually('the Secret', read, WAIT), btoa('b'));
     for (const master of [m1, m2, m3])

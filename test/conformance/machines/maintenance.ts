@@ -10,11 +10,8 @@ const MOVE = 'operating/masters.md#Moving to new addresses';
 export function testMaintenance({ machines, m1, m2, m3, reader, procedure }: FirstCluster): void {
   const masters = [m1, m2, m3];
 
-  procedure('a node is drained, and gets its configuration again', () =>
-    reader.follow('operating/nodes.md#Upgrading a node', { only: /^kubectl|kubeadm upgrade|systemctl/ }),
-  );
-
-  procedure("the add-ons use imported images under a mirror's names", async () => {
+  procedure("a node is upgraded, and the add-ons use imported images under a mirror's names", async () => {
+    await reader.follow('operating/nodes.md#Upgrading a node', { only: /^kubectl|kubeadm upgrade|systemctl/ });
     await reader.follow(`${OFFLINE}#List the images`);
     const images = { 'kube-proxy:v1.37.0': 'registry.k8s.io', 'coredns:v1.14.6': 'registry.k8s.io/coredns' };
     for (const machine of machines.all) {

@@ -41,7 +41,9 @@ export class Reader {
         (_, kind) => this.transcript.match(new RegExp(`${kind}\\.\\S+`, 'g'))?.at(-1) ?? '',
       );
     const attempt = () => this.#attempt({ ...step, command });
-    await (/keelson status|wget/.test(command) ? eventually(command, attempt, WAIT) : attempt());
+    // Each status costs the masters a second of CPU time.
+    if (command.includes('keelson status')) await eventually(command, attempt, { ...WAIT, everyMs: 4000 });
+    else await (command.includes('wget') ? eventually(command, attempt, WAIT) : attempt());
   }
 
   #attempt(step: Step): Promise<unknown> {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { eventually } from '../../kit/process.ts';
+import { IS_RELEASE_RUN } from '../../kit/variants.ts';
 import { WAIT } from './application.ts';
 import type { FirstCluster } from './first-cluster.ts';
 import type { SystemdMachine } from './machine.ts';
@@ -9,20 +10,15 @@ const ROTATION = 'operating/certificates.md#Replacing the CAs and the service-ac
 
 /** Adds the tests of the manual's pages on recovery. */
 export function testRecovery({ machines, m1, m2, m3, credentials, deb, reader, procedure }: FirstCluster): void {
-  procedure('two masters are lost, and blank machines join the survivor', async () => {
-    await Promise.all([m2, m3].map(reinstall));
-    await reader.follow(`${RECOVERY}#A majority is lost`);
-    for (const machine of [m2, m3]) await join(machine);
-  });
+  // The next procedure has the same commands, and `conformance/status` joins a survivor without systemd.
+  if (IS_RELEASE_RUN)
+    procedure('two masters are lost, and blank machines join the survivor', async () => {
+      await Promise.all([m2, m3].map(reinstall));
+      await reader.follow(`${RECOVERY}#A majority is lost`);
+      for (const machine of [m2, m3]) await join(machine);
+    });
 
-  procedure('a master is rebuilt, and another is replaced', async () => {
-    await reader.follow(`${RECOVERY}#A disk is damaged`);
-    await reinstall(m3);
-    await reader.follow(`${RECOVERY}#A master is lost`);
-    await join(m3);
-  });
-
-  procedure('the others resume after a recovery that was a mistake', async () => {
+  procedure('two masters resume after a mistaken recovery, the third is replaced, and one is rebuilt', async () => {
     await Promise.all([m1, m2].map((machine) => machine.powerOff()));
     await reader.follow(`${RECOVERY}#A majority is lost`, { names: { m1: 'm3' } });
     for (const machine of [m1, m2]) {
@@ -30,12 +26,13 @@ export function testRecovery({ machines, m1, m2, m3, credentials, deb, reader, p
       const find = () => machine.type('sudo journalctl --unit keelson-server | grep "has replaced this cluster"');
       await eventually(`${machine.name} stops`, find, WAIT);
     }
-    await setAside(m3);
+    await reinstall(m3);
     await Promise.all(
       [m1, m2].map(({ name }) => reader.follow(`${RECOVERY}#An old master returns`, { names: { m2: name } })),
     );
     await reader.follow(`${RECOVERY}#A master is lost`);
     await join(m3);
+    await reader.follow(`${RECOVERY}#A disk is damaged`);
   });
 
   procedure('the CAs are replaced only when all kubelets have new credentials', async () => {
@@ -46,22 +43,20 @@ export function testRecovery({ machines, m1, m2, m3, credentials, deb, reader, p
     );
     for (const { name } of machines.all)
       await reader.follow('operating/certificates.md#New credentials for a node', { names: { n1: name } });
-    for (const { name } of [m1, m2, m3]) await reader.follow(ROTATION, { only: /setup/, names: { m1: name } });
+    await Promise.all([m1, m2, m3].map(({ name }) => reader.follow(ROTATION, { only: /setup/, names: { m1: name } })));
     await reader.follow(ROTATION, { only: /kubectl|--finish/ });
   });
 
-  procedure('the archive is restored on a blank machine, and the old masters join it', async () => {
+  procedure('a blank machine restores the archive and then a snapshot, and the old masters join it', async () => {
     const key = m1.read('/etc/keelson/backup.key');
     await Promise.all([reinstall(m1), setAside(m2), setAside(m3)]);
     await m1.type('umask 077; cat > backup.key', key);
     await m1.type('umask 077; cat > s3.env', credentials.replaceAll(' ', '\n'));
     await reader.follow(`${RECOVERY}#From the archive`);
-    for (const machine of [m2, m3]) await join(machine);
-  });
-
-  procedure('a snapshot is restored on an old master', async () => {
+    const joiners = IS_RELEASE_RUN ? [m2, m3] : [];
+    for (const machine of joiners) await join(machine);
     await reader.follow('backup/snapshots.md#Save');
-    await Promise.all([m1, m2, m3].map(setAside));
+    await Promise.all([m1, ...joiners].map(setAside));
     await reader.follow(`${RECOVERY}#From a snapshot`);
     for (const machine of [m2, m3]) await join(machine);
   });
