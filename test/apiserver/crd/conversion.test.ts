@@ -1,4 +1,7 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { get } from 'node:https';
+import { createInterface } from 'node:readline';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { copyJson } from '../../../apiserver/scheme/defaults.ts';
@@ -185,12 +188,20 @@ describe('a CRD with a conversion webhook', () => {
     assert.equal(reviews.length, 1);
   });
 
-  it('notifies watchers of one version about changes in another', async () => {
+  it('notifies watchers of one version about changes in another', { timeout: 60_000 }, async (t) => {
     const { resourceVersion } = (await api.send('GET', SHOPS('v2'))).body.metadata;
-    const watch = api.send('GET', `${SHOPS('v2')}?watch=1&timeoutSeconds=1&resourceVersion=${resourceVersion}`);
+    const request = get(`${api.url}${SHOPS('v2')}?watch=1&resourceVersion=${resourceVersion}`, api.tls);
+    t.after(() => request.destroy());
+    const [response] = await once(request, 'response');
     await api.send('POST', SHOPS('v1'), shop('v1', 'watched', { address: 'w:1' }));
     await api.send('DELETE', SHOPS('v1', '/watched'));
-    const events = (await watch).body as { type: string; object: KubeObject }[];
+    const events: { type: string; object: KubeObject }[] = [];
+    const lines = createInterface({ input: response });
+    for await (const line of lines) {
+      events.push(JSON.parse(line));
+      if (events.at(-1)?.type === 'DELETED') break;
+    }
+    lines.close();
     assert.deepEqual(
       events.map(({ type, object }) => [type, object.apiVersion, object['spec'] ?? null]),
       ['ADDED', 'DELETED'].map((type) => [type, 'acme.io/v2', { host: 'w', port: 1 }]),

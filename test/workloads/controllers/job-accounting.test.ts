@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { DEFAULT_FEATURES } from '../../../apiserver/scheme/features.ts';
+import type { Clock } from '../../../io/interfaces.ts';
 import { jobController } from '../../../workloads/controllers/batch/job.ts';
 import { JobBackoff } from '../../../workloads/controllers/batch/job-backoff.ts';
 import { isEnough } from '../../../workloads/controllers/batch/job-policies.ts';
@@ -11,11 +12,16 @@ const labels = { app: 'work' };
 const INDEX = 'batch.kubernetes.io/job-completion-index';
 
 async function withJob(t: TestContext, spec: object, controller = jobController()) {
-  const s = storageCluster(t, () => [controller]);
+  let clock: Clock | undefined;
+  const s = storageCluster(t, (manual) => {
+    clock = manual;
+    return [controller];
+  });
   const template = { metadata: { labels }, ...pod([], { restartPolicy: 'Never' }) };
   await s.create('job', 'j', { spec: { manualSelector: true, selector: { matchLabels: labels }, template, ...spec } });
   return {
     ...s,
+    wallMs: (): number => clock?.wallMs() ?? assert.fail('the controller has not started'),
     names: (): string[] => s.list('pod').map(({ metadata }) => metadata.name),
     orphan: (name: string, metadata: object) =>
       s.create('pod', name, { ...template, metadata: { labels, ...metadata } }),
@@ -25,14 +31,20 @@ async function withJob(t: TestContext, spec: object, controller = jobController(
   };
 }
 
-test('a Job pauses after a failure although its Pod is gone, but not after a suspension', async (t) => {
+test('a Job pauses for 10 s after a failure although its Pod is gone, but not after a suspension', async (t) => {
   const s = await withJob(t, {});
   await s.lead();
   for (const suspend of [true, false]) await s.change('job', 'j', ({ spec }) => (spec.suspend = suspend));
   assert.equal(s.names().length, 1);
-  await s.remove('pod', s.names()[0] ?? '');
+  const [name = ''] = s.names();
+  // A deletion is stamped with the real time, so a condition dates the failure on the controller's clock.
+  const failedMs = Math.floor(s.wallMs() / 1000) * 1000;
+  const unready = { type: 'Ready', status: 'False', lastTransitionTime: new Date(failedMs).toISOString() };
+  await s.change('pod', `${name}/status`, ({ status }) => (status.conditions = [unready]));
+  await s.remove('pod', name);
+  await s.advance(failedMs + 9500 - s.wallMs());
   assert.deepEqual([s.names(), (await s.get('job', 'j')).status.failed], [[], 1]);
-  await s.advance(60_000);
+  await s.advance(failedMs + 10_000 - s.wallMs());
   assert.equal(s.names().length, 1);
 });
 

@@ -250,7 +250,8 @@ test('a CronJob reports a Job that it cannot replace', async (t) => {
 
 test('an owner whose deletion is not in the cache yet does not replace its orphans', async (t) => {
   const record = daemonSetController();
-  const live = async (): Promise<undefined> => undefined;
+  const lookups = new Set<string>();
+  const live = async (_shape: unknown, _namespace: string, name: string): Promise<undefined> => void lookups.add(name);
   const s = storageCluster(t, () => [
     { ...record, reconcile: (key, tools) => record.reconcile(key, Object.assign(tools, { live })) },
   ]);
@@ -258,7 +259,9 @@ test('an owner whose deletion is not in the cache yet does not replace its orpha
   await s.create('node', 'a', node());
   await s.create('pod', 'orphan', { metadata: { labels }, ...pod([], { nodeName: 'a' }) });
   await s.lead();
+  assert.deepEqual([...lookups], ['web'], 'the controller has looked for the owner in the store');
   assert.deepEqual(names(s.list('pod')), ['orphan']);
+  assert.equal((await s.get('pod', 'orphan')).metadata.ownerReferences, undefined);
 });
 
 test('a DaemonSet merges equal revisions, and keeps their Pods', async (t) => {
