@@ -22,7 +22,8 @@ type Scenario = Pick<Mutation, 'profile' | 'procedures'>;
 
 export interface Limits {
   readonly maxSeeds: number;
-  readonly maxSeconds: number;
+  /** In real time. Default: no limit. */
+  readonly maxSeconds?: number;
 }
 
 /**
@@ -33,9 +34,10 @@ export interface Limits {
 export async function hunt(tree: MutableTree, mutation: Mutation, limits: Limits): Promise<MutationResult> {
   const startMs = performance.now();
   const secondsSoFar = (): number => (performance.now() - startMs) / 1000;
+  const limitSeconds = limits.maxSeconds ?? Number.POSITIVE_INFINITY;
   let first = 1;
-  while (first <= limits.maxSeeds && secondsSoFar() < limits.maxSeconds) {
-    const maxSeconds = limits.maxSeconds - secondsSoFar();
+  while (first <= limits.maxSeeds && secondsSoFar() < limitSeconds) {
+    const maxSeconds = limitSeconds - secondsSoFar();
     const seeds = { ...mutation, first, last: limits.maxSeeds, maxSeconds };
     const reports = await tree.with(mutation, (root) => simulate(root, seeds));
     const last = reports.at(-1);
@@ -50,7 +52,12 @@ export async function hunt(tree: MutableTree, mutation: Mutation, limits: Limits
 
 /** Reports whether a seed passes without any bug planted: the control of every find. */
 export async function isSound(tree: MutableTree, seed: number, scenario: Scenario): Promise<boolean> {
-  const [report] = await simulate(tree.root, { first: seed, last: seed, maxSeconds: 120, ...scenario });
+  const [report] = await simulate(tree.root, {
+    first: seed,
+    last: seed,
+    maxSeconds: Number.POSITIVE_INFINITY,
+    ...scenario,
+  });
   if (report === undefined) throw new Error(`seed ${seed} did not finish without any bug planted`);
   return report.findings.length === 0;
 }
@@ -72,7 +79,9 @@ async function simulate(
   const errors: Buffer[] = [];
   child.stdout.on('data', (chunk: Buffer) => chunks.push(chunk));
   child.stderr.on('data', (chunk: Buffer) => errors.push(chunk));
-  const timer = setTimeout(() => child.kill('SIGKILL'), of.maxSeconds * 1000);
+  const timer = Number.isFinite(of.maxSeconds)
+    ? setTimeout(() => child.kill('SIGKILL'), of.maxSeconds * 1000)
+    : undefined;
   const status = await new Promise<number | null>((resolve, reject) => {
     child.on('error', reject);
     child.on('close', resolve);

@@ -4,9 +4,7 @@ import { runSeed } from '../../chaos/sim/run-seed.ts';
 
 const PROFILE = { profile: 'api-servers' } as const;
 
-test('API servers with their controllers run from a seed, and keep their guarantees', {
-  timeout: 170_000,
-}, async () => {
+test('API servers with their controllers run from a seed, and keep their guarantees', async () => {
   const brief = { ...PROFILE, durationMs: 15_000, hashed: true };
   const first = await runSeed(1, brief);
   assert.deepEqual(first.findings, [], 'replay: npm run sim -- --seed 1 --profile api-servers --trace');

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runSeed } from '../../chaos/sim/run-seed.ts';
 
-test('the workload controllers and the scheduler run from a seed, and converge', { timeout: 300_000 }, async () => {
+test('the workload controllers and the scheduler run from a seed, and converge', async () => {
   const brief = { profile: 'workloads', durationMs: 8_000, hashed: true } as const;
   const first = await runSeed(2, brief);
   assert.deepEqual(first.findings, []);

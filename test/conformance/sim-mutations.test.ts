@@ -26,19 +26,19 @@ const QUICK = [
   ['generations-reuses-revisions', 'members'],
 ] as const;
 
-test('planted bugs are found; a tree that does not run finds nothing', { timeout: 300_000 }, async () => {
+test('planted bugs are found; a tree that does not run finds nothing', async () => {
   const tree = new MutableTree(COMPILED);
   try {
     for (const [name, checker] of QUICK) {
       const mutation = MUTATIONS.find((known) => known.name === name);
       assert.ok(mutation !== undefined, name);
-      const result = await hunt(tree, mutation, { maxSeeds: 10, maxSeconds: 120 });
+      const result = await hunt(tree, mutation, { maxSeeds: 10 });
       assert.equal(result.checker, checker, `${name}: ${result.finding}`);
     }
     const [first] = MUTATIONS;
     assert.ok(first !== undefined);
     const edits = first.edits.map((edit) => ({ ...edit, replace: "throw new Error('does not run'); }}" }));
-    await assert.rejects(hunt(tree, { ...first, edits }, { maxSeeds: 2, maxSeconds: 60 }), /no finding/);
+    await assert.rejects(hunt(tree, { ...first, edits }, { maxSeeds: 2 }), /no finding/);
   } finally {
     tree.remove();
   }
