@@ -2,7 +2,7 @@ import { alone } from './alone.ts';
 import { apiServers } from './api-servers.ts';
 import { archive, archiveLeaders, archiveLifecycle } from './archive.ts';
 import { blackouts } from './blackouts.ts';
-import { degradedMaster, degradedMasters } from './degraded-masters.ts';
+import { degradedMaster, degradedMasters, silentMaster } from './degraded-masters.ts';
 import { deposed } from './deposed.ts';
 import { emptiedDisks } from './emptied-disks.ts';
 import { failover } from './failover.ts';
@@ -46,6 +46,7 @@ export const PROFILES = {
   rot,
   'degraded-master': degradedMaster,
   'degraded-masters': degradedMasters,
+  'silent-master': silentMaster,
   'slow-disks': slowDisks,
   'slow-watchers': slowWatchers,
   snapshots,

@@ -14,3 +14,10 @@ export const degradedMasters: Profile = {
   story: 'two of five masters have faults that are never healed',
   plan: { ...degradedMaster.plan, members: 5 },
 };
+
+/** The other two profiles omit the report of silent masters, because their bounds must hold without it. */
+export const silentMaster: Profile = {
+  story: 'one of three masters freezes, and the leader reports it as silent',
+  plan: { ...degradedMaster.plan, durationMs: 8000 },
+  scenario: async (world) => (await import('../sim/degraded/silent.ts')).runSilentMaster(world),
+};

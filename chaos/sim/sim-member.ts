@@ -92,6 +92,8 @@ export class SimMember {
   readonly #prng: Prng;
   /** What its processes run instead of a bare member. */
   program: ((process: SimProcess) => Promise<void>) | undefined;
+  /** Called with each event of its member. */
+  onEvent: ((event: MemberEvent) => void) | undefined;
   /** How fast this machine's clock runs: 1 is true time. */
   clockRate = 1;
   /** The difference between its wall clock and true time. */
@@ -431,7 +433,9 @@ export class SimMember {
       soon: (run) => void SETTLED.then(run),
       observer: {
         report: (event) => {
-          if (!run.isOver) onEvent(this, run, event);
+          if (run.isOver) return;
+          onEvent(this, run, event);
+          this.onEvent?.(event);
         },
       },
     };

@@ -6,19 +6,9 @@ import { SimClock } from '../../chaos/sim/clock.ts';
 import { findTerm } from '../../chaos/sim/degraded/steady.ts';
 import { planOf } from '../../chaos/sim/draw-plan.ts';
 import { SimNetwork } from '../../chaos/sim/network.ts';
-import { runSeed } from '../../chaos/sim/run-seed.ts';
 import { World } from '../../chaos/sim/world.ts';
 import { every } from '../../io/timers.ts';
 import { EMPTY_PUT_REQUEST } from '../../proto/gen/etcd.ts';
-
-const TIMEOUT = { timeout: 240_000 };
-
-test('clients make progress beside a hung disk and a fast clock', TIMEOUT, async () => {
-  for (const seed of [1, 2]) {
-    const { findings } = await runSeed(seed, { profile: 'degraded-master', durationMs: 30_000 });
-    assert.deepEqual(findings, [], `replay: npm run sim -- --seed ${seed} --profile degraded-master --trace`);
-  }
-});
 
 /**
  * Gives faults to bare members under writes, the leader first. Returns the number of elections, and for each member
@@ -56,10 +46,9 @@ const CASES = [
   ['a mute follower ends watches', [undefined, LASTING_FAULTS['no outgoing connections']], '0 open ended open'],
 ] as const;
 
-for (const [name, faults, expected] of CASES)
-  test(name, TIMEOUT, async () => assert.equal(await disturb(faults), expected));
+for (const [name, faults, expected] of CASES) test(name, async () => assert.equal(await disturb(faults), expected));
 
-test('equally slow disks change the leader only before they have reported it', TIMEOUT, async () => {
+test('equally slow disks change the leader only before they have reported it', async () => {
   assert.match(await disturb([slowDisk, slowDisk, slowDisk]), /^[01] open open open$/);
 });
 

@@ -18,6 +18,7 @@ interface Reached {
   readonly core: Pick<SimApiServer['core'], 'handle'>;
 }
 
+type SimResult = HttpResult & { readonly headers?: Reply['headers'] };
 type StationAt = (address: string) => Station | undefined;
 
 const LATENCY_MS = 2;
@@ -40,15 +41,15 @@ export class SimTransport implements Transport {
     this.#at = at;
   }
 
-  async exchange(call: HttpCall): Promise<HttpResult> {
+  async exchange(call: HttpCall): Promise<SimResult> {
     const late: HttpResult = { type: 'failed', wasSent: true, why: `no answer within ${call.timeoutMs} ms` };
-    return this.#within(call, late, async (gone) => {
+    return this.#within<SimResult>(call, late, async (gone) => {
       const found = await this.#ask(call, gone);
       if (found === undefined) return { type: 'failed', wasSent: false, why: 'the connection was refused' };
       const { reply, station } = found;
       if (reply === undefined) return { type: 'failed', wasSent: true, why: LOST };
       await this.#travel(station);
-      return { type: 'answer', status: reply.status, body: textOf(reply) };
+      return { type: 'answer', status: reply.status, body: textOf(reply), headers: reply.headers };
     });
   }
 

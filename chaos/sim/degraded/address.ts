@@ -73,7 +73,7 @@ export class SimAddress {
   async #check({ url }: Backend): Promise<CheckResult> {
     const timeoutMs = BALANCE_LIMITS.checkTimeoutMs;
     const result = await this.transport.exchange({ method: 'GET', url: `${url}/readyz`, timeoutMs });
-    if (result.type === 'answer') return { status: result.status, text: result.body };
+    if (result.type === 'answer') return { status: result.status, text: result.body, headers: result.headers ?? {} };
     return { failure: result.why, isSilent: result.why.startsWith('no answer') };
   }
 }

@@ -5,7 +5,7 @@ import type { World } from '../world.ts';
 import type { Session, SimAddress } from './address.ts';
 
 /** Source: the kubelet's timeout for its heartbeats. */
-const TIMEOUT_MS = 10_000;
+export const TIMEOUT_MS = 10_000;
 export const RETRY_MS = 250;
 
 /** Where a client starts. */

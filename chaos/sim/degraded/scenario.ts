@@ -11,7 +11,7 @@ import { LASTING_FAULTS } from '../../faults/lasting.ts';
 import type { SimMember } from '../sim-member.ts';
 import type { World } from '../world.ts';
 import { SimAddress } from './address.ts';
-import { SimMaster } from './master.ts';
+import { type MasterOptions, SimMaster } from './master.ts';
 import { checkSteady, findControllersLeader, findNewestState } from './steady.ts';
 import { type HeldLease, startClients } from './workloads.ts';
 
@@ -20,7 +20,8 @@ const WARM_UP_MS = 5000;
 const LOOK_MS = 250;
 const ROUND_TRIPS_MS = [0.4, 2, 20];
 const FAULTS = Object.entries(LASTING_FAULTS);
-const ROLES = Object.entries({
+/** The roles of a victim, each with the function that finds its holder. */
+export const ROLES = Object.entries({
   "the controllers' leader": findControllersLeader,
   'the leader': (world) => world.leader,
   'a follower': (world) => world.members.find((each) => each !== world.leader && each !== findControllersLeader(world)),
@@ -28,19 +29,8 @@ const ROLES = Object.entries({
 
 /** Gives a minority of the masters faults that are never healed, and checks the progress of all clients. */
 export async function runDegradedMasters(world: World): Promise<void> {
-  const { clock, network, prng, members, plan } = world;
-  const roundTripMs = prng.pick(ROUND_TRIPS_MS);
-  network.backsOff = true;
-  network.setDelay(0.4 * roundTripMs, 0.6 * roundTripMs);
-  const masters = members.map((member) => new SimMaster(world, member));
-  const address = new SimAddress(world, masters);
-  assert(await world.until(() => address.areAllReady, START_MS), 'all masters become ready');
-  const leases: HeldLease[] = [];
-  const clients = members.flatMap(({ name }) => startClients({ world, address, host: name }, leases));
-  every(clock, LOOK_MS, () => recordExpiries(world, leases));
-  await moveLeaderAtRandom(world);
-  await world.run(WARM_UP_MS * (1 + prng.unit()));
-
+  const { clock, plan } = world;
+  const { clients, leases } = await startMasters(world, { reportsSilence: false });
   const startMs = clock.nowMs();
   const healthy = injectFaults(world);
   await world.run(PROGRESS_BOUNDS_MS.controller);
@@ -52,6 +42,23 @@ export async function runDegradedMasters(world: World): Promise<void> {
   world.verdicts.push(['progress', checkProgress(history)], ['steady state', unsteady]);
 }
 
+/** Starts masters, their balancer and its clients, and lets them run for some seconds. */
+export async function startMasters(world: World, options: MasterOptions): Promise<Omit<ProgressHistory, 'periods'>> {
+  const { clock, network, prng, members } = world;
+  const roundTripMs = prng.pick(ROUND_TRIPS_MS);
+  network.backsOff = true;
+  network.setDelay(0.4 * roundTripMs, 0.6 * roundTripMs);
+  const masters = members.map((member) => new SimMaster(world, member, options));
+  const address = new SimAddress(world, masters);
+  assert(await world.until(() => address.areAllReady, START_MS), 'all masters become ready');
+  const leases: HeldLease[] = [];
+  const clients = members.flatMap(({ name }) => startClients({ world, address, host: name }, leases));
+  every(clock, LOOK_MS, () => recordExpiries(world, leases));
+  await moveLeaderAtRandom(world);
+  await world.run(WARM_UP_MS * (1 + prng.unit()));
+  return { clients, leases };
+}
+
 /** The first leader usually wins the controllers too, which makes two roles one. Odd seeds always separate them. */
 async function moveLeaderAtRandom(world: World): Promise<void> {
   await world.run(LOOK_MS);
@@ -60,12 +67,19 @@ async function moveLeaderAtRandom(world: World): Promise<void> {
   if (to !== undefined) void from?.moveLeader(to.id, from.deadline());
 }
 
-/** Consecutive seeds go through every fault in every role. Further victims are random. Returns the healthy machines. */
+/** Returns the fault and the role of a seed's first victim. Consecutive seeds go through every fault in every role. */
+export function caseOf(seed: number) {
+  const [lap, position] = [Math.floor((seed - 1) / FAULTS.length), (seed - 1) % FAULTS.length];
+  const fault = FAULTS.at(position);
+  const role = ROLES.at((lap + position) % ROLES.length);
+  assert(fault !== undefined && role !== undefined, 'every seed has a case');
+  return { fault, role };
+}
+
+/** Victims after the first are random. Returns the healthy machines. */
 function injectFaults(world: World): readonly SimMember[] {
   const { prng, members, plan } = world;
-  const [lap, position] = [Math.floor((plan.seed - 1) / FAULTS.length), (plan.seed - 1) % FAULTS.length];
-  let fault = FAULTS[position] ?? prng.pick(FAULTS);
-  let role = ROLES[(lap + position) % ROLES.length] ?? prng.pick(ROLES);
+  let { fault, role } = caseOf(plan.seed);
   let healthy = members;
   while (healthy.length - 1 > members.length / 2) {
     const [[faultName, inject], [roleName, find]] = [fault, role];
