@@ -19,27 +19,26 @@ export function withdraw(life: Life, credential: Credential): void {
   life.promises = { ...life.promises, withdrawn: [...life.promises.withdrawn, credential] };
 }
 
-/** Revokes the certificates of a new user by name. */
-export async function revokeUser(life: Life, run: Life['run']): Promise<void> {
+/** Revokes the certificates of a new user by name, and reports whether that succeeded. */
+export async function revokeUser(life: Life, run: Life['run']): Promise<boolean> {
   const credential = await issue(life);
-  if (credential === undefined) return;
+  if (credential === undefined) return false;
   await revoke(life, credential, { run, line: ['certs revoke', `--user=${credential.user}`, '--unlisted'] });
+  return life.promises.withdrawn.includes(credential);
 }
 
 /** Replaces a master's own certificate, and revokes the old one by a kubeconfig that a tool has reformatted. */
-export async function revokeAdmin(life: Life, run: Life['run'], on = life.prng.pick(life.hosts)): Promise<void> {
+export async function revokeAdmin(life: Life, run: Life['run'], on = life.prng.pick(life.hosts)): Promise<boolean> {
   const { files, pki } = on.paths;
-  if (!['ca.crt', 'admin.crt', 'admin.key'].every((name) => files.exists(`${pki}/${name}`))) return;
+  if (!['ca.crt', 'admin.crt', 'admin.key'].every((name) => files.exists(`${pki}/${name}`))) return false;
   const { cert = '', key } = adminAccess(on.paths);
   const kubeconfig = `users:\n- name: admin\n  user:\n    client-certificate-data: >-\n      ${btoa(cert)}\n`;
   const file = await on.writeFile(`leaked-${life.nextNumber()}`, kubeconfig);
-  if ((await life.run(['certs rotate'], { on })).code !== 0) return;
-  const message = await revoke(
-    life,
-    { user: `the admin of ${on.name}`, cert, key },
-    { run, on, line: ['certs revoke', file] },
-  );
+  if ((await life.run(['certs rotate'], { on })).code !== 0) return false;
+  const credential = { user: `the admin of ${on.name}`, cert, key };
+  const message = await revoke(life, credential, { run, on, line: ['certs revoke', file] });
   if (message.includes('found no client certificate') && !life.hasRotated) life.lab.fail(message);
+  return life.promises.withdrawn.includes(credential);
 }
 
 async function revoke(

@@ -23,7 +23,7 @@ export async function awaitArchive(life: Life): Promise<boolean> {
 }
 
 /** Switches all masters off for good, and returns the writes that they had acknowledged. */
-async function loseCluster(life: Life): Promise<Life['writes']> {
+export async function loseCluster(life: Life): Promise<Life['writes']> {
   life.lab.note('! all masters are switched off');
   life.epoch++;
   // One that is still joining may continue with the successor.
@@ -91,11 +91,14 @@ export async function restoreSnapshot(life: Life, run: Life['run']): Promise<unk
   return keepUpTo(life, writes, life.replicated);
 }
 
-/** Recovers a survivor, sometimes after another one by mistake. Without a survivor, it restores the archive. */
-export async function recover(life: Life, run: Life['run']): Promise<unknown> {
+/** Recovers a survivor, sometimes after another one by mistake. Without one, it restores the archive and returns false. */
+export async function recover(life: Life, run: Life['run']): Promise<boolean> {
   const intact = life.masters.filter(({ history }) => !history.isDamaged && !history.isLeaving);
   const box = intact.find(({ isActive }) => !isActive) ?? life.prng.pick(intact);
-  if (intact.length === 0) return restore(life, { box: life.prng.pick([...life.wanted]), run });
+  if (intact.length === 0) {
+    await restore(life, { box: life.prng.pick([...life.wanted]), run });
+    return false;
+  }
   const writes = await loseCluster(life);
   const rival = life.prng.chance(0.3) ? intact.find((other) => other !== box) : undefined;
   if (rival !== undefined) await life.run(['cluster recover'], { on: rival });
@@ -106,7 +109,8 @@ export async function recover(life: Life, run: Life['run']): Promise<unknown> {
   if (code !== 0) life.lab.fail(`${box.name} cannot be recovered: ${message}`);
   rival?.start();
   if (!(await startSuccessor(life, [box]))) failToStart(life, [box]);
-  return keepUpTo(life, writes, Math.max(point, life.replicated));
+  keepUpTo(life, writes, Math.max(point, life.replicated));
+  return true;
 }
 
 /** Restores a copy, lets `meanwhile` change it, declares it a mistake, and resumes the original. */
@@ -135,7 +139,7 @@ export async function resume(
 }
 
 /** Starts masters, and reports whether one became ready, if need be after the faults have ended. */
-async function startSuccessor(life: Life, boxes: readonly Box[]): Promise<boolean> {
+export async function startSuccessor(life: Life, boxes: readonly Box[]): Promise<boolean> {
   for (const box of boxes) {
     box.history.isReplaced = false;
     box.start();
@@ -146,12 +150,14 @@ async function startSuccessor(life: Life, boxes: readonly Box[]): Promise<boolea
   return boxes.some(({ isReady }) => isReady);
 }
 
-const failToStart = ({ lab }: Life, boxes: readonly Box[]): void =>
+/** Fails the life with the exit messages of these masters. */
+export const failToStart = ({ lab }: Life, boxes: readonly Box[]): void =>
   lab.fail(
     `the new generation does not start: ${boxes.map(({ name, exit }) => `${name}: ${exit?.message}`).join('; ')}`,
   );
 
-function keepUpTo(life: Life, writes: Life['writes'], point: number): void {
+/** Expects the new generation to have those of its predecessor's writes that do not follow `point`. */
+export function keepUpTo(life: Life, writes: Life['writes'], point: number): void {
   life.replicated = Math.min(life.replicated, point);
   life.writes.unshift(...writes.filter(({ revision }) => revision <= point));
 }

@@ -8,12 +8,19 @@ import { SECRETS_PATH } from './clients.ts';
 import { apiUrlOf, type Box } from './lab.ts';
 import type { Life } from './life.ts';
 
-/** Rotates the cluster's own key. Without one, it turns the encryption on, or changes the key in the operator's file. */
-export async function rotateSecrets(life: Life, run: Life['run']): Promise<unknown> {
-  if ((await run(['secrets rotate'])).code !== EXIT.usage) return undefined;
+/**
+ * Rotates the cluster's own key. Without one, it turns the encryption on, or changes the key in the operator's file.
+ * Reports whether a rotation was completed.
+ */
+export async function rotateSecrets(life: Life, run: Life['run']): Promise<boolean> {
+  const { code } = await run(['secrets rotate']);
+  if (code !== EXIT.usage) return code === 0;
   const on = life.prng.pick(life.hosts);
   const file = readIntactCopy(on.paths)?.settings?.values[PROVIDER_CONFIG];
-  if (file === undefined && life.prng.chance(0.3)) return run(['config set', 'secrets-encryption=true']);
+  if (file === undefined && life.prng.chance(0.3)) {
+    await run(['config set', 'secrets-encryption=true']);
+    return false;
+  }
   const old: readonly object[] =
     typeof file === 'object' ? JSON.parse(file[0]?.content ?? '').resources[0].providers : [{ identity: {} }];
   const name = `key-${life.nextNumber()}`;
@@ -24,7 +31,7 @@ export async function rotateSecrets(life: Life, run: Life['run']): Promise<unkno
     const path = await on.writeFile(name, JSON.stringify(config));
     return (await through(['config set', `${PROVIDER_CONFIG}=${path}`], { on })).code === 0;
   };
-  if (!(await set([...old, added])) || !(await set([added, ...old]))) return undefined;
+  if (!(await set([...old, added])) || !(await set([added, ...old]))) return false;
   // After a failure, Keelson must reject the last step.
   await life.unlessAbandoned(rewriteSecrets(life, on).catch(() => undefined));
   return set([added], run);

@@ -28,6 +28,12 @@ export interface Credential extends Identity {
 /** A setting whose newest value outlasts a restore. */
 export const RETENTION = 'backup-keep-all';
 
+/**
+ * Fixed steps on a healthy cluster, in place of drawn procedures and faults. `recuperate` repairs and checks the
+ * cluster, as the end of every life does.
+ */
+export type Script = (life: Life, recuperate: () => Promise<void>) => Promise<void>;
+
 /** Thrown into a procedure whose cluster has been switched off. */
 export class Abandoned extends Error {
   override readonly name = 'Abandoned';
@@ -125,6 +131,15 @@ export function recordOf({ paths }: Box): MasterRecord | undefined {
 /** Runs `work` on the store, with a box's certificate. */
 export const withStore = async <T>(lab: Lab, { paths }: Box, work: (kv: KvClient) => Promise<T>): Promise<T> =>
   using(lab.connect(storeAccess(paths, requireRecord(paths))), work);
+
+/** Reports whether a command exits with 0. */
+export const succeeds = async (command: Promise<Result>): Promise<boolean> => (await command).code === 0;
+
+/** Runs a command, and fails the life unless it succeeds. */
+export async function runOrFail(life: Life, on: Box, line: CommandLine): Promise<void> {
+  const { code, message } = await life.run(line, { on });
+  if (code !== 0) life.lab.fail(`keelson ${line[0]} fails on ${on.name}: ${message}`);
+}
 
 /** Awaits a procedure, which may be abandoned. */
 export const settle = (work: Promise<unknown>): Promise<unknown> =>

@@ -29,16 +29,17 @@ export const PRESHARED_TOKEN = 'keelson2.0123456789abcdef0123456789abcdef';
 /** How long the operator waits for a master to start. */
 export const START_MS = 90_000;
 
-/** Empties a box, and starts it with a new token. It does nothing if no master issues one. */
-export async function joinBox(life: Life, box: Box): Promise<void> {
+/** Empties a box, and starts it with a new token. It does nothing and returns false if no master issues one. */
+export async function joinBox(life: Life, box: Box): Promise<boolean> {
   const others = life.masters.filter((other) => other !== box && other.isReady);
   const on = life.hosts.find((host) => others.includes(host)) ?? others[0];
   const { output } = on === undefined ? { output: '' } : await life.run(['token create'], { on });
   const [, join, token] = /--join (\S+) --token (\S+)/.exec(output) ?? [];
-  if (join === undefined || token === undefined) return;
+  if (join === undefined || token === undefined) return false;
   await reinstall(life, box);
   box.flags = { join, token };
   box.start();
+  return true;
 }
 
 /** Switches a box off, and empties it. */

@@ -9,60 +9,69 @@ import { issue, revokeAdmin, revokeUser, withdraw } from './credentials.ts';
 import { recover, restore, restoreSnapshot, resume } from './disasters.ts';
 import { rotateSecrets } from './encryption.ts';
 import type { Box, Result } from './lab.ts';
-import { type Life, type Promises, RETENTION } from './life.ts';
+import { type Life, type Promises, RETENTION, succeeds } from './life.ts';
 import { joinBox, rebuild } from './membership.ts';
 
-/** `run` runs the procedure's main command, which it may interrupt or run twice. */
-type Procedure = (life: Life, run: Life['run']) => Promise<unknown>;
+/**
+ * Reports whether it was completed, as opposed to rejected, interrupted or left with nothing to do. `run` runs its main
+ * command, which it may interrupt or run twice.
+ */
+type Procedure = (life: Life, run: Life['run']) => Promise<boolean>;
 
 /** The procedures that may overlap each other. */
 export const CHANGES = {
   join: async (life) => {
     const spare = life.lab.boxes.slice(0, -1).find((box) => !life.wanted.has(box) || box.history.isReplaced);
     const box = spare ?? life.prng.pick([...life.wanted]);
-    if (spare === undefined && (await remove(life, box, life.run)).code !== 0) return;
-    await joinBox(life, box);
-    await life.until(20_000, () => box.isReady);
+    if (spare === undefined && (await remove(life, box, life.run)).code !== 0) return false;
+    const hasBegun = await joinBox(life, box);
+    return (await life.until(20_000, () => box.isReady)) && hasBegun;
   },
-  remove: (life, run) => remove(life, life.prng.pick(life.hosts), run),
+  remove: (life, run) => succeeds(remove(life, life.prng.pick(life.hosts), run)),
   rebuild: async (life, run) => {
     const box = life.masters.find(({ isActive }) => !isActive) ?? life.prng.pick(life.hosts);
-    await rebuild(box, run);
+    const { code } = await rebuild(box, run);
     // The cluster may change much before the master joins again.
-    if (life.masters.length > 1 && life.prng.chance(0.4)) return box.powerOff();
-    await life.until(20_000, () => box.isReady);
+    if (life.masters.length > 1 && life.prng.chance(0.4)) {
+      await box.powerOff();
+      return false;
+    }
+    return (await life.until(20_000, () => box.isReady)) && code === 0;
   },
   settings: (life, run) => life.prng.pick([setRetention, setRetention, setUnusable, setGate])(life, run),
   upgrade: (life, run) => changeRelease(life, run, +1),
   downgrade: (life, run) => changeRelease(life, run, -1),
-  'rotate-certificates': (_, run) => run(['certs rotate']),
+  'rotate-certificates': (_, run) => succeeds(run(['certs rotate'])),
   'rotate-cas': rotateCas,
   'finish-rotation': async (life, run) => {
     const old = (await life.status())?.rotationStep === undefined ? await issue(life) : undefined;
     const isBegun = old !== undefined && (await rotateCas(life, life.run));
     const { code } = await run(['certs rotate', '--ca', '--finish', TIMEOUT]);
     if (code === 0 && isBegun) withdraw(life, old);
+    return code === 0 && isBegun;
   },
   'rotate-secrets': rotateSecrets,
   revoke: async (life, run) => {
-    await life.prng.pick([revokeUser, revokeUser, revokeAdmin])(life, run);
+    const isRevoked = await life.prng.pick([revokeUser, revokeUser, revokeAdmin])(life, run);
     const id = /\.([0-9a-f]{8})\./.exec(life.prng.pick(life.hosts).flags['token'] ?? '')?.[1];
     if (id !== undefined) await life.run(['token delete', id]);
+    return isRevoked;
   },
   prune: async (life, run) => {
     await life.run(['backup now', TIMEOUT]);
-    await run(['backup prune', '--keep-all=1s', '--keep-daily=0', '--keep-monthly=0']);
+    return succeeds(run(['backup prune', '--keep-all=1s', '--keep-daily=0', '--keep-monthly=0']));
   },
 } satisfies Record<string, Procedure>;
 
-/** The procedures that switch all masters off, and so interrupt all others. */
+/** The procedures that switch all masters off, and so interrupt all others. The life fails if no successor starts. */
 export const DISASTERS = {
-  restore: (life, run) =>
-    life.prng.chance(0.25)
-      ? restoreSnapshot(life, run)
-      : restore(life, { box: life.prng.pick(life.lab.boxes.slice(0, life.wanted.size)), run }),
+  restore: async (life, run) => {
+    if (life.prng.chance(0.25)) await restoreSnapshot(life, run);
+    else await restore(life, { box: life.prng.pick(life.lab.boxes.slice(0, life.wanted.size)), run });
+    return true;
+  },
   recover,
-  resume: (life, run) => {
+  resume: async (life, run) => {
     const change: Procedure = life.prng.pick([
       CHANGES.revoke,
       CHANGES['finish-rotation'],
@@ -70,12 +79,14 @@ export const DISASTERS = {
       CHANGES['rotate-secrets'],
       setRetention,
     ]);
-    return resume(life, { run, meanwhile: () => change(life, life.run) });
+    await resume(life, { run, meanwhile: () => change(life, life.run) });
+    return true;
   },
 } satisfies Record<string, Procedure>;
 
 export const PROCEDURES: Readonly<Record<ProcedureName, Procedure>> = { ...CHANGES, ...DISASTERS };
 export type ProcedureName = keyof typeof CHANGES | keyof typeof DISASTERS;
+export const PROCEDURE_NAMES = Object.keys(PROCEDURES) as readonly ProcedureName[];
 
 /** In the simulator, the API server of the box whose name follows cannot start with this value of `UNUSABLE.setting`. */
 export const UNUSABLE = { setting: 'coredns-image', prefix: 'fails-on-' } as const;
@@ -93,7 +104,7 @@ async function remove(life: Life, box: Box, run: Life['run']): Promise<Result> {
   return result;
 }
 
-async function setRetention(life: Life, run: Life['run']): Promise<void> {
+async function setRetention(life: Life, run: Life['run']): Promise<boolean> {
   const value = life.prng.chance(0.8) ? `${life.nextNumber()}h` : '';
   const earlier = life.promises.retentions;
   const add = (promises: Promises): Promises => ({ ...promises, retentions: [...promises.retentions, value] });
@@ -102,35 +113,37 @@ async function setRetention(life: Life, run: Life['run']): Promise<void> {
   changing.set(life, true);
   const { code } = await run(value === '' ? ['config unset', RETENTION] : ['config set', `${RETENTION}=${value}`]);
   const { retentions } = life.promises;
-  if (!isAlone || retentions.length > earlier.length + 1) return;
+  if (!isAlone || retentions.length > earlier.length + 1) return code === 0;
   changing.delete(life);
   if (code === 0) life.promises = { ...life.promises, retentions: [value] };
+  return code === 0;
 }
 
 /** The lives in which another change of the retention may still take effect. */
 const changing = new WeakMap<Life, true>();
 
 const setUnusable: Procedure = (life, run) =>
-  run(['config set', `${UNUSABLE.setting}=${UNUSABLE.prefix}${life.prng.pick(life.hosts).name}`]);
+  succeeds(run(['config set', `${UNUSABLE.setting}=${UNUSABLE.prefix}${life.prng.pick(life.hosts).name}`]));
 
 /** Sets a gate that the previous release does not know, so that it fits neither a downgrade nor an earlier point. */
-async function setGate(life: Life, run: Life['run']): Promise<unknown> {
+async function setGate(life: Life, run: Life['run']): Promise<boolean> {
   const release = releaseOf(life);
   const fits = (name: string, at: Release | undefined): boolean =>
     at !== undefined && gateProblems(at, new Map([[name, false]])).length === 0;
   const gate = [...ALL_GATES.keys()].find(
     (name) => fits(name, release) && !fits(name, RELEASES[RELEASES.indexOf(release) - 1]),
   );
-  return run(['config set', `feature-gates=${gate}=false`]);
+  return succeeds(run(['config set', `feature-gates=${gate}=false`]));
 }
 
 const releaseOf = ({ hosts, prng }: Life): Release =>
   releaseIn(readIntactCopy(prng.pick(hosts).paths)?.settings?.values ?? {});
 
-async function changeRelease(life: Life, run: Life['run'], distance: number): Promise<void> {
-  const to = RELEASES[RELEASES.indexOf(releaseOf(life)) + distance] ?? releaseOf(life);
-  const { code } = await run(['upgrade', `--to=${to}`]);
+async function changeRelease(life: Life, run: Life['run'], distance: number): Promise<boolean> {
+  const to = RELEASES[RELEASES.indexOf(releaseOf(life)) + distance];
+  const { code } = await run(['upgrade', `--to=${to ?? releaseOf(life)}`]);
   if (code === 0 && distance > 0 && life.prng.chance(0.6)) await setGate(life, life.run);
+  return code === 0 && to !== undefined;
 }
 
 /** Reports whether this command has begun a rotation, and has succeeded. */

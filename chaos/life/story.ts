@@ -8,30 +8,37 @@ import { startClients } from './clients.ts';
 import { awaitArchive } from './disasters.ts';
 import { FAULTS } from './faults.ts';
 import type { Lab } from './lab.ts';
-import { Life, settle } from './life.ts';
+import { Life, type Script, settle } from './life.ts';
 import { found, START_MS } from './membership.ts';
 import { repair } from './operator.ts';
-import { DISASTERS, PROCEDURES, type ProcedureName } from './procedures.ts';
+import { DISASTERS, PROCEDURE_NAMES, PROCEDURES, type ProcedureName } from './procedures.ts';
 
-const NAMES = Object.keys(PROCEDURES) as ProcedureName[];
 const STEPS = 4;
 
-/** Returns the procedures of a life. Any `NAMES.length ** 2` consecutive seeds begin with every ordered pair. */
+/** Returns the procedures of a life. With n procedures, any n² consecutive seeds begin with every ordered pair. */
 export function drawProcedures(seed: number): readonly ProcedureName[] {
   const prng = new Prng(seed ^ 0x11fe);
-  const pair = [seed, seed + Math.floor(seed / NAMES.length) * 7 + 5].map(
-    (i) => NAMES[i % NAMES.length] as ProcedureName,
+  const pair = [seed, seed + Math.floor(seed / PROCEDURE_NAMES.length) * 7 + 5].map(
+    (i) => PROCEDURE_NAMES[i % PROCEDURE_NAMES.length] as ProcedureName,
   );
-  return [...pair, ...Array.from({ length: STEPS - 2 }, () => prng.pick(NAMES))];
+  return [...pair, ...Array.from({ length: STEPS - 2 }, () => prng.pick(PROCEDURE_NAMES))];
 }
 
 /** Returns the number of masters. A lab needs two more boxes: a spare, and one for a trial restore. */
 export const sizeOf = (seed: number): number => (seed % 8 === 0 ? 5 : 3);
 
-/** Plays the life of a seed, and reports violations to the lab. */
-export async function playLife(lab: Lab, seed: number, names: readonly string[] = drawProcedures(seed)): Promise<void> {
+/** Returns the line of the trace that reports a completed procedure. */
+export const completionOf = (name: string): string => `== ${name} is complete`;
+
+/** Plays a script or a list of procedures, and reports violations to the lab. */
+export async function playLife(
+  lab: Lab,
+  seed: number,
+  steps: Script | readonly string[] = drawProcedures(seed),
+): Promise<void> {
+  const names = typeof steps === 'function' ? [] : steps;
   if (!names.every((name): name is ProcedureName => Object.hasOwn(PROCEDURES, name)))
-    throw new Error(`the procedures are ${NAMES.join(', ')}`);
+    throw new Error(`the procedures are ${PROCEDURE_NAMES.join(', ')}`);
   const life = new Life(lab, new Prng(seed ^ 0x57047));
   const stopping = new AbortController();
   await found(life, sizeOf(seed));
@@ -51,6 +58,7 @@ export async function playLife(lab: Lab, seed: number, names: readonly string[] 
     // A restore can then return to a point before all procedures.
     await life.until(START_MS, () => life.writes.length > 0);
     await noteHealthy(life);
+    if (typeof steps === 'function') await steps(life, recuperate);
     for (const name of names) {
       const isDisaster = name in DISASTERS;
       // A resume needs a majority of the original masters.
@@ -64,7 +72,7 @@ export async function playLife(lab: Lab, seed: number, names: readonly string[] 
       lab.heal({ disturbsSteps: life.prng.chance(0.3) });
       running.push(settle(injectFault(life, name)));
       await life.pause(1000);
-      const done = settle(PROCEDURES[name](life, drawManner(life)));
+      const done = settle(perform(life, name));
       running.push(done);
       if (isDisaster) await done.then(() => startReplaced(life));
       else await Promise.race([done, sleep(lab.clock, life.prng.chance(0.3) ? 6000 * life.prng.unit() ** 2 : 50_000)]);
@@ -82,6 +90,10 @@ async function noteHealthy(life: Life): Promise<void> {
     Object.assign(box.history, { isDamaged: false, isLeaving: false });
     life.images.set(box, await box.takeImage());
   }
+}
+
+async function perform(life: Life, name: ProcedureName): Promise<void> {
+  if (await PROCEDURES[name](life, drawManner(life))) life.lab.note(completionOf(name));
 }
 
 /** Returns how a procedure runs its command: once, interrupted, or twice at once, if possible on two machines. */

@@ -8,7 +8,7 @@ export interface Request {
   /** Real milliseconds after which no new seed is started. */
   readonly limitMs: number;
   readonly jobs: number;
-  readonly plan: Pick<PlanOptions, 'hours' | 'profile' | 'procedures'>;
+  readonly plan: Pick<PlanOptions, 'hours' | 'profile' | 'procedures' | 'script'>;
   /** Whether to print the trace line by line. */
   readonly isTraced: boolean;
   readonly isJson: boolean;
@@ -21,6 +21,7 @@ export const USAGE = `usage: npm run sim -- --seed N | --seeds A..B | --minutes 
   --hours H          long and quiet runs of H simulated hours instead of short ones with many faults
   --profile NAME     run only this profile (chaos/profiles): ${PROFILE_NAMES.join(', ')}
   --procedures A,B   the procedures of each life, instead of drawn ones (chaos/life)
+  --script NAME      the fixed steps of each life, instead of procedures (chaos/sim/life/scripts.ts)
   --jobs N           number of processes; does not affect the findings or their order
   --until-failure    stop at the first seed that fails
   --trace            print the trace of one seed
@@ -34,6 +35,7 @@ export function requestOf(args: readonly string[]): Request | undefined {
   const name = argumentOf(args, '--profile');
   const profile = name === undefined ? undefined : profileNamed(name);
   const procedures = argumentOf(args, '--procedures')?.split(',');
+  const script = argumentOf(args, '--script');
   const jobs = numberOf(args, '--jobs') ?? 1;
   if (name !== undefined && profile === undefined) return undefined;
   if (seeds === undefined || !Number.isInteger(jobs) || jobs < 1 || (hours !== undefined && !(hours > 0)))
@@ -45,6 +47,7 @@ export function requestOf(args: readonly string[]): Request | undefined {
       ...(hours !== undefined && { hours }),
       ...(profile !== undefined && { profile }),
       ...(procedures && { procedures }),
+      ...(script !== undefined && { script }),
     },
     isTraced: args.includes('--trace'),
     isJson: args.includes('--json'),

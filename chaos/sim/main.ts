@@ -29,7 +29,7 @@ async function runOne(request: Request): Promise<number> {
   const needsLines = request.isTraced || request.timeline !== undefined;
   const report = await runSeed(request.first, { ...request.plan, ...(needsLines && { onLine }) });
   const swept = { report, tookMs: performance.now() - startMs };
-  write(request.isJson ? jsonOf(swept) : `${textOf(swept, request)}\n`);
+  write(request.isJson ? jsonOf(swept) : `${await textOf(swept, request)}\n`);
   const isFailed = report.findings.length > 0;
   if (!request.isJson && (isFailed || request.timeline !== undefined))
     await draw(report, request, needsLines ? lines : undefined);
@@ -43,7 +43,7 @@ async function runMany(request: Request): Promise<number> {
     const isFailed = swept.report.findings.length > 0;
     if (request.isJson) write(jsonOf(swept));
     else if (isFailed) {
-      write(`${textOf(swept, request)}\n`);
+      write(`${await textOf(swept, request)}\n`);
       await draw(swept.report, request, undefined);
     }
     if (isFailed && request.untilFailure) break;
@@ -67,18 +67,18 @@ function jsonOf({ report, tookMs }: Swept): string {
   return `${JSON.stringify({ seed: plan.seed, tookMs, ...rest })}\n`;
 }
 
-function textOf({ report, tookMs }: Swept, request: Request): string {
+async function textOf({ report, tookMs }: Swept, request: Request): Promise<string> {
   const { plan, operations, acknowledged, revision, simulatedMs, findings } = report;
   const figures = `${plan.profile}: ${plan.members} members, ${plan.faults.join('+') || 'aimed faults only'}, ${acknowledged}/${operations} acknowledged, revision ${revision}, ${Math.round(simulatedMs / 1000)} s in ${Math.round(tookMs)} ms`;
   if (findings.length === 0) return `seed ${plan.seed}: ok (${figures})`;
   const shown = findings.slice(0, 10).map(({ checker, text }) => `  ${checker}: ${text}`);
   const more = findings.length > 10 ? [`  and ${findings.length - 10} more`] : [];
-  return [
-    `seed ${plan.seed}: FAILED (${figures})`,
-    ...shown,
-    ...more,
-    `  replay: ${replayOf(plan.seed, request)}`,
-  ].join('\n');
+  // Imported on demand, because the other profiles need nothing of server/master.
+  const advice =
+    plan.profile === 'life'
+      ? (await import('../seeds/lives.ts')).adviseOnLife(plan)
+      : `  replay: ${replayOf(plan.seed, request)}`;
+  return [`seed ${plan.seed}: FAILED (${figures})`, ...shown, ...more, advice].join('\n');
 }
 
 function write(text: string): void {

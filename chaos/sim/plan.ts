@@ -8,6 +8,8 @@ export type FaultGroup = (typeof FAULT_GROUPS)[number];
 export interface Plan {
   /** The procedures of a life, if its seed does not draw them. */
   readonly procedures?: readonly string[];
+  /** The name of the script that a life plays instead of procedures. */
+  readonly script?: string;
   readonly seed: number;
   /** The situation that the run aims at, in addition to random faults. */
   readonly profile: ProfileName;
@@ -70,4 +72,5 @@ export interface PlanOptions {
   readonly faults?: readonly FaultGroup[];
   readonly hours?: number;
   readonly procedures?: readonly string[];
+  readonly script?: string;
 }

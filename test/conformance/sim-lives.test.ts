@@ -1,9 +1,35 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { drawProcedures } from '../../chaos/life/story.ts';
-import { runSeed } from '../../chaos/sim/run-seed.ts';
+import { PROCEDURE_NAMES } from '../../chaos/life/procedures.ts';
+import { completionOf, drawProcedures } from '../../chaos/life/story.ts';
+import { traceHealthyLife } from '../chaos/lives.ts';
+import { variants } from '../kit/variants.ts';
 
-for (const seed of [28, 29, 31])
-  test(`the life of seed ${seed} ends healthy: ${drawProcedures(seed).join(', ')}`, { timeout: 300_000 }, async () => {
-    assert.deepEqual((await runSeed(seed, { profile: 'life' })).findings, []);
+/** Faults and interruptions may prevent a procedure. Up to this many further lives then run it alone. */
+const MAX_FURTHER_LIVES = 25;
+
+const completed = new Set<string>();
+
+async function play(seed: number, procedures: readonly string[]): Promise<void> {
+  const trace = await traceHealthyLife(seed, { procedures });
+  for (const name of procedures) if (trace.includes(completionOf(name))) completed.add(name);
+}
+
+for (const [seed, name] of PROCEDURE_NAMES.entries()) {
+  const procedures = [name, ...drawProcedures(seed).slice(1, 3)];
+  test(`a life ends healthy: ${procedures.join(', ')}`, () => play(seed, procedures));
+}
+
+for (const [position, name] of PROCEDURE_NAMES.entries())
+  test(`a life completes ${name}`, async () => {
+    for (let lap = 1; lap <= MAX_FURTHER_LIVES && !completed.has(name); lap++)
+      await play(position + lap * PROCEDURE_NAMES.length, [name]);
+    assert.ok(completed.has(name), `see: npm run sim -- --seed 1 --profile life --procedures ${name} --trace`);
+  });
+
+const SEEDS_OF_ALL_PAIRS = Array.from({ length: PROCEDURE_NAMES.length ** 2 }, (_, i) => i + 1);
+
+for (const seed of variants(SEEDS_OF_ALL_PAIRS, 0))
+  test(`the life of seed ${seed} ends healthy: ${drawProcedures(seed).join(', ')}`, async () => {
+    await traceHealthyLife(seed);
   });

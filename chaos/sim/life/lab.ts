@@ -5,6 +5,7 @@ import type { World } from '../world.ts';
 import { SimBox } from './box.ts';
 import { Invariants } from './invariants.ts';
 import { Process } from './process.ts';
+import { findScript } from './scripts.ts';
 import { Site } from './site.ts';
 import { connectStore } from './store-client.ts';
 
@@ -14,7 +15,12 @@ const DAY_MS = 86_400_000;
 /** Plays the life of the world's seed on simulated machines. */
 export async function simulateLife(world: World): Promise<void> {
   let isDone = false;
-  playLife(createLab(new Site(world)), world.plan.seed, world.plan.procedures).then(
+  const { seed, procedures, script } = world.plan;
+  playLife(
+    createLab(new Site(world)),
+    seed,
+    script === undefined ? procedures : findScript(script, world.network),
+  ).then(
     () => {
       isDone = true;
     },
@@ -39,7 +45,9 @@ function createLab(site: Site): Lab {
     };
   };
   const lab: Lab & { hasArchiveFailed: boolean } = {
-    ...{ clock, boxes, hasArchiveFailed: false },
+    clock,
+    boxes,
+    hasArchiveFailed: false,
     transport: new SimTransport(world.clock, prng, stationAt),
     faults: {
       isolate: ({ address }) => {

@@ -1,0 +1,18 @@
+import { assert } from '../../../base/assert.ts';
+import type { Script } from '../../life/life.ts';
+import { recoveryPairs } from '../../life/recovery-pairs.ts';
+import { KEPT_SCRIPTS } from '../../seeds/life-scripts.ts';
+import type { SimNetwork } from '../network.ts';
+
+/** Returns the script that `--script` names. */
+export function findScript(name: string, network: SimNetwork): Script {
+  if (name === 'recovery-pairs') return recoveryPairs;
+  const kept = new Map(Object.entries(KEPT_SCRIPTS)).get(name);
+  assert(kept !== undefined, `the scripts are recovery-pairs, ${Object.keys(KEPT_SCRIPTS).join(', ')}`);
+  return (life) => {
+    const [master] = life.masters;
+    const spare = life.lab.boxes.find((box) => !life.wanted.has(box));
+    assert(master !== undefined && spare !== undefined, 'a founded cluster has a master and a spare box');
+    return kept({ life, master, spare, network });
+  };
+}
