@@ -7,10 +7,12 @@ import type { ProfileName } from '../../chaos/profiles/names.ts';
 import { replayOf } from '../../chaos/sim/command-line.ts';
 import { TIMEOUT_MS } from '../../chaos/sim/degraded/client.ts';
 import { caseOf, ROLES } from '../../chaos/sim/degraded/scenario.ts';
-import { SILENT_MASTER_SECONDS } from '../../chaos/sim/degraded/silent.ts';
+import { WITHOUT_REPORT_MS } from '../../chaos/sim/degraded/silent.ts';
 import { runSeed } from '../../chaos/sim/run-seed.ts';
 import { variants } from '../kit/variants.ts';
 
+/** A typical delay, which an election can exceed. */
+const SILENT_MASTER_SECONDS = 2;
 const FAULT_COUNT = Object.keys(LASTING_FAULTS).length;
 const SEEDS = Array.from({ length: FAULT_COUNT * ROLES.length }, (_, i) => i + 1);
 
@@ -30,6 +32,7 @@ test('the manual publishes the bounds that the simulator asserts', () => {
     ['controllers', controller],
   ]);
   assert.equal(Number(/continue\s+after\s+about\s+([\d.]+)\s+s\b/.exec(page)?.[1]), SILENT_MASTER_SECONDS);
+  assert.equal(Number(/wait for their lease of (\d+) s/.exec(page)?.[1]) * 1000, WITHOUT_REPORT_MS);
 });
 
 test('the first seeds have every fault and every role, and all seeds every combination', () => {
@@ -41,26 +44,36 @@ test('the first seeds have every fault and every role, and all seeds every combi
 });
 
 for (const seed of variants(SEEDS, FAULT_COUNT))
-  test(`clients make progress while a master, ${describeCase(seed)}`, () =>
-    assertProgress(seed, { profile: 'degraded-master', fault: describeCase(seed) }));
+  test(`clients make progress while a master, ${describeCase(seed)}`, async () => {
+    await assertProgress(seed, { profile: 'degraded-master', fault: describeCase(seed) });
+  });
 
-for (const [seed, [role]] of ROLES.entries())
-  test(`clients continue about ${SILENT_MASTER_SECONDS} s after ${role} falls silent`, () =>
-    assertProgress(seed, { profile: 'silent-master', fault: `${role}, freezes` }));
+test(`clients typically continue about ${SILENT_MASTER_SECONDS} s after a master falls silent`, async (t) => {
+  const longestMs: number[] = [];
+  for (const [seed, [role]] of [...ROLES, ...ROLES].entries()) {
+    const trace = await assertProgress(seed, { profile: 'silent-master', fault: `${role}, freezes` });
+    longestMs.push(Math.max(...[...trace.matchAll(/continues after (\d+) ms/g)].map(([, ms]) => Number(ms))));
+  }
+  t.diagnostic(`the slowest client of each run: ${longestMs.join(', ')} ms`);
+  const medianMs = longestMs.toSorted((a, b) => a - b)[longestMs.length / 2] ?? 0;
+  assert.equal(Math.round(medianMs / 1000), SILENT_MASTER_SECONDS);
+});
 
 function describeCase(seed: number): string {
   const { fault, role } = caseOf(seed);
   return `${role[0]}, has ${fault[0]}`;
 }
 
+/** Asserts that a run has this fault and no findings, and returns its trace. */
 async function assertProgress(
   seed: number,
   { profile, fault }: { profile: ProfileName; fault: string },
-): Promise<void> {
+): Promise<string> {
   const lines: string[] = [];
   const { findings } = await runSeed(seed, { profile, onLine: ({ text }) => lines.push(text) });
   const replay = `replay: ${replayOf(seed, { plan: { profile } })}`;
   assert.deepEqual(findings, [], [...findings.map(({ text }) => text), replay].join('\n'));
   const isInjected = lines.some((line) => line.endsWith(fault));
   assert.ok(isInjected, `the trace lacks "${fault}"; ${replay}`);
+  return lines.join('\n');
 }
