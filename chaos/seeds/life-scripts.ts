@@ -1,4 +1,4 @@
-/** The steps that lead to the situations of the kept lives. They wait for conditions, so they hold for any seed. */
+/** The steps that lead to the situations of the kept lives. */
 
 import { assert } from '../../base/assert.ts';
 import { sleep } from '../../io/timers.ts';
@@ -20,8 +20,8 @@ export interface Setup {
 
 export const KEPT_SCRIPTS = {
   async 'lost-file-in-rollout'({ life, master }) {
-    // The periodic check may repair one master before its turn, but hardly all.
-    for (const box of life.masters) await lose(life, box, 'pki/ca.key');
+    // An API server cannot start without this file. The master that runs the command stays intact.
+    for (const box of life.masters) if (box !== master) await lose(life, box, 'pki/admin.crt');
     await runOrFail(life, master, ['config set', 'coredns-image=other']);
   },
 
