@@ -33,20 +33,19 @@ test('a prefix selects slow files too, and a path selects one file', () => {
 const jobsOf = (text: string) =>
   [...text.matchAll(/(\w+):(\S+)/g)].map(([name, priority, load]) => ({ name, priority, load: Number(load) }));
 
-for (const [what, running, waiting, spareCores, expected] of [
+for (const [what, running, waiting, idleCores, expected] of [
   ['waiting jobs share a core', 'normal:0.3 normal:0.3 high:0.3', 'normal:1', 0, 'normal:1'],
   ['busy jobs do not', 'normal:1 normal:1', 'normal:1', 0, undefined],
-  ['idle time overrules the records', 'normal:1 normal:1', 'normal:1', 1, 'normal:1'],
+  ['the shortest job uses idle time', 'normal:1 normal:1', 'normal:1 normal:0.9', 1, 'normal:0.9'],
   ['the number of jobs has a limit', 'normal:0 normal:0 normal:0 normal:0', 'normal:0', 2, undefined],
-  ['timed jobs share no core', 'high:0.1 high:0.1', 'high:0.1 normal:1', 2, 'normal:1'],
   ['a job larger than the machine runs', '', 'normal:9', 0, 'normal:9'],
-  ['a simulation runs beside busy jobs', 'normal:2', 'normal:1 low:1', 0, 'low:1'],
-  ['a second one waits', 'normal:2 low:1', 'normal:1 low:1', 0, undefined],
+  ['a simulation runs beside busy jobs', 'normal:1 normal:1', 'normal:1 low:1', 0, 'low:1'],
+  ['a second one waits', 'normal:1 normal:1 low:1', 'normal:1 low:1', 0, undefined],
   ['simulations use all cores at the end', 'low:1', 'low:1', 0, 'low:1'],
   ['an exclusive job waits for all others', 'low:1', 'exclusive:1', 2, undefined],
   ['and then runs', '', 'exclusive:1', 0, 'exclusive:1'],
   ['alone', 'exclusive:0.1', 'normal:0.1 low:1', 2, undefined],
 ] as const)
   test(`the queue: ${what}`, () => {
-    assert.equal(nextJob(jobsOf(waiting), jobsOf(running), { cores: 2, maxJobs: 4, spareCores })?.name, expected);
+    assert.equal(nextJob(jobsOf(waiting), jobsOf(running), { cores: 2, maxJobs: 4, idleCores })?.name, expected);
   });

@@ -1,6 +1,8 @@
 // Puts a test process in a control group. Files then share the CPU by weight, however many processes each has, and the
 // CPU time of a file includes the children of the masters that it kills.
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
+
+import { randomUUID } from 'node:crypto';
+import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
@@ -40,9 +42,14 @@ export function enterCgroup(pid, weight) {
 function create(pid, { mount, own }) {
   const [top, parent] = [find('/proc/self/mounts', mount), find('/proc/self/cgroup', own)];
   if (top === undefined || parent === undefined) return undefined;
-  const group = attempt(() => mkdtempSync(join(top, parent, 'keelson-test-')));
-  if (group !== undefined) write(join(group, 'cgroup.procs'), pid);
-  return group;
+  return attempt(() => {
+    const group = join(top, parent, `keelson-test-${randomUUID()}`);
+    mkdirSync(group);
+    // A kubelet in a user namespace exits if it cannot read every group.
+    chmodSync(group, 0o755);
+    write(join(group, 'cgroup.procs'), pid);
+    return group;
+  });
 }
 
 /** @param {string} group */

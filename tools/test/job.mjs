@@ -12,10 +12,10 @@ import { PLACEHOLDER } from './reporter.mjs';
 
 /** @satisfies {Record<import('./plan.mjs').Priority, object>} */
 const LIMITS = {
-  low: { weight: 15, timeoutMinutes: 120 },
+  low: { weight: 5, timeoutMinutes: 120 },
   normal: { weight: 100, timeoutMinutes: 30 },
-  high: { weight: 200, timeoutMinutes: 50 },
-  exclusive: { weight: 200, timeoutMinutes: 120 },
+  high: { weight: 150, timeoutMinutes: 50 },
+  exclusive: { weight: 150, timeoutMinutes: 120 },
 };
 const MAX_OUTPUT_CHARS = 20_000;
 

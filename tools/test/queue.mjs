@@ -1,10 +1,11 @@
-// Runs as many test processes at a time as keep the cores busy. Most acceptance files wait for much of their time.
+// Runs just enough test processes at a time to keep the cores busy. More would cost CPU time: three idle masters take a
+// quarter of a core, for as long as their test is delayed.
 import { availableParallelism, cpus, totalmem } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 
-const SAMPLE_MS = 2000;
-/** The unused share of a core from which a job starts, although the recorded loads fill the machine. */
-const SPARE_CORES = 0.4;
+const SAMPLE_MS = 1000;
+/** The idle share of a core from which a short job starts, although the recorded loads fill the machine. */
+const IDLE_CORES = 0.4;
 /** Limits how much the jobs slow each other when all stop waiting at once. */
 const MAX_JOBS_PER_CORE = 2;
 const BYTES_PER_JOB = 2 * 2 ** 30;
@@ -12,7 +13,7 @@ const UNKNOWN_COST = { seconds: 30, cpuSeconds: 24 };
 
 /** @typedef {import('./plan.mjs').Job} Job */
 /** `load` is the mean number of cores in use. @typedef {Job & { load: number }} Entry */
-/** @typedef {{ cores: number, maxJobs: number, spareCores: number }} Capacity */
+/** @typedef {{ cores: number, maxJobs: number, idleCores: number }} Capacity */
 
 /**
  * Calls `run` for each job, the longest first, and resolves when all calls have. No job starts after `signal`.
@@ -25,7 +26,7 @@ export async function runQueue(jobs, { costs, run, signal }) {
     .toSorted((a, b) => costOf(b).seconds - costOf(a).seconds)
     .map((job) => ({ ...job, load: costOf(job).cpuSeconds / costOf(job).seconds }));
   const cores = availableParallelism();
-  const maxJobs = Math.min(cores * MAX_JOBS_PER_CORE, totalmem() / BYTES_PER_JOB);
+  const maxJobs = Math.min(cores * MAX_JOBS_PER_CORE, Math.ceil(totalmem() / BYTES_PER_JOB));
   /** @type {Map<Entry, Promise<number>>} */
   const running = new Map();
   /** @param {Entry} job */
@@ -34,14 +35,14 @@ export async function runQueue(jobs, { costs, run, signal }) {
     running.delete(job);
     return 0;
   };
-  let spareCores = 0;
+  let idleCores = 0;
   while (waiting.length > 0 && !signal.aborted) {
-    const job = nextJob(waiting, [...running.keys()], { cores, maxJobs, spareCores });
-    if (job === undefined) spareCores = await Promise.race([measureSpareCores(), ...running.values()]);
+    const job = nextJob(waiting, [...running.keys()], { cores, maxJobs, idleCores });
+    if (job === undefined) idleCores = await Promise.race([measureIdleCores(), ...running.values()]);
     else {
       waiting.splice(waiting.indexOf(job), 1);
       running.set(job, start(job));
-      spareCores = 0;
+      idleCores = 0;
     }
   }
   await Promise.all(running.values());
@@ -51,23 +52,26 @@ export async function runQueue(jobs, { costs, run, signal }) {
  * Returns the job that starts now, if any.
  * @param {Entry[]} waiting @param {Entry[]} running @param {Capacity} capacity
  */
-export function nextJob(waiting, running, { cores, maxJobs, spareCores }) {
+export function nextJob(waiting, running, { cores, maxJobs, idleCores }) {
   if (running.some(({ priority }) => priority === 'exclusive')) return undefined;
   const foreground = running.filter(({ priority }) => priority !== 'low');
-  const admitsHigh = running.filter(({ priority }) => priority === 'high').length < cores;
-  const next = waiting.find(({ priority }) => priority === 'normal' || (priority === 'high' && admitsHigh));
-  const load = foreground.reduce((sum, job) => sum + job.load, 0);
-  const fits = foreground.length === 0 || load + (next?.load ?? 0) / 2 <= cores || spareCores >= SPARE_CORES;
-  if (next !== undefined && fits && foreground.length < maxJobs) return next;
+  const candidates = waiting.filter(({ priority }) => priority === 'normal' || priority === 'high');
+  const [next] = candidates;
+  if (next !== undefined && foreground.length < maxJobs) {
+    const load = foreground.reduce((sum, job) => sum + job.load, next.load);
+    if (foreground.length < cores || load <= cores) return next;
+    // The others may stop waiting at any time, so the shortest job fills the gap.
+    if (idleCores >= IDLE_CORES) return candidates.at(-1);
+  }
   const low = waiting.find(({ priority }) => priority === 'low');
   if (low !== undefined && running.length - foreground.length < (next === undefined ? cores : 1)) return low;
   return running.length === 0 ? waiting[0] : undefined;
 }
 
-/** Resolves with the number of cores that were idle, or only ran jobs of low priority, during one sample. */
-async function measureSpareCores() {
-  const spareMs = () => cpus().reduce((sum, { times }) => sum + times.idle + times.nice, 0);
-  const [startMs, beforeMs] = [performance.now(), spareMs()];
+/** Resolves with the number of cores that were idle during one sample. */
+async function measureIdleCores() {
+  const idleMs = () => cpus().reduce((sum, { times }) => sum + times.idle, 0);
+  const [startMs, beforeMs] = [performance.now(), idleMs()];
   await delay(SAMPLE_MS, undefined, { ref: false });
-  return (spareMs() - beforeMs) / (performance.now() - startMs);
+  return (idleMs() - beforeMs) / (performance.now() - startMs);
 }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp } from 'node:fs/promises';
+import { randomUUID } from 'node:crypto';
+import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { temporaryFolder } from '../../kit/cluster.ts';
 import { createNetwork } from '../../kit/hosts.ts';
@@ -42,9 +43,11 @@ export async function bootMachines(names: readonly MachineName[]): Promise<Machi
   return { ...rack, all, get, close };
 }
 
-/** Creates a cgroup below that of this process. */
-function createCgroup(): Promise<string> {
+/** Creates a cgroup below that of this process. The kubelets of other tests must be able to read it. */
+async function createCgroup(): Promise<string> {
   const mount = /^\S+ (\S+) cgroup2 /m.exec(readProc(process.pid, 'mounts'))?.[1];
   const own = /^0::(.*)/m.exec(readProc(process.pid, 'cgroup'))?.[1] ?? '';
-  return mkdtemp(join(mount ?? assert.fail('cgroup2 is not mounted'), own, 'keelson-test-'));
+  const group = join(mount ?? assert.fail('cgroup2 is not mounted'), own, `keelson-test-${randomUUID()}`);
+  await mkdir(group);
+  return group;
 }
