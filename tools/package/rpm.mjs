@@ -46,6 +46,9 @@ ${PATHS.map((path) => `/usr/${path}\n`).join('')}`;
     debug_package: '%{nil}',
   };
   const defines = Object.entries(macros).flatMap((macro) => ['--define', macro.join(' ')]);
-  await run('rpmbuild', ['-bb', '--quiet', ...defines, join(scratch, 'keelson.spec')]);
+  // rpmbuild still runs libmagic on each of thousands of scripts, so it gets a database with a single rule.
+  const magic = join(scratch, 'magic');
+  writeFileSync(magic, '0 string keelson keelson\n');
+  await run('env', [`MAGIC=${magic}`, 'rpmbuild', '-bb', '--quiet', ...defines, join(scratch, 'keelson.spec')]);
   return name;
 }
