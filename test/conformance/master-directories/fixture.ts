@@ -1,0 +1,71 @@
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
+import { LIBFAKETIME, prepareClock } from '../../../chaos/cluster/degraded/wrong-clock.ts';
+import { temporaryFolder } from '../../kit/cluster.ts';
+import { output, run } from '../../kit/process.ts';
+import { VERSIONS } from '../../kit/releases.ts';
+import { releaseProgram } from '../old-version.ts';
+import { type Expected, HOME } from './master.ts';
+
+/** The folder of the committed files. */
+export const FIXTURES = join(import.meta.dirname, '../../../../test/conformance/master-directories/fixtures');
+/** Leases have expired at this age, but no certificate or token. */
+const AGE_MS = 2 * 3_600_000;
+
+// libfaketime leaves files in /dev/shm.
+const BOOT = `
+  for path in /run /dev/shm; do mount -t tmpfs none $path; done
+  hostname m1
+  ip link set lo up
+  mkdir ${HOME}
+  cd ${HOME}
+  "$@"; exit`;
+
+/** Runs the master of a release, saves its files, and returns the fixture's path. */
+export async function writeFixture(version: string): Promise<string> {
+  const release = VERSIONS.find((each) => each === version);
+  assert.ok(release, `"${version}" is not in test/kit/releases.ts`);
+  const path = join(FIXTURES, `${release}.tar.br`);
+  assert.ok(!existsSync(path), `${path} exists already`);
+  const folder = await temporaryFolder();
+  try {
+    const tar = join(folder.path, 'fixture.tar');
+    await runIsolated('write.js', [release, await releaseProgram(release), tar]);
+    const params = { [constants.BROTLI_PARAM_LGWIN]: 24, [constants.BROTLI_PARAM_QUALITY]: 9 };
+    await writeFile(path, brotliCompressSync(await readFile(tar), { params }));
+    return path;
+  } finally {
+    await folder.remove();
+  }
+}
+
+/** Asserts that the current master opens a release's fixture, at a date shortly after that was written. */
+export async function openFixture(version: string): Promise<void> {
+  assert.ok(existsSync(LIBFAKETIME), `needs ${LIBFAKETIME}; install libfaketime, or set LIBFAKETIME to its path`);
+  const folder = await temporaryFolder();
+  try {
+    const tar = join(folder.path, 'fixture.tar');
+    await writeFile(tar, brotliDecompressSync(await readFile(join(FIXTURES, `${version}.tar.br`))));
+    const expected: Expected = JSON.parse(await output(run('tar', ['-xOf', tar, './expected.json'])));
+    const dateMs = expected.writtenMs + AGE_MS;
+    const offsetSeconds = Math.ceil((dateMs - Date.now()) / 1000);
+    const clock = join(folder.path, 'clock');
+    const env = await prepareClock(clock);
+    await writeFile(clock, `${offsetSeconds < 0 ? '' : '+'}${offsetSeconds}\n`);
+    await runIsolated('open.js', [tar, String(dateMs)], env);
+  } finally {
+    await folder.remove();
+  }
+}
+
+/** Runs a script of this folder with its own network, processes, host name and /run. */
+async function runIsolated(script: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<void> {
+  const unshare = ['unshare', '--net', '--uts', '--mount', '--pid', '--mount-proc', '--kill-child'];
+  const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`);
+  const command = ['env', ...variables, process.execPath, join(import.meta.dirname, script), ...args];
+  const line = ['--pdeathsig=KILL', ...unshare, 'bash', '-ec', BOOT, 'init', ...command];
+  await output(run('setpriv', line, { timeoutMs: 900_000 }));
+}

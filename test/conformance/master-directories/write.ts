@@ -1,0 +1,133 @@
+// Fills the directory of a release's master, and packs it. Arguments: the release, its program, and the tar file.
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { parse } from 'yaml';
+import { WAIT } from '../../kit/masters.ts';
+import { eventually, output, run } from '../../kit/process.ts';
+import { type Release, VERSIONS } from '../../kit/releases.ts';
+import {
+  BACKUP,
+  CORE,
+  type Credentials,
+  type Expected,
+  HOME,
+  listKeys,
+  readCredentials,
+  readGeneration,
+  readObject,
+  runCommand,
+  send,
+  startMaster,
+  statusOf,
+  stopMaster,
+  WIDGETS,
+} from './master.ts';
+
+/** One object for each collection, in YAML. */
+const OBJECTS = {
+  '/api/v1/namespaces': 'metadata: { name: kept, labels: { team: a } }',
+  [`${CORE}/configmaps`]: '{ metadata: { name: plain }, data: { text: grüße }, binaryData: { bytes: AP8= } }',
+  [`${CORE}/secrets`]: '{ metadata: { name: old }, stringData: { password: throwaway } }',
+  [`${CORE}/serviceaccounts`]: 'metadata: { name: robot }',
+  [`${CORE}/services`]: '{ metadata: { name: web }, spec: { type: NodePort, ports: [{ port: 80 }] } }',
+  '/apis/apps/v1/namespaces/kept/deployments': `
+    metadata: { name: web }
+    spec:
+      selector: { matchLabels: { app: web } }
+      template: { metadata: { labels: { app: web } }, spec: { containers: [{ name: web, image: "web:1" }] } }`,
+  '/apis/rbac.authorization.k8s.io/v1/namespaces/kept/rolebindings': `
+    metadata: { name: owners }
+    roleRef: { kind: ClusterRole, name: cluster-admin }
+    subjects: [{ kind: User, name: alice }, { kind: ServiceAccount, name: robot, namespace: kept }]`,
+  '/apis/apiextensions.k8s.io/v1/customresourcedefinitions': `
+    metadata: { name: widgets.example.com }
+    spec:
+      group: example.com
+      scope: Namespaced
+      names: { kind: Widget, plural: widgets }
+      versions:
+        - name: v1
+          served: true
+          storage: true
+          schema: { openAPIV3Schema: { type: object, properties: { size: { type: integer, default: 3 } } } }`,
+  [WIDGETS]: '{ apiVersion: example.com/v1, kind: Widget, metadata: { name: old }, size: 7 }',
+};
+
+const [release, program = '', tar = ''] = process.argv.slice(2);
+const isAtLeast = (first: Release): boolean => VERSIONS.indexOf(release as Release) >= VERSIONS.indexOf(first);
+const keelson = (...args: readonly string[]): Promise<string> => runCommand(program, args);
+const createKey = (): string => randomBytes(32).toString('base64');
+
+writeFileSync('backup.key', createKey());
+const flags = ['--init', '--advertise-address=127.0.0.1'];
+const firstFlags = ['--service-cluster-ip-range=10.200.0.0/24'];
+if (isAtLeast('0.3.0')) firstFlags.push('--secrets-encryption', ...BACKUP);
+else flags.push(`--encryption-provider-config=${writeEncryptionConfig()}`, ...BACKUP);
+if (isAtLeast('0.4.0')) firstFlags.push('--emulated-version=1.37');
+if (isAtLeast('0.5.0')) flags.push('--apiserver-workers=2');
+
+let master = await startMaster(program, [...flags, ...firstFlags]);
+const objects = await createObjects();
+const alice = await issueCertificate('alice');
+const settings: Expected['settings'] = isAtLeast('0.3.0') ? { 'enable-admission-plugins': 'AlwaysPullImages' } : {};
+for (const [name, value] of Object.entries(settings)) await keelson('config', 'set', `${name}=${value}`);
+const revoked: Credentials[] = [];
+if (isAtLeast('0.4.0')) {
+  await stopMaster(master);
+  await keelson('cluster', 'recover');
+  master = await startMaster(program, flags);
+  await eventually('the next generation', readGeneration, WAIT);
+  revoked.push(await issueCertificate('bob'));
+  await keelson('certs', 'revoke', '--user=bob');
+}
+const { status } = await send('POST', `${CORE}/serviceaccounts/robot/token`, { spec: { expirationSeconds: 86_400 } });
+const joinCommand = await keelson('token', 'create', '--node', '--server=https://127.0.0.1:6443');
+const expected: Expected = {
+  writtenMs: Date.now(),
+  flags,
+  objects,
+  keys: await listKeys(),
+  users: { admin: readCredentials('admin'), alice, robot: { ca: alice.ca, token: status.token } },
+  revoked,
+  joinTokenId: /--token (\w+)\./.exec(joinCommand)?.[1] ?? assert.fail(joinCommand),
+  kubernetesMinor: (await send('GET', '/version')).minor,
+  settings,
+  generation: readGeneration(),
+};
+await stopMaster(master);
+writeFileSync('expected.json', JSON.stringify(expected));
+// RocksDB's LOG describes the machine.
+await output(run('tar', ['-cf', tar, '--sparse', '--sort=name', '--exclude=LOG', '--exclude=LOG.old.*', '.']));
+
+function writeEncryptionConfig(): string {
+  const path = `${HOME}/encryption.yaml`;
+  writeFileSync(
+    path,
+    `apiVersion: apiserver.config.k8s.io/v1
+kind: EncryptionConfiguration
+resources: [{ resources: [secrets], providers: [{ aesgcm: { keys: [{ name: one, secret: "${createKey()}" }] } }] }]
+`,
+  );
+  return path;
+}
+
+async function createObjects(): Promise<Expected['objects']> {
+  const created: Record<string, object> = {};
+  for (const [collection, text] of Object.entries(OBJECTS)) {
+    await eventually(`${collection} is served`, () => send('GET', collection), WAIT);
+    const { metadata } = await send('POST', collection, parse(text));
+    const path = `${collection}/${metadata.name}`;
+    created[path] = await readObject(path);
+  }
+  await eventually("the Deployment's Pod", async () => (await send('GET', `${CORE}/pods`)).items[0], WAIT);
+  return created;
+}
+
+async function issueCertificate(name: string): Promise<Credentials> {
+  const { user } = parse(await keelson('kubeconfig', `--user=${name}`)).users[0];
+  const { ca } = readCredentials('admin');
+  const credentials = { ca, cert: atob(user['client-certificate-data']), key: atob(user['client-key-data']) };
+  assert.equal(await statusOf(credentials, '/apis'), 200);
+  return credentials;
+}
