@@ -3,7 +3,9 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { BUILD_TIMEOUT_MS } from '../kit/build-cache.ts';
 import { client, type Endpoints, Kubectl, temporaryFolder } from '../kit/cluster.ts';
+import { WAIT } from '../kit/masters.ts';
 import { eventually, run, start } from '../kit/process.ts';
 
 const pids = (endpoints: Endpoints): readonly number[] =>
@@ -22,28 +24,22 @@ test('a fresh clone runs with npm start', { skip: existsSync('.git') ? false : '
   const folder = await temporaryFolder();
   const clone = join(folder.path, 'clone');
   const data = join(folder.path, 'data');
-  assert.equal((await run('git', ['clone', '--quiet', process.cwd(), clone])).code, 0);
-  const up = start('npm', ['start', '--', '--port', '0', '--data-dir', data], { cwd: clone });
+  assert.equal((await run('git', ['clone', '--quiet', process.cwd(), clone], WAIT)).code, 0);
+  const env = { npm_config_prefer_offline: 'true' };
+  const up = start('npm', ['start', '--', '--port', '0', '--data-dir', data], { cwd: clone, env });
   try {
-    const endpoints = await eventually(
-      'npm start is ready',
-      async () => {
-        if (up.child.exitCode !== null) throw new Error(up.errors());
-        return JSON.parse(await readFile(join(data, 'endpoints.json'), 'utf8')) as Endpoints;
-      },
-      { timeoutMs: 240_000, everyMs: 250 },
-    );
+    await up.waitFor(/Ctrl-C stops it\./, BUILD_TIMEOUT_MS);
+    const endpoints: Endpoints = JSON.parse(await readFile(join(data, 'endpoints.json'), 'utf8'));
     const urls = endpoints.members.map((m) => m.client).join(',');
-    assert.equal((await run(client('ETCDCTL'), [`--endpoints=${urls}`, 'put', 'a', 'b'])).stdout, 'OK\n');
+    const put = [`--endpoints=${urls}`, '--dial-timeout=1m', '--command-timeout=1m', 'put', 'a', 'b'];
+    assert.equal((await run(client('ETCDCTL'), put, WAIT)).stdout, 'OK\n');
     const kubectl = new Kubectl(client('KUBECTL'), endpoints.kubeconfig, join(folder.path, 'cache'));
     assert.match(await kubectl.ok(['get', 'namespaces']), /default +Active/);
-    await up.stop();
+    await up.stop('SIGTERM', WAIT.timeoutMs);
     await eventually(
       'everything that npm start started is gone',
       () => (pids(endpoints).some(isAlive) ? undefined : true),
-      {
-        timeoutMs: 60_000,
-      },
+      WAIT,
     );
   } finally {
     await up.stop();

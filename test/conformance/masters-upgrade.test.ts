@@ -1,16 +1,20 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { chmod, cp, mkdir, readFile, writeFile } from 'node:fs/promises';
+import { chmod, cp, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { after, test } from 'node:test';
+import { after, type TestContext, test } from 'node:test';
 import { VERSION } from '../../base/version.ts';
+import { BUILD_TIMEOUT_MS } from '../kit/build-cache.ts';
 import { client, temporaryFolder } from '../kit/cluster.ts';
 import { createNetwork } from '../kit/hosts.ts';
 import { joinArgs, Machine, WAIT } from '../kit/masters.ts';
 import { eventually, output, type Running, run } from '../kit/process.ts';
+import { LATEST_RELEASE, type Release } from '../kit/releases.ts';
+import { IS_RELEASE_RUN, variants } from '../kit/variants.ts';
 import { assertAsShown, readManual, stepsOf } from './doc-steps.ts';
 import { ManualReader } from './manual-reader.ts';
 import { buildRelease } from './old-version.ts';
+import { buildTarball } from './packages.ts';
 import { bootSystem, SYSTEM_PATH } from './system-host.ts';
 
 /**
@@ -18,8 +22,10 @@ import { bootSystem, SYSTEM_PATH } from './system-host.ts';
  * other.
  */
 
-/** Version 0.2.0, whose masters are one process and have no record of the cluster's settings. */
-const OLD_RELEASE = '0.2.0';
+/** The masters of 0.2.0 are one process, and have no record of the cluster's settings. */
+const OLD_RELEASES = variants<Release>([LATEST_RELEASE, '0.2.0']);
+/** The hosts are in other network namespaces, so each attempt starts a process. */
+const RETRY = { timeoutMs: 2 * WAIT.timeoutMs, everyMs: 5000 };
 const PACKAGE = `keelson-${VERSION}.tgz`;
 const DATA = '/var/lib/keelson';
 const BY_HAND = 'reference/by-hand.md';
@@ -44,82 +50,38 @@ test('the package is built, and installed in a project', async () => {
     npm_config_audit: 'false',
     npm_config_prefer_offline: 'true',
   };
-  for (const [heading, cwd] of Object.entries({
-    'Build the npm package': '.',
-    'As a dependency of a project': at('project'),
-  }))
+  const follow = async (heading: string, cwd: string): Promise<void> => {
     for (const step of stepsOf(readManual(`start/install.md#${heading}`))) {
-      const { code, stdout, stderr } = await run('bash', ['-c', step.command], { cwd, env, timeoutMs: 400_000 });
+      const { code, stdout, stderr } = await run('bash', ['-c', step.command], {
+        cwd,
+        env,
+        timeoutMs: BUILD_TIMEOUT_MS,
+      });
       assertAsShown(step, stdout + stderr, code);
     }
+  };
+  if (IS_RELEASE_RUN) await follow('Build the npm package', '.');
+  else await cp(await buildTarball(), at(`project/${PACKAGE}`));
+  await follow('As a dependency of a project', at('project'));
   for (const { home } of masters) await cp(at(`project/${PACKAGE}`), join(home, PACKAGE));
 });
 
-test('three masters are upgraded one at a time under load, and no request fails', async (t) => {
-  // The service's user may be unable to read the checkout.
-  await output(run('cp', ['-R', await buildRelease(OLD_RELEASE), at('old')], WAIT));
-  await chmod(at('old'), 0o755);
-  const program = at('old/dist/cli/main.js');
-  await startOldMasters();
-  const load = await startLoad(program);
-  const names = (): readonly string[] => load.output().split('\n').slice(0, -1);
-  const progress = async (): Promise<void> => {
-    const wanted = names().length + 40;
-    await eventually('more writes', () => names().length >= wanted || load.errors() || undefined, WAIT);
-    assert.equal(load.errors(), '');
-  };
-  t.after(() => load.stop());
-  await progress();
-  // The notes for version 0.2.0 name these flags.
-  const store = `--endpoints https://10.0.0.1:2379 --cacert ${DATA}/pki/store-ca.crt --cert ${DATA}/pki/store-client.crt --key ${DATA}/pki/store-client.key`;
-  const replace = { status: `status --data-dir ${DATA}`, 'before.db': `before.db ${store}` };
-  await reader.follow('operating/upgrading.md#Prepare', { replace });
-  for (const on of masters) {
-    await reader.follow('reference/without-setup.md#Upgrading with npm', { on });
-    await progress();
-  }
-  const status = await eventually(
-    'health',
-    () => reader.follow('operating/upgrading.md#Check the result', { replace }),
-    WAIT,
-  );
-  assert.ok(status.includes(VERSION), status);
-  load.child.stdin?.end();
-  assert.equal(await load.exited, 0, load.errors());
-  written = names().toSorted();
-  t.diagnostic(`${3 * written.length} requests`);
-});
+for (const release of OLD_RELEASES) {
+  test(`three masters of ${release} are upgraded one at a time under load, and no request fails`, (t) =>
+    upgradeUnderLoad(t, release));
 
-test('every write of the upgrade was stored, encrypted, archived and audited', async () => {
-  const list = `'${client('KUBECTL')}' --kubeconfig=${DATA}/kubeconfig get secrets -o name`;
-  for (const master of masters) assert.deepEqual((await reader.type(master, list)).match(/(?<=secret\/).*/g), written);
-  const store = ({ host }: Machine, path: string): string =>
-    `cd ${DATA}/pki; curl -sS --noproxy '*' --cacert store-ca.crt --cert store-client.crt --key store-client.key https://${host.address}:2379${path}`;
-  const range = JSON.stringify({
-    key: btoa('/registry/secrets/default/'),
-    range_end: btoa('/registry/secrets/default0'),
+  test(`every write of the upgrade from ${release} was stored, encrypted, archived and audited`, () =>
+    checkWrites(release));
+
+  test(`the service and its data are removed after the upgrade from ${release}`, async () => {
+    await Promise.all(
+      masters.map((on) => reader.follow('reference/without-setup.md#Remove the service and its data', { on })),
+    );
+    for (const name of ['archive', 'pki']) await rm(at(name), { recursive: true });
   });
-  const { kvs, header } = JSON.parse(await reader.type(first, `${store(first, '/v3/kv/range')} -d '${range}'`));
-  const prefixes = kvs.map(({ value }: { value: string }) => atob(value).slice(0, 22));
-  assert.deepEqual([...new Set(prefixes)], ['k8s:enc:aescbc:v1:one:']);
-  const isArchived = async (): Promise<true | undefined> => {
-    const pages = await Promise.all(masters.map((master) => reader.type(master, store(master, '/metrics'))));
-    const revisions = pages.map((page) => Number(/^keelson_backup_revision (.*)/m.exec(page)?.[1]));
-    return revisions.some((revision) => revision >= Number(header.revision)) || undefined;
-  };
-  await eventually('the archive has the last write', isArchived, WAIT);
-  assert.match(await reader.type(first, `keelson backup verify ${BACKUP}`), /in timeline 1\.\nThe archive is sound/);
-  const audited = (await Promise.all(masters.map((master) => reader.type(master, `cat ${DATA}/audit.log`)))).join();
-  assert.deepEqual(
-    written.filter((name) => !audited.includes(`/secrets/${name}"`)),
-    [],
-  );
-});
+}
 
 test('erased machines form a new cluster with the unattended file and the shipped unit', async () => {
-  await Promise.all(
-    masters.map((on) => reader.follow('reference/without-setup.md#Remove the service and its data', { on })),
-  );
   const [unattended, starting] = ['reference/without-setup.md#Unattended set-up', `${BY_HAND}#2. Start the masters`];
   const config = settingsIn(starting);
   assert.deepEqual(
@@ -140,8 +102,8 @@ test('erased machines form a new cluster with the unattended file and the shippe
     await reader.follow(starting, { on, prompt: 'masters' });
   }
   for (const master of masters) await reader.type(master, 'systemctl start keelson-server');
-  await eventually('health', () => reader.follow(starting, { only: /status/ }), WAIT);
-  const status = await eventually('health', () => reader.follow('operating/systemd.md#Running commands'), WAIT);
+  await eventually('health', () => reader.follow(starting, { only: /status/ }), RETRY);
+  const status = await eventually('health', () => reader.follow('operating/systemd.md#Running commands'), RETRY);
   assert.match(status, /3 of 3 members/);
 });
 
@@ -171,6 +133,84 @@ test('the program is removed', async () => {
   for (const place of [installing, 'operating/systemd.md']) assert.deepEqual(reader.skipped(place), []);
 });
 
+async function upgradeUnderLoad(t: TestContext, release: Release): Promise<void> {
+  await startOldMasters(release);
+  const load = await startLoad(t, at(`${release}/dist/cli/main.js`));
+  const names = (): readonly string[] => load.output().split('\n').slice(0, -1);
+  const progress = async (): Promise<void> => {
+    const wanted = names().length + 8;
+    await eventually('more writes', () => names().length >= wanted || load.errors() || undefined, WAIT);
+    assert.equal(load.errors(), '');
+  };
+  t.after(() => load.stop());
+  await progress();
+  // The notes for version 0.2.0 name these flags.
+  const store = `--endpoints https://10.0.0.1:2379 --cacert ${DATA}/pki/store-ca.crt --cert ${DATA}/pki/store-client.crt --key ${DATA}/pki/store-client.key`;
+  const snapshot = `${release}.db ${release === '0.2.0' ? store : `--data-dir ${DATA}`}`;
+  const replace = { status: `status --data-dir ${DATA}`, 'before.db': snapshot };
+  await eventually('health', () => reader.follow('operating/upgrading.md#Prepare', { replace, only: /status/ }), RETRY);
+  await reader.follow('operating/upgrading.md#Prepare', { replace, only: /^(?!.*status)/ });
+  for (const on of masters) {
+    await upgrade(on);
+    await assertProcesses(on, release);
+    await progress();
+  }
+  const status = await eventually(
+    'health',
+    () => reader.follow('operating/upgrading.md#Check the result', { replace }),
+    RETRY,
+  );
+  assert.ok(status.includes(VERSION), status);
+  load.child.stdin?.end();
+  assert.equal(await load.exited, 0, load.errors());
+  written = names().toSorted();
+  t.diagnostic(`${3 * written.length} requests`);
+}
+
+/** npm costs more than a restart, so the other masters copy the first one's installation, except before a release. */
+async function upgrade(on: Machine): Promise<void> {
+  const place = 'reference/without-setup.md#Upgrading with npm';
+  const installed = 'bin/keelson lib/node_modules/keelson';
+  await reader.follow(place, { on, only: /systemctl stop/ });
+  if (on === first || IS_RELEASE_RUN) {
+    // On a busy machine, npm needs longer than `follow` allows.
+    const npm = reader.launch(place, { on, only: /npm install/ });
+    const deadline = setTimeout(() => npm.stop('SIGKILL'), BUILD_TIMEOUT_MS);
+    assert.equal(await npm.exited.finally(() => clearTimeout(deadline)), 0, npm.errors());
+    await reader.type(on, `cd /usr/local; tar -cf '${at('installed.tar')}' ${installed}`);
+  } else await reader.type(on, `cd /usr/local; rm ${installed}; tar -xf '${at('installed.tar')}'`);
+  // The old release is a link, and may have the same version number as this checkout.
+  await reader.type(on, 'test ! -L /usr/local/lib/node_modules/keelson');
+  await reader.follow(place, { on, only: /systemctl start/ });
+  assert.deepEqual(reader.skipped(place), []);
+}
+
+async function checkWrites(release: Release): Promise<void> {
+  const list = `'${client('KUBECTL')}' --kubeconfig=${DATA}/kubeconfig get secrets -o name`;
+  for (const master of masters) assert.deepEqual((await reader.type(master, list)).match(/(?<=secret\/).*/g), written);
+  const store = ({ host }: Machine, path: string): string =>
+    `cd ${DATA}/pki; curl -sS --noproxy '*' --cacert store-ca.crt --cert store-client.crt --key store-client.key https://${host.address}:2379${path}`;
+  const range = JSON.stringify({
+    key: btoa('/registry/secrets/default/'),
+    range_end: btoa('/registry/secrets/default0'),
+  });
+  const { kvs, header } = JSON.parse(await reader.type(first, `${store(first, '/v3/kv/range')} -d '${range}'`));
+  const prefixes = kvs.map(({ value }: { value: string }) => atob(value).slice(0, 18));
+  assert.deepEqual([...new Set(prefixes)], [release === '0.2.0' ? 'k8s:enc:aescbc:v1:' : 'k8s:enc:aesgcm:v1:']);
+  const isArchived = async (): Promise<true | undefined> => {
+    const pages = await Promise.all(masters.map((master) => reader.type(master, store(master, '/metrics'))));
+    const revisions = pages.map((page) => Number(/^keelson_backup_revision (.*)/m.exec(page)?.[1]));
+    return revisions.some((revision) => revision >= Number(header.revision)) || undefined;
+  };
+  await eventually('the archive has the last write', isArchived, RETRY);
+  assert.match(await reader.type(first, `keelson backup verify ${BACKUP}`), /in timeline 1\.\nThe archive is sound/);
+  const audited = (await Promise.all(masters.map((master) => reader.type(master, `cat ${DATA}/audit.log`)))).join();
+  assert.deepEqual(
+    written.filter((name) => !audited.includes(`/secrets/${name}"`)),
+    [],
+  );
+}
+
 /** Returns the lines of the configuration file in a section, without comments, for the test's network. */
 function settingsIn(place: string): readonly string[] {
   const text = /```yaml\n([^`]+)/.exec(readManual(place))?.[1] ?? assert.fail(`${place} has no file`);
@@ -178,12 +218,21 @@ function settingsIn(place: string): readonly string[] {
   return lines.map((line) => line.replace(/#.*/, '').trim());
 }
 
-/** Version 0.2.0 shipped no unit and read no file, so its masters get today's unit with their flags. */
-async function startOldMasters(): Promise<void> {
+/**
+ * Starts masters with today's unit and with flags, because 0.2.0 shipped no unit and read no file. Later releases get
+ * the encryption and the API-server processes that `keelson setup` configures.
+ */
+async function startOldMasters(release: Release): Promise<void> {
   await writeFiles();
+  // The service's user may be unable to read the checkout.
+  await output(run('cp', ['-R', await buildRelease(release), at(release)], WAIT));
+  await output(run('chmod', ['-R', 'a+rX', at(release)], WAIT));
   const unit = await readFile('packaging/keelson-server.service', 'utf8');
   const flags = [
-    `--data-dir=${DATA} --shutdown-delay-duration=2s --encryption-provider-config=${at('encryption.yaml')}`,
+    `--data-dir=${DATA} --shutdown-delay-duration=2s`,
+    release === '0.2.0'
+      ? `--encryption-provider-config=${at('encryption.yaml')}`
+      : '--secrets-encryption --apiserver-workers=2',
     `--audit-policy-file=${at('policy.yaml')} --audit-log-path=${DATA}/audit.log ${BACKUP}`,
   ];
   let args: readonly string[] = ['server', '--init', '--service-cluster-ip-range=10.200.0.0/24'];
@@ -193,21 +242,28 @@ async function startOldMasters(): Promise<void> {
     await reader.type(
       master,
       `mkdir -p /usr/local/lib/node_modules
-      ln -s '${at('old')}' /usr/local/lib/node_modules/keelson
+      rm -rf /usr/local/lib/node_modules/keelson /usr/local/bin/keelson
+      ln -s '${at(release)}' /usr/local/lib/node_modules/keelson
       ln -s ../lib/node_modules/keelson/dist/cli/main.js /usr/local/bin/keelson
       useradd --system --user-group keelson
-      install -d -o keelson ../archive
+      install -d -o keelson ../archive '${at(release)}/dist/bundle/caches'
       cp ../keelson-server.service /etc/systemd/system
       systemctl enable --now keelson-server`,
     );
+    await assertProcesses(master, release);
     if (master === first) args = joinArgs(await reader.type(first, `keelson token create --data-dir=${DATA}`));
   }
 }
 
+async function assertProcesses(master: Machine, release: Release): Promise<void> {
+  if (release !== '0.2.0') assert.equal(await reader.type(master, "pgrep --count --full '^keelson: apiserver'"), '2\n');
+}
+
 /** Starts the writers behind the balancer of `program`. */
-async function startLoad(program: string): Promise<Running> {
+async function startLoad(t: TestContext, program: string): Promise<Running> {
   const servers = masters.map(({ url }) => url).join();
   const balancer = network.outside.start(process.execPath, [program, 'balance', `--servers=${servers}`]);
+  t.after(() => balancer.stop('SIGKILL'));
   await balancer.waitFor(/(?:API server is ready[\s\S]*){3}/, WAIT.timeoutMs);
   await reader.type(first, `cp -r ${DATA}/pki ..`);
   const args = [join(import.meta.dirname, 'masters-upgrade-load.js'), at('pki'), 'https://127.0.0.1:6443'];

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
@@ -9,6 +9,7 @@ import { temporaryFolder } from '../kit/cluster.ts';
 import { type Host, LOOPBACK } from '../kit/hosts.ts';
 import { Machine, WAIT } from '../kit/masters.ts';
 import { eventually, type Running, type RunOptions } from '../kit/process.ts';
+import { IS_RELEASE_RUN } from '../kit/variants.ts';
 import { buildPackages } from './packages.ts';
 
 /** The archive and the packages of `npm run package`. It needs no real clients, so it also runs on arm64. */
@@ -63,8 +64,13 @@ test("the binaries need no more than RHEL 9's glibc and libstdc++", needs('objdu
 });
 
 test('lintian finds no error', needs('lintian'), () => {
-  // It takes minutes for the thousands of scripts and pages.
-  run('dpkg-deb', '--raw-extract', built('.deb'), at('lean'));
+  run('cp', '-al', at('root'), at('lean'));
+  run('dpkg-deb', '--control', built('.deb'), at('lean/DEBIAN'));
+  // The binaries of Node and the dependencies take a minute.
+  if (!IS_RELEASE_RUN)
+    for (const path of ['bin/node', 'node_modules', 'dist'])
+      rmSync(at('lean/usr/lib/keelson', path), { recursive: true });
+  // The thousands of scripts and pages would take several more.
   const bulk = [
     '-regextype',
     'egrep',

@@ -6,9 +6,11 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { freePorts } from '../../io/node/free-ports.ts';
+import { BUILD_TIMEOUT_MS } from '../kit/build-cache.ts';
+import { WAIT } from '../kit/masters.ts';
+import { eventually } from '../kit/process.ts';
 import { IS_RELEASE_RUN, variants } from '../kit/variants.ts';
 import { buildTarball } from './packages.ts';
 
@@ -17,10 +19,12 @@ import { buildTarball } from './packages.ts';
  */
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
-/** The newest releases of these lines; the Node that runs the tests is tried, too. */
-const NODES = ['20', '22', '24', '26'].filter((line) => !process.versions.node.startsWith(`${line}.`));
-const QUIET = ['--no-audit', '--no-fund', '--loglevel=error'];
-const WAIT_MS = 30_000;
+/** One release of each supported line, except that of the Node that runs the tests. */
+const NODES = ['20.20.2', '22.24.0', '24.24.0', '26.15.1'].filter(
+  (version) => Number.parseInt(version, 10) !== Number.parseInt(process.versions.node, 10),
+);
+const NPM_FLAGS = ['--no-audit', '--no-fund', '--prefer-offline', '--loglevel=error'];
+const WRITES_BEFORE_KILL = 20;
 
 const tarball = await buildTarball();
 let scratch = '';
@@ -63,22 +67,20 @@ test('every relative link in the package leads to one of its files', () => {
   assert.deepEqual(dead, []);
 });
 
-test('Node of this machine: acknowledged writes survive a kill', { timeout: 120_000 }, () =>
-  survivesKill(process.execPath),
-);
+test('Node of this machine: acknowledged writes survive a kill', () => survivesKill(process.execPath));
 
 for (const version of variants(NODES)) {
-  test(`Node ${version}: acknowledged writes survive a kill`, { timeout: 300_000 }, async () => {
+  test(`Node ${version}: acknowledged writes survive a kill`, async () => {
     const folder = join(scratch, `node${version}`);
     await mkdir(folder);
     await writeFile(join(folder, 'package.json'), '{}');
-    // The package `node` fetches its binary, which is a package as well, in a script.
-    npm(folder, 'install', '--no-save', `node@${version}`);
-    await survivesKill(join(folder, 'node_modules', 'node', 'bin', 'node'));
+    const name = `node-${process.platform}-${process.arch}`;
+    npm(folder, 'install', '--no-save', `${name}@${version}`);
+    await survivesKill(join(folder, 'node_modules', name, 'bin', 'node'));
   });
 }
 
-test('a program starts a cluster of its own, and its types are available', { timeout: 300_000 }, async () => {
+test('a program starts a cluster of its own, and its types are available', async () => {
   const folder = join(scratch, 'app');
   const text = `import { type Cluster, startCluster } from 'keelson';
 const cluster: Cluster = await startCluster({ members: 3 });
@@ -97,20 +99,20 @@ await cluster.stop();
 });
 
 if (IS_RELEASE_RUN)
-  test('a git URL installs a program that runs', { timeout: 300_000 }, async () => {
+  test('a git URL installs a program that runs', async () => {
     const installedProgram = await installed('from-git', `git+file://${ROOT}`);
     assert.match(execFileSync(installedProgram, ['member', '--help'], { encoding: 'utf8' }), /etcd v3 API/);
     assert.ok(existsSync(join(scratch, 'from-git', 'node_modules', 'keelson', 'dist', 'native')));
   });
 
-test('a member that npx started ends with npx', { timeout: 120_000 }, async (t) => {
+test('a member that npx started ends with npx', async (t) => {
   const client = await freeUrl();
   const flags = await memberFlags('npx', client);
   const npx = spawn('npx', ['keelson', 'member', ...flags], { cwd: join(scratch, 'app'), stdio: 'ignore' });
   t.after(() => killNow(npx));
-  await until(() => isHealthy(client));
+  await untilHealthy(client);
   npx.kill('SIGKILL'); // its shell keeps running
-  await until(async () => !(await isHealthy(client)));
+  await eventually('the member exits', async () => !(await isHealthy(client)) || undefined, WAIT);
 });
 
 /** Writes, sends SIGKILL during the writes, restarts, and reads. */
@@ -121,10 +123,10 @@ async function survivesKill(node: string): Promise<void> {
   for (let life = 0; life < 3; life++) {
     const member = spawn(node, [program, 'member', ...flags], { stdio: ['ignore', 'ignore', 'inherit'] });
     try {
-      await until(() => isHealthy(client));
+      await untilHealthy(client);
       const { kvs } = await call(client, 'range', { key: base64('n') });
       if (acknowledged > 0) assert.ok(Number(Buffer.from(kvs?.[0]?.value ?? '', 'base64')) >= acknowledged);
-      const killed = sleep(500).then(() => killNow(member));
+      const least = acknowledged + WRITES_BEFORE_KILL;
       for (;;) {
         const value = acknowledged + 1;
         const answer = await call(client, 'put', { key: base64('n'), value: base64(`${value}`) }).catch(
@@ -132,13 +134,13 @@ async function survivesKill(node: string): Promise<void> {
         );
         if (answer?.header === undefined) break;
         acknowledged = value;
+        if (acknowledged === least) setTimeout(() => member.kill('SIGKILL'), 20);
       }
-      await killed;
+      assert.ok(acknowledged >= least, 'a write failed before the kill');
     } finally {
       await killNow(member);
     }
   }
-  assert.ok(acknowledged > 3, `${acknowledged} writes`);
 }
 
 interface Answer {
@@ -147,21 +149,19 @@ interface Answer {
 }
 
 async function call(client: string, method: string, body: unknown): Promise<Answer> {
-  const init = { method: 'POST', body: JSON.stringify(body), signal: AbortSignal.timeout(5000) };
+  const init = { method: 'POST', body: JSON.stringify(body), signal: AbortSignal.timeout(WAIT.timeoutMs) };
   return (await (await fetch(`${client}/v3/kv/${method}`, init)).json()) as Answer;
 }
 
 async function isHealthy(client: string): Promise<boolean> {
-  const answer = await fetch(`${client}/health`, { signal: AbortSignal.timeout(2000) }).catch(() => undefined);
+  const answer = await fetch(`${client}/health`, { signal: AbortSignal.timeout(WAIT.timeoutMs) }).catch(
+    () => undefined,
+  );
   return answer?.ok ?? false;
 }
 
-async function until(isSo: () => Promise<boolean>): Promise<void> {
-  const endMs = Date.now() + WAIT_MS;
-  while (!(await isSo())) {
-    assert.ok(Date.now() < endMs, 'it takes too long');
-    await sleep(100);
-  }
+async function untilHealthy(client: string): Promise<void> {
+  await eventually('the member is healthy', async () => (await isHealthy(client)) || undefined, WAIT);
 }
 
 async function killNow(child: ChildProcess): Promise<void> {
@@ -195,10 +195,10 @@ async function installed(folder: string, what: string): Promise<string> {
 }
 
 function npm(cwd: string, ...args: readonly string[]): void {
-  execFileSync('npm', [...args, ...QUIET], {
+  execFileSync('npm', [...args, ...NPM_FLAGS], {
     cwd,
     stdio: ['ignore', 'ignore', 'inherit'],
-    timeout: 300_000,
+    timeout: BUILD_TIMEOUT_MS,
     killSignal: 'SIGKILL',
   });
 }

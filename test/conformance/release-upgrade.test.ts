@@ -58,8 +58,9 @@ async function install(master: Machine, program: string, ...flags: readonly stri
 
 async function progress(): Promise<void> {
   const load = clients.at(-1) ?? assert.fail('no load');
-  const { length } = load.output();
-  await eventually('more writes', () => load.output().length > length + 100 || load.errors() || undefined, WAIT);
+  const count = (): number => load.output().split('\n').length;
+  const wanted = count() + 8;
+  await eventually('more writes', () => count() >= wanted || load.errors() || undefined, WAIT);
   assert.equal(load.errors(), '');
 }
 

@@ -11,6 +11,8 @@ import { variants } from '../kit/variants.ts';
 import { releaseProgram } from './old-version.ts';
 
 const ROTATE = ['certs', 'rotate', '--ca'];
+/** Allows for two rolling restarts. */
+const ROTATION = { timeoutMs: 3 * WAIT.timeoutMs, everyMs: 1000 };
 const SECRETS = '/api/v1/namespaces/default/secrets';
 
 const folder = await temporaryFolder();
@@ -33,17 +35,18 @@ for (const step of variants([1, 2, 3, undefined]))
     await runOld(first, step === 3 ? [...ROTATE, '--finish'] : ROTATE, step);
 
     for (const master of masters) {
-      await master.server?.stop();
+      await master.server?.stop('SIGTERM', WAIT.timeoutMs);
       master.program = KEELSON;
       await master.start();
     }
     // Nothing records that the old command has not published the CAs. After the other steps, the masters need no command.
     if (step === 2) await keelson(...ROTATE);
-    await eventually('the rotation rests', () => assertAtRest(masters, { oldCa, isFinished: step === 3 }), WAIT);
+    await eventually('the rotation rests', () => assertAtRest(masters, { oldCa, isFinished: step === 3 }), ROTATION);
     assert.match(await keelson(...ROTATE, '--finish'), /done: the masters trust only the new CAs/);
     await assertAtRest(masters, { oldCa, isFinished: true });
     assert.doesNotMatch(await keelson('token', 'list'), /master|node/);
-    await eventually('a clean status', () => keelson('status'), WAIT);
+    for (const master of masters) await master.untilServing();
+    await eventually('a clean status', () => keelson('status'), { ...WAIT, everyMs: 5000 });
   });
 
 /** Runs a command of the old release to its end, or kills it when it has begun a step. */
