@@ -84,7 +84,7 @@ function compile(source: string, path: string, cacheName: string, started: Promi
   // The name includes the bundle's digest, because V8 checks only the length of the source.
   const file = `${cacheName}-${source.slice(2, HEAD_BYTES)}`;
   const localPath = `${CACHES}${file}-${cachedDataVersionTag().toString(16)}`;
-  // That tag depends on the processor's features, which the bytecode does not. V8 itself checks its version and flags.
+  // That tag may depend on the processor's features, unlike the bytecode. V8 itself checks its version and flags.
   const precompiledPath = `${PRECOMPILED}${file}`;
   const local = readCache(localPath);
   const cachedData = local ?? readCache(precompiledPath);
