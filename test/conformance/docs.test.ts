@@ -48,7 +48,7 @@ async function check(steps: readonly Step[]): Promise<void> {
     const { stdout } = await run('bash', ['-c', `exec 2>&1\n${script}`], {
       cwd: folder,
       env: { PATH: `${join(folder, 'bin')}:${PATH}` },
-      timeoutMs: 240_000,
+      timeoutMs: 480_000,
     });
     const answers = stdout.split(/@@ (\d+)\n/);
     for (const [i, step] of steps.entries()) assertAsShown(step, answers[2 * i] ?? '', Number(answers[2 * i + 1]));
@@ -62,9 +62,18 @@ const pages = (await readdir(join(ROOT, 'docs'), { recursive: true }))
   .filter((name) => name.endsWith('.md'))
   .sort()
   .map((name) => join('docs', name));
-const TOUR = join('docs', 'start', 'tour.md');
-/** The pages of one session share a cluster: a reader takes the tour on the cluster of the README. */
-const sessions = [['README.md', TOUR], ...pages.filter((path) => path !== TOUR).map((path) => [path])];
+/** The pages of one session share a cluster and a shell, in this order. Every other page gets its own. */
+const SHARED = [
+  ['README.md', 'docs/start/tour.md'],
+  [
+    'docs/operating/load.md',
+    'docs/operating/monitoring.md',
+    'docs/backup/snapshots.md',
+    'docs/backup/revert.md',
+    'docs/replacing/store-users.md',
+  ],
+];
+const sessions = [...SHARED, ...pages.filter((path) => !SHARED.flat().includes(path)).map((path) => [path])];
 
 describe('the commands of the manual work as printed', { skip }, async () => {
   for (const paths of sessions) {

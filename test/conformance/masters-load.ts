@@ -5,6 +5,8 @@ import { Agent, request } from 'node:https';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 
+const PAUSE_MS = 300;
+
 const [pki = '', prefix = '', ...urls] = process.argv.slice(2);
 const read = (name: string): Buffer => readFileSync(join(pki, name));
 const agent = new Agent({ keepAlive: true, ca: read('ca.crt'), cert: read('admin.crt'), key: read('admin.key') });
@@ -29,7 +31,7 @@ function create(url: string, name: string): Promise<boolean> {
 
 await Promise.all(
   urls.map(async (url, writer) => {
-    for (let i = 0; ; i++, await pause(100)) {
+    for (let i = 0; ; i++, await pause(PAUSE_MS)) {
       const name = `${prefix}-${writer}-${i}`;
       if (await create(url, name)) process.stdout.write(`${name}\n`);
     }

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, test } from 'node:test';
 import { eventually } from '../../kit/process.ts';
+import { IS_RELEASE_RUN } from '../../kit/variants.ts';
 import { Application, WAIT } from './application.ts';
 import { startArgo } from './argo.ts';
 import { SERVICE_FAULTS } from './faults.ts';
@@ -24,17 +25,24 @@ test('a cluster of 0.4.0 is upgraded', async (t) => {
   const argo = await startArgo(machines, servers);
   await argo.deliver('old');
 
-  for (const machine of machines.all)
-    await t.test(`the application continues while ${machine.name} gets the package`, async (t) => {
-      const gaps = await application.measure(async () => {
-        await application.roll();
-        await machine.type(`sudo systemctl stop keelson-server; sudo dpkg --install ${deb}`);
-        if (masters.includes(machine)) await machine.type('sudo systemctl start keelson-server');
-        await machine.type('sudo systemctl restart keelson-balance');
-        await Promise.all([application.settle(), argo.deliver(machine.name)]);
-      });
-      reportGaps(t, gaps, 'upgrade');
-    });
+  // Each stage has one rollout of the application, which costs more than the upgrade.
+  const stages = IS_RELEASE_RUN ? machines.all.map((machine) => [machine]) : [[m1], machines.all.slice(1)];
+  for (const [i, stage] of stages.entries())
+    await t.test(
+      `the application continues during the upgrade of ${stage.map(({ name }) => name).join(', ')}`,
+      async (t) => {
+        const gaps = await application.measure(async () => {
+          await application.roll();
+          for (const machine of stage) {
+            await machine.type(`sudo systemctl stop keelson-server; sudo dpkg --install ${deb}`);
+            if (masters.includes(machine)) await machine.type('sudo systemctl start keelson-server');
+            await machine.type('sudo systemctl restart keelson-balance');
+          }
+          await Promise.all([application.settle(), argo.deliver(`stage-${i}`)]);
+        });
+        reportGaps(t, gaps, 'upgrade');
+      },
+    );
 
   await t.test('CoreDNS is spread, and kube-proxy leaves a master without a quorum', async (t) => {
     await eventually('a healthy cluster', () => m1.type('sudo keelson status --check'), WAIT);
