@@ -44,14 +44,17 @@ export async function bootFirstCluster() {
     });
   }
 
-  async function assertHealthy(): Promise<void> {
+  /** Returns the output of `keelson status`. */
+  async function assertHealthy(): Promise<string> {
     const { length } = reader.transcript;
     await reader.follow(FIRST, { only: /keelson status/ });
-    assert.match(reader.transcript.slice(length), /^3 of 3 members.*^Proof: /ms);
+    const status = reader.transcript.slice(length);
+    assert.match(status, /^3 of 3 members/);
     const read = () => m2.type('kubectl get secret kept -o jsonpath={.data.a}');
     assert.equal(await eventually('the Secret', read, WAIT), btoa('b'));
     for (const master of [m1, m2, m3])
       assert.equal(Number(await master.type('sudo pgrep -cf "^keelson: apiserver"')), API_SERVER_PROCESSES);
+    return status;
   }
 
   async function setUp(): Promise<void> {
