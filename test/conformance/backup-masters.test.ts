@@ -3,11 +3,11 @@ import { copyFile, readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { createInstallation } from '../kit/installation.ts';
-import { type Status, untilArchived, untilStatus } from '../kit/master-status.ts';
 import { joinArgs, type Machine } from '../kit/masters.ts';
 import { output } from '../kit/process.ts';
 import { linkPrograms } from './doc-steps.ts';
 import { ManualReader } from './manual-reader.ts';
+import { type Status, untilArchived, untilStatus } from './master-status.ts';
 import { Load } from './masters-kit.ts';
 import { S3_SECRET, startMinio } from './minio.ts';
 

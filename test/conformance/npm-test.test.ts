@@ -10,7 +10,7 @@ import { output, readProc, run } from '../kit/process.ts';
 const TESTS = {
   'good/imports': 'import "../../lib/a.ts"; test("passes", () => {});',
   'good/starts': 'test("passes", () => void join("dist", "lib", "main.js"));',
-  'good/reads': 'test("passes", () => void join("page.md#Heading"));',
+  'good/reads': 'test("passes", () => void join("README.md#Heading"));',
   'seeded/draws': 'import fc from "fast-check"; test("draws", (t) => t.diagnostic("drew " + fc.sample(fc.nat())));',
   'orphans/leaves': `test("leaves", (t) => {
     const { execSync } = process.getBuiltinModule("child_process");
@@ -34,7 +34,7 @@ const FILES = {
   'lib/a.ts': 'import "./b.ts";',
   'lib/b.ts': '',
   'lib/main.ts': 'import "./b.ts";',
-  'docs/page.md': '',
+  'docs/README.md': '',
   'test/seeded/scripts/unnamed.txt': '',
   'test/conformance/clients.sh': 'echo A=b',
   'test/costs.tsv': 'process\tseconds\tCPU seconds\n',
@@ -102,7 +102,7 @@ test('a change selects the tests that import, start or read the file', async () 
   for (const [path, expected] of [
     ['lib/a.ts', ['good/imports']],
     ['lib/b.ts', ['good/imports', 'good/starts']],
-    ['docs/page.md', ['good/reads']],
+    ['docs/README.md', ['good/reads']],
     ['test/seeded/scripts/unnamed.txt', ['seeded/draws']],
     ['test/good/new.test.ts', ['good/new']],
     ['cli/main.ts', []],

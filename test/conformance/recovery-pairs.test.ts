@@ -7,11 +7,11 @@ import { planRestore } from '../../backup/read/plan.ts';
 import { findArchive } from '../../cli/flags/drill-options.ts';
 import { withArchive } from '../../server/archive/open.ts';
 import { createInstallation } from '../kit/installation.ts';
-import { untilHealthy } from '../kit/master-status.ts';
 import { type Machine, WAIT } from '../kit/masters.ts';
 import { eventually, output, type Running } from '../kit/process.ts';
 import { IS_RELEASE_RUN } from '../kit/variants.ts';
 import { releaseFlag, SCHEDULER } from './kube-components/kit.ts';
+import { untilHealthy } from './master-status.ts';
 
 /**
  * Takes three masters and a real kube-scheduler through each command that begins a generation, and before a release

@@ -5,9 +5,9 @@ import { cp, rename, rm, writeFile } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
 import type { PlanSummary } from '../../server/master/recovery/describe.ts';
 import { createInstallation } from '../kit/installation.ts';
-import { untilHealthy } from '../kit/master-status.ts';
 import { Machine, WAIT } from '../kit/masters.ts';
 import { eventually, output } from '../kit/process.ts';
+import { untilHealthy } from './master-status.ts';
 
 /** Returns to a time before a revocation and a rotation of the CAs. The tests build on each other. */
 

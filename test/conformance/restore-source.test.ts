@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { KEELSON } from '../kit/cluster.ts';
 import { createInstallation } from '../kit/installation.ts';
-import { type Status, untilStatus } from '../kit/master-status.ts';
 import { joinArgs, type Machine, WAIT } from '../kit/masters.ts';
 import { eventually, output } from '../kit/process.ts';
 import { linkPrograms } from './doc-steps.ts';
 import { ManualReader } from './manual-reader.ts';
+import { type Status, untilStatus } from './master-status.ts';
 
 /** Restores of an archive whose idle cluster still exists. The tests build on each other. */
 

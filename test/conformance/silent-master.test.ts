@@ -7,9 +7,9 @@ import type { KvClient } from '../../etcd-client/kv-client.ts';
 import { sendOnce } from '../../kube-client/connections.ts';
 import { decodeKeyValue } from '../../proto/gen/etcd.ts';
 import { createInstallation, findApiServers } from '../kit/installation.ts';
-import { connectMember } from '../kit/master-status.ts';
 import { type Machine, WAIT } from '../kit/masters.ts';
 import { output, soon } from '../kit/process.ts';
+import { connectMember } from './master-status.ts';
 import { CALL, findControllers, openWatching } from './soak/balanced.ts';
 
 // The test keeps renewing the victim's leases, so only the survivors' report can end its leadership and remove its

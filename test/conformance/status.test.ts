@@ -7,12 +7,12 @@ import type { ClusterUsage } from '../../kube-client/usage/merge.ts';
 import type { Observation } from '../../server/master/status/observation.ts';
 import { KEELSON } from '../kit/cluster.ts';
 import { createInstallation } from '../kit/installation.ts';
-import { type Status, untilStatus } from '../kit/master-status.ts';
 import { type Machine, WAIT } from '../kit/masters.ts';
 import { eventually, output } from '../kit/process.ts';
 import { assertDocumented } from '../reference/documented.ts';
 import { linkPrograms } from './doc-steps.ts';
 import { ManualReader } from './manual-reader.ts';
+import { type Status, untilStatus } from './master-status.ts';
 
 const RULES = join(import.meta.dirname, '../../../docs/operating/prometheus-rules.yml');
 const NIGHTLY = join(RULES, '../keelson-backup.sh');

@@ -2,13 +2,10 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { rangeOf } from '../../apiserver/store/range-request.ts';
 import { sendOnce } from '../../kube-client/connections.ts';
-import { decodeKeyValue } from '../../proto/gen/etcd.ts';
 import { temporaryFolder } from './cluster.ts';
 import { createNetwork, type Network } from './hosts.ts';
 import { listProcessTree } from './machine-faults.ts';
-import { connectMember } from './master-status.ts';
 import { Machine, startBalancer, startMasters, WAIT } from './masters.ts';
 import { eventually, readProc, soon } from './process.ts';
 
@@ -115,13 +112,15 @@ async function assertInstalled(masters: readonly Machine[], balancerUrl: string)
     return JSON.parse(text).metadata.name;
   };
   const key = `/registry/secrets/kube-system/${await eventually('a write through the balancer', create, WAIT)}`;
-  const kv = connectMember(master);
-  const { kvs } = await eventually('a read', () => kv.range(rangeOf({ key }), CALL), WAIT).finally(() => kv.close());
-  const [stored = assert.fail(`${key} is missing`)] = kvs.map(decodeKeyValue);
-  assert.match(Buffer.from(stored.value).toString(), /^k8s:enc:aesgcm:/);
+  const read = async (): Promise<{ readonly value: string; readonly mod_revision: string }> => {
+    const request = { url: `${master.clientUrl}/v3/kv/range`, method: 'POST', body: { key: btoa(key) }, ...CALL };
+    return JSON.parse((await sendOnce(master.credentials('store-client', 'store-ca'), request)).text).kvs[0];
+  };
+  const stored = await eventually('the stored Secret', read, WAIT);
+  assert.match(atob(stored.value), /^k8s:enc:aesgcm:/);
   const isArchived = async (): Promise<true | undefined> => {
     const revisions = await Promise.all(masters.map((each) => each.metric('keelson_backup_revision')));
-    return revisions.some((revision) => revision >= stored.modRevision) || undefined;
+    return revisions.some((revision) => revision >= Number(stored.mod_revision)) || undefined;
   };
   await eventually('the Secret is in the archive', isArchived, { ...WAIT, everyMs: 1000 });
 }

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { temporaryFolder } from '../../kit/cluster.ts';
 import { LOOPBACK } from '../../kit/hosts.ts';
-import { connectMember } from '../../kit/master-status.ts';
 import { Machine, startBalancer, startMasters, WAIT } from '../../kit/masters.ts';
 import { eventually, type Running } from '../../kit/process.ts';
+import { connectMember } from '../master-status.ts';
 import { CALL, findControllers, openWatching } from './balanced.ts';
 
 const CONNECTIONS = 6;

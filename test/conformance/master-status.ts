@@ -10,8 +10,8 @@ import { findProblems } from '../../server/master/status/diagnose.ts';
 import { observeCluster } from '../../server/master/status/gather.ts';
 import type { Observation } from '../../server/master/status/observation.ts';
 import type { Problem } from '../../server/master/status/problems.ts';
-import { type Machine, WAIT } from './masters.ts';
-import { eventually, output } from './process.ts';
+import { type Machine, WAIT } from '../kit/masters.ts';
+import { eventually, output } from '../kit/process.ts';
 
 /** The JSON of `keelson status`. */
 export type Status = Observation & { readonly problems: readonly Problem[] };
