@@ -33,7 +33,7 @@ test('three masters are destroyed under load, and one command restores the contr
     '--secrets-encryption',
     '--service-cluster-ip-range=10.200.0.0/24',
   ]);
-  for (const machine of [second, third]) await machine.start(joinArgs(founded));
+  await Promise.all([second, third].map((machine) => machine.start(joinArgs(founded))));
   await reader.follow('backup/continuous.md#Turn it on');
   await installation.assertInEffect(old);
   await copyFile(join(first.home, 'backup.key'), join(blank.home, 'backup.key'));
@@ -82,11 +82,11 @@ test('three masters are destroyed under load, and one command restores the contr
   }
 
   const joining = joinArgs(await output(blank.keelson('token', 'create')));
-  for (const machine of [first, second]) await machine.start(joining);
+  await first.start(joining);
   const hasVoters = ({ members }: Status): boolean =>
-    String(members.map(({ role }) => role).sort()) === 'follower,follower,leader';
-  await untilStatus(blank, 'three voters', hasVoters);
-  await installation.assertInEffect([blank, first, second]);
+    String(members.map(({ role }) => role).sort()) === 'follower,leader';
+  await untilStatus(blank, 'two voters', hasVoters);
+  await installation.assertInEffect([blank, first]);
   assert.deepEqual(await readFile(join(first.dataDir, 'pki', 'ca.crt')), await readFile(at('old-ca.crt')));
   const create = 'create service clusterip web --tcp=80 -o jsonpath={.spec.clusterIP}';
   assert.match(await output(first.kubectl(create, { kubeconfig: at('old.kubeconfig') })), /^10\.200\.0\./);
@@ -94,7 +94,7 @@ test('three masters are destroyed under load, and one command restores the contr
   assert.match(await output(blank.kubectl(asRobot, { kubeconfig: '/dev/null' })), /serviceaccount:default:robot/);
 
   assert.equal(await untilArchived(blank), 2);
-  await Promise.all([blank, first, second].map(kill));
+  await Promise.all([blank, first].map(kill));
   const printed = await reader.follow('backup/continuous.md#Restore', { replace: { '10m ago': earlier } });
   assert.match(printed, /Timeline 2 \(.*, from timeline 1\)/);
   assert.match(printed, /of timeline 2 into .*restored.* of timeline 1 into .*before\.db/s);

@@ -103,7 +103,6 @@ for (const [step, name] of SEQUENCE.entries())
     await startOthers();
     scheduler.child.kill('SIGCONT');
 
-    await installation.assertInEffect(machines);
     await schedulePods(`new-${step}`, scheduler);
     assert.match(
       await output(third.kubectl(`get --raw ${PODS}?watch=1&timeoutSeconds=30&resourceVersion=${seen}`)),
@@ -114,6 +113,7 @@ for (const [step, name] of SEQUENCE.entries())
   });
 
 test('the cluster is healthy, and each generation has written a sound timeline', async () => {
+  await installation.assertInEffect(machines);
   await untilHealthy(first);
   await output(first.keelson('backup', 'drill', ...ARCHIVE));
   const { latest } = JSON.parse(await output(first.keelson('backup', 'verify', ...ARCHIVE, '-o', 'json')));

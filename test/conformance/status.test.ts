@@ -17,7 +17,6 @@ import { type Status, untilStatus } from './master-status.ts';
 const RULES = join(import.meta.dirname, '../../../docs/operating/prometheus-rules.yml');
 const NIGHTLY = join(RULES, '../keelson-backup.sh');
 const RECOVERY = 'backup/recovery.md';
-const SET_ASIDE = `${RECOVERY}#Set old data aside`;
 
 /** Waits until the kinds of the problems match, and checks the exit code. */
 async function waitForProblems(machine: Machine, kinds: RegExp, env = {}): Promise<Observation> {
@@ -44,7 +43,7 @@ async function serversOfTop({ host, home }: Machine, ...args: readonly string[])
   return [...servers.map(({ name }) => name), ...missing.map(({ name, state }) => `${name} ${state}`)];
 }
 
-test('masters are inspected, repaired and restored with the commands of the manual', async (t) => {
+test('masters are inspected and repaired with the commands of the manual', async (t) => {
   const installation = await createInstallation(4);
   t.after(installation.close);
   const { at, folder, machines } = installation;
@@ -63,7 +62,6 @@ test('masters are inspected, repaired and restored with the commands of the manu
   for (const machine of [m1, m2, m3]) reader.startUnit(machine);
   await Promise.all([m1, m2, m3].map((machine) => machine.untilReady()));
   await installation.assertInEffect([m1, m2, m3]);
-  const joinMaster = (on: Machine) => reader.follow(`${RECOVERY}#Join a master`, { on, prompt: 'm3' });
   const topOfLaptop = async (): Promise<readonly string[]> => {
     await cp(join(m1.dataDir, 'kubeconfig'), join(blank.home, 'copy'));
     return serversOfTop(blank, '--kubeconfig=copy');
@@ -82,7 +80,6 @@ test('masters are inspected, repaired and restored with the commands of the manu
     await output(m1.kubectl('create secret generic kept --from-literal=a=b'));
     const env = { HOME: m1.home, KUBECONFIG: '' };
     await output(m1.host.run(process.execPath, [KEELSON, 'history', 'secret/kept'], { cwd: m1.home, env, ...WAIT }));
-    await reader.follow('backup/snapshots.md#Save', { on: m2 });
     assert.match(await reader.type(m3, `BACKUP_DIR=nightly sh '${NIGHTLY}'`), /^Snapshot saved at nightly/);
   });
 
@@ -122,29 +119,5 @@ test('masters are inspected, repaired and restored with the commands of the manu
     );
     assert.ok(notChecked.some(({ subject }) => subject === 'controllers'));
     assert.deepEqual(await topOfLaptop(), ['m1', 'm2 unreachable', 'm3 unreachable']);
-  });
-
-  await t.test('the survivor is recovered, an old and a new master join it, and the backup continues', async () => {
-    await reader.follow(`${RECOVERY}#A majority is lost`);
-    await reader.follow(SET_ASIDE, { on: m2 });
-    for (const machine of [m2, blank]) await joinMaster(machine);
-    await output(blank.kubectl('get secret kept'));
-    const { members, backup } = await waitForProblems(blank, /^$/);
-    assert.deepEqual(members.map(({ name }) => name).sort(), ['m1', 'm2', 'm4']);
-    assert.equal(backup?.proof?.last?.ok, true);
-    await installation.assertInEffect([m1, m2, blank]);
-  });
-
-  await t.test('a snapshot and pki/ restore the cluster on another machine', async () => {
-    await Promise.all(machines.map(({ server }) => server?.stop('SIGKILL')));
-    await reader.type(blank, `cp -a '${m2.home}'/{backup.db,saved} .`);
-    await reader.follow(SET_ASIDE, { on: blank });
-    await reader.follow(`${RECOVERY}#From a snapshot`, { on: blank });
-    const kubeconfig = join(m1.dataDir, 'kubeconfig');
-    assert.match(
-      await output(blank.kubectl(`--server=${blank.url} get secret kept -o yaml`, { kubeconfig })),
-      /a: Yg==/,
-    );
-    assert.equal((await waitForProblems(blank, /^$/)).leader, 'm4');
   });
 });

@@ -10,7 +10,7 @@ const ROTATION = 'operating/certificates.md#Replacing the CAs and the service-ac
 
 /** Adds the tests of the manual's pages on recovery. */
 export function testRecovery({ machines, m1, m2, m3, credentials, deb, reader, procedure }: FirstCluster): void {
-  // The next procedure has the same commands, and `conformance/status` joins a survivor without systemd.
+  // The next procedure has the same commands, and `conformance/recovery-pairs` joins a survivor without systemd.
   if (IS_RELEASE_RUN)
     procedure('two masters are lost, and blank machines join the survivor', async () => {
       await Promise.all([m2, m3].map(reinstall));

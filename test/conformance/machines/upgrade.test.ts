@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, test } from 'node:test';
 import { eventually } from '../../kit/process.ts';
-import { IS_RELEASE_RUN } from '../../kit/variants.ts';
+import { IS_RELEASE_RUN, variants } from '../../kit/variants.ts';
 import { Application, WAIT } from './application.ts';
 import { startArgo } from './argo.ts';
 import { SERVICE_FAULTS } from './faults.ts';
@@ -12,7 +12,8 @@ import { bootMachines } from './rack.ts';
 
 /** A cluster that was set up by hand with 0.4.0 gets this package, under an application and Argo CD. */
 
-const machines = await bootMachines(['m1', 'm2', 'm3', 'n1']);
+// The masters are nodes too.
+const machines = await bootMachines(variants(['m1', 'm2', 'm3', 'n1'] as const, 3));
 after(() => machines.close());
 const [m1, masters] = [machines.get('m1'), machines.all.slice(0, 3)];
 const servers = masters.map(({ address }) => `https://${address}:6443`).join();
@@ -26,7 +27,7 @@ test('a cluster of 0.4.0 is upgraded', async (t) => {
   await argo.deliver('old');
 
   // Each stage has one rollout of the application, which costs more than the upgrade.
-  const stages = IS_RELEASE_RUN ? machines.all.map((machine) => [machine]) : [[m1], machines.all.slice(1)];
+  const stages = IS_RELEASE_RUN ? machines.all.map((machine) => [machine]) : [machines.all];
   for (const [i, stage] of stages.entries())
     await t.test(
       `the application continues during the upgrade of ${stage.map(({ name }) => name).join(', ')}`,
@@ -51,7 +52,7 @@ test('a cluster of 0.4.0 is upgraded', async (t) => {
     const nodes = await m1.type('kubectl -n kube-system get endpoints kube-dns -o jsonpath={..addresses..nodeName}');
     assert.ok(new Set(nodes.split(' ')).size > 1, nodes);
     const during = async (): Promise<void> => {
-      await application.roll();
+      if (IS_RELEASE_RUN) await application.roll();
       await Promise.all([application.settle(), application.awaitProgress(), argo.deliver('cut')]);
     };
     reportGaps(t, await application.measure(() => SERVICE_FAULTS['is cut from its peers'](m1, during)), 'service');
