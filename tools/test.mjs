@@ -39,13 +39,14 @@ async function runFiles() {
   process.env['KEELSON_TEST_RELEASE'] = String(options.release);
 
   const interruption = new AbortController();
-  for (const name of ['SIGINT', 'SIGTERM']) process.on(name, () => interruption.abort());
+  for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, () => interruption.abort());
+  process.stdout.on('error', () => interruption.abort());
   const { signal } = interruption;
   const report = new Report(options, (text) => process.stdout.write(text));
   /** @param {import('./test/plan.mjs').Job} job */
   const run = async (job) => {
-    const outcome = await runJob(job, { pattern: options.name, signal, onResult: (result) => report.add(job, result) });
-    if (signal.aborted) return;
+    const outcome = await runJob(job, { ...options, signal, onResult: (result) => report.add(job, result) });
+    if (signal.aborted) return void process.stderr.write(`keelson: stopped ${job.name}\n`);
     const hasPassed = report.end(job, outcome);
     if (options.record && hasPassed) recordCosts(job, outcome);
   };

@@ -23,7 +23,8 @@ const TESTS = {
   'bad/late': 'test("passes", () => void setTimeout(() => Promise.reject(new Error("x")), 50));',
   'bad/exit': 'test("exits", () => process.exit(0));',
   'bad/signal': 'test("dies", () => void process.kill(process.pid, "SIGKILL"));',
-  'bad/skip': 'test("is skipped", { skip: "no program" }, () => {});',
+  'bad/unwritten': 'test.todo("later");',
+  'bad/skip': 'test("is skipped", { skip: "no database" }, () => {});',
 };
 const FILES = {
   'package.json': '{"type": "module", "scripts": {"test": "node tools/test.mjs"}}',
@@ -76,7 +77,7 @@ test('a run reports every kind of failure, and the printed command repeats it', 
   ]);
   assert.deepEqual([code, commands], [1, expected.sort()], stdout);
   const again = await run('sh', ['-c', commands.find((line) => line.includes('test/bad/assertion')) ?? ''], { cwd });
-  assert.match(again.stdout, /the cause.*\n0 passed, 1 failed, 0 skipped\n$/s);
+  assert.match(again.stdout, /the cause\n.*\(test\/bad\/assertion\.test\.ts:1\).*\n0 passed, 1 failed, 0 skipped\n$/s);
   assert.equal(again.code, 1);
 });
 
@@ -89,6 +90,8 @@ test('a selection without tests fails', async () => {
     ['good --name=other', 1],
   ] as const)
     assert.equal((await runTests(args)).code, expected, args);
+  assert.equal((await runTests('good', { KEELSON_SEED: 'abc' })).code, 2);
+  assert.match((await run('npm', ['test', '--changed'], { cwd })).stderr, /put -- before it/);
 });
 
 test('generated tests draw the same values unless they get another seed', async () => {

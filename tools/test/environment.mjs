@@ -5,10 +5,13 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { rootCertificates } from 'node:tls';
 
+const FETCH_TIMEOUT_MS = 3_600_000;
+
 /** Fetches the real programs, and sets the variables that name them. */
 export function fetchClients() {
   const { status, stdout } = spawnSync('bash', ['test/conformance/clients.sh', '--env'], {
     encoding: 'utf8',
+    timeout: FETCH_TIMEOUT_MS,
     stdio: ['ignore', 'pipe', 2],
   });
   if (status !== 0) process.exit(1);

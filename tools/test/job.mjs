@@ -12,27 +12,30 @@ import { PLACEHOLDER } from './reporter.mjs';
 
 /** @satisfies {Record<import('./plan.mjs').Priority, object>} */
 const LIMITS = {
-  low: { weight: 5, timeoutMinutes: 120 },
-  normal: { weight: 100, timeoutMinutes: 30 },
+  low: { weight: 5, timeoutMinutes: 60 },
+  normal: { weight: 100, timeoutMinutes: 20 },
   high: { weight: 150, timeoutMinutes: 50 },
-  exclusive: { weight: 150, timeoutMinutes: 120 },
+  exclusive: { weight: 150, timeoutMinutes: 50 },
 };
+/** A release run allows this many times as long. */
+const RELEASE_FACTOR = 4;
 const MAX_OUTPUT_CHARS = 20_000;
 
 /**
  * `failure` says how the process ended, unless it succeeded. `output` is the end of what it printed.
  * @typedef {{ failure: string | undefined, output: string, seconds: number, usage: Usage | undefined }} Outcome
+ * @typedef {import('./reporter.mjs').Result} Result
  * @typedef {import('./cgroup.mjs').Usage} Usage
  */
 
 /**
- * Runs a job's tests, or those whose name matches `pattern`.
+ * Runs a job's tests, or those whose name matches `options.name`. Their own output is printed at once.
  * @param {import('./plan.mjs').Job} job
- * @param {{ pattern: string | undefined, signal: AbortSignal, onResult(result: import('./reporter.mjs').Result): void }} options
+ * @param {import('./options.mjs').Options & { signal: AbortSignal, onResult(result: Result): void }} options
  * @returns {Promise<Outcome>}
  */
-export async function runJob({ files, priority }, { pattern, signal, onResult }) {
-  const { weight, timeoutMinutes } = LIMITS[priority];
+export async function runJob({ files, priority }, { name: pattern, release, signal, onResult }) {
+  const timeoutMinutes = LIMITS[priority].timeoutMinutes * (release ? RELEASE_FACTOR : 1);
   const [command = '', ...args] = [
     ...(files.some(needsOwnNetwork) ? ['unshare', '--net'] : []),
     process.execPath,
@@ -46,12 +49,15 @@ export async function runJob({ files, priority }, { pattern, signal, onResult })
   const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe', 'pipe'] });
   await once(child, 'spawn');
   const pid = Number(child.pid);
-  const leaveCgroup = enterCgroup(pid, weight);
+  const leaveCgroup = enterCgroup(pid, LIMITS[priority].weight);
   if (priority === 'low') setPriority(pid, constants.priority.PRIORITY_LOW);
 
   let output = '';
   for (const stream of [child.stdout, child.stderr])
-    stream?.setEncoding('utf8').on('data', (text) => (output = (output + text).slice(-MAX_OUTPUT_CHARS)));
+    stream?.setEncoding('utf8').on('data', (text) => {
+      process.stdout.write(text);
+      output = (output + text).slice(-MAX_OUTPUT_CHARS);
+    });
   const results = createInterface({ input: /** @type {import('node:stream').Readable} */ (child.stdio[3]) });
   // A killed process may leave half a line.
   results.on('line', (line) => line.endsWith('"}') && onResult(JSON.parse(line)));

@@ -5,27 +5,32 @@ import { affectedBy, changedSince, listTests } from './dependencies.mjs';
 import { filesNamed, isAcceptance, isConformance } from './plan.mjs';
 
 const FLAG = /** @type {const} */ ({ type: 'boolean', default: false });
+const OPTIONS = /** @type {const} */ ({
+  acceptance: FLAG,
+  changed: FLAG,
+  isolate: FLAG,
+  list: FLAG,
+  name: { type: 'string' },
+  'no-skips': FLAG,
+  record: FLAG,
+  release: FLAG,
+  since: { type: 'string' },
+  watch: FLAG,
+});
 
 /** @typedef {ReturnType<typeof parseOptions>} Options */
 
 /** Returns the options, or exits. @param {string[]} args */
 export function parseOptions(args) {
+  // npm turns the options before `--` into variables.
+  for (const name of ['changed', 'isolate', 'list', 'name', 'record', 'release', 'since', 'watch'])
+    if (`npm_config_${name}` in process.env) reject(`npm has taken --${name}; put -- before it: npm test -- --${name}`);
+  if (!/^\d+(?:,\d+)*$/.test(process.env['KEELSON_SEED'] ?? '1')) reject('KEELSON_SEED must be a whole number');
   try {
     const { values, positionals } = parseArgs({
       args,
       allowPositionals: true,
-      options: {
-        acceptance: FLAG,
-        changed: FLAG,
-        isolate: FLAG,
-        list: FLAG,
-        name: { type: 'string' },
-        'no-skips': FLAG,
-        record: FLAG,
-        release: FLAG,
-        since: { type: 'string' },
-        watch: FLAG,
-      },
+      options: OPTIONS,
     });
     if (values.name !== undefined) RegExp(values.name);
     if (values.record && (values.release || values.name !== undefined))
@@ -44,7 +49,8 @@ export function selectFiles({ acceptance, changed, prefixes, since }) {
   const canRun = (/** @type {string} */ file) => acceptance || !isConformance(file);
   const named = prefixes.flatMap((prefix) => {
     const files = filesNamed(all, prefix);
-    if (files.length === 0) reject(`no test file matches ${prefix}`);
+    if (files.length === 0)
+      reject(`no test file matches ${prefix}; give the beginning of a path below test/, or --changed`);
     if (!files.some(canRun)) reject(`${prefix} needs real programs: npm run acceptance -- ${prefix}`);
     return files;
   });

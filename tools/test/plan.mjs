@@ -1,4 +1,5 @@
 // Decides which test files run in which command and process. A file's name is its path below test/, without `.test.ts`.
+import process from 'node:process';
 
 /** The files that `npm test` without arguments leaves to the acceptance run. `--isolate` shows what a file costs. */
 export const SLOW = [
@@ -82,11 +83,14 @@ export const isConformance = (file) => file.startsWith('conformance/');
 export const isAcceptance = (file) => isConformance(file) || SLOW.includes(file);
 
 /**
- * Returns the files that an argument names: one file if it ends in `.test.ts`, and otherwise all with that prefix.
+ * Returns the files that an argument names: one file if it has an extension, and otherwise all with that prefix.
  * @param {string[]} files @param {string} argument
  */
 export function filesNamed(files, argument) {
-  const prefix = argument.replace(/^(?:\.\/)?test\//, '');
+  const prefix = argument
+    .replace(`${process.cwd()}/`, '')
+    .replace(/^(?:\.\/)?(?:dist\/)?test(?:\/|$)/, '')
+    .replace(/(?:\.test)?\.[jt]s(?::\d+)*$/, '.test.ts');
   return files.filter((file) => `${file}.test.ts`.startsWith(prefix));
 }
 

@@ -15,7 +15,7 @@ const load = (/** @type {string} */ file) => import(pathToFileURL(`dist/test/${f
 // Node 20 has no such cache.
 /** @type {{ enableCompileCache?(folder: string): void }} */ (module).enableCompileCache?.('.cache/compiled');
 const { configureGlobal } = await import('fast-check');
-configureGlobal({ seed: Number(process.env['KEELSON_SEED'] ?? 1) });
+configureGlobal({ seed: Number.parseInt(process.env['KEELSON_SEED'] ?? '1', 10) });
 
 if (mode === 'file') await load(files[0] ?? '');
 else await runSuites();

@@ -1,6 +1,7 @@
 // Prints results as they arrive, and all failures again at the end, each with the command that repeats it.
 import process from 'node:process';
 import { isConformance } from './plan.mjs';
+import { withSourceLines } from './stack.mjs';
 
 const MARKS = { pass: '✔', fail: '✖', skip: 'skipped', note: 'ℹ' };
 
@@ -29,9 +30,9 @@ export class Report {
     const suite = job.files.find((file) => names[0] === `test/${file}.test.ts`);
     const files = suite === undefined ? job.files : [suite];
     const title = (suite === undefined ? [job.name, ...names] : names.with(0, suite)).join(' > ');
-    if (kind === 'fail') return this.#fail({ job, files, text: `${title}\n${indent(text)}` });
+    if (kind === 'fail') return this.#fail({ job, files, text: `${title}\n${indent(withSourceLines(text))}` });
     // Only recorded data that is not part of the project may be missing.
-    if (kind === 'skip' && this.#options['no-skips'] && !text.startsWith('no data'))
+    if (kind === 'skip' && this.#options['no-skips'] && !text.startsWith('no data:'))
       return this.#fail({ job, files, text: `${title}\n${indent(`skipped despite --no-skips: ${text}`)}` });
     if (kind !== 'note') this.#counts[kind]++;
     const isVerbose = this.#options.prefixes.length > 0 || this.#options.name !== undefined;
@@ -44,7 +45,7 @@ export class Report {
     if (!this.#complete.has(job) || (failure !== undefined && !hasFailed())) {
       const text = `${job.name}: ${failure ?? 'the process exited without reporting all tests'}\n${indent(output)}`;
       this.#fail({ job, files: job.files, text });
-    } else this.#print(output);
+    }
     this.#cpuSeconds += usage?.cpuSeconds ?? 0;
     this.#print(`${hasFailed() ? 'FAIL' : 'ok  '} ${job.name} (${times(seconds, usage?.cpuSeconds)})\n`);
     return !hasFailed();
@@ -59,6 +60,9 @@ export class Report {
       this.#print(`\nFailures:\n${this.#failures.map(({ text }) => `\n${MARKS.fail} ${text}`).join('')}`);
       const commands = new Set(this.#failures.map(({ files }) => this.#commandFor(files)));
       this.#print(`\nTo repeat them, on Node ${process.versions.node}:\n${indent([...commands].join('\n'))}`);
+      const shared = this.#failures.find(({ job, files }) => files.length < job.files.length)?.files[0]?.split('/')[0];
+      if (shared)
+        this.#print(`If a file passes alone, an earlier one may have changed its process: npm test -- ${shared}/\n`);
     }
     if (pass + skip + failed === 0) this.#print('keelson: no test has run\n');
     this.#print(`\n${times(process.uptime(), this.#cpuSeconds)}\n${pass} passed, ${failed} failed, ${skip} skipped\n`);

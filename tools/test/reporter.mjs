@@ -5,6 +5,9 @@ import { inspect } from 'node:util';
 /** The name of a skipped test that every pattern selects (see `runSuites` in process.mjs). */
 export const PLACEHOLDER = 'placeholder of the test runner';
 const RUNNER_FD = 3;
+/** node:test reports an error after a test's end as a diagnostic. */
+const LATE_ERROR = /^Error: .* generated asynchronous activity after /;
+const NOT_SELECTED = 'test name does not match pattern';
 const TOTALS = /^(?:tests|suites|pass|fail|cancelled|skipped|todo|duration_ms) [\d.]+$/;
 
 /**
@@ -21,14 +24,17 @@ export default async function* report(events) {
   /** @param {Result['kind']} kind @param {string} text */
   const send = (kind, text) => writeFileSync(RUNNER_FD, `${JSON.stringify({ kind, names, text })}\n`);
   for await (const { type, data } of events) {
-    if (type === 'test:diagnostic' && !TOTALS.test(data.message)) send('note', data.message);
+    if (type === 'test:diagnostic' && !TOTALS.test(data.message))
+      send(LATE_ERROR.test(data.message) ? 'fail' : 'note', data.message);
     if (type !== 'test:start' && type !== 'test:pass' && type !== 'test:fail') continue;
+    if (data.name === PLACEHOLDER) continue;
     names = [...names.slice(0, data.nesting), data.name];
     if (type === 'test:fail') {
       const { error } = data.details;
       if (Reflect.get(error, 'failureType') !== 'subtestsFailed') send('fail', inspect(error.cause ?? error));
-    } else if (type === 'test:pass' && data.name !== PLACEHOLDER && !/match pattern/.test(String(data.skip))) {
+    } else if (type === 'test:pass' && data.skip !== NOT_SELECTED) {
       if (data.skip) send('skip', data.skip === true ? 'no reason given' : data.skip);
+      else if (data.todo) send('skip', 'not written yet');
       else if (data.details.type !== 'suite') send('pass', `${(data.details.duration_ms / 1000).toFixed(1)} s`);
     }
   }
