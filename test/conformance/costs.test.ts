@@ -15,7 +15,7 @@ async function check(
     seed: 1,
     share,
     pattern,
-    masters: {},
+    masters: { count: IS_RELEASE_RUN ? 3 : 1 },
     connections: 16,
     log: (line) => lines.push(line),
   });
@@ -23,12 +23,12 @@ async function check(
   return lines;
 }
 
-test('no process of three masters, the balancer or the console keeps the texts of padded requests', async () => {
+test('no process of a master, the balancer or the console keeps the texts of padded requests', async () => {
   await check(runRetention, 0.05, /^(?!stored (other|ext))/);
 });
 
 // Even CPU time depends on the machine. `apiserver/accounts/scheduler` checks the waits on a simulated clock.
-test("one user's costly requests hold up no kubelet and no administrator of three masters", async (t) => {
+test("one user's costly requests hold up no kubelet and no administrator", async (t) => {
   const lines = await check(
     (options) => runWaiting(options, IS_RELEASE_RUN ? BOUND_MS : Number.POSITIVE_INFINITY),
     1 / 3,

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { Prng } from '../../base/prng.ts';
 import { runExtremes } from '../apiserver/generated/extremes/run.ts';
 import { client } from '../kit/cluster.ts';
+import { IS_RELEASE_RUN } from '../kit/variants.ts';
 
 /** One case for each way in which an object can stop a master or its clients. */
 const ALWAYS = [
@@ -12,11 +13,12 @@ const ALWAYS = [
   'Pod spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution longest',
 ];
 
-test('three masters serve a bystander beside a sample of extreme objects, which kubectl can read', async () => {
+test('masters serve a bystander beside a sample of extreme objects, which kubectl can read', async () => {
   const random = new Prng(1);
   const lines: string[] = [];
   const { stored, skipped, findings } = await runExtremes({
     seed: 1,
+    count: IS_RELEASE_RUN ? 3 : 1,
     kubectl: client('KUBECTL_NEW'),
     isWanted: ({ title, extreme }) => random.chance(extreme === 'longest' ? 0.01 : 0.05) || ALWAYS.includes(title),
     log: (line) => lines.push(line),

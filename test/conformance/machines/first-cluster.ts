@@ -4,7 +4,7 @@ import { API_SERVER_PROCESSES } from '../../kit/installation.ts';
 import { eventually } from '../../kit/process.ts';
 import { readManual, type Step, stepsOf } from '../doc-steps.ts';
 import { WAIT } from './application.ts';
-import { buildPackage } from './package.ts';
+import { buildPackage, hasFixedProcesses } from './package.ts';
 import { bootMachines } from './rack.ts';
 import { Reader } from './reader.ts';
 import { startS3 } from './s3.ts';
@@ -52,7 +52,7 @@ export async function bootFirstCluster() {
     assert.match(status, /^3 of 3 members/);
     const read = () => m2.type('kubectl get secret kept -o jsonpath={.data.a}');
     assert.equal(await eventually('the Secret', read, WAIT), btoa('b'));
-    for (const master of [m1, m2, m3])
+    for (const master of [m1, m2, m3].filter(({ name }) => hasFixedProcesses(name)))
       assert.equal(Number(await master.type('sudo pgrep -cf "^keelson: apiserver"')), API_SERVER_PROCESSES);
     return status;
   }

@@ -3,6 +3,7 @@ import { cp, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { API_SERVER_PROCESSES } from '../../kit/installation.ts';
 import type { Release } from '../../kit/releases.ts';
+import { IS_RELEASE_RUN } from '../../kit/variants.ts';
 import { buildReleasePackage } from '../old-version.ts';
 import { buildPackages } from '../packages.ts';
 import type { Rack } from './machine.ts';
@@ -16,10 +17,16 @@ export async function buildPackage({ shared }: Rack, release?: Release): Promise
   return join('/srv', path);
 }
 
+/** Reports whether a master gets `API_SERVER_PROCESSES`. The others keep setup's `auto`. */
+export const hasFixedProcesses = (machine: string): boolean => IS_RELEASE_RUN || machine === 'm1';
+
 /** Adds the flags that setup and kubeadm need on a small machine without cgroup controllers and Flannel's images. */
-export function inContainer(command: string): string {
+export function inContainer(command: string, machine = 'm1'): string {
   if (!/keelson setup (?:master|worker)|kubeadm upgrade/.test(command)) return command;
   const addons = /--join|kubeadm/.test(command) ? '' : ' --addons coredns,kube-proxy';
-  const processes = command.includes('setup master') ? ` --set apiserver-workers=${API_SERVER_PROCESSES}` : '';
+  const processes =
+    command.includes('setup master') && hasFixedProcesses(machine)
+      ? ` --set apiserver-workers=${API_SERVER_PROCESSES}`
+      : '';
   return `${command} --ignore-preflight-errors SystemVerification,Swap${addons}${processes}`;
 }

@@ -52,7 +52,7 @@ export class Reader {
     const named = this.#machines.all.filter(({ name }) => step.host === 'all' || step.host === name);
     return Promise.all(
       named.map(async (machine) => {
-        const { code, stdout, stderr } = await machine.attempt(inContainer(step.command));
+        const { code, stdout, stderr } = await machine.attempt(inContainer(step.command, machine.name));
         assertAsShown(step, stdout + stderr, code);
         this.transcript += stdout;
       }),

@@ -14,6 +14,8 @@ import { collectionOf, storeCase } from './store.ts';
 interface Options {
   readonly seed: number;
   readonly kubectl: string;
+  /** The number of masters. Default: 3. */
+  readonly count?: number;
   readonly isWanted: (one: Case) => boolean;
   readonly log: (line: string) => void;
 }
@@ -31,13 +33,13 @@ export interface ExtremesReport {
 const BUG =
   /TypeError|RangeError|BigInt|Invalid (time value|array length|string length)|call stack|Cannot read|is not (a function|iterable)|cannot unmarshal|parsing time|quantit|out of (memory|range)|panic/;
 
-/** Stores the wanted cases on three masters, a few at a time. A master that stops serving ends the run. */
-export async function runExtremes({ seed, kubectl, isWanted, log }: Options): Promise<ExtremesReport> {
+/** Stores the wanted cases on new masters, a few at a time. A master that stops serving ends the run. */
+export async function runExtremes({ seed, kubectl, count = 3, isWanted, log }: Options): Promise<ExtremesReport> {
   const all = subjects();
   const samples = samplesOf(all);
   samples.learn({ ephemeralContainers: [{ name: 'debug', image: 'x' }] }, { schema: podSpec, id: '' });
   const folder = await temporaryFolder();
-  const masters = new Masters(folder.path);
+  const masters = new Masters(folder.path, { count });
   const stage = new Stage(masters);
   const report: ExtremesReport = { stored: 0, skipped: [], findings: [], peaks: masters.peaks };
 
