@@ -46,7 +46,14 @@ export function planSetup(situation: Situation): Plan {
       steps: serviceSteps(facts, 'keelson-balance', { files: [balancerConfig(cluster)] }),
     },
     { title: 'Joining as a node', steps: nodeSteps(situation) },
-    { title: 'Waiting for the node', steps: [task('await-node')] },
+    {
+      title: 'Waiting for the node',
+      steps: [
+        task('await-node'),
+        // An interrupted kubeadm leaves its token there. The kubelet needs it until it has a certificate.
+        ...when(facts.record.setup?.isComplete === false, run('rm', '-f', NODE.bootstrapKubeconfig)),
+      ],
+    },
   ];
   const isAllowed = (step: Step): boolean => !('path' in step) || isWritable(facts, step.path);
   return {
@@ -125,8 +132,6 @@ function nodeSteps({ facts, request }: Situation): readonly Step[] {
   ];
   return [
     ...(facts.isNode ? serviceSteps(facts, 'kubelet', { files }) : join),
-    // An interrupted kubeadm leaves its token there.
-    ...when(facts.isNode && !facts.record.setup?.isComplete, run('rm', '-f', NODE.bootstrapKubeconfig)),
     ...when(request.role === 'master', task('label')),
   ];
 }

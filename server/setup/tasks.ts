@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Node } from '../../apiserver/api/core/node.ts';
@@ -65,6 +66,11 @@ async function writeKubeconfig({ ledger, facts: { administrator } }: Context): P
 
 async function joinNode(context: Context): Promise<void> {
   const { request } = context;
+  // The kubelet of an interrupted join may have continued it since the inspection. kubeadm would reject its file.
+  if (existsSync(NODE.kubeconfig)) {
+    await execute(['systemctl', 'start', 'kubelet'], 'kubelet');
+    return;
+  }
   if (request.role === 'master') await awaitFreeName(context);
   const token = request.role === 'master' ? await createNodeToken('15m') : request.join?.token;
   assert(token !== undefined, 'a worker that is no node yet has a token');

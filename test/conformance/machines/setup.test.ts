@@ -50,6 +50,7 @@ test('a setup that loses power twice is finished by repeating it', async () => {
     await m1.powerOn();
   }
   assert.match(await m1.type(FOUND), /The master m1 is ready/);
+  await m1.type('sudo test ! -e /etc/kubernetes/bootstrap-kubelet.conf');
   assert.doesNotMatch(await m1.type('sudo keelson token list'), /never/);
   assert.match(await m1.type('sudo keelson config get node-monitor-grace-period'), /30s +cluster/);
   await assertRejected(m1, `${FOUND} --cluster-cidr 10.200.0.0/16`, /keelson config set/);
@@ -65,6 +66,15 @@ test('missing programs are reported, and installed from a mirror', async () => {
   await assertRejected(n1, command.replace(/\w{16} \|/, `${'x'.repeat(16)} |`), /token is wrong/);
   await assertRejected(n1, command, /apt-get install .* kubelet.*containerd is missing, kubelet is missing/s);
   assert.match(await n1.type(`${command} --install`), /The worker n1 is ready/);
+});
+
+test('a kubelet that finishes an interrupted join during the next setup stays joined', async () => {
+  // Setup stops the kubelet between its inspection and the join, and the file appears at that moment.
+  const [file, unit] = ['/etc/kubernetes/kubelet.conf', '/run/systemd/system/kubelet.service.d'];
+  await n1.type(`sudo mkdir ${unit}; sudo tee ${unit}/late.conf`, `[Service]\nExecStopPost=-mv /run/late ${file}\n`);
+  await n1.type(`sudo systemctl daemon-reload; sudo mv ${file} /run/late`);
+  assert.match(await n1.type(await joinCommand()), /The worker n1 is ready/);
+  await n1.type('test ! -e /run/late; systemctl is-active kubelet');
 });
 
 test('an undo keeps the data, with which the master returns', async () => {
