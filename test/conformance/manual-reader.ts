@@ -134,7 +134,7 @@ export class ManualReader {
 
   #shell(machine: Machine, command: string): Parameters<Machine['host']['run']> {
     const script = `hostname ${this.#nameOf(machine)}\n${this.#exports.get(machine) ?? ''}${command}`;
-    const env = { PATH: this.#path, HOME: machine.home };
+    const env = { ...machine.env, PATH: this.#path, HOME: machine.home };
     return ['unshare', ['--uts', 'bash', '-eo', 'pipefail', '-c', script], { cwd: machine.home, env, ...WAIT }];
   }
 

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { cp, rename, rm, writeFile } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
 import type { PlanSummary } from '../../server/master/recovery/describe.ts';
-import { createInstallation } from '../kit/installation.ts';
+import { createInstallation, SEVERAL_PROCESSES } from '../kit/installation.ts';
 import { Machine, WAIT } from '../kit/masters.ts';
 import { eventually, output } from '../kit/process.ts';
 import { untilHealthy } from './master-status.ts';
@@ -14,7 +14,10 @@ import { untilHealthy } from './master-status.ts';
 const installation = await createInstallation(0);
 after(installation.close);
 const { archiveFlags: ARCHIVE, at, folder, network } = installation;
-const master = await Machine.onLoopback(at('master'), { host: { ...network.outside, address: '127.0.0.1' } });
+const master = await Machine.onLoopback(at('master'), {
+  host: { ...network.outside, address: '127.0.0.1' },
+  env: SEVERAL_PROCESSES,
+});
 const keelson = (...args: readonly string[]): Promise<string> => output(master.keelson(...args, '--data-dir=master'));
 const accepts = async (user: string): Promise<boolean> =>
   (await master.kubectl('get --raw /api', { kubeconfig: at(user) })).code === 0;

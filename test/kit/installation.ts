@@ -8,9 +8,14 @@ import { createNetwork, type Network } from './hosts.ts';
 import { listProcessTree } from './machine-faults.ts';
 import { Machine, startBalancer, startMasters, WAIT } from './masters.ts';
 import { eventually, readProc, soon } from './process.ts';
+import { IS_RELEASE_RUN } from './variants.ts';
 
 /** Setup's `auto` gives a small machine one process, and then no dispatcher runs. */
 export const API_SERVER_PROCESSES = 2;
+/** Unlike a flag, a variable also reaches the masters that the manual's commands start. */
+export const SEVERAL_PROCESSES = { KEELSON_APISERVER_WORKERS: String(API_SERVER_PROCESSES) };
+/** These hosts have one process, so that a cluster has both kinds of masters. Before a release, all have several. */
+const SMALL_HOSTS = [1, 2];
 const SECRETS = '/api/v1/namespaces/kube-system/secrets';
 const CALL = { timeoutMs: 10_000 };
 
@@ -43,11 +48,12 @@ export interface Installation {
  * test file that calls this function. `flags` apply to every start.
  */
 export async function createInstallation(count: number, flags: readonly string[] = []): Promise<Installation> {
-  // A variable also reaches the masters that the manual's commands start.
-  process.env['KEELSON_APISERVER_WORKERS'] = String(API_SERVER_PROCESSES);
   const network = await createNetwork(count, { includesSelf: true });
   const { path: folder, remove } = await temporaryFolder();
-  const machines = network.hosts.map((host) => new Machine(host, { folder, clients: network.outside, flags }));
+  const machines = network.hosts.map((host, i) => {
+    const isSmall = !IS_RELEASE_RUN && SMALL_HOSTS.includes(i);
+    return new Machine(host, { folder, clients: network.outside, flags, env: isSmall ? {} : SEVERAL_PROCESSES });
+  });
   for (const { home } of machines) await mkdir(home);
   const archiveFlags = await createArchive(folder);
   const balancers = new Map<string, ReturnType<typeof startBalancer>>();
@@ -89,17 +95,17 @@ export async function findApiServers(pid: number | undefined): Promise<readonly 
   return family.filter((each) => readProc(each, 'cmdline').startsWith('keelson: apiserver'));
 }
 
-/** Asserts that a master runs `API_SERVER_PROCESSES`. */
-export function assertApiServers(pid: number | undefined): Promise<void> {
-  return soon('the API-server processes', async () =>
-    assert.equal((await findApiServers(pid)).length, API_SERVER_PROCESSES),
-  );
+/** Asserts that a master runs this many API-server processes. */
+export function assertApiServers(pid: number | undefined, count = API_SERVER_PROCESSES): Promise<void> {
+  return soon('the API-server processes', async () => assert.equal((await findApiServers(pid)).length, count));
 }
 
 /** Writes a Secret through the balancer, and follows it into the store and the archive. */
 async function assertInstalled(masters: readonly Machine[], balancerUrl: string): Promise<void> {
-  for (const { server } of masters) await assertApiServers(server?.pid);
-  const [master = assert.fail('there is no master')] = masters;
+  const [master = assert.fail('there is no master'), ...others] = masters;
+  await assertApiServers(master.server?.pid);
+  for (const { server, env } of others)
+    await assertApiServers(server?.pid, Number(env['KEELSON_APISERVER_WORKERS'] ?? 1));
   const create = async (): Promise<string> => {
     const body = { metadata: { generateName: 'installed-' }, stringData: { a: 'b' } };
     const { status, text } = await sendOnce(master.credentials(), {

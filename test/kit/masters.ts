@@ -36,6 +36,8 @@ export class Machine {
   readonly home: string;
   readonly dataDir: string;
   readonly ports: typeof DEFAULT_PORTS;
+  /** The variables of every start. */
+  readonly env: Readonly<NodeJS.ProcessEnv>;
   /** The URL of the member. */
   readonly clientUrl: string;
   /** The URL of the API server. */
@@ -68,6 +70,7 @@ export class Machine {
     this.home = dataDir === undefined ? join(folder, host.address) : folder;
     this.dataDir = dataDir ?? join(this.home, 'keelson-server');
     this.ports = ports;
+    this.env = options.env ?? {};
     this.url = `https://${host.address}:${ports.api}`;
     this.clientUrl = `https://${host.address}:${ports.client}`;
     this.program = options.program ?? KEELSON;
@@ -82,12 +85,12 @@ export class Machine {
 
   /** Starts the process without waiting for it. `args` begins with the command. */
   launch(args = this.args): Running {
-    const { dataDir, flags = [], nodeArgs = [], env = {} } = this.#options;
+    const { dataDir, flags = [], nodeArgs = [] } = this.#options;
     const own = dataDir === undefined ? flags : [`--data-dir=${dataDir}`, ...flags];
     mkdirSync(this.home, { recursive: true });
     this.args = args;
     const line = [...nodeArgs, this.program, ...args.toSpliced(1, 0, ...own)];
-    this.server = this.host.start(process.execPath, line, { cwd: this.home, env });
+    this.server = this.host.start(process.execPath, line, { cwd: this.home, env: this.env });
     return this.server;
   }
 

@@ -35,17 +35,21 @@ export function testRecovery({ machines, m1, m2, m3, credentials, deb, reader, p
     await reader.follow(`${RECOVERY}#A disk is damaged`);
   });
 
-  procedure('the CAs are replaced only when all kubelets have new credentials', async () => {
-    await reader.follow(ROTATION, { only: /--ca$/ });
-    assert.match(
-      (await m1.attempt('script -qec "sudo keelson certs rotate --ca --finish" /dev/null')).stdout,
-      /locked out: m1, m2, m3, n1\./,
-    );
-    for (const { name } of machines.all)
-      await reader.follow('operating/certificates.md#New credentials for a node', { names: { n1: name } });
-    await Promise.all([m1, m2, m3].map(({ name }) => reader.follow(ROTATION, { only: /setup/, names: { m1: name } })));
-    await reader.follow(ROTATION, { only: /kubectl|--finish/ });
-  });
+  // `conformance/masters` follows the same sections with a real kubelet, but without systemd.
+  if (IS_RELEASE_RUN)
+    procedure('the CAs are replaced only when all kubelets have new credentials', async () => {
+      await reader.follow(ROTATION, { only: /--ca$/ });
+      assert.match(
+        (await m1.attempt('script -qec "sudo keelson certs rotate --ca --finish" /dev/null')).stdout,
+        /locked out: m1, m2, m3, n1\./,
+      );
+      for (const { name } of machines.all)
+        await reader.follow('operating/certificates.md#New credentials for a node', { names: { n1: name } });
+      await Promise.all(
+        [m1, m2, m3].map(({ name }) => reader.follow(ROTATION, { only: /setup/, names: { m1: name } })),
+      );
+      await reader.follow(ROTATION, { only: /kubectl|--finish/ });
+    });
 
   procedure('a blank machine restores the archive and then a snapshot, and the old masters join it', async () => {
     const key = m1.read('/etc/keelson/backup.key');
