@@ -73,6 +73,7 @@ test('a kubelet that finishes an interrupted join during the next setup stays jo
   const [file, unit] = ['/etc/kubernetes/kubelet.conf', '/run/systemd/system/kubelet.service.d'];
   await n1.type(`sudo mkdir ${unit}; sudo tee ${unit}/late.conf`, `[Service]\nExecStopPost=-mv /run/late ${file}\n`);
   await n1.type(`sudo systemctl daemon-reload; sudo mv ${file} /run/late`);
+  await m1.type('kubectl delete node n1');
   assert.match(await n1.type(await joinCommand()), /The worker n1 is ready/);
   await n1.type('test ! -e /run/late; systemctl is-active kubelet');
 });
