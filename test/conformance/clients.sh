@@ -55,11 +55,12 @@ node|bookworm|$(echo $node)
 haproxy|bookworm|$(echo $haproxy)
 prometheus|bookworm|prometheus"
 
-index() { # suite -> path of its package index, fetched once a run
+index() { # suite -> path of a file with each package's name, path and checksum, fetched once a run
   local file="$scratch/$1.index"
   if [ ! -s "$file" ]; then
     echo "clients: reading the package index of $1" >&2
-    curl -fsS --retry 3 -m 180 "$mirror/dists/$1/main/binary-$(dpkg --print-architecture)/Packages.xz" | xz -dc > "$file"
+    curl -fsS --retry 3 -m 180 "$mirror/dists/$1/main/binary-$(dpkg --print-architecture)/Packages.xz" | xz -dc |
+      awk '/^Package: /{p=$2} /^Filename: /{f=$2} /^SHA256: /{s=$2} /^$/{print p, f, s} END{print p, f, s}' > "$file"
   fi
   echo "$file"
 }
@@ -67,7 +68,7 @@ index() { # suite -> path of its package index, fetched once a run
 unpack() { # folder suite package[=version]
   local file path sum
   file=$(index "$2")
-  read -r path sum < <(awk -v p="${3%=*}" 'BEGIN{RS="";FS="\n"} $1=="Package: " p {for(i=1;i<=NF;i++){if($i~/^Filename: /)f=substr($i,11);if($i~/^SHA256: /)s=substr($i,9)} print f, s; exit}' "$file") || true
+  read -r path sum < <(awk -v p="${3%=*}" '$1 == p {print $2, $3; exit}' "$file") || true
   [ -n "${path:-}" ] || { echo "clients: $2 has no package $3" >&2; exit 1; }
   if [[ $3 == *=* && $path != */"${3/=/_}"[.+~-]* ]]; then
     echo "clients: $2 now has ${path##*/}; change $3 in test/conformance/clients.sh, and run the acceptance tests" >&2
