@@ -19,8 +19,8 @@ const deb = await buildPackage(machines);
 await Promise.all(machines.all.map((machine) => machine.type(`sudo dpkg --install ${deb}`)));
 
 const FOUND = inContainer('sudo keelson setup master');
-const filesOn = (machine: SystemdMachine): Promise<string> =>
-  machine.type('sudo find /etc /home -type f,l ! -name .kubelet-keep -printf "%p %s %m\\n" | sort');
+const filesOn = async (machine: SystemdMachine): Promise<readonly string[]> =>
+  (await machine.type('sudo find /etc /home -type f,l ! -name .kubelet-keep -printf "%p %s %m\\n" | sort')).split('\n');
 const blank = await filesOn(m1);
 const joinCommand = async (): Promise<string> =>
   inContainer(JSON.parse(await m1.type('sudo keelson setup join-commands -o json')).worker.command);
@@ -30,7 +30,7 @@ async function assertRejected(machine: SystemdMachine, command: string, expected
   const { code, stdout, stderr } = await machine.attempt(command);
   assert.match(stdout + stderr, expected);
   assert.equal(code, 2);
-  assert.equal(await filesOn(machine), before);
+  assert.deepEqual(await filesOn(machine), before);
 }
 
 test('a dry run and a failed check change nothing', async () => {
@@ -38,7 +38,7 @@ test('a dry run and a failed check change nothing', async () => {
   await assertRejected(m1, 'keelson setup master', /needs root/);
   await assertRejected(m1, `${FOUND} --cluster-cidr 10.0.0.0/16`, /\[Ranges\]/);
   await assertRejected(m1, `${FOUND} --backup-url file:///missing`, /needs the directory/);
-  assert.equal(await filesOn(m1), blank);
+  assert.deepEqual(await filesOn(m1), blank);
 });
 
 test('a setup that loses power twice is finished by repeating it', async () => {
@@ -73,7 +73,7 @@ test('a kubelet that finishes an interrupted join during the next setup stays jo
   const [file, unit] = ['/etc/kubernetes/kubelet.conf', '/run/systemd/system/kubelet.service.d'];
   await n1.type(`sudo mkdir ${unit}; sudo tee ${unit}/late.conf`, `[Service]\nExecStopPost=-mv /run/late ${file}\n`);
   await n1.type(`sudo systemctl daemon-reload; sudo mv ${file} /run/late`);
-  await m1.type('kubectl delete node n1');
+  await m1.type('kubectl --cache-dir=/tmp/kubectl delete node n1');
   assert.match(await n1.type(await joinCommand()), /The worker n1 is ready/);
   await n1.type('test ! -e /run/late; systemctl is-active kubelet');
 });
@@ -84,7 +84,7 @@ test('an undo keeps the data, with which the master returns', async () => {
     await machine.type('sudo keelson setup undo');
     assert.equal(await machine.type('ps -eo comm | grep -E "keelson|kube|containerd|coredns" || true'), '');
   }
-  assert.equal(await filesOn(m1), blank);
+  assert.deepEqual(await filesOn(m1), blank);
   await m1.type(`${FOUND}; kubectl get secret kept; kubectl delete node n1`);
   assert.match(await n1.type(await joinCommand()), /The worker n1 is ready/);
 });
