@@ -5,8 +5,8 @@ import { listTests } from './dependencies.mjs';
 import { isAcceptance, planJobs } from './plan.mjs';
 
 const PATH = 'test/costs.tsv';
-/** The CPU time with which `.ci/run` takes 70 minutes on two cores. */
-const BUDGET_CPU_SECONDS = 7200;
+/** The sum with which `.ci/run` takes 70 minutes on the two cores that recorded the costs. */
+const BUDGET_CPU_SECONDS = 7400;
 
 /** `seconds` omits the waits for a free core. @typedef {{ seconds: number, cpuSeconds: number }} Cost */
 
