@@ -14,8 +14,9 @@ import { REVOCATIONS, REVOKED_FILE } from '../state/revocations.ts';
 import { commitPlan, nextSettings } from './commit.ts';
 import { describePlan, summarizePlan } from './describe.ts';
 import { type IsolatedMember, withIsolatedMember } from './isolated-member.ts';
+import { findObstacle } from './obstacle.ts';
 import type { GenerationPlan } from './plan.ts';
-import { findObstacle, planForDirectory } from './prepare.ts';
+import { planForDirectory } from './prepare.ts';
 
 /** A master that serves nothing yet. */
 export interface StoppedMaster {

@@ -11,15 +11,12 @@ import { archivedCopy } from '../../archive/drill-keys.ts';
 import type { Host } from '../../host/host.ts';
 import { archiveValuesOf } from '../settings/archive.ts';
 import { captureOverrides, initialSettings, resolveSettings } from '../settings/convert.ts';
-import { describeLostKeys } from '../settings/start-check.ts';
-import { findUnreadable, secretsPrefixOf } from '../settings/stored-secrets.ts';
 import { writeText } from '../state/checked-files.ts';
 import { defaultShared } from '../state/derived-settings.ts';
 import type { MasterRecord } from '../state/directory.ts';
 import { GENERATION_LIMITS } from '../state/generation/limits.ts';
 import { readIntactCopy } from '../state/settings/copy.ts';
 import { SETTINGS_RECORD } from '../state/settings/record.ts';
-import { PROVIDER_CONFIG, SECRETS_ENCRYPTION } from '../state/settings/secret-keys.ts';
 import { applyChanges, type ClusterSettings, pick, textIn, withoutApplied } from '../state/settings/values.ts';
 import type { Records } from '../state/store.ts';
 import { parseArchivedFiles, readArchiveEvidence } from './archive-evidence.ts';
@@ -27,7 +24,7 @@ import { combine, type Evidence, type KeyFiles } from './evidence.ts';
 import { askArchive, askMaster, findArchives, readKeyFiles } from './gather.ts';
 import { formerUrlsIn, type GenerationPlan, type PlanInputs, planGeneration, type Source } from './plan.ts';
 import { readRecords, type StoreView } from './point.ts';
-import { findMissingStores, openWithAny } from './settings.ts';
+import { openWithAny } from './settings.ts';
 import { newestKeys } from './trust.ts';
 
 /** The machine on which a plan is made. */
@@ -125,7 +122,8 @@ export async function findSettingsFault(
   return (await findSettingsError(planned, planner))?.message;
 }
 
-async function findSettingsError(
+/** Like `findSettingsFault`, but returns the error. */
+export async function findSettingsError(
   { settings, keys }: Pick<GenerationPlan, 'settings' | 'keys'>,
   { host, scratch, given = Settings.of('master') }: Planner,
 ): Promise<UsageError | undefined> {
@@ -146,24 +144,4 @@ async function findSettingsError(
   } finally {
     await host.disk.removeTree(root);
   }
-}
-
-/** Returns why a restored master in the directory with `pki` would not start, if it would not. Errors: of the store. */
-export async function findObstacle(
-  planned: GenerationPlan,
-  store: StoreView,
-  planner: Planner & { readonly pki: string },
-): Promise<UsageError | undefined> {
-  const { settings, known, point } = planned;
-  const { flags = {} } = planned.source;
-  const missing = findMissingStores(known.point, flags);
-  if (missing !== undefined) return new UsageError(missing);
-  const fault = await findSettingsError(planned, planner);
-  const needsKeys = SETTINGS_RECORD.in(point.records)?.encrypts === true && flags[SECRETS_ENCRYPTION] !== null;
-  if (fault !== undefined || !needsKeys) return fault;
-  const lost = await findUnreadable(store.under(secretsPrefixOf(settings)), settings);
-  if (lost === undefined) return undefined;
-  const isOverridden = PROVIDER_CONFIG in flags && PROVIDER_CONFIG in known.point.values;
-  const advice = isOverridden ? `. To use the keys that the cluster had at this point, omit --${PROVIDER_CONFIG}` : '';
-  return new UsageError(describeLostKeys(lost, planner.pki) + advice, { isTransient: true });
 }

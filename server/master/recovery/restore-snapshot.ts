@@ -16,8 +16,9 @@ import { finishReplacing, hasAuthorities, readKeys, type StoredKeys } from '../s
 import { evidenceIn, findForeignKeys, newestMs } from '../state/keys/fingerprints.ts';
 import { readCopy } from '../state/settings/copy.ts';
 import { type PlanSummary, summarizePlan } from './describe.ts';
+import { findObstacle } from './obstacle.ts';
 import { readRecords } from './point.ts';
-import { findObstacle, type Planner, planForDirectory } from './prepare.ts';
+import { type Planner, planForDirectory } from './prepare.ts';
 
 type MasterRestore = RestoreSettings & { readonly pki: string };
 
