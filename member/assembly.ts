@@ -20,6 +20,7 @@ import {
   makeRaft,
   makeReads,
   makeReclaimer,
+  makeRemovalReports,
   makeReplica,
   makeSlowDisk,
   makeSlowness,
@@ -38,6 +39,7 @@ import type { SnapshotTransfer } from './log/snapshot-transfer.ts';
 import { MemberEvents } from './member-events.ts';
 import type { MemberMetrics } from './metrics.ts';
 import type { Peers } from './peers/peers.ts';
+import type { RemovalReports } from './peers/removal-reports.ts';
 import type { Founding } from './start/founding.ts';
 import { makeFounding } from './start/founding-calls.ts';
 import type { StartElection } from './start/start-election.ts';
@@ -60,6 +62,7 @@ export class MemberAssembly implements MemberContext {
   readonly tokens: TokenProvider;
   readonly passwords: PasswordCheck;
   readonly peers: Peers;
+  readonly removalReports: RemovalReports;
   readonly founding: Founding;
   readonly startElection: StartElection | undefined;
   readonly snapshots: SnapshotTransfer;
@@ -87,6 +90,7 @@ export class MemberAssembly implements MemberContext {
     this.reads = makeReads(this);
     this.founding = makeFounding(this);
     this.peers = makePeers(this);
+    this.removalReports = makeRemovalReports(this);
     this.proposals = makeProposals(this);
     this.leases = makeLeases(this);
     this.tokens = makeTokens(this);

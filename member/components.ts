@@ -17,6 +17,7 @@ import type { LogCompactor } from './log/log-compactor.ts';
 import type { SnapshotTransfer } from './log/snapshot-transfer.ts';
 import type { MemberMetrics } from './metrics.ts';
 import type { Peers } from './peers/peers.ts';
+import type { RemovalReports } from './peers/removal-reports.ts';
 import type { Founding } from './start/founding.ts';
 import type { StartElection } from './start/start-election.ts';
 import type { OpenedMember } from './start/startup.ts';
@@ -48,6 +49,7 @@ export interface MemberComponents extends MemberFoundation {
   readonly passwords: PasswordCheck;
 
   readonly peers: Peers;
+  readonly removalReports: RemovalReports;
   readonly founding: Founding;
   /** Undefined for a member that waits for the election timeout. */
   readonly startElection: StartElection | undefined;

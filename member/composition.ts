@@ -28,6 +28,7 @@ import { SnapshotTransfer } from './log/snapshot-transfer.ts';
 import { answerPeer, answerPropose, positionsOf, proposeCall } from './peer-calls.ts';
 import type { PeerQuestion, PeerResult } from './peers/calls.ts';
 import { Peers } from './peers/peers.ts';
+import { RemovalReports } from './peers/removal-reports.ts';
 import { answerFounding } from './start/founding-calls.ts';
 import { StartElection } from './start/start-election.ts';
 
@@ -144,13 +145,23 @@ export function makePeers(context: MemberContext): Peers {
     onEvent: (event) => {
       events.report(event);
       if (event.type !== 'connected') return;
+      context.removalReports.connected(event.peer as MemberId);
       context.founding.connected(event.peer as MemberId);
       context.startElection?.connected();
     },
     onHeard: (id) => context.startElection?.heard(id),
-    onRemoved: () => events.onRemoved(),
+    onRemoved: (reporter) => context.removalReports.reported(reporter),
   });
 }
+
+export function makeRemovalReports({ member, events }: MemberContext): RemovalReports {
+  return new RemovalReports(member, {
+    onRemoved: () => events.onRemoved(),
+    onSeceded: (peer) => events.report({ type: 'peerSeceded', peer, reason: SECEDED }),
+  });
+}
+
+const SECEDED = 'it has forced a new cluster, and this one continues without it; stop it, and remove it from this one';
 
 /** Handles a call from another member. A StoreError is returned to the caller. */
 function answer(context: MemberContext, from: MemberId, call: PeerQuestion): PeerResult | Promise<PeerResult> {

@@ -32,6 +32,11 @@ export interface MemberConfig {
    * until it has announced any, it is also sought on these hosts, at its recorded ports.
    */
   readonly movedPeerHosts?: readonly string[];
+  /**
+   * Reports whether a peer that claims this member's removal has begun another cluster. The member then ignores the
+   * claim even without a quorum, and the caller decides which cluster continues. A failed call is repeated.
+   */
+  readonly isOtherCluster?: (clientUrls: readonly string[]) => Promise<boolean>;
   /** The version that is reported to clients. */
   readonly serverVersion: string;
   readonly tickMs?: number;

@@ -17,6 +17,8 @@ export const MEMBER_LIMITS = {
   maxWaitingReads: 100_000,
   /** The timeout of a proposal or read, to which two election timeouts are added. Source: etcd ReqTimeout. */
   requestTimeoutMs: 5000,
+  /** A member without a leader for this many election timeouts no longer counts its cluster as running. */
+  interruptionElections: 15,
   /** An unanswered ReadIndex round is retried after this time. Source: etcd readIndexRetryTime. */
   readRetryMs: 500,
   /** A proposal that no leader accepted is retried after this time. */

@@ -84,7 +84,8 @@ export class MemberEvents {
    * it may poll for it.
    */
   onMessage(message: Message): void {
-    const { driver, clientActivity, member } = this.#context;
+    const { driver, clientActivity, member, removalReports } = this.#context;
+    if (removalReports.drops(message)) return;
     try {
       driver.step(message);
     } catch (error) {
@@ -194,6 +195,7 @@ export class MemberEvents {
     background.tick();
     this.#leaveLeadership();
     this.#context.slowness.tick();
+    this.#context.removalReports.tick();
     slowDisk.tick();
     startElection?.tick();
   }

@@ -152,6 +152,11 @@ export class Member implements LocalMember {
     return this.#context.driver.leader.id;
   }
 
+  /** The members that have forced a new cluster. */
+  get secededPeers(): readonly MemberId[] {
+    return this.#context.removalReports.seceded;
+  }
+
   get isLearner(): boolean {
     return this.#context.events.isLearner;
   }

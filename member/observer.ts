@@ -65,6 +65,8 @@ export type MemberEvent =
   /** The live data needs most of the memory that is available for it. */
   | { readonly type: 'memoryLow'; readonly neededBytes: number; readonly availableBytes: number }
   | { readonly type: 'removed' }
+  /** A peer claims that this member was removed, but has itself left the cluster. */
+  | { readonly type: 'peerSeceded'; readonly peer: bigint; readonly reason: string }
   | { readonly type: 'failed'; readonly reason: string }
   /** The log or the backend could not be written because the disk is full. The member has stopped. */
   | { readonly type: 'diskFull'; readonly reason: string }

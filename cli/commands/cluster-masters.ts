@@ -11,7 +11,11 @@ import { say } from './output.ts';
 import { addPlanOutput } from './plan-output.ts';
 
 const DRY_RUN = { 'dry-run': { type: 'switch', help: 'check and report, but change nothing' } } as const;
-const RECOVER_FLAGS = { ...MASTER_DIRECTORY_FLAG, ...DRY_RUN };
+const RESUME_FLAGS = { ...MASTER_DIRECTORY_FLAG, ...DRY_RUN };
+const RECOVER_FLAGS = {
+  ...RESUME_FLAGS,
+  force: { type: 'switch', help: 'UNSAFE: skip the check that the other masters have stopped writing to the archive' },
+} as const;
 const REMOVE_FLAGS = {
   ...MASTER_DIRECTORY_FLAG,
   ...DRY_RUN,
@@ -62,9 +66,10 @@ export function recoverCommand(): Command {
   const given = addSettings(command, RECOVER_FLAGS);
   const print = addPlanOutput(command);
   return command.allowExcessArguments(false).action(async () => {
-    const isDryRun = parseFlags(RECOVER_FLAGS, given).get('dry-run');
+    const flags = parseFlags(RECOVER_FLAGS, given);
+    const options = { isDryRun: flags.get('dry-run'), isForced: flags.get('force') };
     const { recoverMaster } = await import('../../server/master/recovery/recover.ts');
-    await print(await recoverMaster(await localMachine(masterDirectory(given)), { isDryRun }));
+    await print(await recoverMaster(await localMachine(masterDirectory(given)), options));
   });
 }
 
@@ -75,10 +80,10 @@ export function resumeCommand(): Command {
     .description(
       'Lets the stopped master on this machine serve again, although a later generation of its cluster exists. Use it only if that generation was a trial or a mistake: its writes are not carried over. Stop its masters first; any that keep running remain a second cluster.',
     );
-  const given = addSettings(command, RECOVER_FLAGS);
+  const given = addSettings(command, RESUME_FLAGS);
   const print = addPlanOutput(command);
   return command.allowExcessArguments(false).action(async () => {
-    const isDryRun = parseFlags(RECOVER_FLAGS, given).get('dry-run');
+    const isDryRun = parseFlags(RESUME_FLAGS, given).get('dry-run');
     const { resumeMaster } = await import('../../server/master/recovery/resume.ts');
     await print(await resumeMaster(await localMachine(masterDirectory(given)), { isDryRun }));
   });

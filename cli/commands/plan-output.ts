@@ -8,7 +8,7 @@ export function addPlanOutput(command: Command): (outcome: Outcome) => Promise<v
   const print = addOutput(command);
   return async ({ summary, lines }) => {
     const { describePlan } = await import('../../server/master/recovery/describe.ts');
-    print(summary, [...describePlan(summary), ...lines].join('\n'));
+    print(summary ?? {}, [...(summary ? describePlan(summary) : []), ...lines].join('\n'));
     // The archive may be on a hung mount.
     await leaveBlockedCalls();
   };

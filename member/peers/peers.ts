@@ -62,7 +62,7 @@ export interface PeersOptions {
   /** Called when a member of this cluster connects to this one. */
   readonly onHeard: (member: MemberId) => void;
   /** Called when a peer reports that this member was removed from the cluster. */
-  readonly onRemoved: () => void;
+  readonly onRemoved: (reporter: MemberId) => void;
 }
 
 /** The connections to one peer. Snapshot chunks use their own, so that they never delay a heartbeat. */
@@ -256,7 +256,7 @@ export class Peers {
     const control = this.#makeLink(id, route, {
       onAnswer: (frame) => {
         if (frame?.case === 'answer') calls.answer(frame.answer);
-        else if (frame?.case === 'hello') this.#heard(frame.hello);
+        else if (frame?.case === 'hello') this.#heard(id, frame.hello);
       },
       onDown: (brokenAddress) => {
         calls.failAll();
@@ -311,15 +311,15 @@ export class Peers {
   }
 
   #refusal(id: MemberId, hello: PeerHello): string | undefined {
-    this.#heard(hello);
+    this.#heard(id, hello);
     if (hello.from !== id) return `member ${hex(id)} was expected there, found ${hex(hello.from)}`;
     return isJoining(hello) ? 'a member that has not joined yet' : refusalOf(this.#options.self, hello);
   }
 
-  /** Handles a removal notice. Only a member of the same cluster is believed. */
-  #heard(hello: PeerHello): void {
+  /** Passes on a removal notice from the address of a peer, if it comes from the same cluster. */
+  #heard(id: MemberId, hello: PeerHello): void {
     const { self, onRemoved } = this.#options;
-    if (hello.removed && hello.clusterId === self.clusterId && hello.to === self.memberId) onRemoved();
+    if (hello.removed && hello.clusterId === self.clusterId && hello.to === self.memberId) onRemoved(id);
   }
 
   #drop(id: MemberId, peer: Peer): void {

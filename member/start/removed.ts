@@ -7,7 +7,7 @@ export class MemberRemovedError extends StoreError {
   constructor(dataDir: string) {
     super(
       'MEMBER_NOT_FOUND',
-      `this member has been removed from its cluster for good; to rejoin, add it again (member add) and start it with an empty data directory: ${dataDir} belongs to the removed member`,
+      `this member has been removed from its cluster for good; to rejoin, add it again (member add) and start it with an empty data directory: ${dataDir} belongs to the removed member. If another member was started with --force-new-cluster by mistake, instead stop that one, delete ${pathOf(dataDir)}, and start this one again`,
     );
   }
 }
@@ -20,17 +20,28 @@ export async function markRemoved(disk: Disk, dataDir: string): Promise<void> {
   await disk.writeFileAtomically(pathOf(dataDir), utf8Bytes('removed\n'));
 }
 
-/** Forgets a removal that only a peer has reported. Its log and its peers still decide. Errors: DiskError. */
-export async function unmarkRemoved(disk: Disk, dataDir: string): Promise<void> {
-  if (!(await disk.exists(pathOf(dataDir)))) return;
+/** Forgets a removal, and reports whether one was recorded. The log and the peers still decide. Errors: DiskError. */
+export async function unmarkRemoved(disk: Disk, dataDir: string): Promise<boolean> {
+  if (!(await disk.exists(pathOf(dataDir)))) return false;
   await disk.remove(pathOf(dataDir));
   await disk.syncDirectory(dataDir);
+  return true;
 }
 
 /** Errors: MemberRemovedError. */
 export async function assertNotRemoved(disk: Disk, dataDir: string): Promise<void> {
   if (await disk.exists(pathOf(dataDir))) throw new MemberRemovedError(dataDir);
 }
+
+/** Records that the cluster has continued without a peer that forced a new one. Errors: DiskError. */
+export const markSeceded = (disk: Disk, dataDir: string, peer: bigint): Promise<void> =>
+  disk.writeFileAtomically(secededPathOf(dataDir, peer), utf8Bytes('seceded\n'));
+
+/** Reports whether `markSeceded` was called for a peer. Errors: DiskError. */
+export const hasSeceded = (disk: Disk, dataDir: string, peer: bigint): Promise<boolean> =>
+  disk.exists(secededPathOf(dataDir, peer));
+
+const secededPathOf = (dataDir: string, peer: bigint): string => `${dataDir}/SECEDED.${peer.toString(16)}`;
 
 function pathOf(dataDir: string): string {
   return `${dataDir}/REMOVED`;

@@ -23,6 +23,7 @@ const WARNINGS: ReadonlySet<string> = new Set([
   'slowDisk',
   'slowProcess',
   'removed',
+  'peerSeceded',
   'snapshotFailed',
   'repaired',
   'alarm',

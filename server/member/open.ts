@@ -29,6 +29,8 @@ export interface OpenMember {
   readonly kv: KvClient;
   readonly backup: MemberBackup;
   hasLeader(): boolean;
+  /** Returns the client URLs of the members that have forced a new cluster. */
+  secededUrls(): readonly string[];
   raiseRevision(request: Parameters<typeof raiseRevision>[1]): Promise<void>;
   /** Resolves when the member has joined its cluster and serves clients. */
   readonly ready: Promise<void>;
@@ -84,6 +86,8 @@ export async function openMember(
   return {
     ...{ member, id: member.id, kv, backup, ready },
     hasLeader: () => member.leader !== 0n,
+    secededUrls: () =>
+      member.secededPeers.flatMap((peer) => member.machine.members().find(({ ID }) => ID === peer)?.clientURLs ?? []),
     raiseRevision: (request) => raiseRevision(member, request),
     ended: Promise.race([member.ended.then(endingOf), takeover.ended]),
     addMetrics: (collect) => exportMemberMetrics(registry, { metrics: async () => collect() }),

@@ -36,7 +36,7 @@ export async function removeMember(options: RemoveOptions): Promise<void> {
   );
   const leaving = findMember(members, which);
   const leaders = new Map(
-    await Promise.all(members.map(async (each) => [each, await leaderAsSeenBy(options, each)] as const)),
+    await Promise.all(members.map(async (each) => [each, await leaderAsSeenBy(options, each, members)] as const)),
   );
   const voters = members.filter(({ isLearner }) => !isLearner);
   const staying = voters.filter((member) => member !== leaving);

@@ -73,7 +73,7 @@ async function planReplacement(options: ReplaceOptions): Promise<Plan> {
     options,
     members.filter(({ ID }) => ID !== old?.ID && ID !== successor?.ID),
   );
-  const isOldAlive = old !== undefined && (await leaderAsSeenBy(options, old)) !== undefined;
+  const isOldAlive = old !== undefined && (await leaderAsSeenBy(options, old, members)) !== undefined;
   if (old === undefined)
     say(`${dead} has already been removed; continuing with ${successor?.isLearner ? 'its successor' : name}`);
   else

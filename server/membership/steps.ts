@@ -7,6 +7,7 @@ import type { Member } from '../../proto/gen/etcd.ts';
 import { CALL, HOST_LIMITS } from '../host/limits.ts';
 import { explainError, explainErrors } from '../process/explain.ts';
 import { addLearner, type ClusterAccess, promoteLearner, removeById } from './changes.ts';
+import { hasSeceded } from './secession.ts';
 
 /** The options of the steps that change a cluster's members. */
 export interface StepOptions extends ClusterAccess {
@@ -27,7 +28,7 @@ const STATUS = { timeoutMs: 3_000 };
  * no leader.
  */
 export async function assertWell(options: StepOptions, others: readonly Member[]): Promise<void> {
-  const views = await Promise.all(others.map((member) => leaderAsSeenBy(options, member)));
+  const views = await Promise.all(others.map((member) => leaderAsSeenBy(options, member, others)));
   const unreachable = others.filter((_, i) => views[i] === undefined);
   if (unreachable.length > 0) {
     const urls = unreachable.flatMap(({ clientURLs }) => clientURLs).join(', ') || 'it has no client URL';
@@ -40,16 +41,18 @@ export async function assertWell(options: StepOptions, others: readonly Member[]
     throw createFailure(`${without.map(formatMember).join(' and ')} has no leader. Nothing was done`);
 }
 
-/** Returns the leader that a member reports (0 for none), or undefined if the member is unreachable. */
+/** Returns the leader that a member reports (0 for none), or undefined if it is unreachable or has left `listed`. */
 export async function leaderAsSeenBy(
   { connect }: Pick<StepOptions, 'connect'>,
   member: Member,
+  listed: readonly Member[] = [],
 ): Promise<bigint | undefined> {
   for (const url of member.clientURLs) {
     const client = connect(url);
     try {
-      const { header, leader } = await client.status(STATUS);
-      if (header?.memberId === member.ID) return leader;
+      const status = await client.status(STATUS);
+      if (status.header?.memberId !== member.ID) continue;
+      return (await hasSeceded(client, { ...STATUS, status, listed })) ? undefined : status.leader;
     } catch {
       // try the next URL
     } finally {

@@ -17,7 +17,7 @@ import { reissueLeaves } from '../../../server/master/keys/renewal.ts';
 import { rotateAuthorities } from '../../../server/master/keys/rotate.ts';
 import { rebuildMaster, removeMaster } from '../../../server/master/membership/commands.ts';
 import { createFor, deleteFor } from '../../../server/master/membership/token-commands.ts';
-import { describePlan } from '../../../server/master/recovery/describe.ts';
+import { describePlan, type Outcome } from '../../../server/master/recovery/describe.ts';
 import { recoverMaster } from '../../../server/master/recovery/recover.ts';
 import { restoreMasterSnapshot } from '../../../server/master/recovery/restore-snapshot.ts';
 import { resumeMaster } from '../../../server/master/recovery/resume.ts';
@@ -76,10 +76,9 @@ export const PROGRAMS: Readonly<Record<Exclude<DrawnCommand, 'server'>, (invoked
   'token delete': ({ machine, first }) => deleteFor(machine, first),
   'cluster remove': ({ machine, first, say }) => removeMaster(machine, { ...FOR_REAL, which: first, say }),
   'cluster rebuild': ({ machine, say }) => rebuildMaster(machine, { say }),
-  'cluster recover': async ({ machine, say }) =>
-    describePlan((await recoverMaster(machine, FOR_REAL)).summary).forEach(say),
-  'cluster resume': async ({ machine, say }) =>
-    describePlan((await resumeMaster(machine, FOR_REAL)).summary).forEach(say),
+  'cluster recover': async ({ machine, flag, say }) =>
+    linesOf(await recoverMaster(machine, { ...FOR_REAL, isForced: flag('force') !== undefined })).forEach(say),
+  'cluster resume': async ({ machine, say }) => linesOf(await resumeMaster(machine, FOR_REAL)).forEach(say),
   'config set': configure,
   'config unset': configure,
   'secrets rotate': ({ machine, say }) => rotateSecrets(machine, say),
@@ -127,6 +126,11 @@ export const PROGRAMS: Readonly<Record<Exclude<DrawnCommand, 'server'>, (invoked
   },
   'backup verify': (invoked) => report(invoked, (archive) => verifyReport(archive, undefined, invoked.machine)),
 };
+
+const linesOf = ({ summary, lines }: Outcome): readonly string[] => [
+  ...(summary ? describePlan(summary) : []),
+  ...lines,
+];
 
 function configure({ machine, first, say }: Invoked): Promise<void> {
   const [name = '', value] = first.split(/=(.*)/);

@@ -135,7 +135,7 @@ async function assertVotersRespond(joiner: Joiner, members: readonly Member[]): 
   const { clock } = joiner;
   const voters = members.filter(({ isLearner }) => !isLearner);
   for (const untilMs = clock.nowMs() + MASTER_LIMITS.callMs; ; await sleep(clock, MASTER_LIMITS.retryMs)) {
-    const leaders = await Promise.all(voters.map((voter) => leaderAsSeenBy(joiner, voter)));
+    const leaders = await Promise.all(voters.map((voter) => leaderAsSeenBy(joiner, voter, voters)));
     const unreachable = voters.find((_, i) => leaders[i] === undefined);
     const responding = leaders.filter((leader) => leader !== undefined).length;
     if (unreachable === undefined || responding >= votersNeededToAdd(voters.length)) return;

@@ -40,7 +40,8 @@ export interface PlanSummary {
 
 /** The result of a command: its plan, and what it has done or would do. */
 export interface Outcome {
-  readonly summary: PlanSummary;
+  /** Absent if no generation begins. */
+  readonly summary?: PlanSummary;
   readonly lines: readonly string[];
 }
 

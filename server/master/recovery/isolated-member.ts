@@ -26,6 +26,8 @@ import { type StoreView, viewOf } from './point.ts';
 
 export interface IsolatedMember extends WritableStore {
   view(): Promise<StoreView>;
+  /** Returns the name of its cluster in the archive. */
+  cluster(): Promise<string>;
 }
 
 interface Directory {
@@ -59,7 +61,12 @@ export async function withIsolatedMember<T>(
   try {
     await replayLog(member);
     if (forceNewCluster) await endDisagreement(member, kv);
-    return await work({ kv, raiseRevision: (request) => raiseRevision(member, request), view: () => view(member, kv) });
+    return await work({
+      kv,
+      raiseRevision: (request) => raiseRevision(member, request),
+      view: () => view(member, kv),
+      cluster: () => clusterOf(member),
+    });
   } finally {
     await kv.close();
     await member.stop();

@@ -3,18 +3,11 @@ import type { Host } from '../../host/host.ts';
 import { hostOf } from '../../host/url.ts';
 import { archiveGeneration, NO_TIMELINE } from '../generation/archived.ts';
 import { runAudited } from '../state/audit/queue.ts';
-import {
-  hasStore,
-  type MasterMachine,
-  type MasterRecord,
-  requireRecord,
-  whileStopped,
-  writeRecord,
-} from '../state/directory.ts';
+import { hasStore, type MasterMachine, requireRecord, whileStopped, writeRecord } from '../state/directory.ts';
 import { finishReplacing } from '../state/keys/authorities.ts';
 import { masterLeaves } from '../state/keys/credentials.ts';
 import { ensureLeaves } from '../state/keys/leaves.ts';
-import { memberResponds } from '../state/store-client.ts';
+import { assertNoneResponds, assertNoneWrites } from './alone.ts';
 import { applyPlan, type StoppedMaster } from './begin.ts';
 import { type Outcome, summarizePlan } from './describe.ts';
 import { useArchive } from './gather.ts';
@@ -24,11 +17,12 @@ import { planForDirectory } from './prepare.ts';
 
 /**
  * Turns a stopped master into the only member of its cluster, keeping its data and credentials.
- * Errors: UsageError if it is running or has no data; ExitError if another master responds.
+ * Errors: UsageError if it is running or has no data; ExitError if another master responds, or the
+ * cluster writes to its archive.
  */
 export async function recoverMaster(
   machine: MasterMachine,
-  { isDryRun }: { readonly isDryRun: boolean },
+  { isDryRun, isForced = false }: { readonly isDryRun: boolean; readonly isForced?: boolean },
 ): Promise<Outcome> {
   const record = requireRecord(machine);
   if (record.state === 'joining' || !hasStore(machine))
@@ -47,11 +41,13 @@ export async function recoverMaster(
       await finishReplacing(machine);
       await ensureLeaves(masterLeaves(machine, { apiHosts: [], storeHosts }), machine);
     }
-    await assertAlone(machine, record);
+    await assertNoneResponds({ machine, record });
+    const check = async (master: StoppedMaster) => isForced || assertNoneWrites(master);
     if (isDryRun) {
       const line = `would make ${record.name} the only master; the others could not return with their data`;
-      return { summary: summarizePlan(await planOnCopy({ machine, record })), lines: [line] };
+      return { summary: summarizePlan(await planOnCopy({ machine, record }, check)), lines: [line] };
     }
+    await check({ machine, record });
     const action = { verb: 'post', path: 'masters/recover', details: { before: record.peers ?? '' } } as const;
     const plan = await runAudited(machine, action, () => recover({ machine, record }));
     // The master announces its generation again when it runs.
@@ -61,12 +57,17 @@ export async function recoverMaster(
   });
 }
 
-const planOnCopy = ({ machine, record }: StoppedMaster): Promise<GenerationPlan> =>
-  machine.withScratch(async (scratch) =>
-    withIsolatedMember({ machine: await copyStore(machine, scratch), record, forceNewCluster: true }, async (member) =>
+const planOnCopy = (
+  { machine, record }: StoppedMaster,
+  check: (copy: StoppedMaster) => Promise<unknown>,
+): Promise<GenerationPlan> =>
+  machine.withScratch(async (scratch) => {
+    const copy = { machine: await copyStore(machine, scratch), record };
+    await check(copy);
+    return withIsolatedMember({ ...copy, forceNewCluster: true }, async (member) =>
       planForDirectory(await member.view(), { host: machine, kind: 'recovery', pki: machine.pki, record, scratch }),
-    ),
-  );
+    );
+  });
 
 async function recover(master: StoppedMaster): Promise<GenerationPlan> {
   const { machine } = master;
@@ -92,14 +93,4 @@ async function announce({ settings, evidence, generation, source }: GenerationPl
     ({ store }) => archiveGeneration({ store, sealKey }, { generation, timeline: NO_TIMELINE }),
     { host },
   );
-}
-
-/** Two masters that both continue would diverge. */
-async function assertAlone(machine: MasterMachine, record: MasterRecord): Promise<void> {
-  const responses = await Promise.all(record.others.map((url) => memberResponds(machine, [url])));
-  const running = record.others.filter((_, i) => responses[i]);
-  if (running.length > 0)
-    throw createFailure(
-      `the master at ${running.join(' and ')} is running. If a majority is left, start this master and use keelson cluster remove; otherwise stop all masters first. Nothing was done`,
-    );
 }

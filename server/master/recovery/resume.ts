@@ -30,14 +30,16 @@ export function resumeMaster(machine: MasterMachine, { isDryRun }: { readonly is
   return whileStopped(machine, async (record) => {
     if (!hasStore(machine))
       throw new UsageError(`--data-dir: ${machine.store} is missing, so there is nothing to resume`);
-    const plan = await machine.withScratch(async (scratch) =>
+    const { plan, wasMarked } = await machine.withScratch(async (scratch) =>
       planResume(isDryRun ? await copyStore(machine, scratch) : machine, { record, scratch }),
     );
     const replaced = [...new Set(plan.successors.map(describeGeneration))].join(' and ');
     // A master that has followed its resumed peers may still lack their keys.
     const isLate = plan.keys !== plan.source.keys && record.lineage?.generation?.firstRevision !== undefined;
-    if (replaced === '' && record.lineage?.resumed === undefined && !isLate)
+    if (replaced === '' && record.lineage?.resumed === undefined && !isLate) {
+      if (wasMarked) return { lines: describeUnmarking(record.name, { isDryRun }) };
       throw new UsageError(`--data-dir: ${describeRefusal(record.name, plan)}`);
+    }
     const [summary, what] = [summarizePlan(plan), replaced || 'the later generation'];
     if (isDryRun) return { summary, lines: [`would let ${record.name} serve again, in the place of ${what}`] };
     await runAudited(machine, { verb: 'post', path: 'masters/resume', details: { before: replaced } }, async () => {
@@ -54,6 +56,13 @@ export function resumeMaster(machine: MasterMachine, { isDryRun }: { readonly is
   });
 }
 
+const describeUnmarking = (name: string, { isDryRun }: { readonly isDryRun: boolean }): readonly string[] => [
+  isDryRun
+    ? `would let ${name} serve again`
+    : `${name} serves again when you start it, unless its cluster has really removed it.`,
+  'No later generation is known, so none begins. Keep the recovered master off: its writes and revocations are not carried over.',
+];
+
 function describeRefusal(name: string, { evidence }: GenerationPlan): string {
   const cause = `no later generation has stopped ${name}`;
   return evidence.unchecked.length === 0
@@ -64,12 +73,13 @@ function describeRefusal(name: string, { evidence }: GenerationPlan): string {
 async function planResume(
   machine: MasterMachine,
   { record, scratch }: { readonly record: MasterRecord; readonly scratch: string },
-): Promise<GenerationPlan> {
+): Promise<{ readonly plan: GenerationPlan; readonly wasMarked: boolean }> {
   // The survivor of a recovery reports the old members as removed. Their own logs still decide.
-  if (record.lineage?.successors !== undefined) await unmarkRemoved(machine.disk, machine.store);
-  return withIsolatedMember({ machine, record }, async (member) =>
+  const wasMarked = await unmarkRemoved(machine.disk, machine.store);
+  const plan = await withIsolatedMember({ machine, record }, async (member) =>
     planForDirectory(await member.view(), { host: machine, kind: 'resume', pki: machine.pki, record, scratch }),
   );
+  return { plan, wasMarked };
 }
 
 /** Waits for a quorum, and begins the generation of a resumed master unless a peer has. Errors: ExitError. */

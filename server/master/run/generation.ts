@@ -37,7 +37,18 @@ export async function startGuarded(
   const guard = new GenerationGuard(host, { ...member, timeline }, survey);
   member.addMetrics(() => [{ ...CONFLICTS_METRIC, value: guard.conflicts }]);
   const superseded = guard.superseded.then(({ code, message, action }): Ending => ({ code, reason: message, action }));
-  return { member: { ...member, ended: Promise.race([member.ended, superseded]) }, reconcilers: guard.reconcilers };
+  return {
+    member: { ...member, ended: Promise.race([member.ended, superseded]) },
+    reconcilers: [...guard.reconcilers, secessionReconciler(master, member)],
+  };
+}
+
+function secessionReconciler(master: Master, member: OpenMember): Reconciler {
+  const reconcile = (): Promise<void> => {
+    const urls = member.secededUrls();
+    return updateRecord(master, { seceded: urls.length > 0 ? urls : undefined });
+  };
+  return { name: 'seceded-peers', inputs: { local: () => member.secededUrls() }, reconcile };
 }
 
 function hostOf(master: Master): GenerationHost {

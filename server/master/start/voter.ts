@@ -5,8 +5,10 @@ import { createFailure, EXIT, ExitError } from '../../../config/usage-error.ts';
 import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import { WalError } from '../../../storage/wal/wal-error.ts';
 import type { Components } from '../../components.ts';
+import { using } from '../../host/wait.ts';
 import type { OpenMember } from '../../member/open.ts';
 import { type Logger, logNotices } from '../../process/log.ts';
+import { readGeneration } from '../generation/records.ts';
 import { joinStore } from '../membership/join-store.ts';
 import { removePredecessor } from '../membership/predecessor.ts';
 import { findConflict } from '../rollout/kinds.ts';
@@ -15,6 +17,7 @@ import { assertCanFollow } from '../settings/start-check.ts';
 import { readCluster } from '../state/cluster.ts';
 import { deriveMemberSettings } from '../state/derived-settings.ts';
 import type { MasterMachine } from '../state/directory.ts';
+import { FIRST } from '../state/generation/generation.ts';
 import { readAuthorities, readKeys } from '../state/keys/authorities.ts';
 import { findForeignKeys, readEvidence } from '../state/keys/fingerprints.ts';
 import { type Master, updateRecord } from '../state/master.ts';
@@ -108,6 +111,7 @@ async function startMember(
     reserve: masterReserve(master.settings),
     rebuildCommand: rebuildCommand(master.machine),
     movedPeerHosts: master.record.move?.hosts ?? [],
+    isOtherCluster: (urls: readonly string[]) => isOtherGeneration(master, urls),
   };
   const { lineage } = master.record;
   // A resumed cluster must not continue its old timeline. `startSettings` turns the backup on.
@@ -116,6 +120,12 @@ async function startMember(
     withCertificates({ ...options, config, backup }, { layout: 'master', path: master.machine.pki }),
     master.logger,
   );
+}
+
+/** Between two generations, `GenerationGuard` decides. Errors: StoreError. */
+async function isOtherGeneration(master: Master, clientUrls: readonly string[]): Promise<boolean> {
+  const { generation } = await using(connectTo(master.machine, clientUrls), (kv) => readGeneration(kv));
+  return generation.id !== (master.record.lineage?.generation ?? FIRST).id;
 }
 
 const adviseJoining = ({ root }: MasterMachine): string =>
@@ -128,7 +138,7 @@ function explain({ machine }: Master, error: unknown): never {
   if (error instanceof ExitError && error.code === EXIT.removed)
     throw new ExitError(
       EXIT.removed,
-      `this master was removed from its cluster; to add it again, ${adviseJoining(machine)}`,
+      `this master was removed from its cluster; to add it again, ${adviseJoining(machine)}. If another master was recovered by mistake, instead keep this data, stop that master and run: keelson cluster resume --data-dir ${machine.root}`,
       { action: 'rejoin' },
     );
   if (error instanceof ExitError && error.cause instanceof WalError) {

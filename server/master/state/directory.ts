@@ -32,6 +32,8 @@ export interface MasterRecord {
   readonly peerUrl: string;
   /** The client URLs of the other masters, as last seen. */
   readonly others: readonly string[];
+  /** Those of `others` that were recovered as another cluster. No command may reach them. */
+  readonly seceded?: readonly string[] | undefined;
   /** All members as last seen, in the form of --initial-cluster. A damaged database is repaired from them. */
   readonly peers?: string;
   /** The CA hash of the token that it joined with, which stays in its command line after the CA is rotated. */
@@ -190,11 +192,11 @@ export function assertNotForeign({ root, files }: MasterPaths): void {
 /** Returns how to reach the store: through this master, or else through the others. Errors: UsageError. */
 export function storeAccess(
   { pki, files }: PkiFolder,
-  { clientUrl, others }: Pick<MasterRecord, 'clientUrl' | 'others'>,
+  { clientUrl, others, seceded = [] }: Pick<MasterRecord, 'clientUrl' | 'others' | 'seceded'>,
 ): KvClientOptions {
   const read = (name: string): Buffer => readBytes(join(pki, name), '--data-dir', files);
   return {
-    endpoints: [clientUrl, ...others],
+    endpoints: [clientUrl, ...others.filter((url) => !seceded.includes(url))],
     tls: { ca: read('store-ca.crt'), cert: read('store-client.crt'), key: read('store-client.key') },
   };
 }

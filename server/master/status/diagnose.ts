@@ -71,6 +71,14 @@ function remedyForDown({ isUntrusted }: MemberStatus, cluster: Observation): Rem
   };
 }
 
+const remedyForSeceded = (name: string, { leader }: Observation): Remedy =>
+  leader === null
+    ? { remedy: 'decide which one is the real cluster, and stop all members of the other (docs/backup/generations.md)' }
+    : {
+        actions: ['stop-other-generation'],
+        remedy: `if this is the real cluster, stop all masters of the other, and then replace ${name} like a lost one; its writes are not carried over (docs/backup/generations.md)`,
+      };
+
 function* diagnoseStore(cluster: Observation): Iterable<Problem> {
   const { leader, alarms, unlistedMaster } = cluster;
   if (unlistedMaster !== undefined)
@@ -79,7 +87,7 @@ function* diagnoseStore(cluster: Observation): Iterable<Problem> {
       ...problemOf('member-down', `${unlistedMaster}, the master of this directory, is not a member of the cluster`, {
         actions: ['rejoin'],
         remedy:
-          'if it was removed, or the cluster was restored or recovered, stop it, move its data away and join again',
+          'if it was removed, or the cluster was restored or recovered on purpose, stop it, move its data away and join again; after a mistaken recovery, keep its data, stop the recovered master, and run keelson cluster resume',
       }),
     };
   for (const { url, ...other } of cluster.otherGenerations ?? [])
@@ -103,6 +111,12 @@ function* diagnoseMember(member: MemberStatus, cluster: Observation): Iterable<P
   const leader = cluster.members.find((other) => nameOf(other) === cluster.leader);
   const lag = leader?.followerLag?.[member.id] ?? 0;
   if (member.isLearner) yield problemOf('learner', `${name} is a learner, and does not count toward the quorum`);
+  else if (member.hasSeceded)
+    yield problemOf(
+      'member-down',
+      `${name} was recovered or forced, and runs as another cluster`,
+      remedyForSeceded(name, cluster),
+    );
   else if (member.isFrozen) yield problemOf('member-frozen', `${name} accepts connections, but does not respond`);
   else if (role === 'down')
     yield problemOf('member-down', `${name} is unreachable: ${error}`, remedyForDown(member, cluster));

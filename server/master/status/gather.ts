@@ -121,7 +121,7 @@ export async function observeStore(
 async function probeMembers(target: StoreTarget, listed: readonly Member[]): Promise<readonly MemberStatus[]> {
   const times = { timeoutMs: STATUS_LIMITS.sharedWaitMs, pauseMs: STATUS_LIMITS.sharedRetryMs };
   const probe = async (isLast: boolean): Promise<readonly MemberStatus[] | undefined> => {
-    const members = await Promise.all(listed.map((member) => probeMember(target, member)));
+    const members = await Promise.all(listed.map((member) => probeMember(target, member, listed)));
     return isLast || findUnshared(members, leaderOf(members)?.backup).length === 0 ? members : undefined;
   };
   return (await pollUntil(target.host.clock, times, probe)) ?? [];

@@ -6,6 +6,7 @@ import type { KvClient } from '../../../etcd-client/kv-client.ts';
 import type { Member, MemberListResponse, StatusResponse } from '../../../proto/gen/etcd.ts';
 import type { Host } from '../../host/host.ts';
 import { using } from '../../host/wait.ts';
+import { hasSeceded } from '../../membership/secession.ts';
 import { CallError } from '../../process/connection.ts';
 import type { MemberStatus } from './observation.ts';
 import { scrapeMember } from './scrape.ts';
@@ -23,8 +24,20 @@ const callAt = <T>({ connection, host }: StoreTarget, url: string, call: (kv: Kv
     throw await host.diagnose(error, connection, url);
   });
 
-/** Returns the member list of the first endpoint that responds, which needs no leader. Errors: ExitError. */
-export function listMembers(target: StoreTarget): Promise<MemberListResponse> {
+/** Returns the member list, which needs no leader. Errors: ExitError. */
+export async function listMembers(target: StoreTarget): Promise<MemberListResponse> {
+  const { connection, timeoutMs } = target;
+  const first = await listAtFirst(target);
+  if (first.members.length >= connection.endpoints.length) return first;
+  // The first to respond may have forced a new cluster, beside a majority that still runs.
+  const listMore = async (url: string): Promise<MemberListResponse> => {
+    const list = await callAt(target, url, (kv) => kv.memberList({ linearizable: true }, { timeoutMs }));
+    return list.members.length > first.members.length ? list : Promise.reject(new Error('it lists no more members'));
+  };
+  return Promise.any(connection.endpoints.map(listMore)).catch(() => first);
+}
+
+function listAtFirst(target: StoreTarget): Promise<MemberListResponse> {
   const { connection, timeoutMs } = target;
   const list = (kv: KvClient): Promise<MemberListResponse> => kv.memberList({ linearizable: false }, { timeoutMs });
   return Promise.any(connection.endpoints.map((url) => callAt(target, url, list))).catch(
@@ -40,7 +53,11 @@ export function listMembers(target: StoreTarget): Promise<MemberListResponse> {
 }
 
 /** Probes a member. One that has not joined yet has no client URL, but may be at one of the given endpoints. */
-export async function probeMember(target: StoreTarget, member: Member): Promise<MemberStatus> {
+export async function probeMember(
+  target: StoreTarget,
+  member: Member,
+  listed: readonly Member[],
+): Promise<MemberStatus> {
   const { connection, timeoutMs } = target;
   const { ID, name, clientURLs: clientUrls, isLearner } = member;
   const down = { name, id: ID.toString(16), clientUrls, isLearner, role: 'down' } as const;
@@ -52,7 +69,10 @@ export async function probeMember(target: StoreTarget, member: Member): Promise<
   for (const url of published ? clientUrls : connection.endpoints) {
     try {
       const status = await callAt(target, url, (kv) => kv.status({ timeoutMs }));
-      if (status.header?.memberId === ID) return { ...down, ...(await measure(target, url, status)) };
+      if (status.header?.memberId === ID)
+        return (await callAt(target, url, (kv) => hasSeceded(kv, { status, listed, timeoutMs })))
+          ? { ...down, error: 'it runs as another cluster', hasSeceded: true }
+          : { ...down, ...(await measure(target, url, status)) };
       error ||= `another member answers at ${url}`;
       isDisplaced = published !== undefined;
     } catch (failure) {

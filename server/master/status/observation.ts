@@ -90,6 +90,8 @@ export interface MemberStatus extends MemberMetrics {
   readonly isFrozen?: boolean;
   /** Whether another member answers at its address, as after a restore. */
   readonly isDisplaced?: boolean;
+  /** Whether it has forced a new cluster, as `keelson cluster recover` does. */
+  readonly hasSeceded?: boolean;
   /** No CA of this cluster has signed its certificate. */
   readonly isUntrusted?: boolean;
   /** The leader that it knows, or null. */
