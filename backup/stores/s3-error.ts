@@ -37,3 +37,12 @@ export function isTemporary(error: unknown): boolean {
   if (!(error instanceof S3Error)) return !(error instanceof ArchiveError || error instanceof BodyTooLarge);
   return (error.status >= 500 && error.status !== 501) || error.status === 429 || RETRIED_CODES.includes(error.s3Code);
 }
+
+/** Reports whether a response may mean that the server has no conditional writes. Servers differ in status and code. */
+export function mayRejectCondition({ status, s3Code }: S3Error): boolean {
+  if (status === 501 || /NotImplemented|NotSupported|Unsupported/i.test(s3Code)) return true;
+  return (
+    (status === 400 || status === 405) &&
+    /^(?:Invalid(?:Argument|Request|Header\w*)|BadRequest|MethodNotAllowed|)$/.test(s3Code)
+  );
+}

@@ -3,7 +3,7 @@ import { ArchiveError } from '../archive-error.ts';
 import { S3_LIMITS } from '../limits.ts';
 import type { ObjectStore, Pieces, StoredObject } from '../object-store.ts';
 import { S3Client, type S3Options, type S3Request } from './s3-client.ts';
-import { S3Error } from './s3-error.ts';
+import { mayRejectCondition, S3Error } from './s3-error.ts';
 import type { S3Settings } from './s3-settings.ts';
 import { childrenOf, textIn } from './s3-xml.ts';
 
@@ -139,8 +139,7 @@ export class S3Store implements ObjectStore {
   }
 
   /** Sends the request that creates an object, unless the object exists. Reports whether it did. */
-  async #create(request: S3Request): Promise<boolean> {
-    const isConditional = this.#hasConditions;
+  async #create(request: S3Request, { isConditional = this.#hasConditions } = {}): Promise<boolean> {
     const sent = isConditional ? { ...request, headers: { ...request.headers, 'if-none-match': '*' } } : request;
     try {
       const { hasOverlapped } = await this.#client.call(sent);
@@ -153,9 +152,11 @@ export class S3Store implements ObjectStore {
         this.#keepsObjects = true;
         return false;
       }
-      if (error.status !== 501 || !isConditional) throw error;
+      if (!isConditional || !mayRejectCondition(error)) throw error;
+      // Only an upload that succeeds without the condition proves that the condition was the cause.
+      const isCreated = await this.#create(request, { isConditional: false });
       this.#hasConditions = false;
-      return this.#create(request);
+      return isCreated;
     }
   }
 }
