@@ -62,6 +62,8 @@ export const ARCHIVE_LIMITS = {
   pageNames: 1000,
   /** The newest sets of files that a restore considers and that pruning keeps. */
   fileSets: 3,
+  /** The causes of failure that a job remembers having logged. It forgets the oldest. */
+  loggedCauses: 16,
 } as const;
 
 export const CLOCK_LIMITS = {

@@ -1,5 +1,6 @@
 import { messageOf } from '../../base/error-message.ts';
 import type { Clock, Logger } from '../../io/interfaces.ts';
+import { ARCHIVE_LIMITS } from '../limits.ts';
 
 export interface JobOptions {
   readonly clock: Clock;
@@ -11,12 +12,14 @@ export interface JobOptions {
   readonly isExcused: () => boolean;
 }
 
-/** A recurring task of the archiver. It runs once at a time, and logs when it starts to fail and when it recovers. */
+/** A recurring task of the archiver. It runs once at a time, and logs each new cause of failure and its recovery. */
 export class Job {
   failures = 0;
   readonly #name: string;
   readonly #options: JobOptions;
   #error: Error | undefined;
+  /** The causes that were logged since the last success, oldest first. */
+  #causes: readonly string[] = [];
   #isRunning = false;
   #notBeforeMs = Number.NEGATIVE_INFINITY;
 
@@ -36,6 +39,7 @@ export class Job {
 
   /** Forgets the last error, because the task is no longer this member's. */
   forget(): void {
+    this.#causes = [];
     this.#error = undefined;
   }
 
@@ -52,14 +56,21 @@ export class Job {
     try {
       await work();
       if (this.#error !== undefined) logger.info({ task: this.#name }, 'continuous backup works again');
-      this.#error = undefined;
+      this.forget();
     } catch (error) {
-      if (this.#error === undefined && !isExcused())
-        logger.error({ task: this.#name, error: messageOf(error) }, 'continuous backup is failing');
+      if (!isExcused()) this.#log(messageOf(error));
       this.#error = error instanceof Error ? error : new Error(String(error));
       this.failures++;
     }
     this.#notBeforeMs = clock.nowMs() + (this.#error === undefined ? pauseMs : retryMs);
     this.#isRunning = false;
+  }
+
+  #log(error: string): void {
+    // The names of objects and temporary files, and the server's address, differ between attempts.
+    const cause = error.replaceAll(/\S*\/\S*|\S+:\d+|\d{4,}/g, '');
+    if (this.#causes.includes(cause)) return;
+    this.#causes = [...this.#causes, cause].slice(-ARCHIVE_LIMITS.loggedCauses);
+    this.#options.logger.error({ task: this.#name, error }, 'continuous backup is failing');
   }
 }
